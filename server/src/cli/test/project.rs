@@ -11,6 +11,7 @@ const MANIFEST_BYTES_MAX: usize = 1024 * 1024;
 /// How many folders above a test file are searched.
 const LEVELS_MAX: usize = 3;
 const UVICORN: &str = "uvicorn main:app --port {{port}}";
+const FLASK: &str = "flask run --no-reload --port {{port}}";
 const GRADLE: &str = "SERVER_PORT={{port}} java -jar build/libs/app.jar";
 
 /// A file that marks a project, and the command that starts such a project. A web framework's project often has a
@@ -76,6 +77,13 @@ impl Project {
         let start = folder_of(test_file).canonicalize().ok()?;
         start.ancestors().take(LEVELS_MAX + 1).enumerate().find_map(|(levels, folder)| {
             let (marker, start) = KINDS.into_iter().find(|(marker, _)| folder.join(marker).is_file())?;
+            let is_flask = || {
+                let manifest = text_file::read(&folder.join(marker), MANIFEST_BYTES_MAX)
+                    .unwrap_or_default()
+                    .to_lowercase();
+                manifest.contains("flask") && !manifest.contains("uvicorn")
+            };
+            let start = if start == UVICORN && is_flask() { FLASK } else { start };
             Some(Self { folder: folder.to_owned(), marker, start, levels })
         })
     }

@@ -51,14 +51,24 @@ impl Package {
         command
     }
 
-    /// Whether a command runs what the script `build` writes.
+    /// Whether a command may run what the script `build` writes.
     pub fn needs_build(&self, command: &str) -> bool {
-        self.script("build").is_some()
-            && pattern!(r"\b(dist|build|lib|out)/|\bdist$|\bnext start").is_match(&self.expand(command))
+        let output = pattern!(r"\b(dist|build|lib|out)/|\bdist$|\bnext start");
+        // A script may reach the output through the key `main`, or through a further script.
+        let is_indirect = self.script_in(command).is_some()
+            && pattern!(r"\b(dist|build)/").is_match(&self.manifest.to_string());
+        self.script("build").is_some() && (is_indirect || output.is_match(&self.expand(command)))
     }
 
-    /// A note for the user, if the dependencies are not installed. `from` is the test file's folder.
+    /// A note for the user, if the package is invalid or not installed. `from` is the test file's folder.
     pub fn install_note(&self, from: &Path) -> Option<String> {
+        let file = self.folder.join("package.json");
+        if self.manifest.is_null() && file.is_file() {
+            return Some(format!(
+                "{} is not valid JSON, so its scripts were not read.",
+                files::relative(from, &file)
+            ));
+        }
         let has = |name: &str| self.folder.ancestors().any(|folder| folder.join(name).exists());
         let mut names = self.manifest["dependencies"].as_object()?.keys();
         if has(".pnp.cjs") || names.all(|name| has(&format!("node_modules/{name}"))) {

@@ -12,9 +12,8 @@ use super::{tasks, unsupported};
 
 /// The manifests of the languages whose HTTP servers we recognise.
 const MANIFESTS: [&str; 4] = ["package.json", "pyproject.toml", "requirements.txt", "go.mod"];
-/// A program's main file, and the command that runs it.
-const MAIN_FILES: [(&str, &str); 3] =
-    [("main.py", "python3 main.py"), ("app.py", "python3 app.py"), ("main.go", "go run .")];
+/// Deep enough for `cmd/NAME/main.go`.
+const MAIN_DEPTH_MAX: usize = 3;
 
 /// If the project in `root` has only workers, adds a container for each, and a PostgreSQL if there is none.
 pub(super) fn add_containers(root: &Path, containers: &mut Vec<Container>) {
@@ -56,11 +55,27 @@ fn serves_http(root: &Path) -> bool {
 fn commands(root: &Path) -> Vec<(String, String)> {
     let declared = Vec::from_iter(tasks::workers(root).into_iter().map(|task| (task.name, task.command)));
     let Some(worker) = Worker::of(root).filter(|_| declared.is_empty()) else { return declared };
-    let main = MAIN_FILES.into_iter().find(|(file, _)| root.join(file).is_file());
-    let command = match main {
-        _ if Package::of(root).script("start").is_some() => "npm start".to_owned(),
-        Some((_, command)) if worker.command == UNKNOWN_CONSUMER => command.to_owned(),
-        _ => worker.command,
+    let command = if Package::of(root).script("start").is_some() {
+        "npm start".to_owned()
+    } else if worker.command == UNKNOWN_CONSUMER {
+        main_command(root).unwrap_or(worker.command)
+    } else {
+        worker.command
     };
     vec![("worker".to_owned(), command)]
+}
+
+/// The command that runs the main file nearest to `root`.
+fn main_command(root: &Path) -> Option<String> {
+    let paths = files::below(root, MAIN_DEPTH_MAX).map(|file| files::relative(root, &file));
+    let mains =
+        paths.filter(|path| pattern!(r"^([\w-]+/)*(main\.go|(main|app|__main__)\.py)$").is_match(path));
+    let path = mains.min_by_key(|path| path.matches('/').count())?;
+    Some(match path.strip_suffix(".py") {
+        None => format!("go run ./{}", path.trim_end_matches("main.go")),
+        Some(module) if module.contains('/') => {
+            format!("python3 -m {}", module.trim_end_matches("/__main__").replace('/', "."))
+        }
+        Some(_) => format!("python3 {path}"),
+    })
 }

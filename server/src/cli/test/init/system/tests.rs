@@ -541,7 +541,8 @@ fn a_watcher_gives_way_to_its_program() {
     ];
     for (script, scripts, command) in cases {
         let compose = format!("services: {{ api: {{ build: ., command: 'yarn {script}' }} }}");
-        let system = init(&[("compose.yml", &compose), ("package.json", &format!(r#"{{"scripts": {{{scripts}}}}}"#))]);
+        let system =
+            init(&[("compose.yml", &compose), ("package.json", &format!(r#"{{"scripts": {{{scripts}}}}}"#))]);
         assert_eq!(system.process("api").command, command);
         assert_eq!(system.text.contains("watches files"), command == "yarn dev");
     }
@@ -558,17 +559,37 @@ fn a_package_gets_its_build_its_migration_and_a_note_until_it_is_installed() {
         ("node_modules/pg/index.js", ""),
         ("node_modules/kafkajs/index.js", ""),
     ];
-    init(&files[..3]).assert_has(&["\nbuild = \"npm run build\"", "\ncommand = \"npm run migration:run\"", "\"outage\"]", "`yarn install`"]);
+    init(&files[..3]).assert_has(&[
+        "\nbuild = \"npm run build\"",
+        "\ncommand = \"npm run migration:run\"",
+        "\"outage\"]",
+        "`yarn install`",
+    ]);
     assert!(!init(&files).text.contains("not installed"));
+    init(&[files[0], ("package.json", "{,}")]).assert_has(&["package.json is not valid JSON"]);
+}
+
+#[test]
+fn flask_is_not_started_with_uvicorn() {
+    let system = init(&[
+        ("compose.yml", "services: { api: { build: ., ports: [80] } }"),
+        ("requirements.txt", "Flask==3"),
+    ]);
+    assert!(system.process("api").command.starts_with("flask run"));
 }
 
 #[test]
 fn a_project_without_an_http_server_gets_only_workers() {
     let cases = [
-        ("Makefile", "logs-worker:\r\n\ttail log\r\nrun-worker: setup\r\n\t@python mail.py\r\n", "python3 mail.py"),
+        (
+            "Makefile",
+            "logs-worker:\r\n\ttail log\r\nrun-worker: setup\r\n\t@python mail.py\r\n",
+            "python3 mail.py",
+        ),
         ("Makefile", "worker:\n\t$(PYTHON) mail.py", "make worker"),
         ("Procfile", "consumer: python mail.py", "python3 mail.py"),
         ("mail/consumer.py", "", "python3 -m mail.consumer"),
+        ("mail/__main__.py", "boto3.resource('sqs')", "python3 -m mail"),
         ("main.py", "boto3.client('sqs')", "python3 main.py"),
     ];
     for (name, text, command) in cases {
@@ -582,7 +603,11 @@ fn a_project_without_an_http_server_gets_only_workers() {
         let system = init(&files[..4]);
         let processes = system.system.processes.iter().map(|one| (&*one.command, one.serves_http));
         assert_eq!(Vec::from_iter(processes), [(command, false)]);
-        system.assert_has(&["{{sqs_url}}/000000000000/letters", "\nqueue = \"letters\"", "database = \"postgres\""]);
+        system.assert_has(&[
+            "{{sqs_url}}/000000000000/letters",
+            "\nqueue = \"letters\"",
+            "database = \"postgres\"",
+        ]);
         assert!(try_init(&files).unwrap().is_none());
     }
 }
