@@ -202,8 +202,16 @@ class Conflicts(FixCase):
 
     def test_deadlock_after_a_call_is_not_retried(self) -> None:
         up, down = transaction(ADD, call(), ADD_SECOND), transaction(ADD_SECOND, call(), ADD)
+        self.assert_fixes("LOCK_ORDER", pair(up, down), pair(up, up))
+
+    def test_call_of_a_deadlock_victim_needs_an_outbox_and_a_retry(self) -> None:
+        def orders(notify: Step) -> list[Steps]:
+            return [transaction(ADD, notify, ADD_SECOND), transaction(ADD_SECOND, notify, ADD)]
+
         each_once = f"select ({BOTH_COUNTED_TWICE}) and count(*) = 2 from interleave.calls"
-        self.assert_fixes("LOCK_ORDER", pair(up, down, each_once), pair(up, up, each_once))
+        broken = pair(*orders(call()), invariant=each_once)
+        fixed = pair(*([retry(*steps)] for steps in orders("insert into outbox default values")), invariant=each_once)
+        self.assert_fixes("OUTBOX_AND_RETRY", broken | {"preemptions": 1}, with_relay(fixed) | {"preemptions": 1})
 
     def test_deadlock_in_one_order(self) -> None:
         upgrade = transaction("select pg_advisory_xact_lock_shared(1)", LOCK, ADD)

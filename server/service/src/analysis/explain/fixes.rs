@@ -84,6 +84,7 @@ impl<'a> Case<'_, 'a> {
             Pattern::LockUpgrade => self.for_weak_lock(*self.cause.steps.first()?),
             Pattern::RefusedLock => self.for_weak_lock(*self.cause.steps.get(1)?),
             Pattern::IgnoredRowCount => Some(registry::CHECK_ROW_COUNT),
+            Pattern::Damage(_) if self.gives_up_after_abort() => Some(registry::OUTBOX_AND_RETRY),
             Pattern::Damage(damage) => Some(atomicity::for_damage(self.history, damage, candidate)),
             Pattern::ChangingKey => Some(registry::SAME_KEY),
             Pattern::UnflushedPublish | Pattern::LatePublish => Some(registry::AWAIT_PUBLISH),
@@ -231,6 +232,15 @@ impl<'a> Case<'_, 'a> {
                 .iter()
                 .filter(has_lasted)
                 .all(|effect| history.sql(effect.step).shape() == history.sql(write).shape())
+        })
+    }
+
+    /// Whether a deadlock or a serialization failure ended the work. An outbox alone would leave it undone.
+    fn gives_up_after_abort(&self) -> bool {
+        let history = self.history;
+        self.cause.steps.iter().any(|step| {
+            matches!(history.error_code(*step), Some("40001" | "40P01"))
+                && history.after(*step).iter().all(|later| history.changes(*later).is_empty())
         })
     }
 

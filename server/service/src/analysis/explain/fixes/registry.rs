@@ -103,6 +103,11 @@ pub const LOCK_ORDER_OR_RETRY: Fix =
         .recipe("row-locks");
 pub const RETRY_DEADLOCK: Fix = fix("retry the whole transaction after error 40P01.");
 pub const RETRY_SERIALIZATION: Fix = fix("retry the whole transaction after error 40001.");
+pub const OUTBOX_AND_RETRY: Fix = fix(
+    "replace the call or publish with an outbox row, and retry the whole transaction after error 40001 or \
+     40P01. Relay the row with a fixed id, by which receivers drop repeats.",
+)
+.recipe("outbox");
 pub const KEEP_RETRYING: Fix = fix("after a conflict, read again and retry until the write succeeds.");
 
 // Locks and claims that outlive their holder
