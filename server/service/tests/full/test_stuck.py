@@ -1,6 +1,6 @@
 """Work that is stuck: a row that blocks an outbox, and locks in Redis that are taken in opposite orders."""
 
-from harness import BROKEN, Table
+from harness import BROKEN, LONG_SEARCH, Table
 from scripted import (
     ADD,
     ScriptedCase,
@@ -97,6 +97,16 @@ class Deadlocks(ScriptedCase):
     def test_short_lock_expires(self) -> None:
         file = lockers(locked("a", "b", milliseconds=500), locked("b", "a", milliseconds=500))
         self.assert_holds(file | {"preemptions": 1})
+
+    def test_locker_that_gives_up_within_the_grace_period_holds(self) -> None:
+        def patient(first: str, second: str) -> list[Step]:
+            # The tries take about 20 s.
+            inner = attempt(1, take_lock(second, tries=700), in_redis(f"DEL {second}"))
+            return [take_lock(first), inner, in_redis(f"DEL {first}"), ADD]
+
+        file = lockers(patient("a", "b"), patient("b", "a"))
+        report = self.assert_holds(file | {"preemptions": 1}, "--grace", "600", *LONG_SEARCH)
+        self.assertIn("the timeout of that lock", " ".join(report["notes"]))
 
     def test_locker_that_backs_off_holds(self) -> None:
         backs_off = [take_lock("b"), attempt(1, take_lock("a", tries=8), in_redis("DEL a")), in_redis("DEL b"), ADD]
