@@ -109,11 +109,27 @@ impl World {
         }
         let is_starting = self.cast.processes().any(|process| self.rig.router.phase(process) != Phase::Ready);
         self.rig.run_free(Duration::ZERO).await?;
-        if !is_answered(&self.rig) || is_starting || self.rig.fleet.first_exit().is_some() {
+        let is_fetching = self.renew_fetches().await?;
+        if !is_answered(&self.rig) || !is_fetching || is_starting || self.rig.fleet.first_exit().is_some() {
             self.rig.restarts.request();
             return self.reset().await;
         }
         self.rig.quiesce().await.map(drop)
+    }
+
+    /// Makes Kafka consumers fetch again, since a client discards the answer to a fetch that it sent before a
+    /// seek. Returns false if one does not, as when it has paused its partition.
+    async fn renew_fetches(&mut self) -> Result<bool, Failure> {
+        for process in self.cast.processes() {
+            if self.rig.brokers.ask(|broker| broker.may_seek(process)) {
+                self.rig.brokers.change(|broker| broker.expect_fetch(process));
+                let has_fetched = |rig: &Rig| !rig.brokers.ask(|broker| broker.owes_fetch(process));
+                if !self.rig.wait_until(waits::QUIESCE, has_fetched).await? {
+                    return Ok(false);
+                }
+            }
+        }
+        Ok(true)
     }
 
     /// Kills all processes and restores the saved state. Every later operation is held for the sampler.
