@@ -53,8 +53,9 @@ impl Delay {
         if time < DELAY_MIN || state.timing.delays.0.len() >= CACHED_MAX {
             return;
         }
-        let last = match state.record.steps().iter().rfind(|step| step.actor == actor).map(|step| &step.body)
-        {
+        let mut own = state.record.steps().iter().filter(|step| step.actor == actor);
+        let last = own.rfind(|step| step.statement().is_none_or(|statement| !statement.is_implicit));
+        let last = match last.map(|step| &step.body) {
             Some(StepBody::Broker(step)) if step.is_delivery() => "a message arrives".to_owned(),
             Some(StepBody::Broker(_)) => "a publish or an acknowledgement".to_owned(),
             Some(StepBody::Fault(_)) | None => "a fault".to_owned(),
