@@ -113,6 +113,8 @@ impl Deliveries {
             state.rig.await_idle(process).await?;
         }
         state.rig.brokers.change(|broker| broker.expect_fetch(process));
+        // Handlers rarely fail in the warm-up runs, so a silent one there is probably at work in another thread.
+        let time_to_delete = if state.timing.is_warm { DELETE } else { DELETE.max(state.timeout()) };
         let (since, mut pause) = (Instant::now(), DISMISS_PAUSE);
         while !watch.wait_or(state.rig, pause, has_ended).await? {
             let has_fetched = !state.rig.brokers.ask(|broker| broker.owes_fetch(process));
@@ -120,7 +122,7 @@ impl Deliveries {
                 Some(Debt::Commit) if has_fetched && since.elapsed() > AUTO_COMMIT => {
                     return learn_timer(state, process);
                 }
-                Some(Debt::Delete) if since.elapsed() > DELETE => return Ok(()),
+                Some(Debt::Delete) if since.elapsed() > time_to_delete => return Ok(()),
                 Some(Debt::Ack) => state.timeout(),
                 _ => state.timeout() + POLL_ALLOWANCE,
             };

@@ -1,6 +1,6 @@
 """Code that waits by itself: it pauses a partition, buffers records, sleeps, or is patient with a lock."""
 
-from consumers import KAFKA, PAYMENTS, ConsumerCase, credit
+from consumers import KAFKA, PAYMENTS, SQS, ConsumerCase, credit
 from harness import HOLDS, Table, python
 from scripted import ADD, ScriptedCase, one, scripted, sleep
 
@@ -39,6 +39,14 @@ class Buffers(ConsumerCase):
 
     def test_buffered_record_is_not_missed(self) -> None:
         self.assertNotIn("Unconfirmed", self.expect(HOLDS, self.credits(messages=2)).stderr)
+
+
+class Threads(ConsumerCase):
+    command = python("full/brokers/with_slow_thread.py")
+    broker = SQS
+
+    def test_slow_handler_keeps_its_message(self) -> None:
+        self.assert_holds(self.credits(copies=2))
 
 
 class Sleeps(ScriptedCase):
