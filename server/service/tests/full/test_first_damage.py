@@ -6,6 +6,7 @@ from proofs import FixCase
 from scripted import (
     Step,
     Steps,
+    ask,
     attempt,
     branch,
     checked_call,
@@ -46,6 +47,8 @@ SHIP_ONCE = transaction(
     )
 )
 PUBLISH = send("orders")
+ENQUEUE = in_redis("RPUSH jobs %(id)s")
+REDIS = {"REDIS_URL": "{{redis_url}}"}
 WITH_OUTBOX: Steps = [NEW_ID, *transaction(ORDER, TO_OUTBOX)]
 WITH_KEY_AND_OUTBOX: Steps = [
     NEW_ID,
@@ -103,6 +106,11 @@ def consumer(*steps: Step) -> Table:
     }
 
 
+def redis_consumer(step: Step) -> Table:
+    pop: Steps = [
+    return worker([*pop, step, in_redis("LPOP taken")], "shipper", 1, **REDIS)
+
+
 def consumed(*steps: Step, invariant: str = ANNOUNCED) -> Table:
     return shop(
         invariant=invariant,
@@ -140,6 +148,16 @@ class FalseEvents(FixCase):
             "delete from job",
         )
         self.assert_false_event(shop(worker=[worker(job, "job", 1, **AMQP)]))
+
+    def test_job_that_only_updates(self) -> None:
+        job = transaction(need("select from orders where id = ''"), NEW_ID, "update orders set id = %(id)s", PUBLISH)
+        setup = {"sql": f"{TABLES} insert into orders values ('')"}
+        self.assert_false_event(shop(worker=[worker(job, "job", 1, **AMQP)], setup=setup))
+
+    def test_call_to_another_service(self) -> None:
+        services = [{"name": "shop", **service(DEPOT="{{service:depot}}")}, {"name": "depot", **service()}]
+        client = one(NEW_ID, *transaction(ORDER, ask("DEPOT", SHIP)))
+        self.assert_gets("CALL_FROM_OUTBOX", shop(client, invariant=SHIPPED, service=services))
 
     def test_rollback_and_constraint(self) -> None:
         for end, outcome in (
@@ -198,22 +216,15 @@ class FalseEvents(FixCase):
         )
 
     def test_redis(self) -> None:
-        redis = {"REDIS_URL": "{{redis_url}}"}
-        pop: Steps = [
             in_redis("BLMOVE jobs taken LEFT LEFT 0"),
             "select convert_from(%(reply)s, 'utf8') as id",
         ]
-        client = one(NEW_ID, *transaction(ORDER, in_redis("RPUSH jobs %(id)s")))
+        client = one(NEW_ID, *transaction(ORDER, ENQUEUE))
         for fault, ship in (
             ("crash", SHIP),
             (None, branch("select id from orders where id = %(id)s", then=[SHIP])),
         ):
-            keys: Table = {
-                "service": service(**redis),
-                "worker": [
-                    worker([*pop, ship, in_redis("LPOP taken")], "shipper", 1, **redis)
-                ],
-            }
+            keys: Table = {"service": service(**REDIS), "worker": [redis_consumer(ship)]}
             self.assert_false_event(
                 shop(client, invariant=SHIPPED, fault=fault, **keys)
             )
@@ -322,6 +333,11 @@ class Scenes(FixCase):
                 "CONSUME_ONCE",
                 file | {"worker": [relay(send("events")), consumer(SHIP)]},
             )
+
+    def test_relay_crash_with_redis(self) -> None:
+        job: Steps = [need("select id from outbox"), ENQUEUE, "delete from outbox"]
+        workers = [worker(job, "relay", 1, **REDIS), redis_consumer(SHIP)]
+        self.assert_gets("CONSUME_ONCE", shop(one(*WITH_KEY_AND_OUTBOX), invariant=SHIPPED, worker=workers))
 
     def test_retried_request(self) -> None:
         for fault in "lost-response", "crash":

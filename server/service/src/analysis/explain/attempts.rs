@@ -16,6 +16,8 @@ use crate::step::{ActorKind, Fault, Step, StepBody};
 
 /// The most operations of one run that are examined.
 const OPERATIONS_MAX: usize = 500;
+/// The shortest value that ties a job's update to its event. A shorter one may match by chance.
+const VALUE_BYTES_MIN: usize = 4;
 /// The Redis commands that pass a message on, whether or not the test has its consumer.
 const REDIS_PUBLISHES: [&str; 4] = ["LPUSH", "RPUSH", "XADD", "PUBLISH"];
 
@@ -138,8 +140,13 @@ pub fn adds_a_row(changes: &[RowChange]) -> bool {
 /// The operations of the attempt that `step` belongs to, without a poller's claims and marks.
 fn work_of<'a>(history: &History<'a>, steps: &'a [Step], step: usize, is_poller: bool) -> Vec<Operation<'a>> {
     let (mut work, own) = (operations(history, steps), scope(steps, step));
-    work.retain(|one| !is_poller || one.kind != Kind::Write || adds_a_row(one.changes));
     work.retain(|one| scope(steps, one.step) == own);
+    // An update is more than a mark if the job also sends its new value.
+    let sent = work.iter().filter(|one| one.kind != Kind::Write).flat_map(|one| tokens(&one.content));
+    let sent: HashSet<String> =
+        sent.filter(|value| value.len() >= VALUE_BYTES_MIN).map(str::to_owned).collect();
+    let is_sent = |one: &Operation| tokens(&one.content).any(|value| sent.contains(value));
+    work.retain(|one| !is_poller || one.kind != Kind::Write || adds_a_row(one.changes) || is_sent(one));
     work
 }
 
