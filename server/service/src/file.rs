@@ -253,6 +253,8 @@ pub struct Launch {
     pub has_no_database: bool,
     /// The hard-coded port of a process that ignores the port assigned to it.
     pub fixed_port: Option<u16>,
+    /// Further hard-coded ports, as for metrics, which the guard moves to free ones.
+    pub other_ports: Vec<u16>,
     /// SQL that releases expired jobs in the process's queue.
     pub reaper: Option<Located>,
 }

@@ -10,7 +10,7 @@ mod sockets;
 mod unix_sockets;
 
 use std::cell::{Ref, RefCell};
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::net::SocketAddr;
 use std::path::Path;
@@ -67,8 +67,8 @@ pub trait Policy {
     /// Decides a `connect` to `peer`. Also called for UDP sockets, but those are never redirected.
     fn decide(&self, peer: &Peer) -> Decision;
 
-    /// The fixed port that the command tries to bind, and the port that it gets instead.
-    fn moved_port(&self) -> Option<(u16, u16)>;
+    /// Maps each fixed port that the command tries to bind to the port that it gets instead.
+    fn moved_ports(&self) -> BTreeMap<u16, u16>;
 
     /// Records that the connection from `source` was redirected, and was meant for `destination`.
     fn note_redirect(&self, source: SocketAddr, destination: SocketAddr);

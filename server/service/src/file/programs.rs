@@ -13,8 +13,20 @@ use super::{DeclaredDatabase, Launch, Located, Parts, Read, Service, Worker, err
 use crate::limits::{DATABASES_MAX, SERVICE_PROCESSES_MAX, SERVICES_MAX, SESSIONS_MAX};
 
 const START_SECONDS: usize = 30;
-const SERVICE_KEYS: [&str; 9] =
-    ["name", "command", "env", "port", "ready", "processes", "reaper", "start_seconds", "database"];
+/// Each start of a process looks for a free port for each of its `other_ports`.
+const OTHER_PORTS_MAX: usize = 16;
+const SERVICE_KEYS: [&str; 10] = [
+    "name",
+    "command",
+    "env",
+    "port",
+    "other_ports",
+    "ready",
+    "processes",
+    "reaper",
+    "start_seconds",
+    "database",
+];
 const DATABASE_KEYS: [&str; 5] = ["name", "command", "sql_file", "sql", "cache"];
 /// The default name of a `[service]`.
 const SERVICE_NAME: &str = "service";
@@ -90,9 +102,18 @@ impl Declared {
             database: self.database(table)?.or(self.databases.iter().position(|known| known == name)),
             has_no_database: table.get("database").is_some_and(|value| value.is_false()),
             fixed_port: table.number("port", 1..=u16::MAX.into())?.map(|port| port as u16),
+            other_ports: other_ports(table)?,
             reaper: table.get("reaper").map(|value| value.located()).transpose()?,
         })
     }
+}
+
+fn other_ports(table: &Table<'_>) -> Result<Vec<u16>, ScriptError> {
+    let ports = table.items("other_ports")?;
+    if let Some(excess) = ports.get(OTHER_PORTS_MAX) {
+        return Err(excess.expected(&format!("at most {OTHER_PORTS_MAX} ports")));
+    }
+    ports.iter().map(|port| Ok(port.number(1..=u16::MAX.into())? as u16)).collect()
 }
 
 fn service_tables<'a>(top: &Top<'a>) -> Result<Vec<Table<'a>>, ScriptError> {
@@ -187,7 +208,8 @@ pub fn count_processes(file: &mut Parts) -> Result<(), ScriptError> {
 }
 
 pub fn workers(top: &Top<'_>, declared: &Declared, names: &mut Names) -> Result<Vec<Worker>, ScriptError> {
-    let keys = ["name", "command", "env", "copies", "reaper", "port", "start_seconds", "database"];
+    let keys =
+        ["name", "command", "env", "copies", "reaper", "port", "other_ports", "start_seconds", "database"];
     let mut workers = Vec::new();
     for table in top.list("worker", "[[worker]]", &keys)? {
         let copies = table.number("copies", 1..=SESSIONS_MAX)?.unwrap_or(1);

@@ -78,7 +78,7 @@ fn filtered<T: Send>(
 /// Spawns `command` under `policy`, which applies until all its processes exit or its token is cancelled.
 pub fn spawn(command: &mut Command, policy: Rc<dyn Policy>) -> io::Result<Child> {
     let runtime = tokio::runtime::Handle::current();
-    let (listener, child) = filtered(policy.moved_port().is_some(), || {
+    let (listener, child) = filtered(!policy.moved_ports().is_empty(), || {
         let _context = runtime.enter();
         command.spawn()
     })?;
@@ -151,7 +151,7 @@ fn decide(listener: &Listener, call: &Call, policy: &dyn Policy) -> io::Result<A
     Ok(answer)
 }
 
-/// Handles an intercepted `bind`: if it asks for the remapped port, binds to the substitute port instead.
+/// Handles an intercepted `bind`: if it asks for a remapped port, binds to the substitute port instead.
 fn move_port(
     listener: &Listener,
     call: &Call,
@@ -160,14 +160,12 @@ fn move_port(
     policy: &dyn Policy,
 ) -> io::Result<Answer> {
     let descriptor = PathBuf::from(format!("/proc/{}/fd/{}", call.thread, call.socket));
-    let address = match (asked, policy.moved_port()) {
-        (Peer::Tcp(asked), Some((from, to))) if asked.port() == from && may_be_tcp(&descriptor) => {
-            match asked.ip() {
-                IpAddr::V4(ip) if is_v6 => SocketAddr::from((ip.to_ipv6_mapped(), to)),
-                ip => SocketAddr::new(ip, to),
-            }
-        }
-        _ => return Ok(Answer::Continue),
+    let Peer::Tcp(asked) = asked else { return Ok(Answer::Continue) };
+    let moved = policy.moved_ports().get(&asked.port()).copied().filter(|_| may_be_tcp(&descriptor));
+    let address = match (asked.ip(), moved) {
+        (_, None) => return Ok(Answer::Continue),
+        (IpAddr::V4(ip), Some(port)) if is_v6 => SocketAddr::from((ip.to_ipv6_mapped(), port)),
+        (ip, Some(port)) => SocketAddr::new(ip, port),
     };
     let copy = copy_of(call.thread, call.socket).ok().filter(|_| listener.is_waiting(call));
     let socket = copy.map_or_else(|| replacement(listener, call, is_v6), Ok)?;

@@ -235,7 +235,7 @@ impl Fleet {
         format!("{refusal}{hint} {output}")
     }
 
-    /// Advice for a process that has ended while its copy, or a worker, holds a port that it may need. The
+    /// Advice for a process that has ended while another holds a port that it may need. The
     /// sockets show that, whatever error the process has printed.
     pub(super) fn port_hint(&self, process: usize) -> Option<String> {
         self.exit_of(process).filter(|_| process != self.cast.setup_process())?;
@@ -243,30 +243,25 @@ impl Fleet {
         let is_printed = |port: &u16| {
             output.split(|letter: char| !letter.is_ascii_digit()).any(|number| number.parse() == Ok(*port))
         };
-        let is_movable = |owner: &usize| {
-            self.guard.decides
-                && self.cast.is_declared(*owner)
-                && self.cast.launch(&self.file, *owner).fixed_port.is_none()
+        let held_by = |other: usize| {
+            let ports = self.guard.unknown_ports(other).into_iter();
+            Vec::from_iter(ports.filter(|port| self.cast.are_twins(process, other) || is_printed(port)))
         };
-        self.cast.processes().filter(|other| *other != process).find_map(|other| {
-            let (ports, is_copy) = (self.guard.other_ports(other), self.cast.are_twins(process, other));
-            let port = ports.iter().copied().find(is_printed).or(ports.first().copied().filter(|_| is_copy))?;
-            let remedy = match [process, other].into_iter().find(is_movable).filter(|_| ports.len() == 1) {
-                Some(worker) => format!("give {} the key port = {port}", self.cast.title(worker)),
-                None if !is_copy => return None,
-                None if self.cast.is_declared(process) => "set copies = 1".to_owned(),
-                None => "set processes = 1 in the service".to_owned(),
-            };
-            Some(format!(
-                " It may need the port {port}, which another process of the test has. Set that port to 0 in env, or if \
-                 it is fixed in the code, {remedy}."
-            ))
-        })
+        let others = self.cast.processes().filter(|other| *other != process);
+        let mut ports = others.map(held_by).find(|ports| !ports.is_empty())?;
+        ports.extend(&self.cast.launch(&self.file, process).other_ports);
+        ports.sort_unstable();
+        ports.dedup();
+        let count = if self.cast.is_declared(process) { "copies" } else { "processes" };
+        Some(format!(
+            " It may need a port that another process of the test has. Give it the key other_ports = {ports:?}, and \
+             the guard moves each to a free one. Without the guard, set the port to 0 in env, or set {count} = 1."
+        ))
     }
 
-    /// A port on which a process listens, other than the one that the test gave it.
-    pub(super) fn other_port(&self, process: usize) -> Option<u16> {
-        self.guard.other_ports(process).first().copied()
+    /// A port on which a process listens, other than those that the test gave it.
+    pub(super) fn unknown_port(&self, process: usize) -> Option<u16> {
+        self.guard.unknown_ports(process).first().copied()
     }
 
     /// If a statement's SQL is invalid, as with a missing column, records the error and returns it.

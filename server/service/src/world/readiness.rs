@@ -136,7 +136,7 @@ impl Readiness {
             None if self.listening_since.is_some() => {
                 format!("{title} did not answer GET {path} within {seconds} s.")
             }
-            None if let Some(port) = rig.fleet.other_port(process) => format!(
+            None if let Some(port) = rig.fleet.unknown_port(process) => format!(
                 "{title} did not listen on PORT within {seconds} s, but on {port}. If it serves HTTP there, give it the \
                  key port = {port}. If it only starts slowly, raise start_seconds."
             ),

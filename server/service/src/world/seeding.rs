@@ -100,6 +100,7 @@ impl Seeder<'_> {
             database: Some(database),
             has_no_database: false,
             fixed_port: None,
+            other_ports: Vec::new(),
             reaper: None,
         };
         self.rig.spawn_as(process, &launch)?;

@@ -5,9 +5,10 @@ import shlex
 import subprocess
 import sys
 
+import tomllib
 from consumers import AMQP, KAFKA, SQS, ConsumerCase, texts
 from development import free_port
-from harness import HOLDS, LONG_SEARCH, UNDECIDED, Table, python
+from harness import BAD_FILE, HOLDS, LONG_SEARCH, UNDECIDED, Table, python
 from proofs import QUICK
 from scripted import (
     ADD,
@@ -40,10 +41,10 @@ def relays(program: Table) -> Table:
     return scripted(worker=[program], sql=OUTBOX, invariant=COUNTED_ONCE, **QUICK)
 
 
-def printed_key(text: str) -> Table:
-    found = re.search(r"(port|processes|copies) = (\d+)", text)
+def printed_key(text: str, name: str) -> Table:
+    found = re.search(rf"\b{name} = (\d+|\[.*?\])", text)
     assert found, text
-    return {found[1]: int(found[2])}
+    return tomllib.loads(found[0])
 
 
 class AckCase(ConsumerCase):
@@ -104,38 +105,48 @@ class Copies(ScriptedCase):
         file = relays(program) | {"service": service(), "session": [one("select from outbox")]}
         text = self.expect(UNDECIDED, file).stdout
         self.assertIn("duplicate key", text)
-        self.assert_holds(file | {"worker": [program | printed_key(text)]}, *LONG_SEARCH)
+        self.assert_holds(file | {"worker": [program | printed_key(text, "copies")]}, *LONG_SEARCH)
 
 
 def with_ports(command: str, *ports: int) -> str:
-    """The command also listens on these ports, and ends without a word if one is taken."""
+    """The command also listens on these ports and connects to them. It ends without a word if one is taken."""
     code = f"""import os, socket, sys
 try:
     listeners = [socket.create_server(("127.0.0.1", port)) for port in {ports}]
 except OSError:
     sys.exit(1)
+for port, listener in zip({ports}, listeners):
+    with socket.create_connection(("127.0.0.1", port)):
+        listener.accept()
 os.system({command!r})"""
     return shlex.join([sys.executable, "-c", code])
 
 
 class Ports(ScriptedCase):
-    def assert_remedy(self, program: Table, remedy: Table) -> None:
-        self.assertEqual(printed_key(self.assert_refused(scripted(two(ADD), service=program))), remedy)
-        self.assert_holds(scripted(two(ADD), service=program | remedy | {"start_seconds": 60}, **QUICK))
+    def assert_remedy(self, program: Table, key: str, *flags: str) -> None:
+        remedy = printed_key(self.expect(BAD_FILE, scripted(two(ADD), service=program), *flags).stderr, key)
+        self.assert_holds(scripted(two(ADD), service=program | remedy | {"start_seconds": 60}, **QUICK), *flags)
 
-    def test_second_port_of_a_service_needs_one_process(self) -> None:
-        self.assert_remedy({"command": with_ports(SERVICE, free_port())}, {"processes": 1})
+    def test_second_port_of_a_service_is_moved(self) -> None:
+        self.assert_remedy({"command": with_ports(SERVICE, free_port())}, "other_ports")
+
+    def test_second_port_without_the_guard_needs_one_process(self) -> None:
+        self.assert_remedy({"command": with_ports(SERVICE, free_port())}, "processes", "--no-guard")
 
     def test_only_port_of_a_service_is_moved(self) -> None:
-        port = free_port()
-        self.assert_remedy({"command": f"PORT={port} {SERVICE}", "start_seconds": 15}, {"port": port})
+        self.assert_remedy({"command": f"PORT={free_port()} {SERVICE}", "start_seconds": 15}, "port")
 
-    def test_worker_keeps_its_copies_if_it_has_one_port(self) -> None:
-        port = free_port()
-        for ports, remedy in [([port], {"port": port}), ([port, free_port()], {"copies": 1})]:
-            program = worker(relay_job("for update skip locked"), copies=2) | {"command": with_ports(WORKER, *ports)}
-            self.assertEqual(printed_key(self.assert_refused(relays(program))), remedy)
-            self.assert_holds(relays(program | remedy) | {"faults": ["crash"], "preemptions": 1}, *LONG_SEARCH)
+    def test_ports_of_a_worker_are_moved_at_each_start(self) -> None:
+        command = with_ports(WORKER, free_port(), free_port())
+        program = worker(relay_job("for update skip locked"), copies=2) | {"command": command}
+        message = self.assert_refused(relays(program))
+        for key, flags in [("other_ports", []), ("copies", ["--no-guard"])]:
+            file = relays(program | printed_key(message, key)) | {"faults": ["crash"], "preemptions": 1}
+            self.assert_holds(file, *flags, *LONG_SEARCH)
+
+    def test_other_ports_must_be_a_short_list_of_ports(self) -> None:
+        for ports in (9090, [0], [65536], ["metrics"], list(range(1, 18))):
+            self.assert_refused(scripted(two(ADD), service=service() | {"other_ports": ports}), "other_ports must be")
 
 
 class Hosts(ScriptedCase):

@@ -165,8 +165,8 @@ impl Guard {
         self.seen.borrow_mut().starts.insert(process, (ports, members));
     }
 
-    /// The ports on which a process listens, other than the one that the test gave it.
-    pub fn other_ports(&self, process: usize) -> Vec<u16> {
+    /// The ports on which a process listens, other than those that the test gave it.
+    pub fn unknown_ports(&self, process: usize) -> Vec<u16> {
         let seen = self.seen.borrow();
         let Some((given, members)) = seen.starts.get(&process) else { return Vec::new() };
         members.ports().into_iter().filter(|port| !given.contains(port)).collect()

@@ -131,8 +131,9 @@ impl Slot {
 
     /// The process's own port, and the ports of all proxies and stubs that serve it.
     pub fn port_numbers(&self) -> Vec<u16> {
+        let moved = self.redirector.iter().flat_map(|redirector| redirector.moved_ports().into_values());
         let redirected = self.redirector.iter().map(|redirector| redirector.port());
-        let ports = self.server_ports.values().copied().chain(redirected);
+        let ports = self.server_ports.values().copied().chain(redirected).chain(moved);
         let ports = ports.chain(self.http_ports.iter().map(|http| http.port));
         ports.chain([self.outside_port, self.address().port()]).collect()
     }
@@ -227,6 +228,8 @@ impl Slot {
         let command = fill(&launch.command.text, &variables);
         if let Some(redirector) = &self.redirector {
             redirector.moved_port.set(launch.fixed_port.zip(Some(self.address().port())));
+            let moved = launch.other_ports.iter().map(|port| free_port().map(|free| (*port, free)));
+            redirector.other_ports.replace(moved.collect::<io::Result<_>>()?);
         }
         let policy = self.redirector.clone().map(|redirector| redirector as Rc<dyn Policy>);
         let process =

@@ -22,8 +22,8 @@ pub fn of_output(output: &str, is_guarded: bool) -> Option<&'static str> {
     } else if has_any(output, &TAKEN_PORT_ERRORS) {
         Some(
             "Its copies run side by side, so it must listen on PORT; set any second port, as for metrics, to 0 in env. \
-             If that port is fixed in its code, set processes = 1 in a service or copies = 1 in a worker, and stop any \
-             other program that has the port.",
+             If that port is fixed in its code, list it in other_ports. Without the guard, set processes = 1 in a \
+             service or copies = 1 in a worker.",
         )
     } else if is_guarded && has_any(output, &UNCONNECTED_ERRORS) {
         Some(

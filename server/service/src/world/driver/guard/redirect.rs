@@ -13,7 +13,7 @@
 //! The first bytes decide, and not the port, because development servers listen anywhere.
 
 use std::cell::{Cell, RefCell};
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::Path;
@@ -53,6 +53,8 @@ pub struct Redirector {
     supervision: RefCell<CancellationToken>,
     /// The fixed port that the process tries to bind, and the free port that it gets instead.
     pub moved_port: Cell<Option<(u16, u16)>>,
+    /// The free port that the process gets for each of its `other_ports`.
+    pub other_ports: RefCell<BTreeMap<u16, u16>>,
 }
 
 fn kind_by_port(port: u16) -> Option<ServerKind> {
@@ -79,6 +81,7 @@ impl Redirector {
             relays: Rc::default(),
             supervision: RefCell::default(),
             moved_port: Cell::default(),
+            other_ports: RefCell::default(),
         });
         let own = Rc::clone(&redirector);
         redirector
@@ -112,6 +115,11 @@ impl Redirector {
             kind.name(),
             kind.placeholder()
         ));
+    }
+
+    /// Where the process listens in place of `address`. A gRPC gateway, for one, connects to its own process.
+    fn own_moved_port(&self, address: SocketAddr) -> Option<u16> {
+        self.other_ports.borrow().get(&address.port()).copied().filter(|_| is_local(address))
     }
 
     /// Whether a process under test listens on `address`.
@@ -286,6 +294,7 @@ impl Policy for Redirector {
     fn decide(&self, peer: &Peer) -> Decision {
         match peer {
             Peer::Tcp(address) if self.servers.is_down(*address) => Decision::Refuse,
+            Peer::Tcp(address) if let Some(port) = self.own_moved_port(*address) => Decision::Redirect(port),
             Peer::Tcp(address) if self.passes(*address, peer) => Decision::Allow,
             Peer::Tcp(_) => Decision::Redirect(self.port()),
             Peer::Unix(_) if self.guard().seen.borrow().passing.contains(peer) => Decision::Allow,
@@ -305,11 +314,14 @@ impl Policy for Redirector {
         }
     }
 
-    fn moved_port(&self) -> Option<(u16, u16)> {
-        self.moved_port.get()
+    fn moved_ports(&self) -> BTreeMap<u16, u16> {
+        self.other_ports.borrow().clone().into_iter().chain(self.moved_port.get()).collect()
     }
 
     fn note_redirect(&self, source: SocketAddr, destination: SocketAddr) {
+        if self.own_moved_port(destination).is_some() {
+            return;
+        }
         let mut destinations = self.destinations.borrow_mut();
         if destinations.len() >= CACHED_MAX {
             destinations.clear();
