@@ -34,10 +34,7 @@ def consume_queue(url: str) -> None:
     pika = importlib.import_module("pika")
     channel = pika.BlockingConnection(pika.URLParameters(url)).channel()
     channel.queue_declare("dead")
-    channel.queue_declare(
-        "events",
-        arguments={"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"},
-    )
+    channel.queue_declare("events", arguments={"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"})
     channel.basic_qos(prefetch_count=1)
     for method, _, body in channel.consume("events"):
         fate = handle(body)
@@ -51,9 +48,7 @@ def consume_topic(brokers: str) -> None:
     kafka = importlib.import_module("confluent_kafka")
     common = {"bootstrap.servers": brokers}
     producer = kafka.Producer(common) if "ATTEMPTS" in os.environ else None
-    consumer = kafka.Consumer(
-        common | {"group.id": "view", "enable.auto.commit": False}
-    )
+    consumer = kafka.Consumer(common | {"group.id": "view", "enable.auto.commit": False})
     consumer.subscribe(["events"])
     while True:
         message = consumer.poll(1.0)
@@ -61,9 +56,7 @@ def consume_topic(brokers: str) -> None:
             continue
         fate = handle(message.value())
         if fate == "again":
-            consumer.seek(
-                kafka.TopicPartition("events", message.partition(), message.offset())
-            )
+            consumer.seek(kafka.TopicPartition("events", message.partition(), message.offset()))
             continue
         if fate == "dead" and producer:
             producer.produce("dead", message.value())
