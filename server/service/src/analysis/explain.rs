@@ -38,7 +38,7 @@ mod transcript;
 
 use std::cmp::Reverse;
 
-pub use attempts::{end_of_attempt, repeats_as_much};
+pub use attempts::{end_of_attempt, repeats_the_same};
 pub use cells::changed_cells;
 use history::History;
 pub use lateness::may_be_late;

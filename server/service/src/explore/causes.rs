@@ -5,7 +5,7 @@ use super::evaluator::RunEvaluator;
 use super::findings::Finding;
 use super::moved_faults::play_with_fault_after;
 use super::schedule::Schedule;
-use crate::analysis::explain::{CauseTest, causes, early_message, repeats_as_much};
+use crate::analysis::explain::{CauseTest, causes, early_message, repeats_the_same};
 use crate::file::FaultKind;
 use crate::run::{Halt, Reading};
 
@@ -135,7 +135,7 @@ impl<'f> CauseSearch<'f> {
                     .iter()
                     .all(|run| !run.record.is_aborted() && !run.breaks_any(&self.broken))
                     && (!checks_all || control.ending.broken() == faultless.ending.broken())
-                    && (!must_repeat || repeats_as_much(&evidence, control.record.steps())));
+                    && (!must_repeat || repeats_the_same(&evidence, control.record.steps())));
             }
             CauseTest::None => Vec::new(),
         };

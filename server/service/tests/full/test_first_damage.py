@@ -40,20 +40,12 @@ ORDER_IS_NEW = f"{ORDER} on conflict do nothing returning id"
 TO_OUTBOX = "insert into outbox values (%(id)s)"
 KEY_IS_NEW = "insert into seen values ('key') on conflict do nothing returning 1"
 SHIP = "insert into shipment values (%(id)s)"
-SHIP_ONCE = transaction(
-    branch(
-        "insert into seen values (%(id)s) on conflict do nothing returning id",
-        then=[SHIP],
-    )
-)
+SHIP_ONCE = transaction(branch("insert into seen values (%(id)s) on conflict do nothing returning id", then=[SHIP]))
 PUBLISH = send("orders")
 ENQUEUE = in_redis("RPUSH jobs %(id)s")
 REDIS = {"REDIS_URL": "{{redis_url}}"}
 WITH_OUTBOX: Steps = [NEW_ID, *transaction(ORDER, TO_OUTBOX)]
-WITH_KEY_AND_OUTBOX: Steps = [
-    NEW_ID,
-    *transaction(branch(KEY_IS_NEW, then=[ORDER, TO_OUTBOX])),
-]
+WITH_KEY_AND_OUTBOX: Steps = [NEW_ID, *transaction(branch(KEY_IS_NEW, then=[ORDER, TO_OUTBOX]))]
 
 
 def orders_equal(ids: str) -> str:
@@ -66,31 +58,15 @@ ONE_ORDER = "select count(*) = 1 from orders"
 ONE_ANNOUNCED = f"select ({ONE_ORDER}) and ({ANNOUNCED})"
 
 
-def shop(
-    *sessions: Table,
-    invariant: str = ANNOUNCED,
-    fault: str | None = "crash",
-    **keys: object,
-) -> Table:
-    file = scripted(
-        *sessions,
-        sql=TABLES,
-        invariant=invariant,
-        faults=[fault] if fault else [],
-        preemptions=1,
-    )
+def shop(*sessions: Table, invariant: str = ANNOUNCED, fault: str | None = "crash", **keys: object) -> Table:
+    file = scripted(*sessions, sql=TABLES, invariant=invariant, faults=[fault] if fault else [], preemptions=1)
     return file | ({"service": service(**AMQP)} if sessions else {}) | keys
 
 
 def relay(publish: Step) -> Table:
     """A correct relay, which publishes inside its transaction."""
     poll = need("select id from outbox limit 1 for update skip locked")
-    return worker(
-        transaction(poll, publish, "delete from outbox where id = %(id)s"),
-        "relay",
-        1,
-        **AMQP,
-    )
+    return worker(transaction(poll, publish, "delete from outbox where id = %(id)s"), "relay", 1, **AMQP)
 
 
 def relayed(file: Table, publish: Step = PUBLISH) -> Table:
@@ -99,24 +75,16 @@ def relayed(file: Table, publish: Step = PUBLISH) -> Table:
 
 def consumer(*steps: Step) -> Table:
     """Consumes the queue `events`."""
-    return {
-        "name": "consumer",
-        "command": python("python/steps_consumer.py"),
-        "env": environment(HANDLER=steps) | AMQP,
-    }
+    return {"name": "consumer", "command": python("python/steps_consumer.py"), "env": environment(HANDLER=steps) | AMQP}
 
 
 def redis_consumer(step: Step) -> Table:
-    pop: Steps = [
+    pop: Steps = [in_redis("BLMOVE jobs taken LEFT LEFT 0"), "select convert_from(%(reply)s, 'utf8') as id"]
     return worker([*pop, step, in_redis("LPOP taken")], "shipper", 1, **REDIS)
 
 
 def consumed(*steps: Step, invariant: str = ANNOUNCED) -> Table:
-    return shop(
-        invariant=invariant,
-        worker=[consumer(*steps)],
-        message=[{"queue": "events", "json": {"id": "a"}}],
-    )
+    return shop(invariant=invariant, worker=[consumer(*steps)], message=[{"queue": "events", "json": {"id": "a"}}])
 
 
 class FalseEvents(FixCase):
@@ -132,21 +100,13 @@ class FalseEvents(FixCase):
         self.assert_false_event(shop(two(NEW_ID, PUBLISH, ORDER)))
 
     def test_without_a_retry(self) -> None:
-        self.assert_false_event(
-            shop(one(FIXED_ID, later(0.05, *transaction(ORDER, PUBLISH))))
-        )
+        self.assert_false_event(shop(one(FIXED_ID, later(0.05, *transaction(ORDER, PUBLISH)))))
 
     def test_crash_of_a_consumer(self) -> None:
         self.assert_false_event(consumed(NEW_ID, *transaction(ORDER, PUBLISH)))
 
     def test_crash_of_a_job(self) -> None:
-        job = transaction(
-            need("select id from job for update"),
-            NEW_ID,
-            ORDER,
-            PUBLISH,
-            "delete from job",
-        )
+        job = transaction(need("select id from job for update"), NEW_ID, ORDER, PUBLISH, "delete from job")
         self.assert_false_event(shop(worker=[worker(job, "job", 1, **AMQP)]))
 
     def test_job_that_only_updates(self) -> None:
@@ -160,99 +120,51 @@ class FalseEvents(FixCase):
         self.assert_gets("CALL_FROM_OUTBOX", shop(client, invariant=SHIPPED, service=services))
 
     def test_rollback_and_constraint(self) -> None:
-        for end, outcome in (
-            ("rollback", "rolled back"),
-            ("insert into seat values (1)", "23505"),
-        ):
-            file = shop(
-                one(NEW_ID, "begin", ORDER, PUBLISH, end, on_error=200), fault=None
-            )
+        for end, outcome in (("rollback", "rolled back"), ("insert into seat values (1)", "23505")):
+            file = shop(one(NEW_ID, "begin", ORDER, PUBLISH, end, on_error=200), fault=None)
             self.assertIn(outcome, self.assert_false_event(file))
 
     def test_serialization_failure(self) -> None:
         def sale(announce: Step) -> Table:
-            steps = [
-                "begin isolation level serializable",
-                NEW_ID,
-                ORDER,
-                announce,
-                "update seat set sold = sold + 1",
-            ]
+            steps = ["begin isolation level serializable", NEW_ID, ORDER, announce, "update seat set sold = sold + 1"]
             return shop(two(attempt(3, *steps, "commit")), fault=None)
 
-        self.assertIn(
-            "40001",
-            self.assert_fixes("OUTBOX", sale(PUBLISH), relayed(sale(TO_OUTBOX)))[
-                "cause"
-            ],
-        )
+        self.assertIn("40001", self.assert_fixes("OUTBOX", sale(PUBLISH), relayed(sale(TO_OUTBOX)))["cause"])
 
     def test_write_that_changes_no_row(self) -> None:
         take = "update seat set sold = 1 where sold = 0 returning sold"
-        broken = shop(
-            two(NEW_ID, PUBLISH, *transaction(branch(take, then=[ORDER]))), fault=None
-        )
-        fixed = shop(
-            two(NEW_ID, *transaction(branch(take, then=[ORDER, TO_OUTBOX]))), fault=None
-        )
+        broken = shop(two(NEW_ID, PUBLISH, *transaction(branch(take, then=[ORDER]))), fault=None)
+        fixed = shop(two(NEW_ID, *transaction(branch(take, then=[ORDER, TO_OUTBOX]))), fault=None)
         self.assert_fixes("OUTBOX_IF_CHANGED", broken, relayed(fixed))
 
     def test_consumer_reads_before_the_commit(self) -> None:
         ships = consumer(branch("select id from orders where id = %(id)s", then=[SHIP]))
         client = one(FIXED_ID, *transaction(ORDER, send("events")))
-        self.assert_gets(
-            "OUTBOX", shop(client, invariant=SHIPPED, fault=None, worker=[ships])
-        )
+        self.assert_gets("OUTBOX", shop(client, invariant=SHIPPED, fault=None, worker=[ships]))
 
     def test_true_event_that_comes_twice(self) -> None:
         def file(announce: Step, *ship: Step) -> Table:
             client = one(FIXED_ID, *transaction(branch(ORDER_IS_NEW, then=[announce])))
             return shop(client, invariant=SHIPPED, worker=[consumer(*ship)])
 
-        self.assert_fixes(
-            "OUTBOX",
-            file(send("events"), SHIP),
-            relayed(file(TO_OUTBOX, *SHIP_ONCE), send("events")),
-        )
+        self.assert_fixes("OUTBOX", file(send("events"), SHIP), relayed(file(TO_OUTBOX, *SHIP_ONCE), send("events")))
 
     def test_redis(self) -> None:
-            in_redis("BLMOVE jobs taken LEFT LEFT 0"),
-            "select convert_from(%(reply)s, 'utf8') as id",
-        ]
         client = one(NEW_ID, *transaction(ORDER, ENQUEUE))
-        for fault, ship in (
-            ("crash", SHIP),
-            (None, branch("select id from orders where id = %(id)s", then=[SHIP])),
-        ):
+        for fault, ship in (("crash", SHIP), (None, branch("select id from orders where id = %(id)s", then=[SHIP]))):
             keys: Table = {"service": service(**REDIS), "worker": [redis_consumer(ship)]}
-            self.assert_false_event(
-                shop(client, invariant=SHIPPED, fault=fault, **keys)
-            )
+            self.assert_false_event(shop(client, invariant=SHIPPED, fault=fault, **keys))
 
     def test_call(self) -> None:
-        called, call = (
-            orders_equal("select distinct body->>'id' from interleave.calls"),
-            checked_call(key="%(id)s"),
-        )
+        called, call = (orders_equal("select distinct body->>'id' from interleave.calls"), checked_call(key="%(id)s"))
         fixed = relayed(shop(one(*WITH_OUTBOX), invariant=called), call)
-        self.assert_fixes(
-            "CALL_FROM_OUTBOX",
-            shop(one(NEW_ID, *transaction(ORDER, call)), invariant=called),
-            fixed,
-        )
-        self.assert_gets(
-            "CALL_FROM_OUTBOX", shop(one(NEW_ID, ORDER, call), invariant=called)
-        )
+        self.assert_fixes("CALL_FROM_OUTBOX", shop(one(NEW_ID, *transaction(ORDER, call)), invariant=called), fixed)
+        self.assert_gets("CALL_FROM_OUTBOX", shop(one(NEW_ID, ORDER, call), invariant=called))
 
     def test_retry_that_does_harm_too(self) -> None:
-        broken = shop(
-            one(NEW_ID, *transaction(ORDER, PUBLISH)), invariant=ONE_ANNOUNCED
-        )
+        broken = shop(one(NEW_ID, *transaction(ORDER, PUBLISH)), invariant=ONE_ANNOUNCED)
         fixed = relayed(shop(one(*WITH_KEY_AND_OUTBOX), invariant=ONE_ANNOUNCED))
-        self.assertEqual(
-            self.assert_fixes("KEY_AND_OUTBOX", broken, fixed)["anomaly"],
-            "published before the commit",
-        )
+        self.assertEqual(self.assert_fixes("KEY_AND_OUTBOX", broken, fixed)["anomaly"], "published before the commit")
 
 
 class TwoCommits(FixCase):
@@ -260,44 +172,24 @@ class TwoCommits(FixCase):
         def file(*steps: Step) -> Table:
             return relayed(shop(one(*steps)))
 
-        self.assert_fixes(
-            "OUTBOX_ROW_WITH_WORK", file(NEW_ID, ORDER, TO_OUTBOX), file(*WITH_OUTBOX)
-        )
+        self.assert_fixes("OUTBOX_ROW_WITH_WORK", file(NEW_ID, ORDER, TO_OUTBOX), file(*WITH_OUTBOX))
         self.assert_gets("OUTBOX_ROW_WITH_WORK", file(NEW_ID, TO_OUTBOX, ORDER))
-        self.assert_gets(
-            "OUTBOX_ROW_WITH_WORK",
-            file(FIXED_ID, branch(ORDER_IS_NEW, then=[TO_OUTBOX])),
-        )
+        self.assert_gets("OUTBOX_ROW_WITH_WORK", file(FIXED_ID, branch(ORDER_IS_NEW, then=[TO_OUTBOX])))
 
     def test_two_rows(self) -> None:
-        ways = [
-            shop(one(NEW_ID, *steps), invariant=SHIPPED)
-            for steps in ([ORDER, SHIP], transaction(ORDER, SHIP))
-        ]
+        ways = [shop(one(NEW_ID, *steps), invariant=SHIPPED) for steps in ([ORDER, SHIP], transaction(ORDER, SHIP))]
         self.assert_fixes("ONE_TRANSACTION", *ways)
 
     def test_key_or_inbox_row_apart_from_its_work(self) -> None:
         first = branch(KEY_IS_NEW, then=[NEW_ID, ORDER])
         last = branch("select 1 from seen", otherwise=[NEW_ID, ORDER, KEY_IS_NEW])
-        for work, anomaly in (
-            (first, "crash between two commits"),
-            (last, "handled twice"),
-        ):
+        for work, anomaly in ((first, "crash between two commits"), (last, "handled twice")):
             self.assert_gets("STORE_KEY", shop(one(work), invariant=ONE_ORDER))
-            self.assertEqual(
-                self.assert_gets("INBOX", consumed(work, invariant=ONE_ORDER))[
-                    "anomaly"
-                ],
-                anomaly,
-            )
+            self.assertEqual(self.assert_gets("INBOX", consumed(work, invariant=ONE_ORDER))["anomaly"], anomaly)
 
     def test_consumer_that_publishes(self) -> None:
         fixed = relayed(consumed(*WITH_KEY_AND_OUTBOX, invariant=ONE_ANNOUNCED))
-        self.assert_fixes(
-            "INBOX_AND_OUTBOX",
-            consumed(NEW_ID, ORDER, PUBLISH, invariant=ONE_ANNOUNCED),
-            fixed,
-        )
+        self.assert_fixes("INBOX_AND_OUTBOX", consumed(NEW_ID, ORDER, PUBLISH, invariant=ONE_ANNOUNCED), fixed)
 
 
 class Scenes(FixCase):
@@ -308,31 +200,28 @@ class Scenes(FixCase):
     ANSWERS_FIRST = one(NEW_ID, ORDER, later(0.05, PUBLISH))
 
     def test_dual_write(self) -> None:
-        self.assert_fixes(
-            "OUTBOX", shop(self.REPEATS), relayed(shop(one(*WITH_OUTBOX)))
-        )
+        self.assert_fixes("OUTBOX", shop(self.REPEATS), relayed(shop(one(*WITH_OUTBOX))))
         for client in self.SKIPS, self.ANSWERS_FIRST:
             self.assert_gets("OUTBOX", shop(client))
 
     def test_broker_outage(self) -> None:
         fixed = relayed(shop(one(*WITH_OUTBOX), fault="outage"))
-        self.assert_fixes(
-            "OUTBOX_FOR_OUTAGE", shop(self.REPEATS, fault="outage"), fixed
-        )
+        self.assert_fixes("OUTBOX_FOR_OUTAGE", shop(self.REPEATS, fault="outage"), fixed)
         for client in self.SKIPS, self.ANSWERS_FIRST:
             self.assert_gets("OUTBOX_FOR_OUTAGE", shop(client, fault="outage"))
 
+    def test_broker_outage_that_fails_every_retry(self) -> None:
+        # The third step stands for a client that never reconnects: it fails once a publish has failed.
+        is_connected = need("select where (select count(*) from orders) = (select sold + 1 from seat)", 500)
+        client = one(NEW_ID, ORDER, is_connected, PUBLISH, "update seat set sold = sold + 1")
+        summary = self.assert_gets("KEY_AND_OUTBOX", shop(client, fault="outage"))
+        self.assertIn("did not repair", summary["cause"])
+
     def test_relay_crash(self) -> None:
         requested = shop(one(*WITH_KEY_AND_OUTBOX), invariant=SHIPPED)
-        stored = shop(
-            invariant=SHIPPED,
-            setup={"sql": f"{TABLES} {ORDER}; {TO_OUTBOX}" % {"id": "'a'"}},
-        )
+        stored = shop(invariant=SHIPPED, setup={"sql": f"{TABLES} {ORDER}; {TO_OUTBOX}" % {"id": "'a'"}})
         for file in requested, stored:
-            self.assert_gets(
-                "CONSUME_ONCE",
-                file | {"worker": [relay(send("events")), consumer(SHIP)]},
-            )
+            self.assert_gets("CONSUME_ONCE", file | {"worker": [relay(send("events")), consumer(SHIP)]})
 
     def test_relay_crash_with_redis(self) -> None:
         job: Steps = [need("select id from outbox"), ENQUEUE, "delete from outbox"]
@@ -341,25 +230,13 @@ class Scenes(FixCase):
 
     def test_retried_request(self) -> None:
         for fault in "lost-response", "crash":
-            self.assert_gets(
-                "STORE_KEY", shop(one(*WITH_OUTBOX), invariant=ONE_ORDER, fault=fault)
-            )
-            summary = self.assert_gets(
-                "KEY_AND_OUTBOX", shop(self.REPEATS, invariant=ONE_ORDER, fault=fault)
-            )
+            self.assert_gets("STORE_KEY", shop(one(*WITH_OUTBOX), invariant=ONE_ORDER, fault=fault))
+            summary = self.assert_gets("KEY_AND_OUTBOX", shop(self.REPEATS, invariant=ONE_ORDER, fault=fault))
             self.assertEqual(summary["anomaly"], "a retry repeated the work")
 
     def test_second_delivery(self) -> None:
         self.assert_gets("INBOX", consumed(NEW_ID, ORDER, invariant=ONE_ORDER))
-        client = one(
-            FIXED_ID, *transaction(branch(ORDER_IS_NEW, then=[send("events")]))
-        )
+        client = one(FIXED_ID, *transaction(branch(ORDER_IS_NEW, then=[send("events")])))
         self.assert_gets(
-            "INBOX",
-            shop(
-                client,
-                invariant=SHIPPED,
-                fault="expire",
-                worker=[consumer(SHIP) | {"copies": 2}],
-            ),
+            "INBOX", shop(client, invariant=SHIPPED, fault="expire", worker=[consumer(SHIP) | {"copies": 2}])
         )

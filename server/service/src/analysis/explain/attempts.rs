@@ -300,11 +300,16 @@ pub fn end_of_attempt(evidence: &Evidence, step: usize) -> Option<(usize, Option
 }
 
 /// Whether the run `control` repeats every operation that the retry repeated in the run of `evidence`.
-pub fn repeats_as_much<'a>(evidence: &Evidence<'a>, control: &'a [Step]) -> bool {
+pub fn repeats_the_same<'a>(evidence: &Evidence<'a>, control: &'a [Step]) -> bool {
     let history = History::new(evidence);
     let (own, control) = (operations(&history, history.steps), operations(&history, control));
+    let serial = operations(&history, evidence.serial_steps);
     let count =
         |all: &[Operation], first: &Operation| all.iter().filter(|one| one.shape == first.shape).count();
-    Attempt::interrupted(&history)
-        .is_some_and(|attempt| attempt.done.iter().all(|first| count(&control, first) >= count(&own, first)))
+    Attempt::interrupted(&history).is_some_and(|attempt| {
+        attempt
+            .done
+            .iter()
+            .all(|first| count(&control, first) >= count(&own, first).min(count(&serial, first) + 1))
+    })
 }

@@ -125,7 +125,7 @@ pub fn of_fault(history: &History) -> Option<Vec<(Pattern, Candidate)>> {
         Damage::FalseCall | Damage::LostCall => false,
     };
     if is_shown {
-        let sentence = format!("{sentence} The retry then did the work anew.");
+        let sentence = format!("{sentence} The retry then started over.");
         found.push(damage.diagnosis(sentence, steps, CauseTest::WithoutFault));
     }
     Some(found)
