@@ -7,8 +7,9 @@ import socket
 
 from consumers import node_client, texts
 from harness import LONG_SEARCH, UNDECIDED, Table, python
+from proofs import FixCase
 from queues import ADD_EVENT, OUTBOX
-from scripted import ScriptedCase, scripted
+from scripted import ScriptedCase, attempt, checked_call, one, scripted
 
 ADDRESSES = {"amqplib": "{{amqp_url}}", "boto3": "{{sqs_url}}"}
 IN_ORDER = "select string_agg(body::text, ',' order by number) = '1,2' from interleave.published"
@@ -72,6 +73,20 @@ class HiddenOutages(ScriptedCase):
         saved = str(self.folder / "refusal.run")
         advice = self.advice_for("librdkafka", {}, "--save", saved)
         self.assertEqual(self.advice_for("librdkafka", {}, "--replay", saved), advice)
+
+
+class NextMessages(FixCase):
+    """The server comes back between a message that was given up and the next."""
+
+    def test_relay_must_stop_at_a_failure(self) -> None:
+        settings = {"retries": 1}
+        self.assert_fixes("STOP_AT_FAILURE", relay("kafkajs", "skip", settings), relay("kafkajs", "retry", settings))
+
+    def test_call_overtakes_one_that_was_given_up(self) -> None:
+        first, second = checked_call("/events?n=1"), checked_call("/events?n=2")
+        rule = "select coalesce((select query::text like '%1%' from interleave.calls order by number limit 1), true)"
+        self.assert_broken(scripted(one(attempt(2, first), attempt(2, second)), invariant=rule, faults=["outage"]))
+        self.assert_holds(scripted(one(attempt(2, first, second)), invariant=rule, faults=["outage"]))
 
 
 class RefusedConnections(ScriptedCase):

@@ -67,6 +67,9 @@ struct Case<'h, 'a> {
 impl<'a> Case<'_, 'a> {
     fn for_pattern(&self, pattern: Pattern, candidate: &Candidate) -> Option<Fix> {
         match pattern {
+            Pattern::Reordered if ordering::skips_failure(self.history, self.cause) => {
+                Some(registry::STOP_AT_FAILURE)
+            }
             Pattern::Reordered => {
                 ordering::common_key(self.history, self.cause).or(Some(registry::KEEP_ORDER))
             }

@@ -32,3 +32,11 @@ pub fn for_overwrite(history: &History, cause: &Cause) -> Option<Fix> {
         None => registry::VERSION_CHECK,
     }))
 }
+
+/// Whether the event that overtook an older one was sent by a job that had gone on after an outage.
+pub fn skips_failure(history: &History, cause: &Cause) -> bool {
+    let first_sent = cause.steps.iter().copied().filter(|step| history.steps[*step].body.is_outgoing()).min();
+    first_sent.is_some_and(|sent| {
+        history.task(sent).iter().any(|step| *step < sent && history.steps[*step].outage().is_some())
+    })
+}
