@@ -101,7 +101,8 @@ impl Deliveries {
         // A consumer that leaves the broker without settling its message owes nothing, but is about to exit.
         let own = state.record.steps().iter().filter(|step| step.actor == actor);
         let last = own.rev().find_map(|step| step.broker());
-        let must_poll = is_new || last.is_some_and(Step::is_delivery);
+        // A Kafka client may leave its group and restart after several failures, even in a known state.
+        let must_poll = is_new || state.rig.brokers.has_kafka() || last.is_some_and(Step::is_delivery);
         let has_ended = |rig: &Rig| {
             let has_polled = !must_poll || rig.brokers.is_subscribed(process);
             let is_paid = rig.brokers.debt(process).is_none_or(|debt| debt == Debt::Delete && !is_new);
