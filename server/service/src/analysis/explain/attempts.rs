@@ -119,17 +119,14 @@ fn scope(steps: &[Step], step: usize) -> ((usize, usize, u32), Option<&str>) {
     // Work after a response belongs to the latest request, although the count of attempts has begun anew.
     let request = own().rfind(|earlier| matches!(earlier.body, StepBody::Request(_)));
     let attempt = request.map_or(attempt, |request| request.attempt);
-    let mut callees = Vec::new();
-    for earlier in own().filter(|earlier| earlier.attempt == attempt) {
-        match &earlier.body {
-            StepBody::ServiceCall(call) => callees.push(call.service.as_deref()),
-            StepBody::ServiceAnswer(..) | StepBody::Fault(Fault::LostAnswer(_) | Fault::Crash { .. }) => {
-                callees.pop();
-            }
-            _ => {}
-        }
-    }
-    ((actor, line, attempt), callees.pop().flatten())
+    // The step of a call has the process of the callee, so the step before it tells the caller.
+    let is_call = matches!(steps[step].body, StepBody::ServiceCall(_)) || steps[step].outage().is_some();
+    let process = own().next_back().filter(|_| is_call).unwrap_or(&steps[step]).process;
+    let callee = own().find(|earlier| earlier.process == process).and_then(|entry| match &entry.body {
+        StepBody::ServiceCall(call) => call.service.as_deref(),
+        _ => None,
+    });
+    ((actor, line, attempt), callee)
 }
 
 /// Whether the changes add a row of the application. A relay only claims and marks rows that exist.
@@ -279,7 +276,7 @@ impl Operation<'_> {
             _ => false,
         };
         let reads_event = || reads("published") || downstream(history, owner).any(reads_step);
-        let is_of_callee = |step: &&usize| scope(history.steps, **step) != scope(history.steps, owner);
+        let is_of_callee = |step: &&usize| scope(history.steps, **step).1 != scope(history.steps, owner).1;
         let of_callees = history.task(owner).iter().filter(is_of_callee);
         match self.kind {
             Kind::Write => reads_rows(self.changes) || self.fills_outbox(history, owner) && reads_event(),
