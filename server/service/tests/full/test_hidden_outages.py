@@ -9,7 +9,7 @@ from consumers import node_client, texts
 from harness import LONG_SEARCH, UNDECIDED, Table, python
 from proofs import FixCase
 from queues import ADD_EVENT, OUTBOX
-from scripted import ScriptedCase, attempt, checked_call, one, scripted
+from scripted import ADD, ScriptedCase, attempt, checked_call, one, scripted
 
 ADDRESSES = {"amqplib": "{{amqp_url}}", "boto3": "{{sqs_url}}"}
 IN_ORDER = "select string_agg(body::text, ',' order by number) = '1,2' from interleave.published"
@@ -85,8 +85,8 @@ class NextMessages(FixCase):
     def test_call_overtakes_one_that_was_given_up(self) -> None:
         first, second = checked_call("/events?n=1"), checked_call("/events?n=2")
         rule = "select coalesce((select query::text like '%1%' from interleave.calls order by number limit 1), true)"
-        self.assert_broken(scripted(one(attempt(2, first), attempt(2, second)), invariant=rule, faults=["outage"]))
-        self.assert_holds(scripted(one(attempt(2, first, second)), invariant=rule, faults=["outage"]))
+        self.assert_broken(scripted(one(ADD, attempt(2, first), attempt(2, second)), invariant=rule, faults=["outage"]))
+        self.assert_holds(scripted(one(ADD, attempt(2, first, second)), invariant=rule, faults=["outage"]))
 
 
 class RefusedConnections(ScriptedCase):
