@@ -9,7 +9,14 @@ from consumers import AMQP, KAFKA, rule
 from harness import EXAMPLES, LONG_SEARCH, UNDECIDED, Table
 from proofs import FIXES, QUICK, FixCase
 from scripted import branch, in_mutex, need, spin, transaction
-from shop_bugs import CHANGE_TOTAL, HAS_BOTH_CHANGES, IF_NEWER, IS_SHIPPED, SET_STATE, retried
+from shop_bugs import (
+    CHANGE_TOTAL,
+    HAS_BOTH_CHANGES,
+    IF_NEWER,
+    IS_SHIPPED,
+    SET_STATE,
+    retried,
+)
 
 UNSEEN = {
     "hot-key": "It only makes orders wait, and a test measures no latency.",
