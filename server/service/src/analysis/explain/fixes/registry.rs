@@ -198,10 +198,16 @@ pub const KEEP_ORDER: Fix = fix(
 .recipe("early-events")
 .scene("gap");
 pub const REFUSE_EARLY: Fix =
-    fix("handle each message in one transaction. If it comes early, roll back and answer 409, so that its sender delivers it again.")
-        .recipe("early-events")
-        .scene("gap");
-pub const RETRY_EARLY: Fix = fix("handle each message in one transaction. If it comes early, roll back and let it come again: requeue it (RabbitMQ), seek back to it without a commit (Kafka), or do not delete it (SQS).").recipe("early-events").scene("gap");
+    fix("handle each message in one transaction. If it comes early, roll back and answer 409, so that its \
+     sender delivers it again.")
+    .recipe("early-events")
+    .scene("gap");
+pub const RETRY_EARLY: Fix = fix(
+    "handle each message in one transaction. If it comes early, roll back and let it come again: requeue \
+     it (RabbitMQ), seek back to it without a commit (Kafka), or do not delete it (SQS).",
+)
+.recipe("early-events")
+.scene("gap");
 pub const MARK_EACH_ROW: Fix = fix(
     "drop the cursor, because ids do not commit in order. Poll for all rows that are not done, and mark or \
      delete each after its work.",
@@ -302,12 +308,17 @@ pub const CONFIRM_PUBLISH: Fix = fix(
      and repeat the publish, reconnecting if needed.",
 )
 .recipe("outbox");
-pub const STORE_NO_FAILURE: Fix = fix("roll back after a failure that may pass, and store only a final result, so that the retry does the work.").recipe("idempotency-keys");
+pub const STORE_NO_FAILURE: Fix = fix(
+    "roll back after a failure that may pass, and store only a final result, so that the retry does the \
+     work.",
+)
+.recipe("idempotency-keys");
 pub const RECORD_LAST: Fix = fix(
     "commit that row only after the work has succeeded, or together with an outbox row from which a relay \
      does the work. Make the work safe to repeat.",
 )
 .recipe("outbox");
 pub const RECONNECT: Fix = fix(
-    "after a lost connection, exit and be restarted; or connect again, open a new channel and retry the failed work.",
+    "after a lost connection, exit and be restarted; or connect again, open a new channel and retry the \
+     failed work.",
 );
