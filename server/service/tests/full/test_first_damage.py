@@ -192,6 +192,14 @@ class TwoCommits(FixCase):
         self.assert_fixes("INBOX_AND_OUTBOX", consumed(NEW_ID, ORDER, PUBLISH, invariant=ONE_ANNOUNCED), fixed)
 
 
+class IntendedRollbacks(FixCase):
+    def test_race_is_blamed_if_a_passing_order_publishes_as_much(self) -> None:
+        reject: Steps = [NEW_ID, "begin", ORDER, PUBLISH, "rollback"]
+        count = transaction("select sold from seat", "update seat set sold = %(sold)s + 1")
+        is_counted = "select sold = (select count(*) from interleave.published) from seat"
+        self.assert_gets("LOCK_OR_ONE_UPDATE", shop(two(*reject, *count), invariant=is_counted, fault=None))
+
+
 class Scenes(FixCase):
     """The bug of each scene gets its fix, whether the client's retry repeats the work, skips it or never comes."""
 

@@ -167,8 +167,12 @@ pub fn of_rollback(history: &History) -> Option<((Pattern, Candidate), bool)> {
         };
         let (name, noun) = (history.name(sent.step), &sent.noun);
         let sentence = format!("{name}'s {noun} took effect, but {outcome}.");
-        let follows_races =
-            error.is_none() && !has_changes || damage.is_of_call() && (is_refused || error.is_none());
+        // If a passing serial run sends as much, the rollback may be intended, as after the event "rejected".
+        let count = |all: &[Operation]| all.iter().filter(|one| one.shape == sent.shape).count();
+        let may_be_intended = history.evidence.serial_differences.is_some()
+            && count(&operations(history, history.evidence.serial_steps)) >= count(&all);
+        let follows_races = error.is_none() && (!has_changes || may_be_intended)
+            || damage.is_of_call() && (is_refused || error.is_none());
         Some((damage.diagnosis(sentence, vec![write, sent.step, end], CauseTest::None), follows_races))
     })
 }
