@@ -8,7 +8,7 @@ import test_first_damage
 from consumers import AMQP, KAFKA, rule
 from harness import EXAMPLES, LONG_SEARCH, UNDECIDED, Table
 from proofs import FIXES, QUICK, FixCase
-from scripted import branch, in_mutex, need, spin, transaction
+from scripted import branch, in_mutex, need, one, scripted, spin, transaction
 from shop_bugs import (
     CHANGE_TOTAL,
     HAS_BOTH_CHANGES,
@@ -67,6 +67,13 @@ class Scenes(FixCase):
         never_paid = shop.declined(shop.CANCEL) | rule("select state = 'paid' from orders")
         for file in (returns_two, never_paid):
             self.assertIsNone(self.assert_broken(QUICK | file)["summary"]["fix"])
+
+    def test_counter_entry_in_a_ledger_is_a_compensation(self) -> None:
+        steps = ["insert into ledger values ('debit', 10)", "insert into ledger values ('refund', 12)", shop.CANCEL]
+        sql = f"{shop.SHOP} create table ledger (kind text, amount int)"
+        is_even = "select count(distinct amount) = 1 from ledger"
+        file = scripted(one(*shop.RESERVE, *steps, values={"order": 1}), sql=sql, invariant=is_even)
+        self.assertIsNone(self.assert_broken(QUICK | file)["summary"]["fix"])
 
     def test_late_event(self) -> None:
         ways = [shop.by_webhook(IS_SHIPPED, write) for write in (SET_STATE, SET_STATE + IF_NEWER)]

@@ -31,6 +31,7 @@ pub fn missing_compensation(history: &History) -> Option<(Pattern, Candidate)> {
             write.commit < end
                 && is_same_saga(history, write.step, end)
                 && history.changes(write.step).iter().any(is_left)
+                && !may_have_counter_entry(history, write, end)
         };
         let write =
             history.effects.iter().filter(is_step).max_by_key(|write| write.weight(&history.relevance))?;
@@ -68,6 +69,19 @@ fn is_same_saga(history: &History, write: usize, end: usize) -> bool {
     let mut written = history.task(write).iter().flat_map(|step| history.changes(*step));
     origin(write) == origin(end)
         || written.any(|own| history.changes(end).iter().any(|last| is_same_row(own, last)))
+}
+
+/// Whether another commit of the saga adds a row to a table of `write`, as a refund does in a ledger.
+fn may_have_counter_entry(history: &History, write: &Effect, end: usize) -> bool {
+    let is_entry = |change: &RowChange| {
+        verb(change) == "insert"
+            && history.changes(write.step).iter().any(|own| own.table.oid == change.table.oid)
+    };
+    history.effects.iter().any(|other| {
+        other.commit != write.commit
+            && history.changes(other.step).iter().any(is_entry)
+            && is_same_saga(history, other.step, end)
+    })
 }
 
 /// Whether all committed changes of the table are of this kind, and move its numbers in the same direction.
