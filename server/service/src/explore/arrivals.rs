@@ -1,5 +1,7 @@
 //! Tries other orders of arrival for a run that broke the test without a race or a fault.
 
+use std::collections::HashSet;
+
 use super::evaluator::RunEvaluator;
 use crate::run::record::Record;
 use crate::run::{Action, Choice, Halt, Reading};
@@ -44,7 +46,8 @@ pub async fn try_other_orders(
     let mut is_complete = arrivals.len() <= POSTPONED_MAX;
     let postponements = arrivals.iter().take(POSTPONED_MAX).map(|choice| Some(identity(choice)));
     for postponed in Vec::from_iter(postponements.chain([None])) {
-        let choose = |choices: &[Choice]| {
+        let mut alternatives = 0;
+        let mut choose = |choices: &[Choice]| {
             let is_batch = |choice: &Choice| {
                 matches!(choice.action, Action::DeliverBatch(..) | Action::DeliverWithNext(_))
             };
@@ -55,12 +58,19 @@ pub async fn try_other_orders(
                 let place = if is_reversed { choices.len() - index } else { index };
                 (!choice.offered.is_forced, is_arrival(choice), postponed == Some(identity(choice)), place)
             });
+            if next.is_some_and(|(_, choice)| is_arrival(choice)) {
+                let offered: HashSet<_> =
+                    choices.iter().filter(|choice| is_arrival(choice)).map(identity).collect();
+                alternatives += offered.len() - 1;
+            }
             next.map(|(index, _)| index)
         };
         evaluator.warm_up().await?;
         let mut run = evaluator.runner.begin(record.variation()).await?;
         run.follow(|choices, _| choose(choices)).await?;
         let other = run.finish(Reading::Changes).await?;
+        // These runs cover every order only if there is a single choice between two arrivals.
+        is_complete &= alternatives <= 1;
         if other.stall().is_some() {
             is_complete = false;
         } else if !other.breaks_an_invariant() {

@@ -50,6 +50,12 @@ class Evidence(FixCase):
             self.assertIn("ann's request comes before bob's", summary["cause"])
             self.assertEqual(marked(summary).count("POST"), 2)
 
+    def test_race_is_not_ruled_out_by_some_of_the_orders(self) -> None:
+        sessions = [one(f"update counter set n = n * 10 + {digit}", name=f"user{digit}") for digit in (1, 2, 3)]
+        for order in (213, 312):
+            summary = self.without_fix(scripted(*sessions, invariant=f"select n = {order} from counter"))
+            self.assertNotIn("No race is needed", summary["cause"] or "")
+
     def test_no_race_is_needed_if_each_order_breaks(self) -> None:
         file = scripted(one(ADD, say("added")), one(DOUBLE, name="bob"), invariant="select n = 3 from counter")
         summary = self.without_fix(file)
