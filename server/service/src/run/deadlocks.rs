@@ -1,7 +1,7 @@
 //! Handles deadlocks that involve a Redis lock, which no server detects.
 //!
 //! Each actor's retry loop runs as one move, until it gives up or outlasts the grace period. If none gives up,
-//! the lock with the shortest TTL expires, provided that is within that time. Otherwise the run fails.
+//! the lock with the shortest TTL expires, provided that is within `waits::LOOP`. Otherwise the run fails.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -148,7 +148,8 @@ impl Run<'_> {
 
 /// Breaks a deadlock by expiring a lock with a short TTL, or aborts the run if there is none.
 fn end_deadlock(state: &mut RunState, cycle: &[Wait], expiry: Option<(Duration, Key)>) {
-    if let Some((time, key)) = expiry.filter(|(time, _)| *time <= patience(state)) {
+    let waited = expiry.as_ref().map_or(Duration::MAX, |(time, _)| *time).min(patience(state));
+    if let Some((time, key)) = expiry.filter(|(time, _)| *time <= waits::LOOP) {
         let changes = state.rig.fleet.redis().map(|server| server.expire(std::slice::from_ref(&key)));
         let expired = Command::expiry(vec![key], changes.unwrap_or_default());
         state.add_step(cycle[0].actor, Fault::TimePasses(Vec::new(), time));
@@ -160,6 +161,6 @@ fn end_deadlock(state: &mut RunState, cycle: &[Wait], expiry: Option<(Duration, 
     state.record.note_abort(Abort::Deadlock(format!(
         "{} wait for each other, and none gave up within {}",
         names.join(" and "),
-        span(patience(state))
+        span(waited)
     )));
 }
