@@ -10,6 +10,7 @@ use super::findings::Finding;
 use super::schedule::Schedule;
 use super::{Explorer, breakers, confirmation};
 use crate::judge::verdict::Violation;
+use crate::report::doubt::Reason;
 use crate::run::record::Record;
 use crate::run::{Choice, Halt, OutageTrial};
 use crate::step::{Outage, hash};
@@ -18,6 +19,7 @@ use crate::step::{Outage, hash};
 const TRIALS_MAX: usize = 32;
 
 /// The schedules that end at such a failure, each with a hash of the sender's moves up to there.
+/// One more than `TRIALS_MAX` is kept, which shows that the limit was exceeded.
 #[derive(Default)]
 pub struct Trials(Vec<(u64, Schedule)>);
 
@@ -37,7 +39,7 @@ impl Trials {
                 }
             };
             let key = hash((trial, sender, &path));
-            if is_useful && self.0.len() < TRIALS_MAX && self.0.iter().all(|(known, _)| *known != key) {
+            if is_useful && self.0.len() <= TRIALS_MAX && self.0.iter().all(|(known, _)| *known != key) {
                 let mut schedule = Schedule::of(record);
                 schedule.variation.outage_trial = Some(*trial);
                 schedule.entries.truncate(fault + 1);
@@ -58,7 +60,11 @@ fn publishes_twice(record: &Record) -> bool {
 impl Explorer<'_> {
     /// Makes the saved trials, until a violation is confirmed or a run cannot end.
     pub(super) async fn try_other_outages(&mut self) -> Result<(), Halt> {
-        for (_, schedule) in std::mem::take(&mut self.attempt.outage_trials.0) {
+        let trials = std::mem::take(&mut self.attempt.outage_trials.0);
+        if trials.len() > TRIALS_MAX {
+            self.attempt.doubts.add(Reason::TooManyOutages { tried: TRIALS_MAX }.at(1));
+        }
+        for (_, schedule) in trials.into_iter().take(TRIALS_MAX) {
             let is_refusal = schedule.variation.outage_trial == Some(OutageTrial::Refusal);
             if self.attempt.findings.confirmed().is_some()
                 || is_refusal && self.attempt.findings.has_unconfirmed()

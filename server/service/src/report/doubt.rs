@@ -120,6 +120,9 @@ pub enum Reason {
     OutageCutShort {
         tries: u32,
     },
+    TooManyOutages {
+        tried: usize,
+    },
     TooManyBatches,
 
     // Limits of simulated time
