@@ -454,7 +454,12 @@ impl Broker {
         self.model.logs.run_timer(process, model::Extent::BeforeCrash)
     }
 
-    /// Commits what a process with a timer has asked for last. Call it if the process has closed its consumer and ended.
+    /// Whether a process has got a record that its real timer has not yet tried to commit.
+    pub fn owes_timer_commit(&self, process: Process) -> bool {
+        self.model.logs.owes_timer_commit(process)
+    }
+
+    /// Commits what a process with a timer has asked for last. Call it when the process ends.
     pub fn commit_at_close(&mut self, process: Process) -> Option<Step> {
         self.model.logs.commit_dropped(process)
     }

@@ -17,6 +17,7 @@ mod confirmation;
 mod conflicts;
 mod evaluator;
 mod evidence;
+mod fault_trials;
 mod findings;
 mod listeners;
 pub mod live;
@@ -25,7 +26,6 @@ mod metrics;
 mod moved_faults;
 mod notes;
 mod observations;
-mod outages;
 mod report;
 mod sampling;
 pub mod saved;
@@ -58,7 +58,7 @@ use tracing::{debug, info};
 
 use crate::Options;
 use crate::analysis::explain::poison_message;
-use crate::file::TestFile;
+use crate::file::{FaultKind, TestFile};
 use crate::judge::Judged;
 use crate::judge::activity::Activity;
 use crate::judge::verdict::Violation;
@@ -105,7 +105,7 @@ struct Attempt {
     lease_trials: long_leases::Trials,
     listener_trials: listeners::Trials,
     metric_trials: metrics::Trials,
-    outage_trials: outages::Trials,
+    fault_trials: fault_trials::Trials,
     /// A summary of the step at which a run last diverged from its planned schedule.
     divergence: Option<String>,
     replayed: Option<Replayed>,
@@ -467,7 +467,10 @@ impl<'w> Explorer<'w> {
         attempt.activity.add(evaluator.world(), record);
         attempt.lease_trials.add(record);
         attempt.listener_trials.add(record);
-        attempt.outage_trials.add(record, evaluator.serial_run());
+        attempt.fault_trials.add_outages(record, evaluator.serial_run());
+        if evaluator.world().file.faults.contains(&FaultKind::Crash) {
+            attempt.fault_trials.add_crashes_between_jobs(record);
+        }
         attempt.doubts.extend(evidence::untested_retry(evaluator, record));
         attempt.observations.add(evaluator.runner.world, record, &mut attempt.doubts);
         attempt.metric_trials.add(&mut evaluator.runner, record).await
@@ -525,7 +528,7 @@ impl<'w> Explorer<'w> {
     /// Ends a search: checks for missed timers and state leaked between runs, and explains any violation.
     async fn conclude(&mut self) -> Result<(), Halt> {
         if self.attempt.end() == Some(End::Exhausted) {
-            self.try_other_outages().await?;
+            self.try_other_faults().await?;
         }
         let (evaluator, attempt) = (&mut self.evaluator, &mut self.attempt);
         if attempt.end() == Some(End::Exhausted) && attempt.findings.confirmed().is_none() {

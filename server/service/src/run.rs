@@ -152,6 +152,8 @@ pub struct Variation {
     pub has_brief_outage: bool,
     /// The kind of failure that replaces the usual outage.
     pub outage_trial: Option<OutageTrial>,
+    /// Whether a Kafka consumer can crash between two jobs, after its real auto-commit timer has fired.
+    pub awaits_commit_timer: bool,
 }
 
 pub struct Run<'r> {
@@ -309,6 +311,12 @@ impl<'r> Run<'r> {
                 self.deliver(actor, action).await?
             }
             Action::AutoCommit => deliveries::auto_commit(&mut self.state, actor, Broker::run_timer),
+            Action::AutoCommitAndCrash if self.state.record.variation().awaits_commit_timer => {
+                deliveries::await_commit_timer(&mut self.state, actor).await?;
+                self.waiter.check_for_surprise(&mut self.state)?;
+                deliveries::auto_commit(&mut self.state, actor, Broker::commit_at_close);
+                self.crash(actor).await?;
+            }
             Action::AutoCommitAndCrash => {
                 deliveries::auto_commit(&mut self.state, actor, Broker::commit_before_crash);
                 self.crash(actor).await?;

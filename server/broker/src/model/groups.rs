@@ -500,6 +500,17 @@ impl Logs {
         jobs.any(|job| !job.uncommitted.is_empty() && !job.is_auto_committed)
     }
 
+    /// Whether a member with a timer has got a record that the real timer has not yet tried to commit.
+    pub fn owes_timer_commit(&self, process: Process) -> bool {
+        self.members_of(process).any(|(id, member)| {
+            let group = self.groups.get(&member.group).filter(|group| group.has_timer);
+            let cursors = group.into_iter().flat_map(|group| group.cursors.values());
+            cursors
+                .filter(|cursor| cursor.owner.as_ref() == Some(id))
+                .any(|cursor| cursor.delivered > cursor.dropped.max(cursor.committed.unwrap_or(0)))
+        })
+    }
+
     /// What the timers of a process's members would commit.
     pub fn timer_offsets(&self, process: Process, extent: Extent) -> Vec<(String, Offsets)> {
         let offsets_of = |(id, member): (&String, &Member)| {

@@ -101,7 +101,7 @@ fn cases_of(record: &Record) -> BTreeSet<Case> {
 }
 
 /// A hash that is the same for each message that takes the same path through a handler.
-fn kind_of_step(record: &Record, index: usize) -> u64 {
+pub fn kind_of_step(record: &Record, index: usize) -> u64 {
     let shape = record.moves().get(record.move_of_step()[index]).map(|choice| choice.offered.shape);
     match &record.steps()[index].body {
         StepBody::Broker(step) => hash(step.act),

@@ -38,6 +38,8 @@ struct File {
     outage_lasts: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     outage_trial: Option<OutageTrial>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    awaits_commit_timer: bool,
     /// The Kafka consumers whose partition assignments appear in `choices`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     assigned: Vec<String>,
@@ -84,6 +86,7 @@ impl SavedRun {
             floods_consumers: record.variation().floods_consumers,
             outage_lasts: record.has_outage() && !record.variation().has_brief_outage,
             outage_trial: record.variation().outage_trial,
+            awaits_commit_timer: record.variation().awaits_commit_timer,
             assigned: assigned_consumers(record).into_iter().map(name).collect(),
             choices: Schedule::of(record).entries.iter().enumerate().map(choice).collect(),
         };
@@ -125,6 +128,7 @@ impl SavedRun {
                 floods_consumers: saved.floods_consumers,
                 has_brief_outage: !saved.outage_lasts,
                 outage_trial: saved.outage_trial,
+                awaits_commit_timer: saved.awaits_commit_timer,
                 ..Variation::default()
             },
             entries: saved.choices.iter().map(entry).collect::<Result<_, Failure>>()?,

@@ -120,7 +120,7 @@ pub enum Reason {
     OutageCutShort {
         tries: u32,
     },
-    TooManyOutages {
+    TooManyFaultTrials {
         tried: usize,
     },
     TooManyBatches,

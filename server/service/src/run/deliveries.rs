@@ -14,6 +14,7 @@ use tokio::time::Instant;
 
 use super::delays::Delay;
 use super::inbox::Inbox;
+use super::retries::HeldWork;
 use super::waiting::Watch;
 use super::{Choice, Halt, RunState, pauses};
 use crate::limits::waits::{
@@ -239,6 +240,20 @@ pub fn check_listener(
         state.timing.forget();
         return Err(Halt::Learned);
     }
+    Ok(())
+}
+
+/// Waits until the real timer of an idle Kafka consumer has tried to commit its records, or should have.
+pub async fn await_commit_timer(state: &mut RunState<'_>, actor: ActorId) -> Result<(), Halt> {
+    let (process, paused) = (state.process_of(actor), HeldWork::of_others(state, |other| other != actor));
+    let has_fired = |rig: &Rig| !rig.brokers.ask(|broker| broker.owes_timer_commit(process));
+    let since = Instant::now();
+    while since.elapsed() < AUTO_COMMIT && !state.rig.wait_until(FETCH_PAUSE_MAX, has_fired).await? {
+        // Some clients commit only between two fetches.
+        state.rig.brokers.change(|broker| broker.dismiss_fetches(process));
+    }
+    state.rig.await_idle(process).await?;
+    paused.excuse_timeouts(state);
     Ok(())
 }
 

@@ -166,8 +166,11 @@ fn last_commit(state: &RunState) -> Option<Choice> {
 fn faults_before(state: &RunState, next: &Choice, can_expire: &dyn Fn(ActorId) -> bool) -> Vec<Choice> {
     let (actor, step, mut faults) = (next.actor(), next.action, Vec::new());
     let has_begun = state.is_under_way(actor) && step != Action::Send || step == Action::AutoCommit;
-    if state.record.has_fault() || !has_begun {
+    if state.record.has_fault() {
         return faults;
+    } else if !has_begun {
+        let can_crash = state.record.variation().awaits_commit_timer && state.is_worker(actor);
+        return Vec::from_iter(can_crash.then(|| Choice::auto_commit_and_crash(actor)));
     }
     let is_call = |held: Operation| matches!(held.kind, OperationKind::Call | OperationKind::ServiceAnswer);
     let (process, brokers) = (state.process_of(actor), &state.rig.brokers);
@@ -198,7 +201,7 @@ fn faults_before(state: &RunState, next: &Choice, can_expire: &dyn Fn(ActorId) -
     let has_just_moved = state.record.moves().last().is_some_and(|last| last.actor() == actor);
     crash.offered.is_redundant = has_just_moved && state.lane(actor).is_last_step_undone;
     if state.is_worker(actor) && brokers.ask(|broker| broker.can_commit_before_crash(process)) {
-        let mut after_commit = Choice::fault(actor, Action::AutoCommitAndCrash, "auto-commit and crash");
+        let mut after_commit = Choice::auto_commit_and_crash(actor);
         after_commit.offered.is_redundant = crash.offered.is_redundant;
         faults.push(after_commit);
     }

@@ -2,7 +2,7 @@
 
 from consumers import KAFKA, PAYMENTS, SQS, ConsumerCase, credit
 from harness import HOLDS, Table, python
-from scripted import ADD, ScriptedCase, one, scripted, sleep
+from scripted import ADD, ScriptedCase, cause_of, one, scripted, sleep
 
 
 class Pauses(ConsumerCase):
@@ -24,6 +24,14 @@ class Pauses(ConsumerCase):
 
     def test_timer_commits_no_paused_record_before_a_crash(self) -> None:
         self.assert_holds(self.early_credit("crash", ACK="store"), "--preemptions", "1")
+
+    def test_record_in_memory_is_lost_only_if_the_timer_commits_it(self) -> None:
+        broken, fixed = (self.early_credit("crash", ACK="store", KEEPS=end) for end in ("at once", "when done"))
+        saved = str(self.folder / "lost.run")
+        for flag in ("--save", "--replay"):
+            report = self.assert_broken(broken, "--preemptions", "1", flag, saved)
+            self.assertEqual(cause_of(report), "acknowledged-before-work")
+        self.assert_holds(fixed, "--preemptions", "1")
 
     def test_pause_without_a_seek_loses_the_record(self) -> None:
         self.assert_broken(self.early_credit(SKIPS="yes"))

@@ -49,9 +49,10 @@ impl fmt::Display for Reason {
                 "a run with an outage cannot be compared with a serial order; add an [[invariant]], for example on \
                  interleave.calls or interleave.published"
             ),
-            Self::TooManyOutages { tried } => write!(
+            Self::TooManyFaultTrials { tried } => write!(
                 out,
-                "a refused publish or a short outage was tried in only {tried} places; test fewer messages and calls"
+                "a refused publish, a short outage or a crash after an auto-commit was tried in only {tried} places; \
+                 test fewer messages and calls"
             ),
             Self::OutageCutShort { tries } => write!(
                 out,

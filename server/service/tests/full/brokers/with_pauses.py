@@ -1,7 +1,8 @@
 """A consumer that pauses a credit's partition until the payment has come on another topic.
 
 CLIENT is `librdkafka` or `kafka-python`. RESUMES is `on payment`, `never`, or a number of seconds. With SKIPS, it does
-not seek back. If ACK is `store`, librdkafka's timer commits what the handler has finished.
+not seek back. If ACK is `store`, librdkafka's timer commits what the handler has finished. With KEEPS, it keeps
+the credit in memory instead, and counts it as finished `at once` or `when done`.
 """
 
 import json
@@ -16,6 +17,7 @@ from wallet import ACK, connect, handle
 
 BROKERS = os.environ["KAFKA_BROKERS"]
 RESUMES = os.environ.get("RESUMES", "on payment")
+KEEPS = os.environ.get("KEEPS")
 TOPICS = ["credits", "payments"]
 
 
@@ -84,6 +86,7 @@ def store(topic: str, body: dict[str, Any]) -> bool:
 database = connect()
 client = KafkaPython() if os.environ.get("CLIENT") == "kafka-python" else Librdkafka()
 resumes_at = math.inf
+kept: list[tuple[int, bytes]] = []
 
 while True:
     if time.monotonic() >= resumes_at:
@@ -94,8 +97,16 @@ while True:
     topic, offset, value = polled
     if store(topic, json.loads(value)):
         client.commit(topic, offset + 1)
+        while kept:
+            offset, value = kept.pop()
+            store("credits", json.loads(value))
+            client.commit("credits", offset + 1)
         if topic == "payments" and RESUMES == "on payment":
             client.resume()
+    elif KEEPS:
+        kept.append((offset, value))
+        if KEEPS == "at once":
+            client.commit(topic, offset + 1)
     else:
         client.pause()
         if "SKIPS" not in os.environ:

@@ -1,13 +1,18 @@
-//! Repeats runs with another kind of failure in place of their outage, before the verdict `holds`.
+//! Repeats runs with faults that the search does not offer, before the verdict `holds`.
 //!
 //! - If retries hid the outage, the code for a failed publish never ran, so the broker refuses that publish.
 //!   Correct code may give up on such an error for good, so a violation is only `undecided`.
 //! - If the outage may have failed several messages, it ends after the first, which the next can then overtake.
+//! - If a Kafka consumer goes on to another partition without a commit, its record may wait in memory. Only its
+//!   real timer shows whether it commits that record, so the run waits for the timer and then crashes it.
 
 use std::collections::BTreeSet;
 
+use broker::Act;
+
 use super::findings::Finding;
-use super::schedule::Schedule;
+use super::listeners::kind_of_step;
+use super::schedule::{Entry, Schedule};
 use super::{Explorer, breakers, confirmation};
 use crate::judge::verdict::Violation;
 use crate::report::doubt::Reason;
@@ -18,14 +23,14 @@ use crate::step::{Outage, hash};
 /// The maximum number of runs that are repeated with another kind of failure.
 const TRIALS_MAX: usize = 32;
 
-/// The schedules that end at such a failure, each with a hash of the sender's moves up to there.
+/// The schedules that end at such a failure, each with a hash of the struck actor's way there.
 /// One more than `TRIALS_MAX` is kept, which shows that the limit was exceeded.
 #[derive(Default)]
 pub struct Trials(Vec<(u64, Schedule)>);
 
 impl Trials {
     /// Saves the trials that a run asks for, unless an earlier run has reached its outage in the same way.
-    pub fn add(&mut self, record: &Record, serial: Option<&Record>) {
+    pub fn add_outages(&mut self, record: &Record, serial: Option<&Record>) {
         let Some(fault) = record.moves().iter().position(Choice::is_fault) else { return };
         let sender = record.moves()[fault].actor();
         let own = record.moves()[..=fault].iter().filter(|choice| choice.actor() == sender);
@@ -39,7 +44,7 @@ impl Trials {
                 }
             };
             let key = hash((trial, sender, &path));
-            if is_useful && self.0.len() <= TRIALS_MAX && self.0.iter().all(|(known, _)| *known != key) {
+            if is_useful && self.has_room_for(key) {
                 let mut schedule = Schedule::of(record);
                 schedule.variation.outage_trial = Some(*trial);
                 schedule.entries.truncate(fault + 1);
@@ -47,6 +52,44 @@ impl Trials {
             }
         }
     }
+
+    /// Saves a trial for each new kind of job that left its record uncommitted when another partition's came.
+    pub fn add_crashes_between_jobs(&mut self, record: &Record) {
+        if record.has_fault() {
+            return;
+        }
+        for (next, step) in record.steps().iter().enumerate() {
+            let Some(job) = uncommitted_job_before(record, next) else { continue };
+            let key =
+                hash((step.line, BTreeSet::from_iter(job.iter().map(|own| kind_of_step(record, *own)))));
+            if self.has_room_for(key) {
+                let mut schedule = Schedule::of(record);
+                schedule.variation.awaits_commit_timer = true;
+                schedule.entries.truncate(record.move_of_step()[next]);
+                schedule.entries.push(Entry::of(&Choice::auto_commit_and_crash(step.actor)));
+                self.0.push((key, schedule));
+            }
+        }
+    }
+
+    fn has_room_for(&self, key: u64) -> bool {
+        self.0.len() <= TRIALS_MAX && self.0.iter().all(|(known, _)| *known != key)
+    }
+}
+
+/// If the step `next` delivers a Kafka record: the steps of its consumer's last job, if that job is over, was for
+/// another partition, and committed no offset.
+fn uncommitted_job_before(record: &Record, next: usize) -> Option<Vec<usize>> {
+    let (steps, moves) = (record.steps(), record.move_of_step());
+    let partition = |index: usize| Some(&steps[index].broker().filter(|own| own.topic.is_some())?.subject);
+    partition(next)?;
+    let own = (0..steps.len()).filter(|index| steps[*index].actor == steps[next].actor);
+    let last = own.clone().rfind(|index| *index < next && partition(*index).is_some())?;
+    let job = Vec::from_iter(own.filter(|index| steps[*index].attempt == steps[last].attempt));
+    let is_over = job.iter().all(|index| moves[*index] < moves[next]);
+    let has_committed =
+        job.iter().filter_map(|index| steps[*index].broker()).any(|own| own.act == Act::Commit);
+    (is_over && !has_committed && partition(last) != partition(next)).then_some(job)
 }
 
 /// Whether one request or job of the run publishes more than once.
@@ -59,10 +102,10 @@ fn publishes_twice(record: &Record) -> bool {
 
 impl Explorer<'_> {
     /// Makes the saved trials, until a violation is confirmed or a run cannot end.
-    pub(super) async fn try_other_outages(&mut self) -> Result<(), Halt> {
-        let trials = std::mem::take(&mut self.attempt.outage_trials.0);
+    pub(super) async fn try_other_faults(&mut self) -> Result<(), Halt> {
+        let trials = std::mem::take(&mut self.attempt.fault_trials.0);
         if trials.len() > TRIALS_MAX {
-            self.attempt.doubts.add(Reason::TooManyOutages { tried: TRIALS_MAX }.at(1));
+            self.attempt.doubts.add(Reason::TooManyFaultTrials { tried: TRIALS_MAX }.at(1));
         }
         for (_, schedule) in trials.into_iter().take(TRIALS_MAX) {
             let is_refusal = schedule.variation.outage_trial == Some(OutageTrial::Refusal);
