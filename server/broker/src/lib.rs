@@ -572,6 +572,11 @@ impl Broker {
         self.model.notes.iter().cloned().chain(undeclared).collect()
     }
 
+    /// Why the runs so far prove nothing about the order of two Kafka keys, if their hashes always collided.
+    pub fn collision_doubt(&self) -> Option<String> {
+        self.model.logs.collision_doubt()
+    }
+
     /// What the real broker may do and no run does.
     pub fn doubts(&self) -> impl Iterator<Item = &str> {
         self.model.doubts.iter().map(String::as_str)

@@ -39,7 +39,7 @@ pub mod triggers;
 use std::sync::Arc;
 
 use announcer::Announcer;
-use broker::Act;
+use broker::{Act, Broker};
 use budget::Budget;
 use confirmation::Confirmation;
 use evaluator::RunEvaluator;
@@ -177,6 +177,8 @@ impl Attempt {
         self.doubts.extend(evidence::doubts_about_world(evaluator));
         if self.end() == Some(End::Exhausted) {
             self.doubts.extend(self.observations.doubts_about_leases(&evaluator.runner));
+            let collision = world.rig.brokers.ask(Broker::collision_doubt).map(Reason::Unsupported);
+            self.doubts.extend(collision.map(|reason| reason.at(world.cast.line_of_system())));
         }
     }
 }

@@ -63,6 +63,11 @@ def send(queue: str) -> Table:
     return {"do": "send", "queue": queue}
 
 
+def produce(key: str) -> Table:
+    """Publishes the values to the topic `events` at KAFKA_BROKERS, and waits for the confirmation."""
+    return {"do": "produce", "key": key}
+
+
 def repeat(times: int, *steps: Step) -> Table:
     """The value `number` counts the rounds."""
     return {"do": "repeat", "steps": steps, "times": times}

@@ -54,6 +54,8 @@ pub struct Logs {
     /// In this run a takeover calls the rebalance listeners, although they are not known to matter.
     pub rebalances_at_takeovers: bool,
     pub has_news: bool,
+    /// For a topic's first key, its second and so on: whether any run has given it a partition without other keys.
+    separated_keys: BTreeMap<(String, usize), bool>,
 }
 
 impl fmt::Display for PartitionId {
@@ -124,10 +126,36 @@ impl Logs {
     /// Returns the record's offset.
     pub fn append(&mut self, message: Rc<Message>) -> i64 {
         let id = self.partition_for(&message.draft);
-        self.create_topic(&id.topic, 1);
+        if self.create_topic(&id.topic, 1) > 1 && self.is_running && message.draft.name.is_none() {
+            self.note_key(&id, &message.draft);
+        }
         let Some(partition) = self.partition_mut(&id) else { return 0 };
         partition.records.push(message);
         partition.end() - 1
+    }
+
+    fn note_key(&mut self, id: &PartitionId, draft: &Draft) {
+        let mut places = BTreeMap::new();
+        for (place, partition) in self.partitions_of(&id.topic) {
+            let keys = partition.records.iter().filter_map(|record| record.draft.key.clone());
+            places.extend(keys.map(|key| (key, place.index)));
+        }
+        if draft.key.as_ref().is_some_and(|key| !places.contains_key(key)) {
+            let is_alone = places.values().all(|index| *index != id.index);
+            *self.separated_keys.entry((id.topic.clone(), places.len())).or_default() |= is_alone;
+        }
+    }
+
+    /// Two keys that hash to one partition keep an order which other keys would not keep.
+    pub fn collision_doubt(&self) -> Option<String> {
+        let was_consumed = |name: &String| self.subscribers.iter().any(|(_, topic)| topic == name);
+        let mut colliding = self.separated_keys.iter().filter(|(_, was_alone)| !**was_alone);
+        let ((name, _), _) = colliding.find(|((name, _), _)| was_consumed(name))?;
+        let more = (4 * self.partitions_of(name).count() + 1).min(PARTITIONS_MAX);
+        Some(format!(
+            "two keys shared a partition of {name} in every run, so their records were never reordered; give it a \
+             [[topic]] with partitions = {more}, or with 1 if your code keeps those keys together"
+        ))
     }
 
     /// A client spreads records without a key by chance, so no run tries every way in which they can be ordered.

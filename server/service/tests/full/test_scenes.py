@@ -6,9 +6,9 @@ import unittest
 import shop_bugs as shop
 import test_first_damage
 from consumers import AMQP, KAFKA, rule
-from harness import EXAMPLES, LONG_SEARCH, UNDECIDED, Table
+from harness import EXAMPLES, LONG_SEARCH, UNDECIDED, Table, session
 from proofs import FIXES, QUICK, FixCase
-from scripted import branch, in_mutex, need, one, scripted, spin, transaction
+from scripted import branch, in_mutex, need, one, produce, request, scripted, service, spin, transaction
 from shop_bugs import (
     CHANGE_TOTAL,
     HAS_BOTH_CHANGES,
@@ -100,6 +100,19 @@ class Scenes(FixCase):
         fixed = shop.by_topic(ONE_KEY, IS_SHIPPED, SET_STATE + IF_NEWER, copies=2)
         proved = self.assert_fixes("PARTITION_BY_KEY", retried(broken, "expire"), retried(fixed, "expire"))
         self.assert_links("partitioning", proved, shop.by_topic(NO_KEY, IS_SHIPPED, SET_STATE))
+
+    def test_keys_that_hash_to_one_partition_do_not_hold(self) -> None:
+        def file(key: str, partitions: int) -> Table:
+            client = session(*(request(produce(key), values=event) for event in shop.EVENTS), copies=1)
+            keys: Table = {"service": service(**KAFKA), "worker": [shop.consumer(SET_STATE, broker=KAFKA)]}
+            topic = {"name": "events", "partitions": partitions}
+            return QUICK | scripted(client, sql=shop.SHOP, invariant=IS_SHIPPED, topic=[topic], **keys)
+
+        [doubt] = self.report(UNDECIDED, "undecided", file("%(version)s", 2))["doubts"]
+        [advised] = re.findall(r"partitions = (\d+)", doubt["message"])
+        self.assert_gets("PARTITION_BY_KEY", file("%(version)s", int(advised)))
+        self.assert_holds(file("%(version)s", 1))
+        self.assert_holds(file("order-1", 2))
 
     def test_partitioning_of_changes(self) -> None:
         ways = [shop.by_topic(routes, HAS_BOTH_CHANGES, CHANGE_TOTAL + IF_NEWER) for routes in (NO_KEY, ONE_KEY)]

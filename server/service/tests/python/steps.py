@@ -5,6 +5,7 @@ values, which later statements use as `%(column)s`, and which are the body of a 
 """
 
 import contextlib
+import functools
 import importlib
 import itertools
 import json
@@ -67,6 +68,11 @@ def borrowed() -> Iterator[Connection]:
         if not conn.broken:
             roll_back(conn)
             idle.put(conn)
+
+
+@functools.cache
+def kafka_producer() -> Any:  # noqa: ANN401
+    return importlib.import_module("confluent_kafka").Producer({"bootstrap.servers": os.environ["KAFKA_BROKERS"]})
 
 
 def roll_back(conn: Connection) -> None:
@@ -135,6 +141,10 @@ class Work:
             channel = connection.channel()
             channel.confirm_delivery()
             channel.basic_publish("", queue, json.dumps(self.values))
+
+    def produce(self, key: str) -> None:
+        kafka_producer().produce("events", json.dumps(self.values), key % self.values)
+        kafka_producer().flush()
 
     def repeat(self, steps: list[Step], times: int) -> None:
         for number in range(times):
