@@ -36,6 +36,9 @@ pub enum Reason {
         worker: String,
         row: String,
     },
+    OnlyDeadLetters {
+        queue: String,
+    },
     TransactionLeftOpen,
     ExitAfterFault {
         exit: String,

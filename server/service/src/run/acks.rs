@@ -3,12 +3,15 @@
 //! The run is shown, but never as `broken`: a consumer may hold a message for a batch or a countdown, and a
 //! queue may have a redrive policy that the test was not given.
 
+use std::collections::{BTreeSet, HashSet};
+
 use broker::{Act, Address};
 
 use super::RunState;
 use super::record::Abort;
 use crate::limits::REDELIVERIES_MAX;
-use crate::step::{ActorId, Step};
+use crate::report::doubt::Reason;
+use crate::step::{ActorId, Step, TransactionEnd};
 
 /// The deliveries of one SQS message that show a missing delete. One fault explains fewer.
 const DELIVERIES_MIN: usize = 3;
@@ -26,6 +29,38 @@ pub fn is_never_deleted(state: &RunState, actor: ActorId) -> bool {
     state.rig.brokers.ask(|broker| broker.is_consumed(&sqs_queue))
         && count(&[Act::Receive]) >= DELIVERIES_MIN
         && count(&[Act::Ack, Act::Requeue, Act::Reject]) == 0
+}
+
+/// Marks a run as inconclusive if jobs of an SQS queue committed work, but none deleted its message. A redrive
+/// policy ends such a run, with every message as a dead letter.
+pub fn check_deletes(state: &mut RunState) {
+    let steps = state.record.steps();
+    let statements = steps.iter().filter_map(Step::statement);
+    let committed: HashSet<usize> = statements
+        .filter(|own| own.end == Some(TransactionEnd::Committed))
+        .map(|own| own.transaction)
+        .collect();
+    let is_work = |step: &Step| {
+        step.statement().is_some_and(|own| !own.changes.is_empty() && committed.contains(&own.transaction))
+    };
+    let is_settling =
+        |step: &Step| step.broker().is_some_and(|own| matches!(own.act, Act::Ack | Act::Requeue));
+    let received =
+        steps.iter().filter_map(|step| Some((step, step.broker().filter(|own| own.is_delivery())?)));
+    let mut queues =
+        BTreeSet::from_iter(received.clone().map(|(step, own)| (step.line, own.subject.clone())));
+    queues.retain(|(_, queue)| {
+        state.rig.brokers.ask(|broker| broker.is_consumed(&Address::Queue(queue.clone())))
+    });
+    queues.retain(|(_, queue)| {
+        let starts = received.clone().filter(|(_, own)| own.subject == *queue);
+        let jobs = BTreeSet::from_iter(starts.map(|(step, _)| (step.actor, step.attempt)));
+        let own = || steps.iter().filter(|step| jobs.contains(&(step.actor, step.attempt)));
+        own().any(is_work) && !own().any(is_settling)
+    });
+    state
+        .record
+        .add_doubts(queues.into_iter().map(|(line, queue)| Reason::OnlyDeadLetters { queue }.at(line)));
 }
 
 /// Whether a consumer got its last message again and again, as after each requeue or seek.

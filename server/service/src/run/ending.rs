@@ -63,6 +63,7 @@ pub async fn read(
     if is_usual {
         // Only fault-free runs count, because a fault may have disconnected the consumers.
         rig.brokers.note_unread_messages();
+        acks::check_deletes(&mut state);
     }
     doubts::check_unfinished_work(&mut state, &leases);
     doubts::check_long_lease(&mut state, &leases);

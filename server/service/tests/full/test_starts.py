@@ -78,8 +78,13 @@ class SqsAcks(AckCase):
         self.assertIn("again", self.assert_unacknowledged(self.credits(copies=2, HANDLER="add once", ACK="no")))
         self.assert_holds(self.credits(copies=2, HANDLER="add once"), *LONG_SEARCH)
 
-    def test_redrive_policy_ends_the_deliveries(self) -> None:
-        self.assert_holds(self.credits(copies=2, HANDLER="add once", ACK="no", RECEIVES_MAX="2"), *LONG_SEARCH)
+    def test_redrive_policy_hides_no_missing_delete(self) -> None:
+        never, last = (self.credits(copies=2, HANDLER="add once", ACK=ack, RECEIVES_MAX="2") for ack in ("no", "last"))
+        self.assert_undecided(never, "did not acknowledge any message", flags=LONG_SEARCH)
+        self.assert_holds(last, *LONG_SEARCH)
+
+    def test_redrive_policy_ends_the_deliveries_of_a_message_that_fails(self) -> None:
+        self.assert_holds(self.credits(messages=2, HANDLER="add once", FAILS_ON="m1", RECEIVES_MAX="2"), *LONG_SEARCH)
 
 
 class KafkaAcks(AckCase):

@@ -27,7 +27,7 @@ def consume_one() -> None:
         handle(database, json.loads(message["Body"]))
         if "REDRIVE" in os.environ:
             sqs.start_message_move_task(SourceArn="arn:aws:sqs:us-east-1:000000000000:dead")
-        if ACK == "last":
+        if ACK == "last" and json.loads(message["Body"])["id"] != os.environ.get("FAILS_ON"):
             sqs.delete_message(QueueUrl=queue, ReceiptHandle=message["ReceiptHandle"])
 
 

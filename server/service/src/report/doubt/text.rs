@@ -40,6 +40,11 @@ impl fmt::Display for Reason {
                 "a failing message is requeued with basic.nack. From RabbitMQ 4.3, that raises no x-delivery-count and \
                  never reaches the delivery limit. Requeue it with basic.reject, which every version counts"
             ),
+            Self::OnlyDeadLetters { queue } => write!(
+                out,
+                "the consumer of {queue} committed work, but did not acknowledge any message. Delete each message \
+                 after its work. If these are meant to fail, add one that succeeds"
+            ),
             Self::OutageHidden { remedy } => write!(
                 out,
                 "retries hid the outage, so one publish was refused instead. To confirm the result with an outage, {remedy}"
