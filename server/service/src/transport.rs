@@ -293,21 +293,52 @@ impl Ports {
     where
         F: Future<Output = ()> + 'static,
     {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
-        let port = listener.local_addr()?.port();
-        let ports = self.clone();
+        self.listen_between_outages(serve, async |_| std::future::pending().await).await
+    }
+
+    /// Like [`Self::listen`], but closes the port during an outage, so that connections are refused.
+    /// `await_outage` returns once one has begun (`true`) or ended (`false`).
+    pub async fn listen_between_outages<F>(
+        &self,
+        serve: impl Fn(TcpStream, Reporter) -> F + 'static,
+        await_outage: impl AsyncFn(bool) + 'static,
+    ) -> io::Result<u16>
+    where
+        F: Future<Output = ()> + 'static,
+    {
+        let mut listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
+        let (address, ports) = (listener.local_addr()?, self.clone());
         spawn_local(async move {
             loop {
-                match listener.accept().await {
-                    Ok((stream, _)) => {
+                let accepted = tokio::select! {
+                    accepted = listener.accept() => Some(accepted),
+                    () = await_outage(true) => None,
+                };
+                match accepted {
+                    Some(Ok((stream, _))) => {
                         drop(stream.set_nodelay(true));
                         spawn_local(serve(stream, ports.reporter()));
                     }
-                    Err(_) => tokio::time::sleep(ACCEPT_PAUSE).await,
+                    Some(Err(_)) => tokio::time::sleep(ACCEPT_PAUSE).await,
+                    None => {
+                        drop(listener);
+                        await_outage(false).await;
+                        listener = reopen(address).await;
+                    }
                 }
             }
         });
-        Ok(port)
+        Ok(address.port())
+    }
+}
+
+/// Listens again at `address`. A process that is being started may hold the old socket for a moment.
+async fn reopen(address: SocketAddr) -> TcpListener {
+    loop {
+        match TcpListener::bind(address).await {
+            Ok(listener) => return listener,
+            Err(_) => tokio::time::sleep(ACCEPT_PAUSE).await,
+        }
     }
 }
 

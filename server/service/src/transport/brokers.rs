@@ -53,6 +53,11 @@ impl Brokers {
         self.broker.borrow()
     }
 
+    /// Waits until a [`Self::change`] has made `condition` true.
+    pub async fn wait_until(&self, condition: impl Fn(&Broker) -> bool) {
+        drop(self.changes.subscribe().wait_for(|()| condition(&self.read())).await);
+    }
+
     pub fn change<T>(&self, work: impl FnOnce(&mut Broker) -> T) -> T {
         self.changes.send_replace(());
         work(&mut self.broker.borrow_mut())
@@ -195,4 +200,6 @@ pub async fn serve(mut stream: TcpStream, reporter: Reporter, brokers: Rc<Broker
     }
     brokers.broker.borrow_mut().disconnect(id);
     reporter.send(Event::Changed(channel)).await;
+    // In an outage, the port must close before the client learns that its connection is lost.
+    tokio::task::yield_now().await;
 }

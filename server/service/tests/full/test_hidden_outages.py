@@ -95,6 +95,10 @@ class RefusedConnections(ScriptedCase):
     def test_at_the_address_of_the_placeholder(self) -> None:
         self.assert_holds(relay("amqplib", "ignore", {"resendsNacked": True}), *LONG_SEARCH)
 
+    def test_without_the_guard(self) -> None:
+        self.assert_holds(relay("amqplib", "ignore", {"resendsNacked": True}), "--no-guard", *LONG_SEARCH)
+        self.assert_holds(relay("kafkajs", "retry", {"retries": 1}), "--no-guard", *LONG_SEARCH)
+
     def test_at_a_redirected_address(self) -> None:
         reserved = self.enterContext(socket.socket())
         reserved.bind(("127.0.0.1", 0))

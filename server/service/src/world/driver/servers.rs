@@ -63,6 +63,17 @@ impl Servers {
         protocol.is_some_and(|protocol| self.shared.brokers.read().is_down(self.process, protocol))
     }
 
+    /// Waits until this process's outage of the server has begun or ended. Under the guard, which refuses the
+    /// connections itself, none begins.
+    pub async fn await_outage(&self, kind: ServerKind, is_down: bool) {
+        let protocol = match (kind, self.shared.guard.decides) {
+            (ServerKind::Amqp, false) => Protocol::Amqp,
+            (ServerKind::Kafka, false) => Protocol::Kafka,
+            _ => return std::future::pending().await,
+        };
+        self.shared.brokers.wait_until(|broker| broker.is_down(self.process, protocol) == is_down).await;
+    }
+
     async fn serve_redis(&self, stream: TcpStream, reporter: Reporter, asked: Option<SocketAddr>) {
         let Shared { redis, guard, .. } = &self.shared;
         // The setup command's use of `{{redis_url}}` is no sign of a second Redis server, so skip it.

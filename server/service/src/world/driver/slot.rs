@@ -99,9 +99,10 @@ impl Slot {
         let servers = Servers { shared: shared.clone(), process, role, broker_addresses: Rc::default() };
         let mut server_ports = BTreeMap::new();
         for kind in ServerKind::ALL.into_iter().filter(|kind| shared.needs_port(*kind)) {
-            let servers = servers.clone();
+            let (servers, watched) = (servers.clone(), servers.clone());
+            let await_outage = async move |is_down| watched.await_outage(kind, is_down).await;
             let serve = move |stream, reporter| servers.clone().serve(kind, stream, reporter, None);
-            server_ports.insert(kind, ports.listen(serve).await?);
+            server_ports.insert(kind, ports.listen_between_outages(serve, await_outage).await?);
         }
         let slot = Self {
             http_ports: listen_for_calls(&ports, cast, shared).await?,
