@@ -8,6 +8,7 @@ use super::schedule::Schedule;
 use crate::analysis::explain::{CauseTest, causes, early_message, repeats_the_same};
 use crate::file::FaultKind;
 use crate::run::{Halt, Reading};
+use crate::step::StepBody;
 
 /// Shrinks and explains one finding. Updates it in place, so that an interruption loses no results.
 pub struct CauseSearch<'f> {
@@ -81,6 +82,20 @@ impl<'f> CauseSearch<'f> {
             let serial = Schedule { variation: record.variation().clone(), entries: Vec::new() };
             let serial = evaluator.play_and_read(&serial, Reading::Changes).await?.record;
             self.finding.own_serial = (!serial.is_aborted()).then(|| Box::new(serial));
+        }
+        let struck = record
+            .steps()
+            .iter()
+            .find(|step| matches!(&step.body, StepBody::Fault(fault) if fault.is_injected()));
+        let usual_steps = self.finding.evidence(evaluator.serial_run()).serial_steps;
+        if struck.is_some_and(|struck| usual_steps.iter().all(|step| step.line != struck.line)) {
+            // The usual order gives the struck worker no job, so it cannot show what the fault prevented.
+            let mut faultless = Schedule::of(record);
+            faultless.entries.truncate(record.moves().iter().take_while(|choice| !choice.is_fault()).count());
+            let serial = evaluator.play_and_read(&faultless, Reading::Changes).await?.record;
+            if serial.is_serial() && !serial.is_aborted() {
+                self.finding.own_serial = Some(Box::new(serial));
+            }
         }
         let candidates = causes(&self.finding.evidence(evaluator.serial_run()));
         for candidate in candidates {

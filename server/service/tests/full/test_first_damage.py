@@ -192,6 +192,24 @@ class TwoCommits(FixCase):
         self.assert_fixes("INBOX_AND_OUTBOX", consumed(NEW_ID, ORDER, PUBLISH, invariant=ONE_ANNOUNCED), fixed)
 
 
+class Sweepers(FixCase):
+    """A job sells a seat that a request may withdraw. Its update is the work, so the event must not come first."""
+
+    def sweeper(self, *announce: Step, fault: str = "crash", is_atomic: bool = False, has_rival: bool = True) -> Table:
+        job = [need("update seat set sold = 1 where sold = 0 returning id"), *announce]
+        workers = [worker(transaction(*job) if is_atomic else job, "sweeper", 1, **AMQP)]
+        rivals = [one("update seat set sold = -1 where sold = 0")] if has_rival else []
+        is_true = "select (sold = 1) = exists (select from interleave.published) from seat"
+        return shop(*rivals, invariant=is_true, fault=fault, worker=workers)
+
+    def test_crash(self) -> None:
+        self.assert_gets("OUTBOX", self.sweeper(PUBLISH, has_rival=False))
+        self.assert_fixes("OUTBOX", self.sweeper(PUBLISH), relayed(self.sweeper(TO_OUTBOX, is_atomic=True)))
+
+    def test_outage(self) -> None:
+        self.assert_gets("OUTBOX_FOR_OUTAGE", self.sweeper(PUBLISH, fault="outage", has_rival=False))
+
+
 class IntendedRollbacks(FixCase):
     def test_race_is_blamed_if_a_passing_order_publishes_as_much(self) -> None:
         reject: Steps = [NEW_ID, "begin", ORDER, PUBLISH, "rollback"]

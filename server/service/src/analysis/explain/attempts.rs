@@ -11,7 +11,7 @@ use super::relevance::{cell, is_time};
 use super::sql::Sql;
 use crate::step::commands::{Command, Lifetime, commands};
 use crate::step::queues::is_library_table;
-use crate::step::rows::{RowChange, TableInfo};
+use crate::step::rows::{Row, RowChange, TableInfo};
 use crate::step::{ActorKind, Fault, Step, StepBody};
 
 /// The most operations of one run that are examined.
@@ -20,6 +20,13 @@ const OPERATIONS_MAX: usize = 500;
 const VALUE_BYTES_MIN: usize = 4;
 /// The Redis commands that pass a message on, whether or not the test has its consumer.
 const REDIS_PUBLISHES: [&str; 4] = ["LPUSH", "RPUSH", "XADD", "PUBLISH"];
+
+/// How the words begin that name a queue's table.
+const QUEUE_WORDS: [&str; 9] =
+    ["outbox", "event", "message", "job", "task", "queue", "cursor", "position", "checkpoint"];
+/// How the words begin with which a column or its value tracks a relay's progress.
+const MARK_WORDS: [&str; 8] =
+    ["sent", "sending", "publish", "relay", "notif", "processed", "attempt", "offset"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
@@ -134,6 +141,24 @@ pub fn adds_a_row(changes: &[RowChange]) -> bool {
     changes.iter().any(|change| change.old.is_none() && !is_library_table(&change.table))
 }
 
+/// Whether a poller's change only tracks its progress, so that it may follow the publish. Any other change, such as
+/// an order's expiry, can still fail, and an earlier event about it would then be false. Only names tell the two apart.
+pub fn is_mark(change: &RowChange) -> bool {
+    let has_word = |text: &str, starts: &[&str]| {
+        let text = text.to_lowercase();
+        let mut words = text.split(|letter: char| !letter.is_alphabetic());
+        words.any(|word| starts.iter().any(|start| word.starts_with(start)))
+    };
+    let is_marked = |row: &Row| {
+        let texts =
+            |column: usize| [change.table.columns[column].name.as_str(), cell(row, column).unwrap_or("")];
+        change.changed_columns().flat_map(texts).any(|text| has_word(text, &MARK_WORDS))
+    };
+    is_library_table(&change.table)
+        || change.old.is_some()
+            && (has_word(&change.table.name, &QUEUE_WORDS) || change.new.as_ref().is_some_and(is_marked))
+}
+
 /// The operations of the attempt that `step` belongs to, without a poller's claims and marks.
 fn work_of<'a>(history: &History<'a>, steps: &'a [Step], step: usize, is_poller: bool) -> Vec<Operation<'a>> {
     let (mut work, own) = (operations(history, steps), scope(steps, step));
@@ -143,7 +168,12 @@ fn work_of<'a>(history: &History<'a>, steps: &'a [Step], step: usize, is_poller:
     let sent: HashSet<String> =
         sent.filter(|value| value.len() >= VALUE_BYTES_MIN).map(str::to_owned).collect();
     let is_sent = |one: &Operation| tokens(&one.content).any(|value| sent.contains(value));
-    work.retain(|one| !is_poller || one.kind != Kind::Write || adds_a_row(one.changes) || is_sent(one));
+    // So is a job's only write before its publish, unless its names say otherwise.
+    let is_announced =
+        matches!(&work[..], [write, send] if send.kind != Kind::Write && !write.changes.iter().all(is_mark));
+    if is_poller && !is_announced {
+        work.retain(|one| one.kind != Kind::Write || adds_a_row(one.changes) || is_sent(one));
+    }
     work
 }
 

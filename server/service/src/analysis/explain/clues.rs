@@ -98,6 +98,7 @@ fn printed_error(history: &History, mask: Mask) -> Option<Cause> {
     let can_compare = history.evidence.serial_differences.is_some();
     let (process, line) = (history.evidence.output.iter().flat_map(lines_of))
         .filter(|(_, line)| (can_compare || is_error(line)) && !usual.contains(&letters(line)))
+        .filter(|(_, line)| !line.to_lowercase().contains("deprecat"))
         .max_by_key(|(_, line)| is_error(line))?;
     Some(Cause::new(format!("The process of {process} printed: {line}"), Vec::new()))
 }

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use script::{Cause, CauseKind};
 
+use super::attempts::is_mark;
 use super::brokers::{acknowledgement, delivery_of, is_loss, is_of_poller};
 use super::effects::{self, Effect, EffectBody};
 use super::history::History;
@@ -248,6 +249,7 @@ fn missing_work(history: &History, crash: usize, was_answered: bool) -> Option<(
     }
     let done = done?;
     let marks_a_row = match done.body {
+        EffectBody::Write { changes, .. } if missing.is_call() => changes.iter().any(is_mark),
         EffectBody::Write { changes, .. } => changes.iter().any(|change| change.old.is_some()),
         EffectBody::Call(_) | EffectBody::Publish(_) => false,
     };

@@ -6,7 +6,7 @@
 use script::CauseKind;
 
 use super::registry::{self, Fix};
-use crate::analysis::explain::attempts::{Attempt, Kind, Operation, adds_a_row};
+use crate::analysis::explain::attempts::{Attempt, Kind, Operation, adds_a_row, is_mark};
 use crate::analysis::explain::brokers::is_of_poller;
 use crate::analysis::explain::damage::Damage;
 use crate::analysis::explain::history::History;
@@ -55,7 +55,7 @@ pub fn for_dual_write(history: &History, pattern: Option<Pattern>, candidate: &C
             let outage = history.steps.iter().position(|step| step.outage().is_some())?;
             let is_work = |step: &usize| match history.changes(*step) {
                 [] => false,
-                changes => adds_a_row(changes) || !is_of_poller(history, outage),
+                changes => !changes.iter().all(is_mark) || !is_of_poller(history, outage),
             };
             candidate.cause.steps.iter().any(is_work).then_some(registry::OUTBOX_FOR_OUTAGE)
         }
