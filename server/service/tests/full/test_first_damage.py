@@ -210,6 +210,39 @@ class Sweepers(FixCase):
         self.assert_gets("OUTBOX_FOR_OUTAGE", self.sweeper(PUBLISH, fault="outage", has_rival=False))
 
 
+class Payments(FixCase):
+    """The answer to a call decides the order: a declined card gets none, and every other charge has one."""
+
+    CHARGE = checked_call("/%(card)s", key="%(id)s")
+    TAKE = "update seat set sold = 1 where sold = 0 returning sold"
+    PENDING = "insert into pending_order values (%(id)s, %(card)s)"
+
+    def sale(self, *steps: Step, cards: tuple[str, ...], fault: str | None) -> Table:
+        buyers = [one(NEW_ID, *steps, name=card, values={"card": card}) for card in cards]
+        is_paid = orders_equal("select distinct body->>'id' from interleave.calls where path <> '/declined'")
+        setup = {"sql": f"{TABLES} create table pending_order (id text primary key, card text)"}
+        stub = {"path": "/declined", "status": 402}
+        return shop(*buyers, invariant=is_paid, fault=fault, setup=setup, stub=[stub], allow_status=[502])
+
+    def settled(self, file: Table) -> Table:
+        """Adds a relay that confirms or undoes each pending order."""
+        finish = ["delete from pending_order where id = %(id)s", "delete from outbox where id = %(id)s"]
+        undo = transaction(need("select from outbox where id = %(id)s"), "update seat set sold = 0", *finish)
+        poll = need("select id, card from outbox join pending_order using (id) order by card limit 1")
+        return file | {"worker": [worker([poll, attempt(1, self.CHARGE, *transaction(ORDER, *finish)), *undo])]}
+
+    def test_charge_for_a_seat_that_is_gone(self) -> None:
+        keys: Table = {"cards": ("declined", "visa", "amex"), "fault": None}
+        broken = self.sale(self.CHARGE, *transaction(branch(self.TAKE, then=[ORDER])), **keys)
+        fixed = self.sale(*transaction(branch(self.TAKE, then=[self.PENDING, TO_OUTBOX])), **keys)
+        self.assert_fixes("CALL_IF_CHANGED", broken, self.settled(fixed))
+
+    def test_crash_after_the_charge(self) -> None:
+        keys: Table = {"cards": ("visa", "declined"), "fault": "crash"}
+        fixed = self.sale(*transaction(self.PENDING, TO_OUTBOX), **keys)
+        self.assert_fixes("CALL_FROM_OUTBOX", self.sale(self.CHARGE, ORDER, **keys), self.settled(fixed))
+
+
 class IntendedRollbacks(FixCase):
     def test_race_is_blamed_if_a_passing_order_publishes_as_much(self) -> None:
         reject: Steps = [NEW_ID, "begin", ORDER, PUBLISH, "rollback"]

@@ -18,7 +18,7 @@ use crate::step::ActorKind;
 pub fn for_damage(history: &History, damage: Damage, candidate: &Candidate) -> Fix {
     let changes_no_row = |step: &usize| history.commit(*step).is_some() && history.changes(*step).is_empty();
     if candidate.test == CauseTest::None && candidate.cause.steps.iter().any(changes_no_row) {
-        return registry::OUTBOX_IF_CHANGED;
+        return if damage.is_of_call() { registry::CALL_IF_CHANGED } else { registry::OUTBOX_IF_CHANGED };
     } else if damage.is_of_call() {
         return registry::CALL_FROM_OUTBOX;
     }

@@ -105,7 +105,8 @@ pub const RETRY_DEADLOCK: Fix = fix("retry the whole transaction after error 40P
 pub const RETRY_SERIALIZATION: Fix = fix("retry the whole transaction after error 40001.");
 pub const OUTBOX_AND_RETRY: Fix = fix(
     "replace the call or publish with an outbox row, and retry the whole transaction after error 40001 or \
-     40P01. Relay the row with a fixed id, by which receivers drop repeats.",
+     40P01. Relay the row with a fixed id, by which receivers drop repeats. If a receiver may refuse, \
+     commit the work as pending, and let the relay confirm or undo it.",
 )
 .recipe("outbox");
 pub const KEEP_RETRYING: Fix = fix("after a conflict, read again and retry until the write succeeds.");
@@ -250,9 +251,16 @@ pub const OUTBOX_FOR_OUTAGE: Fix =
     .scene("broker-outage");
 pub const CALL_FROM_OUTBOX: Fix =
     fix("commit the work and an outbox row in one transaction. Let a relay repeat the call until it \
-     succeeds, with that row's id as its idempotency key.")
+     succeeds, with that row's id as its idempotency key. If the receiver may refuse, as with a payment, \
+     commit the work as pending, and let the relay confirm or undo it.")
     .recipe("outbox")
     .scene("dual-write");
+pub const CALL_IF_CHANGED: Fix = fix(
+    "write first, and only if a row changed, add an outbox row in the same transaction. Let a relay make \
+     the call, with that row's id as its idempotency key. If the receiver may refuse, as with a payment, \
+     commit the work as pending, and let the relay confirm or undo it.",
+)
+.recipe("saga");
 pub const KEY_AND_OUTBOX: Fix =
     fix("commit the work, an outbox row and the request's unique idempotency key in one transaction, and \
      skip a known key. Relay the event with a fixed id, by which receivers drop repeats.")
@@ -271,9 +279,10 @@ pub const OUTBOX_IF_CHANGED: Fix = fix(
 .recipe("outbox")
 .scene("dual-write");
 pub const COMMIT_FIRST: Fix =
-    fix("commit first and call afterwards, through an outbox if the call must not be lost.")
-        .recipe("outbox")
-        .scene("dual-write");
+    fix("commit first and call afterwards, through an outbox if the call must not be lost. If the \
+     receiver may refuse, commit the work as pending, and then confirm or undo it.")
+    .recipe("outbox")
+    .scene("dual-write");
 pub const ENQUEUE_WITH_COMMIT: Fix = fix(
     "enqueue the job in the same transaction, or write it to an outbox in that transaction and relay it \
      from there.",
