@@ -487,7 +487,10 @@ impl<'w> Explorer<'w> {
         }
         self.attempt.findings.pending = Some(Finding::new(judged, Violation::default(), self.budget.runs()));
         let result = self.confirm(broken).await;
-        if let Some(finding) = self.attempt.findings.pending.take().filter(|_| result.is_ok()) {
+        if let Some(mut finding) = self.attempt.findings.pending.take().filter(|_| result.is_ok()) {
+            if finding.judged.record.stall().is_some() {
+                finding.cause = poison_message(&finding.evidence(self.evaluator.serial_run()));
+            }
             self.attempt.keep(finding);
         }
         result

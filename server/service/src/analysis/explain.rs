@@ -177,6 +177,9 @@ fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
     // An attempt that did damage by itself ranks above its retry.
     let first_damage = damage::of_fault(history).filter(|_| key.is_none()).unwrap_or_default();
     let mut rollback = damage::of_rollback(history);
+    let mut early = arrivals::early_message(history);
+    // One queue could keep the order, so whatever reordered its messages is the better cause.
+    let early_in_queue = early.take_if(|(pattern, _)| *pattern == Pattern::EarlyInQueue);
     let all = (stuck::blocked_queue(history).map(named).into_iter())
         .chain(poison::poison_message(history).map(named))
         .chain(stuck::deadlock(history).map(named))
@@ -193,14 +196,15 @@ fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
         .chain(faults::cause(history).or_else(|| damage::repeated_enqueue(history)).map(refined))
         .chain(damage::early_enqueue(history).map(named))
         .chain(keys::stale_cache(history).map(refined))
-        .chain(arrivals::early_message(history).map(named))
+        .chain(early.map(named))
         .chain(order::came_early(history).map(reordered))
         .chain(races.into_iter().map(|(_, candidate)| refined(candidate)))
         .chain(patterns::dropped_update(history).map(named))
         .chain(locks::fatal_conflict(history).map(named))
         .chain(order::overtaken(history).map(reordered))
         .chain(messages::out_of_sequence(history).map(named))
-        .chain(reads::lagging_view(history).map(named));
+        .chain(reads::lagging_view(history).map(named))
+        .chain(early_in_queue.map(named));
     let mut found: Vec<(Option<Pattern>, Candidate)> = Vec::new();
     for (pattern, candidate) in all {
         if found.len() < CANDIDATES_MAX && found.iter().all(|(_, other)| other.test != candidate.test) {

@@ -10,7 +10,7 @@ use broker::{Act, Address};
 use super::RunState;
 use super::record::Abort;
 use crate::limits::REDELIVERIES_MAX;
-use crate::report::doubt::Reason;
+use crate::report::doubt::{Reason, Stall};
 use crate::step::{ActorId, Step, TransactionEnd};
 
 /// The deliveries of one SQS message that show a missing delete. One fault explains fewer.
@@ -75,7 +75,11 @@ pub fn keeps_returning(state: &RunState, actor: ActorId) -> bool {
 pub fn excuse_missing_ack(state: &mut RunState) -> Option<String> {
     let Some(Abort::Stall { doubt, process }) = state.record.abort().cloned() else { return None };
     doubt.reason.is_missing_ack().then(|| {
+        let failure = match doubt.reason {
+            Reason::Stall { stall: Stall::EndlessRedelivery, .. } => "got one message again and again",
+            _ => "did not acknowledge a message",
+        };
         state.record.add_excuses([doubt]);
-        format!("{} did not acknowledge a message", state.rig.cast.title(process))
+        format!("{} {failure}", state.rig.cast.title(process))
     })
 }

@@ -1,8 +1,8 @@
 """A report without a fix shows its evidence, and early messages and unhandled conflicts get their fixes."""
 
 from consumers import AMQP, KAFKA, SQS
-from harness import Table, python
-from proofs import QUICK, FixCase
+from harness import UNDECIDED, Table, python
+from proofs import FIXES, QUICK, FixCase
 from queues import MARK_SENT, NEXT_EVENT, PUBLISHED_ONCE, relayed
 from scripted import (
     ADD,
@@ -12,6 +12,7 @@ from scripted import (
     READ,
     WRITE,
     Step,
+    Steps,
     attempt,
     branch,
     call,
@@ -21,10 +22,12 @@ from scripted import (
     retry,
     say,
     scripted,
+    send,
     service,
     transaction,
     two,
 )
+from shop_bugs import consumer
 
 TABLES = f"""{COUNTER} create table inbox (id int primary key);
 create table customer (id int primary key); create table invoice (id int references customer);"""
@@ -131,6 +134,35 @@ class EarlyMessages(FixCase):
 
     def test_sqs(self) -> None:
         self.assert_fixes("RETRY_EARLY", sink(SQS), sink(SQS, RETRIES="true"))
+
+
+class OneQueue(FixCase):
+    """Two requests publish a customer and its invoice to one queue, in either order."""
+
+    ADD_INVOICE = "insert into invoice select id from customer returning id"
+
+    def sink(self, on_invoice: Steps, on_customer: Steps, copies: int = 1, first: str = "customer") -> Table:
+        handler = branch("select where %(kind)s = 'invoice'", then=on_invoice, otherwise=on_customer)
+        kinds = sorted(["customer", "invoice"], key=lambda kind: kind != first)
+        clients = [one(send("events"), name=kind, values={"kind": kind}) for kind in kinds]
+        keys: Table = {"service": service(**AMQP), "worker": [consumer(handler, copies=copies)], "preemptions": 1}
+        return scripted(*clients, sql=TABLES, invariant="select count(*) = 1 from invoice", **keys)
+
+    def test_early_message_is_stored(self) -> None:
+        lock = "select pg_advisory_xact_lock(1)"
+        store = transaction(lock, branch(self.ADD_INVOICE, otherwise=["insert into inbox values (1)"]))
+        apply = transaction(lock, ADD_CUSTOMER, branch("delete from inbox returning id", then=[self.ADD_INVOICE]))
+        broken = self.sink([self.ADD_INVOICE], [ADD_CUSTOMER])
+        self.assert_fixes("STORE_EARLY", broken, self.sink(store, apply), self.sink(store, apply, copies=2))
+        self.assert_gets("STORE_EARLY", self.sink([self.ADD_INVOICE], [ADD_CUSTOMER], first="invoice"))
+
+    def test_requeue_blocks_the_awaited_message(self) -> None:
+        for first, fix in (("customer", FIXES["STORE_EARLY"].text), ("invoice", None)):
+            file = QUICK | self.sink([need(self.ADD_INVOICE)], [ADD_CUSTOMER], first=first)
+            summary = self.report(UNDECIDED, "undecided", file)["summary"]
+            self.assertIn("again and again", summary["headline"])
+            self.assertRegex(marked(summary), r"(?s)0 rows.*requeues")
+            self.assertEqual(summary["fix"], fix)
 
 
 class Conflicts(FixCase):

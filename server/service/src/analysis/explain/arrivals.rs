@@ -13,16 +13,18 @@ use crate::step::{ActorKind, Statement, Step, StepBody};
 
 const FOREIGN_KEY_VIOLATION: &str = "23503";
 
-/// Finds a message whose work is missing, because a row that it needs came later and by another way.
+/// Finds a message whose work is missing, because a row that it needs came later.
 pub fn early_message(history: &History) -> Option<(Pattern, Candidate)> {
     history.evidence.serial_differences.filter(|_| !history.has_fault())?;
     (0..history.steps.len().min(STEPS_MAX)).find_map(|step| {
-        let pattern = match history.kind(step) {
-            ActorKind::Delivery => Pattern::EarlyWebhook,
-            _ => delivery_of(history, step).map(|_| Pattern::EarlyMessage)?,
-        };
+        let source = |step: usize| Some(&history.steps[delivery_of(history, step)?.0].broker()?.subject);
         let skipped = skipped_work(history, step)?.noun(&history.relevance);
         let awaited = awaited_write(history, step)?;
+        let pattern = match history.kind(step) {
+            ActorKind::Delivery => Pattern::EarlyWebhook,
+            _ if source(awaited.step) == Some(source(step)?) => Pattern::EarlyInQueue,
+            _ => Pattern::EarlyMessage,
+        };
         let (name, other) = (history.name(step), history.name(awaited.step));
         let writer = if name == other { "another message" } else { other };
         let miss = if history.error_code(step).is_some() { "violated a foreign key" } else { "found no row" };
@@ -38,7 +40,7 @@ pub fn early_message(history: &History) -> Option<(Pattern, Candidate)> {
 }
 
 /// If `step` missed a row that it finds in the serial run: an effect that follows it there, and that this run lacks.
-fn skipped_work<'h, 'a>(history: &'h History<'a>, step: usize) -> Option<&'h Effect<'a>> {
+pub fn skipped_work<'h, 'a>(history: &'h History<'a>, step: usize) -> Option<&'h Effect<'a>> {
     let sql = history.sql(step);
     let misses = |statement: &Statement| match (&statement.error, statement.rows.concat().as_slice()) {
         (Some(error), _) => error.code == FOREIGN_KEY_VIOLATION,
@@ -62,11 +64,9 @@ fn skipped_work<'h, 'a>(history: &'h History<'a>, step: usize) -> Option<&'h Eff
     })
 }
 
-/// The write of the row that `step` missed. A write for a message of the same queue or topic does not count, because a
-/// retry could block that message. Neither does a write of the message's own publisher.
+/// The write of the row that `step` missed. A write of the message's own publisher does not count.
 fn awaited_write<'h, 'a>(history: &'h History<'a>, step: usize) -> Option<&'h Effect<'a>> {
     let statement = history.statement(step)?;
-    let source = |step: usize| Some(&history.steps[delivery_of(history, step)?.0].broker()?.subject);
     let publish = delivery_of(history, step).and_then(|(_, message)| publish_of(history, message));
     let is_missed = |change: &RowChange| match (&statement.error, &change.old, &change.new) {
         (None, _, Some(_)) => history.sql(step).names(&change.table.name),
@@ -79,7 +79,6 @@ fn awaited_write<'h, 'a>(history: &'h History<'a>, step: usize) -> Option<&'h Ef
     let end = *history.task(step).last()?;
     history.effects.iter().find(|effect| {
         effect.step > end
-            && (source(step).is_none() || source(step) != source(effect.step))
             && publish.is_none_or(|publish| !history.task(effect.step).contains(&publish))
             && history.changes(effect.step).iter().any(is_missed)
     })

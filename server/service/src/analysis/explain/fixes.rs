@@ -83,6 +83,8 @@ impl<'a> Case<'_, 'a> {
             }
             Pattern::EarlyWebhook => self.can_redeliver().then_some(registry::REFUSE_EARLY),
             Pattern::EarlyMessage => self.can_redeliver().then_some(registry::RETRY_EARLY),
+            Pattern::EarlyInQueue => self.can_redeliver().then_some(registry::STORE_EARLY),
+            Pattern::EndlessRedelivery => None,
             Pattern::FatalConflict => self.can_start_again().then_some(registry::RESTART_ON_CONFLICT),
             Pattern::LockUpgrade => self.for_weak_lock(*self.cause.steps.first()?),
             Pattern::RefusedLock => self.for_weak_lock(*self.cause.steps.get(1)?),

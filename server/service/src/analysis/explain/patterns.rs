@@ -24,6 +24,9 @@ pub enum Pattern {
     Reordered,
     EarlyWebhook,
     EarlyMessage,
+    /// A message came before another of the same queue or partition, which a retry could block.
+    EarlyInQueue,
+    EndlessRedelivery,
     LockUpgrade,
     RefusedLock,
     FatalConflict,
@@ -57,7 +60,8 @@ impl Pattern {
     pub fn name(self) -> &'static str {
         match self {
             Self::Reordered | Self::OutOfSequence => "reordering",
-            Self::EarlyWebhook | Self::EarlyMessage => Self::Reordered.name(),
+            Self::EarlyWebhook | Self::EarlyMessage | Self::EarlyInQueue => Self::Reordered.name(),
+            Self::EndlessRedelivery => "poison message, or an early one",
             Self::LockUpgrade => CauseKind::Deadlock.name(),
             Self::RefusedLock => "lock not available",
             Self::FatalConflict => "conflict not handled",

@@ -100,8 +100,9 @@ impl fmt::Display for Stall {
             ),
             Self::EndlessRedelivery => write!(
                 out,
-                "got one message again and again, until the limit of {JOBS_MAX} jobs in one run. If it gives up \
-                 later, lower its limit on attempts for the test"
+                "got one message again and again, until the limit of {JOBS_MAX} jobs in one run. If it waits for \
+                 a later message, store it in a table until that one comes. If it is invalid and becomes a dead \
+                 letter later, lower the limit on attempts for the test"
             ),
             Self::NoDelete => write!(
                 out,

@@ -209,6 +209,13 @@ pub const RETRY_EARLY: Fix = fix(
 )
 .recipe("early-events")
 .scene("gap");
+pub const STORE_EARLY: Fix = fix(
+    "store an early message in a table and acknowledge it, since a retry can block the one that it waits \
+     for. Apply it in the transaction that writes the missing row. Begin both transactions with the same \
+     pg_advisory_xact_lock.",
+)
+.recipe("early-events")
+.scene("gap");
 pub const MARK_EACH_ROW: Fix = fix(
     "drop the cursor, because ids do not commit in order. Poll for all rows that are not done, and mark or \
      delete each after its work.",
