@@ -120,8 +120,7 @@ impl std::fmt::Display for Bound {
             write!(formatter, ", or one fault ({}) with {}", self.faults.join(" or "), up_to(count))?;
         }
         if self.short_batches {
-            formatter
-                .write_str("; a batch of two messages counts as a preemption, and no longer one was tried")?;
+            formatter.write_str("; a batch has at most two messages, and counts as a preemption")?;
         }
         Ok(())
     }

@@ -65,6 +65,11 @@ class AmqpAcks(AckCase):
         self.assertIn("again", self.assert_unacknowledged(if_new))
         self.assert_holds(always, *LONG_SEARCH)
 
+    def test_remedy_follows_the_headline(self) -> None:
+        text = self.expect(UNDECIDED, self.credits(ACK="no") | {"timeout_ms": 1500}).stdout
+        self.assertIn("on every path", text.splitlines()[1])
+        self.assertEqual(text.count("on every path"), 1)
+
     def test_late_ack_needs_a_longer_timeout(self) -> None:
         file = self.credits(copies=2, ACK="late")
         self.assert_unacknowledged(file | {"timeout_ms": 1500})

@@ -27,6 +27,7 @@ const BUILT_IN: [&str; 5] =
     [SERIAL_INVARIANT, STATUSES_INVARIANT, STATUS_INVARIANT, EXIT_INVARIANT, STUCK_INVARIANT];
 /// Characters that are kept at each end of a long step. An ORM lists all columns before the condition and the values.
 const STEP_ENDS: (usize, usize) = (160, 400);
+const DOUBT_CHARACTERS_MAX: usize = 400;
 /// Characters of a list of names.
 const NAMES_CHARACTERS_MAX: usize = 200;
 
@@ -119,7 +120,8 @@ pub(super) fn violation(tested: &Tested) -> String {
 /// The lines that follow the first if there is a violation: at most five.
 fn answer(tested: &Tested) -> Vec<String> {
     let Some(summary) = &tested.details.summary else { return Vec::new() };
-    let mut lines = vec![summary.cause.clone().unwrap_or_else(|| NO_CAUSE.to_owned())];
+    let cause = summary.cause.clone().or_else(|| leading_doubt(tested));
+    let mut lines = vec![cause.unwrap_or_else(|| NO_CAUSE.to_owned())];
     lines.extend(summary.fix.as_ref().map(|fix| format!("Fix: {fix}")));
     lines.extend(
         summary
@@ -131,6 +133,13 @@ fn answer(tested: &Tested) -> Vec<String> {
     lines.extend(summary.scene.as_ref().map(|name| format!("Scene: {how}{SCENE}{name}")));
     lines.extend(own_invariants(tested));
     lines
+}
+
+/// Why a violation without a cause is unconfirmed. The reason has the remedy, so it takes the place of the cause.
+fn leading_doubt(tested: &Tested) -> Option<String> {
+    tested.details.summary.as_ref().filter(|summary| summary.cause.is_none() && !tested.is_confirmed)?;
+    let doubt = doubts(tested).into_iter().next()?;
+    Some(clip_to(&one_line(&format!("See the test file's {doubt}")), DOUBT_CHARACTERS_MAX))
 }
 
 /// Names the broken invariants of the test file.

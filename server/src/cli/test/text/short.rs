@@ -3,7 +3,7 @@
 use engine::script::text::{clip_to, one_line};
 use service::{ChangedRow, EXIT_INVARIANT, STATUS_INVARIANT, StepKind, Summary, Tested};
 
-use super::{coverage, doubts, effort, lanes, remarks, without_colours};
+use super::{coverage, doubts, effort, lanes, leading_doubt, remarks, without_colours};
 use crate::cli::check::summary::counted;
 
 /// Lines of the whole report.
@@ -37,7 +37,10 @@ pub(super) fn body(tested: &Tested, summary: &Summary) -> String {
 fn limits(tested: &Tested) -> Vec<String> {
     let mut all = coverage(tested);
     all.extend(remarks(tested));
-    all.extend(doubts(tested).into_iter().map(|doubt| format!("Read it with care: {doubt}")));
+    let shown_above = usize::from(leading_doubt(tested).is_some());
+    all.extend(
+        doubts(tested).into_iter().skip(shown_above).map(|doubt| format!("Read it with care: {doubt}")),
+    );
     all.extend(tested.report().notes.iter().cloned());
     let mut lines: Vec<String> =
         all.iter().take(REMARKS_MAX).map(|text| clip_to(&one_line(text), REMARK_CHARACTERS_MAX)).collect();
