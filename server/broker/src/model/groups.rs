@@ -46,8 +46,8 @@ pub enum CommitKind {
 #[derive(Default)]
 pub struct Group {
     has_timer: bool,
-    /// Its timer has committed a record whose handler then went on.
-    commits_early: bool,
+    /// If its timer has committed a record whose handler then went on: the fewest effects that came before.
+    commits_early_after: Option<usize>,
     has_received: bool,
     has_committed: bool,
     /// It was first seen in this run, so it has no committed offsets.
@@ -146,8 +146,10 @@ struct Job {
     /// The partitions that the member has rewound or resumed. Their records wait for the end of the job, because the
     /// fetch that shows this comes at no fixed point of it.
     postponed: BTreeSet<PartitionId>,
-    /// A timer has tried to commit them.
-    is_auto_committed: bool,
+    /// The handler's commits and calls since the latest record.
+    effects: usize,
+    /// How many effects there were when a timer first tried to commit the records.
+    auto_committed_after: Option<usize>,
     /// Its handler seems to have returned.
     has_returned: bool,
     /// The job is a rebalance, and has no records.
@@ -291,7 +293,8 @@ impl Logs {
         member.positions.insert(partition_id.clone(), offset + 1);
         member.job.records.insert(partition_id.clone(), index);
         member.job.uncommitted.insert(partition_id.clone());
-        member.job.is_auto_committed = false;
+        member.job.effects = 0;
+        member.job.auto_committed_after = None;
         if !delivery.is_successor {
             member.job.batches.insert(partition_id.clone(), index);
         }
@@ -344,9 +347,14 @@ impl Logs {
     }
 
     pub fn note_effect(&mut self, consumer: Option<Process>) {
-        for member in self.members.values().filter(|member| Some(member.process) == consumer) {
-            if let Some(group) = self.groups.get_mut(&member.group).filter(|_| member.job.is_auto_committed) {
-                self.has_news |= !std::mem::replace(&mut group.commits_early, true);
+        for member in self.members.values_mut().filter(|member| Some(member.process) == consumer) {
+            member.job.effects += 1;
+            if let Some((group, effects)) =
+                self.groups.get_mut(&member.group).zip(member.job.auto_committed_after)
+                && group.commits_early_after.is_none_or(|known| effects < known)
+            {
+                group.commits_early_after = Some(effects);
+                self.has_news = true;
             }
         }
         let cursors = self.groups.values_mut().flat_map(|group| group.cursors.values_mut());
@@ -441,7 +449,9 @@ impl Logs {
             cursor.dropped = index;
             cursor.dropped_by = Some(process);
         }
-        self.members.entry(id.to_owned()).and_modify(|member| member.job.is_auto_committed |= covers_the_job);
+        if let Some(Member { job, .. }) = self.members.get_mut(id).filter(|_| covers_the_job) {
+            job.auto_committed_after.get_or_insert(job.effects);
+        }
         CommitKind::Dropped
     }
 
@@ -497,7 +507,7 @@ impl Logs {
 
     pub fn has_uncommitted_record(&self, process: Process) -> bool {
         let mut jobs = self.members_of(process).map(|(_, member)| &member.job);
-        jobs.any(|job| !job.uncommitted.is_empty() && !job.is_auto_committed)
+        jobs.any(|job| !job.uncommitted.is_empty() && job.auto_committed_after.is_none())
     }
 
     /// Whether a member with a timer has got a record that the real timer has not yet tried to commit.
@@ -518,7 +528,9 @@ impl Logs {
             let owned = group.cursors.iter().filter(|(_, cursor)| cursor.owner.as_ref() == Some(id));
             let offset = |(partition_id, cursor): (&PartitionId, &Cursor)| {
                 let is_working = member.job.records.contains_key(partition_id);
-                let is_whole = extent == Extent::All || group.commits_early && is_working;
+                let commits_early =
+                    group.commits_early_after.is_some_and(|effects| effects <= member.job.effects);
+                let is_whole = extent == Extent::All || commits_early && is_working;
                 let next =
                     self.next_index(id, partition_id).filter(|_| !member.paused.contains(partition_id))?;
                 let index = match member.job.batches.get(partition_id) {

@@ -231,6 +231,24 @@ fn a_timer_commits_only_what_earlier_polls_have_returned() {
 }
 
 #[test]
+fn a_timer_that_committed_after_some_work_does_not_commit_before_it() {
+    let mut client = opened();
+    client.send(&[plain(), plain(), fetch(0)].concat(), usize::MAX);
+    client.deliver();
+    client.broker.learn_timer(PROCESS);
+    client.broker.note_effect(Some(PROCESS));
+    client.send(&commit(1), usize::MAX);
+    client.broker.note_effect(Some(PROCESS));
+    client.broker.end_job(PROCESS);
+    client.broker.run_timer(PROCESS);
+    client.send(&fetch(1), usize::MAX);
+    client.deliver().expect("the second record waits");
+    assert!(!client.broker.can_commit_before_crash(PROCESS));
+    client.broker.note_effect(Some(PROCESS));
+    assert!(client.broker.can_commit_before_crash(PROCESS));
+}
+
+#[test]
 fn a_new_member_can_seek_behind_the_committed_offset() {
     let mut client = opened();
     client.send(&[plain(), fetch(0)].concat(), usize::MAX);

@@ -96,11 +96,11 @@ while True:
         continue
     topic, offset, value = polled
     if store(topic, json.loads(value)):
-        client.commit(topic, offset + 1)
         while kept:
-            offset, value = kept.pop()
-            store("credits", json.loads(value))
-            client.commit("credits", offset + 1)
+            kept_offset, credit = kept.pop()
+            store("credits", json.loads(credit))
+            client.commit("credits", kept_offset + 1)
+        client.commit(topic, offset + 1)
         if topic == "payments" and RESUMES == "on payment":
             client.resume()
     elif KEEPS:
