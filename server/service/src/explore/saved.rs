@@ -18,7 +18,7 @@ use crate::limits::STEPS_MAX;
 use crate::limits::waits;
 use crate::report::Replayed;
 use crate::run::record::Record;
-use crate::run::{Halt, OutageTrial, Reading, Variation};
+use crate::run::{self, Halt, OutageTrial, Reading, Variation};
 use crate::step::{Actor, ActorId};
 
 /// The format's version. A release that names steps differently must raise it, and still read the older ones.
@@ -143,6 +143,11 @@ impl Explorer<'_> {
     pub(super) async fn replay(&mut self, SavedRun { schedule, assigned }: &SavedRun) -> Result<(), Halt> {
         self.prepare().await?;
         activate_listeners(&mut self.evaluator.runner, assigned.iter().copied())?;
+        let needs_timer =
+            |entry: &Entry| *entry == Entry::of(&run::Choice::auto_commit_and_crash(entry.actor));
+        if schedule.entries.iter().any(needs_timer) {
+            self.evaluator.watch_for_auto_commits().await?;
+        }
         self.evaluator.warm_up().await?;
         let (record, followed) =
             schedule.play_with_rebalances(&mut self.evaluator.runner, Reading::Tables).await?;

@@ -68,8 +68,10 @@ class Kafka:
                     self.assert_holds(self.forwarded(compression))
 
         def assert_auto_commit_loses_a_message(self) -> None:
-            report = self.assert_broken(self.credits("crash", ACK="auto", HANDLER="add once"))
-            self.assertIn("auto-commits offset", texts(report))
+            file = self.credits("crash", ACK="auto", HANDLER="add once")
+            for flag in ("--save", "--replay"):
+                report = self.assert_broken(file, flag, str(self.folder / "lost.run"))
+                self.assertIn("auto-commits offset", texts(report))
 
 
 class KafkaPython(Kafka.Consumer):
