@@ -162,6 +162,7 @@ class OneQueue(FixCase):
             summary = self.report(UNDECIDED, "undecided", file)["summary"]
             self.assertIn("again and again", summary["headline"])
             self.assertRegex(marked(summary), r"(?s)0 rows.*requeues")
+            self.assertEqual(str(summary["lines"]).count("requeues"), 1)
             self.assertEqual(summary["fix"], fix)
 
 

@@ -14,7 +14,7 @@ use super::reads::{find_cell, is_alias};
 use super::relevance::{cell, changed_columns};
 use super::sql::Sql;
 use super::{Mask, clues, transcript};
-use crate::report::SummaryLine;
+use crate::report::{STUCK_INVARIANT, SummaryLine};
 use crate::step::commands::commands;
 use crate::step::{ActorId, ActorKind, Fault, Reply, Statement, StepBody};
 
@@ -146,6 +146,7 @@ impl<'h, 'a> Lines<'h, 'a> {
             StepBody::Response(_) | StepBody::ServiceAnswer(..) => Some(Reason::Failure),
             StepBody::Statement(statement) if statement.error.is_some() => Some(Reason::SqlError),
             body if body.is_outgoing() => Some(Reason::WrongData(Reverse(history.relevance.of_calls()))),
+            StepBody::Broker(_) if self.only_repeats(step) => None,
             StepBody::Broker(_) => Some(Reason::Exchange),
             _ if 2 * weight > self.best_weight => Some(Reason::WrongData(Reverse(weight))),
             StepBody::Command(command) if !command.changes.is_empty() => Some(Reason::Context),
@@ -153,6 +154,12 @@ impl<'h, 'a> Lines<'h, 'a> {
             _ if !self.has_cause && history.is_effect(step) => Some(Reason::Context),
             _ => None,
         }
+    }
+
+    /// Whether work is stuck, and the step comes after those that show why.
+    fn only_repeats(&self, step: usize) -> bool {
+        let is_stuck = self.history.evidence.ending.broken().iter().any(|name| name == STUCK_INVARIANT);
+        is_stuck && self.has_cause && self.marked.iter().all(|marked| *marked < step)
     }
 
     /// Finds the read on which each of the most relevant effects was probably based: an earlier read by its
