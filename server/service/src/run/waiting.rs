@@ -135,7 +135,13 @@ impl Waiter {
                     let is_new = known.is_none() || state.has_met_outage(actor);
                     match deliveries.is_open(actor) {
                         true => deliveries.await_end(state, &watch, is_new).await?,
-                        false => workers.await_end(state, &watch, is_new).await?,
+                        false => {
+                            let since = Instant::now();
+                            workers.await_end(state, &watch, is_new).await?;
+                            if !watch.has_progress(state.rig) && workers.round_of(actor).is_some() {
+                                Delay::Poll.note(state, actor, since);
+                            }
+                        }
                     }
                 }
                 let delay = watch.has_progress(state.rig).then(|| watch.since.elapsed());

@@ -1,8 +1,9 @@
 """Code that waits by itself: it pauses a partition, buffers records, sleeps, or is patient with a lock."""
 
 from consumers import KAFKA, PAYMENTS, SQS, ConsumerCase, credit
-from harness import HOLDS, Table, python
-from scripted import ADD, ScriptedCase, cause_of, one, scripted, sleep
+from harness import HOLDS, LONG_SEARCH, Table, python
+from queues import ADD_EVENT, OUTBOX, PUBLISHED_ONCE, PUBLISHES_FIRST
+from scripted import ADD, ScriptedCase, attempt, cause_of, checked_call, one, scripted, sleep, two, worker
 
 
 class Pauses(ConsumerCase):
@@ -20,7 +21,9 @@ class Pauses(ConsumerCase):
                 self.assert_holds(self.early_credit(CLIENT=client))
 
     def test_pause_that_a_timer_ends_holds(self) -> None:
-        self.assert_holds(self.early_credit(RESUMES="10"), "--preemptions", "0")
+        slow, fast = (self.assert_holds(self.early_credit(RESUMES=time), "--preemptions", "0") for time in ("10", "0"))
+        self.assertIn("shorten that pause", str(slow["notes"]))
+        self.assertNotIn("shorten that pause", str(fast["notes"]))
 
     def test_timer_commits_no_paused_record_before_a_crash(self) -> None:
         self.assert_holds(self.early_credit("crash", ACK="store"), "--preemptions", "1")
@@ -67,3 +70,19 @@ class Sleeps(ScriptedCase):
         for output in (slow.stdout, slow.stderr):
             self.assertRegex(output, r"Waiting for the service took .* after `update counter.*shorten the sleep")
         self.assertNotIn("Waiting for", self.expect(HOLDS, file(0.01)).stdout)
+
+    def assert_advice_helps(self, advice: str, slow: Table, fast: Table) -> None:
+        self.assertIn(advice, self.expect(HOLDS, slow, *LONG_SEARCH).stdout)
+        self.assertNotIn(advice, self.expect(HOLDS, fast, *LONG_SEARCH).stdout)
+
+    def test_polling_interval_is_named_until_it_is_shortened(self) -> None:
+        relays = [worker(PUBLISHES_FIRST, INTERVAL_SECONDS=seconds) for seconds in (2, 0.02)]
+        files = [scripted(two(ADD_EVENT), sql=OUTBOX, invariant=PUBLISHED_ONCE, worker=[relay]) for relay in relays]
+        self.assert_advice_helps("shorten its polling interval", *files)
+
+    def test_backoff_is_named_until_it_is_shortened(self) -> None:
+        def file(tries: int) -> Table:
+            client = one(attempt(tries, sleep(0.1), checked_call()), ADD)
+            return scripted(client, invariant="select n = 1 from counter", faults=["outage"])
+
+        self.assert_advice_helps("shorten its retries", file(60), file(2))
