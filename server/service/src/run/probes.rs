@@ -1,5 +1,6 @@
 //! Special runs with fixed schedules, each of which validates an assumption of the search.
 
+use super::deliveries::await_commit_timer;
 use super::sampling::taken_rows;
 use super::workers::rounds_of;
 use super::{Action, Choice, Halt, Run, RunState};
@@ -60,6 +61,12 @@ impl Run<'_> {
                 watched.push(kind);
                 let has_fired = |rig: &Rig| !is_open(rig) || rig.router().surprise.is_some();
                 self.state.rig.wait_until(AUTO_COMMIT, has_fired).await?;
+                self.waiter.check_for_surprise(&mut self.state)?;
+            }
+            let is_silent = self.state.rig.brokers.ask(|broker| broker.group_without_commits().is_some());
+            if choice.action == Action::AutoCommit && is_silent {
+                // The consumer's first job may have left its timer nothing to commit.
+                await_commit_timer(&mut self.state, choice.actor()).await?;
                 self.waiter.check_for_surprise(&mut self.state)?;
             }
             self.take(choice).await?;
