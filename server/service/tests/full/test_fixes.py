@@ -353,6 +353,12 @@ class Workers(FixCase):
         finish = need("update job set state = 'done' where id = %(id)s and token = %(token)s returning id")
         self.assert_fixes("FENCING_TOKEN", leased(LEASE, *FINISH), leased(lease, *transaction(ADD, finish)))
 
+    def test_lost_lease_of_a_job_that_is_finished_after_its_work(self) -> None:
+        once = transaction(branch("insert into seen values (%(id)s) on conflict do nothing returning id", then=[ADD]))
+        schema = {"sql": f"{JOBS} create table seen (id int primary key); {ADD_JOB}"}
+        jobs: list[Steps] = [[LEASE, *work, "update job set state = 'done'"] for work in ([ADD], once)]
+        self.assert_fixes("JOB_ONCE", *(queued(worker(job, copies=2), faults=["expire"], setup=schema) for job in jobs))
+
     def test_claim_that_outlives_a_crash(self) -> None:
         claim = need("update job set state = 'running' where state = 'new' returning id")
         lease = need("""update job set state = 'running', leased_until = now() + interval '30 seconds'

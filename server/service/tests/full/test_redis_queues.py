@@ -49,6 +49,7 @@ class BullMq(Case):
     def test_stalled_job_runs_twice(self) -> None:
         report = self.assert_broken(with_fault(self.shop(copies=2), "expire"))
         self.assertEqual(report["summary"]["anomaly"], "lease lost")
+        self.assertIn("job's id under a unique key", report["summary"]["fix"])
 
     def test_job_of_the_setups_command_is_in_every_run(self) -> None:
         payer = self.shop(copies=2)["worker"]

@@ -50,6 +50,7 @@ pub fn choose(history: &History, pattern: Option<Pattern>, candidate: &Candidate
         (CauseKind::ReadSkew, _) => Some(registry::ONE_SNAPSHOT),
         (CauseKind::StaleOverwrite, _) => ordering::for_overwrite(history, case.cause),
         (CauseKind::QueuedBeforeCommit, _) => Some(registry::ENQUEUE_WITH_COMMIT),
+        (CauseKind::LeaseLost, _) if case.repeats_unfinished_job() => Some(registry::JOB_ONCE),
         (CauseKind::LeaseLost, _) => Some(registry::FENCING_TOKEN),
         (CauseKind::EventLost, _) => Some(registry::OUTBOX),
         (CauseKind::CursorSkipped, _) => Some(registry::MARK_EACH_ROW),
@@ -291,6 +292,27 @@ impl<'a> Case<'_, 'a> {
                     .then_some(registry::CONSUME_ONCE)
             }
         }
+    }
+
+    /// Whether a job's write ran twice, in a transaction that does not finish the claimed job. A fencing token would
+    /// accept that write before the takeover, and the job would still run again.
+    fn repeats_unfinished_job(&self) -> bool {
+        let history = self.history;
+        let (counts, serial_counts) =
+            (effects::counts(&history.effects), effects::counts(&history.serial_effects));
+        let finishes_job = |write: usize| {
+            let transaction = history.transaction(write);
+            let earlier = history.task(write).iter().filter(|step| Some(*step) < transaction.first());
+            earlier.flat_map(|step| history.changes(*step)).any(|claim| {
+                transaction.iter().flat_map(|step| history.changes(*step)).any(|own| is_same_row(own, claim))
+            })
+        };
+        self.effects().next_back().is_some_and(|work| {
+            !work.is_call()
+                && history.kind(work.step) == ActorKind::Worker
+                && counts.get(&*work.shape) > serial_counts.get(&*work.shape)
+                && !finishes_job(work.step)
+        })
     }
 
     /// Chooses the fix for a crash between two effects: one transaction within a database, or else a saga.

@@ -157,6 +157,12 @@ pub const INBOX: Fix =
     fix("record the message's id under a unique key, in the transaction of its work, and skip a known id.")
         .recipe("inbox")
         .scene("second-delivery");
+pub const JOB_ONCE: Fix = fix(
+    "a job runs again after its lease expires. Record the job's id under a unique key, in the transaction of \
+     its work, and skip a known id. Make calls safe to repeat.",
+)
+.recipe("inbox")
+.scene("second-delivery");
 pub const CONSUME_ONCE: Fix =
     fix("give the event a fixed id. Each consumer records it under a unique key, in the transaction of its \
      work, and skips a known id.")
