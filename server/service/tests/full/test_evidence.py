@@ -174,6 +174,10 @@ class Conflicts(FixCase):
         self.assert_fixes("PLAIN_FOR_UPDATE", shared, plain)
         self.assertIn("55P03", marked(self.assert_gets("PLAIN_FOR_UPDATE", impatient)))
 
+    def test_lock_of_earlier_work_is_not_blamed(self) -> None:
+        upkeep = transaction("select pg_advisory_xact_lock(1)", "delete from inbox")
+        self.assert_gets("VERSION_OR_LOCK", scripted(two(*upkeep, READ, WRITE), sql=TABLES))
+
     def test_relays_that_share_a_lock(self) -> None:
         locks = ("share", "update skip locked")
         jobs = [transaction(need(f"{NEXT_EVENT} for {lock}"), call(), MARK_SENT) for lock in locks]

@@ -151,10 +151,11 @@ fn is_same_lock(history: &History, first: usize, second: usize) -> bool {
 pub fn early_release(history: &History, candidate: &Candidate) -> Option<Explanation> {
     let race = Race::of(history, candidate)?;
     let action = race.action(history, &candidate.cause);
-    // Count only a lock that covers the read, or that was taken before it and guards no other effect.
+    // Count only a lock that covers the read, or that was taken before it with no write in between.
+    // A queue library's own lock is followed by the claim of the job.
     let is_for_the_read = |CommonLock { reader, .. }: &CommonLock| {
-        let is_empty =
-            !history.after(reader.taken).iter().any(|step| reader.covers(*step) && history.is_effect(*step));
+        let mut between = history.after(reader.taken).iter().take_while(|step| **step < race.read);
+        let is_empty = !between.any(|step| history.is_effect(*step) || history.sql(*step).verb().is_some());
         reader.covers(race.read) || reader.taken < race.read && is_empty
     };
     let account = |first: Lock, second: Lock, work: usize| {
