@@ -31,7 +31,11 @@ test.afterAll(() => site?.stop());
 test.beforeEach(({ page }) => {
   watch = new Watch(page, new URL(site.origin).host);
   failed = [];
-  page.on('requestfailed', (request) => failed.push(request.url()));
+  page.on('requestfailed', (request) => {
+    // A test may leave its page while a font is loading. A missing font gets a 404, which counts below.
+    const isCancelledFont = request.resourceType() === 'font' && request.failure()?.errorText === 'net::ERR_ABORTED';
+    if (!isCancelledFont) failed.push(`${request.url()}: ${request.failure()?.errorText}`);
+  });
   page.on('response', (response) => response.ok() || failed.push(response.url()));
 });
 
