@@ -304,10 +304,13 @@ impl<'a> Case<'_, 'a> {
             let transaction = history.transaction(write);
             let earlier = history.task(write).iter().filter(|step| Some(*step) < transaction.first());
             earlier.flat_map(|step| history.changes(*step)).any(|claim| {
-                transaction.iter().flat_map(|step| history.changes(*step)).any(|own| is_same_row(own, claim))
+                let others = transaction.iter().filter(|step| **step != write);
+                others.flat_map(|step| history.changes(*step)).any(|own| is_same_row(own, claim))
             })
         };
-        self.effects().next_back().is_some_and(|work| {
+        // The first occurrence counts, because the steps of a queue in Redis may not separate the two attempts.
+        let first = |last: &Effect| history.effects.iter().find(|effect| effect.shape == last.shape);
+        self.effects().next_back().and_then(first).is_some_and(|work| {
             !work.is_call()
                 && history.kind(work.step) == ActorKind::Worker
                 && counts.get(&*work.shape) > serial_counts.get(&*work.shape)

@@ -199,8 +199,8 @@ pub const STOP_AT_FAILURE: Fix =
     fix("stop the batch at the first event that fails, and send that event again before any later one.")
         .recipe("outbox");
 pub const KEEP_ORDER: Fix = fix(
-    "handle the events of one key one at a time and in order, or keep one that comes early in a table, and \
-     retry it from there once the older one is done.",
+    "handle the events of one key one at a time and in order. A consumer may instead keep one that comes \
+     early in a table, and retry it from there once the older one is done.",
 )
 .recipe("early-events")
 .scene("gap");
