@@ -3,7 +3,18 @@
 from consumers import KAFKA, PAYMENTS, SQS, ConsumerCase, credit
 from harness import HOLDS, LONG_SEARCH, Table, python
 from queues import ADD_EVENT, OUTBOX, PUBLISHED_ONCE, PUBLISHES_FIRST
-from scripted import ADD, ScriptedCase, attempt, cause_of, checked_call, one, scripted, sleep, two, worker
+from scripted import (
+    ADD,
+    ScriptedCase,
+    attempt,
+    cause_of,
+    checked_call,
+    one,
+    scripted,
+    sleep,
+    two,
+    worker,
+)
 
 
 class Pauses(ConsumerCase):

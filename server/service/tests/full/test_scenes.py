@@ -8,7 +8,18 @@ import test_first_damage
 from consumers import AMQP, KAFKA, rule
 from harness import EXAMPLES, LONG_SEARCH, UNDECIDED, Table, session
 from proofs import FIXES, QUICK, FixCase
-from scripted import branch, in_mutex, need, one, produce, request, scripted, service, spin, transaction
+from scripted import (
+    branch,
+    in_mutex,
+    need,
+    one,
+    produce,
+    request,
+    scripted,
+    service,
+    spin,
+    transaction,
+)
 from shop_bugs import (
     CHANGE_TOTAL,
     HAS_BOTH_CHANGES,
