@@ -12,6 +12,8 @@ readonly ROUNDS=${ROUNDS:-3}
 readonly PARTS=(dashboard crowd cost faults brokers locks repair frames site check scenes dumps test live
     exercises lessons incidents ideas room pgbench recipe idle)
 readonly START_SECONDS_MAX=60
+readonly LOAD_SECONDS=4
+readonly PRESSES=20
 readonly IDLE_SECONDS=5
 readonly FRAMES_SECONDS=15
 readonly WITH_POSTGRES=server/engine/throwaway-postgres.sh
@@ -50,13 +52,14 @@ with_server() (
     fail "the server did not start: $(cat "$folder/log")"
 )
 
-drive_dashboard() { repeat node server/benches/dashboard.mjs "$1" --rounds 1; }
-drive_broker() { node server/benches/dashboard.mjs "$1" nats --broker "$broker" --rounds "$ROUNDS"; }
-drive_crowd() { repeat node server/benches/dashboard.mjs "$1" crowd; }
-drive_cost() { node server/benches/dashboard.mjs "$1" cost --pid "$2" --rounds "$ROUNDS"; }
-drive_faults() { node server/benches/dashboard.mjs "$1" faults crowd --faults on --pid "$2" --rounds "$ROUNDS"; }
-drive_locks() { node server/benches/dashboard.mjs "$1" locks; }
-drive_repair() { node server/benches/dashboard.mjs "$1" repair --rounds "$ROUNDS"; }
+drive_shop() { node server/benches/dashboard.mjs "$@" --seconds "$LOAD_SECONDS" --presses "$PRESSES"; }
+drive_dashboard() { repeat drive_shop "$1" --rounds 1; }
+drive_broker() { drive_shop "$1" nats --broker "$broker" --rounds "$ROUNDS"; }
+drive_crowd() { repeat drive_shop "$1" crowd; }
+drive_cost() { drive_shop "$1" cost --pid "$2" --rounds "$ROUNDS"; }
+drive_faults() { repeat drive_shop "$1" faults crowd --faults on --pid "$2" --rounds 1; }
+drive_locks() { drive_shop "$1" locks; }
+drive_repair() { drive_shop "$1" repair --rounds "$ROUNDS"; }
 
 with_chromium() {
     INTERLEAVE_CHROMIUM=${INTERLEAVE_CHROMIUM:-$(command -v chromium-headless-shell || command -v chromium)} "$@"
