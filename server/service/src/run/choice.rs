@@ -81,11 +81,11 @@ impl Choice {
         choice
     }
 
-    /// Creates a choice that injects a fault. `name` must stay stable, because saved runs store its hash.
     pub fn auto_commit_and_crash(actor: ActorId) -> Self {
         Self::fault(actor, Action::AutoCommitAndCrash, "auto-commit and crash")
     }
 
+    /// Creates a choice that injects a fault. `name` must stay stable, because saved runs store its hash.
     pub(super) fn fault(actor: ActorId, action: Action, name: impl Hash) -> Self {
         let mut offered = Move::fault(actor, hash(name));
         offered.kind = Kind::Fault { frees_switch: action == Action::Expire };
