@@ -15,6 +15,8 @@ const REMARK_CHARACTERS_MAX: usize = 300;
 /// The last lines of a failed process's output.
 const OUTPUT_LINES_MAX: usize = 5;
 const OUTPUT_CHARACTERS_MAX: usize = 160;
+/// The texts, in lower case, that mark the line with an error's message in Node, Python, Java and Go.
+const ERROR_MARKS: [&str; 4] = ["error:", "error [", "exception:", "panic:"];
 
 /// What stands between the answer and the command that repeats the run.
 pub(super) fn body(tested: &Tested, summary: &Summary) -> String {
@@ -70,13 +72,45 @@ fn output(tested: &Tested) -> Vec<String> {
         return Vec::new();
     };
     let printed = without_colours(&output.text);
-    let is_frame = |line: &str| line.starts_with([' ', '\t']) && line.trim_start().starts_with("at ");
-    let lines: Vec<&str> =
-        printed.lines().filter(|line| !line.trim().is_empty() && !is_frame(line)).collect();
+    let lines = last_lines(&printed);
     if lines.is_empty() {
         return Vec::new();
     }
-    let last = &lines[lines.len().saturating_sub(OUTPUT_LINES_MAX)..];
-    let last = last.iter().map(|line| format!("  {}", clip_to(line, OUTPUT_CHARACTERS_MAX)));
-    std::iter::once(format!("Last output of the service ({}):", output.process)).chain(last).collect()
+    let lines = lines.iter().map(|line| format!("  {}", clip_to(line, OUTPUT_CHARACTERS_MAX)));
+    std::iter::once(format!("Last output of the service ({}):", output.process)).chain(lines).collect()
+}
+
+/// The end of an output, with the last error's message even if that came earlier. Node prints an error's
+/// properties after its message, and Go prints its stack there.
+fn last_lines(printed: &str) -> Vec<&str> {
+    let is_frame = |line: &str| line.starts_with([' ', '\t']) && line.trim_start().starts_with("at ");
+    let is_error = |line: &&str| ERROR_MARKS.iter().any(|mark| line.to_lowercase().contains(mark));
+    let lines: Vec<&str> =
+        printed.lines().filter(|line| !line.trim().is_empty() && !is_frame(line)).collect();
+    let start = lines.len().saturating_sub(OUTPUT_LINES_MAX);
+    let mut last = lines[start..].to_vec();
+    if let Some(error) = lines.iter().rposition(is_error).filter(|error| *error < start) {
+        last[0] = lines[error];
+        last[1] = "…";
+    }
+    last
+}
+
+#[cfg(test)]
+mod tests {
+    use super::last_lines;
+
+    #[test]
+    fn an_errors_message_is_kept_when_its_properties_follow() {
+        let printed = "ready\nerror: duplicate key\n    at query (db.js:4:1) {\n  length: 9,\n  severity: 'ERROR',\n  \
+                       code: '23505',\n  line: '664'\n}\n\nNode.js v22\n";
+        assert_eq!(last_lines(printed), ["error: duplicate key", "…", "  line: '664'", "}", "Node.js v22"]);
+    }
+
+    #[test]
+    fn the_last_lines_stay_whole_if_they_have_the_error_or_there_is_none() {
+        assert_eq!(last_lines("KeyError: a\n1\n2\n3\n4\nKeyError: b"), ["1", "2", "3", "4", "KeyError: b"]);
+        assert_eq!(last_lines("0\n1\n2\n3\n4\n5"), ["1", "2", "3", "4", "5"]);
+        assert!(last_lines("\n  at main\n").is_empty());
+    }
 }
