@@ -1,8 +1,25 @@
 # shellcheck shell=bash
-# Sourced by ./dev: shows how far the two compilers of a build are.
+# Sourced by ./dev: runs the two compilers of a build as jobs, and shows how far they are.
 
 # Seconds between two progress lines in a log. On a terminal the line is rewritten twice a second.
 readonly PROGRESS_LOG_PERIOD=30
+
+# run_build LOG COMMAND...: the body of a build's job, which saves its exit status beside its log.
+run_build() {
+    status_file=$1.status
+    trap 'echo $? >"$status_file"' EXIT
+    "${@:2}" >"$1" 2>&1
+}
+
+# await_build JOB LOG: waits for the job, shows its messages, and returns its exit status.
+await_build() {
+    local status=0
+    wait "$1" 2>/dev/null || status=$?
+    # Bash forgets an ended job once a later command gets the same process id, as happens on a busy machine.
+    [ "$status" != 127 ] || status=$(cat "$2.status")
+    show_messages "$2"
+    return "$status"
+}
 
 # count_crates ARGS..: how many crates `cargo build ARGS..` compiles from an empty target folder.
 count_crates() {

@@ -144,6 +144,19 @@ class Full(unittest.TestCase):
 
 
 class Progress(unittest.TestCase):
+    def test_a_build_keeps_its_exit_status_after_bash_has_forgotten_its_job(self) -> None:
+        script = """
+            run_build "$1/log" sh -c "echo a warning; exit $2" &
+            job=$!
+            wait "$job" || true
+            # A subshell knows no job of its parent.
+            (await_build "$job" "$1/log")
+        """
+        for status in (0, 101):
+            with tempfile.TemporaryDirectory() as folder:
+                ran = dev(script, folder, str(status))
+            self.assertEqual((ran.returncode, ran.stderr), (status, "a warning\n"))
+
     def test_a_build_is_done_only_when_its_job_has_ended(self) -> None:
         def progress(job: str, log: str) -> str:
             return dev(f'true & wait; progress_of {job} <(echo "$1") 9', log).stdout.strip()
