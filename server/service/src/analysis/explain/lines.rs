@@ -95,7 +95,8 @@ impl<'h, 'a> Lines<'h, 'a> {
         let mut wanted: Vec<(Reason, usize)> =
             (0..history.steps.len()).filter_map(|step| Some((lines.reason(step)?, step))).collect();
         wanted.sort_unstable();
-        let decisions = &lines.decisions(&wanted) | &lines.refusals();
+        let mut decisions = &lines.decisions(&wanted) | &lines.refusals();
+        decisions.retain(|step| !lines.only_repeats(*step));
         wanted.retain(|(_, step)| !decisions.contains(step));
         wanted.extend(decisions.into_iter().map(|step| (Reason::Decision, step)));
         wanted.sort_unstable();
