@@ -193,7 +193,7 @@ fn repeated_work(history: &History, step: usize, fault: &Fault) -> Option<(u32, 
             format!("The answer to {name}'s call was lost, and {repeater} repeated its {work}.")
         }
         Fault::Outage(outage) => format!(
-            "{name}'s {} failed after its {work} took effect, and {repeater} repeated that too.",
+            "{name}'s {} failed after its earlier {work} took effect, and {repeater} repeated that too.",
             outages::noun(history, outage)
         ),
         _ => format!("{name}'s response was lost after its {work} took effect, and {repeater} repeated it."),

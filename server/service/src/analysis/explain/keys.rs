@@ -85,7 +85,7 @@ pub fn stale_cache(history: &History) -> Option<Candidate> {
             let (invalidation, _) = invalidations.iter().rfind(|(step, other)| *step < fill && other.keys.contains(key))?;
             let (reader, writer) = (history.name(read), history.name(write));
             let sentence = format!(
-                "{reader} read a row before {writer} changed it, and stored `{key}` after {writer} had invalidated it."
+                "{reader} read a row before {writer} committed its change, and stored `{key}` after {writer} had invalidated it."
             );
             let cause = Cause::new(sentence, vec![read, write, commit, *invalidation, fill]);
             let test = CauseTest::Delay { step: read, until: commit };

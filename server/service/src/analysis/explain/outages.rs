@@ -132,11 +132,10 @@ impl<'h, 'a> Failure<'h, 'a> {
     fn given_up(&self, pattern: Pattern) -> Option<(Pattern, Candidate)> {
         let (history, relevance) = (self.history, &self.history.relevance);
         let end = history.task(self.fault).iter().copied().find(|step| ends_as_done(&history.steps[*step]));
+        let fate = if pattern == Pattern::UnconfirmedPublish { "went unnoticed" } else { "was given up" };
         let sequel = match (self.later, self.earlier) {
-            (Some(write), _) => format!(" and was given up, but its {} was committed", write.noun(relevance)),
-            (None, Some(write)) => {
-                format!(" after its {} was committed, and was given up", write.noun(relevance))
-            }
+            (Some(write), _) => format!(" and {fate}, but its {} was committed", write.noun(relevance)),
+            (None, Some(write)) => format!(" after its {} was committed, and {fate}", write.noun(relevance)),
             (None, None) => end.map(|_| format!(", and {} went on without it", history.name(self.fault)))?,
         };
         Some((pattern, self.candidate(&sequel, self.later.or(self.earlier), end, CauseTest::WithoutFault)))

@@ -69,7 +69,7 @@ impl Pattern {
             Self::Damage(damage) => damage.name(),
             Self::ChangingKey => "changing idempotency key",
             Self::UnflushedPublish => "publish not flushed",
-            Self::LatePublish => CauseKind::AcknowledgedBeforeWork.name(),
+            Self::LatePublish => "marked as done before the publish",
             Self::EarlyRelease => "lock released before the work was done",
             Self::KeptLock => "lock never released",
             Self::RetriesRanOut => "retries ran out",

@@ -143,7 +143,9 @@ fn lost_publish_was_not_flushed_if_the_serial_run_has_it_before_the_mark() {
     let mark = |run: &mut Run| {
         run.save(ANN, "update outbox set status = 'sent'", change(&outbox, "1 new", "1 sent"))
     };
-    for (comes_first, expected) in [(true, "publish not flushed"), (false, "acknowledged before the work")] {
+    for (comes_first, expected) in
+        [(true, "publish not flushed"), (false, "marked as done before the publish")]
+    {
         let mut run = Run::new(&WORKERS, "");
         comes_first.then(|| run.publish(ANN, "1"));
         mark(&mut run);
