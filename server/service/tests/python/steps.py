@@ -132,7 +132,7 @@ class Work:
 
     def redis(self, command: str) -> None:
         # Only a few tests need this package and pika, and each import slows every start.
-        client = importlib.import_module("redis").from_url(os.environ["REDIS_URL"])
+        client = importlib.import_module("redis").from_url(os.environ["REDIS_URL"], socket_timeout=None)
         self.values["reply"] = client.execute_command(*shlex.split(command % self.values))
 
     def send(self, queue: str) -> None:
