@@ -98,7 +98,8 @@ fn plain(key: &str) -> String {
 fn is_kept(key: &str) -> bool {
     let key = plain(key);
     let is_tls = key.contains("ssl") || key.contains("tls") || TLS_KEYS.contains(&key.as_str());
-    !is_tls && !ADDRESS_KEYS.contains(&key.as_str())
+    // A lenient parser takes an `@` in a key for the end of the login.
+    !is_tls && !key.contains('@') && !ADDRESS_KEYS.contains(&key.as_str())
 }
 
 fn servers_of(hosts: &str, parameters: &[(&str, &str)]) -> Vec<Server> {
