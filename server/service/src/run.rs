@@ -28,6 +28,7 @@ mod cdc;
 mod choice;
 mod clients;
 pub mod clock;
+mod counters;
 mod deadlines;
 mod deadlocks;
 mod delays;
@@ -288,7 +289,9 @@ impl<'r> Run<'r> {
 
     /// Executes one step or fault, then waits until every actor is paused, blocked on a lock or finished.
     pub async fn take(&mut self, choice: Choice) -> Result<(), Halt> {
-        self.workers.check_for_endless_jobs(&mut self.state)?;
+        if self.workers.learn_endless_jobs(&mut self.state) {
+            return Err(Halt::Learned);
+        }
         let (actor, cause) = (choice.actor(), self.state.record.steps().next_key());
         if !choice.offered.is_forced && self.last.replace(actor) != Some(actor) {
             for paused in self.state.rivals(actor) {
@@ -430,8 +433,7 @@ impl<'r> Run<'r> {
         let can_pause = state.rig.file.horizon.is_some()
             && state.rig.file.faults.contains(&FaultKind::Expire)
             && !state.record.has_fault()
-            && (state.rig.cast.sessions().any(|actor| state.is_in_flight(actor))
-                || state.rig.cast.workers().any(|actor| state.is_under_way(actor)));
+            && state.rig.cast.after().earlier().any(|actor| state.is_under_way(actor));
         if can_pause && self.measured_at.replace(changes) != Some(changes) {
             self.times_until_work = self.deadlines().times_until_work().await?;
             if self.times_until_work.len() > PAUSES_MAX {
@@ -494,6 +496,13 @@ impl<'r> Run<'r> {
             self.state.doubt_run(Reason::TooManyCalls);
         }
         self.workers.doubt_failing_jobs(&mut self.state);
+        if let Some(worker) = self.workers.stranded_worker(&self.state) {
+            let reason =
+                Reason::JobNeverEnded { worker: self.state.rig.cast.title(self.state.process_of(worker)) };
+            let doubt = reason.at(self.state.line_of(worker));
+            self.state.record.add_doubts([doubt.clone()]);
+            self.state.record.add_excuses([doubt]);
+        }
         if self.workers.have_work_in_sight() {
             self.state.record.note_work_in_sight();
         }

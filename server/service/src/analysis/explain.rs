@@ -91,6 +91,8 @@ pub struct Evidence<'a> {
     pub blocker: Option<&'a Blocker>,
     /// Whether the run had no fault, and its requests and jobs ran one after another.
     pub is_serial: bool,
+    /// Whether the fault `expire` lasted until a poll's deadline, and not until a lease ended.
+    pub has_plain_pause: bool,
     pub output: &'a [Output],
     /// The output of the serial run. Empty if there is none, or it breaks the test too.
     pub passing_output: &'a [Output],

@@ -12,6 +12,7 @@ use crate::file::Parts;
 use crate::judge::Judged;
 use crate::judge::verdict::Violation;
 use crate::limits::waits;
+use crate::run::Action;
 use crate::run::record::Record;
 use crate::step::ids::StepId;
 use crate::step::rows::TableDifference;
@@ -97,6 +98,7 @@ impl Judged {
             meetings: &self.meetings,
             blocker: record.blocker(),
             is_serial: record.is_serial() && !record.has_swapped_own_steps() && !has_overlap(record.steps()),
+            has_plain_pause: record.moves().iter().any(|choice| matches!(choice.action, Action::Pause(_))),
             output: record.output(),
             passing_output: passing.map_or(&[], Record::output),
         }

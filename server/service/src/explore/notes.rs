@@ -9,7 +9,7 @@ use super::listeners::assigned_consumers;
 use super::observations::Observations;
 use crate::analysis::explain::has_overlap;
 use crate::file::FaultKind;
-use crate::limits::waits;
+use crate::limits::{TRIES_MAX, waits};
 use crate::report::doubt::span;
 use crate::run::RequestId;
 use crate::run::Timing;
@@ -110,7 +110,7 @@ pub(super) fn of_search(evaluator: &RunEvaluator<'_>, attempt: &Attempt, verdict
 }
 
 /// The caveats printed after a `holds` verdict, such as that retries outlasted the longest outage.
-pub(super) fn caveats(timing: &Timing) -> Vec<String> {
+pub(super) fn caveats(world: &World, timing: &Timing) -> Vec<String> {
     let hidden = timing.outages.hidden_by().map(|remedy| {
         let length = span(waits::OUTAGE);
         format!(
@@ -121,7 +121,17 @@ pub(super) fn caveats(timing: &Timing) -> Vec<String> {
     let pause = (!timing.pause_after_fault.is_zero()).then(|| {
         format!("After a fault, new work waited {} for your code to recover.", span(timing.pause_after_fault))
     });
-    hidden.chain(pause).chain(timing.endless_jobs.caveat()).chain(timing.tries.caveats()).collect()
+    let trying = world.rig.background().rounds.iter().find(|round| round.may_be_a_try);
+    let idle = trying.and_then(|round| round.senders.keys().next()).map(|process| {
+        let worker = world.cast.title(*process);
+        format!("A poll of {worker} found a row and changed nothing {TRIES_MAX} times in a row, so it counted as idle.")
+    });
+    hidden
+        .chain(pause)
+        .chain(timing.endless_jobs.caveat())
+        .chain(timing.tries.caveats())
+        .chain(idle)
+        .collect()
 }
 
 fn time_notes(evaluator: &RunEvaluator<'_>, observations: &Observations) -> Vec<String> {

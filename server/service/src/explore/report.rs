@@ -90,7 +90,7 @@ impl<'a> Report<'a> {
                 .and_then(|found| found.violation.waited)
                 .map(|time| time.as_millis() as u64),
             caveats: if self.verdict == Verdict::Holds {
-                notes::caveats(&evaluator.runner.timing)
+                notes::caveats(world, &evaluator.runner.timing)
             } else {
                 Vec::new()
             },

@@ -122,8 +122,6 @@ pub const SHORT_IDLE_LOOK: Duration = Duration::from_micros(40);
 pub const STUDY_LOOK: Duration = ms(20);
 /// A statement is a poll only if it is repeated for this long. A few equal reads in a row are not.
 pub const POLL_SPAN: Duration = ms(300);
-/// How long a job without effect is tried again and again, to see whether its worker gives up.
-pub const TRIES: Duration = ms(5_000);
 /// How long a process has to drain its queued work before it is considered permanently busy.
 pub const DRAIN: Duration = ms(20_000);
 /// How long a worker that listens for notifications is watched for a poll as well.

@@ -217,6 +217,18 @@ pub enum Reason {
         addresses: Vec<String>,
     },
     TooManyCalls,
+    /// A job that comes again and again raises `count`, which a statement reads.
+    TriesCounted {
+        worker: String,
+        count: String,
+    },
+    BrokenByRepeats {
+        worker: String,
+        invariant: String,
+    },
+    JobNeverEnded {
+        worker: String,
+    },
     /// A simulated broker, the proxy or the database met an unsupported feature. The text has the remedy.
     Unsupported(String),
 
@@ -224,6 +236,9 @@ pub enum Reason {
     NotScheduled {
         process: String,
         statement: Option<String>,
+    },
+    NeverIdle {
+        process: String,
     },
     SearchTooSlow,
     FirstSampleWrong,
@@ -357,6 +372,7 @@ impl Reason {
         matches!(
             self,
             Self::NotScheduled { .. }
+                | Self::NeverIdle { .. }
                 | Self::SearchTooSlow
                 | Self::SlowTimer { .. }
                 | Self::TimerInRedis { .. }

@@ -76,7 +76,7 @@ pub async fn read(
 
 /// Evaluates the invariants before and after restoring backdated timestamps. A violation counts only if it
 /// shows both times: a process may have copied a backdated value, or an invariant may use `now()`.
-async fn judge(state: &mut RunState<'_>, leases: &Leases, clock: &Clock) -> Result<(), Failure> {
+pub async fn judge(state: &mut RunState<'_>, leases: &Leases, clock: &Clock) -> Result<(), Failure> {
     let RunState { rig, record, .. } = state;
     let while_older = if leases.has_aged() { invariants(rig, record).await?.0 } else { Vec::new() };
     // If a constraint rejects the original timestamp, the row keeps the backdated one.

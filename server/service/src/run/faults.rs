@@ -179,8 +179,8 @@ impl Run<'_> {
         if self.measured_at == Some(self.workers.changes()) { &self.times_until_work } else { &[] }
     }
 
-    /// The moves that pause an actor before one of `choices`, one for each deadline. A worker's are offered
-    /// beside the expiry of its message or lease, because passing time may hide what a redelivery does.
+    /// The moves that pause an actor before one of `choices`, one for each deadline. They are offered
+    /// beside the expiry of a message or a lease, because passing time may hide what a redelivery does.
     pub(super) fn pauses(&self, choices: &[Choice]) -> Vec<Choice> {
         let mut pauses = Vec::new();
         if self.state.record.has_fault() {
@@ -192,7 +192,7 @@ impl Run<'_> {
             // A request's pause until the first deadline is `Action::Expire`.
             let first = match self.pause_of(actor) {
                 Some(_) => 1,
-                None if self.state.is_worker(actor) && self.state.is_under_way(actor) => 0,
+                None if self.state.is_under_way(actor) => 0,
                 None => continue,
             };
             for deadline in first..self.known_times_until_work().len() {

@@ -25,7 +25,7 @@ pub struct Fruitless {
     pub answer: u64,
     pub retry: Retry,
     pub failure: Option<String>,
-    /// The keys of the job's operations. `None` if one of them had a SQL error.
+    /// The keys of the job's operations. `None` if the SQL of one is wrong, so that no try can succeed.
     pub keys: Option<BTreeSet<u64>>,
 }
 
@@ -44,7 +44,7 @@ pub struct Job {
     /// The job began while another of the same worker was under way.
     is_second: bool,
     failure: Option<String>,
-    has_sql_error: bool,
+    has_coding_error: bool,
     keys: BTreeSet<u64>,
 }
 
@@ -104,7 +104,7 @@ impl Job {
             self.has_commit |= has_effect;
             let is_unusual = self.has_done_more || round.is_some_and(|round| !round.rolls_back);
             if let Some(error) = &statement.error {
-                self.has_sql_error = true;
+                self.has_coding_error |= statement.coding_error().is_some();
                 self.failure.get_or_insert_with(|| error.message.clone());
             } else if statement.end == Some(TransactionEnd::RolledBack) && is_unusual {
                 self.failure.get_or_insert_with(|| "it rolls its work back".into());
@@ -132,7 +132,7 @@ impl Job {
             (true, true) => Retry::AfterRelease,
         };
         let is_fruitless = !self.has_effect && !self.was_interrupted && !round.is_periodic;
-        let keys = (!self.has_sql_error).then_some(self.keys);
+        let keys = (!self.has_coding_error).then_some(self.keys);
         is_fruitless.then_some(Fruitless { answer: self.cause, retry, failure: self.failure, keys })
     }
 }

@@ -5,7 +5,7 @@ use typed_index_collections::{TiSlice, TiVec};
 use super::deliveries::await_commit_timer;
 use super::sampling::taken_rows;
 use super::workers::rounds_of;
-use super::{Action, Choice, Halt, Run, RunState};
+use super::{Action, Choice, Halt, Run, RunState, ending};
 use crate::limits::waits::AUTO_COMMIT;
 use crate::report::doubt::Reason;
 use crate::step::ids::{ActorId, ProcessId};
@@ -50,11 +50,24 @@ impl Run<'_> {
     /// Lets only `worker` move, to see whether its repeated job ever ends, and then restarts the search. The
     /// search would find that out too, but with one more run for each repeat.
     pub(super) async fn probe_repeats(&mut self, worker: ActorId) -> Result<(), Halt> {
-        loop {
+        while !self.workers.learn_endless_jobs(&mut self.state) {
             let (choices, _) = self.offer().await?;
             let own = choices.into_iter().find(|choice| choice.actor() == worker && !choice.is_fault());
             self.take(own.ok_or(Halt::Learned)?).await?;
         }
+        // Later runs have only a few repeats, so this one must show whether many of them do harm.
+        Box::pin(self.complete()).await?;
+        if !self.state.record.is_aborted() && self.workers.stranded_worker(&self.state).is_none() {
+            let state = &mut self.state;
+            ending::judge(state, &self.leases, &self.clock).await?;
+            if let Some(broken) = state.record.invariants().iter().find(|result| !result.holds()) {
+                let title = state.rig.cast.title(state.process_of(worker));
+                let reason = Reason::BrokenByRepeats { worker: title, invariant: broken.name.clone() };
+                let doubt = reason.at(state.line_of(worker));
+                state.timing.endless_jobs.doubts.add(doubt);
+            }
+        }
+        Err(Halt::Learned)
     }
 
     /// Detects Kafka auto-commit: runs serially, pausing each consumer's first handler for a full commit

@@ -4,12 +4,16 @@
 //! counts as *endless* only after a run has reached the limit on jobs with it, so a poller that gives up
 //! sooner is not bounded. After a few endless jobs the poll is *postponed*: it is a move only when no other
 //! is left. A poller that never ends therefore still reaches the limit.
+//!
+//! The bound makes the verdict undecided if the job reads a count of its tries, or if its many repeats have
+//! broken an invariant.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::RunState;
 use super::job::Job;
+use super::{RunState, counters};
 use crate::limits::JOBS_MAX;
+use crate::report::doubt::{Doubts, Reason};
 use crate::step::hash;
 use crate::step::ids::{ActorId, RoundId};
 use crate::world::background::Round;
@@ -28,6 +32,8 @@ pub struct EndlessJobs {
     probed: BTreeSet<u64>,
     /// The title of the process that sends each of their polls, by the poll's shape.
     workers: BTreeMap<u64, String>,
+    /// The signs that the bound hides a violation.
+    pub doubts: Doubts,
 }
 
 impl EndlessJobs {
@@ -66,9 +72,16 @@ pub struct RepeatedJobs {
     polls: BTreeMap<RoundId, History>,
     /// A worker that has just repeated a job beyond the bound, which no run has probed yet.
     pub suspect: Option<ActorId>,
+    /// Whether this run has shown an endless job, and goes on only to see what its repeats lead to.
+    has_learned: bool,
 }
 
 impl RepeatedJobs {
+    /// How many jobs a worker may start in this run.
+    pub fn jobs_max(&self) -> u32 {
+        if self.has_learned { JOBS_MAX + 2 * TOTAL_MAX } else { JOBS_MAX }
+    }
+
     /// Counts a job that the poll `round` started, and that has ended with an effect.
     pub fn note_job(&mut self, state: &mut RunState, actor: ActorId, round: RoundId, job: &Job) {
         let (path, history) = (hash(&state.lane(actor).path), self.polls.entry(round).or_default());
@@ -103,10 +116,11 @@ impl RepeatedJobs {
     }
 
     /// If the run has reached the limit on jobs, records the repeated ones as endless. Returns whether one is new.
-    pub fn learn(&self, state: &mut RunState) -> bool {
-        if state.rig.cast.workers().all(|worker| state.lane(worker).jobs < JOBS_MAX) {
+    pub fn learn(&mut self, state: &mut RunState) -> bool {
+        let Some(worker) = state.rig.cast.workers().find(|worker| state.lane(*worker).jobs >= JOBS_MAX)
+        else {
             return false;
-        }
+        };
         let mut is_new = false;
         for (id, history) in &self.polls {
             let round = &state.rig.background().rounds[*id];
@@ -116,6 +130,13 @@ impl RepeatedJobs {
                 state.timing.endless_jobs.workers.insert(round.shape, state.rig.cast.title(*process));
             }
         }
+        if is_new && let Some(count) = counters::find(state, worker) {
+            let reason =
+                Reason::TriesCounted { worker: state.rig.cast.title(state.process_of(worker)), count };
+            let doubt = reason.at(state.line_of(worker));
+            state.timing.endless_jobs.doubts.add(doubt);
+        }
+        self.has_learned |= is_new;
         is_new
     }
 }

@@ -5,10 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tokio::time::Instant;
-
 use super::{Action, Choice, Halt, Run};
-use crate::limits::waits::TRIES;
 use crate::limits::{STEPS_MAX, TRIES_MAX};
 use crate::step::ids::{ActorId, RoundId};
 
@@ -67,13 +64,13 @@ impl Run<'_> {
         {
             return Ok(());
         }
-        let (began, mut tries) = (Instant::now(), 1);
+        let mut tries = 1;
         while self.workers.last_try(worker).is_some()
             && tries < TRIES_MAX
-            && began.elapsed() < TRIES
             && self.repeat_job(worker, job.round).await?
         {
             tries += 1;
+            self.state.rig.fallback.note_progress();
         }
         let state = &mut self.state;
         let outcome = if self.workers.last_try(worker).is_some() {

@@ -16,8 +16,8 @@ use super::statements::Completed;
 use super::tries::Try;
 use super::waiting::Watch;
 use super::{Action, Choice, Halt, RunState};
+use crate::limits::CACHED_MAX;
 use crate::limits::waits::{self, DISMISS_PAUSE, DISMISS_PAUSE_MAX, Moment};
-use crate::limits::{CACHED_MAX, JOBS_MAX};
 use crate::report::doubt::{Doubt, Reason, Stall};
 use crate::step::ids::{ActorId, ChannelId, RoundId, StepId};
 use crate::step::{TransactionEnd, hash};
@@ -212,7 +212,18 @@ impl Workers {
     pub fn postponed_poll(&self, state: &RunState) -> Option<Choice> {
         let poll_of = |actor| Some(poll_choice(state, actor, *self.rounds_with_work(state, actor).first()?));
         let polls = state.rig.cast.workers().filter_map(poll_of);
-        polls.min_by_key(|poll| state.lane(poll.actor()).jobs)
+        let poll = polls.min_by_key(|poll| state.lane(poll.actor()).jobs);
+        poll.filter(|_| self.stranded_worker(state).is_none())
+    }
+
+    /// A worker whose endless job is still there at the limit on jobs, after a race or a fault. The run then ends
+    /// without a stall, so that the report can show how it came to that.
+    pub fn stranded_worker(&self, state: &RunState) -> Option<ActorId> {
+        let is_stranded = |actor: &ActorId| {
+            state.lane(*actor).jobs >= self.repeated.jobs_max()
+                && self.rounds_with_work(state, *actor).iter().any(|round| self.repeated.is_postponed(*round))
+        };
+        state.rig.cast.workers().find(is_stranded).filter(|_| !state.record.is_serial())
     }
 
     pub fn last_try(&self, actor: ActorId) -> Option<&Try> {
@@ -230,15 +241,15 @@ impl Workers {
         self.repeated.suspect.take()
     }
 
-    /// Restarts the search if the run has shown that a poller repeats a job without end.
-    pub fn check_for_endless_jobs(&self, state: &mut RunState) -> Result<(), Halt> {
-        if !self.repeated.learn(state) {
-            return Ok(());
+    /// Whether the run has just shown that a poller repeats a job without end. The search must then restart.
+    pub fn learn_endless_jobs(&mut self, state: &mut RunState) -> bool {
+        let is_new = self.repeated.learn(state);
+        if is_new {
+            // The bound may change the serial run too.
+            state.timing.is_warm = false;
+            state.rig.fallback.note_progress();
         }
-        // The bound may change the serial run too.
-        state.timing.is_warm = false;
-        state.rig.fallback.note_progress();
-        Err(Halt::Learned)
+        is_new
     }
 
     /// Starts a job. `round` is the polling loop that found it, if any. `cause` is a hash of the poll result,
@@ -258,7 +269,7 @@ impl Workers {
             state.record.note_overlap();
         }
         worker.job = Some(Job::new(round, cause, worker.job.is_some()));
-        if state.lane(actor).jobs > JOBS_MAX {
+        if state.lane(actor).jobs > self.repeated.jobs_max() {
             state.rig.fallback.has_endless_jobs |= round.is_some() && state.record.is_serial();
             state.stall(actor, Stall::TooManyJobs);
         }

@@ -228,7 +228,8 @@ impl StandIns {
         let mut notes = self.shared.read().notes();
         notes.extend(self.shared.read().group_without_commits().map(|group| {
             format!(
-                "The group {group} did not acknowledge its records: it committed no offset during the test."
+                "The group {group} committed no offset during the test, so its records were not acknowledged. If it \
+                 commits on a timer, that timer did not fire in time."
             )
         }));
         notes.extend(self.shared.protocols.borrow().iter().map(stand_in));

@@ -182,7 +182,11 @@ impl Rig {
             return error;
         }
         self.fallback.error = Some(error);
-        self.give_up(not_scheduled(&self.cast, process, None))
+        self.give_up(if self.fallback.has_endless_jobs {
+            Reason::NeverIdle { process: self.cast.title(process) }.at(self.cast.line_of(process))
+        } else {
+            not_scheduled(&self.cast, process, None)
+        })
     }
 
     /// Fails if the search has stalled and should yield to sampling. Returns whether to keep checking.

@@ -21,8 +21,7 @@ use super::heartbeats::is_beat;
 use super::registrations::Values;
 use super::router::{Mode, Owner};
 use crate::analysis::access::{names_the_clock, words};
-use crate::limits::STEPS_MAX;
-use crate::limits::waits;
+use crate::limits::{STEPS_MAX, TRIES_MAX, waits};
 use crate::step::edits::Edit;
 use crate::step::ids::{ChannelId, ProcessId, RoundId};
 use crate::step::rows::{Row, RowChange, TableInfo};
@@ -183,7 +182,7 @@ impl<'r> Study<'r> {
     /// Watches the idle processes to learn their polling loops, and returns whether it found a new one. Waits
     /// up to `window` for each operation to repeat, starting with the hash `suspect`. Writes are not undone.
     pub async fn watch(&mut self, suspect: Option<u64>, window: Duration) -> Result<bool, Failure> {
-        let (known, began) = (self.rig.background().rounds.next_key(), Instant::now());
+        let (known, mut began) = (self.rig.background().rounds.next_key(), Instant::now());
         let mut seen: HashMap<(ProcessId, u64), Observed> = HashMap::new();
         let mut open: HashMap<u64, Instant> = suspect.into_iter().map(|key| (key, began + window)).collect();
         self.rig.fallback.note_study(Some(began));
@@ -216,6 +215,13 @@ impl<'r> Study<'r> {
                 Some(earlier) if round.began - round.first_began >= waits::POLL_SPAN => {
                     if self.hide_work(process, key, &round).await? {
                         open.insert(key, Instant::now() + window);
+                    } else if round.count < TRIES_MAX && self.may_be_a_try(process, &round) {
+                        // These rounds are limited by their number, so they use up none of the study's time.
+                        began = Instant::now();
+                        self.rig.fallback.note_study(Some(began));
+                        self.rig.fallback.note_progress();
+                        open.insert(key, began + window);
+                        seen.insert((process, key), round);
                     } else {
                         self.learn(process, round.began - earlier.began, round)?;
                     }
@@ -257,12 +263,9 @@ impl<'r> Study<'r> {
         if !self.rig.cast.is_declared(process) || self.emptied.contains(&key) {
             return Ok(false);
         }
-        let tables = self.rig.database.tables();
         for (index, (.., finished)) in round.steps.iter().enumerate() {
             let Some(poll) = finished.step.statement() else { break };
-            let read = self.rig.analysis.tables_read(poll.database, &poll.source).unwrap_or_default();
-            let polled: Vec<_> =
-                tables.all().iter().filter(|table| read.contains(&table.oid)).cloned().collect();
+            let polled = self.tables_read_by(poll);
             let has_rows = !poll.rows.is_empty() && !polled.is_empty();
             if has_rows && (round.adds_something() || round.works_on_rows_of(index, &polled)) {
                 let names: Vec<&str> = polled.iter().map(|table| table.sql.as_str()).collect();
@@ -279,6 +282,28 @@ impl<'r> Study<'r> {
             }
         }
         Ok(false)
+    }
+
+    /// Whether a round without effect finds a row and then reads on. Its worker may be counting its tries with
+    /// that row, and give up later. An idle round that begins with its tenants looks the same.
+    fn may_be_a_try(&mut self, process: ProcessId, round: &Observed) -> bool {
+        if !self.rig.cast.is_declared(process) || self.rig.has_job_library() || round.has_effect() {
+            return false;
+        }
+        let reads: Vec<_> = round.statements().filter(|statement| statement.role == Role::Data).collect();
+        let Some((_, before_last)) = reads.split_last() else { return false };
+        before_last.iter().any(|poll| {
+            let polled = self.tables_read_by(poll);
+            let returns_key = |table: &Rc<TableInfo>| {
+                table.key.iter().any(|column| poll.columns.raw.contains(&table.columns[*column].name))
+            };
+            !poll.rows.is_empty() && is_search(poll, &polled) && polled.iter().any(returns_key)
+        })
+    }
+
+    fn tables_read_by(&mut self, poll: &Statement) -> Vec<Rc<TableInfo>> {
+        let read = self.rig.analysis.tables_read(poll.database, &poll.source).unwrap_or_default();
+        self.rig.database.tables().all().iter().filter(|table| read.contains(&table.oid)).cloned().collect()
     }
 
     /// Whether a `[[worker]]` has yet to poll, listen or subscribe. Fails after its start timeout.
@@ -419,6 +444,7 @@ impl<'r> Study<'r> {
                 && entry.kind == OperationKind::Broker
                 && observed.statements().next().is_none(),
             may_read_clock: observed.may_read_clock(),
+            may_be_a_try: self.may_be_a_try(process, &observed),
             idle_writes: observed.changes().map(|change| change.table.oid).collect(),
             heartbeats,
             has_steady_rows: true,

@@ -39,8 +39,9 @@ fn may_hold_a_lease(history: &History, expiry: StepId) -> bool {
     let is_write = |step: StepId| {
         history.is_effect(step) || history.steps[step].command().is_some_and(|own| !own.changes.is_empty())
     };
-    is_of_poller(history, expiry)
-        || expiry.earlier().any(|step| history.actor(step) == history.actor(expiry) && is_write(step))
+    let has_written =
+        expiry.earlier().any(|step| history.actor(step) == history.actor(expiry) && is_write(step));
+    !history.evidence.has_plain_pause && (has_written || is_of_poller(history, expiry))
 }
 
 /// Says what the fault in `step` did, as a clause that can begin a sentence.

@@ -11,7 +11,7 @@ use super::history::History;
 use super::reads::{find_cell, is_alias};
 use super::relevance::{cell, changed_columns};
 use super::sql::Sql;
-use super::surprises::{self, is_surprise, met_by};
+use super::surprises::{self, blockers_of, is_surprise, met_by};
 use super::{Mask, clues, transcript};
 use crate::report::{STUCK_INVARIANT, SummaryLine};
 use crate::step::commands::commands;
@@ -99,6 +99,7 @@ impl<'h, 'a> Lines<'h, 'a> {
         for refusal in refusals.iter().take(DECISIONS_MAX) {
             decisions.extend(met_by(history, *refusal).into_iter().chain([*refusal]));
         }
+        decisions.extend(marked.iter().take(DECISIONS_MAX).flat_map(|step| blockers_of(history, *step)));
         decisions.retain(|step| !lines.only_repeats(*step) && !marked.contains(step));
         wanted.extend(refusals.into_iter().map(|step| (Reason::Refusal, step)));
         wanted.retain(|(_, step)| !decisions.contains(step));

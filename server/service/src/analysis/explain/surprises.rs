@@ -49,6 +49,14 @@ pub fn met_by(history: &History, step: StepId) -> Vec<StepId> {
     writes
 }
 
+/// The writes that `step` met after it had waited for their locks.
+pub fn blockers_of(history: &History, step: StepId) -> Vec<StepId> {
+    let Some(holders) = history.statement(step).and_then(|own| own.waits_for.as_ref()) else {
+        return Vec::new();
+    };
+    met_by(history, step).into_iter().filter(|write| holders.contains(&history.actor(*write))).collect()
+}
+
 /// Names a write that [`met_by`] has found for `step`, such as "ann's insert" or "bob's SET".
 pub fn title(history: &History, step: StepId, write: StepId) -> String {
     let operation = match history.steps[write].command() {

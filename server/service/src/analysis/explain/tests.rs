@@ -236,6 +236,7 @@ impl Run {
             meetings: &self.meetings,
             blocker: None,
             is_serial: false,
+            has_plain_pause: false,
             output: &[],
             passing_output: &[],
         }

@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::rc::Rc;
 
-use script::Verdict::{Broken, Holds};
+use script::Verdict::{Broken, Holds, Undecided};
 use serde_json::json;
 
 use super::Case;
@@ -108,20 +108,63 @@ fn a_poller_that_gives_up_is_not_bounded() {
     reminder(25, PAY).key("preemptions = 0").assert(Broken);
 }
 
-#[test]
-fn a_poller_that_counts_its_tries_in_the_setups_row_is_not_idle() {
+/// A request pays the setup's job. A worker runs `poll`, and counts in the job's row how often it was unpaid.
+fn counting_in_the_row(poll: &'static str) -> Case {
     let system = System::default().route("/", async |process: Process| {
         process.sql("update job set credits = 1").await;
         200
     });
-    let system = system.poller("worker", async |process: Process| {
-        if let Some(paid) = process.sql("select credits from job where state = 'new' and owner < 20").await {
+    let system = system.poller("worker", async move |process: Process| {
+        if let Some(paid) = process.sql(poll).await {
             let change = if paid == 1 { "state = 'done'" } else { "owner = owner + 1" };
             process.sql(&format!("update job set {change}")).await;
         }
     });
     let case = Case::new(JOB, "select state = 'done' from job", system);
-    case.clients(1).workers(1).key("preemptions = 1").assert(Broken);
+    case.clients(1).workers(1).key("preemptions = 1")
+}
+
+#[test]
+fn a_poller_that_counts_its_tries_in_the_setups_row_is_not_idle() {
+    counting_in_the_row("select credits from job where state = 'new' and owner < 20").assert(Broken);
+}
+
+#[test]
+fn a_count_beyond_the_limit_on_jobs_matters_only_if_it_is_read() {
+    let reason =
+        counting_in_the_row("select credits from job where state = 'new' and owner < 50").undecided();
+    assert!(matches!(&reason, Reason::TriesCounted { count, .. } if count == "job.owner"), "{reason:?}");
+    counting_in_the_row("select credits from job where state = 'new'").assert(Holds);
+}
+
+#[test]
+fn an_invariant_that_only_many_repeats_break_does_not_hold() {
+    let mut case = counting_in_the_row("select credits from job where state = 'new'");
+    case.tables += "[[invariant]]\nname = 'few tries'\nsql = 'select owner < 20 from job'\n";
+    let reason = case.undecided();
+    assert!(
+        matches!(&reason, Reason::BrokenByRepeats { invariant, .. } if invariant == "few tries"),
+        "{reason:?}"
+    );
+}
+
+#[test]
+fn a_race_that_leaves_a_poller_at_work_for_ever_is_shown() {
+    let system = System::default().route("/", async |process: Process| {
+        process.sql(PAY).await;
+        200
+    });
+    let system = system.poller("worker", async |process: Process| {
+        if process.sql(WAITING).await.is_some() {
+            process.sql("update job set state = 'new', owner = owner + 1").await;
+        }
+    });
+    let case = Case::new(JOB, "select state = 'done' from job", system);
+    let outcome = case.clients(1).workers(1).key("preemptions = 1").assert(Undecided);
+    assert!(
+        outcome.reasons.iter().any(|reason| matches!(reason, Reason::JobNeverEnded { .. })),
+        "{outcome:#?}"
+    );
 }
 
 #[test]
@@ -150,7 +193,7 @@ fn a_consumer_can_pause_until_a_sweeper_is_due() {
 }
 
 /// A sweeper cancels one job at a time after 15 minutes. `ages` are those of further jobs, in seconds.
-fn with_older_jobs(ages: &[u32], pay: &'static str) -> Case {
+fn with_older_jobs(ages: &[i32], pay: &'static str) -> Case {
     let system = System::default().route("/", async move |process: Process| {
         if process.sql(&format!("{WAITING} and id = 1")).await.is_some() {
             process.sql(pay).await;
@@ -176,6 +219,32 @@ fn a_pause_can_last_until_each_deadline() {
     let careful = "update job set state = 'done', credits = 1 where id = 1 and state = 'new'";
     with_older_jobs(&[600], careless).assert(Broken);
     with_older_jobs(&[600], careful).assert(Holds);
+}
+
+#[test]
+fn too_many_deadlines_for_a_pause_are_named() {
+    let careful = "update job set state = 'done', credits = 1 where id = 1 and state = 'new'";
+    assert_eq!(
+        with_older_jobs(&[-150, -300, -450, -600, -750], careful).undecided(),
+        Reason::TooManyDeadlines
+    );
+}
+
+#[test]
+fn a_request_that_has_stored_a_time_can_pause_until_a_sweeper_is_due() {
+    let paying = |pay: &'static str| {
+        let mut case = with_older_jobs(&[], pay);
+        case.system = case.system.route("/", async move |process: Process| {
+            process.sql("insert into job values (2, 'received', 0, now(), '', 0)").await;
+            if process.sql(&format!("{WAITING} and id = 1")).await.is_some() {
+                process.sql(pay).await;
+            }
+            200
+        });
+        case
+    };
+    paying("update job set state = 'done', credits = 1 where id = 1").assert(Broken);
+    paying("update job set state = 'done', credits = 1 where id = 1 and state = 'new'").assert(Holds);
 }
 
 #[test]
@@ -231,4 +300,32 @@ fn a_poller_that_counts_its_tries_in_memory_can_give_up() {
     counting_in_memory(10).assert(Broken);
     let outcome = counting_in_memory(u32::MAX).assert(Holds);
     assert!(outcome.caveats.concat().contains("payer changed nothing in"), "{outcome:#?}");
+}
+
+/// As [`counting_in_memory`], but the setup has opened the job.
+fn counting_from_the_start(limit: u32) -> Case {
+    let system = System::default().route("/", async |process: Process| {
+        process.sql("update job set credits = 1").await;
+        200
+    });
+    let tries = Rc::new(Cell::new(0));
+    let system = system.poller("worker", async move |process: Process| {
+        if process.sql(WAITING).await.is_none() {
+            return;
+        }
+        let is_paid = process.sql("select credits from job").await == Some(1);
+        tries.set(tries.get() + 1);
+        if is_paid || tries.get() >= limit {
+            tries.set(0);
+            process.sql(&format!("update job set state = '{}'", if is_paid { "done" } else { "dead" })).await;
+        }
+    });
+    Case::new(JOB, "select state = 'done' from job", system).clients(1).workers(1)
+}
+
+#[test]
+fn a_poller_that_counts_in_memory_with_the_setups_row_is_not_idle() {
+    counting_from_the_start(25).assert(Broken);
+    let outcome = counting_from_the_start(u32::MAX).assert(Holds);
+    assert!(outcome.caveats.concat().contains("counted as idle"), "{outcome:#?}");
 }

@@ -7,7 +7,7 @@ use script::limits::SERIAL_ORDERS_MAX;
 
 use super::{Reason, SqlError, Status};
 use crate::limits::waits;
-use crate::limits::{BATCH_PAIRS_MAX, CALLS_MAX, PAUSES_MAX};
+use crate::limits::{BATCH_PAIRS_MAX, CALLS_MAX, JOBS_MAX, PAUSES_MAX};
 
 /// Formats a duration, rounded to its largest fitting unit, such as `3 hours`.
 pub fn span(time: Duration) -> String {
@@ -34,6 +34,23 @@ impl fmt::Display for Reason {
                 out,
                 "{worker} takes {row} again and again, and did not finish it. To see whether that row blocks others for \
                  ever, queue a healthy one behind it, and lower any limit on attempts."
+            ),
+            Self::TriesCounted { worker, count } => write!(
+                out,
+                "{worker} repeated a job {JOBS_MAX} times, and each time changed a count that is read: {count}. No run \
+                 shows what a higher count leads to. If your code gives up at some count, lower that to a few tries \
+                 for the test"
+            ),
+            Self::BrokenByRepeats { worker, invariant } => write!(
+                out,
+                "{invariant:?} was false after a run in which {worker} repeated a job {JOBS_MAX} times before the \
+                 others moved. The search allows only a few such repeats, and did not confirm it. Check what each \
+                 repeat adds"
+            ),
+            Self::JobNeverEnded { worker } => write!(
+                out,
+                "after a race or a fault, {worker} repeated a job until the limit of {JOBS_MAX} jobs, and nobody else \
+                 could move. Unless it gives up later and repairs the data, that is a bug"
             ),
             Self::NackCountDiffers => write!(
                 out,
@@ -286,6 +303,11 @@ impl fmt::Display for Reason {
                 "the search gave up on scheduling {process}{}. For a complete search, leave it one poll, and switch any \
                  other timers off",
                 statement.as_ref().map(|statement| format!(", which sent `{statement}`")).unwrap_or_default()
+            ),
+            Self::NeverIdle { process } => write!(
+                out,
+                "{process} was never seen idle, so the search could not tell when it has work. For a complete search, \
+                 let it write only when its poll finds a row, or trigger its task with a request"
             ),
             Self::SearchTooSlow => write!(
                 out,

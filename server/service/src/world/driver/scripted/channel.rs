@@ -5,7 +5,7 @@ use std::rc::Rc;
 use script::external::Role;
 use serde_json::json;
 use tokio::sync::oneshot;
-use typed_index_collections::{TiVec, ti_vec};
+use typed_index_collections::TiVec;
 
 use super::database::{Memory, Outcome};
 use super::lock::{LOCK, UNLOCK};
@@ -72,7 +72,8 @@ impl Channel for Exchange {
                 ..Http::default()
             }));
         }
-        let (Outcome { rows, changes, error, .. }, is_finished) = (&self.outcome, self.stage == Stage::Done);
+        let (Outcome { columns, rows, changes, error, .. }, is_finished) =
+            (&self.outcome, self.stage == Stage::Done);
         Some(StepBody::Statement(Box::new(Statement {
             database: DatabaseId::FIRST,
             source: Rc::clone(&self.text),
@@ -91,7 +92,7 @@ impl Channel for Exchange {
             waits_for: None,
             resumed_after: None,
             is_finished,
-            columns: rows.first().map(|row| ti_vec![String::new(); row.len()]).unwrap_or_default(),
+            columns: columns.clone().into(),
             rows: rows.clone(),
             row_count: Some(rows.len().max(changes.len()) as u64),
             error: error.clone(),

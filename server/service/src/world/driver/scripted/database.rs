@@ -45,6 +45,7 @@ pub struct Memory {
 
 #[derive(Default)]
 pub struct Outcome {
+    pub columns: Vec<String>,
     pub rows: Vec<Row>,
     pub changes: Vec<RowChange>,
     pub has_written: bool,
@@ -82,6 +83,12 @@ impl Memory {
             .collect()
     }
 
+    fn column_names(&self, sql: &str) -> Vec<String> {
+        let connection = self.connection.borrow();
+        let statement = connection.prepare_cached(&with_clock(sql)).unwrap();
+        statement.column_names().into_iter().map(str::to_owned).collect()
+    }
+
     fn batch(&self, sql: &str) {
         self.connection.borrow().execute_batch(&with_clock(sql)).unwrap();
     }
@@ -113,6 +120,7 @@ impl Memory {
         if sql.contains("pg_try_advisory_lock") {
             self.leader.update(|leader| leader.or(Some(process)));
             return Outcome {
+                columns: vec!["pg_try_advisory_lock".into()],
                 rows: vec![ti_vec![Some((self.leader.get() == Some(process)).to_string())]],
                 ..Outcome::default()
             };
@@ -125,6 +133,7 @@ impl Memory {
                 let changes = if is_read { Vec::new() } else { self.changes_since(&before) };
                 self.written.borrow_mut().extend(changes.iter().map(|change| change.table.oid));
                 Outcome {
+                    columns: self.column_names(sql),
                     rows,
                     changes,
                     has_written: self.connection.borrow().total_changes() > count,
