@@ -34,6 +34,7 @@ progress_of() {
     awk -v running="$running" -v total="$3" '
         /compiling the standard library/ { stage = "standard library" }
         $1 == "Compiling" { stage = sprintf("%d of at most %d crates (%s)", ++count, total, $2) }
+        /making the site/ { stage = "site" }
         $1 == "Finished" { finished = 1 }
         END { print running ? (stage ? stage : "starting") : (finished ? "done" : "failed") }
     ' "$2"
@@ -61,5 +62,7 @@ follow_build() {
     [ ! -t 2 ] || printf '\r\033[K' >&2
 }
 
-# show_messages LOG: what the compiler said, without its list of crates.
-show_messages() { grep -Ev '^ *(Compiling|Downloading|Downloaded|Updating|Adding|Locking|Blocking) ' "$1" >&2 || true; }
+# show_messages LOG: what the compiler said, without its list of crates and its JSON.
+show_messages() {
+    grep -Ev '^ *(Compiling|Downloading|Downloaded|Updating|Adding|Locking|Blocking) |^\{"reason":' "$1" >&2 || true
+}

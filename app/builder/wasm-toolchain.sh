@@ -135,11 +135,12 @@ panic = "abort"
 MANIFEST
     # Building the standard library is a nightly feature of cargo; the bootstrap variable opens it.
     # Without bitcode in its libraries, the page could not be optimised across crates (fat LTO).
+    # leptos depends on a crate that links proc_macro, also for wasm.
     (
         cd "$work"
         RUSTC=$DEBIAN_RUSTC RUSTC_BOOTSTRAP=1 CARGO_TARGET_DIR="$work/target" CARGO_BUILD_BUILD_DIR="$work/target" \
             CARGO_ENCODED_RUSTFLAGS=-Cembed-bitcode=yes \
-            cargo build --quiet --release --target "$TARGET" -Zbuild-std=std,panic_abort,proc_macro,test
+            cargo build --quiet --release --target "$TARGET" -Zbuild-std=std,panic_abort,proc_macro
     ) >&2
 }
 

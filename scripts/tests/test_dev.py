@@ -157,6 +157,32 @@ class Progress(unittest.TestCase):
                 ran = dev(script, folder, str(status))
             self.assertEqual((ran.returncode, ran.stderr), (status, "a warning\n"))
 
+    def build(self, compile_host: str, compile_wasm: str = "true") -> subprocess.CompletedProcess[str]:
+        script = f"""
+            need_cargo() {{ :; }}
+            need_wasm() {{ :; }}
+            forward_old_launchers() {{ :; }}
+            wasm_job= target=$1 host_log=$1/build.log site=$1/site
+            has_linked_builder() {{ echo '{{"reason":"compiler-artifact","executable":"/debug/builder"}}'; }}
+            compile_host() {{ {compile_host}; }}
+            compile_wasm() {{ {compile_wasm}; }}
+            fill_site() {{ touch "$site"; echo "site $*"; }}
+            build
+        """
+        with tempfile.TemporaryDirectory() as folder:
+            return dev(script, folder)
+
+    def test_the_site_is_made_while_the_program_compiles(self) -> None:
+        ran = self.build('has_linked_builder; for _ in {1..600}; do [ -e "$site" ] && return; sleep 0.1; done; false')
+        self.assertEqual(ran.returncode, 0, ran.stderr)
+        self.assertIn("site --fast", ran.stderr)
+        self.assertNotIn("compiler-artifact", ran.stderr)
+
+    def test_no_site_is_made_without_the_builder_or_the_page(self) -> None:
+        for ran in (self.build("return 101"), self.build("has_linked_builder", "return 101")):
+            self.assertEqual(ran.returncode, 101)
+            self.assertNotIn("site --fast", ran.stderr)
+
     def test_a_build_is_done_only_when_its_job_has_ended(self) -> None:
         def progress(job: str, log: str) -> str:
             return dev(f'true & wait; progress_of {job} <(echo "$1") 9', log).stdout.strip()

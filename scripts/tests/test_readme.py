@@ -43,7 +43,7 @@ WITHOUT_COMPILING = """
 need_wasm() { :; }
 get_kafka() { return 1; }
 start_wasm() { :; }
-finish_wasm() { :; }
+finish_wasm() { fill_site; }
 compile_with_progress() {
     mkdir -p "${program%/*}"
     [ -e "$program" ] || ln "$BUILT_PROGRAM" "$program" 2>/dev/null || cp "$BUILT_PROGRAM" "$program"
