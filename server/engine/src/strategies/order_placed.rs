@@ -2,7 +2,7 @@
 
 use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, Play, RelayResource, SQLITE, Strategy};
 
-// A label such as `place_listening` selects how the strategies after it are run; CONTRIBUTING.md lists the labels.
+// A label such as `place_listening` selects how the strategies after it are run; `registry.rs` lists the labels.
 registry! {
     "order-placed" in "order_placed", place:
     publish_after_commit,

@@ -1,4 +1,21 @@
 //! Defines the macro that registers a scenario's strategies, one line for each.
+//!
+//! The label before a strategy's name selects how it is run:
+//!
+//! | folder | label | the file has, beside `ABOUT` |
+//! |---|---|---|
+//! | `stock` | `buy`; `buy_units` where each unit is a row | `fn buy` |
+//! | | `carry`: purchases come as commands | `fn carry` |
+//! | `transfer` | `carry_out` | `fn carry_out` |
+//! | `anomalies` | `open` | `fn open` |
+//! | `checkout` | `check_out` | `fn check_out`, `RECOVER` |
+//! | `order_status` | `handle` | `fn handle` |
+//! | `payments` | `charge`; `charge_windowed` where the broker drops repeats | `fn handle`, `AT_PROVIDER` |
+//! | `order_placed` | `place`; `place_listening` with notifications, `place_logged` with a replication slot | `fn place`, `RELAY` |
+//! | `shop` | `serve` | `fn place`, `fn handle`, `RELAY` |
+//!
+//! Under `buy_as_chosen` and `serve_as_chosen`, settings assemble the strategy, and `SETTINGS` lists its
+//! guarantees. `app/src/parts/controls/group.rs` places a new setting in the form.
 
 macro_rules! registry {
     ($scenario:literal in $folder:literal, $($kind:ident: $($module:ident),* $(,)?);+) => {
