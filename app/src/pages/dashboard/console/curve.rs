@@ -17,6 +17,8 @@ const SIZE: i64 = 10_000;
 const LABEL_ROWS: usize = 2;
 /// The width of one character of a label, and of the room around it, in pixels; both a little generous.
 const LABEL_PX: (u64, u64) = (7, 18);
+/// The room that a label leaves at the left edge for the scale, in pixels.
+const SCALE_PX: u64 = 20;
 /// The plot takes at least this share of the window's width.
 const PLOT_SHARE_MIN: f64 = 0.21;
 /// The page is never wider than this, in pixels.
@@ -156,15 +158,18 @@ fn draw_markers(markers: Vec<Marker>, span_ms: u64) -> Vec<AnyView> {
     // The end of a random outage gets no label, which would crowd out those of the user's presses.
     let (others, labelled): (Vec<_>, Vec<_>) =
         markers.into_iter().partition(|it| it.kind == NoticeKind::Anomaly || it.name == RANDOM_RESTORE);
-    let rows = label_rows(labelled.iter().map(|it| (it.at_ms, it.label.len() as u64)), span_ms / plot_px);
+    let ms_per_px = span_ms / plot_px;
+    let rows = label_rows(labelled.iter().map(|it| (it.at_ms, it.label.len() as u64)), ms_per_px);
     let others = others.into_iter().map(|marker| {
         let row = (marker.kind == NoticeKind::Anomaly).then_some(0);
         (marker, row)
     });
     let all = labelled.into_iter().zip(rows).chain(others);
     all.map(|(Marker { at_ms, kind, label, .. }, row)| {
+        let room_px = if kind == NoticeKind::Anomaly { 0 } else { label_px(label.len() as u64) + SCALE_PX };
+        let style = format!("--at:{at_ms};--row:{};--room:{}", row.unwrap_or(0), room_px * ms_per_px);
         view! {
-            <div class="dash-marker" data-kind=kind.name() style=format!("--at:{at_ms};--row:{}", row.unwrap_or(0))>
+            <div class="dash-marker" data-kind=kind.name() style=style>
                 {row.map(|_| view! { <span>{label}</span> })}
             </div>
         }
@@ -178,10 +183,14 @@ fn label_rows(labels: impl Iterator<Item = (u64, u64)>, ms_per_px: u64) -> Vec<O
     let mut free_before_ms = [u64::MAX; LABEL_ROWS];
     let place = |(at_ms, length): (u64, u64)| {
         let row = free_before_ms.iter().position(|free_ms| at_ms < *free_ms)?;
-        free_before_ms[row] = at_ms.saturating_sub((length * LABEL_PX.0 + LABEL_PX.1) * ms_per_px);
+        free_before_ms[row] = at_ms.saturating_sub(label_px(length) * ms_per_px);
         Some(row)
     };
     labels.map(place).collect()
+}
+
+fn label_px(characters: u64) -> u64 {
+    characters * LABEL_PX.0 + LABEL_PX.1
 }
 
 /// A round number with some room above the peak, whose half is whole too.
