@@ -96,7 +96,7 @@ class KafkaAcks(AckCase):
     command, broker = python("python/with_kafka_python.py"), KAFKA
 
     def test_missing_commit_is_a_note_without_faults_and_a_doubt_with_them(self) -> None:
-        self.assertIn("did not acknowledge", self.expect(HOLDS, self.credits(copies=2, ACK="no")).stdout)
+        self.assertIn("committed no offset", self.expect(HOLDS, self.credits(copies=2, ACK="no")).stdout)
         self.assert_undecided(self.credits("crash", ACK="no"), "did not acknowledge")
 
 
