@@ -77,8 +77,10 @@ class Hidden(Case):
 
     @full_tier
     def test_next_request_overlaps_work_after_the_response(self) -> None:
-        later = post(UNSOLD, SELL, path="/later")
-        self.assert_broken(file_of(session(later, later, copies=1)))
+        for milliseconds in 5, 80:
+            with self.subTest(milliseconds=milliseconds):
+                later = post(UNSOLD, SELL, path=f"/later?ms={milliseconds}")
+                self.assert_broken(file_of(session(later, later, copies=1)))
 
     @full_tier
     def test_timer_on_a_rare_path_stays_in_its_run(self) -> None:

@@ -34,6 +34,8 @@ pub struct Lane {
     pub path: BTreeSet<u64>,
     /// The processes that the current request or job has called.
     pub callees: BTreeSet<ProcessId>,
+    /// How many operations of the client's earlier requests were still held when it sent the current one.
+    pub earlier_operations: usize,
     /// How many jobs a worker has begun.
     pub jobs: u32,
     /// The response to the client's request, until the client has taken it.
@@ -202,6 +204,11 @@ impl<'r> RunState<'r> {
         held
     }
 
+    /// Whether the actor has more operations held than its earlier requests left behind.
+    pub fn has_own_work(&self, actor: ActorId) -> bool {
+        self.held_work(actor).len() > self.lanes[actor].earlier_operations
+    }
+
     /// Whether a request or a job of the actor has begun, and has work left.
     pub fn is_under_way(&self, actor: ActorId) -> bool {
         self.is_in_flight(actor)
@@ -218,7 +225,9 @@ impl<'r> RunState<'r> {
     /// Resets the actor's progress for a new request or job, which the hash `kind` identifies.
     pub fn begin_work(&mut self, actor: ActorId, kind: u64) {
         self.lanes[actor].jobs += u32::from(self.is_worker(actor));
+        let earlier_operations = if self.is_worker(actor) { 0 } else { self.held_work(actor).len() };
         let lane = &mut self.lanes[actor];
+        lane.earlier_operations = earlier_operations;
         lane.history = kind;
         lane.path = [kind].into();
         lane.callees.clear();

@@ -168,7 +168,7 @@ impl Run<'_> {
         let (process, state) = (self.state.process_of(actor), &mut self.state);
         state.rig.gate().end_turn();
         let is_answered = state.has_response(actor) || !state.is_in_flight(actor);
-        if !state.is_worker(actor) && is_answered && !state.held_work(actor).is_empty() {
+        if !state.is_worker(actor) && is_answered && state.has_own_work(actor) {
             state.timing.longest_follow_up = state.timing.longest_follow_up.max(released.elapsed());
         }
         if let Some(status) = state.expected_exit(actor) {

@@ -108,7 +108,13 @@ impl Waiter {
             let is_at_end = held.is_empty() && !lane.is_blocked;
             held.extend(response_choice(state, actor).map(|response| response.offered.shape));
             held.sort_unstable();
-            let state_hash = hash((lane.history, &held, lane.is_blocked, state.is_in_flight(actor)));
+            let state_hash = hash((
+                lane.history,
+                &held,
+                lane.earlier_operations,
+                lane.is_blocked,
+                state.is_in_flight(actor),
+            ));
             let mut known = state.timing.continuation(state_hash);
             if is_at_end && watch.pending.is_some() || is_waiting_for_callee(state, actor) {
                 match known {
@@ -128,6 +134,9 @@ impl Waiter {
                         _ = watch.wait(state.rig, waits::for_expected(delay)).await?
                     }
                     Some(_) => {}
+                    None if overlaps_earlier_request(state, actor) => {
+                        look_beside_earlier_request(state, &watch).await?
+                    }
                     None => {
                         look_for_more(state, &watch, is_at_end.then(|| hash((&lane.path, &held)))).await?
                     }
@@ -218,6 +227,22 @@ async fn look_for_more(state: &mut RunState<'_>, watch: &Watch, path: Option<u64
         state.timing.note(path, Continuation::More(since.elapsed()));
     }
     Ok(())
+}
+
+/// Whether a request is in flight, and all that its client has held may be left from earlier requests.
+fn overlaps_earlier_request(state: &RunState, actor: ActorId) -> bool {
+    state.is_in_flight(actor) && !state.held_work(actor).is_empty() && !state.has_own_work(actor)
+}
+
+/// Waits for an overlapping request as long as requests have taken alone. Its next operation is not certain to
+/// come, because it may need a connection that the earlier request holds.
+async fn look_beside_earlier_request(state: &mut RunState<'_>, watch: &Watch) -> Result<(), Failure> {
+    let timing = &state.timing;
+    let usual = if state.has_response(watch.actor) { timing.longest_delay() } else { timing.longest_silence };
+    let wait = usual + waits::AFTER_NEW_PATH.max(timing.patience);
+    state.rig.await_idle(watch.process).await?;
+    watch.wait(state.rig, wait).await?;
+    state.rig.await_idle(watch.process).await
 }
 
 /// Waits for the next operation or response of a request with nothing held. Returns false on timeout.
