@@ -78,17 +78,19 @@ impl<'f> Confirmation<'f> {
         let has_waited =
             breakers::keeps_refusing(&seen.judged.record) && !seen.judged.record.has_work_in_sight();
         let is_late = !has_waited && may_be_late(evaluator, &seen.judged, &broken);
-        // Replay on fresh processes if state may carry over between runs: Kafka offsets, cached id blocks or
-        // circuit breakers. The restart is only a preference, since it would erase in-memory setup state.
-        let world = &mut *evaluator.runner.world;
-        let may_remember = world.file.services.len() > 1 || world.file.faults.contains(&FaultKind::Outage);
-        if world.rig.brokers.has_kafka() || world.has_id_blocks() || may_remember {
-            world.prefer_restart();
-        }
+        prefer_fresh_processes(evaluator);
         let (schedule, mut excused) = (Schedule::of(&seen.judged.record), None);
         for _ in 0..REPLAYS_MAX {
             evaluator.warm_up().await?;
-            let (record, _) = schedule.play_with_rebalances(&mut evaluator.runner, Reading::Tables).await?;
+            let (mut record, _) =
+                schedule.play_with_rebalances(&mut evaluator.runner, Reading::Tables).await?;
+            if evaluator.runner.timing.has_seen_late_work() && !record.is_aborted() {
+                // Some of this replay's steps may have come from the timers of earlier runs.
+                evaluator.runner.await_leftover_timers().await?;
+                prefer_fresh_processes(evaluator);
+                evaluator.warm_up().await?;
+                (record, _) = schedule.play_with_rebalances(&mut evaluator.runner, Reading::Tables).await?;
+            }
             // Without invariants, judging makes other runs, so wait for repairs before the result is known.
             let may_be_broken = record.breaks_an_invariant() || evaluator.serial_orders().is_some();
             let violation = rest(evaluator, &record, &broken, is_late && may_be_broken).await?;
@@ -116,6 +118,16 @@ impl<'f> Confirmation<'f> {
             doubts.add(reason.at(evaluator.world().cast.line_of_system()));
         }
         Ok(())
+    }
+}
+
+/// Asks for a replay on fresh processes if state may carry over between runs: Kafka offsets, cached id blocks or
+/// circuit breakers. The restart is only a preference, since it would erase in-memory setup state.
+fn prefer_fresh_processes(evaluator: &mut RunEvaluator<'_>) {
+    let world = &mut *evaluator.runner.world;
+    let may_remember = world.file.services.len() > 1 || world.file.faults.contains(&FaultKind::Outage);
+    if world.rig.brokers.has_kafka() || world.has_id_blocks() || may_remember {
+        world.prefer_restart();
     }
 }
 

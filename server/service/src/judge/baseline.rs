@@ -93,6 +93,9 @@ impl Baseline {
         let difference = first.difference(&signature(runner.world, &warm));
         let has_counter = small_numbers(runner.world, &warm, &held_ids) != counters;
         let mut doubt = None;
+        if difference.is_some() && !warm.is_aborted() {
+            runner.await_leftover_timers().await?;
+        }
         if runner.world.rig.restarts.cause().is_none() && (difference.is_some() || has_counter) {
             let column = counting_column(runner.world, &cold, &warm, &held_ids);
             info!(?difference, column, "two serial runs differ, so the processes start again");

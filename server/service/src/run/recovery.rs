@@ -25,6 +25,12 @@ impl Runner<'_> {
         self.await_surprise(self.timing.last_new_path.0.max(self.world.ready_since) + settle).await
     }
 
+    /// Halts if a short timer of an earlier run is still pending. Its work would otherwise be taken for a step
+    /// of the next run.
+    pub async fn await_leftover_timers(&mut self) -> Result<(), Halt> {
+        self.await_surprise(Instant::now() + waits::TIMER + self.timing.longest_delay()).await
+    }
+
     /// Waits until `deadline` for an operation that no move has caused.
     pub(super) async fn await_surprise(&mut self, deadline: Instant) -> Result<(), Halt> {
         self.world.rig.wait_until(deadline - Instant::now(), |rig| rig.router().surprise.is_some()).await?;

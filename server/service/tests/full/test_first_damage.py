@@ -263,6 +263,9 @@ class Scenes(FixCase):
         for client in self.SKIPS, self.ANSWERS_FIRST:
             self.assert_gets("OUTBOX", shop(client))
 
+    def test_publish_after_the_response_holds_without_a_fault(self) -> None:
+        self.assert_holds(shop(self.ANSWERS_FIRST, fault=None))
+
     def test_broker_outage(self) -> None:
         fixed = relayed(shop(one(*WITH_OUTBOX), fault="outage"))
         self.assert_fixes("OUTBOX_FOR_OUTAGE", shop(self.REPEATS, fault="outage"), fixed)

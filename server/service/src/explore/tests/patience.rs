@@ -110,3 +110,16 @@ fn a_lost_update_gets_no_grace_period() {
     let outcome = Case::new(JOB, "select credits = 2 from job", system).clients(2).assert(Broken);
     assert!(outcome.waited_ms.is_none() && outcome.seconds < 10, "{outcome:#?}");
 }
+
+#[test]
+fn the_timer_of_an_earlier_run_is_no_step_of_a_later_one() {
+    for (seed, milliseconds) in (0..6).flat_map(|seed| [20, 35, 50, 80].map(|delay| (seed, delay))) {
+        let system = System::default().route("/", async move |process: Process| {
+            process.sql(MARK).await;
+            process.later(milliseconds, async |process| _ = process.call("/events").await);
+            202
+        });
+        let is_called_once = "select count(*) = 1 from interleave.calls";
+        Case::new(JOB, is_called_once, system).clients(1).under_load(seed).assert(Holds);
+    }
+}
