@@ -190,6 +190,9 @@ pub struct Statement {
     pub changes: Vec<RowChange>,
 }
 
+/// PostgreSQL's error code after `NOWAIT` or a `lock_timeout`.
+pub const LOCK_NOT_AVAILABLE: &str = "55P03";
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TransactionEnd {
     Committed,

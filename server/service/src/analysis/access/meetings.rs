@@ -1,4 +1,6 @@
-//! Finds the committed writes of other actors that a statement's conditions or keys met.
+//! Finds the writes of other actors that a statement's conditions or keys met.
+//!
+//! Those are committed writes, unless the statement was refused a lock.
 
 use std::collections::HashSet;
 
@@ -6,6 +8,7 @@ use typed_index_collections::TiVec;
 
 use super::filter::{Cell, Filter};
 use super::run::{Run, View};
+use crate::step::LOCK_NOT_AVAILABLE;
 use crate::step::ids::{ColumnId, StepId};
 
 /// The most earlier row writes that are examined for one read of a table.
@@ -33,8 +36,12 @@ pub fn find(run: &Run) -> Vec<Meeting> {
             View::Latest => statement.resumed_after.unwrap_or(read.step),
             View::Snapshot => snapshot.unwrap_or(read.step),
         };
+        let was_refused = statement.error.as_ref().is_some_and(|error| error.code == LOCK_NOT_AVAILABLE);
         let visible = run.writes[read.table].iter().rev().filter(|write| {
-            if run.facts[read.step].transaction == Some(write.transaction) {
+            if was_refused {
+                let releases = &run.transactions[write.transaction].releases;
+                write.step < read.step && !releases.iter().any(|step| (write.step..read.step).contains(step))
+            } else if run.facts[read.step].transaction == Some(write.transaction) {
                 write.step < read.step
             } else {
                 run.transactions[write.transaction].commit.is_some_and(|commit| commit <= moment)

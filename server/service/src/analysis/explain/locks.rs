@@ -10,9 +10,8 @@ use super::patterns::Pattern;
 use super::relevance::{changed_columns, is_same_row};
 use super::{Candidate, CauseTest};
 use crate::step::ids::StepId;
-use crate::step::{Reply, StepBody};
+use crate::step::{LOCK_NOT_AVAILABLE, Reply, StepBody};
 
-const LOCK_NOT_AVAILABLE: &str = "55P03";
 pub const DEADLOCK: &str = "40P01";
 const SERIALIZATION_FAILURE: &str = "40001";
 

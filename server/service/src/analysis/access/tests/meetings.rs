@@ -57,3 +57,16 @@ fn statement_meets_only_the_last_write_that_it_can_see() {
     run.sql(2, "commit").sql(1, READ).edit(|statement| statement.has_snapshot = true);
     assert_eq!(met(&run), [0]);
 }
+
+#[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
+fn statement_that_is_refused_a_lock_meets_only_an_uncommitted_write() {
+    let refused = |mut run: Script| met(run.sql(1, &format!("{READ} for update nowait")).failed("55P03"));
+    let mut run = after_insert();
+    run.sql(2, "update account set balance = 0").wrote("account", ANN, EMPTIED);
+    assert_eq!(refused(run), [2]);
+
+    let mut run = after_insert();
+    run.sql(2, &format!("{READ} for update"));
+    assert!(refused(run).is_empty());
+}
