@@ -179,6 +179,7 @@ impl Attempt {
         }
         self.doubts.extend(evidence::doubts_about_world(evaluator));
         self.doubts.extend(evaluator.runner.timing.endless_jobs.doubts.to_vec());
+        self.doubts.extend(evaluator.runner.timing.tries.doubts.to_vec());
         if self.end() == Some(End::Exhausted) {
             self.doubts.extend(self.observations.doubts_about_leases(&evaluator.runner));
             let collision = world.rig.brokers.ask(Broker::collision_doubt).map(Reason::Unsupported);

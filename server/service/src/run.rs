@@ -41,6 +41,7 @@ mod fixture;
 mod inbox;
 mod job;
 mod keys;
+mod known_tries;
 mod leases;
 mod metrics;
 mod moves;

@@ -18,6 +18,7 @@ from scripted import (
     one,
     scripted,
     send,
+    service,
     transaction,
     worker,
 )
@@ -140,6 +141,72 @@ class Schedulers(ScriptedCase):
 
         self.assert_broken(inserted(*FINISH))
         self.assert_holds(inserted(*FINISH_ONCE), *LONG_SEARCH)
+
+
+def giving_up_at(tries: int) -> list[Step]:
+    """Counts a try in memory, and marks the job as dead at every try with this number."""
+    return [count(), need(f"select 1 where mod(%(count)s, {tries}) = 0"), "update job set state = 'dead'"]
+
+
+class TriesInMemory(ScriptedCase):
+    SQL = "create table job (id int primary key, state text, due timestamptz, note text);"
+    IS_DONE = "select state = 'done' from job"
+    DO = "update job set state = 'done'"
+
+    def test_poller_gives_up_while_a_transaction_has_locked_its_row(self) -> None:
+        def locked_out(*otherwise: Step) -> Table:
+            request = one("insert into job values (1, 'new')", *transaction("update job set note = 'checked'"))
+            job = [WAITING, *transaction(branch("select id from job for update skip locked", [self.DO], otherwise))]
+            return scripted(request, sql=self.SQL, invariant=self.IS_DONE, worker=[worker(job)])
+
+        self.assert_broken(locked_out(*giving_up_at(5)))
+        report = self.assert_holds(locked_out(), *LONG_SEARCH)
+        self.assertIn("changed nothing in 32 tries", " ".join(report["caveats"]))
+
+    @full_tier
+    def test_poller_gives_up_before_the_lease_of_a_crashed_one_ends(self) -> None:
+        def leased(*otherwise: Step) -> Table:
+            claim = "update job set due = now() + interval '10 minutes' where due is null or due < now() returning id"
+            job = [WAITING, branch(claim, [self.DO], otherwise)]
+            request = one("insert into job values (1, 'new') on conflict do nothing")
+            return scripted(request, sql=self.SQL, invariant=self.IS_DONE, worker=[worker(job)], faults=["crash"])
+
+        self.assert_broken(leased(*giving_up_at(5)))
+        self.assert_holds(leased(), *LONG_SEARCH)
+
+    @full_tier
+    def test_lease_in_redis_does_not_end_before_its_time(self) -> None:
+        def leased(milliseconds: int, *otherwise: Step) -> Table:
+            is_taken = "select 1 where %(reply)s::text is not null"
+            finish = [self.DO, in_redis("del lease")]
+            job = [WAITING, in_redis(f"set lease 1 nx px {milliseconds}"), branch(is_taken, finish, otherwise)]
+            request = one("insert into job values (1, 'new') on conflict do nothing")
+            workers = [worker(job, REDIS_URL="{{redis_url}}")]
+            return scripted(request, sql=self.SQL, invariant=self.IS_DONE, worker=workers, faults=["crash"])
+
+        self.assert_broken(leased(600_000, *giving_up_at(20)))
+        self.assert_holds(leased(600_000), *LONG_SEARCH)
+        report = self.report(UNDECIDED, "undecided", leased(300, *giving_up_at(20)), *LONG_SEARCH)
+        self.assertIn("tries outlast any lease", report["doubts"][0]["message"])
+
+    @full_tier
+    def test_poller_inside_the_service_gives_up_on_the_setups_row(self) -> None:
+        job = [WAITING, branch("select id from job where note = 'paid'", [self.DO], giving_up_at(30))]
+        sql = f"{self.SQL} insert into job values (1, 'new')"
+        file = scripted(one("update job set note = 'paid'"), sql=sql, invariant=self.IS_DONE)
+        self.assert_broken(file | {"service": service(JOB=job, INTERVAL_SECONDS=0.2)})
+
+    @full_tier
+    def test_delay_that_ends_during_the_tries_is_not_taken_for_a_count(self) -> None:
+        """The second delay has the same statements as the first, and no number of tries would outlast it."""
+        is_due = need("select id from job where due < now()")
+        put_off = "update job set note = 'later', due = now() + interval '1 minute'"
+        job = [need("select id, due from job where state = 'new'"), is_due]
+        job.append(branch("select id from job where note is null", [put_off], [self.DO]))
+        request = one("insert into job values (1, 'new', now() + interval '2 seconds')")
+        workers = [worker(job, INTERVAL_SECONDS="0.1")]
+        file = scripted(request, sql=self.SQL, invariant=self.IS_DONE, worker=workers, preemptions=0)
+        self.assert_holds(file, *LONG_SEARCH)
 
 
 class Claims(ScriptedCase):

@@ -9,6 +9,7 @@ mod redis;
 mod rest;
 mod systems;
 mod time;
+mod tries;
 mod workers;
 
 use std::path::Path;

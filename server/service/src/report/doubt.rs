@@ -225,6 +225,11 @@ pub enum Reason {
     BrokenByRepeats {
         worker: String,
         invariant: String,
+        times: u32,
+    },
+    TriesOrTime {
+        worker: String,
+        tries: u32,
     },
     JobNeverEnded {
         worker: String,

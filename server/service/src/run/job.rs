@@ -5,9 +5,12 @@ use std::collections::BTreeSet;
 use script::external::Role;
 
 use crate::step::ids::{ProcessId, RoundId};
-use crate::step::{Statement, TransactionEnd};
+use crate::step::{Statement, TransactionEnd, hash};
 use crate::transport::{Effect, Operation, OperationKind};
 use crate::world::background::{Background, Round};
+
+/// The longest cell with a digit that is taken for a count or an amount, and not for a time, an id or a token.
+const SMALL_NUMBER_CHARACTERS_MAX: usize = 4;
 
 /// When to let a worker poll again after it did nothing with the poll's result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,6 +30,7 @@ pub struct Fruitless {
     pub failure: Option<String>,
     /// The keys of the job's operations. `None` if the SQL of one is wrong, so that no try can succeed.
     pub keys: Option<BTreeSet<u64>>,
+    pub results: u64,
 }
 
 #[derive(Default)]
@@ -46,6 +50,8 @@ pub struct Job {
     failure: Option<String>,
     has_coding_error: bool,
     keys: BTreeSet<u64>,
+    /// A hash of the statements' results, without the values that change from run to run.
+    results: u64,
 }
 
 impl Job {
@@ -98,6 +104,7 @@ impl Job {
         self.has_done_more |= !is_usual && !is_end;
         self.keys.insert(operation.key);
         if let Some(statement) = statement {
+            self.results = hash((self.results, statement.row_count, steady_cells(statement)));
             let heartbeats = round.map_or(&[][..], |round| &round.heartbeats);
             self.has_changes |= !heartbeats.contains(&operation.key) && !statement.changes.is_empty();
             has_effect &= self.has_changes || heartbeats.is_empty();
@@ -133,8 +140,18 @@ impl Job {
         };
         let is_fruitless = !self.has_effect && !self.was_interrupted && !round.is_periodic;
         let keys = (!self.has_coding_error).then_some(self.keys);
-        is_fruitless.then_some(Fruitless { answer: self.cause, retry, failure: self.failure, keys })
+        let Self { cause, failure, results, .. } = self;
+        is_fruitless.then_some(Fruitless { answer: cause, retry, failure, keys, results })
     }
+}
+
+/// The cells of a statement's result that are the same in each run: nulls, words and small numbers.
+fn steady_cells(statement: &Statement) -> Vec<Option<&str>> {
+    let is_steady = |cell: &str| {
+        cell.len() <= SMALL_NUMBER_CHARACTERS_MAX || !cell.bytes().any(|byte| byte.is_ascii_digit())
+    };
+    let cells = statement.rows.iter().flatten().map(Option::as_deref);
+    cells.filter(|cell| cell.is_none_or(is_steady)).collect()
 }
 
 #[cfg(test)]

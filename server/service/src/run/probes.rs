@@ -6,8 +6,9 @@ use super::deliveries::await_commit_timer;
 use super::sampling::taken_rows;
 use super::workers::rounds_of;
 use super::{Action, Choice, Halt, Run, RunState, ending};
+use crate::limits::JOBS_MAX;
 use crate::limits::waits::AUTO_COMMIT;
-use crate::report::doubt::Reason;
+use crate::report::doubt::{Doubt, Reason};
 use crate::step::ids::{ActorId, ProcessId};
 use crate::step::{Step, StepBody};
 use crate::transport::brokers::commit_key;
@@ -57,17 +58,25 @@ impl Run<'_> {
         }
         // Later runs have only a few repeats, so this one must show whether many of them do harm.
         Box::pin(self.complete()).await?;
-        if !self.state.record.is_aborted() && self.workers.stranded_worker(&self.state).is_none() {
-            let state = &mut self.state;
-            ending::judge(state, &self.leases, &self.clock).await?;
-            if let Some(broken) = state.record.invariants().iter().find(|result| !result.holds()) {
-                let title = state.rig.cast.title(state.process_of(worker));
-                let reason = Reason::BrokenByRepeats { worker: title, invariant: broken.name.clone() };
-                let doubt = reason.at(state.line_of(worker));
-                state.timing.endless_jobs.doubts.add(doubt);
-            }
+        if let Some(doubt) = self.judge_repeats(worker, JOBS_MAX).await? {
+            self.state.timing.endless_jobs.doubts.add(doubt);
         }
         Err(Halt::Learned)
+    }
+
+    /// Returns a doubt if an invariant is false after this completed run, in which `worker` repeated a job.
+    pub(super) async fn judge_repeats(&mut self, worker: ActorId, times: u32) -> Result<Option<Doubt>, Halt> {
+        if self.state.record.is_aborted() || self.workers.stranded_worker(&self.state).is_some() {
+            return Ok(None);
+        }
+        let state = &mut self.state;
+        ending::judge(state, &self.leases, &self.clock).await?;
+        let Some(broken) = state.record.invariants().iter().find(|result| !result.holds()) else {
+            return Ok(None);
+        };
+        let title = state.rig.cast.title(state.process_of(worker));
+        let reason = Reason::BrokenByRepeats { worker: title, invariant: broken.name.clone(), times };
+        Ok(Some(reason.at(state.line_of(worker))))
     }
 
     /// Detects Kafka auto-commit: runs serially, pausing each consumer's first handler for a full commit

@@ -78,6 +78,10 @@ impl HeldWork {
         Self(held.filter_map(|(id, _)| Some((id, state.router().line(id)?.process))).collect())
     }
 
+    pub fn has_timed_out(&self, state: &RunState) -> bool {
+        self.0.iter().any(|(id, _)| state.router().line(*id).is_none())
+    }
+
     /// Marks the run inconclusive if a client disconnected while the scheduler held its operation.
     pub fn excuse_timeouts(&self, state: &mut RunState) {
         for (id, process) in &self.0 {

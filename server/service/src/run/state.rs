@@ -222,6 +222,11 @@ impl<'r> RunState<'r> {
         self.actors().filter(|other| *other != actor && self.is_under_way(*other)).collect()
     }
 
+    /// Takes the worker's latest job off its count, because another limit applies to it.
+    pub fn uncount_job(&mut self, worker: ActorId) {
+        self.lanes[worker].jobs -= 1;
+    }
+
     /// Resets the actor's progress for a new request or job, which the hash `kind` identifies.
     pub fn begin_work(&mut self, actor: ActorId, kind: u64) {
         self.lanes[actor].jobs += u32::from(self.is_worker(actor));

@@ -4,13 +4,13 @@ use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use super::delays::Delays;
+use super::known_tries::KnownTries;
 use super::leases::PassingStates;
 use super::outages::KnownOutages;
 use super::pauses::KnownPauses;
 use super::repeated_jobs::EndlessJobs;
 use super::rest::Rests;
 use super::retries::KnownLoops;
-use super::tries::KnownTries;
 use crate::limits::CACHED_MAX;
 use crate::limits::waits::Moment;
 use crate::report::doubt::Doubts;

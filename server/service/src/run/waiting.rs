@@ -129,6 +129,10 @@ impl Waiter {
                     || is_at_end && workers.seems_idle(state, actor)
                     || state.has_met_outage(actor);
                 known.take_if(|known| *known == Continuation::Nothing && is_ambiguous);
+                if is_at_end && workers.is_probing && workers.round_of(actor).is_some() {
+                    // What follows a try may depend on the count of tries, so only the next poll shows its end.
+                    known = None;
+                }
                 match known {
                     Some(Continuation::More(delay)) => {
                         _ = watch.wait(state.rig, waits::for_expected(delay)).await?

@@ -11,15 +11,16 @@ use tokio::time::Instant;
 use typed_index_collections::TiVec;
 
 use super::job::{Job, Retry};
+use super::known_tries::Try;
 use super::repeated_jobs::RepeatedJobs;
 use super::statements::Completed;
-use super::tries::Try;
 use super::waiting::Watch;
 use super::{Action, Choice, Halt, RunState};
 use crate::limits::CACHED_MAX;
 use crate::limits::waits::{self, DISMISS_PAUSE, DISMISS_PAUSE_MAX, Moment};
 use crate::report::doubt::{Doubt, Reason, Stall};
 use crate::step::ids::{ActorId, ChannelId, RoundId, StepId};
+use crate::step::queues::is_library_table;
 use crate::step::{TransactionEnd, hash};
 use crate::transport::postgres::Trial;
 use crate::transport::{Effect, OperationKind, Stage};
@@ -38,7 +39,7 @@ struct Worker {
     findings: Option<BTreeMap<RoundId, u64>>,
     /// The poll results that the worker ignored in this run, and when to try each again.
     fruitless: BTreeMap<(RoundId, u64), Retry>,
-    /// The latest job that looked at its work and had no effect, until any actor has one.
+    /// The latest job that found something and had no effect, until any actor has one.
     last_try: Option<Try>,
     /// The periodic tasks whose tables another actor has used since they last ran.
     due: BTreeSet<RoundId>,
@@ -64,6 +65,8 @@ pub struct Workers {
     /// Set while we force a poll that should find nothing. Holds the worker's last job error, to restore it.
     forced_poll: Option<Option<String>>,
     repeated: RepeatedJobs,
+    /// Whether this run repeats a try. A worker may then have given up, so what it ignores is not remembered.
+    pub is_probing: bool,
 }
 
 impl Workers {
@@ -232,7 +235,7 @@ impl Workers {
 
     /// Lets a worker poll again for the jobs that it could not process, although nothing has changed.
     pub fn allow_retry(&mut self, actor: ActorId) {
-        self.all[actor].fruitless.retain(|_, retry| *retry == Retry::Never);
+        self.all[actor].fruitless.clear();
         self.all[actor].findings = None;
     }
 
@@ -360,6 +363,7 @@ impl Workers {
             self.repeated.note_job(state, actor, round, job);
         }
         let path = hash(&state.lane(actor).path);
+        let may_count = self.round_of(actor).is_some_and(|round| !is_of_a_job_library(state, round));
         let (worker, background) = (&mut self.all[actor], state.rig.background_mut());
         let Some(job) = worker.job.take().filter(|_| !was_a_delivery) else { return Ok(()) };
         let Some(id) = job.round() else {
@@ -370,13 +374,22 @@ impl Workers {
         worker.failure = None;
         let Some(fruitless) = job.end_of_poll(round, has_rival) else { return Ok(()) };
         worker.failure = fruitless.failure;
-        if let Some(keys) = fruitless.keys.filter(|_| fruitless.retry > Retry::Never && may_learn)
-            && state.timing.tries.gives_up(worker.last_try.insert(Try { round: id, path, keys }))
-        {
-            return Ok(());
+        let is_only_a_poll = fruitless.retry == Retry::Never;
+        let mut is_idle = is_only_a_poll && may_learn && !self.is_probing;
+        if let Some(keys) = fruitless.keys.filter(|_| may_learn && may_count) {
+            let job = worker.last_try.insert(Try {
+                round: id,
+                path,
+                results: fruitless.results,
+                keys,
+                is_only_a_poll,
+            });
+            if state.timing.tries.gives_up(job) {
+                return Ok(());
+            }
+            is_idle &= state.timing.tries.is_known(job);
         }
         worker.fruitless.insert((id, fruitless.answer), fruitless.retry);
-        let is_idle = fruitless.retry == Retry::Never && may_learn;
         let is_news = is_idle && round.heartbeats.is_empty() && round.learn_quiet_answer(fruitless.answer);
         if is_news { Err(Halt::Learned) } else { Ok(()) }
     }
@@ -559,6 +572,12 @@ pub fn rounds_of(state: &RunState, actor: ActorId) -> Vec<RoundId> {
     let (router, process) = (state.router(), state.process_of(actor));
     let rounds = router.background.rounds_of(process).filter(|_| !router.standbys.contains(process));
     rounds.map(|(id, _)| id).collect()
+}
+
+/// Whether a poll may read the tables of a job library, which counts its tries in rows and not in memory.
+fn is_of_a_job_library(state: &RunState, round: RoundId) -> bool {
+    let (round, tables) = (state.round(round), state.rig.database.tables());
+    tables.all().iter().any(|table| is_library_table(table) && round.may_touch(table.oid))
 }
 
 /// Whether a read-only statement may take a lock: it mentions advisory locks, or its tables are unknown.

@@ -53,6 +53,12 @@ impl Rig {
         result
     }
 
+    /// Excludes `time` from the test's time limit, and restarts the timeout that falls back to sampling.
+    pub fn exempt_from_time_limits(&mut self, time: Duration) {
+        self.grace.spent.set(self.grace.spent.get() + time);
+        self.fallback.note_progress();
+    }
+
     /// Delivers the next broker message or Redis job to each idle consumer, bypassing the scheduler.
     pub fn feed_consumers(&mut self) -> Result<(), Failure> {
         for process in self.cast.processes().filter(|process| self.brokers.debt(*process).is_none()) {

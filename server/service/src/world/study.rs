@@ -215,11 +215,11 @@ impl<'r> Study<'r> {
                 Some(earlier) if round.began - round.first_began >= waits::POLL_SPAN => {
                     if self.hide_work(process, key, &round).await? {
                         open.insert(key, Instant::now() + window);
-                    } else if round.count < TRIES_MAX && self.may_be_a_try(process, &round) {
+                    } else if round.count < TRIES_MAX && self.may_be_a_try(&round) {
                         // These rounds are limited by their number, so they use up none of the study's time.
                         began = Instant::now();
                         self.rig.fallback.note_study(Some(began));
-                        self.rig.fallback.note_progress();
+                        self.rig.exempt_from_time_limits(round.began - earlier.began);
                         open.insert(key, began + window);
                         seen.insert((process, key), round);
                     } else {
@@ -284,20 +284,20 @@ impl<'r> Study<'r> {
         Ok(false)
     }
 
-    /// Whether a round without effect finds a row and then reads on. Its worker may be counting its tries with
-    /// that row, and give up later. An idle round that begins with its tenants looks the same.
-    fn may_be_a_try(&mut self, process: ProcessId, round: &Observed) -> bool {
-        if !self.rig.cast.is_declared(process) || self.rig.has_job_library() || round.has_effect() {
+    /// Whether a round without effect finds a row. Its worker may be counting its tries with that row, and give
+    /// up later. An idle round that begins with its tenants looks the same.
+    fn may_be_a_try(&mut self, round: &Observed) -> bool {
+        if self.rig.has_job_library() || round.has_effect() {
             return false;
         }
-        let reads: Vec<_> = round.statements().filter(|statement| statement.role == Role::Data).collect();
-        let Some((_, before_last)) = reads.split_last() else { return false };
-        before_last.iter().any(|poll| {
+        round.statements().filter(|statement| !statement.rows.is_empty()).any(|poll| {
             let polled = self.tables_read_by(poll);
-            let returns_key = |table: &Rc<TableInfo>| {
-                table.key.iter().any(|column| poll.columns.raw.contains(&table.columns[*column].name))
-            };
-            !poll.rows.is_empty() && is_search(poll, &polled) && polled.iter().any(returns_key)
+            let mut stored = polled.iter().flat_map(|table| &table.columns);
+            let returns_stored_column = stored.any(|column| poll.columns.raw.contains(&column.name));
+            let words: BTreeSet<_> = words(&poll.source).collect();
+            let may_find_jobs =
+                !words.contains("group") && (!words.contains("where") || is_search(poll, &polled));
+            returns_stored_column && may_find_jobs
         })
     }
 
@@ -444,7 +444,7 @@ impl<'r> Study<'r> {
                 && entry.kind == OperationKind::Broker
                 && observed.statements().next().is_none(),
             may_read_clock: observed.may_read_clock(),
-            may_be_a_try: self.may_be_a_try(process, &observed),
+            may_be_a_try: self.may_be_a_try(&observed),
             idle_writes: observed.changes().map(|change| change.table.oid).collect(),
             heartbeats,
             has_steady_rows: true,

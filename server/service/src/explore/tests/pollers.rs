@@ -1,8 +1,5 @@
 //! Tests pollers that see the same row until another actor changes it.
 
-use std::cell::Cell;
-use std::rc::Rc;
-
 use script::Verdict::{Broken, Holds, Undecided};
 use serde_json::json;
 
@@ -271,61 +268,4 @@ fn a_polled_job_can_pause_until_a_sweeper_is_due() {
     };
     paying("update job set state = 'done', credits = 1").assert(Broken);
     paying(PAY).assert(Holds);
-}
-
-/// A request opens a job, and the next pays it. A worker counts in memory how often it has found the job unpaid.
-fn counting_in_memory(limit: u32) -> Case {
-    let system = System::default().route("/", async |process: Process| {
-        process.sql("update job set state = 'open'").await;
-        process.sql("update job set credits = 1").await;
-        200
-    });
-    let tries = Rc::new(Cell::new(0));
-    let system = system.poller("worker", async move |process: Process| {
-        if process.sql("select id from job where state = 'open'").await.is_none() {
-            return;
-        }
-        let is_paid = process.sql("select credits from job").await == Some(1);
-        tries.set(tries.get() + 1);
-        if is_paid || tries.get() >= limit {
-            tries.set(0);
-            process.sql(&format!("update job set state = '{}'", if is_paid { "done" } else { "dead" })).await;
-        }
-    });
-    Case::new(JOB, "select state = 'done' from job", system).clients(1).workers(1)
-}
-
-#[test]
-fn a_poller_that_counts_its_tries_in_memory_can_give_up() {
-    counting_in_memory(10).assert(Broken);
-    let outcome = counting_in_memory(u32::MAX).assert(Holds);
-    assert!(outcome.caveats.concat().contains("payer changed nothing in"), "{outcome:#?}");
-}
-
-/// As [`counting_in_memory`], but the setup has opened the job.
-fn counting_from_the_start(limit: u32) -> Case {
-    let system = System::default().route("/", async |process: Process| {
-        process.sql("update job set credits = 1").await;
-        200
-    });
-    let tries = Rc::new(Cell::new(0));
-    let system = system.poller("worker", async move |process: Process| {
-        if process.sql(WAITING).await.is_none() {
-            return;
-        }
-        let is_paid = process.sql("select credits from job").await == Some(1);
-        tries.set(tries.get() + 1);
-        if is_paid || tries.get() >= limit {
-            tries.set(0);
-            process.sql(&format!("update job set state = '{}'", if is_paid { "done" } else { "dead" })).await;
-        }
-    });
-    Case::new(JOB, "select state = 'done' from job", system).clients(1).workers(1)
-}
-
-#[test]
-fn a_poller_that_counts_in_memory_with_the_setups_row_is_not_idle() {
-    counting_from_the_start(25).assert(Broken);
-    let outcome = counting_from_the_start(u32::MAX).assert(Holds);
-    assert!(outcome.caveats.concat().contains("counted as idle"), "{outcome:#?}");
 }

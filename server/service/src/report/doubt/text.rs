@@ -7,7 +7,7 @@ use script::limits::SERIAL_ORDERS_MAX;
 
 use super::{Reason, SqlError, Status};
 use crate::limits::waits;
-use crate::limits::{BATCH_PAIRS_MAX, CALLS_MAX, JOBS_MAX, PAUSES_MAX};
+use crate::limits::{BATCH_PAIRS_MAX, CALLS_MAX, JOBS_MAX, PAUSES_MAX, TRIES_MAX};
 
 /// Formats a duration, rounded to its largest fitting unit, such as `3 hours`.
 pub fn span(time: Duration) -> String {
@@ -41,11 +41,17 @@ impl fmt::Display for Reason {
                  shows what a higher count leads to. If your code gives up at some count, lower that to a few tries \
                  for the test"
             ),
-            Self::BrokenByRepeats { worker, invariant } => write!(
+            Self::BrokenByRepeats { worker, invariant, times } => write!(
                 out,
-                "{invariant:?} was false after a run in which {worker} repeated a job {JOBS_MAX} times before the \
+                "{invariant:?} was false after a run in which {worker} repeated a job {times} times before the \
                  others moved. The search allows only a few such repeats, and did not confirm it. Check what each \
-                 repeat adds"
+                 repeat adds, and whether {worker} gives up"
+            ),
+            Self::TriesOrTime { worker, tries } => write!(
+                out,
+                "{worker} went on in one way after {tries} tries of a job, and in another way when as much time had \
+                 passed instead. No run shows which comes first. Check that its tries outlast any lease or delay \
+                 that it waits for. If they do, allow it more than {TRIES_MAX} tries for the test"
             ),
             Self::JobNeverEnded { worker } => write!(
                 out,
