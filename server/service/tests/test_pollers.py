@@ -178,7 +178,7 @@ class TriesInMemory(ScriptedCase):
     def test_lease_in_redis_does_not_end_before_its_time(self) -> None:
         def leased(milliseconds: int, *otherwise: Step) -> Table:
             is_taken = "select 1 where %(reply)s::text is not null"
-            finish = [self.DO, in_redis("del lease")]
+            finish: Steps = [self.DO, in_redis("del lease")]
             job = [WAITING, in_redis(f"set lease 1 nx px {milliseconds}"), branch(is_taken, finish, otherwise)]
             request = one("insert into job values (1, 'new') on conflict do nothing")
             workers = [worker(job, REDIS_URL="{{redis_url}}")]
