@@ -23,7 +23,7 @@ pub struct Try {
     pub is_only_a_poll: bool,
 }
 
-/// What came of repeating a job without effect.
+/// The outcome of repeating a job without effect.
 pub enum Outcome {
     GivesUp,
     /// The worker goes on once its rows, keys or messages are older.

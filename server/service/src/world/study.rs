@@ -285,7 +285,7 @@ impl<'r> Study<'r> {
     }
 
     /// Whether a round without effect finds a row. Its worker may be counting its tries with that row, and give
-    /// up later. An idle round that begins with its tenants looks the same.
+    /// up later. An idle round that reads its tenants or settings looks the same.
     fn may_be_a_try(&mut self, round: &Observed) -> bool {
         if self.rig.has_job_library() || round.has_effect() {
             return false;
@@ -294,10 +294,10 @@ impl<'r> Study<'r> {
             let polled = self.tables_read_by(poll);
             let mut stored = polled.iter().flat_map(|table| &table.columns);
             let returns_stored_column = stored.any(|column| poll.columns.raw.contains(&column.name));
-            let words: BTreeSet<_> = words(&poll.source).collect();
-            let may_find_jobs =
-                !words.contains("group") && (!words.contains("where") || is_search(poll, &polled));
-            returns_stored_column && may_find_jobs
+            // An aggregate over no rows is null, 0 or false.
+            let mut cells = poll.rows.iter().flatten().flatten();
+            let has_value = cells.any(|cell| !matches!(cell.as_str(), "0" | "f" | "false"));
+            !polled.is_empty() && (returns_stored_column || has_value)
         })
     }
 
