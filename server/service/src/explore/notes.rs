@@ -124,7 +124,7 @@ pub(super) fn caveats(world: &World, timing: &Timing) -> Vec<String> {
     let trying = world.rig.background().rounds.iter().find(|round| round.may_be_a_try);
     let idle = trying.and_then(|round| round.senders.keys().next()).map(|process| {
         let worker = world.cast.title(*process);
-        format!("A poll of {worker} found a row and changed nothing {TRIES_MAX} times in a row, so it counted as idle.")
+        format!("A poll of {worker} changed nothing {TRIES_MAX} times in a row, so it counted as idle.")
     });
     hidden
         .chain(pause)

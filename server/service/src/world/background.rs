@@ -61,7 +61,7 @@ pub struct Round {
     pub idle_writes: BTreeSet<u32>,
     /// The hashes of the statements that write with every poll, even without work, such as a heartbeat.
     pub heartbeats: Vec<u64>,
-    /// Whether the worker finds a row even when it seems idle, and may only be counting its tries with it.
+    /// Whether the worker gets a row even when it seems idle, and may only be counting its tries.
     pub may_be_a_try: bool,
     /// Whether the poller rolls its transaction back even when it finds no work.
     pub rolls_back: bool,

@@ -284,21 +284,13 @@ impl<'r> Study<'r> {
         Ok(false)
     }
 
-    /// Whether a round without effect finds a row. Its worker may be counting its tries with that row, and give
-    /// up later. An idle round that reads its tenants or settings looks the same.
+    /// Whether a round without effect gets a row from a table, even a count of 0. Its worker may be counting its
+    /// tries, and give up later. An idle round that reads its tenants or settings looks the same.
     fn may_be_a_try(&mut self, round: &Observed) -> bool {
         if self.rig.has_job_library() || round.has_effect() {
             return false;
         }
-        round.statements().filter(|statement| !statement.rows.is_empty()).any(|poll| {
-            let polled = self.tables_read_by(poll);
-            let mut stored = polled.iter().flat_map(|table| &table.columns);
-            let returns_stored_column = stored.any(|column| poll.columns.raw.contains(&column.name));
-            // An aggregate over no rows is null, 0 or false.
-            let mut cells = poll.rows.iter().flatten().flatten();
-            let has_value = cells.any(|cell| !matches!(cell.as_str(), "0" | "f" | "false"));
-            !polled.is_empty() && (returns_stored_column || has_value)
-        })
+        round.statements().any(|poll| !poll.rows.is_empty() && !self.tables_read_by(poll).is_empty())
     }
 
     fn tables_read_by(&mut self, poll: &Statement) -> Vec<Rc<TableInfo>> {

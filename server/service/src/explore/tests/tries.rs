@@ -118,7 +118,8 @@ fn a_poller_that_sends_only_its_poll_for_the_setups_row_is_not_idle() {
     let unfiltered = "select iif(state = 'new', credits, 2), id from job";
     let by_key = "select credits from job where id = 1 and state = 'new'";
     let aggregate = "select coalesce(max(credits), 2), count(*) from job where state = 'new'";
-    for poll in ["select credits from job where state = 'new'", unfiltered, by_key, aggregate] {
+    let only_zero = "select coalesce(max(credits), 2) from job where state = 'new'";
+    for poll in ["select credits from job where state = 'new'", unfiltered, by_key, aggregate, only_zero] {
         polling_only(&[PAY], poll, 25).assert(Broken);
         polling_only(&[PAY], poll, u32::MAX).assert(Holds);
     }
