@@ -446,8 +446,9 @@ impl fmt::Display for Reason {
             ),
             Self::PollFoundMore { poll } => write!(
                 out,
-                "`{poll}` found work although its trial had found none, so this worker was not scheduled at the right \
-                 moments. Check whether its poll depends on the state of its connection, or on its own clock"
+                "`{poll}` was part of a job that no trial of the poll had found, so this worker was not scheduled at \
+                 the right moments. Check whether it keeps jobs in memory, and whether its poll depends on the state \
+                 of its connection or on its own clock"
             ),
             Self::ProcessNeverCalled { service, callers } => write!(
                 out,
