@@ -188,6 +188,7 @@ class TriesInMemory(ScriptedCase):
         self.assert_holds(leased(600_000), *LONG_SEARCH)
         report = self.report(UNDECIDED, "undecided", leased(300, *giving_up_at(20)), *LONG_SEARCH)
         self.assertIn("tries outlast any lease", report["doubts"][0]["message"])
+        self.assert_holds(leased(300, *giving_up_at(33)), *LONG_SEARCH)
 
     @full_tier
     def test_poller_inside_the_service_gives_up_on_the_setups_row(self) -> None:

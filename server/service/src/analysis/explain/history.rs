@@ -125,6 +125,21 @@ impl<'a> History<'a> {
         &task[task.partition_point(|other| *other <= step)..]
     }
 
+    /// Whether the job of `step` has no effect, and has the steps and results of the job directly before it.
+    pub fn is_repeated_job(&self, step: StepId) -> bool {
+        let job = self.task(step);
+        let Some(previous) = self.steps[..job[0]].last_key() else { return false };
+        let earlier = self.task(previous);
+        let is_uninterrupted = earlier[0] + 2 * job.len() == job[job.len() - 1] + 1;
+        let is_repeat = |(first, again): (&StepId, &StepId)| {
+            !self.is_effect(*again) && is_same_with_result(&self.steps[*first].body, &self.steps[*again].body)
+        };
+        self.actor(previous) == self.actor(step)
+            && earlier.len() == job.len()
+            && is_uninterrupted
+            && earlier.iter().zip(job).all(is_repeat)
+    }
+
     pub fn has_fault(&self) -> bool {
         self.steps.iter().any(|step| matches!(&step.body, StepBody::Fault(fault) if fault.is_injected()))
     }
@@ -132,5 +147,19 @@ impl<'a> History<'a> {
     /// Whether the step is a call, a publish, or a write that was committed.
     pub fn is_effect(&self, step: StepId) -> bool {
         self.steps[step].body.is_outgoing() || !self.changes(step).is_empty() && self.commit(step).is_some()
+    }
+}
+
+/// Whether two steps are the same statement, or the same Redis command that changed nothing, with the same result.
+fn is_same_with_result(first: &StepBody, again: &StepBody) -> bool {
+    match (first, again) {
+        (StepBody::Statement(first), StepBody::Statement(again)) => {
+            (&first.sql, &first.rows, first.row_count, &first.error)
+                == (&again.sql, &again.rows, again.row_count, &again.error)
+        }
+        (StepBody::Command(first), StepBody::Command(again)) => {
+            again.changes.is_empty() && (&first.text, &first.reply) == (&again.text, &again.reply)
+        }
+        _ => false,
     }
 }

@@ -121,7 +121,8 @@ impl<'h, 'a> Lines<'h, 'a> {
         lines.actors.sort_unstable();
         let active: BTreeSet<ActorId> = history.steps.iter().map(|step| step.actor).collect();
         lines.other_actors = active.len() - lines.actors.len();
-        wanted.retain(|(_, step)| lines.actors.contains(&history.actor(*step)));
+        wanted
+            .retain(|(_, step)| lines.actors.contains(&history.actor(*step)) && !lines.is_further_try(*step));
         for (_, step) in wanted.into_iter().take(2 * LINES_MAX) {
             let before = lines.shown.clone();
             lines.shown.insert(step);
@@ -176,6 +177,14 @@ impl<'h, 'a> Lines<'h, 'a> {
     fn only_repeats(&self, step: StepId) -> bool {
         let is_stuck = self.history.evidence.ending.broken().iter().any(|name| name == STUCK_INVARIANT);
         is_stuck && self.has_cause && self.marked.iter().all(|marked| *marked < step)
+    }
+
+    /// Whether the step is part of a job that only repeats the one before it, in a run too long to show in full.
+    fn is_further_try(&self, step: StepId) -> bool {
+        let history = self.history;
+        history.steps.len() > SHORT_RUN
+            && history.is_repeated_job(step)
+            && !history.task(step).iter().any(|own| self.marked.contains(own))
     }
 
     /// Finds the read on which each of the most relevant effects was probably based: an earlier read by its
@@ -271,13 +280,7 @@ impl<'h, 'a> Lines<'h, 'a> {
         let lane = |actor: ActorId| self.actors.iter().position(|other| *other == actor).unwrap_or(0);
         let line = |entry: Entry| match entry {
             Entry::Folded { actor, steps } => {
-                let are_statements = steps.iter().all(|step| self.history.statement(*step).is_some());
-                let all = counted(steps.len() as u64, if are_statements { "statement" } else { "step" });
-                let text = match steps.iter().filter(|step| is_surprise(self.history, **step)).count() {
-                    0 => format!("… {all}"),
-                    count => format!("… {all}, {count} of them refused or without effect"),
-                };
-                SummaryLine { lane: lane(actor), text, ..SummaryLine::default() }
+                SummaryLine { lane: lane(actor), text: self.fold_text(&steps), ..SummaryLine::default() }
             }
             Entry::Step { step, commit } => {
                 let mut line = self.step(step);
@@ -291,6 +294,20 @@ impl<'h, 'a> Lines<'h, 'a> {
             }
         };
         self.entries().into_iter().map(line).collect()
+    }
+
+    fn fold_text(&self, steps: &[StepId]) -> String {
+        let history = self.history;
+        if steps.iter().all(|step| self.is_further_try(*step)) {
+            let jobs: BTreeSet<_> = steps.iter().map(|step| history.task(*step)).collect();
+            return format!("… the same job and results, {}", counted(jobs.len() as u64, "more time"));
+        }
+        let are_statements = steps.iter().all(|step| history.statement(*step).is_some());
+        let all = counted(steps.len() as u64, if are_statements { "statement" } else { "step" });
+        match steps.iter().filter(|step| is_surprise(history, **step)).count() {
+            0 => format!("… {all}"),
+            count => format!("… {all}, {count} of them refused or without effect"),
+        }
     }
 
     fn step(&self, step: StepId) -> SummaryLine {

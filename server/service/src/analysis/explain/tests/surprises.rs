@@ -81,6 +81,26 @@ fn fold_counts_the_repeats_of_a_refusal() {
 }
 
 #[test]
+fn further_tries_of_one_job_take_one_line() {
+    let mut run = Run::new(&[ActorKind::Worker], "");
+    for (id, tries) in [(1, 25), (2, 3)] {
+        for _ in 0..tries {
+            run.read(ANN, &format!("select paid from orders where id = {id}"), "paid", &["false"]);
+            run.attempts[ANN] += 1;
+        }
+    }
+    assert_eq!(
+        trace(&run),
+        [
+            "ann: select paid from orders where id = 1 → paid = false",
+            "ann: … the same job and results, 24 more times",
+            "ann: select paid from orders where id = 2 → paid = false",
+            "ann: … the same job and results, 2 more times",
+        ]
+    );
+}
+
+#[test]
 fn line_names_the_actor_whose_row_key_or_lock_it_met() {
     let mut run = Run::of_clients("");
     let writer = run.save(ANN, "insert into inbox values (1)", change(&table("inbox", &["id"]), "", "1"));
