@@ -211,9 +211,18 @@ class TriesInMemory(ScriptedCase):
 
 
 class Claims(ScriptedCase):
+    def stranded(self) -> Table:
+        claim = need("update job set state = 'running', leased_until = now() where state = 'new' returning id")
+        return queued(worker([claim, *FINISH]), faults=["crash"])
+
     @full_tier
     def test_claim_that_a_crash_strands_is_not_sampled(self) -> None:
-        claim = need("update job set state = 'running', leased_until = now() where state = 'new' returning id")
-        report = self.report(UNDECIDED, "undecided", queued(worker([claim, *FINISH]), faults=["crash"]))
+        report = self.report(UNDECIDED, "undecided", self.stranded())
         self.assertEqual(report["method"], "search")
         self.assertIn("no-redelivery", report["doubts"][0]["message"])
+
+    @full_tier
+    def test_claim_of_a_library_is_sampled_even_if_none_of_its_timers_has_fired(self) -> None:
+        file = self.stranded()
+        file["setup"]["sql"] += "create table river_job (id int primary key);"
+        self.assertEqual(self.report(UNDECIDED, "undecided", file)["method"], "sampling")

@@ -52,6 +52,9 @@ const REAPERS: [Reaper; 4] = [
 const SCHEMAS: [&str; 2] = ["graphile_worker", "pgboss"];
 const TABLES: [&str; 3] = ["procrastinate_events", "procrastinate_workers", "procrastinate_periodic_defers"];
 
+/// A table of each library whose runs are sampled: river, pgqueuer, DBOS, Quartz and ShedLock.
+const SAMPLED_TABLES: [&str; 5] = ["river_job", "pgqueuer", "workflow_status", "qrtz_triggers", "shedlock"];
+
 /// Housekeeping statements that queue libraries send on timers, each recognised by the words and literals
 /// that it contains. None of them claims or finishes a job.
 const MAINTENANCE: [&[&str]; 9] = [
@@ -98,6 +101,11 @@ pub fn has_optional_reaper(table: &TableInfo) -> bool {
 pub fn is_library_table(table: &TableInfo) -> bool {
     let (schema, name) = schema_and_name(table);
     SCHEMAS.contains(&schema) || TABLES.contains(&name) || reaper_of(table).is_some()
+}
+
+/// Whether the table belongs to a library with timers that the search does not know.
+pub fn is_of_sampled_library(table: &TableInfo) -> bool {
+    SAMPLED_TABLES.contains(&schema_and_name(table).1)
 }
 
 fn schema_and_name(table: &TableInfo) -> (&str, &str) {

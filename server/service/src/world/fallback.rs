@@ -16,6 +16,7 @@ use crate::file::cast::Cast;
 use crate::limits::waits::{self, Moment, sampling};
 use crate::report::doubt::{Doubt, Reason};
 use crate::step::ids::ProcessId;
+use crate::step::queues::is_of_sampled_library;
 
 /// While a process is busy, the idle timeout runs this many times slower, so that it still expires.
 const AWAKE_DIVISOR: u32 = 5;
@@ -165,7 +166,10 @@ impl Rig {
 
     /// Whether a timer has fired unexpectedly, or the system may use a job library, which has timers of its own.
     pub fn may_have_unscheduled_timers(&self) -> bool {
-        self.fallback.has_met_timer || self.has_job_library() || self.fleet.redis().is_some()
+        self.fallback.has_met_timer
+            || self.has_job_library()
+            || self.database.tables().all().iter().any(|table| is_of_sampled_library(table))
+            || self.fleet.redis().is_some()
     }
 
     fn has_timers(&self) -> bool {
