@@ -311,7 +311,13 @@ impl Broker {
         self.model.subscriptions(process, self.has_parked_poll(process))
     }
 
-    fn has_parked_poll(&self, process: Process) -> bool {
+    /// Whether a process has polled a queue before, and has yet to send its next poll.
+    pub fn owes_a_queue_poll(&self, process: Process) -> bool {
+        self.model.queues.has_polled(process) && !self.has_parked_poll(process)
+    }
+
+    /// Whether a process waits for the answer to a receive from SQS, or to a `basic.get`.
+    pub fn has_parked_poll(&self, process: Process) -> bool {
         self.connections_of(process).iter().any(|id| self.connections[id].is_polling_a_queue())
     }
 

@@ -3,7 +3,8 @@
 //! - A finding is replayed before it counts. One that does not replay is shown as unconfirmed.
 //! - A finding that needs no race and no fault is kept, and the search goes on for others.
 //! - When a run teaches us of a poller or a timer, the search begins again.
-//! - `holds` needs an exhausted search, some bursts, a last serial run like the first, and no doubt.
+//! - `holds` needs an exhausted search, some bursts, a last serial run like the first, pollers that stay idle,
+//!   and no doubt.
 
 mod aged_values;
 mod announcer;
@@ -561,6 +562,9 @@ impl<'w> Explorer<'w> {
         }
         if !attempt.has_stalled() {
             evaluator.repeat_baseline(&mut attempt.activity).await?;
+        }
+        if attempt.end() == Some(End::Exhausted) && attempt.findings.shown().is_none() {
+            attempt.doubts.extend(evaluator.runner.watch_idle_polls().await?);
         }
         evaluator.runner.world.rig.fleet.check_connections()?;
         self.explain_finding().await?;

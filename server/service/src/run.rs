@@ -38,6 +38,7 @@ mod ending;
 mod faults;
 #[cfg(test)]
 mod fixture;
+mod idle_polls;
 mod inbox;
 mod job;
 mod keys;

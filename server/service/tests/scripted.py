@@ -108,6 +108,11 @@ def count() -> Table:
     return {"do": "count"}
 
 
+def every_nth(times: int, *steps: Step) -> Table:
+    """Runs the steps each time that a counter in memory reaches a multiple of `times`."""
+    return {"do": "every_nth", "times": times, "steps": steps}
+
+
 def first_time(value: str, status: int = 409) -> Table:
     """Ends the work with this status if the process has seen this value before."""
     return {"do": "first_time", "value": value, "status": status}

@@ -12,7 +12,9 @@ from scripted import (
     call,
     checked_call,
     count,
+    die,
     environment,
+    every_nth,
     in_redis,
     need,
     one,
@@ -208,6 +210,60 @@ class TriesInMemory(ScriptedCase):
         workers = [worker(job, INTERVAL_SECONDS="0.1")]
         file = scripted(request, sql=self.SQL, invariant=self.IS_DONE, worker=workers, preemptions=0)
         self.assert_holds(file, *LONG_SEARCH)
+
+
+class EmptyPolls(ScriptedCase):
+    """A worker ships paid orders, and does something else after a number of polls that find none."""
+
+    SQL = "create table orders (id int primary key, state text, paid bool);"
+    OPEN = "insert into orders values (1, 'open', false)"
+    SHIP = "update orders set state = 'shipped' where state = 'open'"
+    GIVE_UP = "update orders set state = 'failed' where state = 'open'"
+    IS_SHIPPED = "select state = 'shipped' from orders"
+
+    def shipping(self, *otherwise: Step) -> Table:
+        job = [branch("select id from orders where state = 'open' and paid", [self.SHIP], otherwise)]
+        return scripted(one(self.OPEN, PAY), sql=self.SQL, invariant=self.IS_SHIPPED, worker=[worker(job)])
+
+    @full_tier
+    def test_poller_gives_up_after_empty_polls(self) -> None:
+        for polls in (3, 25):
+            self.assert_broken(self.shipping(every_nth(polls, self.GIVE_UP)), *LONG_SEARCH)
+
+    @full_tier
+    def test_harmless_task_after_empty_polls_holds(self) -> None:
+        clean_up = "delete from orders where state = 'failed'"
+        report = self.assert_holds(self.shipping(every_nth(25, clean_up)), *LONG_SEARCH)
+        self.assertIn("empty polls in a row", " ".join(report["notes"]))
+
+    @full_tier
+    def test_poller_that_exits_after_empty_polls_holds_once_it_keeps_polling(self) -> None:
+        report = self.report(UNDECIDED, "undecided", self.shipping(every_nth(60, die(0))))
+        self.assertIn("keep polling", report["doubts"][0]["message"])
+        self.assert_holds(self.shipping())
+
+    @full_tier
+    def test_task_is_not_blamed_for_a_poll_that_the_test_answered(self) -> None:
+        file = self.shipping(every_nth(25, self.GIVE_UP)) | {"session": [one("select 1")]}
+        file["setup"]["sql"] += "insert into orders values (1, 'open', true)"
+        report = self.report(UNDECIDED, "undecided", file, *LONG_SEARCH)
+        self.assertIn("a [[worker]] of its own", report["doubts"][0]["message"])
+
+    @full_tier
+    def test_worker_that_gives_up_after_empty_pops_does_not_hold(self) -> None:
+        def popping(*otherwise: Step) -> Table:
+            redis = {"REDIS_URL": "{{redis_url}}"}
+            job = [in_redis("brpop jobs 0.05"), branch("select 1 where %(reply)s::text is not null", [self.SHIP], otherwise)]
+            request = one(self.OPEN, in_redis("lpush jobs 1"))
+            file = scripted(request, sql=self.SQL, invariant=self.IS_SHIPPED, worker=[worker(job, "shipper", 1, **redis)])
+            return file | {"service": service(**redis)}
+
+        report = self.report(UNDECIDED, "undecided", popping(every_nth(20, self.GIVE_UP)))
+        self.assertIn("a [[worker]] of its own", report["doubts"][0]["message"])
+        moved = popping()
+        moved["worker"].append(worker([self.GIVE_UP], "sweeper"))
+        self.assert_broken(moved)
+        self.assertIn("empty polls in a row", " ".join(self.assert_holds(popping())["notes"]))
 
 
 class Claims(ScriptedCase):

@@ -270,6 +270,10 @@ impl Queues {
         !self.queue(id).pollers.insert(process)
     }
 
+    pub fn has_polled(&self, process: Process) -> bool {
+        self.queues.values().any(|queue| queue.pollers.contains(&process))
+    }
+
     pub fn note_batch_poll(&mut self, id: &QueueId, process: Process) {
         self.queue(id).batch_pollers.insert(process);
     }

@@ -70,9 +70,13 @@ pub(super) fn of_search(evaluator: &RunEvaluator<'_>, attempt: &Attempt, verdict
         has_polls && finding.is_none(),
         "Background work was scheduled like the requests, one job at a time in each process.",
     );
+    if let Some(bound) = evaluator.runner.timing.idle_bound.as_ref().filter(|bound| !bound.is_low()) {
+        add(verdict == Verdict::Holds, &bound.text());
+    }
     add(
         world.rig.background().rounds.is_empty()
             && !world.has_brokers()
+            && evaluator.runner.timing.idle_bound.is_none()
             && world.file.settle.is_none()
             && attempt.findings.shown().is_none_or(|found| found.violation.waited.is_none())
             && finding.is_none_or(|record| !record.is_concurrent()),
@@ -126,11 +130,12 @@ pub(super) fn caveats(world: &World, timing: &Timing) -> Vec<String> {
         let worker = world.cast.title(*process);
         format!("A poll of {worker} changed nothing {TRIES_MAX} times in a row, so it counted as idle.")
     });
+    let low_bound = timing.idle_bound.as_ref().filter(|bound| bound.is_low()).map(|bound| bound.text());
     hidden
         .chain(pause)
         .chain(timing.endless_jobs.caveat())
         .chain(timing.tries.caveats())
-        .chain(idle)
+        .chain(idle.or(low_bound))
         .collect()
 }
 

@@ -1,6 +1,7 @@
 //! Tests complete searches against scripted systems, in virtual time.
 
 mod brokers;
+mod idle_polls;
 mod load;
 mod locks;
 mod patience;

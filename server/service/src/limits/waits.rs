@@ -122,6 +122,8 @@ pub const SHORT_IDLE_LOOK: Duration = Duration::from_micros(40);
 pub const STUDY_LOOK: Duration = ms(20);
 /// A statement is a poll only if it is repeated for this long. A few equal reads in a row are not.
 pub const POLL_SPAN: Duration = ms(300);
+/// A poll that repeats faster than this is watched for no more polls than one with this interval.
+pub const SHORTEST_POLL: Duration = ms(5);
 /// How long a process has to drain its queued work before it is considered permanently busy.
 pub const DRAIN: Duration = ms(20_000);
 /// How long a worker that listens for notifications is watched for a poll as well.
@@ -147,6 +149,12 @@ pub fn for_metric(interval: Duration) -> Duration {
 /// How long to wait for deferred work after a request or job, once `last_wait` has proved too short.
 pub fn for_missed_timer(last_wait: Duration, since_new_path: Duration) -> Duration {
     (3 * last_wait).max(since_new_path * 5 / 4 + ms(250))
+}
+
+/// The timeout for a series of empty polls that should take `expected`. It ends the watch of a worker that backs
+/// off or stops.
+pub fn for_idle_polls(expected: Duration) -> Duration {
+    2 * expected + ms(6_000)
 }
 
 /// How long a job is paused to see whether its process polls again meanwhile.
@@ -179,7 +187,7 @@ pub const SLOW_SETUP: Duration = ms(5_000);
 pub const FREE_DISMISS_PAUSE: Duration = ms(200);
 /// How long to wait at the end of a run for unscheduled statements and transactions to finish.
 pub const QUIESCE: Duration = ms(3_000);
-/// How long a worker has to reissue a blocking Redis pop that timed out.
+/// How long an idle worker has to send its next blocking Redis pop, or its next poll of a queue.
 pub const NEXT_POP: Duration = ms(3_000);
 
 /// How long to watch for pollers before the first run, given the processes' startup time. Discovering a

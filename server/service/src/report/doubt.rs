@@ -231,6 +231,21 @@ pub enum Reason {
         worker: String,
         tries: u32,
     },
+    PollsStopped {
+        worker: String,
+        /// The poll's statement, unless it asks a broker or Redis.
+        poll: Option<String>,
+        has_ended: bool,
+    },
+    StepAfterEmptyPoll {
+        worker: String,
+        statement: String,
+    },
+    PollsSkipped {
+        worker: String,
+        task: String,
+        poll: String,
+    },
     JobNeverEnded {
         worker: String,
     },

@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use super::delays::Delays;
+use super::idle_polls::IdleBound;
 use super::known_tries::KnownTries;
 use super::leases::PassingStates;
 use super::outages::KnownOutages;
@@ -52,6 +53,7 @@ pub struct Timing {
     pub(super) loops: KnownLoops,
     pub endless_jobs: EndlessJobs,
     pub tries: KnownTries,
+    pub idle_bound: Option<IdleBound>,
     pub(super) pauses: KnownPauses,
     pub delays: Delays,
     pub outages: KnownOutages,

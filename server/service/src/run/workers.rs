@@ -19,11 +19,11 @@ use super::{Action, Choice, Halt, RunState};
 use crate::limits::CACHED_MAX;
 use crate::limits::waits::{self, DISMISS_PAUSE, DISMISS_PAUSE_MAX, Moment};
 use crate::report::doubt::{Doubt, Reason, Stall};
-use crate::step::ids::{ActorId, ChannelId, RoundId, StepId};
+use crate::step::ids::{ActorId, ChannelId, ProcessId, RoundId, StepId};
 use crate::step::queues::is_library_table;
 use crate::step::{TransactionEnd, hash};
 use crate::transport::postgres::Trial;
-use crate::transport::{Effect, OperationKind, Stage};
+use crate::transport::{Effect, OperationKind};
 use crate::world::router::Line;
 use crate::world::{Phase, Rig};
 
@@ -48,6 +48,8 @@ struct Worker {
     failure: Option<String>,
     /// Whether no poll found a job in the latest dry runs, as when another copy has done the one that failed.
     has_empty_polls: bool,
+    /// The polls that have had no work at some time since the worker's last job began.
+    have_been_empty: BTreeSet<RoundId>,
     /// The worker's last SQL error, cleared by its next committed write or call.
     sql_error: Option<Doubt>,
 }
@@ -171,7 +173,9 @@ impl Workers {
                 self.all[actor].due.contains(&round).then_some(DUE)
             } else {
                 let trial = state.rig.trial(process, round, &[]).await?;
-                has_empty_polls &= state.round(round).work_in(trial).is_none();
+                let is_empty = state.round(round).work_in(trial).is_none();
+                has_empty_polls &= is_empty;
+                self.all[actor].have_been_empty.extend(is_empty.then_some(round));
                 self.work_in(state, actor, round, trial)
             };
             findings.extend(answer.map(|answer| (round, answer)));
@@ -260,6 +264,7 @@ impl Workers {
     pub fn begin_job(&mut self, state: &mut RunState, actor: ActorId, round: Option<RoundId>, cause: u64) {
         let (worker, mut kind) = (&mut self.all[actor], cause);
         if let Some(round) = round {
+            check_skipped_polls(state, actor, round, &std::mem::take(&mut worker.have_been_empty));
             let shape = state.round(round).shape;
             // Give an overlapping job a distinct state hash, so the two jobs' steps are not confused.
             kind = if state.is_under_way(actor) { hash((shape, state.lane(actor).history)) } else { shape };
@@ -289,10 +294,12 @@ impl Workers {
         let (process, since) = (state.process_of(actor), Instant::now());
         let limit = 3 * state.round(round).interval + state.stall_limit();
         let parked = |rig: &Rig| rig.router().parked(process, round);
-        let is_held = |rig: &Rig| parked(rig).is_some_and(|id| rig.router().stage(id) == Stage::Held);
+        let is_held = |rig: &Rig| rig.router().is_poll_held(process, round);
         let mut is_refreshed = false;
         while since.elapsed() < limit && !state.notice_exit() {
-            let is_held = state.rig.wait_until(DISMISS_PAUSE, is_held).await?;
+            let is_at_a_poll = |rig: &Rig| is_held(rig) || is_at_faster_poll(rig, process, round);
+            state.rig.wait_until(DISMISS_PAUSE, is_at_a_poll).await?;
+            let is_held = is_held(state.rig);
             // `now()` is fixed at BEGIN, so a poll in an already open transaction may see a stale time.
             let has_old_clock = |line: &Line| {
                 state.round(round).may_read_clock && line.backend().is_some_and(|backend| backend.has_begun)
@@ -326,7 +333,9 @@ impl Workers {
         let must_poll = round.filter(|_| is_new || known.is_some_and(|round| round.has_cursor));
         let limit = known.map_or(Duration::ZERO, |round| 2 * round.interval) + state.timeout();
         let has_ended = |rig: &Rig| {
-            let has_polled = must_poll.is_none_or(|round| rig.router().parked(process, round).is_some());
+            let has_polled = must_poll.is_none_or(|round| {
+                rig.router().parked(process, round).is_some() || is_at_faster_poll(rig, process, round)
+            });
             has_polled && !rig.fleet.owes_a_pop(process) && !rig.router().has_open_transaction(actor)
         };
         let (since, mut pause) = (Instant::now(), DISMISS_PAUSE);
@@ -363,7 +372,7 @@ impl Workers {
             self.repeated.note_job(state, actor, round, job);
         }
         let path = hash(&state.lane(actor).path);
-        let may_count = self.round_of(actor).is_some_and(|round| !is_of_a_job_library(state, round));
+        let may_count = self.round_of(actor).is_some_and(|round| !is_of_a_job_library(state.rig, round));
         let (worker, background) = (&mut self.all[actor], state.rig.background_mut());
         let Some(job) = worker.job.take().filter(|_| !was_a_delivery) else { return Ok(()) };
         let Some(id) = job.round() else {
@@ -409,6 +418,7 @@ impl Workers {
             worker.job = None;
             worker.last_try = None;
             worker.fruitless.clear();
+            worker.have_been_empty.clear();
         }
     }
 
@@ -527,6 +537,22 @@ fn poll_choice(state: &RunState, actor: ActorId, round: RoundId) -> Choice {
     Choice::durable(actor, Action::Poll(round), hash(("poll", entry)))
 }
 
+/// Whether the process is waiting for the answer to a poll that `round` follows in its loop.
+fn is_at_faster_poll(rig: &Rig, process: ProcessId, round: RoundId) -> bool {
+    rig.background().rounds[round].follows.iter().any(|poll| rig.router().is_poll_held(process, *poll))
+}
+
+/// Distrusts a violation if the worker got to the task `round` only because a poll that had work was answered with
+/// "no work". The worker may run that task only after its polls have been `empty`.
+fn check_skipped_polls(state: &mut RunState, actor: ActorId, round: RoundId, empty: &BTreeSet<RoundId>) {
+    let process = state.process_of(actor);
+    if let Some(poll) = state.round(round).follows.difference(empty).next().copied() {
+        let (task, poll) = (state.round(round).text.clone(), state.round(poll).text.clone());
+        let reason = Reason::PollsSkipped { worker: state.rig.cast.title(process), task, poll };
+        state.record.add_excuses([reason.at(state.line_of(actor))]);
+    }
+}
+
 /// Whether to let a worker poll during its own job. Tried only until another instance has worked: that covers
 /// all single-instance runs, and separate instances expose the remaining races.
 fn races_with_itself(state: &RunState, actor: ActorId, round: RoundId) -> bool {
@@ -575,8 +601,8 @@ pub fn rounds_of(state: &RunState, actor: ActorId) -> Vec<RoundId> {
 }
 
 /// Whether a poll may read the tables of a job library, which counts its tries in rows and not in memory.
-fn is_of_a_job_library(state: &RunState, round: RoundId) -> bool {
-    let (round, tables) = (state.round(round), state.rig.database.tables());
+pub(super) fn is_of_a_job_library(rig: &Rig, round: RoundId) -> bool {
+    let (round, tables) = (&rig.background().rounds[round], rig.database.tables());
     tables.all().iter().any(|table| is_library_table(table) && round.may_touch(table.oid))
 }
 

@@ -82,6 +82,9 @@ pub struct Round {
     pub polls_in_state: BTreeMap<u64, bool>,
     /// Whether a job found by this poll has committed a write or made a call in any run.
     pub has_worked: bool,
+    /// The faster polls that must be answered before the process sends this round, because they share its loop or
+    /// its only connection. A task for every nth tick has one.
+    pub follows: BTreeSet<RoundId>,
     /// The processes that run this polling loop, each with its latest polling query.
     pub senders: BTreeMap<ProcessId, Option<Probe>>,
 }

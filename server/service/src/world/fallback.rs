@@ -75,6 +75,8 @@ pub struct Fallback {
     has_met_timer: bool,
     /// Whether a worker never runs out of jobs, as when it retries the same row forever.
     pub has_endless_jobs: bool,
+    /// Whether the next unexpected operation is no sign of an unschedulable worker.
+    allows_surprise: bool,
     /// When the current observation of the idle processes began. `None` if none is in progress.
     study_began: Option<Instant>,
     /// How long the processes have been idle since the search last made progress.
@@ -126,9 +128,15 @@ impl Fallback {
     /// Records an operation sent outside any request or job. A worker that sends one may be unschedulable.
     pub fn note_surprise(&mut self, surprise: &Surprise, is_worker: bool) {
         self.has_met_timer |= surprise.owner.is_none();
-        if surprise.owner.is_none() && is_worker {
+        let is_allowed = std::mem::take(&mut self.allows_surprise);
+        if surprise.owner.is_none() && is_worker && !is_allowed {
             self.trouble.get_or_insert((surprise.process, Some(surprise.text.trim().to_owned())));
         }
+    }
+
+    /// Leaves time to study the next unexpected operation, because a complete search has gone before it.
+    pub fn allow_one_surprise(&mut self) {
+        self.allows_surprise = true;
     }
 
     /// Flags a worker as unschedulable if its first poll is overdue. `waited` is the time since it connected.

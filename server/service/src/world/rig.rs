@@ -329,6 +329,13 @@ impl Rig {
         self.wait_until(waits::QUIESCE, have_answered).await.map(drop)
     }
 
+    /// Answers each blocking Redis pop that has waited long enough with nil.
+    pub fn time_out_pops(&mut self) {
+        for id in self.fleet.redis().map(|server| server.time_out_pops()).unwrap_or_default() {
+            self.router.route(id);
+        }
+    }
+
     /// Offers to the scheduler each blocking Redis pop that would now succeed, and each pub/sub message.
     pub fn offer_pops(&mut self) -> Result<(), Failure> {
         let mut channels = Vec::new();

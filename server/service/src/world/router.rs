@@ -326,6 +326,11 @@ impl Router {
         self.held(Owner::Poll(round)).find(|(_, line)| line.process == process).map(|(id, _)| id)
     }
 
+    /// Whether a process's poll of this round is held, and ready to be answered.
+    pub fn is_poll_held(&self, process: ProcessId, round: RoundId) -> bool {
+        self.parked(process, round).is_some_and(|id| self.stage(id) == Stage::Held)
+    }
+
     /// How many operations have been attributed to an actor.
     pub fn arrivals(&self, actor: ActorId) -> u64 {
         self.arrivals[actor]

@@ -122,6 +122,23 @@ impl Observed {
         later.iter().any(|statement| writes(statement) || is_claim && statement.role == Role::Data)
     }
 
+    /// Splits off what the process sent without effect after the same steps and results as in the `earlier` idle
+    /// round. Those results did not cause it, so it is a task of its own, such as one for every nth tick.
+    fn split_off_task(&mut self, earlier: &Self) -> Option<Self> {
+        let usual = earlier.steps.len();
+        let has_same_start = self.steps.len() > usual && self.results().take(usual).eq(earlier.results());
+        (has_same_start && !self.has_effect() && !earlier.has_effect()).then(|| Self {
+            began: self.began,
+            steps: self.steps.split_off(usual),
+            count: 1,
+            first_began: self.began,
+        })
+    }
+
+    fn results(&self) -> impl Iterator<Item = (u64, u64)> {
+        self.steps.iter().map(|(operation, _, finished)| (operation.key, finished.answer))
+    }
+
     fn repeats(&self, earlier: &Self) -> bool {
         let has_same_effect = self.has_effect() == earlier.has_effect();
         let has_same_subject =
@@ -185,18 +202,25 @@ impl<'r> Study<'r> {
         let (known, mut began) = (self.rig.background().rounds.next_key(), Instant::now());
         let mut seen: HashMap<(ProcessId, u64), Observed> = HashMap::new();
         let mut open: HashMap<u64, Instant> = suspect.into_iter().map(|key| (key, began + window)).collect();
+        let mut task = None;
         self.rig.fallback.note_study(Some(began));
         self.rig.router.set_mode(Mode::Watching);
         self.rig.restarts.note_use();
         loop {
             open.retain(|key, until| !self.rig.background().is_in_a_round(*key) && Instant::now() < *until);
             self.check_exits()?;
-            if open.is_empty() && began.elapsed() >= self.min_duration && !self.lacks_a_poll(began)? {
+            let is_quiet = open.is_empty() && task.is_none();
+            if is_quiet && began.elapsed() >= self.min_duration && !self.lacks_a_poll(began)? {
                 break;
             }
-            let Some(id) = self.next_wake_up().await? else { continue };
-            let process = self.rig.router.line(id).map_or(ProcessId::FIRST, |line| line.process);
-            let mut round = self.follow(id, process).await?;
+            let (process, mut round, window) = match task.take() {
+                Some(task) => task,
+                None => {
+                    let Some(id) = self.next_wake_up().await? else { continue };
+                    let process = self.rig.router.line(id).map_or(ProcessId::FIRST, |line| line.process);
+                    (process, self.follow(id, process).await?, window)
+                }
+            };
             let Some(key) = round.keys().next() else { continue };
             if round.has_effect() {
                 self.writes.insert(key);
@@ -208,6 +232,11 @@ impl<'r> Study<'r> {
                 let cause = format!("works for ever: it still wrote after {time:.0?} without a request.");
                 self.rig.fallback.has_endless_jobs = true;
                 return Err(self.refuse(process, &cause));
+            }
+            if let Some(earlier) = &earlier {
+                // The task may take as long again to come, and held polls are answered with a delay.
+                let window = window + 2 * (round.began - earlier.first_began);
+                task = round.split_off_task(earlier).map(|task| (process, task, window));
             }
             let repeated = earlier.filter(|earlier| round.repeats(earlier));
             round.first_began = repeated.as_ref().map_or(round.began, |earlier| earlier.first_began);
@@ -237,6 +266,7 @@ impl<'r> Study<'r> {
         }
         self.rig.fallback.note_study(None);
         self.await_other_senders(known).await?;
+        self.find_shared_loops(known).await?;
         self.rig.quiesce().await?;
         for round in known.until(self.rig.background().rounds.next_key()) {
             self.learn_idle_answer(round).await?;
@@ -482,6 +512,36 @@ impl<'r> Study<'r> {
             })
         };
         self.rig.wait_until(longest + 10 * waits::STUDY_LOOK, has_all).await.map(drop)
+    }
+
+    /// Holds all polls, to see which slow rounds do not come while a faster poll of their process is held.
+    async fn find_shared_loops(&mut self, first_new: RoundId) -> Result<(), Failure> {
+        let rounds = &self.rig.background().rounds;
+        let mut pairs = Vec::new();
+        for (slow, task) in rounds.iter_enumerated().filter(|_| !self.rig.has_job_library()) {
+            for (fast, poll) in rounds.iter_enumerated().filter(|(fast, _)| slow.max(*fast) >= first_new) {
+                let shares_process = poll.senders.keys().any(|process| task.senders.contains_key(process));
+                if shares_process && !poll.is_periodic && poll.interval * 3 / 2 < task.interval {
+                    pairs.push((slow, fast));
+                }
+            }
+        }
+        let Some(longest) = pairs.iter().map(|(slow, _)| rounds[*slow].interval).max() else { return Ok(()) };
+        let are_held = |rig: &Rig, (slow, fast): (RoundId, RoundId)| {
+            let is_held = |process, round| rig.router.parked(process, round).is_some();
+            rig.cast.processes().any(|process| is_held(process, slow) && is_held(process, fast))
+        };
+        let (since, limit) = (Instant::now(), waits::for_next_round(longest));
+        self.rig.fallback.note_progress();
+        if !self.rig.wait_until(limit, |rig| pairs.iter().all(|pair| are_held(rig, *pair))).await? {
+            self.rig.await_all_idle().await?;
+        }
+        self.rig.exempt_from_time_limits(since.elapsed());
+        pairs.retain(|pair| !are_held(self.rig, *pair));
+        for (slow, fast) in pairs {
+            self.rig.router.background.rounds[slow].follows.insert(fast);
+        }
+        Ok(())
     }
 
     async fn learn_idle_answer(&mut self, round: RoundId) -> Result<(), Failure> {

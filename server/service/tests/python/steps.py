@@ -185,6 +185,10 @@ class Work:
     def count(self) -> None:
         self.values["count"] = next(counter)
 
+    def every_nth(self, times: int, steps: list[Step]) -> None:
+        if next(counter) % times == 0:
+            self.run(steps)
+
     def first_time(self, value: str, status: int) -> None:
         if self.values[value] in cached:
             raise Stopped(status)

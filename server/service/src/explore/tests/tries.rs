@@ -11,9 +11,9 @@ use crate::report::doubt::Reason;
 use crate::world::driver::scripted::{Process, System};
 
 const WAITING: &str = "select id from job where state = 'new'";
-const OPEN: &str = "update job set state = 'open'";
-const PAY: &str = "update job set credits = 1";
-const IS_DONE: &str = "select state = 'done' from job";
+pub(super) const OPEN: &str = "update job set state = 'open'";
+pub(super) const PAY: &str = "update job set credits = 1";
+pub(super) const IS_DONE: &str = "select state = 'done' from job";
 
 /// A count of tries in a worker's memory.
 #[derive(Clone)]
@@ -40,7 +40,7 @@ impl Tries {
 }
 
 /// A system whose request sends these statements.
-fn requesting(statements: &'static [&'static str]) -> System {
+pub(super) fn requesting(statements: &'static [&'static str]) -> System {
     System::default().route("/", async move |process: Process| {
         for statement in statements {
             process.sql(statement).await;

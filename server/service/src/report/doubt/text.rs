@@ -53,6 +53,27 @@ impl fmt::Display for Reason {
                  passed instead. No run shows which comes first. Check that its tries outlast any lease or delay \
                  that it waits for. If they do, allow it more than {TRIES_MAX} tries for the test"
             ),
+            Self::PollsStopped { worker, poll, has_ended } => write!(
+                out,
+                "after polls that found no work, {worker} {}. No run had work arrive after that. Check whether it \
+                 gives up. If it only rests, let it keep polling at its interval for the test.",
+                match poll {
+                    _ if *has_ended => "ended".into(),
+                    Some(poll) => format!("did not send `{poll}` again in time"),
+                    None => "did not poll again in time".into(),
+                }
+            ),
+            Self::StepAfterEmptyPoll { worker, statement } => write!(
+                out,
+                "after it had found its queue empty, {worker} sent `{statement}`. The search cannot schedule that step \
+                 there. To test it, move it into a loop in a [[worker]] of its own"
+            ),
+            Self::PollsSkipped { worker, task, poll } => write!(
+                out,
+                "{worker} sent `{task}` after the test had answered `{poll}` with no work, although there was some. \
+                 Check whether it can send that while work is waiting. If it can, run it as a [[worker]] of its own \
+                 for the test"
+            ),
             Self::JobNeverEnded { worker } => write!(
                 out,
                 "after a race or a fault, {worker} repeated a job until the limit of {JOBS_MAX} jobs, and nobody else \

@@ -161,10 +161,16 @@ impl Connection {
         self.id
     }
 
+    /// How long a blocked pop has yet to wait. `None` if there is none, or if it has no timeout.
+    pub fn time_left_in_pop(&self) -> Option<Duration> {
+        let State::Parked(request, since) = &self.state else { return None };
+        let timeout = (request.class == Class::Pop).then(|| request.timeout())??;
+        Some(timeout.min(PARKED_MAX).saturating_sub(since.elapsed()))
+    }
+
     /// Answers a blocking pop with nil if it has waited long enough, and then returns the channel's id.
     pub fn time_out(&mut self) -> Option<ChannelId> {
-        let State::Parked(request, since) = &self.state else { return None };
-        if request.class != Class::Pop || since.elapsed() < request.timeout()?.min(PARKED_MAX) {
+        if !self.time_left_in_pop()?.is_zero() {
             return None;
         }
         self.state = State::Free;

@@ -7,6 +7,8 @@ use crate::step::commands::Key;
 
 /// The suffixes of the keys in which a BullMQ queue keeps unfinished jobs.
 const BULLMQ_OPEN_JOBS: [&str; 4] = ["wait", "active", "delayed", "prioritized"];
+/// The suffix of the key on which a BullMQ worker blocks.
+const BULLMQ_MARKER: &[u8] = b":marker";
 /// The Redis key in which Celery keeps tasks until they are acknowledged.
 const CELERY_UNACKED: &[u8] = b"unacked";
 
@@ -43,11 +45,15 @@ pub fn stalled_check(request: &Request) -> Option<&Key> {
     keys.iter().find(|key| is_sweep && key.name.ends_with(b":stalled-check"))
 }
 
+pub fn is_bullmq_marker(key: &Key) -> bool {
+    key.name.ends_with(BULLMQ_MARKER)
+}
+
 /// The BullMQ and Celery keys that hold unfinished jobs of the queue whose worker blocks on `popped`.
 pub fn open_jobs(popped: &Key) -> Vec<Key> {
     let key = |name: Bytes| Key { database: popped.database, name };
     let of_bullmq =
-        popped.name.strip_suffix(b":marker").into_iter().flat_map(|queue| {
+        popped.name.strip_suffix(BULLMQ_MARKER).into_iter().flat_map(|queue| {
             BULLMQ_OPEN_JOBS.map(|state| key([queue, b":", state.as_bytes()].concat().into()))
         });
     of_bullmq.chain([key(CELERY_UNACKED.into())]).collect()

@@ -49,6 +49,7 @@ pub struct Server {
     /// BullMQ's commands that requeue stalled jobs, each under the Redis key that throttles it.
     sweeps: RefCell<BTreeMap<Key, Words>>,
     has_celery: Cell<bool>,
+    has_bullmq: Cell<bool>,
     doubts: RefCell<BTreeSet<String>>,
     /// The first error in talking to Redis. Once it is set, no further command is attempted.
     failure: RefCell<Option<String>>,
@@ -99,6 +100,7 @@ impl Server {
             open_jobs: RefCell::default(),
             sweeps: RefCell::default(),
             has_celery: Cell::new(false),
+            has_bullmq: Cell::new(false),
             doubts: RefCell::default(),
             failure: RefCell::default(),
         })
@@ -229,6 +231,7 @@ impl Server {
     pub(super) fn note_pop(&self, process: ProcessId, request: &Request) {
         self.poppers.borrow_mut().insert(process);
         let (sources, target) = request.sources_and_target();
+        self.has_bullmq.update(|known| known || sources.iter().any(libraries::is_bullmq_marker));
         let mut open_jobs = self.open_jobs.borrow_mut();
         if open_jobs.len() < REDIS_KEYS_MAX {
             open_jobs.extend(sources.iter().flat_map(libraries::open_jobs).chain(target.cloned()));
@@ -242,6 +245,11 @@ impl Server {
 
     pub fn has_celery(&self) -> bool {
         self.has_celery.get()
+    }
+
+    /// Whether Celery or BullMQ keeps its jobs here.
+    pub fn has_job_library(&self) -> bool {
+        self.has_celery() || self.has_bullmq.get()
     }
 
     /// Finds a Redis key that still holds a waiting, delayed or unfinished job.
@@ -277,6 +285,19 @@ impl Server {
             is_ready(connection.process).then(|| connection.offer())
         };
         self.connections().iter().filter_map(offer).collect()
+    }
+
+    pub fn has_timed_pop(&self, process: ProcessId) -> bool {
+        self.time_left_in_pops(process).is_some()
+    }
+
+    pub fn has_overdue_pop(&self, process: ProcessId) -> bool {
+        self.time_left_in_pops(process) == Some(Duration::ZERO)
+    }
+
+    fn time_left_in_pops(&self, process: ProcessId) -> Option<Duration> {
+        let own = self.connections().into_iter().filter(|connection| connection.borrow().process == process);
+        own.filter_map(|connection| connection.borrow().time_left_in_pop()).min()
     }
 
     /// Times out long-waiting pops before their clients' socket timeouts fire. Returns their channels.

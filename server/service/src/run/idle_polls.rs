@@ -1,0 +1,230 @@
+//! Lets the pollers find no work many times in a row, to see whether they then do something else.
+//!
+//! Runs hold an idle poll back. That also stops a count of empty polls, and a task that runs on every nth tick.
+
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use super::workers::is_of_a_job_library;
+use super::{Halt, Runner};
+use crate::limits::{TRIES_MAX, waits};
+use crate::report::doubt::{Doubt, Reason};
+use crate::step::ids::{ProcessId, RoundId};
+use crate::world::Rig;
+use crate::world::router::Surprise;
+
+/// Where a process asks for work.
+#[derive(Clone, Copy)]
+enum Source {
+    Round(RoundId),
+    /// A receive from SQS, or `basic.get` on RabbitMQ.
+    Queue,
+    /// A blocking pop in Redis that has a timeout.
+    Pop,
+}
+
+/// One polling loop of one process, and how often it has been told that there is no work.
+struct Watched {
+    process: ProcessId,
+    source: Source,
+    polls: u32,
+    last_poll: Instant,
+    /// The time between two polls. For a queue or a pop, it is known after the second one.
+    interval: Option<Duration>,
+    /// The longest time between two polls, which grows if the worker backs off.
+    longest_interval: Duration,
+}
+
+impl Watched {
+    fn new(process: ProcessId, source: Source, interval: Option<Duration>) -> Self {
+        let longest_interval = interval.unwrap_or_default();
+        Self { process, source, polls: 0, last_poll: Instant::now(), interval, longest_interval }
+    }
+
+    fn awaits_answer(&self, rig: &Rig) -> bool {
+        match self.source {
+            Source::Round(round) => rig.router().is_poll_held(self.process, round),
+            // A consumer that never sleeps would keep a core busy while slower pollers are watched.
+            Source::Queue if self.is_done(rig.file.settle) => false,
+            Source::Queue => rig.brokers.ask(|broker| broker.has_parked_poll(self.process.get())),
+            Source::Pop => rig.fleet.redis().is_some_and(|server| server.has_overdue_pop(self.process)),
+        }
+    }
+
+    fn answer(&self, rig: &mut Rig) {
+        match self.source {
+            Source::Round(_) => rig.gate().dismiss_polls(self.process),
+            Source::Queue => rig.brokers.change(|broker| broker.dismiss_polls(self.process.get())),
+            Source::Pop => rig.time_out_pops(),
+        }
+    }
+
+    fn note_poll(&mut self) {
+        if self.polls > 0 {
+            let interval = self.last_poll.elapsed();
+            self.interval.get_or_insert(interval);
+            self.longest_interval = self.longest_interval.max(interval);
+        }
+        self.polls += 1;
+        self.last_poll = Instant::now();
+    }
+
+    /// How long the watch should take: [`TRIES_MAX`] polls, but no longer than the slowest timer that a test
+    /// discovers, and no shorter than its watch for timers.
+    fn length(&self, settle: Option<Duration>) -> Duration {
+        let (least, most) = (settle.unwrap_or(waits::SETTLE), waits::longest_timer(settle));
+        self.interval.map_or(most, |interval| (interval * TRIES_MAX).clamp(least, most))
+    }
+
+    /// Counts polls instead of time, so that a busy machine does not shorten the watch.
+    fn is_done(&self, settle: Option<Duration>) -> bool {
+        self.interval.is_some_and(|interval| {
+            interval.max(waits::SHORTEST_POLL) * self.completed_polls() >= self.length(settle)
+        })
+    }
+
+    /// Omits the latest poll, because only the next one shows that nothing else followed it.
+    fn completed_polls(&self) -> u32 {
+        self.polls.saturating_sub(1)
+    }
+
+    fn is_overdue(&self) -> bool {
+        self.last_poll.elapsed() > waits::for_next_round(self.longest_interval)
+    }
+}
+
+/// The fewest empty polls in a row for which any worker was watched.
+pub struct IdleBound {
+    worker: String,
+    polls: u32,
+}
+
+impl IdleBound {
+    /// Whether the worker was too slow for [`TRIES_MAX`] polls.
+    pub fn is_low(&self) -> bool {
+        self.polls < TRIES_MAX
+    }
+
+    pub fn text(&self) -> String {
+        let Self { worker, polls } = self;
+        let polls = if *polls == 1 { "1 empty poll".into() } else { format!("{polls} empty polls in a row") };
+        let advice = if self.is_low() { " For more, shorten its interval or raise settle_ms." } else { "" };
+        format!("The test watched {worker} for {polls}.{advice}")
+    }
+}
+
+impl Runner<'_> {
+    /// Answers each poll with "no work" for a while. Halts or reports a doubt if a process sends something else,
+    /// or stops polling.
+    pub async fn watch_idle_polls(&mut self) -> Result<Option<Doubt>, Halt> {
+        let are_polling = |rig: &Rig| !rig.cast.processes().any(|process| owes_a_poll(rig, process));
+        self.world.rig.wait_until(waits::NEXT_POP, are_polling).await?;
+        let (mut all, settle) = (polls_to_watch(&self.world.rig), self.world.file.settle);
+        let Some(length) = all.iter().map(|watched| watched.length(settle)).max() else { return Ok(None) };
+        let (rig, deadline) = (&mut self.world.rig, Instant::now() + waits::for_idle_polls(length));
+        let is_disturbed = |rig: &Rig| rig.router().surprise.is_some();
+        while !all.iter().all(|watched| watched.is_done(settle)) && Instant::now() < deadline {
+            let since = Instant::now();
+            let has_news =
+                |rig: &Rig| is_disturbed(rig) || all.iter().any(|watched| watched.awaits_answer(rig));
+            rig.wait_until(waits::DISMISS_PAUSE, has_news).await?;
+            rig.exempt_from_time_limits(since.elapsed());
+            if is_disturbed(rig) || rig.fleet.first_exit().is_some() {
+                break;
+            }
+            let waiting: Vec<_> = all.iter_mut().filter(|watched| watched.awaits_answer(rig)).collect();
+            for watched in waiting {
+                watched.note_poll();
+                watched.answer(rig);
+            }
+            // A round that is not watched may occupy the loop or the connection of one that is.
+            for watched in &all {
+                rig.gate().dismiss_polls(watched.process);
+            }
+        }
+        if !all.iter().all(|watched| watched.is_done(settle)) {
+            // The worker may have backed off, or given up for good.
+            self.world.prefer_restart();
+        }
+        match self.await_surprise(Instant::now()).await {
+            Err(Halt::Surprised(surprise)) => return self.explain_surprise(&all, surprise).await.map(Some),
+            result => result?,
+        }
+        self.timing.idle_bound = lowest_bound(&self.world.rig, &all);
+        Ok(stopped_poller(&mut self.world.rig, &all))
+    }
+
+    /// Reports a step that keeps a consumer from its next poll, because no run can have it. Halts for any other
+    /// step, so that the search learns to schedule it.
+    async fn explain_surprise(&mut self, all: &[Watched], surprise: Surprise) -> Result<Doubt, Halt> {
+        let rig = &mut self.world.rig;
+        let is_consumer = |watched: &&Watched| {
+            watched.process == surprise.process && !matches!(watched.source, Source::Round(_))
+        };
+        if let Some(consumer) = all.iter().find(is_consumer) {
+            let limit = waits::for_next_round(consumer.longest_interval);
+            if !rig.wait_until(limit, |rig| !owes_a_poll(rig, consumer.process)).await? {
+                let (worker, line) = (rig.cast.title(consumer.process), rig.cast.line_of(consumer.process));
+                self.world.abandon_run().await?;
+                return Ok(Reason::StepAfterEmptyPoll { worker, statement: surprise.text }.at(line));
+            }
+        }
+        if !self.timing.surprises.contains_key(&surprise.key) {
+            rig.fallback.allow_one_surprise();
+        }
+        Err(Halt::Surprised(surprise))
+    }
+}
+
+/// Whether a consumer has yet to send its next poll of a queue, or its next blocking pop.
+fn owes_a_poll(rig: &Rig, process: ProcessId) -> bool {
+    rig.fleet.owes_a_pop(process) || rig.brokers.ask(|broker| broker.owes_a_queue_poll(process.get()))
+}
+
+/// The polls of the user's own code. A job library's are left alone, because it counts in rows or keys.
+fn polls_to_watch(rig: &Rig) -> Vec<Watched> {
+    let mut all = Vec::new();
+    for process in rig.cast.processes().filter(|process| !rig.router().standbys.contains(*process)) {
+        for (id, round) in rig.background().rounds_of(process) {
+            if !round.is_heartbeat && !round.is_tick && !is_of_a_job_library(rig, id) {
+                all.push(Watched::new(process, Source::Round(id), Some(round.interval)));
+            }
+        }
+        if rig.brokers.ask(|broker| broker.has_parked_poll(process.get())) {
+            all.push(Watched::new(process, Source::Queue, None));
+        }
+        if rig.fleet.redis().is_some_and(|server| server.has_timed_pop(process) && !server.has_job_library())
+        {
+            all.push(Watched::new(process, Source::Pop, None));
+        }
+    }
+    all
+}
+
+fn stopped_poller(rig: &mut Rig, all: &[Watched]) -> Option<Doubt> {
+    let ended = rig.fleet.first_exit().map(|(process, _)| process);
+    let has_stopped = |watched: &&Watched| !watched.is_done(rig.file.settle) && watched.is_overdue();
+    let stopped =
+        all.iter().find(|watched| ended.map_or(has_stopped(watched), |one| one == watched.process))?;
+    let poll = match stopped.source {
+        Source::Round(round) => Some(rig.background().rounds[round].text.clone()),
+        Source::Queue | Source::Pop => None,
+    };
+    let worker = rig.cast.title(stopped.process);
+    let reason = Reason::PollsStopped { worker, poll, has_ended: ended.is_some() };
+    Some(rig.fleet.doubt_about(stopped.process, reason))
+}
+
+/// The bound for the polls that look for work. A slower task in the same loop does not count as one.
+fn lowest_bound(rig: &Rig, all: &[Watched]) -> Option<IdleBound> {
+    let is_poll = |watched: &&Watched| match watched.source {
+        Source::Round(id) => {
+            let round = &rig.background().rounds[id];
+            !round.is_periodic && round.follows.is_empty()
+        }
+        Source::Queue | Source::Pop => true,
+    };
+    let watched = all.iter().filter(is_poll).min_by_key(|watched| watched.polls)?;
+    Some(IdleBound { worker: rig.cast.title(watched.process), polls: watched.completed_polls() })
+}
