@@ -244,7 +244,8 @@ class EmptyPolls(ScriptedCase):
 
     @full_tier
     def test_task_is_not_blamed_for_a_poll_that_the_test_answered(self) -> None:
-        file = self.shipping(every_nth(25, self.GIVE_UP)) | {"session": [one("select 1")]}
+        file = self.shipping(every_nth(25, self.GIVE_UP))
+        file["session"] = [one("select 1")]
         file["setup"]["sql"] += "insert into orders values (1, 'open', true)"
         report = self.report(UNDECIDED, "undecided", file, *LONG_SEARCH)
         self.assertIn("a [[worker]] of its own", report["doubts"][0]["message"])

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::workers::is_of_a_job_library;
 use super::{Halt, Runner};
 use crate::limits::{TRIES_MAX, waits};
 use crate::report::doubt::{Doubt, Reason};
@@ -147,11 +146,11 @@ impl Runner<'_> {
             // The worker may have backed off, or given up for good.
             self.world.prefer_restart();
         }
+        self.timing.idle_bound = lowest_bound(&self.world.rig, &all);
         match self.await_surprise(Instant::now()).await {
             Err(Halt::Surprised(surprise)) => return self.explain_surprise(&all, surprise).await.map(Some),
             result => result?,
         }
-        self.timing.idle_bound = lowest_bound(&self.world.rig, &all);
         Ok(stopped_poller(&mut self.world.rig, &all))
     }
 
@@ -187,7 +186,7 @@ fn polls_to_watch(rig: &Rig) -> Vec<Watched> {
     let mut all = Vec::new();
     for process in rig.cast.processes().filter(|process| !rig.router().standbys.contains(*process)) {
         for (id, round) in rig.background().rounds_of(process) {
-            if !round.is_heartbeat && !round.is_tick && !is_of_a_job_library(rig, id) {
+            if !round.is_heartbeat && !round.is_tick && !rig.is_of_a_job_library(id) {
                 all.push(Watched::new(process, Source::Round(id), Some(round.interval)));
             }
         }

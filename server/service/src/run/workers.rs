@@ -20,7 +20,6 @@ use crate::limits::CACHED_MAX;
 use crate::limits::waits::{self, DISMISS_PAUSE, DISMISS_PAUSE_MAX, Moment};
 use crate::report::doubt::{Doubt, Reason, Stall};
 use crate::step::ids::{ActorId, ChannelId, ProcessId, RoundId, StepId};
-use crate::step::queues::is_library_table;
 use crate::step::{TransactionEnd, hash};
 use crate::transport::postgres::Trial;
 use crate::transport::{Effect, OperationKind};
@@ -372,7 +371,7 @@ impl Workers {
             self.repeated.note_job(state, actor, round, job);
         }
         let path = hash(&state.lane(actor).path);
-        let may_count = self.round_of(actor).is_some_and(|round| !is_of_a_job_library(state.rig, round));
+        let may_count = self.round_of(actor).is_some_and(|round| !state.rig.is_of_a_job_library(round));
         let (worker, background) = (&mut self.all[actor], state.rig.background_mut());
         let Some(job) = worker.job.take().filter(|_| !was_a_delivery) else { return Ok(()) };
         let Some(id) = job.round() else {
@@ -598,12 +597,6 @@ pub fn rounds_of(state: &RunState, actor: ActorId) -> Vec<RoundId> {
     let (router, process) = (state.router(), state.process_of(actor));
     let rounds = router.background.rounds_of(process).filter(|_| !router.standbys.contains(process));
     rounds.map(|(id, _)| id).collect()
-}
-
-/// Whether a poll may read the tables of a job library, which counts its tries in rows and not in memory.
-pub(super) fn is_of_a_job_library(rig: &Rig, round: RoundId) -> bool {
-    let (round, tables) = (&rig.background().rounds[round], rig.database.tables());
-    tables.all().iter().any(|table| is_library_table(table) && round.may_touch(table.oid))
 }
 
 /// Whether a read-only statement may take a lock: it mentions advisory locks, or its tables are unknown.

@@ -549,6 +549,12 @@ impl Rig {
         self.database.tables().all().iter().any(|table| reaper_of(table).is_some())
     }
 
+    /// Whether a poll may read the tables of a job library, which counts its tries in rows and not in memory.
+    pub fn is_of_a_job_library(&self, round: RoundId) -> bool {
+        let (round, tables) = (&self.background().rounds[round], self.database.tables());
+        tables.all().iter().any(|table| is_library_table(table) && round.may_touch(table.oid))
+    }
+
     pub async fn invariants(&mut self) -> Result<Judgement, Failure> {
         let (mut results, mut values) = (Vec::new(), Vec::new());
         for (index, invariant) in self.file.clone().invariants.iter_enumerated() {

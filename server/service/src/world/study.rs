@@ -518,10 +518,11 @@ impl<'r> Study<'r> {
     async fn find_shared_loops(&mut self, first_new: RoundId) -> Result<(), Failure> {
         let rounds = &self.rig.background().rounds;
         let mut pairs = Vec::new();
-        for (slow, task) in rounds.iter_enumerated().filter(|_| !self.rig.has_job_library()) {
+        for (slow, task) in rounds.iter_enumerated() {
             for (fast, poll) in rounds.iter_enumerated().filter(|(fast, _)| slow.max(*fast) >= first_new) {
                 let shares_process = poll.senders.keys().any(|process| task.senders.contains_key(process));
-                if shares_process && !poll.is_periodic && poll.interval * 3 / 2 < task.interval {
+                let is_users_poll = !poll.is_periodic && !self.rig.is_of_a_job_library(fast);
+                if shares_process && is_users_poll && poll.interval * 3 / 2 < task.interval {
                     pairs.push((slow, fast));
                 }
             }
