@@ -1,5 +1,8 @@
 """Pollers that see the same row until another actor changes it, and sweepers that race with a consumer."""
 
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
 from consumers import AMQP
 from harness import LONG_SEARCH, UNDECIDED, Table, full_tier, python
 from queues import ADD_JOB, FINISH, FINISH_ONCE, JOBS, queued
@@ -229,6 +232,15 @@ class EmptyPolls(ScriptedCase):
     def test_poller_gives_up_after_empty_polls(self) -> None:
         for polls in (3, 25):
             self.assert_broken(self.shipping(every_nth(polls, self.GIVE_UP)), *LONG_SEARCH)
+
+    @full_tier
+    def test_saved_run_with_a_task_after_empty_polls_is_replayed(self) -> None:
+        file = self.shipping(every_nth(30, self.GIVE_UP))
+        file["worker"][0]["env"]["INTERVAL_SECONDS"] = "0.1"
+        with TemporaryDirectory() as folder:
+            saved = str(Path(folder, "run.json"))
+            self.assert_broken(file, "--save", saved, *LONG_SEARCH)
+            self.assert_broken(file, "--replay", saved, *LONG_SEARCH)
 
     @full_tier
     def test_harmless_task_after_empty_polls_holds(self) -> None:

@@ -173,6 +173,10 @@ impl Explorer<'_> {
         if broken.is_empty() {
             self.attempt.doubts.extend(self.attempt.activity.turned_away(&self.evaluator.runner.world.file));
             self.attempt.doubts.extend(judged.record.doubts().iter().cloned().chain(missed_work));
+            if followed < schedule.entries.len() {
+                // The saved run may have a task that a poller sends only after many empty polls.
+                self.attempt.doubts.extend(self.evaluator.runner.watch_idle_polls().await?);
+            }
         } else if may_be_late(&self.evaluator, &judged, &broken) || keeps_refusing(&judged.record) {
             self.consider(judged).await?;
         } else if is_broken {

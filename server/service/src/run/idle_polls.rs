@@ -129,7 +129,7 @@ impl Runner<'_> {
                 |rig: &Rig| is_disturbed(rig) || all.iter().any(|watched| watched.awaits_answer(rig));
             rig.wait_until(waits::DISMISS_PAUSE, has_news).await?;
             rig.exempt_from_time_limits(since.elapsed());
-            if is_disturbed(rig) || rig.fleet.first_exit().is_some() {
+            if is_disturbed(rig) || ended_poller(rig, &all).is_some() {
                 break;
             }
             let waiting: Vec<_> = all.iter_mut().filter(|watched| watched.awaits_answer(rig)).collect();
@@ -151,7 +151,7 @@ impl Runner<'_> {
             Err(Halt::Surprised(surprise)) => return self.explain_surprise(&all, surprise).await.map(Some),
             result => result?,
         }
-        Ok(stopped_poller(&mut self.world.rig, &all))
+        Ok(stopped_poller(&self.world.rig, &all))
     }
 
     /// Reports a step that keeps a consumer from its next poll, because no run can have it. Halts for any other
@@ -201,11 +201,15 @@ fn polls_to_watch(rig: &Rig) -> Vec<Watched> {
     all
 }
 
-fn stopped_poller(rig: &mut Rig, all: &[Watched]) -> Option<Doubt> {
-    let ended = rig.fleet.first_exit().map(|(process, _)| process);
+fn ended_poller<'w>(rig: &Rig, all: &'w [Watched]) -> Option<&'w Watched> {
+    let (process, _) = rig.fleet.first_exit()?;
+    all.iter().find(|watched| watched.process == process)
+}
+
+fn stopped_poller(rig: &Rig, all: &[Watched]) -> Option<Doubt> {
+    let ended = ended_poller(rig, all);
     let has_stopped = |watched: &&Watched| !watched.is_done(rig.file.settle) && watched.is_overdue();
-    let stopped =
-        all.iter().find(|watched| ended.map_or(has_stopped(watched), |one| one == watched.process))?;
+    let stopped = ended.or_else(|| all.iter().find(has_stopped))?;
     let poll = match stopped.source {
         Source::Round(round) => Some(rig.background().rounds[round].text.clone()),
         Source::Queue | Source::Pop => None,
