@@ -234,6 +234,15 @@ class EmptyPolls(ScriptedCase):
             self.assert_broken(self.shipping(every_nth(polls, self.GIVE_UP)), *LONG_SEARCH)
 
     @full_tier
+    def test_slow_poller_that_gives_up_is_broken_once_its_interval_is_shortened(self) -> None:
+        file = self.shipping(every_nth(12, self.GIVE_UP))
+        file["worker"][0]["env"]["INTERVAL_SECONDS"] = "1"
+        report = self.report(UNDECIDED, "undecided", file, *LONG_SEARCH)
+        self.assertIn("shorten the polling interval", report["doubts"][0]["message"])
+        file["worker"][0]["env"]["INTERVAL_SECONDS"] = "0.05"
+        self.assert_broken(file, *LONG_SEARCH)
+
+    @full_tier
     def test_saved_run_with_a_task_after_empty_polls_is_replayed(self) -> None:
         file = self.shipping(every_nth(30, self.GIVE_UP))
         file["worker"][0]["env"]["INTERVAL_SECONDS"] = "0.1"

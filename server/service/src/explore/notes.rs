@@ -70,7 +70,7 @@ pub(super) fn of_search(evaluator: &RunEvaluator<'_>, attempt: &Attempt, verdict
         has_polls && finding.is_none(),
         "Background work was scheduled like the requests, one job at a time in each process.",
     );
-    if let Some(bound) = evaluator.runner.timing.idle_bound.as_ref().filter(|bound| !bound.is_low()) {
+    if let Some(bound) = &evaluator.runner.timing.idle_bound {
         add(verdict == Verdict::Holds, &bound.text());
     }
     add(
@@ -130,12 +130,11 @@ pub(super) fn caveats(world: &World, timing: &Timing) -> Vec<String> {
         let worker = world.cast.title(*process);
         format!("A poll of {worker} changed nothing {TRIES_MAX} times in a row, so it counted as idle.")
     });
-    let low_bound = timing.idle_bound.as_ref().filter(|bound| bound.is_low()).map(|bound| bound.text());
     hidden
         .chain(pause)
         .chain(timing.endless_jobs.caveat())
         .chain(timing.tries.caveats())
-        .chain(idle.or(low_bound))
+        .chain(idle)
         .collect()
 }
 

@@ -151,8 +151,13 @@ pub fn for_missed_timer(last_wait: Duration, since_new_path: Duration) -> Durati
     (3 * last_wait).max(since_new_path * 5 / 4 + ms(250))
 }
 
-/// The timeout for a series of empty polls that should take `expected`. It ends the watch of a worker that backs
-/// off or stops.
+/// How long a worker may take from one empty poll to the next before the verdict is undecided.
+pub fn between_idle_polls(settle: Option<Duration>) -> Duration {
+    longest_timer(settle) + ms(1_000)
+}
+
+/// The timeout for a series of empty polls that should take `expected`. It shortens the watch of a worker that
+/// backs off.
 pub fn for_idle_polls(expected: Duration) -> Duration {
     2 * expected + ms(6_000)
 }
@@ -189,6 +194,10 @@ pub const FREE_DISMISS_PAUSE: Duration = ms(200);
 pub const QUIESCE: Duration = ms(3_000);
 /// How long an idle worker has to send its next blocking Redis pop, or its next poll of a queue.
 pub const NEXT_POP: Duration = ms(3_000);
+/// Caps a blocking Redis pop's own timeout between runs, and on a queue library's control keys.
+pub const PARKED_POP: Duration = ms(1_000);
+/// Caps a blocking Redis pop's own timeout while a worker's empty polls are watched.
+pub const IDLE_POP: Duration = ms(180);
 
 /// How long to watch for pollers before the first run, given the processes' startup time. Discovering a
 /// poller later forces a restart, so a slow startup justifies a longer watch.

@@ -235,7 +235,8 @@ pub enum Reason {
         worker: String,
         /// The poll's statement, unless it asks a broker or Redis.
         poll: Option<String>,
-        has_ended: bool,
+        /// How long the test waited for the next poll. `None` if the worker ended.
+        waited: Option<Duration>,
     },
     StepAfterEmptyPoll {
         worker: String,

@@ -17,6 +17,9 @@ const DELAY_MIN: Duration = Duration::from_millis(150);
 const TOTAL_MIN: Duration = Duration::from_secs(10);
 const SHARE_MIN: f64 = 0.25;
 
+const POLL_OCCASION: &str = "before its next poll";
+const POLL_SETTING: &str = "its polling interval";
+
 /// The kinds of wait in the tested code.
 #[derive(Clone, Copy)]
 pub enum Delay {
@@ -33,6 +36,15 @@ pub enum Delay {
 pub struct Delays(HashMap<(String, String, &'static str), (Duration, u32)>);
 
 impl Delays {
+    /// Records that the test has waited `time` in all for a number of `polls` of an idle process.
+    pub fn add_polls(&mut self, process: String, time: Duration, polls: u32) {
+        if time >= DELAY_MIN * polls {
+            let (total, count) = self.0.entry((process, POLL_OCCASION.into(), POLL_SETTING)).or_default();
+            *total += time;
+            *count += polls;
+        }
+    }
+
     /// Names the wait that took the most time, if that is much of the `elapsed` time.
     pub fn advice(&self, elapsed: Duration) -> Option<String> {
         let ((process, occasion, setting), (total, count)) = self.0.iter().max_by_key(|(_, sum)| **sum)?;
@@ -64,7 +76,7 @@ impl Delay {
         };
         let (occasion, setting) = match self {
             Self::Silence => (format!("after {last}"), "the sleep, timer or slow work at that point"),
-            Self::Poll => ("before its next poll".into(), "its polling interval"),
+            Self::Poll => (POLL_OCCASION.into(), POLL_SETTING),
             Self::Retries => (format!("it repeats {last}"), "the timeout of that lock or retry loop"),
             Self::Outage => ("a call or a publish fails".into(), "its retries and their backoff"),
             Self::Pause => ("it pauses a partition".into(), "that pause"),

@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use script::Failure;
 use tokio::time::Instant;
 
 use super::{Halt, Runner};
@@ -28,6 +29,7 @@ struct Watched {
     process: ProcessId,
     source: Source,
     polls: u32,
+    began: Instant,
     last_poll: Instant,
     /// The time between two polls. For a queue or a pop, it is known after the second one.
     interval: Option<Duration>,
@@ -37,8 +39,8 @@ struct Watched {
 
 impl Watched {
     fn new(process: ProcessId, source: Source, interval: Option<Duration>) -> Self {
-        let longest_interval = interval.unwrap_or_default();
-        Self { process, source, polls: 0, last_poll: Instant::now(), interval, longest_interval }
+        let (began, longest_interval) = (Instant::now(), interval.unwrap_or_default());
+        Self { process, source, polls: 0, began, last_poll: began, interval, longest_interval }
     }
 
     fn awaits_answer(&self, rig: &Rig) -> bool {
@@ -47,7 +49,9 @@ impl Watched {
             // A consumer that never sleeps would keep a core busy while slower pollers are watched.
             Source::Queue if self.is_done(rig.file.settle) => false,
             Source::Queue => rig.brokers.ask(|broker| broker.has_parked_poll(self.process.get())),
-            Source::Pop => rig.fleet.redis().is_some_and(|server| server.has_overdue_pop(self.process)),
+            Source::Pop => {
+                rig.fleet.redis().is_some_and(|server| server.has_overdue_pop(self.process, waits::IDLE_POP))
+            }
         }
     }
 
@@ -55,7 +59,7 @@ impl Watched {
         match self.source {
             Source::Round(_) => rig.gate().dismiss_polls(self.process),
             Source::Queue => rig.brokers.change(|broker| broker.dismiss_polls(self.process.get())),
-            Source::Pop => rig.time_out_pops(),
+            Source::Pop => rig.time_out_pops(waits::IDLE_POP),
         }
     }
 
@@ -69,18 +73,12 @@ impl Watched {
         self.last_poll = Instant::now();
     }
 
-    /// How long the watch should take: [`TRIES_MAX`] polls, but no longer than the slowest timer that a test
-    /// discovers, and no shorter than its watch for timers.
-    fn length(&self, settle: Option<Duration>) -> Duration {
-        let (least, most) = (settle.unwrap_or(waits::SETTLE), waits::longest_timer(settle));
-        self.interval.map_or(most, |interval| (interval * TRIES_MAX).clamp(least, most))
-    }
-
-    /// Counts polls instead of time, so that a busy machine does not shorten the watch.
+    /// Whether the worker has had [`TRIES_MAX`] empty polls, and the time for a task that goes by its own clock.
     fn is_done(&self, settle: Option<Duration>) -> bool {
-        self.interval.is_some_and(|interval| {
-            interval.max(waits::SHORTEST_POLL) * self.completed_polls() >= self.length(settle)
-        })
+        let (polls, least) = (self.completed_polls(), settle.unwrap_or(waits::SETTLE));
+        // Counting polls instead of time keeps a busy machine from shortening the watch.
+        let counted = self.interval.unwrap_or_default().max(waits::SHORTEST_POLL) * polls;
+        polls >= TRIES_MAX && (counted >= least || self.began.elapsed() >= waits::for_idle_polls(least))
     }
 
     /// Omits the latest poll, because only the next one shows that nothing else followed it.
@@ -88,8 +86,15 @@ impl Watched {
         self.polls.saturating_sub(1)
     }
 
-    fn is_overdue(&self) -> bool {
-        self.last_poll.elapsed() > waits::for_next_round(self.longest_interval)
+    /// Whether the worker has stopped polling, or polls too rarely to wait for the rest of its polls.
+    fn is_overdue(&self, rig: &Rig) -> bool {
+        let settle = rig.file.settle;
+        let is_silent = self.last_poll.elapsed() > waits::between_idle_polls(settle);
+        is_silent && !self.is_done(settle) && !self.awaits_answer(rig)
+    }
+
+    fn has_backed_off(&self) -> bool {
+        self.interval.is_some_and(|interval| self.longest_interval > 2 * interval + waits::JUST_MISSED)
     }
 }
 
@@ -100,36 +105,38 @@ pub struct IdleBound {
 }
 
 impl IdleBound {
-    /// Whether the worker was too slow for [`TRIES_MAX`] polls.
-    pub fn is_low(&self) -> bool {
-        self.polls < TRIES_MAX
-    }
-
     pub fn text(&self) -> String {
-        let Self { worker, polls } = self;
-        let polls = if *polls == 1 { "1 empty poll".into() } else { format!("{polls} empty polls in a row") };
-        let advice = if self.is_low() { " For more, shorten its interval or raise settle_ms." } else { "" };
-        format!("The test watched {worker} for {polls}.{advice}")
+        format!("The test watched {} for {} empty polls in a row.", self.worker, self.polls)
     }
 }
 
 impl Runner<'_> {
-    /// Answers each poll with "no work" for a while. Halts or reports a doubt if a process sends something else,
-    /// or stops polling.
+    /// Answers each poll with "no work" at least [`TRIES_MAX`] times. Halts or reports a doubt if a process sends
+    /// something else, or stops polling.
     pub async fn watch_idle_polls(&mut self) -> Result<Option<Doubt>, Halt> {
+        if self.timing.doubts.iter().any(|doubt| matches!(doubt.reason, Reason::SlowTimer { .. })) {
+            // The test can no longer hold, so a long watch would only delay the verdict.
+            return Ok(None);
+        }
         let are_polling = |rig: &Rig| !rig.cast.processes().any(|process| owes_a_poll(rig, process));
         self.world.rig.wait_until(waits::NEXT_POP, are_polling).await?;
         let (mut all, settle) = (polls_to_watch(&self.world.rig), self.world.file.settle);
-        let Some(length) = all.iter().map(|watched| watched.length(settle)).max() else { return Ok(None) };
-        let (rig, deadline) = (&mut self.world.rig, Instant::now() + waits::for_idle_polls(length));
+        if all.is_empty() {
+            return Ok(None);
+        }
+        let rig = &mut self.world.rig;
         let is_disturbed = |rig: &Rig| rig.router().surprise.is_some();
-        while !all.iter().all(|watched| watched.is_done(settle)) && Instant::now() < deadline {
+        while !all.iter().all(|watched| watched.is_done(settle)) {
             let since = Instant::now();
             let has_news =
                 |rig: &Rig| is_disturbed(rig) || all.iter().any(|watched| watched.awaits_answer(rig));
             rig.wait_until(waits::DISMISS_PAUSE, has_news).await?;
             rig.exempt_from_time_limits(since.elapsed());
-            if is_disturbed(rig) || ended_poller(rig, &all).is_some() {
+            if all.iter().any(|watched| watched.is_overdue(rig)) {
+                // On a busy machine, the worker may only be waiting for CPU time.
+                rig.await_all_idle().await?;
+            }
+            if is_disturbed(rig) || stopped_poller(rig, &all).is_some() {
                 break;
             }
             let waiting: Vec<_> = all.iter_mut().filter(|watched| watched.awaits_answer(rig)).collect();
@@ -142,16 +149,27 @@ impl Runner<'_> {
                 rig.gate().dismiss_polls(watched.process);
             }
         }
-        if !all.iter().all(|watched| watched.is_done(settle)) {
-            // The worker may have backed off, or given up for good.
+        let stopped = stopped_poller(rig, &all);
+        if all.iter().any(|watched| !watched.is_done(settle) || watched.has_backed_off()) {
             self.world.prefer_restart();
         }
-        self.timing.idle_bound = lowest_bound(&self.world.rig, &all);
+        self.note_watch(&all);
         match self.await_surprise(Instant::now()).await {
             Err(Halt::Surprised(surprise)) => return self.explain_surprise(&all, surprise).await.map(Some),
             result => result?,
         }
-        Ok(stopped_poller(&self.world.rig, &all))
+        Ok(stopped.or_else(|| stopped_poller(&self.world.rig, &all)))
+    }
+
+    /// Records for the report how many polls were watched, and how long the slowest poller took for them.
+    fn note_watch(&mut self, all: &[Watched]) {
+        let rig = &self.world.rig;
+        self.timing.idle_bound = lowest_bound(rig, all);
+        let done = all.iter().filter(|watched| watched.is_done(rig.file.settle));
+        if let Some(slowest) = done.min_by_key(|watched| watched.polls) {
+            let worker = rig.cast.title(rig.cast.first_twin(slowest.process));
+            self.timing.delays.add_polls(worker, slowest.began.elapsed(), slowest.polls);
+        }
     }
 
     /// Reports a step that keeps a consumer from its next poll, because no run can have it. Halts for any other
@@ -169,11 +187,28 @@ impl Runner<'_> {
                 return Ok(Reason::StepAfterEmptyPoll { worker, statement: surprise.text }.at(line));
             }
         }
+        if surprise.metric.is_some() && holds_up_a_poll(rig, all, surprise.process).await? {
+            // A count in the polling loop may decide whether the worker gives up.
+            rig.background_mut().metrics.refute(surprise.key);
+        }
         if !self.timing.surprises.contains_key(&surprise.key) {
             rig.fallback.allow_one_surprise();
         }
         Err(Halt::Surprised(surprise))
     }
+}
+
+/// Whether a poll of `process` stays away while its unexpected step is held, so that both are in one loop.
+async fn holds_up_a_poll(rig: &mut Rig, all: &[Watched], process: ProcessId) -> Result<bool, Failure> {
+    let is_own_round =
+        |watched: &&Watched| watched.process == process && matches!(watched.source, Source::Round(_));
+    let own: Vec<_> = all.iter().filter(is_own_round).collect();
+    let longest = own.iter().map(|watched| watched.longest_interval).max().unwrap_or_default();
+    let have_come = |rig: &Rig| own.iter().all(|watched| watched.awaits_answer(rig));
+    if !rig.wait_until(waits::for_next_round(longest), have_come).await? {
+        rig.await_all_idle().await?;
+    }
+    Ok(!have_come(rig))
 }
 
 /// Whether a consumer has yet to send its next poll of a queue, or its next blocking pop.
@@ -208,14 +243,14 @@ fn ended_poller<'w>(rig: &Rig, all: &'w [Watched]) -> Option<&'w Watched> {
 
 fn stopped_poller(rig: &Rig, all: &[Watched]) -> Option<Doubt> {
     let ended = ended_poller(rig, all);
-    let has_stopped = |watched: &&Watched| !watched.is_done(rig.file.settle) && watched.is_overdue();
-    let stopped = ended.or_else(|| all.iter().find(has_stopped))?;
+    let stopped = ended.or_else(|| all.iter().find(|watched| watched.is_overdue(rig)))?;
     let poll = match stopped.source {
         Source::Round(round) => Some(rig.background().rounds[round].text.clone()),
         Source::Queue | Source::Pop => None,
     };
     let worker = rig.cast.title(stopped.process);
-    let reason = Reason::PollsStopped { worker, poll, has_ended: ended.is_some() };
+    let waited = ended.is_none().then(|| waits::between_idle_polls(rig.file.settle));
+    let reason = Reason::PollsStopped { worker, poll, waited };
     Some(rig.fleet.doubt_about(stopped.process, reason))
 }
 

@@ -122,8 +122,12 @@ impl Runner<'_> {
 
     fn give_up_on(&mut self, surprise: &Surprise) {
         self.world.rig.background_mut().give_up_on(surprise.key);
-        // If the user has limited the wait with `settle_ms`, a read from a slower timer is ignored.
-        if surprise.effect == Effect::Reads && self.world.file.settle.is_some() {
+        // If the user has limited the wait with `settle_ms`, a read from a slower timer is ignored. In a poller's
+        // process, it may instead be the first step of giving up.
+        let rig = &self.world.rig;
+        let has_own_poll =
+            rig.background().rounds_of(surprise.process).any(|(id, _)| !rig.is_of_a_job_library(id));
+        if surprise.effect == Effect::Reads && self.world.file.settle.is_some() && !has_own_poll {
             return;
         }
         let reason = Reason::SlowTimer { statement: surprise.text.clone() };

@@ -136,10 +136,15 @@ impl Metrics {
         let is_too_soon =
             earlier.is_some_and(|(came, earlier)| earlier != turn && came.elapsed() < waits::SETTLE);
         if is_too_soon {
-            self.known.remove(&key);
-            self.refuted.insert(key);
+            self.refute(key);
         }
         !is_too_soon
+    }
+
+    /// Rules out that the query with the hash `key` only feeds a metric.
+    pub fn refute(&mut self, key: u64) {
+        self.known.remove(&key);
+        self.refuted.insert(key);
     }
 
     /// Stops treating a process's recent queries as metrics, since it may have acted on their results.

@@ -148,7 +148,8 @@ impl World {
 
     /// Times out old blocking Redis pops between runs, so that no client's socket timeout fires during one.
     async fn renew_pops(&mut self) -> Result<(), Failure> {
-        let channels = self.rig.fleet.redis().map(Server::time_out_pops).unwrap_or_default();
+        let channels =
+            self.rig.fleet.redis().map(|server| server.time_out_pops(waits::PARKED_POP)).unwrap_or_default();
         let all_pop = |rig: &Rig| {
             let is_late = |process: ProcessId| {
                 rig.router.phase(process) == Phase::Ready && rig.fleet.owes_a_pop(process)

@@ -329,9 +329,9 @@ impl Rig {
         self.wait_until(waits::QUIESCE, have_answered).await.map(drop)
     }
 
-    /// Answers each blocking Redis pop that has waited long enough with nil.
-    pub fn time_out_pops(&mut self) {
-        for id in self.fleet.redis().map(|server| server.time_out_pops()).unwrap_or_default() {
+    /// Answers each blocking Redis pop that has waited for its own timeout or for `longest` with nil.
+    pub fn time_out_pops(&mut self, longest: Duration) {
+        for id in self.fleet.redis().map(|server| server.time_out_pops(longest)).unwrap_or_default() {
             self.router.route(id);
         }
     }

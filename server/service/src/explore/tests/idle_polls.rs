@@ -68,11 +68,66 @@ fn a_harmless_task_after_empty_polls_holds() {
 }
 
 #[test]
-fn holds_says_how_many_empty_polls_were_watched_and_settle_ms_adds_more() {
-    let slow = || case(with_task(requesting(&[OPEN, PAY]), 1_000, 10, DROP_OPEN));
-    let outcome = slow().assert(Holds);
-    assert!(outcome.caveats.concat().contains("payer for 6 empty polls"), "{outcome:#?}");
-    slow().key("settle_ms = 11000").assert(Broken);
+fn a_slow_poller_that_gives_up_does_not_hold() {
+    for (milliseconds, limit) in [(200, 32), (500, 20), (1_000, 10), (1_000, 32), (2_000, 5), (5_000, 32)] {
+        for settle in ["", "settle_ms = 100"] {
+            let system = with_task(requesting(&[OPEN, PAY]), milliseconds, limit, DROP_OPEN);
+            let outcome = case(system).key(settle).run();
+            assert_ne!(outcome.verdict, Holds, "{milliseconds} ms, {limit} polls: {outcome:#?}");
+        }
+    }
+    case(with_task(requesting(&[OPEN, PAY]), 1_000, 10, DROP_OPEN)).key("settle_ms = 11000").assert(Broken);
+}
+
+#[test]
+fn a_slow_poller_that_reads_before_it_gives_up_does_not_hold() {
+    for read in ["select id from job where state = 'open'", "select count(*) from job where state = 'open'"] {
+        for settle in ["", "settle_ms = 100"] {
+            let system =
+                polling(requesting(&[OPEN, PAY]), 1_000, async move |process: &Process, empty: u32| {
+                    if empty.is_multiple_of(20) && process.sql(read).await == Some(1) {
+                        process.sql(DROP_OPEN).await;
+                    }
+                });
+            let outcome = case(system).key(settle).run();
+            assert_ne!(outcome.verdict, Holds, "{read}: {outcome:#?}");
+        }
+    }
+}
+
+#[test]
+fn a_slow_poller_holds_after_32_empty_polls() {
+    for milliseconds in [200, 1_000, 5_000] {
+        let system = polling(requesting(&[OPEN, PAY]), milliseconds, async |_: &Process, _: u32| {});
+        let outcome = case(system).assert(Holds);
+        assert!(outcome.notes.contains("payer for 32 empty polls in a row"), "{outcome:#?}");
+    }
+}
+
+#[test]
+fn a_poller_that_is_too_slow_to_watch_is_undecided_without_settle_ms() {
+    let slow = || {
+        case(polling(requesting(&[OPEN, PAY]), 50, async |process: &Process, empty: u32| {
+            process.sleep(10 << empty.saturating_sub(10).min(10)).await;
+        }))
+    };
+    assert!(matches!(slow().undecided(), Reason::PollsStopped { waited: Some(_), .. }));
+    slow().key("settle_ms = 11000").assert(Holds);
+}
+
+#[test]
+fn a_metric_on_a_timer_of_its_own_beside_a_slow_poller_holds() {
+    let system = requesting(&[OPEN, PAY]).command("worker", async |process: Process| {
+        let gauge = async |process: Process| _ = process.sql("select count(*) from job").await;
+        process.later(15_000, async move |process: Process| process.every(15_000, gauge).await);
+        let round = async |process: Process| {
+            if process.sql(PAID).await.is_some() {
+                process.sql(FINISH).await;
+            }
+        };
+        process.every(1_000, round).await;
+    });
+    case(system).assert(Holds);
 }
 
 #[test]
@@ -146,16 +201,25 @@ fn a_poller_that_stops_or_exits_after_empty_polls_does_not_hold() {
                 _ => {}
             });
         let reason = case(system).undecided();
-        assert!(matches!(reason, Reason::PollsStopped { has_ended, .. } if has_ended == exits), "{reason:?}");
+        assert!(
+            matches!(reason, Reason::PollsStopped { waited, .. } if waited.is_none() == exits),
+            "{reason:?}"
+        );
     }
 }
 
 #[test]
-fn a_poller_that_backs_off_holds() {
-    let system = polling(requesting(&[OPEN, PAY]), 50, async |process: &Process, empty: u32| {
-        process.sleep(10 << empty.saturating_sub(10).min(10)).await;
-    });
-    case(system).assert(Holds);
+fn a_poller_that_backs_off_holds_unless_it_gives_up() {
+    let backing_off = |limit: u32| {
+        case(polling(requesting(&[OPEN, PAY]), 50, async move |process: &Process, empty: u32| {
+            if empty.is_multiple_of(limit) {
+                process.sql(DROP_OPEN).await;
+            }
+            process.sleep(10 << empty.saturating_sub(10).min(8)).await;
+        }))
+    };
+    backing_off(u32::MAX).assert(Holds);
+    assert_ne!(backing_off(30).run().verdict, Holds);
 }
 
 #[test]

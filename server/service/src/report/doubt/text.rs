@@ -53,15 +53,17 @@ impl fmt::Display for Reason {
                  passed instead. No run shows which comes first. Check that its tries outlast any lease or delay \
                  that it waits for. If they do, allow it more than {TRIES_MAX} tries for the test"
             ),
-            Self::PollsStopped { worker, poll, has_ended } => write!(
+            Self::PollsStopped { worker, waited: None, .. } => write!(
                 out,
-                "after polls that found no work, {worker} {}. No run had work arrive after that. Check whether it \
-                 gives up. If it only rests, let it keep polling at its interval for the test.",
-                match poll {
-                    _ if *has_ended => "ended".into(),
-                    Some(poll) => format!("did not send `{poll}` again in time"),
-                    None => "did not poll again in time".into(),
-                }
+                "after polls that found no work, {worker} ended. No run had work arrive after that. Check whether it \
+                 gives up. If it only rests, let it keep polling at its interval for the test."
+            ),
+            Self::PollsStopped { worker, poll, waited: Some(waited) } => write!(
+                out,
+                "{worker} did not {} for {}, before {TRIES_MAX} such polls in a row had found no work. Check whether it \
+                 gives up. If it only rests, shorten its interval and backoff for the test, or set settle_ms above them.",
+                poll.as_ref().map_or("poll".into(), |poll| format!("send `{poll}`")),
+                span(*waited)
             ),
             Self::StepAfterEmptyPoll { worker, statement } => write!(
                 out,
@@ -318,7 +320,7 @@ impl fmt::Display for Reason {
                 out,
                 "`{statement}` came outside the schedule, and the search could not predict when it comes. If a timer sends \
                  it, shorten its interval for the test, set settle_ms above it, or switch it off and trigger its work with \
-                 [[after]]"
+                 [[after]]. If it follows a number of polls, shorten the polling interval"
             ),
             Self::TimerInRedis { command } => write!(
                 out,

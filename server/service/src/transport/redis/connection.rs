@@ -14,15 +14,13 @@ use super::link::{Link, succeeded};
 use super::request::{Class, Request, name_of};
 use super::wire::{Value, Words, number, shown, words};
 use super::{Server, libraries};
+use crate::limits::waits;
 use crate::limits::{REDIS_BACKLOG_MAX, TEXT_CHARACTERS_MAX};
 use crate::step::commands::{Key, KeyChange, Reach};
 use crate::step::ids::{ChannelId, ProcessId};
 use crate::step::{StepBody, hash};
 use crate::transport::{Channel, Effect, Finished, Operation, OperationKind, Recording, Stage};
 
-/// Caps a blocking pop's own timeout where pops expire in real time: between runs, and on a queue library's
-/// control keys.
-const PARKED_MAX: Duration = Duration::from_secs(1);
 /// The payload of a PING used as a barrier: its echo shows that all earlier pub/sub messages have arrived.
 const FENCE: &str = "interleave-fence";
 
@@ -161,16 +159,17 @@ impl Connection {
         self.id
     }
 
-    /// How long a blocked pop has yet to wait. `None` if there is none, or if it has no timeout.
-    pub fn time_left_in_pop(&self) -> Option<Duration> {
+    /// How long a blocked pop has yet to wait, with its timeout capped at `longest`. `None` if there is no pop, or if it
+    /// has no timeout.
+    pub fn time_left_in_pop(&self, longest: Duration) -> Option<Duration> {
         let State::Parked(request, since) = &self.state else { return None };
         let timeout = (request.class == Class::Pop).then(|| request.timeout())??;
-        Some(timeout.min(PARKED_MAX).saturating_sub(since.elapsed()))
+        Some(timeout.min(longest).saturating_sub(since.elapsed()))
     }
 
-    /// Answers a blocking pop with nil if it has waited long enough, and then returns the channel's id.
-    pub fn time_out(&mut self) -> Option<ChannelId> {
-        if !self.time_left_in_pop()?.is_zero() {
+    /// Answers a blocking pop with nil after its timeout or `longest`, and then returns the channel's id.
+    pub fn time_out(&mut self, longest: Duration) -> Option<ChannelId> {
+        if !self.time_left_in_pop(longest)?.is_zero() {
             return None;
         }
         self.state = State::Free;
@@ -186,7 +185,7 @@ impl Connection {
     /// Times out a blocking pop on Celery's control keys in real time, since no run ever pushes to them.
     pub fn time_out_noise(&mut self) -> Option<ChannelId> {
         let is_noise = matches!(&self.state, State::Parked(request, _) if libraries::is_noise(request));
-        if is_noise { self.time_out() } else { None }
+        if is_noise { self.time_out(waits::PARKED_POP) } else { None }
     }
 
     fn attempt(&mut self, work: impl FnOnce(&mut Self) -> io::Result<()>) {

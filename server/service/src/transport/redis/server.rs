@@ -288,21 +288,21 @@ impl Server {
     }
 
     pub fn has_timed_pop(&self, process: ProcessId) -> bool {
-        self.time_left_in_pops(process).is_some()
+        self.time_left_in_pops(process, Duration::MAX).is_some()
     }
 
-    pub fn has_overdue_pop(&self, process: ProcessId) -> bool {
-        self.time_left_in_pops(process) == Some(Duration::ZERO)
+    pub fn has_overdue_pop(&self, process: ProcessId, longest: Duration) -> bool {
+        self.time_left_in_pops(process, longest) == Some(Duration::ZERO)
     }
 
-    fn time_left_in_pops(&self, process: ProcessId) -> Option<Duration> {
+    fn time_left_in_pops(&self, process: ProcessId, longest: Duration) -> Option<Duration> {
         let own = self.connections().into_iter().filter(|connection| connection.borrow().process == process);
-        own.filter_map(|connection| connection.borrow().time_left_in_pop()).min()
+        own.filter_map(|connection| connection.borrow().time_left_in_pop(longest)).min()
     }
 
-    /// Times out long-waiting pops before their clients' socket timeouts fire. Returns their channels.
-    pub fn time_out_pops(&self) -> Vec<ChannelId> {
-        self.connections().iter().filter_map(|connection| connection.borrow_mut().time_out()).collect()
+    /// Times out the pops that have waited for their own timeout or for `longest`. Returns their channels.
+    pub fn time_out_pops(&self, longest: Duration) -> Vec<ChannelId> {
+        self.connections().iter().filter_map(|connection| connection.borrow_mut().time_out(longest)).collect()
     }
 
     /// Deletes keys as if their TTL had expired, and has BullMQ requeue the jobs that lost their locks.
