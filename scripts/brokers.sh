@@ -5,13 +5,11 @@
 readonly WITH_KAFKA=(--features server/kafka)
 # Each test waits for its broker most of the time, and several start a JVM.
 readonly BROKER_TESTS_AT_ONCE=3
-# What Debian's rabbitmq-server needs.
-readonly ERLANG=(erlang-{base,crypto,eldap,inets,mnesia,os-mon,parsetools,public-key,runtime-tools,ssl,syntax-tools,tools,xmerl})
 
 need_rabbitmq() {
     server/engine/throwaway-rabbitmq.sh --find && return
     can_install || fail "RabbitMQ was not found: install it, or set RABBITMQ_BIN to the folder of rabbitmq-server"
-    install_packages "RabbitMQ" "${ERLANG[@]}"
+    say "unpacking Erlang and RabbitMQ into the cache"
     update_package_lists
     server/engine/throwaway-rabbitmq.sh --fetch
 }

@@ -17,15 +17,9 @@ run_playwright_example() (
 
 # Unpacks the packages into the cache, because installing them would start two web servers on port 80.
 need_proxies() {
-    local folder=$TOOLS/proxies name
+    local name
     need_openssl
-    export PATH=$PATH:$folder/usr/bin:$folder/usr/sbin
     for name in caddy nginx; do
-        have "$name" && continue
-        can_install || fail "the tests of examples/proxy need $name: please install it"
-        say "unpacking $name into $folder"
-        update_package_lists
-        mkdir -p "$folder"
-        (cd "$folder" && apt-get download -qq "$name" && dpkg-deb --extract "$name"_*.deb . && rm "$name"_*.deb)
+        have "$name" || unpack_package "the tests of examples/proxy" "$name"
     done
 }

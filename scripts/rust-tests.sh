@@ -20,7 +20,7 @@ need_for_rust_tests() {
     need_zookeeper
     need_nats
     need_openssl
-    have redis-server || have valkey-server || install_packages "the tests with Redis" redis-server
+    need_redis
     have python3 || install_packages "the tests of the guard on connections" python3
 }
 

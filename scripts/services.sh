@@ -29,7 +29,7 @@ need_requirements() {
 
 need_for_services() {
     local folder
-    have redis-server || have valkey-server || install_packages "the tests with Redis" redis-server
+    need_redis
     for folder in "${SERVICES_NODE[@]}"; do need_node_modules "$folder"; done
     need_requirements "$SERVICES_PYTHON" "$SERVICES/requirements.txt"
     # The example's own pins must be the ones that are tested.

@@ -1,9 +1,11 @@
 """Tests how ./dev selects tests and servers, and reports its steps. `./dev test lint` runs these tests."""
 
+import os
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 ROOT = Path(__file__).resolve().parents[2]
 # `./dev` reads its arguments here, after it has defined its functions.
@@ -141,6 +143,48 @@ class Full(unittest.TestCase):
         self.assertEqual(ran.stdout, "serve --engine rabbitmq=temporary --open\n")
         self.assertIn("Kafka is left out:\n    the download broke\n", ran.stderr)
         self.assertRegex(ran.stderr, "ZooKeeper is left out:\n.*no package for zookeeper")
+
+
+class Servers(unittest.TestCase):
+    """Gets each server on a machine that has none, with stand-ins for apt and for root's commands."""
+
+    MACHINE = """
+        have() { false; }
+        can_install() { true; }
+        update_package_lists() { :; }
+        need_openssl() { :; }
+        server/engine/throwaway-nats.sh() { false; }
+        server/engine/throwaway-postgres.sh() { false; }
+        server/engine/throwaway-rabbitmq.sh() { [ "$1" = --fetch ] && echo "unpacked rabbitmq"; }
+        apt-get() { [ "$1" = download ] && touch "$3_1.deb"; }
+        dpkg-deb() { echo "unpacked ${2%_*}"; }
+        as_root() { "${@/#\\/etc/$XDG_CACHE_HOME/etc}"; }
+        install_packages() { echo "installed ${*:2}"; }
+    """
+
+    def setUp(self) -> None:
+        self.cache = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.enterContext(mock.patch.dict(os.environ, XDG_CACHE_HOME=str(self.cache)))
+
+    def test_no_package_with_a_service_is_installed(self) -> None:
+        ran = dev(self.MACHINE + "need_nats; need_redis; need_proxies; need_rabbitmq")
+        self.assertEqual(
+            ran.stdout.splitlines(),
+            ["unpacked nats-server", "installed redis-tools", "unpacked caddy", "unpacked nginx", "unpacked rabbitmq"],
+            ran.stderr,
+        )
+
+    def test_a_later_step_finds_the_redis_of_an_earlier_one(self) -> None:
+        ran = dev(self.MACHINE + "attempt packages need_redis >/dev/null; printenv PATH")
+        [link] = [path for path in self.cache.rglob("*") if path.name == "redis-server"]
+        self.assertIn(str(link.parent), ran.stdout.strip().split(":"))
+
+    def test_postgresql_creates_no_cluster_and_the_setting_is_removed(self) -> None:
+        for status in (0, 100):
+            install = f'install_packages() {{ cat "$XDG_CACHE_HOME"/etc/postgresql-common/createcluster.d/*.conf; return {status}; }}'
+            ran = dev(f"{self.MACHINE}{install}; need_postgres")
+            self.assertEqual((ran.returncode, ran.stdout), (status, "create_main_cluster = false\n"), ran.stderr)
+            self.assertEqual(list(self.cache.rglob("*.conf")), [])
 
 
 class Progress(unittest.TestCase):

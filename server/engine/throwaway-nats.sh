@@ -16,6 +16,7 @@ readonly PORT_MAX=32000
 # A random port is taken by somebody else now and then; ten in a row means another trouble.
 readonly PORT_ATTEMPTS_MAX=10
 readonly START_SECONDS_MAX=10
+readonly UNPACKED=${XDG_CACHE_HOME:-$HOME/.cache}/interleave/unpacked
 
 fail() {
     echo "throwaway-nats: $*" >&2
@@ -23,7 +24,7 @@ fail() {
 }
 
 # Debian puts it where only root's path leads.
-find_program() { PATH=$PATH:/usr/sbin command -v "${NATS_SERVER:-nats-server}"; }
+find_program() { PATH=$PATH:/usr/sbin:$UNPACKED/usr/sbin command -v "${NATS_SERVER:-nats-server}"; }
 
 answers() {
     local line
@@ -70,7 +71,7 @@ if [ "$1" = --find ]; then
     find_program >/dev/null
     exit
 fi
-program=$(find_program) || fail "nats-server is missing; on Debian: apt-get install --no-install-recommends nats-server"
+program=$(find_program) || fail "nats-server is missing; install it, or let ./dev full get it"
 server=
 folder=$(mktemp -d "${TMPDIR:-/tmp}/interleave-nats.XXXXXX")
 trap remove_server EXIT

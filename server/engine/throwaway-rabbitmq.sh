@@ -3,7 +3,7 @@
 #
 #   throwaway-rabbitmq.sh COMMAND [ARGS...]   INTERLEAVE_TEST_RABBITMQ holds amqp://guest:guest@host:port
 #   throwaway-rabbitmq.sh --find              succeeds when Erlang and RabbitMQ are here
-#   throwaway-rabbitmq.sh --fetch             unpacks Debian's package into the cache; installing it would start a service
+#   throwaway-rabbitmq.sh --fetch             unpacks Debian's packages of both into the cache; installing them would start services
 #
 # The server is stopped and its folder removed when the command ends, however it ends. The exit status is
 # the command's. RABBITMQ_BIN names the folder with another rabbitmq-server.
@@ -27,6 +27,15 @@ readonly UNPACKED=${XDG_CACHE_HOME:-$HOME/.cache}/interleave/rabbitmq
 # Not /usr/sbin/rabbitmq-server, which changes to the system's user and folders.
 readonly DEBIAN_BIN=usr/lib/rabbitmq/bin
 readonly HOMEBREW_BINS=/opt/homebrew/opt/rabbitmq/sbin:/usr/local/opt/rabbitmq/sbin
+# The parts of Erlang that Debian's rabbitmq-server needs.
+readonly ERLANG=(
+    erlang-{asn1,base,crypto,eldap,ftp,inets,mnesia,os-mon,parsetools,public-key}
+    erlang-{runtime-tools,snmp,ssl,syntax-tools,tftp,tools,xmerl}
+)
+readonly ERLANG_ROOT=$UNPACKED/usr/lib/erlang
+
+# Another RabbitMQ may need another Erlang.
+[ -n "${RABBITMQ_BIN:-}" ] || PATH=$ERLANG_ROOT/bin:$PATH
 
 fail() {
     echo "throwaway-rabbitmq: $*" >&2
@@ -39,11 +48,15 @@ find_program() {
 }
 
 fetch() {
+    local package
     mkdir -p "$UNPACKED"
     cd "$UNPACKED"
-    apt-get download -qq rabbitmq-server
-    dpkg-deb --extract rabbitmq-server_*.deb .
-    rm rabbitmq-server_*.deb
+    apt-get download -qq "${ERLANG[@]}" rabbitmq-server
+    for package in ./*.deb; do dpkg-deb --extract "$package" .; done
+    rm ./*.deb
+    # Debian's start script names the folder in which the package would be installed.
+    # shellcheck disable=SC2016 # That script expands it.
+    sed -i 's|ROOTDIR=/usr/lib/erlang$|ROOTDIR=$(dirname "$progdir")|' "$ERLANG_ROOT/bin/erl"
 }
 
 configure() {
@@ -96,7 +109,7 @@ start_on() {
     name_server=$!
     : >"$folder/log"
     # With RUNNING_UNDER_SYSTEMD the start script becomes the server, so that a signal reaches it.
-    write_run env HOME="$folder" RUNNING_UNDER_SYSTEMD=true ERL_EPMD_ADDRESS=127.0.0.1 ERL_EPMD_PORT=$(($1 + 2)) \
+    write_run env HOME="$folder" PATH="$PATH" RUNNING_UNDER_SYSTEMD=true ERL_EPMD_ADDRESS=127.0.0.1 ERL_EPMD_PORT=$(($1 + 2)) \
         ERL_CRASH_DUMP_SECONDS=0 RABBITMQ_NODENAME=rabbit@localhost RABBITMQ_DIST_PORT=$(($1 + 1)) \
         RABBITMQ_CONF_ENV_FILE="$folder/environment" RABBITMQ_CONFIG_FILE="$folder/rabbitmq.conf" \
         RABBITMQ_ADVANCED_CONFIG_FILE="$folder/advanced.config" RABBITMQ_ENABLED_PLUGINS_FILE="$folder/plugins" \
