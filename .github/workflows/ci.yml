@@ -24,7 +24,8 @@ jobs:
       # Debian 12 with rustup, a C compiler and git: what .ci/run asks for. It installs the rest itself, except for Go.
       image: rust:1.95-bookworm
       # The tests kill whole process groups. Without an init process, the orphans would stay as zombies.
-      options: --init
+      # `interleave test` needs SYS_PTRACE for pidfd_getfd, which Docker's default profile refuses without it.
+      options: --init --cap-add SYS_PTRACE
     # The full tier also makes two release builds. Six hours is the most that GitHub allows.
     timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 360 || 180 }}
     env:
@@ -71,7 +72,7 @@ jobs:
     runs-on: ubuntu-24.04
     container:
       image: rust:bookworm
-      options: --init
+      options: --init --cap-add SYS_PTRACE
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v7
