@@ -190,6 +190,26 @@ fn run_containers_use_no_has_selector() {
     assert_none(violations);
 }
 
+/// The builder's fallback for Safari before 17.5 sets these properties on `:root`, and reaches no other use.
+#[test]
+fn light_dark_is_only_a_custom_property_of_the_root() {
+    let mut violations = Vec::new();
+    for (path, text) in files("style", ".css") {
+        let mut is_in_root = false;
+        for (number, line) in text.lines().enumerate() {
+            if line.contains(['{', '}']) {
+                is_in_root = line == ":root {";
+            }
+            let is_property = line.trim_start().starts_with("--") && line.contains(": light-dark(");
+            let has_fallback = is_in_root && is_property;
+            if line.contains("light-dark(") && !has_fallback {
+                violations.push(format!("{path}:{}: {}", number + 1, line.trim()));
+            }
+        }
+    }
+    assert_none(violations);
+}
+
 /// The rule is for the sources, because the plain pages and the reports embed their style sheets without the builder.
 #[test]
 fn styles_have_the_forms_that_safari_needs() {
