@@ -32,6 +32,7 @@ record Handler(Database db) {
         HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(request));
 
     // Claim a new key, or take over the same request from an attempt that died.
+    // The provider may forget its key after 24 hours, so stop an hour before that.
     var providerKey = db.first(
         """
         insert into idempotency_keys as held (customer, key, fingerprint, locked_until)
@@ -39,6 +40,7 @@ record Handler(Database db) {
         on conflict (customer, key) do update set locked_until = excluded.locked_until
         where held.response is null and held.locked_until <= now()
           and held.fingerprint = excluded.fingerprint
+          and held.created_at > now() - interval '23 hours'
         returning provider_key
         """, row -> row.getString(1), customer, key, fingerprint);
 

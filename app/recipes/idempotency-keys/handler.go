@@ -38,6 +38,7 @@ func Pay(
 	fingerprint := fmt.Sprintf("%x", sha256.Sum256(request))
 
 	// Claim a new key, or take over the same request from an attempt that died.
+	// The provider may forget its key after 24 hours, so stop an hour before that.
 	var providerKey string
 	err = pool.QueryRow(ctx, `
 		insert into idempotency_keys as held (customer, key, fingerprint, locked_until)
@@ -45,6 +46,7 @@ func Pay(
 		on conflict (customer, key) do update set locked_until = excluded.locked_until
 		where held.response is null and held.locked_until <= now()
 		  and held.fingerprint = excluded.fingerprint
+		  and held.created_at > now() - interval '23 hours'
 		returning provider_key`, customer, key, fingerprint).Scan(&providerKey)
 	if err == nil {
 		// Every attempt sends the same key, so a takeover does not charge again.

@@ -24,12 +24,14 @@ def pay(
     fingerprint = hashlib.sha256(request.encode()).hexdigest()
 
     # Claim a new key, or take over the same request from an attempt that died.
+    # The provider may forget its key after 24 hours, so stop an hour before that.
     claim = conn.execute(
         """insert into idempotency_keys as held (customer, key, fingerprint, locked_until)
            values (%s, %s, %s, now() + interval '30 seconds')
            on conflict (customer, key) do update set locked_until = excluded.locked_until
            where held.response is null and held.locked_until <= now()
              and held.fingerprint = excluded.fingerprint
+             and held.created_at > now() - interval '23 hours'
            returning provider_key""",
         (customer, key, fingerprint),
     ).fetchone()

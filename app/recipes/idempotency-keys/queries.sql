@@ -1,12 +1,14 @@
 -- Above READ COMMITTED, start again after SQLSTATE 40001.
 
 -- Claim a new key, or take over the same request from an attempt that died.
+-- The provider may forget its key after 24 hours, so stop an hour before that.
 -- This commits on its own. No row: skip to the last statement.
 insert into idempotency_keys as held (customer, key, fingerprint, locked_until)
 values (:customer, :key, :fingerprint, now() + interval '30 seconds')
 on conflict (customer, key) do update set locked_until = excluded.locked_until
 where held.response is null and held.locked_until <= now()
   and held.fingerprint = excluded.fingerprint
+  and held.created_at > now() - interval '23 hours'
 returning provider_key;
 
 -- Call the provider with provider_key, then store the outcome.

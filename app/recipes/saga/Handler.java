@@ -33,9 +33,16 @@ record Handler(Database db) {
         "insert into sagas (order_id, state) values (?, 'reserve') on conflict do nothing",
         orderId);
     while (true) {
+      // A service may forget a key after 24 hours, so a person must finish an old step.
       String state = db.first(
-          "select state from sagas where order_id = ?",
-          row -> row.getString(1), orderId).orElseThrow();
+          """
+          select case
+            when state not in ('completed', 'cancelled')
+              and updated_at < now() - interval '23 hours' then 'needs-attention'
+            else state
+          end as state
+          from sagas where order_id = ?
+          """, row -> row.getString(1), orderId).orElseThrow();
       Next next = STEPS.get(state);
       if (next == null) {
         return state;

@@ -35,7 +35,14 @@ func Run(
 	}
 	for {
 		var state string
-		row := pool.QueryRow(ctx, `select state from sagas where order_id = $1`, orderID)
+		// A service may forget a key after 24 hours, so a person must finish an old step.
+		row := pool.QueryRow(ctx, `
+			select case
+			  when state not in ('completed', 'cancelled')
+			    and updated_at < now() - interval '23 hours' then 'needs-attention'
+			  else state
+			end as state
+			from sagas where order_id = $1`, orderID)
 		if err := row.Scan(&state); err != nil {
 			return "", err
 		}

@@ -29,8 +29,15 @@ def run(conn: Connection, order_id: str, call: Call) -> str:
         (order_id,),
     )
     while True:
+        # A service may forget a key after 24 hours, so a person must finish an old step.
         saga = conn.execute(
-            """select state from sagas where order_id = %s""", (order_id,)
+            """select case
+                 when state not in ('completed', 'cancelled')
+                   and updated_at < now() - interval '23 hours' then 'needs-attention'
+                 else state
+               end as state
+               from sagas where order_id = %s""",
+            (order_id,),
         ).fetchone()
         if saga is None:
             raise LookupError("the saga was deleted")

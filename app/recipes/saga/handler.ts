@@ -25,8 +25,14 @@ export async function run(pool: Pool, orderId: string, call: Call): Promise<stri
     [orderId],
   );
   for (;;) {
+    // A service may forget a key after 24 hours, so a person must finish an old step.
     const { rows: [saga] } = await pool.query<{ state: string }>(
-      `select state from sagas where order_id = $1`,
+      `select case
+         when state not in ('completed', 'cancelled')
+           and updated_at < now() - interval '23 hours' then 'needs-attention'
+         else state
+       end as state
+       from sagas where order_id = $1`,
       [orderId],
     );
     if (!saga) throw new Error('the saga was deleted');

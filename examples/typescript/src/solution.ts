@@ -41,11 +41,13 @@ export async function pay(key: string, { amount }: { amount: number }): Promise<
   const fingerprint = createHash('sha256').update(`POST /payments ${amount}`).digest('hex');
 
   // Claim a new key, or take over the same request from an attempt that died.
+  // The provider may forget its key after 24 hours, so stop an hour before that.
   const { rows: [claim] } = await pool.query<{ provider_key: string }>(
     `insert into idempotency_keys as held (key, fingerprint, locked_until)
      values ($1, $2, now() + interval '30 seconds')
      on conflict (key) do update set locked_until = excluded.locked_until
      where held.response is null and held.locked_until <= now() and held.fingerprint = excluded.fingerprint
+       and held.created_at > now() - interval '23 hours'
      returning provider_key`,
     [key, fingerprint],
   );

@@ -1,5 +1,7 @@
 """Tests the recipe for idempotency keys."""
 
+import json
+
 from harness import (
     KEEPS_CONNECTION,
     SERIALIZABLE,
@@ -22,19 +24,23 @@ REPLAY = "a retry gets the first response"
 PAID = {"status": 201, "chargeId": "charge-1"}
 # The provider declines this amount.
 DECLINED = 13
+PROVIDER_KEEPS_HOURS = 24
 
 
 class Shop:
-    """The handler with a payment provider that charges once for each key."""
+    """The handler with a payment provider that charges once for each key, until it forgets the key."""
 
     def __init__(self, world: World) -> None:
         self.world = world
         self.charges: dict[str, str | None] = {}
         self.calls = 0
         self.loses_response = False
+        self.hours_passed = 0
 
     def charge(self, key: str, amount: int) -> str | None:
         self.calls += 1
+        if self.hours_passed >= PROVIDER_KEEPS_HOURS:
+            key += " after it was forgotten"
         self.charges.setdefault(key, None if amount == DECLINED else f"charge-{len(self.charges) + 1}")
         if self.loses_response:
             raise TimeoutError
@@ -47,8 +53,10 @@ class Shop:
         """Keeps the claim valid, however slow the machine is."""
         self.world.sql("update idempotency_keys set locked_until = locked_until + interval '30 minutes'")
 
-    def let_time_pass(self) -> None:
-        self.world.sql("update idempotency_keys set locked_until = locked_until - interval '1 hour'")
+    def let_time_pass(self, hours: int = 1) -> None:
+        self.hours_passed += hours
+        self.world.sql(f"""update idempotency_keys set locked_until = locked_until - interval '{hours} hours',
+                                                       created_at = created_at - interval '{hours} hours'""")
 
     def check_paid_once(self) -> None:
         check(ONE_CHARGE, list(self.charges.values()), ["charge-1"])
@@ -130,6 +138,28 @@ def a_timeout_is_not_stored_as_a_result(world: World) -> None:
     response = shop.pay().result()
     shop.check_paid_once()
     check(REPLAY, response, PAID)
+
+
+@scenario(
+    RECIPE,
+    without("the age limit", ONE_CHARGE, ("held.created_at > now() - interval '23 hours'", "true")),
+    without("counting from the first attempt", ONE_CHARGE, ("held.created_at >", "held.locked_until >")),
+)
+def a_key_that_the_provider_may_have_forgotten_is_left_to_a_person(world: World) -> None:
+    shop = Shop(world)
+    shop.loses_response = True
+    shop.pay().ending()
+    shop.let_time_pass(22)
+    shop.pay().ending()
+    check("a retry within the limit reaches the provider", shop.calls, 2)
+    shop.loses_response = False
+    shop.let_time_pass(2)
+    response = shop.pay().result()
+    check(ONE_CHARGE, list(shop.charges.values()), ["charge-1"])
+    check(IN_PROGRESS, response, {"status": 409})
+    # A person finds the charge in the provider's records.
+    world.sql("update idempotency_keys set response = %s", json.dumps(PAID))
+    check(REPLAY, shop.pay().result(), PAID)
 
 
 @scenario(RECIPE, without("the check for a response", ONE_PAYMENT, (" and response is null", "")))

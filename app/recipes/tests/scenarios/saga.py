@@ -48,8 +48,8 @@ class Services:
     def start(self, order: str = "o1") -> Call:
         return self.world.start("run", order, self.call)
 
-    def resume_stalled(self) -> list:
-        self.world.sql("update sagas set updated_at = updated_at - interval '1 hour'")
+    def resume_stalled(self, hours_later: int = 1) -> list:
+        self.world.sql(f"update sagas set updated_at = updated_at - interval '{hours_later} hours'")
         return [self.start(order).result() for order in self.world.run("stalled")]
 
 
@@ -97,6 +97,25 @@ def a_saga_is_resumed_after_a_kill(world: World) -> None:
     after_the_charge(services.start()).kill()
     check(RESUMED, services.resume_stalled(), ["completed"])
     check(EFFECTS, services.effects, SHIPPED)
+
+
+@scenario(
+    RECIPE,
+    without("the age limit", EFFECTS, ("interval '23 hours'", "interval '100 years'")),
+    without("the exception for ended sagas", FORWARD, ("when state not in ('completed', 'cancelled')", "when true")),
+)
+def a_step_whose_key_may_be_forgotten_is_left_to_a_person(world: World) -> None:
+    services = Services(world)
+    after_the_charge(services.start()).kill()
+    services.answers.clear()
+    endings = services.resume_stalled(hours_later=24)
+    check(EFFECTS, (endings, services.effects), (["needs-attention"], ["reserve", "charge"]))
+    check("the step in doubt stays stored", world.value("select state from sagas"), "charge")
+    # A person finds the charge in the service's records.
+    world.sql("update sagas set state = 'ship', updated_at = now()")
+    check(EFFECTS, (services.resume_stalled(hours_later=22), services.effects), (["completed"], SHIPPED))
+    check("a saga that has ended is left alone", services.resume_stalled(hours_later=24), [])
+    check(FORWARD, services.start().result(), "completed")
 
 
 TIMEOUT_AS_REFUSAL = Mutation(

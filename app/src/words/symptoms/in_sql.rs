@@ -100,7 +100,7 @@ const STUCK: &[SqlSymptom] = &[
         ],
         cause: "The first attempt claimed the key, and died before it stored a response. Nothing ends its claim.",
         fix: "Let the claim expire, so that a retry takes it over. The first attempt may have charged, so call \
-            the provider with the same key.",
+            the provider with the same key. Once the provider may have forgotten that key, leave the claim to a person.",
         examples: &[("abandoned-idempotency-key", REPRODUCE), ("abandoned-idempotency-key-take-over", FIX)],
         recipe: "idempotency-keys",
     },
@@ -116,7 +116,7 @@ const STUCK: &[SqlSymptom] = &[
         cause: "The refund failed while its service was down. The coordinator ended the saga anyway, so nothing \
             tried again.",
         fix: "Keep the saga open until each compensation has succeeded, and retry on a timer with the same key. \
-            If a service refuses for good, alert an operator.",
+            If a service refuses for good, or may have forgotten the key, alert an operator.",
         examples: &[("failed-compensation", REPRODUCE), ("failed-compensation-stay-open", FIX)],
         recipe: "saga",
     },

@@ -7,6 +7,8 @@ create table request (token text primary key, state text not null, expired int n
 create table charge (provider_key text primary key);
 
 -- @session healthy_attempt
+-- This provider keeps its keys for ever. A real one may forget them after 24 hours,
+-- so the recipe also refuses to take over a claim that is nearly that old.
 insert into request values ('order-7', 'in progress', 0, 'b')
   on conflict do update set expired = 0 where state = 'in progress' and expired = 1
   returning provider_key \gset
