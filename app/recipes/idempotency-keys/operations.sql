@@ -1,10 +1,13 @@
 -- Run each statement separately: CONCURRENTLY fails in a call with several.
 -- An alert fires when its query returns a row. Adjust the limits to your traffic.
 
--- Create these indexes once, outside a transaction.
-create index concurrently if not exists finished_keys
+-- Create these indexes once, outside a transaction. If a build fails, start again
+-- at the DROP. A failed build leaves an invalid index under that name.
+drop index concurrently if exists finished_keys;
+create index concurrently finished_keys
 on idempotency_keys (locked_until) where response is not null;
-create index concurrently if not exists unfinished_keys
+drop index concurrently if exists unfinished_keys;
+create index concurrently unfinished_keys
 on idempotency_keys (created_at) where response is null;
 
 -- Prune on a timer. Repeat this, committing each batch, until it deletes no row.
@@ -21,7 +24,8 @@ delete from idempotency_keys held using batch
 where held.customer = batch.customer and held.key = batch.key;
 
 -- Alert on old keys without a response. Find each charge in the provider's records,
--- and store its outcome as the handler does, before the provider forgets its key.
+-- and store its outcome as the handler does. After 23 hours no retry takes a key
+-- over, so its client gets 409 until you have done that.
 select customer, key, provider_key, now() - created_at as age
 from idempotency_keys
 where response is null and created_at < now() - interval '1 hour'

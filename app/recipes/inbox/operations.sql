@@ -1,7 +1,9 @@
 -- Run each statement separately: CONCURRENTLY fails in a call with several.
 
--- Create this index once, outside a transaction.
-create index concurrently if not exists inbox_by_age
+-- Create this index once, outside a transaction. If the build fails, start again
+-- at the DROP. A failed build leaves an invalid index under that name.
+drop index concurrently if exists inbox_by_age;
+create index concurrently inbox_by_age
 on inbox (consumer, processed_at);
 
 -- Prune on a timer. Repeat this, committing each batch, until it deletes no row.

@@ -29,14 +29,26 @@ AGE_ALERTS = {
 DEAD_TUPLES, OLD_TRANSACTION = ("outbox", "dead tuples"), ("outbox", "the oldest transaction")
 NEEDS_ATTENTION = ("saga", "sagas that need attention")
 
-# Each statement includes the comment above it.
-STATEMENTS = {path.parent.name: path.read_text().split(";\n")[:-1] for path in RECIPES.glob("*/operations.sql")}
+# Each statement includes the comment above it. In a function's body, a semicolon is followed by an indent or by `end`.
+STATEMENT_END = re.compile(r";\n(?! |end )")
+STATEMENTS = {path.parent.name: STATEMENT_END.split(path.read_text())[:-1] for path in RECIPES.glob("*/operations.sql")}
 ALERTS = {
     (recipe, subject): statement
     for recipe, statements in STATEMENTS.items()
     for statement in statements
     for subject in re.findall(r"Alert on ([^.]+)", statement)
 }
+INDEX_BUILDS = [
+    (recipe, table, statement)
+    for recipe, statements in STATEMENTS.items()
+    for statement in statements
+    for table in re.findall(r"create index concurrently .*\s+on (\w+)", statement)
+]
+
+
+def run_operations(world: World, recipe: str) -> None:
+    for statement in STATEMENTS[recipe]:
+        world.sql(statement)
 
 
 def set_clock(world: World, ahead: str) -> None:
@@ -52,12 +64,30 @@ def prune(world: World, recipe: str) -> int:
 
 @full_tier
 class Operations(unittest.TestCase):
-    def open_world(self, recipe: str) -> World:
+    def open_schema(self, recipe: str) -> World:
         world = World(os.environ["INTERLEAVE_TEST_POSTGRES"], recipe, RECIPES, Workers([]), READ_COMMITTED)
         self.addCleanup(world.close)
-        for statement in STATEMENTS[recipe]:
-            world.sql(statement)
         return world
+
+    def open_world(self, recipe: str) -> World:
+        world = self.open_schema(recipe)
+        run_operations(world, recipe)
+        return world
+
+    def test_a_second_run_repairs_an_interrupted_index_build(self) -> None:
+        self.assertTrue(INDEX_BUILDS)
+        for recipe, table, build in INDEX_BUILDS:
+            with self.subTest(build):
+                world = self.open_schema(recipe)
+                # The build registers its index, and then waits for this writer until it times out.
+                with psycopg.connect(world.url) as writer, psycopg.connect(world.url, autocommit=True) as builder:
+                    writer.execute(f"lock {table} in row exclusive mode")
+                    builder.execute("set lock_timeout = '10ms'")
+                    self.assertRaises(psycopg.errors.LockNotAvailable, builder.execute, build)
+                validity = f"select indexrelid::regclass::text, indisvalid from pg_index where indrelid = '{table}'::regclass"
+                [broken] = [index for index, is_valid in world.sql(validity) if not is_valid]
+                run_operations(world, recipe)
+                self.assertIn((broken, True), world.sql(validity))
 
     def test_every_alert_has_a_test(self) -> None:
         self.assertEqual(set(ALERTS), {*AGE_ALERTS, DEAD_TUPLES, OLD_TRANSACTION, NEEDS_ATTENTION})
