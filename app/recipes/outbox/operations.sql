@@ -22,3 +22,16 @@ where backend_type = 'client backend'
   and (backend_xid is not null or backend_xmin is not null)
   and xact_start < now() - interval '5 minutes'
 order by xact_start;
+
+-- Only if you must replay more than the broker keeps: archive each event when it
+-- is written. A copy that fails then rejects its request, and nothing is published.
+-- The relay never reads this table, so delete from it what you no longer need.
+create table outbox_archive (like outbox, primary key (id));
+create function archive_event() returns trigger language plpgsql as $$
+begin
+  insert into outbox_archive (id, event_id, key, payload, headers, created_at)
+  values (new.id, new.event_id, new.key, new.payload, new.headers, new.created_at);
+  return null;
+end $$;
+create trigger archive_event after insert on outbox
+for each row execute function archive_event();

@@ -14,6 +14,7 @@ from harness import (
     without_transaction,
 )
 from languages import GO, JAVA, PYTHON
+from operations import run_operations
 
 RECIPE = "outbox"
 PUBLISHED = "the broker has the events of all committed changes, and no others"
@@ -207,6 +208,28 @@ def an_outage_of_the_broker_or_the_database_loses_nothing(world: World) -> None:
     check("the failure is raised", "raised" in disconnected.ending(), True)
     broker.is_down = False
     check(PUBLISHED, broker.drain(), ["o1 placed"])
+
+
+COPY_BATCH = "insert into outbox_archive select -id, event_id, key, payload, headers, created_at from outbox join batch using (id)"
+RELAY_ARCHIVES = without(
+    "keeping the archive out of the relay", SENT_ONCE, (DELETE_BATCH, f", archived as ({COPY_BATCH}) {DELETE_BATCH}")
+)
+
+
+@scenario(RECIPE, RELAY_ARCHIVES)
+def an_archive_that_fails_repeats_no_event(world: World) -> None:
+    run_operations(world, RECIPE)
+    world.run("place_order", "o1", HEADERS)
+    check("an event is archived whole", world.sql("table outbox_archive"), world.sql("table outbox"))
+    # From here on, a copy of an event of o1 fails at the commit, which in a relay comes after the publish.
+    world.sql("alter table outbox_archive add unique (key) deferrable initially deferred")
+    check("the failure is raised", "raised" in world.start("cancel_order", "o1", HEADERS).ending(), True)
+    broker = Broker(world)
+    for _ in range(3):
+        broker.relay().ending()
+    check(SENT_ONCE, broker.events, ["o1 placed"])
+    check(PUBLISHED, world.value("select status from orders"), "placed")
+    check("the archive keeps a sent event", world.sql("select event_id::text from outbox_archive"), [(broker.ids[0],)])
 
 
 SUBQUERY = without(

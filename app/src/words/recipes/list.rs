@@ -126,7 +126,7 @@ pub const RECIPES: &[Recipe] = &[
             "Store the response and the payment in one transaction.",
             "A retry gets the stored response, 409 while the claim is held, or 422 if its request differs.",
             "If an attempt dies or throws, its claim expires after 30 seconds. The next retry takes over with the same \
-                provider key.",
+                provider key, unless the first attempt was over 23 hours ago.",
         ],
         pitfalls: &[
             "The client must create the key once and send it with every retry. A key for each attempt protects \
@@ -134,7 +134,8 @@ pub const RECIPES: &[Recipe] = &[
             "A timeout is not a decline: the card may have been charged. Store no response, and retry \
                 with the same key.",
             "The takeover is safe only if the provider deduplicates too, and only for as long as it keeps its \
-                keys.",
+                keys. Stripe may forget one after 24 hours, so after 23 a retry gets 409 until a person has stored \
+                the outcome. Lower that limit if your provider forgets sooner.",
             "A retry cannot always find out. Stripe's API v1 stores a 500 under the key and replays it, although \
                 the charge may exist. Do not switch to a new key; settle it from the provider's webhooks or records.",
             "409 is not a result. The client must retry later with the same key, and a consumer must not \
@@ -253,8 +254,8 @@ pub const RECIPES: &[Recipe] = &[
             "Delivery is at least once. After a crash the batch is sent again, so consumers need an inbox keyed \
                 by `event_id`.",
             "Check the result of each send, or the relay deletes events that were lost. Kafka's `flush` also \
-                returns after a failed send. Set `acks=all`: by default, aiokafka and sarama wait only for the \
-                leader.",
+                returns after a failed send. Set `acks=all`: by default, aiokafka, kafka-python 2 and sarama \
+                wait only for the leader.",
             "`skip locked` alone lets one relay overtake another, and reorders the events of a key. Taking \
                 only each key's `min(id)` prevents that, so a batch has one event for each key.",
             "RabbitMQ also confirms a message that matches no binding. Publish with `mandatory`, and treat a \
@@ -273,8 +274,10 @@ pub const RECIPES: &[Recipe] = &[
             "Pick the batch in a `materialized` CTE. PostgreSQL may run the subquery of `where id in (select \
                 ... limit ...)` several times, and take more rows than the limit.",
             "The relay deletes the rows that it has sent, so a replay reaches back only as far as the broker keeps \
-                events. To replay more, copy the rows to an archive in the relay's transaction. Keep their `id` \
-                for the order, and their `event_id` for the inboxes.",
+                events. To replay more, archive each event in the transaction that writes it, as the trigger in \
+                `operations.sql` does. Keep its `id` for the order, and its `event_id` for the inboxes. Do not \
+                archive in the relay: a copy that fails after the publish rolls the delete back, and every poll \
+                publishes the event again.",
             "Do not poll for IDs above the last one sent. A transaction with a lower ID can commit later.",
             "The transaction is open while the relay publishes, so give `publish` a timeout. An event that \
                 the broker always rejects fails every batch. Alert on the oldest row. It may belong to another \
@@ -302,13 +305,14 @@ pub const RECIPES: &[Recipe] = &[
             "Store the step before calling its service.",
             "Call the service with a key made of the order and the step.",
             "If it succeeds, store the next step. If it refuses, store the first compensation.",
-            "A timer resumes sagas that have stopped.",
+            "A timer resumes sagas that have stopped. A step that is over 23 hours old is left to a person.",
         ],
         pitfalls: &[
             "A timeout is not a refusal: the step may have happened. Retry it with the same key until the \
                 service answers.",
             "Any step can be called twice, also by two coordinators at once. Each service must store its answer \
-                under the key, including a refusal, for as long as a saga can last.",
+                under the key, including a refusal, for 24 hours. After 23, `run` calls no service and returns \
+                `needs-attention`, and the row keeps its step. Lower that limit if a service forgets sooner.",
             "Do not cancel by overwriting the state while a call may be in flight. Wait for its answer, and \
                 then compensate.",
             "A compensation can be refused too. Alert on sagas that need attention. Alert on sagas that stay \
