@@ -5,7 +5,7 @@
 #   throwaway-mariadb.sh --find              prints the path of the server, fails when there is none
 #
 # The server is stopped and its folder removed when the command ends, however it ends. The exit status is the
-# command's. MARIADBD names another server program.
+# command's. MARIADBD names another server program, and MARIADB_BINARY_LOG=1 switches the binary log on.
 set -euo pipefail
 
 # Below the range from which the kernel hands out ports for outgoing connections.
@@ -45,6 +45,7 @@ start_on() {
     # In a session of its own, so that Ctrl-C reaches the command first and the command can still clean up.
     "${detach[@]}" "$server" --no-defaults --datadir="$folder/data" --tmpdir="$folder" --socket="$folder/socket" \
         --pid-file="$folder/pid" --bind-address=127.0.0.1 --port="$1" --init-file="$folder/init.sql" \
+        ${MARIADB_BINARY_LOG:+--log-bin} \
         "${owner[@]}" "${SETTINGS[@]}" >>"$folder/server.log" 2>&1 &
     pid=$!
     for ((tenth = 0; tenth < START_TENTHS_MAX; tenth++)); do

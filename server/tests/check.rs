@@ -157,21 +157,64 @@ fn a_large_schema_is_included_and_the_journal_needs_no_file() {
     assert!(missing.code == Some(2) && missing.stderr.contains("line 2"), "{}", missing.stderr);
 }
 
+const UNNAMED: &str = "-- @setup\ncreate table t (n int);\n-- @session a x2\ninsert into t values (1);";
+
 #[test]
 #[ignore = "needs PostgreSQL: ./dev test"]
-fn a_script_without_a_database_says_that_it_ran_on_sqlite() {
-    let fine = "-- @setup\ncreate table t (n int);\n-- @session a x2\ninsert into t values (1);";
+fn a_script_without_a_database_runs_on_the_one_server_of_the_command_line() {
+    let folder = Folder::new().with("a.sql", UNNAMED);
+    let database = |flags: &str| {
+        let outcome = folder.run(&format!("check a.sql --json {flags}"));
+        serde_json::from_str::<serde_json::Value>(&outcome.stdout).expect(&outcome.stderr)["database"].clone()
+    };
+    assert_eq!(database(&engine("postgres")), "postgres");
+    assert_eq!(database(&format!("--store sqlite {}", engine("postgres"))), "sqlite");
+    let two = folder.run(&format!("check a.sql {} --engine mysql=mysql://localhost:1/a", engine("postgres")));
+    assert!(two.code == Some(2) && two.stderr.contains("--store"), "{}", two.stderr);
+}
+
+#[test]
+fn a_server_of_the_environment_only_gets_a_notice() {
     let folder =
-        Folder::new().with("fine.sql", fine).with("dump.sql", fine.replace("table t", "table public.t"));
-    for (file, is_said) in [("fine.sql", true), ("dump.sql", true), ("fine.sql --store sqlite", false)] {
-        let outcome = folder.run(&format!("check {file} {}", engine("postgres")));
-        let output = outcome.stdout + &outcome.stderr;
-        assert_eq!(
-            output.contains("ran on SQLite") && output.contains("-- @database postgres"),
-            is_said,
-            "{output}"
-        );
+        Folder::new().with("a.sql", UNNAMED).with("dump.sql", UNNAMED.replace("table t", "table public.t"));
+    for file in ["a.sql", "dump.sql"] {
+        let mut command = folder.command(&format!("check {file}"));
+        let output = command.env("INTERLEAVE_ENGINE", "postgres=postgres://localhost:1/a").output().unwrap();
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        assert!(text.contains("ran on SQLite") && text.contains("-- @database postgres"), "{text}");
     }
+}
+
+/// The server's own table `mysql.user` stands for a table of the user's.
+#[test]
+#[ignore = "needs MariaDB: ./dev test more"]
+fn triggers_work_with_a_binary_log_and_reach_no_other_database() {
+    let script = |code: &str, session: &str| {
+        format!(
+            "-- @database mysql\n-- @setup\ncreate table t (n int, triggered_at int);\n{code}\n\
+             -- @session a x2\n{session}\n-- @invariant doubled\nselect sum(n) = 4 from t;"
+        )
+    };
+    let (insert, read) = ("insert into t (n) values (1);", "select count(*) from mysql.user");
+    let trigger =
+        "drop trigger if exists twice; create trigger twice before insert on t for each row set new.n = ";
+    let function =
+        "create function two() returns int deterministic return if(current_user() like 'interleave%', 2, 0);";
+    let folder = Folder::new()
+        .with("plain.sql", script(&format!("{function} {trigger} two();"), insert))
+        .with("session.sql", script(&format!("{trigger} 2;"), &format!("{read};")))
+        .with("body.sql", script(&format!("{trigger} ({read});"), insert));
+    let each = "for name in plain session body; do
+        \"$0\" check $name.sql --engine \"mysql=$INTERLEAVE_TEST_MYSQL\" >$name.out 2>&1; echo $?
+    done";
+    let mut command =
+        test_support::program(concat!(env!("CARGO_MANIFEST_DIR"), "/engine/throwaway-mariadb.sh"));
+    command.args(["sh", "-c", each, env!("CARGO_BIN_EXE_interleave")]).current_dir(&folder.0);
+    let codes = String::from_utf8(command.env("MARIADB_BINARY_LOG", "1").output().unwrap().stdout).unwrap();
+    let [plain, session, body] = ["plain", "session", "body"]
+        .map(|name| std::fs::read_to_string(folder.0.join(format!("{name}.out"))).unwrap());
+    assert_eq!(codes, "0\n2\n2\n", "{plain}{session}{body}");
+    assert!(session.contains("denied") && body.contains("names the database mysql"), "{session}{body}");
 }
 
 #[test]

@@ -12,10 +12,9 @@ fn mismatch(folder: &Path, line: &str) -> Option<String> {
         .arg(folder.join(name))
         .args(flags.split_whitespace())
         .args(["--statement-timeout", "60"]);
-    for engine in ["postgres", "mysql"] {
-        let url = test_support::SharedServer::named(engine).url();
-        command.args(["--engine", &format!("{engine}={url}")]);
-    }
+    // As flags, two servers would be refused for a script that names no database.
+    let engine = |name: &str| format!("{name}={}", test_support::SharedServer::named(name).url());
+    command.env("INTERLEAVE_ENGINE", ["postgres", "mysql"].map(engine).join(","));
     let output = command.output().expect("the program starts");
     let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
     let code = output.status.code().expect("the program exits").to_string();

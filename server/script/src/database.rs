@@ -1,11 +1,11 @@
 //! Scratch databases and their connections, with one interface for SQLite, PostgreSQL and MySQL.
 
 pub mod catalog;
+pub mod mysql;
 pub mod postgres;
 pub mod snapshot;
 pub mod words;
 
-mod mysql;
 mod name;
 pub mod sqlite;
 
@@ -70,6 +70,11 @@ impl std::fmt::Display for SqlError {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self.code.as_str() {
             "" => formatter.write_str(&self.message),
+            code if self.message.starts_with("user mapping not found") => write!(
+                formatter,
+                "{} ({code}); a foreign table may not reach its server, so replace it with a plain table",
+                self.message
+            ),
             code => write!(formatter, "{} ({code})", self.message),
         }
     }
@@ -204,8 +209,7 @@ pub enum Scratch {
 }
 
 impl Scratch {
-    /// `needs_admin`: on MySQL a trusted script runs under the given login, and not under a new one.
-    pub async fn create(database: Database, options: &Options, needs_admin: bool) -> Result<Self, Failure> {
+    pub async fn create(database: Database, options: &Options) -> Result<Self, Failure> {
         let url = |url: &Option<String>| {
             url.clone().ok_or_else(|| {
                 let title = database.title();
@@ -223,9 +227,9 @@ impl Scratch {
             Database::Postgres => Self::Postgres(Box::new(
                 postgres::Scratch::create(&url(&options.postgres)?, options.untrusted).await?,
             )),
-            Database::Mysql => Self::Mysql(Box::new(
-                mysql::Scratch::create(&url(&options.mysql)?, options.untrusted, needs_admin).await?,
-            )),
+            Database::Mysql => {
+                Self::Mysql(Box::new(mysql::Scratch::create(&url(&options.mysql)?, options.untrusted).await?))
+            }
         })
     }
 

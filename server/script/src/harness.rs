@@ -19,7 +19,7 @@ use super::failure::{Place, clip};
 use super::model::Model;
 use super::scheduler::Scheduler;
 use super::syntax::statement::{Kind, Statement};
-use super::syntax::{Invariant, Parts};
+use super::syntax::{COMPARE_NUMBER, Invariant, Parts};
 use super::value::Value;
 use super::{Database, Failure, InvariantResult, Options, Script, ScriptError};
 pub use spare::Spare;
@@ -107,11 +107,9 @@ impl<'a> Harness<'a> {
             .iter()
             .chain(script.statements())
             .try_for_each(|statement| confine(statement, script.database))?;
-        // With a binary log, MySQL lets only an administrator create triggers and functions.
-        let needs_admin = script.mentions(&["trigger", "function", "definer"]);
         let mut scratch = match spare.as_mut().and_then(|spare| spare.0.take()) {
             Some(scratch) => scratch,
-            None => Scratch::create(script.database, options, needs_admin).await?,
+            None => Scratch::create(script.database, options).await?,
         };
         if let (Scratch::Postgres(scratch), Some(_)) = (&mut scratch, &spare) {
             scratch.limit_size();
@@ -163,6 +161,7 @@ impl<'a> Harness<'a> {
     }
 
     async fn prepare(&mut self) -> Result<(), Failure> {
+        let script = self.script;
         match &mut self.scheduler.scratch {
             Scratch::Postgres(scratch) => {
                 self.detects_deadlocks_at_once = scratch.tune(true).await?;
@@ -170,11 +169,15 @@ impl<'a> Harness<'a> {
                 scratch.expect_settings(&self.script.text);
             }
             Scratch::Sqlite(scratch) => {
-                scratch.guard(&Words::of([&*self.script.text]), self.options.untrusted)?
+                scratch.takes_quoted_strings = script.is_stored;
+                scratch.guard(&Words::of([&*script.text]), self.options.untrusted)?
+            }
+            Scratch::Mysql(scratch) if !scratch.has_own_login() => {
+                let invariants = script.invariants.iter().map(|invariant| &invariant.query);
+                scratch.confine(script.setup.iter().chain(script.statements()).chain(invariants)).await?;
             }
             Scratch::Mysql(_) => {}
         }
-        let script = self.script;
         let invariants = script.invariants.iter().map(|invariant| &invariant.query);
         self.admit(script.setup.iter().chain(&script.teardown).chain(invariants), postgres::Login::Engine)
             .await?;
@@ -311,6 +314,7 @@ pub fn truth(answer: &Answer, database: Database) -> Result<&'static str, String
             Value::Bool(false) => "false",
             Value::Number(digits) if database != Database::Postgres && digits == "1" => "true",
             Value::Number(digits) if database != Database::Postgres && digits == "0" => "false",
+            Value::Number(digits) => return Err(format!("{:?}; {COMPARE_NUMBER}", clip(digits))),
             other => return Err(format!("{:?}", clip(&other.lossy()))),
         };
         all = if all == "true" { one } else { all };

@@ -40,8 +40,7 @@ impl Spec {
 pub async fn run(spec: &Spec, options: &Options, mut print: impl FnMut(&str)) -> Result<(), Failure> {
     let (spec, (sender, mut receiver)) = (spec.clone(), mpsc::channel::<String>(PIECES_MAX));
     let work = worker::run(options, async move |options| {
-        let mut scheduler =
-            Scheduler::new(Scratch::create(Database::Postgres, &options, true).await?, &options);
+        let mut scheduler = Scheduler::new(Scratch::create(Database::Postgres, &options).await?, &options);
         let result = play(&spec, &mut scheduler, &sender).await;
         if let Err(failure) = scheduler.close().await {
             tracing::warn!("{failure}");

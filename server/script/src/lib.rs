@@ -152,7 +152,7 @@ async fn play_given(
 /// The server cannot be reached, or the login lacks a privilege.
 pub async fn probe(database: Database, options: &Options) -> Result<String, Failure> {
     worker::run(options, async move |options| {
-        let scratch = database::Scratch::create(database, &options, false).await?;
+        let scratch = database::Scratch::create(database, &options).await?;
         let version = scratch.version();
         scratch.remove().await.map(|()| version)
     })

@@ -2,6 +2,8 @@
 
 pub mod assumptions;
 pub mod budget;
+pub mod dump;
+pub mod dumped_database;
 pub mod expression;
 pub mod pg_dump;
 pub mod program;
@@ -11,10 +13,9 @@ pub mod tokens;
 pub mod volatility;
 
 mod directives;
-mod dump;
-mod dumped_database;
 mod includes;
 mod mistakes;
+mod numbers;
 mod sections;
 pub mod spec;
 mod spec_script;
@@ -34,12 +35,15 @@ use statement::Statement;
 /// The size of the included files, where each counts as often as it is included.
 const SPLICED_BYTES_MAX: usize = 2 * FILE_BYTES_MAX;
 
+/// The advice for an invariant that returns a number.
+pub const COMPARE_NUMBER: &str = "compare it, as in `count(*) = 0`";
+
 /// Where a script's text comes from.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Source {
     Text,
     File,
-    /// A journal. Its script has already run, so a curly quote in it is a letter of a name, and no mistake.
+    /// A journal. Its script has already run, so nothing in it is refused as a likely mistake.
     Stored,
 }
 
@@ -91,6 +95,8 @@ pub struct Parts {
     pub external_tables: Vec<ExternalTable>,
     /// The first GRANT, REVOKE or OWNER TO that the setup skips.
     pub skipped_privilege: Option<Place>,
+    /// It comes from a journal, and runs as it did when that was written.
+    pub is_stored: bool,
     /// The included files, which are part of `text`.
     files: Vec<includes::File>,
 }
@@ -225,6 +231,7 @@ impl Parts {
             assumptions: BTreeSet::new(),
             external_tables: Vec::new(),
             skipped_privilege: None,
+            is_stored: false,
             files: Vec::new(),
         }
     }

@@ -9,6 +9,8 @@ mod fidelity;
 mod files;
 #[path = "script/growth.rs"]
 mod growth;
+#[path = "script/invariants.rs"]
+mod invariants;
 #[path = "script/isolation.rs"]
 mod isolation;
 #[path = "script/parsing.rs"]

@@ -27,7 +27,13 @@ pub(super) async fn check(arguments: CheckArguments) -> Result<Exit, Failure> {
     let text = read(path)?;
     let is_spec = path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("spec"));
     let format = if is_spec { Format::Spec } else { Format::of(&text) };
-    let is_default = format == Format::Sql && arguments.store.is_none() && !default_database::is_named(&text);
+    let is_unnamed = format == Format::Sql && arguments.store.is_none() && !default_database::is_named(&text);
+    let store = if is_unnamed && arguments.engine_source.is_command_line {
+        default_database::only_server(&engines)?
+    } else {
+        arguments.store
+    };
+    let is_default = is_unnamed && store.is_none();
     let fail = |error: script::Failure| {
         let advice = default_database::after_failure(&error, &engines).filter(|_| is_default);
         let mut failure = failure(error, path, &engines);
@@ -36,8 +42,8 @@ pub(super) async fn check(arguments: CheckArguments) -> Result<Exit, Failure> {
     };
     let script = match format {
         // Only the file's name says that it is a spec.
-        Format::Spec if Format::of(&text) != format => Script::parse_stored(&text, format, arguments.store),
-        Format::Spec | Format::Sql => Script::parse_file(&text, arguments.store, |name| include(path, name)),
+        Format::Spec if Format::of(&text) != format => Script::parse_stored(&text, format, store),
+        Format::Spec | Format::Sql => Script::parse_file(&text, store, |name| include(path, name)),
     };
     let script = script.map_err(|error| fail(error.into()))?;
     if let Some(journal) = &arguments.journal {

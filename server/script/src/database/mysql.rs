@@ -3,6 +3,7 @@
 mod connection;
 mod named_locks;
 mod snapshot;
+mod stored_code;
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -10,9 +11,12 @@ use std::str::FromStr;
 pub use connection::{Connection, Effect};
 pub use snapshot::Snapshot;
 use sqlx::mysql::MySqlConnectOptions;
+pub use stored_code::needs_administrator;
 
 use super::{Waits, name, patiently};
 use crate::Failure;
+use crate::syntax::dumped_database::refuse_database;
+use crate::syntax::statement::Statement;
 
 /// Everything within one database, except events, which would outlive the sessions.
 const PRIVILEGES: &str = "select, insert, update, delete, create, drop, alter, index, references, trigger, \
@@ -48,7 +52,7 @@ pub struct Scratch {
 
 impl Scratch {
     /// The script gets a login of its own wherever possible, since one connection reaches every database of the server.
-    pub async fn create(url: &str, untrusted: bool, needs_admin: bool) -> Result<Self, Failure> {
+    pub async fn create(url: &str, untrusted: bool) -> Result<Self, Failure> {
         let admin_options = MySqlConnectOptions::from_str(url)
             .map_err(|error| Failure::Engine(format!("The URL of MySQL cannot be read: {error}.")))?
             .pipes_as_concat(false);
@@ -70,13 +74,13 @@ impl Scratch {
             has_login: false,
             ids: BTreeMap::new(),
         };
-        match scratch.prepare(untrusted, needs_admin).await {
+        match scratch.prepare(untrusted).await {
             Ok(()) => Ok(scratch),
             Err(error) => scratch.remove().await.and(Err(error)),
         }
     }
 
-    async fn prepare(&mut self, untrusted: bool, needs_admin: bool) -> Result<(), Failure> {
+    async fn prepare(&mut self, untrusted: bool) -> Result<(), Failure> {
         let blind = |cause: String| Failure::Engine(format!("Lock waits cannot be seen: {cause}"));
         self.waits().await.map_err(|error| {
             blind(format!("the login needs PROCESS, and on MySQL SELECT on performance_schema. {error}"))
@@ -85,9 +89,6 @@ impl Scratch {
             && self.admin.query("select @@performance_schema").await?.concat() != ["1"]
         {
             return Err(blind("performance_schema is off.".into()));
-        }
-        if needs_admin && !untrusted {
-            return Ok(());
         }
         match self.add_login().await {
             Err(error) if untrusted => Err(Failure::Engine(format!(
@@ -112,6 +113,18 @@ impl Scratch {
         }
         self.options = self.options.clone().username(&name).password(&password);
         Ok(())
+    }
+
+    pub fn has_own_login(&self) -> bool {
+        self.options.get_username() == self.name
+    }
+
+    /// Refuses the first statement that names another database of the server. That is for the login of `--engine`,
+    /// which no privilege stops.
+    pub async fn confine(&mut self, statements: impl IntoIterator<Item = &Statement>) -> Result<(), Failure> {
+        let mut others = self.admin.query("show databases").await?.concat();
+        others.retain(|other| *other != self.name && other != "information_schema");
+        statements.into_iter().try_for_each(|statement| Ok(refuse_database(statement, &others)?))
     }
 
     pub async fn connect(&mut self, session: Option<usize>) -> Result<Connection, Failure> {

@@ -75,6 +75,8 @@ struct Lock {
 }
 
 pub struct Scratch {
+    /// Whether SQLite may take an unknown `"name"` for a string, as it does by default. That hides a misspelt column.
+    pub takes_quoted_strings: bool,
     folder: Folder,
     lock: Rc<Lock>,
     writes: Arc<Mutex<Writes>>,
@@ -93,6 +95,7 @@ impl Scratch {
             Failure::Engine(format!("The scratch folder {} cannot be created: {error}.", path.display()))
         })?;
         Ok(Self {
+            takes_quoted_strings: false,
             folder,
             lock: Rc::default(),
             writes: Arc::default(),
@@ -153,6 +156,7 @@ impl Scratch {
         ))?;
         connection.set_prepared_statement_cache_capacity(64);
         connection.set_db_config(DbConfig::SQLITE_DBCONFIG_DEFENSIVE, true)?;
+        connection.set_db_config(DbConfig::SQLITE_DBCONFIG_DQS_DML, self.takes_quoted_strings)?;
         for (limit, value) in
             LIMITS.into_iter().chain([(Limit::SQLITE_LIMIT_LENGTH, self.value_bytes_max as i32)])
         {

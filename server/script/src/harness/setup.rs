@@ -4,7 +4,7 @@ use super::{Harness, connected, creates_roles, execute, fault};
 use crate::database::catalog::Relation;
 use crate::database::snapshot::{Snapshot, Workload};
 use crate::database::words::Words;
-use crate::database::{Hints, Keep, Scratch, SqlError};
+use crate::database::{Connection, Hints, Keep, Scratch, SqlError, mysql};
 use crate::syntax::statement::{Kind, Statement};
 use crate::{Database, Failure};
 
@@ -14,8 +14,7 @@ const CLOCKS: &str = "now current_timestamp current_time current_date localtime 
 /// SQLite reads the clock where these have no argument.
 const BARE_CLOCKS: [&str; 3] = ["time()", "date()", "julianday()"];
 /// With one of these a run may change what a snapshot neither sees nor restores.
-const UNRESTORABLE: &str =
-    "dblink dblink_exec track_counts pg_stat_reset pg_stat_reset_single_table_counters";
+const UNRESTORABLE: &str = "track_counts pg_stat_reset pg_stat_reset_single_table_counters";
 /// Extensions that need a superuser and only observe the server.
 const MONITORS: &str =
     "pg_stat_statements pg_buffercache pgstattuple pg_prewarm pg_repack pgaudit adminpack amcheck";
@@ -104,6 +103,14 @@ impl<'a> Harness<'a> {
                 .filter(|_| opened.is_none())
             {
                 error = execute(&mut self.builder, self.options, &sql, hints).await?.error;
+            }
+            if let (Scratch::Mysql(scratch), Some(Connection::Mysql(builder)), Some(refusal)) =
+                (&mut self.scheduler.scratch, &mut self.builder, &error)
+                && !self.options.untrusted
+                && scratch.has_own_login()
+                && mysql::needs_administrator(statement, refusal)
+            {
+                error = scratch.run_as_administrator(statement, builder).await?.error;
             }
             // In a transaction, PostgreSQL would refuse all that follows.
             if let Some(error) = error.filter(|error| opened.is_some() || !is_harmless(statement, error)) {

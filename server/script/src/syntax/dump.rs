@@ -15,7 +15,7 @@ macro_rules! pattern {
             std::sync::LazyLock::new(|| regex::Regex::new($text).expect("the pattern is valid"));
     };
 }
-pub(super) use pattern;
+pub(crate) use pattern;
 
 // The markers of goose, sql-migrate, dbmate, node-pg-migrate, tern, MyBatis and Play.
 pattern!(
@@ -138,6 +138,7 @@ fn is_about_the_server(statement: &Statement, database: Database) -> bool {
         // pg_dump's empty search path would hide the tables from the INSERTs that follow it.
         Database::Postgres => {
             starts(&["create", "schema", "public"])
+                || is_user_mapping(statement)
                 || starts(&["comment", "on"])
                     && ["extension", "schema", "database"].iter().any(|kind| names(2, kind))
                 || statement.sql == "SELECT pg_catalog.set_config('search_path', '', false)"
@@ -150,6 +151,13 @@ fn is_about_the_server(statement: &Statement, database: Database) -> bool {
             starts(&["create", "table"]) && (names(2, "sqlite_") || names(2, "if") && names(5, "sqlite_"))
         }
     }
+}
+
+/// A user mapping has the login with which foreign tables reach another server.
+pub fn is_user_mapping(statement: &Statement) -> bool {
+    ["create", "alter", "drop"]
+        .iter()
+        .any(|verb| ["for", "if"].iter().any(|next| statement.starts_with(&[verb, "user", "mapping", next])))
 }
 
 /// Blanks the first `DEFINER = user` that comes before any body.

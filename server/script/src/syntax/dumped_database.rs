@@ -46,33 +46,45 @@ impl DumpedDatabase {
 
     /// Refuses a name such as `shop.orders`, which would reach the real database on the server.
     pub fn confine(&self, statement: &Statement) -> Result<(), ScriptError> {
-        const BEFORE_OBJECT: &str = "from join straight_join into update ignore insert replace table tables truncate \
-            exists references view trigger procedure function event call like";
-        let Some(name) = &self.0 else { return Ok(()) };
-        let tokens = executed_tokens(statement);
-        let qualifies = |index: usize| {
-            let is_dot = |offset: usize| tokens.get(index + offset).is_some_and(|token| token.is("."));
-            if tokens[index].text != *name || !tokens[index].is_name() || !is_dot(1) {
-                return false;
-            }
-            // A table may have its database's name, and then `shop.id` is a column.
-            let before = tokens[..index].iter().rfind(|token| !token.is("("));
-            let is_object =
-                before.is_some_and(|word| BEFORE_OBJECT.split_whitespace().any(|one| word.is(one)));
-            is_object || is_dot(3) || tokens.get(index + 3).is_some_and(|token| token.is("("))
-        };
-        if (0..tokens.len()).any(qualifies) {
-            let name = clip(name);
-            return Err(statement.place.error(format!(
-                "this names the database {name}, but a script runs in a scratch database; remove \"{name}.\""
-            )));
-        }
-        Ok(())
+        refuse_database(statement, self.0.as_slice())
     }
 }
 
+/// Fails if a statement enters one of these databases, or names it or an object in it.
+pub fn refuse_database(statement: &Statement, names: &[String]) -> Result<(), ScriptError> {
+    const BEFORE_OBJECT: &str = "from join straight_join into update ignore insert replace table tables truncate \
+        exists references view trigger procedure function event call like";
+    if names.is_empty() {
+        return Ok(());
+    }
+    let tokens = executed_tokens(statement);
+    let is_at = |index: usize, word: &str| tokens.get(index).is_some_and(|token| token.is(word));
+    let is_database = |index: usize| {
+        let mut before = tokens[..index].iter().rev().filter(|token| !token.is("("));
+        if !is_at(index + 1, ".") {
+            let verb = before.find(|token| !token.is_any(&["if", "not", "exists"]));
+            return verb.is_some_and(|verb| verb.is_any(&["use", "database", "schema"]));
+        }
+        // A table may have a database's name, and then `shop.id` is a column.
+        let is_object =
+            before.next().is_some_and(|word| BEFORE_OBJECT.split_whitespace().any(|one| word.is(one)));
+        let has_no_such_table = !(0..tokens.len())
+            .any(|other| tokens[other].text == tokens[index].text && !is_at(other + 1, "."));
+        is_object || has_no_such_table || is_at(index + 3, ".") || is_at(index + 3, "(")
+    };
+    let is_named =
+        |token: &Token| token.is_name() && names.iter().any(|name| name.eq_ignore_ascii_case(&token.text));
+    let Some(index) = (0..tokens.len()).find(|index| is_named(&tokens[*index]) && is_database(*index)) else {
+        return Ok(());
+    };
+    let name = clip(&tokens[index].text);
+    Err(statement.place.error(format!(
+        "this names the database {name}, but a script runs in a scratch database; remove \"{name}.\""
+    )))
+}
+
 /// The tokens of a statement, with the contents of its executable comments in their places.
-fn executed_tokens(statement: &Statement) -> Vec<Token> {
+pub fn executed_tokens(statement: &Statement) -> Vec<Token> {
     let origin = statement.tokens[0].range.start;
     let expand = |token: &Token| {
         if token.class != Class::Executable {

@@ -145,6 +145,7 @@ impl Adapter<'_> {
         if server.origin == Origin::Scratch {
             // Large objects have a transaction of their own, which would commit a part of the dump.
             let is_skipped = starts(&["create", "database"])
+                || dump::is_user_mapping(&statement)
                 || matches!(statement.kind, Kind::Begin | Kind::Commit)
                 || starts(&["set"]) && is_foreign_setting(&statement, server);
             return is_skipped.then(String::new);

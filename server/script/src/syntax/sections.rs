@@ -8,10 +8,11 @@ use super::directives::{self, split};
 use super::dump::{self, Adapted};
 use super::dumped_database::DumpedDatabase;
 use super::includes;
+use super::numbers::returns_number;
 use super::program::{self, Assignment, Program};
 use super::statement::{self, Kind, Statement};
 use super::tokens::{Class, Token, check_pasted, tokenize_script, with_plain_spaces};
-use super::{ExternalTable, Format, Invariant, Parts, Session, Source};
+use super::{COMPARE_NUMBER, ExternalTable, Format, Invariant, Parts, Session, Source};
 use crate::failure::{Place, clip};
 use crate::limits::{BRANCHES_MAX, RETRIES_MAX, SESSIONS_MAX};
 use crate::value::Value;
@@ -28,8 +29,8 @@ pub(super) fn parse(text: String, chosen: Option<Database>, source: Source) -> R
     }
     let prepared = with_plain_spaces(&prepared, Place::START, database)
         .map_err(|error| includes::locate(&files, error))?;
-    let mut parser =
-        Parser { text: &prepared, parts: Parts::new(Format::Sql, database), ..Parser::default() };
+    let parts = Parts { is_stored: source == Source::Stored, ..Parts::new(Format::Sql, database) };
+    let mut parser = Parser { text: &prepared, parts, ..Parser::default() };
     let tokens = tokenize_script(&prepared, database)
         .and_then(|tokens| includes::splice(&prepared, tokens, &files, source.included_bytes_max()));
     tokens
@@ -106,6 +107,12 @@ impl Parser<'_> {
                 }
                 "invariant" => {
                     let invariant = invariant(head.place, argument, self.statements(body)?)?;
+                    if !self.parts.is_stored && returns_number(&invariant.query, self.parts.database) {
+                        return Err(invariant.query.place.error(format!(
+                            "the invariant {:?} must return one boolean, but it returns a number; {COMPARE_NUMBER}",
+                            clip(&invariant.name)
+                        )));
+                    }
                     self.parts.invariants.push(invariant);
                 }
                 _ => {

@@ -111,7 +111,7 @@ fn last_line(text: &str) -> &str {
     text.rsplit('\n').next().unwrap_or_default()
 }
 
-fn dialect(database: Database) -> &'static dyn Dialect {
+pub fn dialect(database: Database) -> &'static dyn Dialect {
     match database {
         Database::Sqlite => &SQLiteDialect {},
         Database::Postgres => &PostgreSqlDialect {},

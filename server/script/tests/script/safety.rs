@@ -78,6 +78,43 @@ async fn an_untrusted_script_has_no_privileges() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
+async fn no_word_gives_a_script_the_administrators_login_on_mysql() {
+    let text = "-- @setup\ncreate table t (triggered_at int);\n-- @session a\nselect user from mysql.user;";
+    let error = fault(text, Database::Mysql, &options()).await;
+    assert!(error.message.contains("denied"), "{error}");
+}
+
+/// The foreign server is the tests' own, and the table is its catalog of databases.
+#[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
+async fn a_foreign_table_and_dblink_reach_no_server() {
+    let url = options().postgres.unwrap().parse::<sqlx::postgres::PgConnectOptions>().unwrap();
+    let dump = format!(
+        "-- @setup\ncreate extension postgres_fdw; create extension dblink; create table t (n int);
+        create server live foreign data wrapper postgres_fdw options (host '{}', port '{}', dbname 'postgres');
+        CREATE USER MAPPING FOR public SERVER live OPTIONS (\"user\" '{}');
+        create foreign table remote (datname name) server live options (schema_name 'pg_catalog', table_name 'pg_database');",
+        url.get_host(),
+        url.get_port(),
+        url.get_username()
+    );
+    let script = |setup: &str| format!("{dump}\n{setup}\n-- @session a x2\ninsert into t values (1);");
+    assert_eq!(check(&script(""), Database::Postgres).await.verdict, Verdict::Holds);
+    for (setup, cause) in [
+        ("select from remote;", "replace it with a plain table"),
+        (
+            "do $$ begin create user mapping for public server live; end $$;",
+            "foreign tables reach another server",
+        ),
+        ("select dblink_exec('live', 'select');", "through dblink"),
+    ] {
+        let error = fault(&script(setup), Database::Postgres, &options()).await;
+        assert!(error.message.contains(cause), "{error}");
+    }
+}
+
+#[tokio::test]
 async fn a_dump_cannot_switch_to_a_real_database() {
     let error = fault("-- @setup\nuse shop;\n-- @session a\nselect 1", Database::Mysql, &options()).await;
     assert!(error.line == 2 && error.message.contains("scratch database"), "{error}");

@@ -2,8 +2,9 @@
 
 use std::path::PathBuf;
 
-use clap::Args;
 use clap::builder::RangedU64ValueParser;
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Args, Command, FromArgMatches};
 use engine::script::limits::RUNS_DEFAULT;
 use engine::script::{Database, SearchOptions};
 
@@ -19,7 +20,8 @@ Exit code: 0 holds, 1 broken, 2 the script or the command line is wrong, 3 undec
 pub struct CheckArguments {
     /// The script or isolationtester spec, or - for stdin.
     pub script: PathBuf,
-    /// The database to run on: sqlite, postgres or mysql. By default, the script's @database.
+    /// The database to run on: sqlite, postgres or mysql. By default, the script's @database, or else the server that
+    /// --engine names, or else sqlite.
     #[arg(long, value_name = "NAME")]
     pub store: Option<Database>,
     /// The report as JSON.
@@ -52,7 +54,37 @@ pub struct CheckArguments {
     /// The limit of a statement.
     #[command(flatten)]
     pub limit: StatementArguments,
+    /// Comes before `engines`, because clap forgets a value's source when it takes the value.
+    #[command(flatten)]
+    pub engine_source: EngineSource,
     /// The engines.
     #[command(flatten)]
     pub engines: EngineArguments,
+}
+
+/// Where `--engine` came from. It adds no flag.
+#[derive(Debug)]
+pub struct EngineSource {
+    /// False if the engines are those of the environment variable, which may be meant for another command.
+    pub is_command_line: bool,
+}
+
+impl FromArgMatches for EngineSource {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        Ok(Self { is_command_line: matches.value_source("engine") == Some(ValueSource::CommandLine) })
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        Self::from_arg_matches(matches).map(|source| *self = source)
+    }
+}
+
+impl Args for EngineSource {
+    fn augment_args(command: Command) -> Command {
+        command
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        command
+    }
 }

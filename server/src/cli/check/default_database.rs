@@ -1,7 +1,8 @@
-//! Tells a user who may have meant a database server that a script without `@database` runs on SQLite.
+//! Chooses the database of a script without `@database`, and tells a user who may have meant a server if it is SQLite.
 
 use engine::script::{Database, Failure};
 
+use crate::cli::exit;
 use crate::support::engines::Engines;
 
 /// Whether a script has an `@database` line.
@@ -13,11 +14,26 @@ pub(super) fn is_named(text: &str) -> bool {
         .any(|word| word.eq_ignore_ascii_case("@database"))
 }
 
+fn servers(engines: &Engines) -> Vec<Database> {
+    let given = [(Database::Postgres, &engines.postgres), (Database::Mysql, &engines.mysql)];
+    given.into_iter().filter(|(_, url)| url.is_some()).map(|(server, _)| server).collect()
+}
+
+/// The one database server among the engines, if there is any.
+pub(super) fn only_server(engines: &Engines) -> Result<Option<Database>, exit::Failure> {
+    match servers(engines)[..] {
+        [] => Ok(None),
+        [only] => Ok(Some(only)),
+        _ => Err(exit::Failure::usage(
+            "--engine names PostgreSQL and MySQL, and the script names no database. Start it with \
+             `-- @database postgres` or `-- @database mysql`, or add --store.",
+        )),
+    }
+}
+
 /// The notice for a report; none if no server was given.
 pub(super) fn notice(engines: &Engines) -> Option<String> {
-    let given = [(Database::Postgres, &engines.postgres), (Database::Mysql, &engines.mysql)];
-    let servers: Vec<Database> =
-        given.into_iter().filter(|(_, url)| url.is_some()).map(|(server, _)| server).collect();
+    let servers = servers(engines);
     (!servers.is_empty()).then(|| sentence(&servers))
 }
 

@@ -44,6 +44,8 @@ const SERVER_FUNCTIONS: [&str; 10] = [
     "pg_stat_statements_reset",
 ];
 const FILE_FUNCTIONS: [&str; 4] = ["lo_export", "pg_file_write", "pg_file_rename", "pg_file_unlink"];
+const DBLINK_FUNCTIONS: [&str; 5] =
+    ["dblink", "dblink_connect", "dblink_connect_u", "dblink_exec", "dblink_open"];
 const SIGNAL_FUNCTIONS: [&str; 2] = ["pg_terminate_backend", "pg_cancel_backend"];
 /// The catalogs that all databases of a server share.
 const SHARED_CATALOGS: [&str; 11] = [
@@ -248,6 +250,8 @@ impl Code<'_> {
                 reach.effects.push(Effect::Lasting("acts on the whole server"));
             } else if FILE_FUNCTIONS.contains(&name) {
                 reach.effects.push(Effect::Lasting("writes a file on the server"));
+            } else if DBLINK_FUNCTIONS.contains(&name) {
+                reach.effects.push(Effect::Lasting("reaches another database through dblink"));
             } else if SIGNAL_FUNCTIONS.contains(&name) && !is_about_itself {
                 reach.effects.push(Effect::SignalsBackend);
             } else {
@@ -304,6 +308,7 @@ impl Code<'_> {
             ("alter", "system") => lasting("changes the server's configuration"),
             ("create" | "alter" | "drop", "tablespace") => lasting("changes a tablespace"),
             ("create" | "alter" | "drop", "subscription") => lasting("changes a subscription"),
+            ("create", "user") if is_mapping => lasting("lets foreign tables reach another server"),
             ("create", _) if is_role => self.skip(2).create_role(context),
             ("alter", _) if is_role && self.is(3, &["rename"]) => lasting("renames a role"),
             ("alter", _) if is_role => vec![Effect::ChangesRole(self.name(2))],
@@ -483,6 +488,8 @@ mod tests {
             "do $a$ begin execute format('copy t to %L', path); end $a$",
             "do $$ begin execute 'create role tenant_' || n; end $$",
             "select 'open; drop database shop",
+            "do $$ begin create user mapping if not exists for a server s; end $$",
+            "select public.dblink_exec('host=db', 'delete from t')",
         ] {
             assert!(matches!(effects(sql)[..], [Effect::Lasting(_)]), "{sql}: {:?}", effects(sql));
         }
@@ -495,7 +502,7 @@ mod tests {
             "alter table t alter role set default 'a', drop role",
             "grant select on database to a",
             "comment on column role.name is 'drop role a'",
-            "create user mapping for a server s",
+            "create foreign table t (n int) server s",
             "copy t from stdin;",
             "copy (select a from t) to stdout",
             "select datname from pg_database",
