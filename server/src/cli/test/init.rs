@@ -10,6 +10,7 @@ mod compose;
 mod container;
 mod debezium;
 mod dockerfile;
+mod downloads;
 mod env;
 mod files;
 pub(super) mod hosts;
@@ -51,12 +52,13 @@ use crate::cli::{is_stdin, sanitize, say, shown, warn};
 
 const TEMPLATE: &str = include_str!("init/template.toml");
 const COPIES: &str = "\n# copies = 2";
-const EXAMPLE_BUILD: &str = "# build = \"make\"                       # runs once, before everything else";
+const EXAMPLE_BUILD: &str =
+    "# build = \"make\"                       # runs once, before everything else; only it may download";
 const EXAMPLE_ENV: &str = "# env.DB_URL = \"{{database_url}}\"";
 const EXAMPLE_COLLECTOR: &str = "# ignore_connections = [\"localhost:4318\"]";
 const MIGRATION_WARNING: &str = "\
-# This migration is a guess, so it is commented out. If the test says that connections are only watched, check it
-# first: one that has the address in a file of its own would then change the database that you develop with.";
+# This migration is a guess, so it is commented out. If you need --no-guard, check it first: one that has the
+# address in a file of its own would then change the database that you develop with.";
 
 /// Never overwrites a file. `-` is stdout.
 pub(super) fn init(path: &Path, arguments: &TestArguments) -> Result<Exit, Failure> {
@@ -76,7 +78,7 @@ pub(super) fn init(path: &Path, arguments: &TestArguments) -> Result<Exit, Failu
     };
     let compose =
         compose.or_else(|| Some(Compose { root: project.as_ref()?.folder.clone(), files: Vec::new() }));
-    let is_guarded = !arguments.no_guard && service::can_guard();
+    let is_guarded = service::guard_obstacle().is_none();
     let system = compose.as_ref().map(|compose| system::plan(compose, &folder, is_guarded)).transpose();
     let system = system.map_err(|Problem(place, message)| {
         let place = place.shown(&std::env::current_dir().unwrap_or_default());
@@ -189,11 +191,9 @@ fn text(name: &str, folder: &Path, project: Option<&Project>) -> String {
         || "./start-my-service --port {{port}}".to_owned(),
         |project| project.in_folder(&start_command(project)),
     );
+    let build = project.and_then(build_command);
     let build =
-        match project.filter(|project| Package::of(&project.folder).needs_build(&start_command(project))) {
-            Some(project) => format!("build = {}", render::string(&project.in_folder("npm run build"))),
-            None => EXAMPLE_BUILD.to_owned(),
-        };
+        build.map_or(EXAMPLE_BUILD.to_owned(), |command| format!("build = {}", render::string(&command)));
     let migrate = match project.and_then(Project::migrate_command) {
         Some(command) => format!("{MIGRATION_WARNING}\n# command = \"{command}\""),
         None => match &sql_migrations(project)[..] {
@@ -221,6 +221,15 @@ fn text(name: &str, folder: &Path, project: Option<&Project>) -> String {
 /// The command that starts the service, from the project's folder.
 fn start_command(project: &Project) -> String {
     without_watcher(project.start, &Package::of(&project.folder))
+}
+
+/// The command that prepares the service, and the worker and the migration that stand in comments.
+fn build_command(project: &Project) -> Option<String> {
+    let package = Package::of(&project.folder);
+    let worker = Worker::of(&project.folder).map(|worker| without_watcher(&worker.command, &package));
+    let commands =
+        Vec::from_iter([start_command(project)].into_iter().chain(worker).chain(project.migrate_command()));
+    Some(project.in_folder(&commands::build_for(commands.iter(), &package)?))
 }
 
 fn sql_migrations(project: Option<&Project>) -> Vec<tables::Sql> {

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use super::container::Container;
+use super::downloads;
 use super::files::{self, in_folder, pattern, quoted, relative};
 use super::package::Package;
 use super::programs::{Program, Toolchain, go_build, project_in};
@@ -104,13 +105,24 @@ fn script(program: &Program<'_>, serves_http: bool, from: &Path) -> Commands {
         }
         (_, Some(project)) => Some(without_watcher(&project.start_command(), &package)),
     };
-    let needs_build = start.iter().chain(&migrate).any(|command| package.needs_build(command));
+    let build = build_for(start.iter().chain(&migrate), &package);
     let here = |command: String| in_folder(from, folder, &command);
-    Commands {
-        build: needs_build.then(|| here("npm run build".into())),
-        migrate: migrate.map(here),
-        start: start.map(here),
+    Commands { build: build.map(here), migrate: migrate.map(here), start: start.map(here) }
+}
+
+/// The command that downloads and builds what these commands of a package need.
+pub(super) fn build_for<'a>(commands: impl Iterator<Item = &'a String>, package: &Package) -> Option<String> {
+    let (mut steps, mut needs_build) = (Vec::new(), false);
+    for command in commands {
+        needs_build |= package.needs_build(command);
+        for download in downloads::of(command, package) {
+            if !steps.contains(&download) {
+                steps.push(download);
+            }
+        }
     }
+    steps.extend(needs_build.then(|| "npm run build".to_owned()));
+    (!steps.is_empty()).then(|| steps.join(" && "))
 }
 
 /// The command of a container, without a reloader and on the test's port.

@@ -90,10 +90,12 @@ impl Compose {
         let Some(first) = self.files.first() else { return Ok(Vec::new()) };
         let folder = files::parent(first);
         let mut variables = Env::from([("PWD".into(), folder.to_string_lossy().into_owned())]);
-        for folder in [&self.root, folder] {
-            variables.extend(env::read(&folder.join(".env"), &variables));
+        let env_files = vec![self.root.join(".env"), folder.join(".env")];
+        for file in &env_files {
+            variables.extend(env::read(file, &variables));
         }
-        let mut reader = Reader { variables, containers: Vec::new(), reads: 0, text_bytes: Cell::new(0) };
+        let mut reader =
+            Reader { variables, env_files, containers: Vec::new(), reads: 0, text_bytes: Cell::new(0) };
         for file in &self.files {
             reader.file(Source { file, folder, level: 0 })?;
         }
@@ -104,6 +106,7 @@ impl Compose {
         reader.containers.iter_mut().try_for_each(read_dockerfile)?;
         let chosen = reader.variables.get("COMPOSE_PROFILES").map_or("", String::as_str);
         for container in &mut reader.containers {
+            container.env_files.extend(reader.env_files.iter().cloned());
             let is_chosen = |name: &str| name == "*" || container.profiles.iter().any(|own| own == name);
             container.is_off =
                 !container.profiles.is_empty() && !chosen.split(',').map(str::trim).any(is_chosen);
@@ -133,6 +136,8 @@ impl Source<'_> {
 
 struct Reader {
     variables: Env,
+    /// The files that `variables` have come from.
+    env_files: Vec<PathBuf>,
     containers: Vec<Container>,
     reads: usize,
     /// The size of the values that were read so far.
@@ -197,6 +202,9 @@ impl Reader {
         let outer = self.variables.clone();
         for file in env_files.iter().take(READS_MAX) {
             let own = env::read(file, &self.variables);
+            if !self.env_files.contains(file) && self.env_files.len() < READS_MAX {
+                self.env_files.push(file.clone());
+            }
             self.variables.extend(own.into_iter().filter(|(name, _)| !outer.contains_key(name)));
         }
         for file in &paths {
@@ -306,6 +314,7 @@ impl Reader {
         {
             let path = files::join(source.folder, name);
             container.env_of_files.extend(env::read(&path, &self.variables));
+            container.env_files.push(path.clone());
             container.missing_files.extend(env::file_or_example(&path).is_none().then_some(path));
         }
         self.apply_pairs(&mut container.env, source, node.get("environment"))?;

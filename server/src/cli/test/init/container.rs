@@ -66,6 +66,8 @@ pub(super) struct Container {
     pub workdir: Option<String>,
     pub env: Env,
     pub env_of_files: Env,
+    /// The `.env` files from which its variables may have their values.
+    pub env_files: Vec<PathBuf>,
     /// Those of `env_file` that do not exist.
     pub missing_files: Vec<PathBuf>,
     /// Each file or folder of the project with its place in the container.

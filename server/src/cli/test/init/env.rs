@@ -1,7 +1,7 @@
 //! Reads `.env` files, and fills `${NAME:-default}`.
 //!
-//! A test file is committed, so nothing comes from our own environment, and a secret of a `.env` file is replaced as it
-//! is read.
+//! A test file is committed, so nothing comes from our own environment. Of a `.env` that is no example, only booleans
+//! and addresses get past [`read`]. An address that becomes no placeholder is hidden later: see [`hide_addresses`].
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -12,6 +12,10 @@ pub(super) type Env = BTreeMap<String, String>;
 
 /// Long enough for a key that signs tokens.
 pub(super) const NO_SECRET: &str = "not-the-real-secret-0123456789abcdef";
+/// Followed by a variable's name, this stands in for its value.
+const NOT_COPIED: &str = "NOT_COPIED_";
+/// An address that is shorter than this, such as a port, may be a part of any other value.
+const TELLING_BYTES_MIN: usize = 6;
 /// What may follow the name of a `.env` file that is committed as an example.
 const EXAMPLE_ENDINGS: [&str; 4] = [".example", ".sample", ".dist", ".template"];
 const NESTING_MAX: usize = 8;
@@ -30,7 +34,7 @@ pub(super) fn read(path: &Path, known: &Env) -> Env {
     let assignment = pattern!(
         r#"(?m)^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*(?:=|: )[ \t]*(?:'([^']*)'|"((?:[^"\\]|\\[\s\S])*)"|(.*))"#
     );
-    let is_example = EXAMPLE_ENDINGS.iter().any(|ending| files::name(&found).ends_with(ending));
+    let is_example = is_example(&found);
     let mut env = Env::new();
     for parts in assignment.captures_iter(&files::read(&found)) {
         let filled = |text: &str| fill(text, &|name| env.get(name).or(known.get(name)).cloned());
@@ -44,19 +48,81 @@ pub(super) fn read(path: &Path, known: &Env) -> Env {
     env
 }
 
+fn is_example(file: &Path) -> bool {
+    EXAMPLE_ENDINGS.iter().any(|ending| files::name(file).ends_with(ending))
+}
+
+fn is_boolean(value: &str) -> bool {
+    pattern!(r"(?i)^(|true|false|yes|no|on|off|0|1)$").is_match(value)
+}
+
+/// Whether a value stands for one of a `.env`, or was made from one.
+pub(super) fn is_hidden(value: &str) -> bool {
+    value.contains(NOT_COPIED)
+}
+
+/// What the plan may know of a value.
 fn without_secret(name: &str, value: &str) -> String {
     let secret =
         pattern!(r"(?i)SECRET|PASSWORD|PRIVATE|WEBHOOK|(PASS|PWD|TOKEN|KEY|KEY_ID|SALT|CREDENTIALS|AUTH)$");
-    let is_setting = pattern!(r"(?i)^(|true|false|\d{1,5}[a-z]?)$").is_match(value);
-    if secret.is_match(name) && !is_setting && !pattern!(r"(?i)(ROUTING|PARTITION)_KEY$").is_match(name) {
-        return NO_SECRET.into();
+    if is_boolean(value) {
+        value.to_owned()
+    } else if secret.is_match(name) && !pattern!(r"(?i)(ROUTING|PARTITION)_KEY$").is_match(name) {
+        NO_SECRET.into()
+    } else {
+        address_in(name, value).unwrap_or_else(|| format!("{NOT_COPIED}{name}"))
     }
-    let value = pattern!(r"://[^/\s]*@").replace_all(value, format!("://user:{NO_SECRET}@"));
-    let parameter = pattern!(r"(?i)(password|secret|token|key)=[^&;\s]+");
-    parameter.replace_all(&value, format!("${{1}}={NO_SECRET}")).into_owned()
 }
 
-/// Fills variables by the rules of Compose. One that has neither a value nor a default stays as `${NAME}`.
+/// The value without its logins and tokens, if it shows where a server or a part of the project is.
+fn address_in(name: &str, value: &str) -> Option<String> {
+    if let Some(url) = pattern!(r"^([\w+:.-]+://)(\S*@)?([^/?\s]*)([^?\s]*)(\?\S*)?$").captures(value) {
+        let is_postgres = url[1].contains("postgres");
+        let is_plain =
+            |part: &str| is_postgres || pattern!(r"^(|v?\d{1,2}|\d{12}|[a-z_.-]{1,24})$").is_match(part);
+        let path =
+            Vec::from_iter(url[4].split('/').map(|part| if is_plain(part) { part } else { NO_SECRET }));
+        let login = if url.get(2).is_some() { format!("user:{NO_SECRET}@") } else { String::new() };
+        let query = url.get(5).filter(|_| is_postgres).map_or("", |query| query.as_str());
+        return Some(format!("{}{login}{}{}{}", &url[1], &url[3], path.join("/"), without_passwords(query)));
+    }
+    let is_named = |ending: &regex::Regex, form: &regex::Regex| ending.is_match(name) && form.is_match(value);
+    let is_address =
+        is_named(
+            pattern!(
+                r"(?i)(HOSTS?|HOSTNAME|SERVERS?|ADDRS?|ADDRESS(ES)?|BROKERS?|URL|ENDPOINT|LISTEN|BIND|PORT)$"
+            ),
+            pattern!(r#"^[\w.:, "\[\]-]+$"#),
+        ) || is_named(
+            pattern!(r"(?i)(^|_)(DB|DATABASES?|DBNAME|(DB|DATABASE)_NAME)$|^PGDATABASE$|^COMPOSE_PROFILES$"),
+            pattern!(r"^[\w.,*-]+$"),
+        ) || is_named(pattern!(r"(?i)(DIR|PATH|FOLDER|CONTEXT|FILE)$"), pattern!(r"^\.\.?(/[\w./-]*)?$"));
+    let is_connection_string = pattern!(r"(?i)\bhost=").is_match(value);
+    (is_address || is_connection_string).then(|| without_passwords(value))
+}
+
+fn without_passwords(text: &str) -> String {
+    let parameter = pattern!(r"(?i)(password|pwd|secret|token|key)=('[^']*'|[^&;\s]+)");
+    parameter.replace_all(text, format!("${{1}}={NO_SECRET}")).into_owned()
+}
+
+/// Hides the values of `env` that have an address of one of these `.env` files, unless the `committed` text has them.
+pub(super) fn hide_addresses(env: &mut Env, env_files: &[PathBuf], committed: &str) {
+    let private = env_files.iter().filter(|file| file.is_file() && !is_example(file));
+    let values = private.flat_map(|file| read(file, &Env::new()).into_values());
+    let addresses = Vec::from_iter(values.filter(|value| !is_boolean(value) && value != NO_SECRET));
+    for (name, value) in env {
+        let is_in_value = |address: &String| {
+            address == value || address.len() >= TELLING_BYTES_MIN && value.contains(address.as_str())
+        };
+        if addresses.iter().any(is_in_value) && !committed.contains(value.as_str()) {
+            *value = format!("{NOT_COPIED}{name}");
+        }
+    }
+}
+
+/// Fills variables by the rules of Compose. One that has neither a value nor a default stays as `${NAME}`, and one
+/// with a hidden value gets its default.
 pub(super) fn fill(text: &str, lookup: &dyn Fn(&str) -> Option<String>) -> String {
     fill_nested(text, lookup, NESTING_MAX)
 }
@@ -80,6 +146,7 @@ fn fill_nested(text: &str, lookup: &dyn Fn(&str) -> Option<String>, levels: usiz
             (Some(("+", other)), Some(_)) | (Some(("-", other)), None) => {
                 fill_nested(other, lookup, levels - 1)
             }
+            (Some(("-", other)), Some(value)) if is_hidden(&value) => fill_nested(other, lookup, levels - 1),
             (Some(("+", _)), None) => String::new(),
             (_, value) => value.unwrap_or_else(|| format!("${{{name}}}")),
         };

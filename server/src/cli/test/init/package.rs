@@ -51,6 +51,12 @@ impl Package {
         command
     }
 
+    /// Whether `npx` finds this tool among the project's packages, once they are installed.
+    pub fn has_tool(&self, name: &str) -> bool {
+        ["dependencies", "devDependencies"].iter().any(|list| self.manifest[list][name].is_string())
+            || self.folder.ancestors().any(|folder| folder.join("node_modules/.bin").join(name).exists())
+    }
+
     /// Whether a command may run what the script `build` writes.
     pub fn needs_build(&self, command: &str) -> bool {
         let output = pattern!(r"\b(dist|build|lib|out)/|\bdist$|\bnext start");

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::addresses::{Names, Network, Wiring};
-use super::env::Env;
+use super::env::{self, Env};
 use super::files::{self, pattern};
 use super::package::Package;
 use super::programs::{self, Program, Toolchain};
@@ -62,7 +62,7 @@ pub(super) fn plan(
 ) -> Process {
     let Wiring { env: addresses, mut notes, .. } = wiring;
     let settings = program.settings();
-    let mut env = program.env.clone();
+    let mut env = program.public_env();
     let folder = match program.module.toolchain {
         Toolchain::Maven | Toolchain::Gradle => from,
         Toolchain::Go => program.module.go_root(),
@@ -93,13 +93,16 @@ pub(super) fn plan(
         );
         "./start-my-service".into()
     });
+    if env::is_hidden(&command) {
+        notes.push("Its command has a value of your .env, which is not copied; fill it in.".into());
+    }
     let package = Package::of(&program.module.folder);
     if watchers::is_watcher(&package.expand(command.rsplit("&& ").next().unwrap_or_default())) {
         notes.push("Its command watches files; change it to one that only runs the program.".into());
     }
     notes.extend(package.install_note(from).filter(|_| program.module.toolchain == Toolchain::Other));
     let broker = brokers::client(&program.manifests, &program.code).map(|(_, broker)| broker);
-    // Only a test that names SQS gives its processes dummy keys, and an endpoint without TLS.
+    // Only a test that names SQS gives its processes an endpoint without TLS.
     if broker.is_some_and(|broker| broker.placeholder == "sqs_url")
         && !env.values().any(|value| value.contains("{{sqs_url}}"))
     {

@@ -46,6 +46,8 @@ pub(super) struct Program<'a> {
     pub manifests: String,
     /// The variables that it is given.
     pub env: Env,
+    /// The `.env` files from which `env` may have its values.
+    env_files: Vec<PathBuf>,
     /// What its configuration and its code assume, under the names of the variables that would change it.
     pub defaults: Env,
 }
@@ -72,6 +74,9 @@ impl<'a> Program<'a> {
         let names = JAVA_BUILDS.map(|(name, _)| name).into_iter().chain(OTHER_MANIFESTS);
         let manifests =
             above.flat_map(|folder| names.clone().map(|name| unsupported::dependencies(&folder.join(name))));
+        let folders = home.ancestors().take_while(|folder| folder.starts_with(root));
+        let own_file =
+            folders.map(|folder| folder.join(".env")).find(|path| env::file_or_example(path).is_some());
         let env = match container {
             // Java takes `server.port` too, but the shell does not pass such a name on.
             Some(container) if is_java => container
@@ -83,21 +88,13 @@ impl<'a> Program<'a> {
                 .collect(),
             Some(container) => container.variables(),
             None if is_java => Env::new(),
-            None => {
-                let mut paths = home
-                    .ancestors()
-                    .take_while(|folder| folder.starts_with(root))
-                    .map(|folder| folder.join(".env"));
-                paths
-                    .find(|path| env::file_or_example(path).is_some())
-                    .map(|path| env::read(&path, &Env::new()))
-                    .unwrap_or_default()
-            }
+            None => own_file.as_ref().map(|path| env::read(path, &Env::new())).unwrap_or_default(),
         };
         Self {
             name: container.map_or_else(|| module.full_name(root), |container| container.name.clone()),
             defaults: if is_java { spring::settings(&module.folder, &env) } else { defaults_in(&code) },
             manifests: manifests.collect(),
+            env_files: container.map_or_else(|| Vec::from_iter(own_file), |own| own.env_files.clone()),
             container,
             module,
             home,
@@ -116,6 +113,14 @@ impl<'a> Program<'a> {
 
     pub fn settings(&self) -> Env {
         self.defaults.clone().into_iter().chain(self.env.clone()).collect()
+    }
+
+    /// Its variables, as far as a test file may have them.
+    pub fn public_env(&self) -> Env {
+        let mut env = self.env.clone();
+        let compose = self.container.map(|container| files::read(&container.place.file)).unwrap_or_default();
+        env::hide_addresses(&mut env, &self.env_files, &compose);
+        env
     }
 
     /// Why a test does not need it.

@@ -228,6 +228,7 @@ impl<'a> Planner<'a> {
         for database in all.iter().take(DATABASES_MAX) {
             let is_telling = all.iter().filter(|other| other.name == database.name).count() == 1
                 && env::unset_in(&database.name).is_none()
+                && !env::is_hidden(&database.name)
                 && (database.name != "postgres" || all.len() == 1);
             let name = plain_name(if is_telling { &database.name } else { &database.server }, "_");
             let name = free_name(name, "_", "db", &mut taken);
@@ -349,8 +350,9 @@ impl<'a> Planner<'a> {
         store.is_doubtful = wiring.databases.is_empty();
         let mut command = command.clone();
         if only_migrates {
-            let env =
-                program.env.iter().filter(|(name, _)| !wiring.env.contains_key(*name)).chain(&wiring.env);
+            let mut env = program.public_env();
+            env.extend(wiring.env.clone());
+            let env = env.iter().filter(|(_, value)| !env::is_hidden(value));
             let env = env.filter(|(name, value)| {
                 pattern!(r"^\w+$").is_match(name) && (value.contains("{{database") || !value.contains("{{"))
             });

@@ -35,6 +35,7 @@ pub(super) fn add_containers(root: &Path, containers: &mut Vec<Container>) {
         workdir: Some("/app".into()),
         mounts: vec![(root.to_owned(), PathBuf::from("/app"))],
         env_of_files: env::read(&root.join(".env"), &Env::new()),
+        env_files: vec![root.join(".env")],
         depends_on: vec![server.clone()],
         ..Container::default()
     }));

@@ -175,6 +175,51 @@ fn secrets_of_env_files_are_not_copied() {
 }
 
 #[test]
+fn only_booleans_and_addresses_that_become_placeholders_leave_a_dotenv() {
+    let compose = "services:
+  db: { image: postgres }
+  mail: { image: axllent/mailpit }
+  shop:
+    build: .
+    command: node a.js --pin ${ADMIN_PIN}
+    ports: ['3000:3000']
+    env_file: .env
+    environment: { LEVEL: '${LOG:-info}', LINK: 'x-${GITHUB_PAT}', RELAY: '${SMTP_HOST}:25' }
+  migrate: { build: ., command: npm run migrate, env_file: .env }";
+    let dotenv =
+        "STRIPE_SK=ZQ1\nGITHUB_PAT=ZQ2\nDB_PW=ZQ3\nADMIN_PIN=4711\nLOG=ZQ4\nSMTP_HOST=ZQ5.example\nDEBUG=true
+        CHAT_URL=https://chat.example/ZQ6\nMAIL_URL=http://ann:ZQ7@mail:8025/api/ZQ8?key=ZQ9\nlower=ZQ10
+        SHOP_DB=postgres://ann:ZQ/11@db/shop?password=ZQ12\nMONGO=mongodb://ZQ13/a";
+    let shop = init(&[
+        ("compose.yaml", compose),
+        (".env", dotenv),
+        ("package.json", NODE),
+        ("Dockerfile", "FROM node\nCOPY . ."),
+    ]);
+    assert!(!shop.text.contains("ZQ") && !shop.text.contains("4711"), "{}", shop.text);
+    shop.assert_has(&[
+        "\n# env.STRIPE_SK = \"\"",
+        "\n# env.CHAT_URL = \"\"",
+        "\nenv.DEBUG = \"true\"",
+        "\nenv.LEVEL = \"info\"",
+        "\nenv.SHOP_DB = \"{{database_url}}\"",
+        "\nenv.MAIL_URL = \"{{outside}}/api/",
+        "fill it in",
+    ]);
+}
+
+#[test]
+fn a_download_goes_into_the_build() {
+    let compose = "services:
+  db: { image: postgres }
+  shop: { build: ., command: npx tsx a.ts, ports: ['3000:3000'] }
+  jobs: { build: ., command: npx pg a.ts }";
+    let shop =
+        init(&[("compose.yaml", compose), ("package.json", NODE), ("Dockerfile", "FROM node\nCOPY . .")]);
+    assert_eq!(shop.system.builds, ["npm exec --yes --package tsx -- true"]);
+}
+
+#[test]
 fn a_file_from_windows_gives_the_same_test() {
     assert_eq!(shop(&format!("\u{feff}{}", SHOP.replace('\n', "\r\n"))).text, shop(SHOP).text);
 }
