@@ -56,18 +56,22 @@ impl Protocol {
     }
 }
 
-/// A RabbitMQ message that failed, and was acknowledged only after other work was done.
+/// A message that failed, and succeeded only after other work was done.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Spared {
     /// The message's number, as in [`Step::messages`].
     pub message: usize,
-    /// The name of its queue.
+    /// The broker that has it.
+    pub protocol: Protocol,
+    /// The name of its queue or topic.
     pub queue: String,
     /// Whether the queue has a delivery limit.
     pub has_limit: bool,
     /// Whether it failed more than once, and so had to wait for that work.
     pub was_deferred: bool,
+    /// Whether it had to wait for work that its own consumer did not do.
+    pub has_awaited_others: bool,
 }
 
 /// The three stand-ins, with the connections of all processes.
@@ -581,7 +585,7 @@ impl Broker {
 
     /// The messages of this run whose attempts could have run out, had other work come later.
     pub fn spared_messages(&self) -> Vec<Spared> {
-        self.model.queues.spared.clone()
+        [&self.model.queues.spared[..], &self.model.logs.spared].concat()
     }
 
     /// Whether a run has called `SendMessageBatch` of SQS, whose entries never fail here.

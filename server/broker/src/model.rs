@@ -335,7 +335,7 @@ impl Model {
     }
 
     pub fn note_effect(&mut self, consumer: Option<Process>) {
-        self.queues.revive();
+        self.queues.revive(consumer);
         self.logs.note_effect(consumer);
     }
 

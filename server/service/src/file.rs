@@ -52,6 +52,7 @@ impl TestFile {
     }
 }
 
+#[derive(Clone)]
 pub struct Parts {
     /// The folder of the test file itself. Files that it extends may be elsewhere.
     pub folder: PathBuf,
@@ -261,6 +262,8 @@ pub struct Launch {
     pub other_ports: Vec<u16>,
     /// SQL that releases expired jobs in the process's queue.
     pub reaper: Option<Located>,
+    /// Whether this is the `build` command, which may reach registries with the user's own credentials.
+    pub is_build: bool,
 }
 
 impl Launch {
@@ -269,9 +272,15 @@ impl Launch {
         let texts = self.env.iter().map(|(_, value)| value).chain([&self.command.text]);
         texts.flat_map(|text| template::names(text))
     }
+
+    /// Whether its own port is the only address that the test file gives it.
+    pub fn reaches_no_other_server(&self) -> bool {
+        self.placeholders().all(|name| name == "port")
+    }
 }
 
 /// A `[[database]]` table of the test file.
+#[derive(Clone)]
 pub struct DeclaredDatabase {
     pub name: String,
     /// The command and SQL that initialize the database. `requests` is always empty.
@@ -279,15 +288,19 @@ pub struct DeclaredDatabase {
 }
 
 /// An HTTP service under test, declared by `[service]` or `[[service]]`.
+#[derive(Clone)]
 pub struct Service {
     pub name: String,
     pub launch: Launch,
     pub ready: Option<String>,
     /// The number of instances to start, at least one.
     pub processes: usize,
+    /// Whether it has two instances only because several processes call it.
+    pub is_doubled: bool,
 }
 
 /// A background process under test, declared by `[[worker]]`.
+#[derive(Clone)]
 pub struct Worker {
     pub name: String,
     pub launch: Launch,
@@ -305,7 +318,7 @@ fn name_of_copy(name: &str, copy: usize, copies: usize) -> String {
     if copies == 1 { name.to_owned() } else { format!("{name}-{}", copy + 1) }
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Setup {
     /// The command's working directory, and the base folder of the `cache` patterns.
     pub folder: PathBuf,
@@ -319,6 +332,7 @@ pub struct Setup {
 }
 
 /// The request sequence of a `[[session]]`, or of a `[[message]]` delivered over HTTP.
+#[derive(Clone)]
 pub struct Program {
     pub requests: Vec<Request>,
     pub is_message: bool,
@@ -328,6 +342,7 @@ pub struct Program {
 }
 
 /// One copy of a `[[session]]`, or one delivery of a `[[message]]`.
+#[derive(Clone)]
 pub struct Session {
     pub name: String,
     pub program: usize,
@@ -335,6 +350,7 @@ pub struct Session {
 }
 
 /// A canned response of `{{outside}}`, the stub server that replaces external APIs.
+#[derive(Clone)]
 pub struct Stub {
     pub path: String,
     pub method: Option<String>,
@@ -342,6 +358,7 @@ pub struct Stub {
     pub body: String,
 }
 
+#[derive(Clone)]
 pub struct Invariant {
     pub name: String,
     pub sql: Located,

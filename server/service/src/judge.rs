@@ -3,6 +3,7 @@
 pub mod activity;
 mod backlog;
 pub mod baseline;
+mod calls;
 mod chance;
 mod held_ids;
 mod horizon;

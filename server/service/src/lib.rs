@@ -48,6 +48,7 @@ pub use report::{
 use script::{Failure, Progress};
 use tokio_util::sync::CancellationToken;
 use world::World;
+pub use world::driver::{guard_notice, guard_obstacle};
 
 /// Where a test runs, and how far it searches.
 #[derive(Clone)]
@@ -72,8 +73,6 @@ pub struct Options {
     pub replay: Option<String>,
     /// A cache to share between tests, so that identical setups run only once.
     pub setups: Option<Setups>,
-    /// Whether to intercept and check each connection of the tested processes, if the OS supports it.
-    pub guard: bool,
     /// A callback for messages to show before the report, such as the output of a slow setup.
     pub on_notice: Option<Notify>,
     /// Cancels the test.
@@ -108,28 +107,19 @@ impl Options {
             reduce: true,
             replay: None,
             setups: None,
-            guard: true,
             on_notice: None,
             cancel,
             may_sample: false,
         }
     }
-
-    /// Returns a message saying whether the service's connections will be intercepted or only observed.
-    pub fn guard_notice(&self) -> String {
-        world::driver::guard_notice(self.guard)
-    }
-}
-
-/// Whether the OS lets a test intercept its processes' connections and remap their listening ports.
-pub fn can_guard() -> bool {
-    world::driver::guard_obstacle(true).is_none()
 }
 
 /// Starts the service and searches for a run that breaks the test. `progress` is called after each run.
 ///
 /// A search that is cancelled reports what it found so far. The processes end and the scratch database is dropped in
 /// every case, before this returns.
+///
+/// If [`guard_obstacle`] returns one, the processes can reach any server, so the caller must have asked the user.
 ///
 /// # Errors
 /// [`Failure::Script`] if the file or the service is at fault, and [`Failure::Engine`] if the database is.
@@ -138,9 +128,10 @@ pub async fn test(
     options: &Options,
     mut progress: impl FnMut(Progress) + Send + 'static,
 ) -> Result<Tested, Failure> {
-    if let Some(text) = &options.replay {
-        SavedRun::read(text, &file.0)?;
-    }
+    let file = match &options.replay {
+        Some(text) => &SavedRun::file_for(text, file)?,
+        None => file,
+    };
     let work = async move |world: &mut World, options: &Options, started| {
         explore(world, options, started, &mut progress).await
     };

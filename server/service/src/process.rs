@@ -27,7 +27,7 @@ use tokio_util::sync::CancellationToken;
 pub use self::family::Activity;
 use self::family::Family;
 use self::sockets::Sockets;
-pub use self::sockets::{Peer, can_watch_sockets, is_of_our_user, redis_process_at};
+pub use self::sockets::{Peer, can_watch_sockets, is_of_our_user, is_redis_at};
 use crate::limits::OUTPUT_BYTES_MAX;
 
 /// A shell script that runs `$0` beside a watchdog, which kills the process group when our pipe closes, even
@@ -105,8 +105,9 @@ impl Members {
         self.0.upgrade().and_then(|family| family.borrow_mut().processes().ok()).unwrap_or_default()
     }
 
-    pub fn contain(&self, process: i32) -> bool {
-        self.ids().contains(&process)
+    /// Whether one of the processes has the Unix socket at `path`, which is abstract or has no symbolic links.
+    pub fn have_socket(&self, path: &Path) -> bool {
+        sockets::is_bound_by(self.ids().into_iter(), path)
     }
 
     /// The TCP ports on which the processes listen.

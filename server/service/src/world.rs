@@ -80,6 +80,8 @@ pub struct World {
     saves_before_start: bool,
     /// Whether the databases were seeded before. A repeated setup skips the build command.
     was_filled: bool,
+    /// Whether a process did not start after a refused connection. The reason for that verdict names the address.
+    has_failed_by_refusal: bool,
 }
 
 impl World {
@@ -89,7 +91,7 @@ impl World {
         let links = Links::new(&cast, start_brokers(&file));
         let driver = Driver::open(&file, options, &cast, &links).await?;
         if let Some((notify, exceptions)) = options.on_notice.as_ref().zip(driver.guard.exception_notice()) {
-            notify(&exceptions);
+            notify(exceptions);
         }
         Ok(Self::new(file, options, links, driver))
     }
@@ -121,6 +123,7 @@ impl World {
             hidden_queues: Vec::new(),
             saves_before_start: false,
             was_filled: false,
+            has_failed_by_refusal: false,
             file,
             cast,
             secrets,
@@ -155,7 +158,8 @@ impl World {
 
     /// The report's notes about the connection guard, the setup and the simulated brokers.
     pub fn notes(&self) -> Vec<String> {
-        [self.guard.notes(), self.remarks.notes.clone(), self.rig.brokers.notes()].concat()
+        [self.guard.notes(self.has_failed_by_refusal), self.remarks.notes.clone(), self.rig.brokers.notes()]
+            .concat()
     }
 
     /// The report's notes that change data capture and the schema registry were simulated, if they were used.
@@ -168,9 +172,18 @@ impl World {
 
     pub fn mask(&self, mut failure: Failure) -> Failure {
         if let Failure::Script(ScriptError { message, .. }) = &mut failure {
-            self.secrets.mask(message);
+            self.secrets_of_messages().mask(message);
         }
         failure
+    }
+
+    /// The secrets to mask in errors, doubts and notes, which must be able to name a refused address.
+    pub fn secrets_of_messages(&self) -> Secrets {
+        let mut secrets = self.secrets.clone();
+        for address in self.guard.refused_addresses() {
+            secrets.forget(&address);
+        }
+        secrets
     }
 
     /// Shows the user the first SQL error of their service right away, without waiting for the report.

@@ -71,6 +71,10 @@ def python(path: str) -> str:
     return shlex.join([sys.executable, "-B", str(TESTS / path)])
 
 
+# A launcher under which no guard can be had, as on macOS.
+WITHOUT_SECCOMP = [*shlex.split(python("python/without_call.py")), "seccomp"]
+
+
 def post(*statements: str, path: str = "/statements", isolation: str | None = None, **keys: object) -> Table:
     work = {"statements": statements} | ({"isolation": isolation} if isolation else {})
     return {"path": path, "json": work, **keys}
@@ -126,6 +130,8 @@ class Case(unittest.TestCase):
         self.postgres = POSTGRES
         # A command that runs the program, such as under another user.
         self.launcher: list[str] = []
+        # Otherwise --no-guard also takes the guard away, since the flag changes nothing where it works.
+        self.keeps_guard = False
         # `python3` is the one that has our packages.
         path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
         self.env = {**os.environ, "PATH": path, "TMPDIR": str(self.temporary), "NODE_DISABLE_COMPILE_CACHE": "1"}
@@ -133,7 +139,8 @@ class Case(unittest.TestCase):
     def start(self, file: Table | str | bytes, *flags: str) -> subprocess.Popen[str]:
         text = tomli_w.dumps(file, multiline_strings=True) if isinstance(file, dict) else file
         self.path.write_bytes(text.encode() if isinstance(text, str) else text)
-        command = [*self.launcher, str(PROGRAM), "test", str(self.path), f"--engine=postgres={self.postgres}", *flags]
+        launcher = self.launcher + (WITHOUT_SECCOMP if "--no-guard" in flags and not self.keeps_guard else [])
+        command = [*launcher, str(PROGRAM), "test", str(self.path), f"--engine=postgres={self.postgres}", *flags]
         pipe = subprocess.PIPE
         program = subprocess.Popen(command, env=self.env, stdin=subprocess.DEVNULL, stdout=pipe, stderr=pipe, text=True)
         self.enterContext(program)

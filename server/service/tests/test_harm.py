@@ -6,6 +6,7 @@ from scripted import (
     ADD,
     COUNTER,
     READ,
+    SERVICE,
     WRITE,
     NeighbourCase,
     ScriptedCase,
@@ -43,6 +44,10 @@ class OwnServers(DevelopmentCase):
         self.write_dotenv()
         self.assert_led_to_ours(shop(OVERRIDE="1"))
 
+    def test_address_that_is_pasted_into_env_leads_to_ours(self) -> None:
+        self.assert_holds(shop(REDIS_URL=self.redis_url))
+        self.assert_untouched()
+
     def test_unix_sockets_of_a_configuration_file_are_refused(self) -> None:
         self.write_configuration(DATABASE_URL=self.database_socket_url())
         self.assert_refused(shop(), r"the setup's command .* PostgreSQL at .*\.s\.PGSQL", "{{database_url}}")
@@ -68,17 +73,19 @@ class Secrets(ScriptedCase):
         """Every secret contains "made-up"."""
         self.env["REDIS_URL"] = f"redis://:inherited-made-up-1@127.0.0.1:{self.open_port()}"
         self.env["SHOP_TOKEN"] = "token-made-up-2"
+        (self.folder / ".env").write_text("JWT_SIGNING=dotenv-made-up-10\n")
         register = "insert into account values ('ann', %(password_hash)s) returning password_hash"
         values = {"password_hash": "$2b$12$hash-made-up-3"}
         body = {"values": values, "user": {"password": "nested-made-up-4"}, "api_key": "key-made-up-5"}
-        log = say("settings: $REDIS_URL $SHOP_TOKEN $OWN $DATABASE_URL")
+        log = say("settings: $REDIS_URL $SHOP_TOKEN $OWN $DATABASE_URL $JWT_SIGNING")
         racing = request(READ, log, register, WRITE, **body) | {
             "path": "/steps?access_token=query-made-up-6",
             "headers": {"Authorization": "Bearer header-made-up-7"},
         }
         as_text = {"path": "/steps", "body": '{"steps": [], "password": "text-made-up-8"}'}
         sql = f"{COUNTER} create table account (name text, password_hash text)"
-        return scripted(session(as_text, racing), sql=sql, service=service(OWN="own-made-up-9"))
+        program = service(OWN="own-made-up-9") | {"command": f"export $(cat .env); {SERVICE}"}
+        return scripted(session(as_text, racing), sql=sql, service=program)
 
     def assert_masked(self, text: str) -> None:
         self.assertIn("counter", text)

@@ -55,14 +55,24 @@ pub(super) async fn test(mut arguments: TestArguments) -> Result<Exit, Failure> 
     }
     reports::check_destinations(&arguments)?;
     let files: Vec<_> = arguments.files.iter().map(|path| outcome::load(path)).collect();
-    let server = match files.iter().any(Result::is_ok) {
-        true => temporary::provide(&mut arguments.engines).await,
-        false => Ok(None),
+    let server = match require_guard(&arguments) {
+        Ok(()) if files.iter().any(Result::is_ok) => temporary::provide(&mut arguments.engines).await,
+        guard => guard.map(|()| None),
     };
     let target = server.as_ref().map_err(Failure::clone).and_then(|_| Target::new(&arguments));
     let outcomes = test_all(&arguments, files, &target).await;
     temporary::remove(server.ok().flatten()).await;
     Ok(conclude(&arguments, &outcomes))
+}
+
+/// Fails where connections cannot be guarded, unless the user has accepted that.
+fn require_guard(arguments: &TestArguments) -> Result<(), Failure> {
+    let Some(obstacle) = service::guard_obstacle().filter(|_| !arguments.no_guard) else { return Ok(()) };
+    Err(Failure::usage(format!(
+        "Nothing was started, because connections cannot be guarded here: {obstacle}. Without the guard, your \
+         commands reach every server that your code or configuration names: a migration may empty your own \
+         database, and a request may call a live API in every run. To accept that, pass --no-guard."
+    )))
 }
 
 /// The database on which tests run, and the limits of their searches.
@@ -83,7 +93,6 @@ impl Target {
         options.overrides_file = arguments.preemptions.is_some();
         options.setups = (arguments.files.len() > 1).then(Setups::default);
         options.reduce = !arguments.no_reduce;
-        options.guard = !arguments.no_guard;
         options.on_notice = Some(Arc::new(warn));
         options.max_runs = arguments.max_runs;
         options.max_time = arguments.max_time;
@@ -112,7 +121,7 @@ impl Target {
             false => service::test(file, &options, progress).await,
         };
         let mut result = result.map_err(|failure| outcome::failure(failure, path, &self.engines));
-        advise_on_hosts(&mut result, path, options.guard && service::can_guard());
+        advise_on_hosts(&mut result, path, service::guard_obstacle().is_none());
         result
     }
 }
@@ -146,7 +155,7 @@ async fn test_all(
     files.iter().filter_map(|file| file.as_ref().err()).for_each(|failure| warn(&failure.sentence));
     match target {
         _ if files.iter().all(Result::is_err) => {}
-        Ok(target) => warn(&target.options.guard_notice()),
+        Ok(_) => warn(&service::guard_notice()),
         Err(failure) => warn(&failure.sentence),
     }
     let mut outcomes = Vec::new();

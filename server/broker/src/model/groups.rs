@@ -23,7 +23,7 @@ use rebalances::{Listener, Rebalance};
 use super::{Debt, Delivery, Logs, PartitionId, Source};
 use crate::limits::MESSAGES_MAX;
 use crate::message::Message;
-use crate::{Act, ConnectionId, Process, Step};
+use crate::{Act, ConnectionId, Process, Protocol, Spared, Step};
 
 pub type Offsets = Vec<(PartitionId, i64)>;
 
@@ -371,8 +371,35 @@ impl Logs {
                 self.has_news = true;
             }
         }
+        let deferred = self.members.keys().flat_map(|id| self.deferred_records(id, consumer));
+        for spared in Vec::from_iter(deferred) {
+            if !self.spared.contains(&spared) {
+                self.spared.push(spared);
+            }
+        }
         let cursors = self.groups.values_mut().flat_map(|group| group.cursors.values_mut());
         cursors.for_each(|cursor| cursor.failures = cursor.failures.min(1));
+    }
+
+    /// The records that a member keeps asking for, and does not get before an effect in the job of `consumer`.
+    fn deferred_records(&self, id: &str, consumer: Option<Process>) -> Vec<Spared> {
+        let Some(member) = self.members.get(id) else { return Vec::new() };
+        let cursors = self.groups.get(&member.group).into_iter().flat_map(|group| &group.cursors);
+        let waiting = cursors.filter(|(partition, cursor)| {
+            cursor.keeps_failing() && !member.job.records.contains_key(partition)
+        });
+        let spared = waiting.filter_map(|(partition, _)| {
+            let record = self.partition(partition)?.records.get(self.next_index(id, partition)?)?;
+            Some(Spared {
+                message: record.number,
+                protocol: Protocol::Kafka,
+                queue: partition.topic.clone(),
+                has_limit: false,
+                was_deferred: true,
+                has_awaited_others: consumer != Some(member.process),
+            })
+        });
+        spared.collect()
     }
 
     pub fn can_expire(&self, process: Process) -> bool {

@@ -10,7 +10,7 @@ use std::rc::Rc;
 use super::groups::{Group, Member};
 use crate::limits::{DECLARATIONS_MAX, PARTITIONS_MAX};
 use crate::message::Message;
-use crate::{Address, Draft, Process};
+use crate::{Address, Draft, Process, Spared};
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PartitionId {
@@ -51,6 +51,8 @@ pub struct Logs {
     pub(super) is_running: bool,
     /// In this run a record has come again although a commit, which was taken for a timer's, had covered it.
     pub has_ignored_a_commit: bool,
+    /// In this run: the records that kept failing, and were deferred until other work was done.
+    pub spared: Vec<Spared>,
     /// In this run a takeover calls the rebalance listeners, although they are not known to matter.
     pub rebalances_at_takeovers: bool,
     pub has_news: bool,

@@ -107,6 +107,8 @@ struct Entry {
     is_deferred: bool,
     /// Since its last failure, the message has waited while other work had an effect.
     has_awaited_effect: bool,
+    /// The message has kept failing until a process that does not poll its queue had an effect.
+    has_awaited_others: bool,
     /// Later than now during a delay. A message that arrives earlier may overtake it.
     arrives: Duration,
     /// The end of a long delay or visibility timeout.
@@ -340,6 +342,7 @@ impl Queues {
             nacks: 0,
             is_deferred: false,
             has_awaited_effect: false,
+            has_awaited_others: false,
             arrives,
             hidden_until: None,
         };
@@ -580,11 +583,14 @@ impl Queues {
         owed.or(self.cut_off.contains(&process).then_some(Debt::Rejoin))
     }
 
-    pub fn revive(&mut self) {
+    /// Offers the deferred messages again after an effect. `consumer` is the process in whose job that happened.
+    pub fn revive(&mut self, consumer: Option<Process>) {
         for queue in self.queues.values_mut() {
+            let is_of_others = consumer.is_none_or(|process| !queue.pollers.contains(&process));
             queue.contents.has_hurried = false;
             for entry in &mut queue.contents.entries {
                 entry.has_awaited_effect |= entry.failures > 0 && !entry.is_held;
+                entry.has_awaited_others |= entry.failures > 1 && !entry.is_held && is_of_others;
                 entry.is_deferred = false;
             }
         }
@@ -630,14 +636,18 @@ impl Queue {
         }
     }
 
-    /// RabbitMQ defers no message, so one that keeps failing can use up its deliveries before other work is done.
+    /// A real broker defers no message, so one that keeps failing can use up its deliveries before other work is done.
+    /// SQS waits between two deliveries, so there a single failure is harmless.
     fn spared(&self, id: &QueueId, receipt: Receipt) -> Option<Spared> {
         let entry = self.contents.entries.iter().find(|entry| entry.receipt == receipt)?;
-        (id.protocol == Protocol::Amqp && entry.has_awaited_effect).then(|| Spared {
+        let was_deferred = entry.failures > 1;
+        (entry.has_awaited_effect && (id.protocol == Protocol::Amqp || was_deferred)).then(|| Spared {
             message: entry.message.number,
+            protocol: id.protocol,
             queue: id.name.clone(),
             has_limit: self.settings.deliveries_max.is_some(),
-            was_deferred: entry.failures > 1,
+            was_deferred,
+            has_awaited_others: entry.has_awaited_others,
         })
     }
 

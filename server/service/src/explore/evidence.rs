@@ -3,13 +3,13 @@
 use script::SERIAL_INVARIANT;
 
 use super::evaluator::RunEvaluator;
-use crate::file::Assumption;
+use crate::file::{Assumption, Service};
 use crate::judge::activity::Activity;
 use crate::report::doubt::{Doubt, Doubts, Reason};
 use crate::run::Runner;
 use crate::run::clock::Postponed;
 use crate::run::record::Record;
-use crate::step::ids::StepId;
+use crate::step::ids::{ServiceId, StepId};
 use crate::step::{ActorKind, Reply, Step, StepBody};
 use crate::world::World;
 
@@ -29,6 +29,11 @@ pub fn excuses(evaluator: &RunEvaluator<'_>, record: &Record) -> Doubts {
     let (world, mut excuses) = (evaluator.world(), record.excuses().clone());
     excuses.extend(merged_servers(world));
     excuses.extend(failure_by_guard(world, record));
+    excuses.extend(copies_without_shared_state(world));
+    // A race is still worth confirming and explaining if the serial run passes in spite of the refusal.
+    if record.is_serial() || evaluator.baseline().is_none_or(|baseline| baseline.is_broken()) {
+        excuses.extend(refused_connections(world));
+    }
     if !record.has_done_too_much() {
         excuses.extend(postponed_repair(evaluator, record));
     }
@@ -84,6 +89,23 @@ fn failure_by_guard(world: &World, record: &Record) -> Option<Doubt> {
     Some(Reason::DisturbedByGuard(clause).at(world.line_of(process)))
 }
 
+/// Reports the connections that the guard has refused during runs, which rule out both `broken` and `holds`.
+pub fn refused_connections(world: &World) -> Option<Doubt> {
+    let refused = world.guard.refused_in_runs()?;
+    Some(Reason::ConnectionRefused { connections: refused.clause }.at(world.line_of(refused.process)))
+}
+
+/// Reports a service that got a second process by default, although it can keep its state only in memory.
+fn copies_without_shared_state(world: &World) -> Option<Doubt> {
+    let is_isolated = |(index, service): &(ServiceId, &Service)| {
+        service.is_doubled
+            && service.launch.reaches_no_other_server()
+            && world.cast.processes_of(*index).all(|process| world.keeps_state_in_memory(process))
+    };
+    let (_, service) = world.file.services.iter_enumerated().find(is_isolated)?;
+    Some(Reason::CopiesShareNoState { service: service.name.clone() }.at(service.launch.command.line))
+}
+
 /// Reports that several Redis servers were redirected to one, where their keys could collide.
 fn merged_servers(world: &World) -> Option<Doubt> {
     let reason = Reason::MergedRedisServers { addresses: world.guard.merged_redis_servers()? };
@@ -123,6 +145,7 @@ pub fn doubts_about_run(
     knows_job_orders: bool,
 ) -> Doubts {
     let (world, mut doubts) = (evaluator.world(), Doubts::default());
+    doubts.extend(refused_connections(world));
     if let Some(stall) = record.stall() {
         doubts.add(stall.clone());
         return doubts;

@@ -89,7 +89,7 @@ pub(super) fn of_search(evaluator: &RunEvaluator<'_>, attempt: &Attempt, verdict
     if let Some(serial) = evaluator.serial_orders() {
         add(
             true,
-            "The file has no invariant, so statuses and final rows were compared with those of serial orders. Response bodies and calls are not compared.",
+            "The file has no invariant, so statuses and final rows were compared with those of serial orders. Bodies of responses and calls are not compared.",
         );
         notes.extend(serial.refused.map(|(RequestId { actor: session, position: index }, status)| {
             let title = world.file.program(session).requests[index].title();

@@ -9,7 +9,7 @@ use super::findings::Finding;
 use super::sampling::Sampled;
 use super::saved::SavedRun;
 use super::shown::Shown;
-use super::{Attempt, notes};
+use super::{Attempt, evidence, notes};
 use crate::judge::verdict::{Evidence, verdict};
 use crate::report::doubt::{Doubt, Doubts, Reason};
 use crate::report::{Bound, Method, Tested};
@@ -36,6 +36,7 @@ impl<'a> Report<'a> {
             None => {}
         }
         doubts.extend([&*attempt.doubts, &world.doubts, &runner.timing.doubts].concat());
+        doubts.extend(evidence::refused_connections(world));
         let has_all_runs = attempt.end() == Some(End::Exhausted) || attempt.replayed.is_some();
         let verdict = verdict(&Evidence {
             violation: attempt.findings.shown().map(|finding| &finding.violation),
@@ -84,7 +85,7 @@ impl<'a> Report<'a> {
             setup_ms,
             search_ms,
             total_ms,
-            is_confirmed: findings.confirmed().is_some() || finding.is_none(),
+            is_confirmed: self.verdict == Verdict::Broken || finding.is_none(),
             waited_ms: findings
                 .confirmed()
                 .and_then(|found| found.violation.waited)
@@ -104,7 +105,7 @@ impl<'a> Report<'a> {
 
     fn outline(&self, evaluator: &RunEvaluator<'_>, sampled: Option<&Sampled>) -> Checked {
         let (world, attempt, verdict) = (evaluator.world(), self.attempt, self.verdict);
-        let mut secrets = world.secrets.clone();
+        let mut secrets = world.secrets_of_messages();
         if let Some(serial) = evaluator.serial_run() {
             secrets.learn_names(serial.steps());
         }

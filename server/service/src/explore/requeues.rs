@@ -1,14 +1,15 @@
-//! Repeats a run with a failing message redelivered at once, as RabbitMQ does.
+//! Repeats a run with a failing message redelivered at once, as RabbitMQ and a Kafka consumer that seeks back do.
 //!
 //! The search defers such a message until other work is done. That hides what happens when its attempts run out,
 //! at the queue's delivery limit or at the consumer's own.
 
 use std::collections::BTreeSet;
 
-use broker::{Act, Broker, Spared};
+use broker::{Act, Broker, Protocol, Spared};
 
 use super::Explorer;
 use super::schedule::{Entry, Schedule};
+use crate::file::Assumption;
 use crate::report::doubt::Reason;
 use crate::run::record::Record;
 use crate::run::{Action, Choice, Halt, QuickRetries};
@@ -24,7 +25,7 @@ const ATTEMPTS_WITHOUT_LIMIT: usize = 11;
 pub type Tried = BTreeSet<(usize, BTreeSet<u64>)>;
 
 pub struct Trial {
-    /// Ends with the message's last requeue.
+    /// Ends with the message's last requeue, or else with its last delivery that failed.
     schedule: Schedule,
     /// The move that delivers the message again.
     delivery: Entry,
@@ -37,10 +38,14 @@ impl Trial {
                 step.broker().is_some_and(|step| step.act == act && step.messages.contains(&spared.message))
             })
         };
-        let requeue = last_before(record.steps().next_key(), Act::Requeue)?;
+        // In Kafka and SQS, no step gives a message back. Only its next delivery shows that it has failed.
+        let end = if spared.protocol == Protocol::Amqp { Act::Requeue } else { Act::Receive };
+        let end = last_before(record.steps().next_key(), end)?;
+        let failed = last_before(end, Act::Receive)?;
         let mut schedule = Schedule::of(record);
-        let delivery = *schedule.entries.get(record.move_of_step()[last_before(requeue, Act::Receive)?])?;
-        schedule.entries.truncate(record.move_of_step()[requeue].get() + 1);
+        let delivery = *schedule.entries.get(record.move_of_step()[failed])?;
+        let last = if spared.protocol == Protocol::Amqp { end } else { failed };
+        schedule.entries.truncate(record.move_of_step()[last].get() + 1);
         let attempts = if spared.has_limit { ATTEMPTS_WITH_LIMIT } else { ATTEMPTS_WITHOUT_LIMIT };
         schedule.variation.quick_retries = Some(QuickRetries { message: spared.message, attempts });
         Some(Self { schedule, delivery })
@@ -63,6 +68,13 @@ impl Explorer<'_> {
     pub(super) fn plan_quick_retries(&mut self, record: &Record) -> Vec<(Spared, Trial)> {
         let mut planned = Vec::new();
         for spared in self.evaluator.world().rig.brokers.ask(Broker::spared_messages) {
+            if spared.protocol != Protocol::Amqp {
+                self.doubt_retries(&spared);
+                // SQS waits between two deliveries, so its limit is reached only if the other work is minutes late.
+                if spared.has_limit {
+                    continue;
+                }
+            }
             let Some(trial) = Trial::of(record, &spared) else {
                 if spared.was_deferred {
                     self.doubt_requeues(spared);
@@ -107,6 +119,15 @@ impl Explorer<'_> {
             }
         }
         Ok(())
+    }
+
+    /// No number of attempts is enough to wait for another process. A consumer that does the awaited work itself
+    /// gets to it between two attempts.
+    fn doubt_retries(&mut self, spared: &Spared) {
+        let is_assumed = self.evaluator.world().file.assume.contains(&Assumption::NoTimeouts);
+        if (spared.has_limit || spared.has_awaited_others) && !is_assumed {
+            self.doubt(Reason::RetriesMayRunOut { queue: spared.queue.clone() });
+        }
     }
 
     fn doubt_requeues(&mut self, spared: Spared) {

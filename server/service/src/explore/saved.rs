@@ -12,8 +12,8 @@ use super::confirmation::{bring_to_rest, may_be_late, rested_violation};
 use super::findings::Finding;
 use super::listeners::{activate_listeners, assigned_consumers};
 use super::schedule::{Entry, Schedule};
-use crate::file::Parts;
 use crate::file::cast::Cast;
+use crate::file::{Parts, TestFile};
 use crate::limits::STEPS_MAX;
 use crate::limits::waits;
 use crate::report::Replayed;
@@ -44,6 +44,9 @@ struct File {
     awaits_commit_timer: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     quick_retries: Option<QuickRetries>,
+    /// Whether a service that several processes call had two processes by default. False in older files.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    doubles_called_services: bool,
     /// The Kafka consumers whose partition assignments appear in `choices`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     assigned: Vec<String>,
@@ -92,10 +95,23 @@ impl SavedRun {
             outage_trial: record.variation().outage_trial,
             awaits_commit_timer: record.variation().awaits_commit_timer,
             quick_retries: record.variation().quick_retries,
+            doubles_called_services: file.services.iter().any(|service| service.is_doubled),
             assigned: assigned_consumers(record).into_iter().map(name).collect(),
             choices: Schedule::of(record).entries.iter_enumerated().map(choice).collect(),
         };
         serde_json::to_string_pretty(&saved).unwrap_or_default() + "\n"
+    }
+
+    /// Checks a saved run, and returns the test file with as many processes as that run had.
+    pub fn file_for(text: &str, file: &TestFile) -> Result<TestFile, Failure> {
+        let mut parts = Parts::clone(&file.0);
+        if serde_json::from_str::<File>(text).is_ok_and(|saved| !saved.doubles_called_services) {
+            for service in parts.services.iter_mut().filter(|service| service.is_doubled) {
+                (service.processes, service.is_doubled) = (1, false);
+            }
+        }
+        Self::read(text, &parts)?;
+        Ok(TestFile(parts.into()))
     }
 
     /// Parses a saved run, or returns [`Failure::Choice`] if it is invalid or belongs to another file.

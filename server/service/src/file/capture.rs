@@ -13,6 +13,7 @@ use crate::step::ids::LineNumber;
 const SOURCES: &str =
     r#"a JSON pointer such as "/id", "header:NAME", "cookie:NAME", "sql:select …" or "call:/POINTER""#;
 
+#[derive(Clone)]
 pub struct Capture {
     pub name: String,
     pub source: Source,
@@ -20,6 +21,7 @@ pub struct Capture {
     pub line: LineNumber,
 }
 
+#[derive(Clone)]
 pub enum Source {
     Pointer(String),
     Header(String),

@@ -14,6 +14,7 @@ pub const BROKER_KEYS: [&str; 3] = ["routing_key", "key", "partition"];
 const HTTP_KEYS: [&str; 8] =
     ["service", "path", "method", "form", "multipart", "sign", "status", "deliveries"];
 
+#[derive(Clone)]
 pub struct Topic {
     pub line: LineNumber,
     pub name: String,
@@ -23,6 +24,7 @@ pub struct Topic {
 }
 
 /// A `[[message]]` to publish to a broker. Key, headers and body may use values captured during setup.
+#[derive(Clone)]
 pub struct Message {
     pub line: LineNumber,
     pub name: String,
@@ -32,6 +34,7 @@ pub struct Message {
     pub body: super::Body,
 }
 
+#[derive(Clone)]
 pub enum Destination {
     Topic {
         name: String,

@@ -27,6 +27,7 @@ const TYPES: [(&str, &str); 12] = [
     ("zip", "application/zip"),
 ];
 
+#[derive(Clone)]
 pub struct Part {
     pub name: String,
     /// The file name if this part is a file upload. May contain `{{name}}` placeholders.
@@ -35,6 +36,7 @@ pub struct Part {
     pub content: Content,
 }
 
+#[derive(Clone)]
 pub enum Content {
     /// Inline text, which may contain `{{name}}` placeholders.
     Text(String),

@@ -7,6 +7,7 @@ use script::text::clip;
 use typed_index_collections::{TiSlice, TiVec};
 
 use super::bases::Top;
+use super::cast::Cast;
 use super::sections::{NAME_CHARACTERS_MAX, Names, each, setup_of};
 use super::table::{Table, Value, suggest};
 use super::template::{self, PROCESS_NAMES};
@@ -106,6 +107,7 @@ impl Declared {
             fixed_port: table.number("port", 1..=u16::MAX.into())?.map(|port| port as u16),
             other_ports: other_ports(table)?,
             reaper: table.get("reaper").map(|value| value.located()).transpose()?,
+            is_build: false,
         })
     }
 }
@@ -184,20 +186,36 @@ pub fn services(top: &Top<'_>, declared: &Declared) -> Result<TiVec<ServiceId, S
             launch: declared.launch(table, name)?,
             ready: table.get("ready").map(ready).transpose()?,
             processes: table.number("processes", 1..=SESSIONS_MAX)?.unwrap_or(0),
+            is_doubled: false,
         });
     }
     Ok(services)
 }
 
-/// Sets each service's process count: by default one per session, also the maximum unless others call it.
+/// Sets each service's process count: by default one per session, also the maximum unless others call it. A service
+/// that several processes call gets at least two by default, so that its memory cannot hide a race.
 pub fn count_processes(file: &mut Parts) -> Result<(), ScriptError> {
-    let mut total = 0;
+    let mut single = Vec::new();
     for index in file.services.next_key().earlier() {
         let (clients, is_called) = (file.clients_of(index).count().max(1), file.is_called(index));
         let service = &mut file.services[index];
+        // Without a database or another server, a service is a stand-in whose state is meant to be in memory.
+        let is_stand_in = service.launch.has_no_database && service.launch.reaches_no_other_server();
+        if service.processes == 0 && clients == 1 && !is_stand_in {
+            single.push(index);
+        }
         if service.processes == 0 || service.processes > clients && !is_called {
             service.processes = clients;
         }
+    }
+    // A second process is a second caller of the next service in a chain.
+    while let Some(place) = single.iter().position(|index| Cast::of(file).callers_of(file, *index).len() > 1)
+    {
+        let service = &mut file.services[single.remove(place)];
+        (service.processes, service.is_doubled) = (2, true);
+    }
+    let mut total = 0;
+    for service in &file.services {
         total += service.processes;
         if total > SERVICE_PROCESSES_MAX {
             let cause = format!(

@@ -39,6 +39,7 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
 );
 
 /// An HTTP request from the test file. Path, headers and body may contain `{{name}}` placeholders.
+#[derive(Clone)]
 pub struct Request {
     /// The request's line in the test file. Not unique: inherited or inline requests can share a line.
     pub line: LineNumber,
@@ -57,6 +58,7 @@ pub struct Request {
     pub uses_client_id: bool,
 }
 
+#[derive(Clone)]
 pub enum Body {
     None,
     Json(Json),
@@ -65,6 +67,7 @@ pub enum Body {
     Text(String),
 }
 
+#[derive(Clone)]
 pub struct Sign {
     pub scheme: Scheme,
     pub secret: String,

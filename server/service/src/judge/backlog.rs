@@ -28,6 +28,11 @@ pub struct Backlog {
     has_calls: bool,
 }
 
+/// A table's name without its database and schema.
+fn short_name(table: &TableInfo) -> &str {
+    table.name.rsplit('.').next().unwrap_or_default()
+}
+
 /// Whether an inserted row seems to wait for a poller. An inbox row, inserted as processed, does not.
 fn is_queued(RowChange { table, new, .. }: &RowChange) -> bool {
     let is_now = |cell: &str| times::find(cell).any(|time| time.is_within(times::NEAR));
@@ -44,7 +49,7 @@ impl Backlog {
         self.has_calls |= record.calls() > 0;
         for change in record.steps().iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes) {
             let table = &change.table;
-            self.changed.extend(table.name.rsplit('.').next().map(str::to_owned));
+            self.changed.insert(short_name(table).to_owned());
             if change.old.is_some() {
                 self.taken_up.insert(table.oid);
             } else if is_queued(change) && !is_library_table(table) {
@@ -66,17 +71,27 @@ impl Backlog {
     /// Reports an invariant that is probably untested, because nothing consumed an outbox or job table.
     pub fn doubt(&self, world: &World) -> Option<Doubt> {
         let table = self.table(world)?;
-        let invariant = world.file.invariants.iter().find(|invariant| self.is_untested(invariant))?;
-        let reason = Reason::QueueNotTakenUp { table: table.into(), invariant: invariant.name.clone() };
-        Some(reason.at(invariant.sql.line))
+        world.file.invariants.iter().find_map(|invariant| {
+            let subject = self.unchanged_subject(world, invariant)?;
+            let reason =
+                Reason::QueueNotTakenUp { table: table.into(), invariant: invariant.name.clone(), subject };
+            Some(reason.at(invariant.sql.line))
+        })
     }
 
-    fn is_untested(&self, invariant: &Invariant) -> bool {
+    /// Something that the invariant reads and that no run has changed, as the missing poller might have.
+    fn unchanged_subject(&self, world: &World, invariant: &Invariant) -> Option<String> {
         let names: BTreeSet<_> = words(&invariant.sql.text).collect();
-        let has = |name: &str| names.contains("interleave") && names.contains(name);
-        if has("calls") || has("published") {
-            return !self.has_calls;
+        let has = |name: &&str| names.contains("interleave") && names.contains(*name);
+        let view = ["calls", "published"].into_iter().find(has);
+        if let Some(view) = view.filter(|_| !self.has_calls) {
+            return Some(format!("interleave.{view}"));
         }
-        !has("responses") && names.is_disjoint(&self.changed)
+        let tables = world.rig.database.tables();
+        let is_unchanged = |name: &&str| names.contains(*name) && !self.changed.contains(*name);
+        let table = tables.all().iter().map(|table| short_name(table)).find(is_unchanged);
+        // An invariant may also read its tables through a view or a function.
+        let names_no_change = view.is_none() && !has(&"responses") && names.is_disjoint(&self.changed);
+        table.or(names_no_change.then_some("the rows")).map(str::to_owned)
     }
 }

@@ -11,6 +11,7 @@ use script::external::next_permutation;
 use script::limits::SERIAL_ORDERS_MAX;
 use search::Offer;
 
+use super::calls::CallCounts;
 use crate::analysis::compare::{Comparison, Ended};
 use crate::file::Parts;
 use crate::limits::CACHED_MAX;
@@ -50,6 +51,7 @@ pub struct Serial {
     states: HashSet<String>,
     /// The final states of runs in which no work overlapped. They cover the orders of the workers' jobs.
     serial_states: HashSet<String>,
+    calls: CallCounts,
     has_probed: bool,
     /// The reason, if any, why matching the rows of a serial order would not prove a run correct.
     doubt: Option<String>,
@@ -74,6 +76,7 @@ impl Serial {
             outcomes: HashMap::new(),
             states: HashSet::new(),
             serial_states: HashSet::new(),
+            calls: CallCounts::default(),
             has_probed: false,
             doubt: None,
             refused: None,
@@ -149,6 +152,7 @@ impl Serial {
     ) -> Result<bool, Halt> {
         let file = runner.world.file.clone();
         let has_all_once = duplicates(&file).is_empty() && record.variation().skipped.is_empty();
+        self.calls.add(record, record.is_serial() && has_all_once);
         if record.is_serial() && has_all_once {
             self.serial_states.insert(orders.state.clone());
         }
@@ -230,6 +234,7 @@ impl Serial {
             if !self.outcomes.contains_key(&order) {
                 let played = play(runner, &order, false, Reading::Changes).await?;
                 let outcome = played.and_then(|serial| {
+                    self.calls.add(&serial, true);
                     let (answers, ended) = (serial.answers().clone(), serial.into_ended()?);
                     Some(Outcome { state: self.comparison.state(&ended), ended, answers })
                 });
@@ -277,6 +282,9 @@ impl Serial {
     pub fn doubt(&self, runner: &Runner<'_>) -> Option<Doubt> {
         if let Some(cause) = &self.doubt {
             return Some(Reason::RowsNotCompared(cause.clone()).at(first_line(runner)));
+        }
+        if let Some(reason) = self.calls.doubt() {
+            return Some(reason.at(first_line(runner)));
         }
         // Every order of the messages counts as serial, so a bug from out-of-order delivery would pass.
         let file = &runner.world.file;

@@ -5,7 +5,8 @@
 //! | `broken` | a violation that happened again, that was still there at rest, and that nothing excuses |
 //! | `holds` | every run that was asked for, no violation, and no doubt |
 //!
-//! Anything else is `undecided`. Sampling never has every run, so it never says `holds`.
+//! Anything else is `undecided`, and so is a test in whose runs the guard has refused a connection. Sampling never
+//! has every run, so it never says `holds`.
 
 use std::time::Duration;
 
@@ -57,6 +58,7 @@ impl Violation {
 
 pub fn verdict(evidence: &Evidence<'_>) -> Verdict {
     match evidence.violation {
+        _ if evidence.doubts.iter().any(|doubt| doubt.reason.is_refusal()) => Verdict::Undecided,
         Some(violation) if violation.is_proven() => Verdict::Broken,
         None if evidence.is_complete && evidence.doubts.is_empty() => Verdict::Holds,
         _ => Verdict::Undecided,
@@ -84,6 +86,14 @@ mod tests {
         assert_eq!(verdict_on(true, Ending::AtRest, Some(unfinished.clone())), Verdict::Undecided);
         assert_eq!(verdict_on(true, Ending::Final, Some(unfinished)), Verdict::Broken);
         assert_eq!(verdict_on(true, Ending::Final, Some(Reason::MadeUpReply)), Verdict::Undecided);
+    }
+
+    #[test]
+    fn a_refused_connection_leaves_even_a_proven_violation_undecided() {
+        let violation = Violation { is_repeatable: true, ending: Ending::Final, ..Violation::default() };
+        let doubts = [Reason::ConnectionRefused { connections: String::new() }.at(LineNumber::FIRST)];
+        let evidence = Evidence { violation: Some(&violation), is_complete: true, doubts: &doubts };
+        assert_eq!(verdict(&evidence), Verdict::Undecided);
     }
 
     #[test]

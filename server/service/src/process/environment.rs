@@ -165,11 +165,7 @@ impl OtherDatabases {
         let own = |name: &str| env.iter().find(|(own, _)| own == name).map(|(_, value)| value);
         let mut variables = BTreeMap::new();
         for Found { setting, form } in &self.found {
-            let is_in_effect = match own(&setting.name) {
-                Some(value) => setting.origin == Origin::TestFile && *value == setting.written,
-                None => setting.origin != Origin::TestFile,
-            };
-            if is_in_effect {
+            if setting.applies(env) {
                 // These two variables name the process's own database, so they get the scratch name.
                 let is_given = ["DATABASE_URL", "PGDATABASE"].contains(&setting.name.as_str());
                 let plain = Scratch { kept_names: Vec::new(), ..scratch.clone() };

@@ -140,27 +140,42 @@ fn is_redis(process: &i32) -> bool {
     ["redis-server", "valkey-server"].contains(&name.trim_end())
 }
 
-/// The PID of the Redis server that listens on the Unix socket at `path`. `None` for any other program.
-pub fn redis_process_at(path: &Path) -> Option<i32> {
+/// Whether a Redis server listens on the Unix socket at `path`.
+pub fn is_redis_at(path: &Path) -> bool {
     // Another user's sockets cannot be listed, so connect and read the peer's credentials. Avoid that for our
-    // own user: the socket may belong to the test, and may accept only one connection.
-    if fs::metadata(path).ok()?.uid() != rustix::process::geteuid().as_raw() {
-        let socket = Socket::new(Domain::UNIX, Type::STREAM, None).ok()?;
-        socket.set_nonblocking(true).and_then(|()| socket.connect(&SockAddr::unix(path)?)).ok()?;
-        let stream = UnixStream::from_std(OwnedFd::from(socket).into()).ok()?;
-        return stream.peer_cred().ok()?.pid().filter(is_redis);
+    // own user: the socket may accept only one connection.
+    if fs::metadata(path).is_ok_and(|socket| socket.uid() != rustix::process::geteuid().as_raw()) {
+        return listener_at(path).is_some_and(|process| is_redis(&process));
     }
-    let table = fs::read_to_string("/proc/net/unix").ok()?;
-    let processes = fs::read_dir("/proc").ok()?.flatten();
-    let mut servers = processes.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).filter(is_redis);
-    servers.find(|process| {
-        let inodes: BTreeSet<_> = open_sockets(*process).map(|(inode, _)| inode).collect();
+    let processes = fs::read_dir("/proc").into_iter().flatten().flatten();
+    let servers = processes.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).filter(is_redis);
+    is_bound_by(servers, path)
+}
+
+fn listener_at(path: &Path) -> Option<i32> {
+    let socket = Socket::new(Domain::UNIX, Type::STREAM, None).ok()?;
+    socket.set_nonblocking(true).and_then(|()| socket.connect(&SockAddr::unix(path)?)).ok()?;
+    UnixStream::from_std(OwnedFd::from(socket).into()).ok()?.peer_cred().ok()?.pid()
+}
+
+/// Whether one of `processes` has a Unix socket at `path`, which is abstract or has no symbolic links.
+pub(super) fn is_bound_by(mut processes: impl Iterator<Item = i32>, path: &Path) -> bool {
+    let table = fs::read("/proc/net/unix").unwrap_or_default();
+    let table = String::from_utf8_lossy(&table);
+    processes.any(|process| {
+        let inodes: BTreeSet<_> = open_sockets(process).map(|(inode, _)| inode).collect();
         table.lines().any(|line| {
             let columns: Vec<_> = line.split_ascii_whitespace().collect();
             let [_, _, _, _, _, _, inode, name @ ..] = &columns[..] else { return false };
-            let bound = || Path::new(&format!("/proc/{process}/cwd")).join(name.join(" ")).canonicalize();
-            inode.parse().is_ok_and(|inode| inodes.contains(&inode))
-                && bound().is_ok_and(|bound| bound == path)
+            let is_at_path = |name: String| {
+                // The table shows each zero byte of an abstract name as `@`.
+                path.as_os_str() == name.trim_end_matches('@')
+                    || Path::new(&format!("/proc/{process}/cwd"))
+                        .join(name)
+                        .canonicalize()
+                        .is_ok_and(|bound| bound == path)
+            };
+            inode.parse().is_ok_and(|inode| inodes.contains(&inode)) && is_at_path(name.join(" "))
         })
     })
 }

@@ -76,6 +76,8 @@ pub enum Reason {
     QueueNotTakenUp {
         table: String,
         invariant: String,
+        /// What the invariant reads and no run has changed.
+        subject: String,
     },
     NoStatement,
     NoEffect,
@@ -118,6 +120,9 @@ pub enum Reason {
     BatchEntriesNeverFail,
     NackCountDiffers,
     RequeuesMayRunOut {
+        queue: String,
+    },
+    RetriesMayRunOut {
         queue: String,
     },
     OutageWithoutInvariant,
@@ -312,6 +317,13 @@ pub enum Reason {
     // The test's servers differ from the user's
     /// The guard on outgoing connections interfered with one. The text says how, and gives the remedy.
     DisturbedByGuard(String),
+    /// The guard refused a connection during a run, so the code did not do what it does in production.
+    ConnectionRefused {
+        connections: String,
+    },
+    CopiesShareNoState {
+        service: String,
+    },
     MergedAdvisoryLocks,
     MergedDatabases {
         variables: String,
@@ -341,6 +353,11 @@ pub enum Reason {
     TooManySerialOrders,
     DependsOnMessageOrder,
     JobOrdersUnknown,
+    CallsNotCompared {
+        call: String,
+        count: usize,
+        serial_count: usize,
+    },
     KeysNotCompared {
         key: String,
     },
@@ -382,6 +399,10 @@ impl Reason {
             self,
             Self::Stall { stall: Stall::NoAck(_) | Stall::NoDelete | Stall::EndlessRedelivery, .. }
         )
+    }
+
+    pub fn is_refusal(&self) -> bool {
+        matches!(self, Self::ConnectionRefused { .. })
     }
 
     pub fn at(self, line: LineNumber) -> Doubt {
@@ -432,6 +453,8 @@ impl Reason {
                 | Self::RecoversSlowly { .. }
                 | Self::RetryAfterTooLong { .. }
                 | Self::DisturbedByGuard(_)
+                | Self::ConnectionRefused { .. }
+                | Self::CopiesShareNoState { .. }
                 | Self::CallTimedOut { .. }
                 | Self::HeldStepTimedOut { .. }
                 | Self::MergedRedisServers { .. }
@@ -455,7 +478,8 @@ impl PartialEq for Doubt {
     }
 }
 
-/// The distinct reasons for an `undecided` verdict. SQL errors come first, since they often cause the others.
+/// The distinct reasons for an `undecided` verdict. SQL errors and refused connections come first, since they
+/// often cause the others.
 #[derive(Debug, Clone, Default)]
 pub struct Doubts(Vec<Doubt>);
 
@@ -464,7 +488,9 @@ impl Doubts {
         if self.0.contains(&doubt) {
             return;
         }
-        let is_first = matches!(doubt.reason, Reason::SqlError(_));
+        // A later reason about refusals names all addresses of an earlier one.
+        self.0.retain(|known| !(known.reason.is_refusal() && doubt.reason.is_refusal()));
+        let is_first = matches!(doubt.reason, Reason::SqlError(_) | Reason::ConnectionRefused { .. });
         self.0.insert(if is_first { 0 } else { self.0.len() }, doubt);
         self.0.truncate(DOUBTS_MAX);
     }

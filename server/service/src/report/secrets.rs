@@ -73,6 +73,11 @@ impl Secrets {
         self.insert(value, &Mask::Plain);
     }
 
+    /// Stops masking a value that has turned out to be no secret.
+    pub fn forget(&mut self, value: &str) {
+        self.known.remove(value);
+    }
+
     /// Registers a captured value if it looks secret. It is masked as `{{name}}`, so readers can follow it.
     pub fn add_capture(&mut self, name: &str, value: &Json) {
         let is_secret = |text: &&str| names::is_suspect(name) || text.len() >= UNNAMED_BYTES_MIN;

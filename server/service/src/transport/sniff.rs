@@ -1,9 +1,12 @@
 //! Tells the protocol of a connection by the first bytes that its client sends.
 
+use std::net::IpAddr;
 use std::time::Duration;
 
+use hyper::http::uri::Authority;
 use tokio::net::TcpStream;
 use tokio::time::Instant;
+use tokio_rustls::rustls::server::Acceptor;
 
 use crate::process::environment::ServerKind;
 
@@ -11,6 +14,7 @@ use crate::process::environment::ServerKind;
 const OPENING_BYTES_MAX: usize = 16 * 1024;
 /// How long to wait, after a client's first byte, for enough bytes to detect its protocol.
 const OPENING_TIMEOUT: Duration = Duration::from_secs(1);
+const HEADERS_MAX: usize = 100;
 const LOOK_PAUSE: Duration = Duration::from_millis(1);
 /// The major version in PostgreSQL's requests for TLS, for GSS and to cancel a statement.
 const POSTGRES_REQUEST: u16 = 1234;
@@ -40,6 +44,32 @@ pub async fn opening_of(client: &TcpStream) -> Option<Opening> {
             opening => return Some(opening.unwrap_or(Opening::Other)),
         }
     }
+}
+
+/// The host name in the first bytes of a client that has sent them, if it speaks HTTP or TLS.
+pub async fn host_of(client: &TcpStream) -> Option<String> {
+    let mut bytes = vec![0; OPENING_BYTES_MAX];
+    let count = client.peek(&mut bytes).await.ok()?;
+    host_in(&bytes[..count])
+}
+
+fn host_in(bytes: &[u8]) -> Option<String> {
+    let host = tls_host(bytes).or_else(|| http_host(bytes))?.to_lowercase();
+    let is_address = host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
+    (!is_address && host != "localhost").then_some(host)
+}
+
+fn tls_host(mut bytes: &[u8]) -> Option<String> {
+    let mut acceptor = Acceptor::default();
+    while acceptor.read_tls(&mut bytes).ok()? > 0 {}
+    Some(acceptor.accept().ok()??.client_hello().server_name()?.to_owned())
+}
+
+fn http_host(bytes: &[u8]) -> Option<String> {
+    let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
+    httparse::Request::new(&mut headers).parse(bytes).ok()?;
+    let header = headers.iter().find(|header| header.name.eq_ignore_ascii_case("host"))?;
+    Some(Authority::try_from(header.value).ok()?.host().to_owned())
 }
 
 /// Detects the protocol from a connection's first bytes. `None` if more bytes are needed.
@@ -140,6 +170,15 @@ mod tests {
             for end in 0..bytes.len() {
                 assert!(recognize(&bytes[..end]).is_none_or(|early| early == opening), "{:?}", &bytes[..end]);
             }
+        }
+    }
+
+    #[test]
+    fn a_host_is_a_name_without_its_login() {
+        let host = |value: &str| host_in(format!("GET / HTTP/1.1\r\nhost: {value}\r\n\r\n").as_bytes());
+        assert_eq!(host("ann:secret@Pay.example:80").as_deref(), Some("pay.example"));
+        for value in ["127.0.0.1:80", "[::1]:80", "localhost", "a b"] {
+            assert_eq!(host(value), None, "{value}");
         }
     }
 

@@ -282,7 +282,7 @@ impl Driver {
             calls: Rc::clone(&links.calls),
             redis,
             brokers: Rc::clone(&links.brokers),
-            guard: Rc::new(Guard::new(file, cast, &options.postgres, options.guard)),
+            guard: Rc::new(Guard::new(file, cast, &options.postgres)),
         };
         let (guard, server) = (Rc::clone(&shared.guard), store.server());
         let passwords =

@@ -132,6 +132,11 @@ impl Fleet {
         }
     }
 
+    /// From now on, a connection that the guard refuses to this process may change a run's result.
+    pub(super) fn end_start(&self, process: ProcessId) {
+        self.guard.note_ready(process);
+    }
+
     pub(super) async fn kill(&mut self, process: ProcessId) {
         self.processes.kill(process).await;
         self.ports[process].next_start();
@@ -229,7 +234,7 @@ impl Fleet {
     /// Surrounds the cause of a failure with the first SQL error and the process's circumstances.
     pub fn explain(&self, process: ProcessId, cause: &str) -> String {
         let error = self.sql_error.as_ref().map(|(_, error)| format!("{error} Then ")).unwrap_or_default();
-        format!("{error}{}{}", cause.trim_end(), self.circumstances(process))
+        format!("{error}{}{}{}", cause.trim_end(), self.guard.refusal_hint(), self.circumstances(process))
     }
 
     /// Builds a reason for an inconclusive verdict, with any refused login and the process's recent output.

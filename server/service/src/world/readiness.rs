@@ -72,6 +72,7 @@ impl Readiness {
         }
         rig.fleet.note_ready(process);
         rig.await_idle(process).await?;
+        rig.fleet.end_start(process);
         rig.router.set_phase(process, Phase::Ready);
         Ok(true)
     }
@@ -155,10 +156,14 @@ impl Readiness {
     /// timeout. Fails for a service that is past its start timeout.
     pub async fn is_up(&mut self, rig: &mut Rig) -> Result<bool, Failure> {
         let (process, is_late) = (self.process, self.is_late(rig));
-        if rig.cast.is_declared(process) {
-            return Ok(is_late || rig.router.is_connected(process));
+        let is_ready = if rig.cast.is_declared(process) {
+            is_late || rig.router.is_connected(process)
+        } else {
+            self.is_ready(rig).await
+        };
+        if is_ready {
+            rig.fleet.end_start(process);
         }
-        let is_ready = self.is_ready(rig).await;
         if is_late && !is_ready { Err(self.not_ready(rig)) } else { Ok(is_ready) }
     }
 

@@ -49,17 +49,19 @@ impl World {
         Ok(())
     }
 
+    /// Whether this is one of several services, and has used no database, Redis, broker or other service.
+    pub fn keeps_state_in_memory(&self, process: ProcessId) -> bool {
+        let reaches_others = |name: String| name.starts_with("service") || name.starts_with("redis");
+        self.cast.service_name(process).is_some()
+            && !self.rig.fleet.slot(process).has_connected
+            && !self.rig.brokers.ask(|broker| broker.has_served(process.get()))
+            && !self.cast.launch(&self.file, process).placeholders().any(reaches_others)
+    }
+
     /// In a test with several services, restarts those that keep their state only in memory. If setup
     /// requests built that state, the service keeps running and the test becomes inconclusive.
     async fn restart_memory_stores(&mut self) -> Result<(), Failure> {
-        let is_store = |process: &ProcessId| {
-            let launch = self.cast.launch(&self.file, *process);
-            let reaches_others = |name: String| name.starts_with("service") || name.starts_with("redis");
-            self.cast.service_name(*process).is_some()
-                && !self.rig.fleet.slot(*process).has_connected
-                && !self.rig.brokers.ask(|broker| broker.has_served(process.get()))
-                && !launch.placeholders().any(reaches_others)
-        };
+        let is_store = |process: &ProcessId| self.keeps_state_in_memory(*process);
         let is_filled = |process: &ProcessId| self.rig.fleet.slot(*process).has_served_setup;
         let (filled, stores): (Vec<_>, Vec<_>) = self.cast.processes().filter(is_store).partition(is_filled);
         for process in filled {
@@ -196,6 +198,7 @@ impl World {
 
     /// Publishes the file's messages, and drops the output and the calls of earlier runs.
     fn begin_run(&mut self) {
+        self.guard.note_run();
         self.rig.router.background.has_news |= self.rig.brokers.begin_run(&self.client.variables);
         self.rig.fleet.clear_output();
         self.rig.calls.borrow_mut().clear();

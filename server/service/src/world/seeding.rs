@@ -40,7 +40,7 @@ impl Seeder<'_> {
     pub async fn fill_databases(&mut self, is_first: bool) -> Result<(), Failure> {
         let file = self.rig.file.clone();
         if is_first {
-            self.run_setup(DatabaseId::FIRST, &file.build).await?;
+            self.run_command(DatabaseId::FIRST, &file.build, true).await?;
         }
         for (place, (database, setup)) in file.setups().enumerate() {
             // The cache needs an empty database, which a `[setup]` after a `[[database]]` does not have.
@@ -79,7 +79,7 @@ impl Seeder<'_> {
 
     async fn run_setup(&mut self, database: DatabaseId, setup: &Setup) -> Result<(), Failure> {
         let file = self.rig.file.clone();
-        self.run_command(database, setup).await?;
+        self.run_command(database, setup, false).await?;
         if let Some((name, sql)) = &setup.sql_file {
             let place = |lines_before| (name.line, format!("{}, line {}", name.text, lines_before + 1));
             self.run_sql(database, sql, place).await?;
@@ -92,7 +92,12 @@ impl Seeder<'_> {
     }
 
     /// Runs the setup's command to completion, with the `env` of the first process that uses this database.
-    async fn run_command(&mut self, database: DatabaseId, setup: &Setup) -> Result<(), Failure> {
+    async fn run_command(
+        &mut self,
+        database: DatabaseId,
+        setup: &Setup,
+        is_build: bool,
+    ) -> Result<(), Failure> {
         let Some(command) = &setup.command else { return Ok(()) };
         let (file, process) = (self.rig.file.clone(), self.rig.cast.setup_process());
         let first = file.launches().find(|launch| launch.database.unwrap_or(DatabaseId::FIRST) == database);
@@ -106,6 +111,7 @@ impl Seeder<'_> {
             fixed_port: None,
             other_ports: Vec::new(),
             reaper: None,
+            is_build,
         };
         self.rig.spawn_as(process, &launch)?;
         let mut next_notice = waits::SLOW_SETUP;
@@ -185,6 +191,7 @@ fn setup_key(file: &Parts, database: DatabaseId, setup: &Setup) -> Result<SetupK
     let line = setup.cache.first().map_or(LineNumber::FIRST, |pattern| pattern.line);
     let mut parts = vec![file.setup_fingerprint.as_str()];
     parts.extend(file.databases.get(database).map(|declared| declared.name.as_str()));
+    parts.extend(file.ignored_connections.iter().map(String::as_str));
     SetupKey::new(&setup.folder, &parts, &patterns).map_err(|cause| failure_at(line, cause))
 }
 

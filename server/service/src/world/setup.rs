@@ -15,12 +15,12 @@ use super::brokers::unconsumed;
 use super::fallback::{Fallback, Patience};
 use super::router::{Mode, Router};
 use super::seeding::{RESPONSE_CHARACTERS_MAX, Seeder, check_for_bypass, start_first_time};
-use super::{Client, QueuedWork, Study, TimedRows, World, calls};
+use super::{Client, Phase, QueuedWork, Study, TimedRows, World, calls};
 use crate::analysis::access::Analysis;
 use crate::file::{Request, failure_at};
 use crate::limits::waits;
 use crate::report::doubt::Reason;
-use crate::step::ids::{ClientId, ProcessId};
+use crate::step::ids::{ClientId, LineNumber, ProcessId};
 use crate::transport::http::Outgoing;
 use crate::transport::redis::Server;
 
@@ -52,9 +52,28 @@ impl World {
         }
         self.rig.brokers.change(Broker::assume_everything);
         match result {
+            Err(failure) if self.is_start_after_refusal(&failure) => Err(self.give_up_start(failure)),
             Err(failure) => self.set_up_after_race(failure).await,
             Ok(()) => Ok(()),
         }
+    }
+
+    /// Whether `failure` is about a process that has ended or never became ready, after the guard had refused it.
+    fn is_start_after_refusal(&self, failure: &Failure) -> bool {
+        let Failure::Script(error) = failure else { return false };
+        let has_failed = |process: ProcessId| {
+            let is_down = self.rig.fleet.exit_of(process).is_some()
+                || self.rig.router.phase(process) == Phase::Starting;
+            is_down && self.line_of(process).0 == error.line && self.guard.has_refused(process)
+        };
+        self.guard.stopped().is_none() && self.cast.processes().any(has_failed)
+    }
+
+    /// Makes the verdict undecided, since the code may be right and only need a server that the test lacks.
+    fn give_up_start(&mut self, failure: Failure) -> Failure {
+        let Failure::Script(error) = failure else { return failure };
+        self.has_failed_by_refusal = true;
+        self.rig.give_up(Reason::Unsupported(error.message).at(LineNumber(error.line)))
     }
 
     /// Recovers from a `failure` in which one of several copies ended, as when they deadlock on the setup's
@@ -151,6 +170,7 @@ impl World {
 
     async fn bring_to_saved_state(&mut self) -> Result<(), Failure> {
         let file = self.file.clone();
+        self.guard.note_setup();
         self.rig.router.set_mode(Mode::Free);
         self.rig.router.setup_answers = Some(HashSet::new());
         self.rig.has_emptied_tables = false;

@@ -127,6 +127,8 @@ class FailedCleanup(NeighbourCase):
 
 
 class OtherConnections(ScriptedCase):
+    """Without the guard, a connection to another server is made, and can only be watched."""
+
     def setUp(self) -> None:
         super().setUp()
         port = self.open_port()
@@ -134,11 +136,13 @@ class OtherConnections(ScriptedCase):
         self.file = scripted(two(ADD), invariant="select n >= 2 from counter", service=service(START=[dial(port)]))
 
     def test_connection_is_named(self) -> None:
-        self.assertIn(self.address, " ".join(self.assert_holds(self.file)["notes"]))
+        self.assertIn(self.address, " ".join(self.assert_holds(self.file, "--no-guard")["notes"]))
 
     def test_connection_leaves_faults_undecided(self) -> None:
-        self.assert_undecided(self.file | {"faults": ["lost-response"]}, self.address, "ignore_connections")
+        file = self.file | {"faults": ["lost-response"]}
+        self.assert_undecided(file, self.address, "ignore_connections", flags=("--no-guard",))
 
     def test_assumption_is_stated_in_the_first_line(self) -> None:
-        ended = self.expect(HOLDS, self.file | {"faults": ["lost-response"], "assume": ["other-connections"]})
+        file = self.file | {"faults": ["lost-response"], "assume": ["other-connections"]}
+        ended = self.expect(HOLDS, file, "--no-guard")
         self.assertIn("other-connections", ended.stdout.splitlines()[0])

@@ -84,9 +84,6 @@ class Guarded(DevelopmentCase):
     def test_exceptions_are_named_before_the_first_command(self) -> None:
         assumed = with_setup("", assume=["other-connections"])
         self.assertRegex(self.expect(HOLDS, assumed).stderr.splitlines()[1], "Not guarded: .*other-connections")
-        named = with_setup("")
-        named["service"].setdefault("env", {})["CACHE_URL"] = self.redis_url
-        self.assertRegex(self.expect(HOLDS, named).stderr.splitlines()[1], "Not guarded: .*Redis of CACHE_URL")
 
     def test_servers_need_not_run(self) -> None:
         database = f"postgres://shop:wrong@localhost:{free_port()}/shop"
@@ -120,12 +117,10 @@ assert client.recv(100) == b":0\\r\\n"
 """
         self.assert_holds(with_setup(code))
 
-    def test_redis_that_the_file_names_or_assumes_is_reached(self) -> None:
+    def test_redis_is_reached_only_with_the_assumption(self) -> None:
         self.write_dotenv()
-        for file in [shop(REDIS_URL=self.redis_url), shop() | {"assume": ["other-connections"]}]:
-            self.cache.set("cart", "lamp")
-            self.finish(self.start(file))
-            self.assertEqual(self.cache.keys(), [b"visits"])
+        self.finish(self.start(shop() | {"assume": ["other-connections"]}))
+        self.assertEqual(self.cache.keys(), [b"visits"])
         self.assertEqual(query(self.database_url, "select n from counter"), [(77,)])
 
     def test_missing_redis_server_is_named(self) -> None:
@@ -159,10 +154,13 @@ else: time.sleep(600)
 class Watched(DevelopmentCase):
     def test_variables_lead_to_ours_where_seccomp_is_denied(self) -> None:
         self.write_dotenv()
-        self.launcher = without("seccomp")
-        ended = self.expect(HOLDS, shop())
+        ended = self.expect(HOLDS, shop(), "--no-guard")
         self.assertRegex(ended.stderr.splitlines()[0], "only watched .*seccomp")
         self.assertIn("REDIS_URL in .env", ended.stdout)
+        self.assert_untouched()
+
+    def test_address_in_env_leads_to_ours(self) -> None:
+        self.assert_holds(shop(REDIS_URL=self.redis_url), "--no-guard")
         self.assert_untouched()
 
     def test_host_and_port_lead_to_ours(self) -> None:
@@ -189,11 +187,12 @@ class OtherProtocols(ScriptedCase):
         threading.Thread(target=serve, daemon=True).start()
         return int(listener.getsockname()[1])
 
-    def test_other_protocols_pass_whoever_speaks_first(self) -> None:
+    def test_ignored_addresses_pass_whoever_speaks_first(self) -> None:
+        ports = [self.serve_once(b"220 ready"), self.serve_once(b"")]
         code = f"""
-mail = socket.create_connection(("localhost", {self.serve_once(b"220 ready")}))
+mail = socket.create_connection(("localhost", {ports[0]}))
 assert mail.recv(100) == b"220 ready"
-web = socket.create_connection(("localhost", {self.serve_once(b"")}))
+web = socket.create_connection(("localhost", {ports[1]}))
 for client in [mail, web]:
     client.sendall(b"GET /")
     assert client.recv(100) == b"GET /"
@@ -203,7 +202,7 @@ datagrams.connect(echo.getsockname())
 datagrams.send(b"*1")
 assert echo.recv(100) == b"*1"
 """
-        self.assert_holds(with_setup(code))
+        self.assert_holds(with_setup(code, ignore_connections=[f"localhost:{port}" for port in ports]))
 
     def test_silent_connection_to_a_closed_port_ends(self) -> None:
         self.assert_holds(with_setup(f"assert socket.create_connection(('127.0.0.1', {free_port()})).recv(1) == b''"))

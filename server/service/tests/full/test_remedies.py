@@ -32,13 +32,13 @@ def printed_key(name: str, text: str) -> Table:
 
 
 class Connections(DevelopmentCase):
-    def test_ignored_address_is_excused(self) -> None:
+    def test_ignored_address_is_excused_without_the_guard(self) -> None:
         services = [service() | {"name": "front"}, service(START=[dial(self.open_port())]) | {"name": "back"}]
         services[1]["command"] += " back"
         file = scripted(two(ADD), invariant="select n >= 2 from counter", service=services, faults=["lost-response"])
-        [doubt] = self.report(UNDECIDED, "undecided", file | QUICK)["doubts"]
+        [doubt] = self.report(UNDECIDED, "undecided", file | QUICK, "--no-guard")["doubts"]
         self.assertIn(".py back", self.path.read_text().splitlines()[doubt["line"] - 1])
-        self.assert_holds(file | QUICK | printed_key("ignore_connections", doubt["message"]))
+        self.assert_holds(file | QUICK | printed_key("ignore_connections", doubt["message"]), "--no-guard")
 
     def test_ignored_address_stays_guarded(self) -> None:
         self.write_configuration()

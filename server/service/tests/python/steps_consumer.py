@@ -1,6 +1,7 @@
-"""A consumer of `events`, on Kafka or RabbitMQ, that runs the steps in HANDLER with the values of each message.
+"""A consumer of `events`, on Kafka, SQS or RabbitMQ, that runs the steps in HANDLER with the values of each message.
 
-A message whose steps fail comes again, or with EXITS ends the process. After ATTEMPTS failures it goes to `dead`.
+A message whose steps fail comes again, or with EXITS ends the process. After ATTEMPTS failures it goes to `dead`, or
+is dropped on SQS.
 """
 
 import importlib
@@ -64,8 +65,18 @@ def consume_topic(brokers: str) -> None:
         consumer.commit(message, asynchronous=False)
 
 
+def consume_sqs(endpoint: str) -> None:
+    sqs, queue = importlib.import_module("boto3").client("sqs"), f"{endpoint}/000000000000/events"
+    while True:
+        for message in sqs.receive_message(QueueUrl=queue, WaitTimeSeconds=20).get("Messages", []):
+            if handle(message["Body"].encode()) != "again":
+                sqs.delete_message(QueueUrl=queue, ReceiptHandle=message["ReceiptHandle"])
+
+
 steps.run(["select"], {})
 if "KAFKA_BROKERS" in os.environ:
     consume_topic(os.environ["KAFKA_BROKERS"])
+elif "SQS_URL" in os.environ:
+    consume_sqs(os.environ["SQS_URL"])
 else:
     consume_queue(os.environ["AMQP_URL"])

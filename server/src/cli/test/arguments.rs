@@ -40,8 +40,8 @@ pub(crate) struct TestArguments {
     /// Also make runs that are equivalent to one that was made.
     #[arg(long)]
     pub no_reduce: bool,
-    /// Only watch where the processes connect, and do not lead them to the test's own servers. A command that needs sudo
-    /// works only this way.
+    /// Run even where connections cannot be guarded, as on macOS. Your commands can then reach and change any server.
+    /// Where the guard works, this changes nothing.
     #[arg(long)]
     pub no_guard: bool,
     /// Show every step of the counterexample, its tables and the output of its processes.

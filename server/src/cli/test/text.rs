@@ -27,7 +27,7 @@ const BUILT_IN: [&str; 5] =
     [SERIAL_INVARIANT, STATUSES_INVARIANT, STATUS_INVARIANT, EXIT_INVARIANT, STUCK_INVARIANT];
 /// Characters that are kept at each end of a long step. An ORM lists all columns before the condition and the values.
 const STEP_ENDS: (usize, usize) = (160, 400);
-const DOUBT_CHARACTERS_MAX: usize = 400;
+const DOUBT_CHARACTERS_MAX: usize = 600;
 /// Characters of a list of names.
 const NAMES_CHARACTERS_MAX: usize = 200;
 

@@ -37,6 +37,7 @@ pub(super) async fn serve(mut arguments: TestArguments) -> Result<Exit, Failure>
         )));
     }
     paths.iter().try_for_each(|path| outcome::load(path).map(drop))?;
+    super::require_guard(&arguments)?;
     let folder = watched_folder(&paths, arguments.watch.as_deref())?;
     let title = Vec::from_iter(paths.iter().map(|path| shown(path))).join(", ");
     let listener = listen::bind(address).await?;
@@ -45,7 +46,7 @@ pub(super) async fn serve(mut arguments: TestArguments) -> Result<Exit, Failure>
         .map_err(|error| Failure::machine(format!("The listening socket failed: {error}.")))?;
     let server = temporary::provide(&mut arguments.engines).await?;
     let mut target = Target::new(&arguments)?;
-    warn(&target.options.guard_notice());
+    warn(&service::guard_notice());
     // An edit may change what a setup does.
     target.options.setups = None;
     let stop = target.options.cancel.clone();

@@ -248,6 +248,7 @@ impl Logs {
         self.evicted.clear();
         self.rebalances_at_takeovers = false;
         self.has_ignored_a_commit = false;
+        self.spared.clear();
         self.groups
             .retain(|name, group| !group.is_new || self.members.values().any(|member| member.group == *name));
         for group in self.groups.values_mut() {

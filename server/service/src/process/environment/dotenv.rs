@@ -45,6 +45,14 @@ impl fmt::Display for Origin {
 }
 
 impl Setting {
+    /// Whether a command with this `env` in the test file gets this value, and not another.
+    pub fn applies(&self, env: &[(String, String)]) -> bool {
+        match env.iter().find(|(name, _)| *name == self.name) {
+            Some((_, value)) => self.origin == Origin::TestFile && *value == self.written,
+            None => self.origin != Origin::TestFile,
+        }
+    }
+
     /// The variable's name and source for a message, such as "DB_URL in .env".
     pub fn label(&self) -> String {
         format!("{} in {}", clip(&self.name), self.origin)

@@ -76,19 +76,9 @@ impl OtherServers {
         Self { found: found.collect(), may_use_aws }
     }
 
-    /// Whether the environment or a `.env*` file names a server of this kind that must be redirected.
+    /// Whether a variable names a server of this kind that must be redirected.
     pub fn has(&self, kind: ServerKind) -> bool {
         self.redirected().any(|found| found.kind == kind)
-    }
-
-    /// Whether the test file itself names a real server of this kind, which the user thus chose to use.
-    pub fn is_kind_chosen(&self, kind: ServerKind) -> bool {
-        self.chosen().any(|found| found.kind == kind)
-    }
-
-    /// Whether the test file itself names the address of `peer`, which the user thus chose to use.
-    pub fn is_chosen(&self, peer: &Peer) -> bool {
-        self.chosen().any(|found| found.is(peer))
     }
 
     /// If a variable names `peer`, returns the kind of server and a label such as "REDIS_URL in .env".
@@ -96,34 +86,24 @@ impl OtherServers {
         self.found.iter().find(|found| found.is(peer)).map(|found| (found.kind, found.setting.label()))
     }
 
-    /// Describes each real server that the test file names, as in "Redis of CACHE in the test file".
-    pub fn chosen_labels(&self) -> Vec<String> {
-        self.chosen().map(|found| format!("{} of {}", found.kind.name(), found.setting.label())).collect()
-    }
-
-    fn chosen(&self) -> impl Iterator<Item = &Found> {
-        self.found
-            .iter()
-            .filter(|found| found.setting.origin == Origin::TestFile && !found.servers.is_empty())
-    }
-
+    /// The variables to rewrite. One of the test file that has no whole address leads to the test's server already.
     fn redirected(&self) -> impl Iterator<Item = &Found> {
-        let is_chosen = |server: &Server| self.chosen().any(|found| found.servers.contains(server));
-        self.found.iter().filter(move |found| {
-            found.setting.origin != Origin::TestFile
-                && !matches!(found.form, Form::Socket(_))
-                && !found.servers.iter().any(is_chosen)
+        self.found.iter().filter(|found| {
+            !matches!(found.form, Form::Socket(_))
+                && (found.setting.origin != Origin::TestFile || !found.servers.is_empty())
         })
     }
 
-    /// The overrides that point Redis and broker variables at `ports`, except those in the command's `env`.
+    /// The overrides that point Redis and broker variables at `ports`. `env` is the command's `env` in the test
+    /// file; apply the result on top of it.
     pub fn redirect_for(
         &self,
         ports: &BTreeMap<ServerKind, u16>,
         env: &[(String, String)],
     ) -> Vec<(String, String)> {
         let mut variables = BTreeMap::new();
-        for Found { setting, kind, form, .. } in self.redirected() {
+        for Found { setting, kind, form, .. } in self.redirected().filter(|found| found.setting.applies(env))
+        {
             let Some(port) = ports.get(kind) else { continue };
             let value = match form {
                 Form::Urls => redirect_urls(&setting.value, ports),
@@ -142,7 +122,9 @@ impl OtherServers {
             };
             variables.entry(setting.name.clone()).or_insert(value);
         }
-        variables.into_iter().filter(|(name, _)| env.iter().all(|(own, _)| own != name)).collect()
+        let is_placeholder =
+            |name: &str| env.iter().any(|(own, value)| own == name && has_placeholder(value));
+        variables.into_iter().filter(|(name, _)| !is_placeholder(name)).collect()
     }
 
     /// A message that names the redirected variables. Omits their values, which may be secret.
@@ -348,15 +330,22 @@ mod tests {
     }
 
     #[test]
-    fn only_a_whole_address_in_the_test_file_is_chosen() {
-        let dotenv = [("REDIS_PORT", "7000")];
-        assert!(found(&[("CACHE", "redis://localhost:7000")], &dotenv).is_chosen(&peer(7000)));
+    fn a_whole_address_in_the_test_file_is_redirected_and_a_placeholder_is_not() {
+        let ports = BTreeMap::from([(ServerKind::Redis, 2)]);
+        let redirects = |own: &[(&str, &str)]| {
+            let env: Vec<_> = own.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect();
+            found(own, &[]).redirect_for(&ports, &env)
+        };
+        assert_eq!(
+            redirects(&[("CACHE", "redis://localhost:7000")]),
+            [("CACHE".into(), "redis://127.0.0.1:2".into())]
+        );
         for own in [
             &[("REDIS_HOST", "localhost"), ("REDIS_PORT", "{{redis_port}}")][..],
             &[("REDIS_HOST", "{{redis_host}}")],
             &[("CACHE", "redis://localhost:{{redis_port}}")],
         ] {
-            assert!(!found(own, &dotenv).is_kind_chosen(ServerKind::Redis), "{own:?}");
+            assert_eq!(redirects(own), [], "{own:?}");
         }
     }
 }

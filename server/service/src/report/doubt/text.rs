@@ -92,6 +92,12 @@ impl fmt::Display for Reason {
                  once, and drops or dead-letters the message at the delivery limit, which is 20 by default from version \
                  4.0. Store an early message in a table, or declare the queue with an x-delivery-limit of -1"
             ),
+            Self::RetriesMayRunOut { queue } => write!(
+                out,
+                "a message of {queue} kept failing, and succeeded only after the test had held it back for other work. \
+                 A consumer or a queue that limits its tries gives up on it instead, as Spring Kafka does. Store an \
+                 early message in a table; if its tries have no limit, add assume = [\"no-timeouts\"]"
+            ),
             Self::OnlyDeadLetters { queue } => write!(
                 out,
                 "the consumer of {queue} committed work, but did not acknowledge any message. Delete each message \
@@ -155,10 +161,10 @@ impl fmt::Display for Reason {
                 "a process took what the setup had queued in {queue} before the first run, so no run had that job; queue \
                  it with a request instead"
             ),
-            Self::QueueNotTakenUp { table, invariant } => write!(
+            Self::QueueNotTakenUp { table, invariant, subject } => write!(
                 out,
-                "nothing took up the rows of {table}, and no run changed what the invariant {invariant:?} is about. If a \
-                 slow poller does, shorten its interval for the test; if another process does, add it as a [[worker]]; \
+                "nothing took up the rows of {table}, and no run changed {subject}, which the invariant {invariant:?} reads. \
+                 If a slow poller does, shorten its interval for the test; if another process does, add it as a [[worker]]; \
                  if nothing should, set settle_ms"
             ),
             Self::NoStatement => write!(
@@ -523,7 +529,7 @@ impl fmt::Display for Reason {
             Self::OtherConnections { connections, addresses } => write!(
                 out,
                 "{connections}, which the test neither schedules nor resets. Point it at {{{{outside}}}}, \
-                 {{{{redis_url}}}} or a broker's placeholder, or switch it off; if it cannot matter, as with telemetry, put \
+                 {{{{redis_url}}}} or a broker's placeholder, or switch it off. Only if it is telemetry, put \
                  ignore_connections = {addresses:?} at the top of the file"
             ),
             Self::TooManyCalls => {
@@ -533,6 +539,16 @@ impl fmt::Display for Reason {
                 out.write_str(text)
             }
 
+            Self::ConnectionRefused { connections } => write!(
+                out,
+                "{connections} during a run, and the guard refused that. Point it at {{{{outside}}}} in env, or switch it \
+                 off. Only if it is telemetry, list it in ignore_connections; every run then really calls it"
+            ),
+            Self::CopiesShareNoState { service } => write!(
+                out,
+                "the service {service} has two processes and uses no database, so they share no state. If it only stands \
+                 in for another system, give it database = false"
+            ),
             Self::MergedAdvisoryLocks => write!(
                 out,
                 "advisory locks were taken in several databases, where they would not exclude each other. The test has \
@@ -595,6 +611,11 @@ impl fmt::Display for Reason {
                 out,
                 "the rows equal those of no serial order so far, but the search has yet to try every order of the jobs; \
                  try again when it has ended"
+            ),
+            Self::CallsNotCompared { call, count, serial_count } => write!(
+                out,
+                "a run without a fault made the call {call} more often than any serial order: {count} against \
+                 {serial_count}. Only you know whether that does harm, so write an invariant on interleave.calls"
             ),
             Self::KeysNotCompared { key } => write!(
                 out,

@@ -53,9 +53,8 @@ impl Secrets {
     fn add_setting(&mut self, Setting { name, value, written, origin }: &Setting) {
         let is_long = value.len() >= UNNAMED_BYTES_MIN;
         let is_secret = match origin {
-            Origin::TestFile => is_long || names::is_suspect(name),
+            Origin::TestFile | Origin::File(_) => is_long || names::is_suspect(name),
             Origin::Environment => is_long && names::is_suspect(name),
-            Origin::File(_) => false,
         };
         // Mask both the expanded and the raw value, since not every dotenv library expands `$NAME`.
         for value in [value, written] {

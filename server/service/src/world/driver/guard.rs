@@ -1,17 +1,20 @@
-//! The connection guard: keeps the processes away from the user's real servers, and records other traffic.
+//! The connection guard: keeps the processes away from every server but the test's own.
 //!
-//! Where the OS allows it, each `connect` is intercepted: see [`redirect`]. Elsewhere the guard rewrites the
-//! environment variables that name such servers, and monitors the processes' sockets. Without `/proc` it
-//! cannot monitor either, and both the first notice and the verdict say so.
+//! Where the OS allows it, each `connect` is intercepted: see [`redirect`]. Elsewhere a test runs only with
+//! `--no-guard`. The guard then rewrites the environment variables that name the user's servers, and monitors the
+//! processes' sockets. Without `/proc` it cannot monitor either, and both the first notice and the verdict say so.
 
 mod hints;
 mod redirect;
+mod refusals;
+mod sockets;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
 pub use redirect::Redirector;
+use refusals::{Refusal, Refusals};
 
 use crate::file::cast::Cast;
 use crate::file::{Assumption, Parts};
@@ -25,32 +28,43 @@ use crate::transport::server_at;
 /// The most external connections that a report lists.
 const PEERS_MAX: usize = 5;
 const REDIRECTS_MAX: usize = 10;
+const START_REMEDY: &str = "Point it at {{outside}} or switch it off, and put a download into the key build. Only if it \
+    is telemetry, list it in ignore_connections; every run then really calls it.";
 
 /// Why the guard cannot intercept connections and only monitors them. `None` if it can intercept.
-pub fn obstacle(is_wanted: bool) -> Option<String> {
-    if is_wanted { connects::support().err() } else { Some("the guard is switched off".into()) }
+pub fn obstacle() -> Option<String> {
+    connects::support().err()
 }
 
 /// The startup message that says how well the user's real servers are protected from the test.
-pub fn notice(is_wanted: bool) -> String {
-    notice_for(obstacle(is_wanted), can_watch_sockets())
+pub fn notice() -> String {
+    notice_for(obstacle(), can_watch_sockets())
 }
 
 fn notice_for(obstacle: Option<String>, can_watch: bool) -> String {
     match obstacle {
-        None => "Connections are guarded: PostgreSQL, Redis, RabbitMQ, Kafka and SQS lead to the test's own."
+        None => "Connections are guarded: PostgreSQL, Redis, RabbitMQ, Kafka and SQS lead to the test's own, and \
+            others are refused."
             .into(),
         Some(_) if !can_watch => "Connections are not guarded, and nothing is watched, because this system has no /proc. An \
             address in your code, in a configuration file, or in a .env that overrides the environment leads to your own \
             server, whose data may change unnoticed. Stop those servers for the test, or run it on Linux.".into(),
-Some(cause) => format!(
+        Some(cause) => format!(
             "Connections are only watched ({cause}). An address in a configuration file, or in a .env that overrides \
              the environment, still leads to your own server."
         ),
     }
 }
 
-/// Connections to external servers, whose traffic the test does not schedule and whose state it cannot reset.
+/// Connections that the guard has refused.
+pub struct Refused {
+    /// The first of the processes that were refused.
+    pub process: ProcessId,
+    /// Text for the report, of the form "PROCESS tried to reach ADDRESS".
+    pub clause: String,
+}
+
+/// Connections that were made without the guard, to servers that the test neither schedules nor resets.
 pub struct OtherConnections {
     /// The first of the processes that connected to an external server.
     pub process: ProcessId,
@@ -85,8 +99,11 @@ struct Seen {
     silent: BTreeSet<SocketAddr>,
     /// The connections to external servers, as pairs of process and peer.
     others: BTreeSet<(ProcessId, Peer)>,
-    /// Connections of unknown protocol, whose client sent nothing. Reported as external unless redirected.
-    unclear: BTreeSet<(ProcessId, SocketAddr)>,
+    refusals: Refusals,
+    /// The processes that have been started, and are not yet ready.
+    starting: BTreeSet<ProcessId>,
+    /// Whether a run has begun since the latest setup.
+    have_runs_begun: bool,
     redirects: BTreeSet<(ServerKind, SocketAddr)>,
     /// The ways in which intercepting `connect` has disturbed a process, each with that process.
     side_effects: BTreeSet<(ProcessId, SideEffect)>,
@@ -97,7 +114,7 @@ struct Seen {
 }
 
 impl Guard {
-    pub fn new(file: &Parts, cast: &Cast, postgres: &str, is_wanted: bool) -> Self {
+    pub fn new(file: &Parts, cast: &Cast, postgres: &str) -> Self {
         let mut folders: Vec<_> = file.setups().map(|(_, setup)| setup.folder.as_path()).collect();
         let mut env = Vec::new();
         for launch in file.launches() {
@@ -108,7 +125,7 @@ impl Guard {
         let mut databases = OtherDatabases::find(&folders, &env);
         databases.add_server(postgres, "--engine");
         let mut settings = dotenv::settings(&folders, &env, dotenv::inherited());
-        // A URL in a command line counts as configured by the test file, like one in `env`.
+        // A URL in a command line cannot be rewritten, but a connection to it can be recognized.
         settings.extend(file.commands().map(|command| Setting {
             name: "command".into(),
             value: command.text.clone(),
@@ -118,7 +135,7 @@ impl Guard {
         Self {
             databases,
             servers: OtherServers::among(&settings, file.names("sqs_url")),
-            decides: obstacle(is_wanted).is_none(),
+            decides: obstacle().is_none(),
             allows_others: file.assume.contains(&Assumption::OtherConnections),
             ignored: file
                 .ignored_connections
@@ -144,19 +161,12 @@ impl Guard {
         }
     }
 
-    /// Warns of the user's servers that this test file lets the processes reach.
-    pub fn exception_notice(&self) -> Option<String> {
-        let chosen = self.servers.chosen_labels();
-        let reached = if self.allows_others {
-            "your own Redis and brokers, because of assume = [\"other-connections\"] \
-                     (ignore_connections excuses single addresses, and keeps the guard)"
-                .to_owned()
-        } else if chosen.is_empty() {
-            return None;
-        } else {
-            format!("your own {}", chosen.join(" and "))
-        };
-        Some(format!("Not guarded: this test reaches {reached}. Data there may change."))
+    /// Warns if this test file lets the processes reach the user's own Redis and brokers.
+    pub fn exception_notice(&self) -> Option<&'static str> {
+        self.allows_others.then_some(
+            "Not guarded: this test reaches your own Redis and brokers, because of assume = \
+             [\"other-connections\"]. Data there may change.",
+        )
     }
 
     /// Whether Redis and broker variables are rewritten, as a fallback where `connect` is not intercepted.
@@ -165,7 +175,27 @@ impl Guard {
     }
 
     pub fn note_start(&self, process: ProcessId, ports: Vec<u16>, members: Members) {
-        self.seen.borrow_mut().starts.insert(process, (ports, members));
+        let mut seen = self.seen.borrow_mut();
+        seen.starts.insert(process, (ports, members));
+        seen.starting.insert(process);
+    }
+
+    pub fn note_ready(&self, process: ProcessId) {
+        self.seen.borrow_mut().starting.remove(&process);
+    }
+
+    pub fn note_setup(&self) {
+        self.seen.borrow_mut().have_runs_begun = false;
+    }
+
+    pub fn note_run(&self) {
+        self.seen.borrow_mut().have_runs_begun = true;
+    }
+
+    /// Whether what the process does now may change a run's result, in contrast to the setup and its own start.
+    fn is_in_run(&self, process: ProcessId) -> bool {
+        let seen = self.seen.borrow();
+        seen.have_runs_begun && !seen.starting.contains(&process)
     }
 
     /// The ports on which a process listens, other than those that the test gave it.
@@ -191,12 +221,9 @@ impl Guard {
         database.or_else(|| self.servers.server_of(peer))
     }
 
-    /// Whether the test file lets the processes reach the user's real server at `peer`. Never for PostgreSQL.
-    fn allows(&self, kind: ServerKind, peer: &Peer) -> bool {
-        // A Kafka bootstrap server advertises other brokers, so allowing one must allow them all.
-        let is_chosen =
-            self.servers.is_chosen(peer) || kind == ServerKind::Kafka && self.servers.is_kind_chosen(kind);
-        kind != ServerKind::Postgres && (self.allows_others || is_chosen)
+    /// Whether the test file lets the processes reach the user's real servers of this kind. Never for PostgreSQL.
+    fn allows(&self, kind: ServerKind) -> bool {
+        kind != ServerKind::Postgres && self.allows_others
     }
 
     fn let_pass(&self, peer: Peer) {
@@ -210,6 +237,10 @@ impl Guard {
         self.ignored.iter().any(|(written, server)| *written == peer.to_string() || server.is(peer))
     }
 
+    fn is_ignored_host(&self, host: &str, port: u16) -> bool {
+        self.ignored.iter().any(|(written, _)| written.eq_ignore_ascii_case(&format!("{host}:{port}")))
+    }
+
     fn note_other(&self, process: ProcessId, peer: &Peer) {
         let others = &mut self.seen.borrow_mut().others;
         let copy = self.cast.first_twin(process);
@@ -218,21 +249,25 @@ impl Guard {
         }
     }
 
-    fn note_unclear(&self, process: ProcessId, address: SocketAddr) {
-        let unclear = &mut self.seen.borrow_mut().unclear;
-        if process != self.cast.setup_process()
-            && unclear.len() < CACHED_MAX
-            && !self.is_ignored(&Peer::Tcp(address))
-        {
-            unclear.insert((self.cast.first_twin(process), address));
-        }
+    fn note_refusal(&self, refusal: Refusal) {
+        self.seen.borrow_mut().refusals.add(refusal);
+    }
+
+    fn withdraw_silent_refusals(&self, address: SocketAddr) {
+        self.seen.borrow_mut().refusals.withdraw_silent(address);
     }
 
     fn note_redirect(&self, kind: ServerKind, address: SocketAddr) {
+        self.withdraw_silent_refusals(address);
         let redirects = &mut self.seen.borrow_mut().redirects;
         if redirects.len() < REDIRECTS_MAX {
             redirects.insert((kind, address));
         }
+    }
+
+    /// The kind of server that an earlier client has asked for at `address`.
+    fn redirected_kind(&self, address: SocketAddr) -> Option<ServerKind> {
+        self.seen.borrow().redirects.iter().find(|(_, known)| *known == address).map(|(kind, _)| *kind)
     }
 
     pub fn note_redis_address(&self, asked: Option<SocketAddr>) {
@@ -245,8 +280,9 @@ impl Guard {
 
     /// Checks an established connection, and aborts the test if it reaches one of the user's real servers.
     pub fn watch(&self, process: ProcessId, peer: &Peer) {
-        let cause = match self.server_of(peer).filter(|(kind, _)| !self.allows(*kind, peer)) {
+        let cause = match self.server_of(peer).filter(|(kind, _)| !self.allows(*kind)) {
             _ if self.is_ours(peer) => return,
+            None if self.decides => return,
             None => return self.note_other(process, peer),
             Some((ServerKind::Postgres, setting)) => format!(
                 "connected to the server of {setting}, and not through the proxy, so the test was stopped. Another \
@@ -299,15 +335,50 @@ impl Guard {
         format!("{} {}", self.cast.title(process), hints::of_side_effect(effect))
     }
 
-    /// The connections to external servers that were seen, except those in `ignore_connections`.
-    pub fn other_connections(&self) -> Option<OtherConnections> {
+    /// The refusals during runs, which leave the verdict undecided.
+    pub fn refused_in_runs(&self) -> Option<Refused> {
+        self.refused(|refusal| refusal.is_in_run)
+    }
+
+    /// Whether a copy of this process's program was refused a connection.
+    pub fn has_refused(&self, process: ProcessId) -> bool {
+        let is_copy =
+            |other: ProcessId| other != self.cast.setup_process() && self.cast.are_twins(other, process);
+        self.seen.borrow().refusals.iter().any(|refusal| is_copy(refusal.process))
+    }
+
+    /// A sentence on all refusals with their remedy, to append to an error that they may have caused.
+    pub fn refusal_hint(&self) -> String {
+        let hint =
+            |refused: Refused| format!(" The guard refused a connection: {}. {START_REMEDY}", refused.clause);
+        self.refused(|_| true).map(hint).unwrap_or_default()
+    }
+
+    /// The refused addresses, which a report must show even if they are the value of a variable.
+    pub fn refused_addresses(&self) -> Vec<String> {
         let seen = self.seen.borrow();
-        let mut all = seen.others.clone();
-        for (process, address) in &seen.unclear {
-            if all.len() < PEERS_MAX && seen.redirects.iter().all(|(_, redirected)| redirected != address) {
-                all.insert((*process, Peer::Tcp(*address)));
-            }
+        let spellings = |refusal: &Refusal| [Some(refusal.to_string()), refusal.host.clone()];
+        seen.refusals.iter().flat_map(spellings).flatten().collect()
+    }
+
+    fn refused(&self, is_wanted: impl Fn(&Refusal) -> bool) -> Option<Refused> {
+        let seen = self.seen.borrow();
+        let mut by_process = BTreeMap::<_, Vec<_>>::new();
+        for refusal in seen.refusals.iter().filter(|refusal| is_wanted(refusal)) {
+            let is_setup = refusal.process == self.cast.setup_process();
+            let process = if is_setup { refusal.process } else { self.cast.first_twin(refusal.process) };
+            by_process.entry(process).or_default().push(refusal.to_string());
         }
+        let clause = |(process, addresses): (&ProcessId, &Vec<String>)| {
+            format!("{} tried to reach {}", self.cast.title(*process), addresses.join(" and "))
+        };
+        let clauses: Vec<_> = by_process.iter().map(clause).collect();
+        Some(Refused { process: *by_process.keys().next()?, clause: clauses.join(", and ") })
+    }
+
+    /// The connections to external servers that were seen without the guard, except those in `ignore_connections`.
+    pub fn other_connections(&self) -> Option<OtherConnections> {
+        let all = &self.seen.borrow().others;
         let others: Vec<_> = all
             .iter()
             .map(|(process, peer)| format!("{} connects to {peer}", self.cast.title(*process)))
@@ -332,20 +403,28 @@ impl Guard {
         (servers.len() > 1).then(|| servers.into_values().collect::<Vec<_>>().join(" and "))
     }
 
-    /// The report's notes on which connections were redirected, ignored or left unguarded.
-    pub fn notes(&self) -> Vec<String> {
+    /// The report's notes on which connections were refused, redirected, ignored or left unguarded.
+    pub fn notes(&self, is_refusal_reported: bool) -> Vec<String> {
         let name = |(kind, address): &(ServerKind, SocketAddr)| format!("{} at {address}", kind.name());
         let redirects = self.seen.borrow().redirects.iter().map(name).collect::<Vec<_>>().join(", ");
         let ignored = self.ignored.iter().map(|(written, _)| written.as_str()).collect::<Vec<_>>().join(", ");
         let side_effect = self.seen.borrow().side_effects.last().copied();
+        let at_start = self.refused(|refusal| !refusal.is_in_run).filter(|_| !is_refusal_reported);
         let notes = [
+            at_start.map(|refused| {
+                format!(
+                    "The guard refused a connection during the setup or a start: {}. {START_REMEDY}",
+                    refused.clause
+                )
+            }),
             self.is_blind().then(|| {
                 "No connection was watched, so the processes may have used and changed your own servers."
                     .to_owned()
             }),
             side_effect.map(|(process, effect)| format!("Note that {}.", self.describe(process, effect))),
-            (!ignored.is_empty())
-                .then(|| format!("Connections to {ignored} were assumed not to change the result.")),
+            (!ignored.is_empty()).then(|| {
+                format!("Connections to {ignored} were let through, and assumed not to change the result.")
+            }),
             self.databases.notice(),
             self.servers.notice().filter(|_| self.changes_variables()),
             (!redirects.is_empty())
@@ -368,7 +447,7 @@ mod tests {
         );
         let folder = tempfile::tempdir().unwrap();
         let file = TestFile::parse(&text, folder.path(), |_| Ok(String::new()))?.0;
-        Ok(Guard::new(&file, &Cast::of(&file), "postgres://localhost:1", false))
+        Ok(Guard { decides: false, ..Guard::new(&file, &Cast::of(&file), "postgres://localhost:1") })
     }
 
     #[test]
@@ -381,7 +460,7 @@ mod tests {
         let others = guard.other_connections().unwrap();
         assert_eq!(others.process, ProcessId::new(1));
         assert_eq!(others.addresses, ["localhost:4318", "127.0.0.1:4222"]);
-        assert!(!guard.allows(ServerKind::Amqp, &peer("127.0.0.1:4318")) && guard.changes_variables());
+        assert!(!guard.allows(ServerKind::Amqp) && guard.changes_variables());
     }
 
     #[test]

@@ -37,6 +37,12 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
 /// The database user name given to processes. The proxy accepts any name.
 const USER: &str = "interleave";
 const HOST: &str = "127.0.0.1";
+/// These make `npx` use what `build` has downloaded, and fail at once where the guard refuses its registry.
+const NPM_SETTINGS: [(&str, &str); 3] = [
+    ("NPM_CONFIG_PREFER_OFFLINE", "true"),
+    ("NPM_CONFIG_FETCH_RETRIES", "0"),
+    ("NPM_CONFIG_UPDATE_NOTIFIER", "false"),
+];
 
 /// The servers and settings that the listeners of all processes share.
 #[derive(Clone)]
@@ -220,9 +226,13 @@ impl Slot {
         let mut env: Vec<_> = given.into_iter().map(|(_, name, value)| (name.to_owned(), value)).collect();
         env.push(("PGSSLMODE".into(), "disable".into()));
         env.push(("PYTHONUNBUFFERED".into(), "1".into()));
-        let sqs = shared.file.names("sqs_url").then(|| fill("{{sqs_url}}", &variables));
-        env.extend(sqs.iter().flat_map(|sqs| aws::variables(sqs)));
-        let removed = sqs.map(|_| aws::inherited()).unwrap_or_default();
+        let mut removed = Vec::new();
+        if !launch.is_build {
+            let sqs = shared.file.names("sqs_url").then(|| fill("{{sqs_url}}", &variables));
+            env.extend(aws::variables(sqs.as_deref()));
+            removed = aws::inherited_credentials();
+            env.extend(NPM_SETTINGS.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        }
         env.extend(launch.env.iter().map(|(name, value)| (name.clone(), fill(value, &variables))));
         env.extend(shared.guard.databases.redirect_for(&scratch, &launch.env));
         if shared.guard.changes_variables() {
@@ -233,6 +243,7 @@ impl Slot {
         let on_exit = async move { reporter.send(Event::Woken).await };
         let command = fill(&launch.command.text, &variables);
         if let Some(redirector) = &self.redirector {
+            redirector.is_build.set(launch.is_build);
             redirector.moved_port.set(launch.fixed_port.zip(Some(self.address().port())));
             let moved = launch.other_ports.iter().map(|port| free_port().map(|free| (*port, free)));
             redirector.other_ports.replace(moved.collect::<io::Result<_>>()?);

@@ -11,7 +11,7 @@ pub(super) const LINES_MAX: usize = 60;
 /// Of those, the answer at the top and the command at the end.
 const OUTER_LINES: usize = 7;
 const REMARKS_MAX: usize = 5;
-const REMARK_CHARACTERS_MAX: usize = 300;
+const REMARK_CHARACTERS_MAX: usize = 600;
 /// The last lines of a failed process's output.
 const OUTPUT_LINES_MAX: usize = 5;
 const OUTPUT_CHARACTERS_MAX: usize = 160;

@@ -280,7 +280,7 @@ pub const OUTBOX_FOR_OUTAGE: Fix =
     .scene("broker-outage");
 pub const CALL_FROM_OUTBOX: Fix =
     fix("commit the work and an outbox row in one transaction. Let a relay repeat the call until it \
-     succeeds, with that row's id as its idempotency key. If the receiver may refuse, as with a payment, \
+     succeeds, with that row's id as its idempotency key, while the receiver keeps that key. If the receiver may refuse, as with a payment, \
      commit the work as pending, and let the relay confirm or undo it.")
     .recipe("outbox")
     .scene("dual-write");

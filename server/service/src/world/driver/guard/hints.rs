@@ -1,6 +1,4 @@
 //! Explains the failures of a process that come from how the test runs it, and not from its own code.
-//!
-//! No hint advises switching the guard off, since the process could then change the user's data.
 
 use crate::process::SideEffect;
 

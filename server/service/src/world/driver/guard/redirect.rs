@@ -3,19 +3,22 @@
 //! | a connection to | gets |
 //! |---|---|
 //! | a broker during its outage | refused; our port stays open, so that no other program can take it |
-//! | our ports, those of DNS and the web, and a server that the test file names | through |
-//! | the Unix socket of PostgreSQL or Redis | refused |
-//! | anything else | a port of ours, where its first bytes decide |
+//! | our ports, DNS, and the Unix sockets of the test's processes and of the system | through |
+//! | any other Unix socket | refused, unless it is reachable |
+//! | any other TCP address | a port of ours, where its first bytes decide |
 //! | … of PostgreSQL, Redis, AMQP, Kafka or SQS | the test's own server |
-//! | … of TLS, for one of those | refused |
-//! | … of another protocol, or none because the server speaks first | relayed to its destination |
+//! | … of TLS, for one of those | refused, and the test stops |
+//! | … of another protocol, or none because the server speaks first | closed, unless its destination is reachable |
+//!
+//! A destination is *reachable* if a process of the test listens there, if `ignore_connections` names it, or if the
+//! command is `build`. Any other destination never sees a connection.
 //!
 //! The first bytes decide, and not the port, because development servers listen anywhere.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap};
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
@@ -24,11 +27,12 @@ use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::{Guard, is_local};
+use super::refusals::Refusal;
+use super::{Guard, is_local, sockets};
 use crate::limits::{CACHED_MAX, CONNECTIONS_MAX};
 use crate::process::environment::ServerKind;
-use crate::process::{Decision, Peer, Policy, SideEffect, redis_process_at};
-use crate::transport::sniff::{Opening, opening_of};
+use crate::process::{Decision, Peer, Policy, SideEffect};
+use crate::transport::sniff::{Opening, host_of, opening_of};
 use crate::transport::{Event, Ports, Reporter};
 use crate::world::driver::servers::Servers;
 
@@ -36,8 +40,8 @@ const DNS_PORT: u16 = 53;
 const WEB_PORTS: [u16; 2] = [80, 443];
 /// A client that sends nothing for this long may be waiting for a server greeting, as with MySQL or SMTP.
 const SILENCE: Duration = Duration::from_millis(100);
-/// How long to wait for a client's first bytes when nothing listens at its real destination.
-const LONG_SILENCE: Duration = Duration::from_secs(2);
+/// How much longer the first such client of a destination may take, before its connection is closed.
+const LONG_SILENCE: Duration = Duration::from_secs(1);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub struct Redirector {
@@ -51,6 +55,8 @@ pub struct Redirector {
     relays: Rc<()>,
     /// Cancels the task that intercepts the `connect` calls of the process's current instance.
     supervision: RefCell<CancellationToken>,
+    /// Whether the running command is `build`, which needs registries, mirrors and proxies.
+    pub is_build: Cell<bool>,
     /// The fixed port that the process tries to bind, and the free port that it gets instead.
     pub moved_port: Cell<Option<(u16, u16)>>,
     /// The free port that the process gets for each of its `other_ports`.
@@ -71,6 +77,11 @@ fn key_of(source: SocketAddr) -> (IpAddr, u16) {
     (source.ip().to_canonical(), source.port())
 }
 
+/// Whether `address` is one of this machine's, such as the one that its host name resolves to.
+fn is_of_this_machine(address: SocketAddr) -> bool {
+    is_local(address) || UdpSocket::bind((address.ip(), 0)).is_ok()
+}
+
 impl Redirector {
     pub async fn listen(servers: Servers, ports: &Ports) -> io::Result<Rc<Self>> {
         let redirector = Rc::new(Self {
@@ -80,6 +91,7 @@ impl Redirector {
             destinations: RefCell::default(),
             relays: Rc::default(),
             supervision: RefCell::default(),
+            is_build: Cell::default(),
             moved_port: Cell::default(),
             other_ports: RefCell::default(),
         });
@@ -105,7 +117,7 @@ impl Redirector {
     }
 
     /// Aborts the test for a connection that cannot be redirected. `way` says why, such as "with TLS".
-    fn refuse(&self, kind: ServerKind, peer: &Peer, way: &str) {
+    fn stop_for(&self, kind: ServerKind, peer: &Peer, way: &str) {
         let setting = self.guard().server_of(peer).map(|(_, setting)| setting);
         let setting = setting.unwrap_or_else(|| "the setting that has this address".into());
 
@@ -122,60 +134,83 @@ impl Redirector {
         self.other_ports.borrow().get(&address.port()).copied().filter(|_| is_local(address))
     }
 
-    /// Whether a process under test listens on `address`.
+    /// Whether a process under test listens on `address` now.
     fn is_own(&self, address: SocketAddr) -> bool {
-        let (guard, peer) = (self.guard(), Peer::Tcp(address));
-        if !is_local(address) || guard.seen.borrow().foreign.contains(&address) {
-            return false;
-        }
-        let is_own =
-            guard.seen.borrow().starts.values().any(|(_, members)| members.ports().contains(&address.port()));
+        let guard = self.guard();
+        let is_own = is_of_this_machine(address)
+            && guard
+                .seen
+                .borrow()
+                .starts
+                .values()
+                .any(|(_, members)| members.ports().contains(&address.port()));
         if is_own {
-            guard.let_pass(peer);
-        } else if guard.seen.borrow().foreign.len() < CACHED_MAX {
-            guard.seen.borrow_mut().foreign.insert(address);
+            guard.let_pass(Peer::Tcp(address));
         }
         is_own
     }
 
-    /// Identifies PostgreSQL or Redis behind a Unix socket, by its path or its process. We cannot sniff the
-    /// protocol, because a relay would lose the file descriptors and credentials that such sockets carry.
-    fn server_at_socket(&self, path: &Path, peer: &Peer) -> Option<ServerKind> {
-        let is_abstract = path.as_os_str().as_encoded_bytes().starts_with(b"@");
-        let real = if is_abstract { path.to_owned() } else { path.canonicalize().ok()? };
-        let names = [path, &real].map(|path| path.file_name().unwrap_or_default().to_string_lossy());
-        if names.iter().any(|name| name.starts_with(".s.PGSQL.")) {
-            return Some(ServerKind::Postgres);
+    /// Like [`Self::is_own`], but remembers a no, because a client may open many connections to its database.
+    fn is_own_server(&self, address: SocketAddr) -> bool {
+        if self.guard().seen.borrow().foreign.contains(&address) {
+            return false;
         }
-        if let Some(process) = redis_process_at(&real) {
-            let is_own =
-                self.guard().seen.borrow().starts.values().any(|(_, members)| members.contain(process));
-            return (!is_own).then_some(ServerKind::Redis);
+        let is_own = self.is_own(address);
+        let foreign = &mut self.guard().seen.borrow_mut().foreign;
+        if !is_own && foreign.len() < CACHED_MAX {
+            foreign.insert(address);
         }
-        // Fall back to the socket's path, since Redis may run in a container or under another name.
-        let is_named = |word: &&str| {
-            names.iter().any(|name| name.contains(word))
-                || real.parent().is_some_and(|folder| folder.ends_with(word))
-        };
-        let is_redis =
-            ["redis", "valkey"].iter().any(is_named) || self.guard().servers.server_of(peer).is_some();
-        is_redis.then_some(ServerKind::Redis)
+        is_own
     }
 
-    /// Whether a TCP connection may go ahead without protocol detection. Ports 80 and 443 may, unless SQS or
-    /// one of the user's known servers could be behind them.
+    /// Whether the process may reach `address`, if that is none of the servers that the test replaces.
+    fn may_reach(&self, address: SocketAddr) -> bool {
+        let (guard, peer) = (self.guard(), Peer::Tcp(address));
+        self.is_build.get() || guard.is_ours(&peer) || guard.is_ignored(&peer) || self.is_own(address)
+    }
+
+    fn refusal_of(&self, peer: Peer) -> Refusal {
+        let process = self.servers.process;
+        Refusal { process, peer, host: None, is_in_run: self.guard().is_in_run(process), is_silent: false }
+    }
+
+    fn decide_socket(&self, path: &Path, peer: &Peer) -> Decision {
+        let guard = self.guard();
+        let is_abstract = path.as_os_str().as_encoded_bytes().starts_with(b"@");
+        let real = if is_abstract { Ok(path.to_owned()) } else { path.canonicalize() };
+        // The kernel refuses a socket that does not exist.
+        let Ok(real) = real else { return Decision::Allow };
+        let is_own = guard.seen.borrow().starts.values().any(|(_, members)| members.have_socket(&real));
+        if is_own || sockets::is_of_system(&real) {
+            guard.let_pass(peer.clone());
+            return Decision::Allow;
+        }
+        let named = || guard.servers.server_of(peer).map(|(kind, _)| kind);
+        match sockets::server_at(path, &real).or_else(named) {
+            Some(kind) if guard.allows(kind) => return Decision::Allow,
+            Some(kind) => self.stop_for(kind, peer, "through a Unix socket"),
+            None if self.is_build.get() || guard.is_ignored(peer) => return Decision::Allow,
+            None => guard.note_refusal(self.refusal_of(peer.clone())),
+        }
+        Decision::Refuse
+    }
+
+    /// Whether a TCP connection may go ahead without protocol detection. A reachable one to port 80 or 443 may,
+    /// unless SQS or one of the user's known servers could be behind it.
     fn passes(&self, address: SocketAddr, peer: &Peer) -> bool {
         let guard = self.guard();
-        let may_be_sqs = guard.servers.may_use_aws
-            && !guard.allows_others
-            && !guard.servers.is_kind_chosen(ServerKind::Sqs);
+        let may_be_sqs = guard.servers.may_use_aws && !guard.allows(ServerKind::Sqs);
         match address.port() {
             0 | DNS_PORT => true,
             // The simulated Kafka advertises this port, which accepts only connections that we redirected.
             port if port == self.port() => false,
             _ if guard.is_ours(peer) || guard.seen.borrow().passing.contains(peer) => true,
-            _ if guard.servers.is_chosen(peer) => guard.databases.server_of(peer).is_none(),
-            port => WEB_PORTS.contains(&port) && !may_be_sqs && guard.server_of(peer).is_none(),
+            port => {
+                WEB_PORTS.contains(&port)
+                    && (self.is_build.get() || guard.is_ignored(peer))
+                    && !may_be_sqs
+                    && guard.server_of(peer).is_none()
+            }
         }
     }
 
@@ -186,18 +221,17 @@ impl Redirector {
         else {
             return;
         };
-        reporter.send(Event::Woken).await;
         let (guard, peer) = (self.guard(), Peer::Tcp(destination));
-        let named = guard.server_of(&peer).map(|(kind, _)| kind);
+        let refusal = self.refusal_of(peer.clone());
+        reporter.send(Event::Woken).await;
+        let named =
+            guard.server_of(&peer).map(|(kind, _)| kind).or_else(|| guard.redirected_kind(destination));
         let expected = named.or_else(|| kind_by_port(destination.port()));
         let mut server = None;
         let opening = tokio::select! {
             biased;
             opening = opening_of(&client) => opening,
-            opening = self.await_greeting(destination, &mut server), if expected.is_none() => opening,
-        };
-        let is_guarded = |kind: &ServerKind| {
-            guard.is_ours(&peer) || !guard.allows(*kind, &peer) && !self.is_own(destination)
+            opening = self.await_greeting(destination, &refusal, &mut server), if expected.is_none() => opening,
         };
         let (kind, is_tls) = match opening {
             None => return,
@@ -206,8 +240,14 @@ impl Redirector {
             // Unrecognized bytes may still be for Redis, which also accepts inline text commands.
             Some(Opening::Other) => (expected.filter(|kind| *kind == ServerKind::Redis), false),
         };
-        match kind.filter(is_guarded) {
-            Some(kind) if is_tls => self.refuse(kind, &peer, "with TLS"),
+        match kind {
+            Some(kind)
+                if !guard.is_ours(&peer) && (guard.allows(kind) || self.is_own_server(destination)) =>
+            {
+                guard.withdraw_silent_refusals(destination);
+                self.relay(client, server, destination).await;
+            }
+            Some(kind) if is_tls => self.stop_for(kind, &peer, "with TLS"),
             Some(kind) => {
                 drop(server);
                 if !guard.is_ours(&peer) {
@@ -215,29 +255,39 @@ impl Redirector {
                 }
                 self.servers.clone().serve(kind, client, reporter, Some(destination)).await;
             }
-            None => self.relay(client, server, destination).await,
+            None if server.is_some() || self.may_reach(destination) => {
+                self.relay(client, server, destination).await;
+            }
+            None => match host_of(&client).await {
+                // A host's addresses may have changed since `ignore_connections` was resolved.
+                Some(host) if guard.is_ignored_host(&host, destination.port()) => {
+                    guard.withdraw_silent_refusals(destination);
+                    self.relay(client, None, destination).await;
+                }
+                host => guard.note_refusal(Refusal { host, ..refusal }),
+            },
         }
     }
 
-    /// Handles protocols in which the server speaks first: after a pause, connects to the real destination
-    /// and waits for its greeting, sending nothing. Returns `None` if the connection should be closed.
+    /// Handles protocols in which the server speaks first: after a pause, connects to a reachable destination and
+    /// waits for its greeting, sending nothing. Returns `None` if the connection should be closed.
     async fn await_greeting(
         &self,
         destination: SocketAddr,
+        refusal: &Refusal,
         server: &mut Option<TcpStream>,
     ) -> Option<Opening> {
         let was_silent = self.guard().seen.borrow().silent.contains(&destination);
         if !was_silent {
             sleep(SILENCE).await;
         }
-        *server = self.connect(destination).await;
+        if self.may_reach(destination) {
+            *server = self.connect(destination).await;
+        } else {
+            self.guard().note_refusal(Refusal { is_silent: true, ..refusal.clone() });
+        }
         let has_spoken = match server {
-            Some(server) => {
-                if self.is_foreign(destination) {
-                    self.guard().note_unclear(self.servers.process, destination);
-                }
-                server.peek(&mut [0]).await.is_ok_and(|count| count > 0)
-            }
+            Some(server) => server.peek(&mut [0]).await.is_ok_and(|count| count > 0),
             None => {
                 sleep(if was_silent { SILENCE } else { LONG_SILENCE }).await;
                 false
@@ -262,10 +312,6 @@ impl Redirector {
         Some(server)
     }
 
-    fn is_foreign(&self, destination: SocketAddr) -> bool {
-        !self.guard().is_ours(&Peer::Tcp(destination)) && !self.is_own(destination)
-    }
-
     async fn relay(&self, mut client: TcpStream, server: Option<TcpStream>, destination: SocketAddr) {
         let relays = Rc::clone(&self.relays);
         if Rc::strong_count(&relays) > CONNECTIONS_MAX + 1 {
@@ -275,9 +321,6 @@ impl Redirector {
         }
         let server = if server.is_some() { server } else { self.connect(destination).await };
         if let Some(mut server) = server {
-            if self.is_foreign(destination) {
-                self.guard().note_other(self.servers.process, &Peer::Tcp(destination));
-            }
             // Ignore I/O errors: the client sees its connection close.
             drop(tokio::io::copy_bidirectional(&mut client, &mut server).await);
         }
@@ -298,19 +341,7 @@ impl Policy for Redirector {
             Peer::Tcp(address) if self.passes(*address, peer) => Decision::Allow,
             Peer::Tcp(_) => Decision::Redirect(self.port()),
             Peer::Unix(_) if self.guard().seen.borrow().passing.contains(peer) => Decision::Allow,
-            Peer::Unix(path) => match self.server_at_socket(path, peer) {
-                Some(kind) if !self.guard().allows(kind, peer) => {
-                    self.refuse(kind, peer, "through a Unix socket");
-                    Decision::Refuse
-                }
-                _ => {
-                    // Cache the decision only if the socket exists: a server may still create it.
-                    if path.exists() {
-                        self.guard().let_pass(peer.clone());
-                    }
-                    Decision::Allow
-                }
-            },
+            Peer::Unix(path) => self.decide_socket(path, peer),
         }
     }
 
