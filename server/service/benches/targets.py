@@ -21,7 +21,7 @@ import scripted
 import tomli_w
 import tomllib
 from development import free_port
-from harness import IN_STOCK, SAFE_SALE, file_of, node, post, python, session
+from harness import IN_STOCK, SAFE_SALE, WITHOUT_SECCOMP, file_of, node, post, python, session
 from unscheduled import POSTGRES, Shop, Table, database
 
 HERE = Path(__file__).resolve().parent
@@ -69,6 +69,8 @@ def search_in(folder: Path, file: Table, *flags: str) -> Table:
     path = folder / "test.toml"
     path.write_text(tomli_w.dumps(file))
     command = [os.environ["INTERLEAVE_BIN"], "test", str(path), "--engine", f"postgres={POSTGRES}", "--json", *flags]
+    if "--no-guard" in flags:
+        command = WITHOUT_SECCOMP + command
     env = {**os.environ, "XDG_CACHE_HOME": str(folder / "caches")}
     began = time.perf_counter()
     with (

@@ -110,6 +110,8 @@ struct Attempt {
     metric_trials: metrics::Trials,
     fault_trials: fault_trials::Trials,
     quick_retries: requeues::Tried,
+    /// The queue or topic of a message that succeeded only after the search had held it back.
+    queue_of_held_message: Option<String>,
     /// A summary of the step at which a run last diverged from its planned schedule.
     divergence: Option<String>,
     replayed: Option<Replayed>,
@@ -181,6 +183,8 @@ impl Attempt {
         self.doubts.extend(evidence::doubts_about_world(evaluator));
         self.doubts.extend(evaluator.runner.timing.endless_jobs.doubts.to_vec());
         self.doubts.extend(evaluator.runner.timing.tries.doubts.to_vec());
+        let held_message = self.queue_of_held_message.clone().map(|queue| Reason::RetriesMayRunOut { queue });
+        self.doubts.extend(held_message.map(|reason| reason.at(world.cast.line_of_system())));
         if self.end() == Some(End::Exhausted) {
             self.doubts.extend(self.observations.doubts_about_leases(&evaluator.runner));
             let collision = world.rig.brokers.ask(Broker::collision_doubt).map(Reason::Unsupported);

@@ -126,7 +126,7 @@ impl Explorer<'_> {
     fn doubt_retries(&mut self, spared: &Spared) {
         let is_assumed = self.evaluator.world().file.assume.contains(&Assumption::NoTimeouts);
         if (spared.has_limit || spared.has_awaited_others) && !is_assumed {
-            self.doubt(Reason::RetriesMayRunOut { queue: spared.queue.clone() });
+            self.attempt.queue_of_held_message.get_or_insert_with(|| spared.queue.clone());
         }
     }
 
