@@ -229,7 +229,7 @@ fn build_command(project: &Project) -> Option<String> {
     let worker = Worker::of(&project.folder).map(|worker| without_watcher(&worker.command, &package));
     let commands =
         Vec::from_iter([start_command(project)].into_iter().chain(worker).chain(project.migrate_command()));
-    Some(project.in_folder(&commands::build_for(commands.iter(), &package)?))
+    Some(project.in_folder(&commands::build_for(&commands, &package)?))
 }
 
 fn sql_migrations(project: Option<&Project>) -> Vec<tables::Sql> {

@@ -117,11 +117,13 @@ pub(super) fn violation(tested: &Tested) -> String {
     }
 }
 
-/// The lines that follow the first if there is a violation: at most five.
+/// The lines that follow the first if there is a violation: at most five, and one for a doubt.
 fn answer(tested: &Tested) -> Vec<String> {
     let Some(summary) = &tested.details.summary else { return Vec::new() };
-    let cause = summary.cause.clone().or_else(|| leading_doubt(tested));
-    let mut lines = vec![cause.unwrap_or_else(|| NO_CAUSE.to_owned())];
+    let mut lines = Vec::from_iter(leading_doubt(tested).into_iter().chain(summary.cause.clone()));
+    if lines.is_empty() {
+        lines.push(NO_CAUSE.to_owned());
+    }
     lines.extend(summary.fix.as_ref().map(|fix| format!("Fix: {fix}")));
     lines.extend(
         summary
@@ -135,9 +137,9 @@ fn answer(tested: &Tested) -> Vec<String> {
     lines
 }
 
-/// Why a violation without a cause is unconfirmed. The reason has the remedy, so it takes the place of the cause.
+/// Why a violation is unconfirmed. The reason has the remedy, so it comes before any cause.
 fn leading_doubt(tested: &Tested) -> Option<String> {
-    tested.details.summary.as_ref().filter(|summary| summary.cause.is_none() && !tested.is_confirmed)?;
+    tested.details.summary.as_ref().filter(|_| !tested.is_confirmed)?;
     let doubt = doubts(tested).into_iter().next()?;
     Some(clip_to(&one_line(&format!("See the test file's {doubt}")), DOUBT_CHARACTERS_MAX))
 }

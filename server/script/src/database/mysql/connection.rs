@@ -206,10 +206,14 @@ fn explain(error: &MySqlDatabaseError) -> SqlError {
         _ if state.starts_with("42") || state.starts_with("28") || state == "0A000" => Cause::Name,
         _ => Cause::Data,
     };
+    // Access to a database, a table or a routine was denied.
+    let is_elsewhere = matches!(error.number(), 1044 | 1142 | 1370);
+    let advice =
+        if is_elsewhere { "; a script runs in a scratch database, so it may name no other" } else { "" };
     SqlError {
         code: error.number().to_string(),
         state: state.to_owned(),
-        message: error.message().to_owned(),
+        message: format!("{}{advice}", error.message()),
         cause,
         offset: None,
     }

@@ -541,8 +541,8 @@ impl fmt::Display for Reason {
 
             Self::ConnectionRefused { connections } => write!(
                 out,
-                "{connections} during a run, and the guard refused that. Point it at {{{{outside}}}} in env, or switch it \
-                 off. Only if it is telemetry, list it in ignore_connections; every run then really calls it"
+                "{connections} during a run, and the guard refused that. If it speaks HTTP, point it at \
+                 {{{{outside}}}} in env; otherwise switch it off. Only if it is telemetry, list it in ignore_connections; every run then really calls it"
             ),
             Self::CopiesShareNoState { service } => write!(
                 out,

@@ -28,8 +28,8 @@ use crate::transport::server_at;
 /// The most external connections that a report lists.
 const PEERS_MAX: usize = 5;
 const REDIRECTS_MAX: usize = 10;
-const START_REMEDY: &str = "Point it at {{outside}} or switch it off, and put a download into the key build. Only if it \
-    is telemetry, list it in ignore_connections; every run then really calls it.";
+const START_REMEDY: &str = "If it speaks HTTP, point it at {{outside}} in env; otherwise switch it off. Put a download into \
+    the key build. Only if it is telemetry, list it in ignore_connections; every run then really calls it.";
 
 /// Why the guard cannot intercept connections and only monitors them. `None` if it can intercept.
 pub fn obstacle() -> Option<String> {

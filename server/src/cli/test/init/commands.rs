@@ -105,23 +105,17 @@ fn script(program: &Program<'_>, serves_http: bool, from: &Path) -> Commands {
         }
         (_, Some(project)) => Some(without_watcher(&project.start_command(), &package)),
     };
-    let build = build_for(start.iter().chain(&migrate), &package);
+    let build = build_for(&Vec::from_iter(start.iter().chain(&migrate).cloned()), &package);
     let here = |command: String| in_folder(from, folder, &command);
     Commands { build: build.map(here), migrate: migrate.map(here), start: start.map(here) }
 }
 
 /// The command that downloads and builds what these commands of a package need.
-pub(super) fn build_for<'a>(commands: impl Iterator<Item = &'a String>, package: &Package) -> Option<String> {
-    let (mut steps, mut needs_build) = (Vec::new(), false);
-    for command in commands {
-        needs_build |= package.needs_build(command);
-        for download in downloads::of(command, package) {
-            if !steps.contains(&download) {
-                steps.push(download);
-            }
-        }
-    }
-    steps.extend(needs_build.then(|| "npm run build".to_owned()));
+pub(super) fn build_for(commands: &[String], package: &Package) -> Option<String> {
+    let mut steps = downloads::of(commands, package);
+    steps.extend(
+        commands.iter().any(|command| package.needs_build(command)).then(|| "npm run build".to_owned()),
+    );
     (!steps.is_empty()).then(|| steps.join(" && "))
 }
 

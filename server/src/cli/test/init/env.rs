@@ -121,8 +121,7 @@ pub(super) fn hide_addresses(env: &mut Env, env_files: &[PathBuf], committed: &s
     }
 }
 
-/// Fills variables by the rules of Compose. One that has neither a value nor a default stays as `${NAME}`, and one
-/// with a hidden value gets its default.
+/// Fills variables by the rules of Compose. One that has neither a value nor a default stays as `${NAME}`.
 pub(super) fn fill(text: &str, lookup: &dyn Fn(&str) -> Option<String>) -> String {
     fill_nested(text, lookup, NESTING_MAX)
 }
@@ -146,7 +145,6 @@ fn fill_nested(text: &str, lookup: &dyn Fn(&str) -> Option<String>, levels: usiz
             (Some(("+", other)), Some(_)) | (Some(("-", other)), None) => {
                 fill_nested(other, lookup, levels - 1)
             }
-            (Some(("-", other)), Some(value)) if is_hidden(&value) => fill_nested(other, lookup, levels - 1),
             (Some(("+", _)), None) => String::new(),
             (_, value) => value.unwrap_or_else(|| format!("${{{name}}}")),
         };

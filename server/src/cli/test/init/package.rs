@@ -54,7 +54,18 @@ impl Package {
     /// Whether `npx` finds this tool among the project's packages, once they are installed.
     pub fn has_tool(&self, name: &str) -> bool {
         ["dependencies", "devDependencies"].iter().any(|list| self.manifest[list][name].is_string())
-            || self.folder.ancestors().any(|folder| folder.join("node_modules/.bin").join(name).exists())
+            || self.has_file(&format!("node_modules/.bin/{name}"))
+    }
+
+    /// The package manager whose lock file the project has.
+    pub fn manager(&self) -> &'static str {
+        let tools = [("pnpm-lock.yaml", "pnpm"), ("yarn.lock", "yarn"), ("bun.lock", "bun")];
+        tools.into_iter().find(|(lock, _)| self.has_file(lock)).map_or("npm", |(_, tool)| tool)
+    }
+
+    /// Whether the package's folder, or one above it, has this path.
+    fn has_file(&self, path: &str) -> bool {
+        self.folder.ancestors().any(|folder| folder.join(path).exists())
     }
 
     /// Whether a command may run what the script `build` writes.
@@ -75,14 +86,11 @@ impl Package {
                 files::relative(from, &file)
             ));
         }
-        let has = |name: &str| self.folder.ancestors().any(|folder| folder.join(name).exists());
         let mut names = self.manifest["dependencies"].as_object()?.keys();
-        if has(".pnp.cjs") || names.all(|name| has(&format!("node_modules/{name}"))) {
+        if self.has_file(".pnp.cjs") || names.all(|name| self.has_file(&format!("node_modules/{name}"))) {
             return None;
         }
-        let tools = [("pnpm-lock.yaml", "pnpm"), ("yarn.lock", "yarn"), ("bun.lock", "bun")];
-        let tool = tools.into_iter().find(|(lock, _)| has(lock)).map_or("npm", |(_, tool)| tool);
-        let command = files::in_folder(from, &self.folder, &format!("{tool} install"));
+        let command = files::in_folder(from, &self.folder, &format!("{} install", self.manager()));
         Some(format!("The packages are not installed; run `{command}` first."))
     }
 }

@@ -93,6 +93,14 @@ pub(super) fn plan(
         );
         "./start-my-service".into()
     });
+    let hidden =
+        Vec::from_iter(env.iter().filter(|(_, value)| env::is_hidden(value)).map(|(name, _)| &**name));
+    if !hidden.is_empty() {
+        notes.push(format!(
+            "These values of your .env are not copied: {}. Set those that it needs.",
+            hidden.join(", ")
+        ));
+    }
     if env::is_hidden(&command) {
         notes.push("Its command has a value of your .env, which is not copied; fill it in.".into());
     }

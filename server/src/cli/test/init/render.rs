@@ -179,9 +179,7 @@ fn process(process: &Process, is_guarded: bool) -> String {
                 .is_match(&parts[1])
         });
         lines.push(match env::unset_in(value) {
-            _ if env::is_hidden(value) => {
-                comment(&format!("env.{} = \"\"  # your .env is not copied", key(name)))
-            }
+            _ if env::is_hidden(value) => comment(&format!("env.{} = \"\"", key(name))),
             Some(unset) => comment(&format!("{line}  # no file sets {unset}")),
             None if own_braces => {
                 comment(&format!("{line}  # a test would take its braces for a placeholder"))

@@ -26,7 +26,8 @@ pub(super) fn body(tested: &Tested, summary: &Summary) -> String {
     let mut sections = vec![changes.collect(), output(tested), last];
     sections.retain(|section: &Vec<String>| !section.is_empty());
     // An empty line comes before each section, and before the lanes.
-    let taken = OUTER_LINES + 1 + sections.iter().map(|section| section.len() + 1).sum::<usize>();
+    let outer = OUTER_LINES + usize::from(summary.cause.is_some() && leading_doubt(tested).is_some());
+    let taken = outer + 1 + sections.iter().map(|section| section.len() + 1).sum::<usize>();
     sections.insert(0, lanes::rows(summary, LINES_MAX.saturating_sub(taken)));
     let text_of = |section: &Vec<String>| -> String {
         let lines = section.iter().map(|line| line.replace(['\n', '\r'], " ") + "\n");

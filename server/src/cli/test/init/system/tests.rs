@@ -201,7 +201,8 @@ fn only_booleans_and_addresses_that_become_placeholders_leave_a_dotenv() {
         "\n# env.STRIPE_SK = \"\"",
         "\n# env.CHAT_URL = \"\"",
         "\nenv.DEBUG = \"true\"",
-        "\nenv.LEVEL = \"info\"",
+        "\n# env.LEVEL = \"\"",
+        "not copied: ADMIN_PIN, CHAT_URL,",
         "\nenv.SHOP_DB = \"{{database_url}}\"",
         "\nenv.MAIL_URL = \"{{outside}}/api/",
         "fill it in",
@@ -216,7 +217,7 @@ fn a_download_goes_into_the_build() {
   jobs: { build: ., command: npx pg a.ts }";
     let shop =
         init(&[("compose.yaml", compose), ("package.json", NODE), ("Dockerfile", "FROM node\nCOPY . .")]);
-    assert_eq!(shop.system.builds, ["npm exec --yes --package tsx -- true"]);
+    assert_eq!(shop.system.builds, ["npm install --no-save tsx"]);
 }
 
 #[test]
