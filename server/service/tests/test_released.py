@@ -5,7 +5,7 @@ import json
 
 from harness import EXAMPLES, Case, Table, full_tier
 
-RELEASED = EXAMPLES.parent / "server/tests/released"
+RELEASED = EXAMPLES.parent / "server/tests/stored"
 
 
 def missing(path: str, old: object, new: object) -> list[str]:

@@ -1,8 +1,7 @@
-//! Checks that the data, specs, journals, routes, flags and addresses of every release still work.
+//! Checks that the data, specs, journals and files that each release stored still open.
 //!
-//! The files are in `server/tests/released`. Additions and new wording are allowed; removals and renames are not.
+//! The files are in `server/tests/stored`. Additions and new wording are allowed; removals and renames are not.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use engine::script::Options;
@@ -18,7 +17,7 @@ use super::command_line::{check, show};
 
 /// The fixtures of one release, named by its commit.
 #[derive(Clone, Copy)]
-struct Release(&'static str);
+pub struct Release(&'static str);
 
 const FIRST: Release = Release("6c3b9e5f");
 const SECOND: Release = Release("43903271");
@@ -28,22 +27,23 @@ const FIFTH: Release = Release("b9bbb5d8");
 const SIXTH: Release = Release("ca81a025");
 const SEVENTH: Release = Release("bfc03a96");
 const EIGHTH: Release = Release("92b10db9");
+pub const NEWEST: Release = EIGHTH;
 const RELEASES: [Release; 8] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH];
-/// The releases that have SQL scripts and the dashboard.
+/// The releases that have SQL scripts.
 const SINCE_SECOND: [Release; 7] = [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH];
 /// The releases that have exercise files.
 const SINCE_THIRD: [Release; 6] = [THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH];
 
 impl Release {
     fn path(self, file: &str) -> PathBuf {
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(self.0).join(file)
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored").join(self.0).join(file)
     }
 
     fn unpack(self, file: &str) -> Vec<u8> {
         zstd::decode_all(std::fs::File::open(self.path(&format!("{file}.zst"))).unwrap()).unwrap()
     }
 
-    fn json(self, file: &str) -> Value {
+    pub fn json(self, file: &str) -> Value {
         serde_json::from_slice(&self.unpack(file)).unwrap()
     }
 }
@@ -53,13 +53,13 @@ fn command_runs() -> Vec<Value> {
     RELEASES.iter().flat_map(|release| items(&release.json("command-runs.json")).to_vec()).collect()
 }
 
-fn items(list: &Value) -> &[Value] {
+pub fn items(list: &Value) -> &[Value] {
     let items = list.as_array().unwrap();
     assert!(!items.is_empty(), "an empty list would test nothing");
     items
 }
 
-fn text(value: &Value) -> &str {
+pub fn text(value: &Value) -> &str {
     value.as_str().unwrap()
 }
 
@@ -93,7 +93,7 @@ fn assert_kept(name: &str, old: &Value, new: &Value) {
 }
 
 /// Starts a server on a copy of a release's data folder.
-async fn server_on_released_data(release: Release) -> (Server, Folder) {
+pub async fn server_on_released_data(release: Release) -> (Server, Folder) {
     let data = Folder::new();
     std::fs::write(data.0.join("journal.db"), release.unpack("journal.db")).unwrap();
     let lab = Lab::open(Config { data: data.0.clone(), ..Config::default() }).await.unwrap();
@@ -102,19 +102,6 @@ async fn server_on_released_data(release: Release) -> (Server, Folder) {
     let served = server::serve(listener, lab, Site::none(), Class::default(), client.stop.clone());
     client.served = tokio::spawn(served);
     (client, data)
-}
-
-#[test]
-fn every_release_of_the_changelog_has_fixtures() {
-    let changelog = Path::new(env!("CARGO_MANIFEST_DIR")).join("../CHANGELOG.md");
-    let changelog = std::fs::read_to_string(changelog).unwrap();
-    let mut commits = Vec::new();
-    for line in changelog.lines().rev() {
-        if let Some((_, rest)) = line.split_once(" release (commit ") {
-            commits.push(rest.trim_end_matches(')'));
-        }
-    }
-    assert_eq!(commits, RELEASES.map(|release| release.0));
 }
 
 #[test]
@@ -214,16 +201,6 @@ fn check_scripts(release: Release) {
     }
 }
 
-#[tokio::test]
-async fn system_status_keeps_its_fields_and_defaults() {
-    let server = Server::start().await;
-    let created = server.send("POST /api/v1/systems", &[("Content-Type", "application/json")], b"{}").await;
-    assert_eq!(created.status, 201, "{created:?}");
-    for release in SINCE_SECOND {
-        assert_kept(release.0, &release.json("system-status.json"), &created.json());
-    }
-}
-
 /// Loads a release's built-in exercises as a teacher's own files.
 fn released_exercises(release: Release) -> Library {
     let folder = Folder::new();
@@ -303,101 +280,7 @@ fn changed_values_or_rulings_fail_a_replay() {
 }
 
 #[tokio::test]
-#[ignore = "slow: ./dev test more"]
-async fn api_fields_and_catalog_names_remain() {
-    let server = Server::start().await;
-    let mut documents = vec![(FIRST, "journal.schema.json", "journal.schema.json")];
-    for release in RELEASES {
-        documents.push((release, "openapi.json", "openapi.json"));
-        documents.push((release, "catalog.json", "catalog"));
-    }
-    for (release, file, path) in documents {
-        let mut old = release.json(file);
-        // The first release describes two numbers as strings, but it also accepted only numbers.
-        let parameters =
-            old.pointer_mut("/paths/~1api~1v1~1follow/put/parameters").and_then(Value::as_array_mut);
-        for parameter in parameters.into_iter().flatten() {
-            if ["shown", "picked"].contains(&text(&parameter["name"])) {
-                parameter["schema"] = Value::Null;
-            }
-        }
-        assert_kept(file, &old, &server.get(&format!("/api/v1/{path}")).await.json());
-    }
-}
-
-#[tokio::test]
-async fn routes_answer_with_a_documented_status() {
-    for release in RELEASES {
-        check_routes(release).await;
-    }
-}
-
-async fn check_routes(release: Release) {
-    let (server, _data) = server_on_released_data(release).await;
-    let (api, stored) = (release.json("openapi.json"), release.json("stored-runs.json"));
-    let runs = items(&stored);
-    for (path, methods) in api["paths"].as_object().unwrap() {
-        for (method, call) in methods.as_object().unwrap() {
-            // The run that is deleted is not the one that the other calls use.
-            let run = if method == "delete" && path.ends_with("{id}") { &runs[2] } else { &runs[1] };
-            let name = if path.contains("/exercises/") { "lost-update" } else { "stock" };
-            let mut address = path.replace("{id}", text(&run["id"])).replace("{name}", name);
-            for number in ["{n}", "{action}", "{order_id}"] {
-                address = address.replace(number, "1");
-            }
-            let line = format!("{} {address}", method.to_uppercase());
-            let answer = server.send(&line, &[], b"").await;
-            let is_documented = call["responses"].get(answer.status.to_string()).is_some();
-            assert!(is_documented && ![405, 500].contains(&answer.status), "{line}: {answer:?}");
-            // No system has a run's id, and only its route says so.
-            if answer.status == 404 {
-                assert_eq!(answer.problem().kind, "/problems/no-such-system", "{line}");
-            }
-        }
-    }
-}
-
-#[test]
-fn commands_keep_their_flags_and_variables() {
-    let lists = RELEASES.map(|release| std::fs::read_to_string(release.path("flags.txt")).unwrap());
-    for line in lists.iter().flat_map(|list| list.lines()) {
-        let (command, names) = line.split_once(": ").unwrap();
-        let arguments: Vec<&str> = command.split(' ').skip(1).chain(["--help"]).collect();
-        let help = String::from_utf8(check(&arguments, 0, &[]).stdout).unwrap();
-        let words: Vec<&str> = help.split([' ', '\n', ',', '=', ']']).collect();
-        for name in names.split(' ') {
-            assert!(words.contains(&name), "{command} has lost {name}: {help}");
-        }
-    }
-}
-
-/// Whether a page shows an error message beside a field, or about its address.
-fn shows_error(page: &str) -> bool {
-    let after_tags = page.split("data-testid=\"fault-").skip(1).filter_map(|rest| rest.split_once('>'));
-    let contents = after_tags.filter_map(|(_, rest)| rest.split_once("</"));
-    contents.into_iter().any(|(content, _)| content.contains(char::is_alphabetic))
-}
-
-#[tokio::test]
-#[ignore = "slow: ./dev test full rust"]
-async fn page_addresses_open_without_an_error() {
-    let server = Server::start().await;
-    let fixed = ["/", "/runs", "/compare", "/lessons", "/challenges", "/healthz", "/readyz"];
-    let mut addresses = BTreeSet::from(fixed.map(str::to_owned));
-    for release in RELEASES {
-        let listed = String::from_utf8(release.unpack("addresses.txt")).unwrap();
-        addresses.extend(listed.lines().map(str::to_owned));
-        let catalog = release.json("catalog.json");
-        for kind in ["labs", "lessons"] {
-            addresses
-                .extend(items(&catalog[kind]).iter().map(|card| format!("/{kind}/{}", text(&card["name"]))));
-        }
-    }
-    for address in addresses {
-        let page = server.get(&address).await;
-        assert_eq!((page.status, shows_error(&page.body)), (200, false), "{address}");
-    }
-    for wrong in ["/labs/concurrency?strategy=magic", "/labs/concurrency?colour=red", "/compare?buyers=900"] {
-        assert!(shows_error(&server.get(wrong).await.body), "{wrong}");
-    }
+async fn names_and_defaults_of_stored_specs_remain() {
+    let catalog = Server::start().await.get("/api/v1/catalog").await.json();
+    assert_kept("catalog", &EIGHTH.json("catalog.json"), &catalog);
 }

@@ -38,8 +38,8 @@ fn built_in_files_pass_a_teachers_checks() {
 #[test]
 fn released_questions_keep_their_numbers() {
     let releases = [
-        include_str!("../released/bfc03a96/questions.tsv"),
-        include_str!("../released/92b10db9/questions.tsv"),
+        include_str!("../stored/bfc03a96/questions.tsv"),
+        include_str!("../stored/92b10db9/questions.tsv"),
     ];
     for line in releases.into_iter().flat_map(str::lines) {
         let (name, ids) = line.split_once('\t').unwrap();

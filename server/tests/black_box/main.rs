@@ -14,6 +14,7 @@ mod explore;
 mod export;
 mod feed;
 mod file_errors;
+mod interfaces;
 mod journal_file;
 mod lesson_files;
 mod lessons;

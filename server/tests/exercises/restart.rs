@@ -25,7 +25,7 @@ async fn guests(workshop: &Workshop) -> Value {
 #[tokio::test]
 async fn class_begins_in_a_released_data_folder_and_survives_restarts() {
     let data = Folder::new();
-    let released = include_bytes!("../released/43903271/journal.db.zst");
+    let released = include_bytes!("../stored/43903271/journal.db.zst");
     fs::write(data.0.join("journal.db"), zstd::decode_all(&released[..]).unwrap()).unwrap();
     let first = Workshop::without_postgres(&data, &[]).await;
     let (guest, teacher) = (first.guest(1), first.teacher.clone());
@@ -71,11 +71,11 @@ async fn class_of_the_first_format_is_read() {
 #[tokio::test]
 async fn class_of_each_release_keeps_its_code() {
     for text in [
-        include_str!("../released/b706aa87/class.json"),
-        include_str!("../released/b9bbb5d8/class.json"),
-        include_str!("../released/ca81a025/class.json"),
-        include_str!("../released/bfc03a96/class.json"),
-        include_str!("../released/92b10db9/class.json"),
+        include_str!("../stored/b706aa87/class.json"),
+        include_str!("../stored/b9bbb5d8/class.json"),
+        include_str!("../stored/ca81a025/class.json"),
+        include_str!("../stored/bfc03a96/class.json"),
+        include_str!("../stored/92b10db9/class.json"),
     ] {
         let data = Folder::new();
         data.file(FILE, text);
@@ -87,11 +87,11 @@ async fn class_of_each_release_keeps_its_code() {
 
 /// The stops of each release's workshop, and whether that release saved the title of a class's stop.
 const RELEASED_WORKSHOPS: [(&str, bool); 5] = [
-    (include_str!("../released/b706aa87/workshop.tsv"), false),
-    (include_str!("../released/b9bbb5d8/workshop.tsv"), false),
-    (include_str!("../released/ca81a025/workshop.tsv"), false),
-    (include_str!("../released/bfc03a96/workshop.tsv"), true),
-    (include_str!("../released/92b10db9/workshop.tsv"), true),
+    (include_str!("../stored/b706aa87/workshop.tsv"), false),
+    (include_str!("../stored/b9bbb5d8/workshop.tsv"), false),
+    (include_str!("../stored/ca81a025/workshop.tsv"), false),
+    (include_str!("../stored/bfc03a96/workshop.tsv"), true),
+    (include_str!("../stored/92b10db9/workshop.tsv"), true),
 ];
 
 /// The kind of activity at a workshop's stop, and the page to which `/class` then redirects.
