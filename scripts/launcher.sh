@@ -53,14 +53,6 @@ explain_path() {
     note "export PATH=$(shell_quoted "${1%/*}"):\"\$PATH\""
 }
 
-# Launchers of earlier releases start target/serve/interleave. A stale program there would not fit the page that was just built.
-forward_old_launchers() {
-    local old=$target/serve/interleave
-    [ -e "$old" ] || return 0
-    rm "$old"
-    write_launcher "$old" "$program"
-}
-
 # Sets `program` to an optimised one. It contains the page and has a folder of its own, so later builds do not change it.
 build_optimized() {
     step "optimised program" env INTERLEAVE_EMBED_SITE="$site" cargo build --profile serve --bin interleave
@@ -76,7 +68,7 @@ install_launcher() {
     for argument in "$@"; do
         shift
         case "$argument" in
-        --optimized | --optimised) is_optimized=true ;;
+        --optimized) is_optimized=true ;;
         *) set -- "$@" "$argument" ;;
         esac
     done

@@ -35,7 +35,6 @@ build_for_watching() {
     step "page (wasm)" finish_wasm
     step "optimised builder" optimize_builder
     step "site" fill_site --quick
-    forward_old_launchers
 }
 
 # The builder reads and writes the whole wasm module after each edit, so here its libraries are worth optimising.

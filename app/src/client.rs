@@ -10,9 +10,3 @@ pub(crate) mod runs;
 pub(crate) mod scripts;
 pub(crate) mod systems;
 pub(crate) mod transport;
-
-#[doc(hidden)]
-pub use crate::compat::names::client::*;
-
-#[doc(hidden)]
-pub use crate::compat::reading;

@@ -2,7 +2,6 @@
 //!
 //! The modules are layers. Each imports only those below it:
 //!
-//! - `compat`: released names and types that newer ones have replaced.
 //! - `export`: a run as an HTML document or as steps for database shells.
 //! - [`pages`]: the pages, their data and their lazy loading.
 //! - [`parts`]: the components that pages share.
@@ -18,7 +17,6 @@
 #![recursion_limit = "512"]
 
 pub mod client;
-mod compat;
 #[cfg(feature = "ssr")]
 pub mod export;
 pub mod pages;
@@ -29,9 +27,6 @@ pub mod stage;
 pub mod state;
 pub mod testids;
 pub mod words;
-
-#[doc(hidden)]
-pub use crate::compat::root::*;
 
 use leptos::prelude::*;
 #[cfg(feature = "ssr")]
@@ -101,7 +96,7 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
 }
 
 /// Renders the content of the frame. The server and the browser must render the same.
-fn page(Visit { route, name, query, parcel: data }: Visit) -> AnyView {
+fn page(Visit { route, name, query, data }: Visit) -> AnyView {
     state::address::provide(query);
     match route {
         Route::Home => home::show(data),

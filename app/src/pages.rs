@@ -33,6 +33,3 @@ pub(crate) mod services;
 pub(crate) mod subject;
 pub mod symptoms;
 pub mod workbench;
-
-#[doc(hidden)]
-pub use crate::compat::{later, subpage, what_if};

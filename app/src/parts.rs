@@ -38,6 +38,3 @@ pub mod tray;
 pub mod verdict;
 pub mod wait_graph;
 pub(crate) mod widgets;
-
-#[doc(hidden)]
-pub use crate::compat::names::parts::*;

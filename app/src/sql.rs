@@ -1,6 +1,6 @@
 //! Fills the parameters into SQL statements and marks their important parts for display.
 
-use lab::event::{Sql, Value};
+use lab::journal::event::{Sql, Value};
 
 /// The command that makes psql listen like a relay. No entry has it, because the relay's driver sends it on a separate
 /// connection. The channel is named after the run's schema.
@@ -98,7 +98,7 @@ pub fn weighted_fragments(statements: &[Sql]) -> Vec<(Weight, String)> {
     fragments
 }
 
-/// Like [`weighed`], but replaces each stretch of bookkeeping with an ellipsis.
+/// Like [`weighted_fragments`], but replaces each stretch of bookkeeping with an ellipsis.
 pub fn shortened(statements: &[Sql]) -> Vec<(Weight, String)> {
     let mut fragments = weighted_fragments(statements);
     fragments.dedup_by(|next, last| {
@@ -182,9 +182,6 @@ fn fill(text: &str, values: &[Value]) -> String {
     }
     text
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::sql::*;
 
 #[cfg(test)]
 mod tests {

@@ -12,6 +12,3 @@ pub mod picture;
 pub mod plot;
 pub mod shape;
 pub mod svg;
-
-#[doc(hidden)]
-pub use crate::compat::turn;

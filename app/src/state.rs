@@ -11,11 +11,8 @@ pub(crate) mod lessons;
 pub mod manual;
 pub mod replay;
 
-use lab::catalog::Catalog;
+use lab::spec::catalog::Catalog;
 use leptos::prelude::StoredValue;
 
 /// A cheap, copyable handle to the page's catalog.
 pub type CatalogHandle = StoredValue<Catalog>;
-
-#[doc(hidden)]
-pub use crate::compat::names::state::*;

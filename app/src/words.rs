@@ -66,7 +66,7 @@ pub mod waits;
 pub mod what_if;
 pub mod workbench;
 
-use lab::verdict::Ruling;
+use lab::journal::verdict::Ruling;
 
 /// The product.
 pub const NAME: &str = "Interleave";
@@ -160,6 +160,3 @@ pub fn ruling(ruling: Ruling) -> &'static str {
         Ruling::Undecided => "undecided",
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::words::reading;

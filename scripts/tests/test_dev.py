@@ -205,7 +205,6 @@ class Progress(unittest.TestCase):
         script = f"""
             need_cargo() {{ :; }}
             need_wasm() {{ :; }}
-            forward_old_launchers() {{ :; }}
             wasm_job= target=$1 host_log=$1/build.log site=$1/site
             has_linked_builder() {{ echo '{{"reason":"compiler-artifact","executable":"/debug/builder"}}'; }}
             compile_host() {{ {compile_host}; }}

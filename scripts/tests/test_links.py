@@ -14,15 +14,6 @@ DOCS = ROOT / "docs"
 # A page of the manual, as a message or a comment names it.
 ADDRESS = re.compile(r"\bdocs/[\w/-]+\.md(?:#[\w-]+)?")
 SOURCES = ("*.rs", "*.py", "*.ts", "*.mjs", "*.sh", "*.toml", "*.yml", "*.yaml", "dev", "Dockerfile")
-# Released programs print these addresses, so each stays as a link to its page.
-MOVED = {
-    "engines.md": "reference/engines.md",
-    "services.md": "test/services.md",
-    "test-file.md": "reference/test-file.md",
-    "tutorial.md": "test/tutorial.md",
-}
-# Released documents link to these sections, which have moved to another page.
-MOVED_SECTIONS = {"learn/dashboard.md": ("anomalies", "compare-locks", "protections", "random-faults", "traffic", "triggers")}
 
 
 def files(*patterns: str) -> list[Path]:
@@ -36,11 +27,10 @@ def prose(document: Path) -> str:
 
 
 def anchors(text: str) -> set[str]:
-    """Those of `<a id>`, and those that GitHub gives headings: lower case, with hyphens, and numbered when repeated."""
+    """The anchors that GitHub gives headings: lower case, with hyphens, and numbered when repeated."""
     headings = re.findall(r"^#+ (.+)$", text, re.MULTILINE)
     names = Counter(re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings)
-    numbered = {f"{name}-{number}" if number else name for name, count in names.items() for number in range(count)}
-    return numbered | set(re.findall(r'<a id="([^"]+)">', text))
+    return {f"{name}-{number}" if number else name for name, count in names.items() for number in range(count)}
 
 
 def links(text: str) -> list[str]:
@@ -75,15 +65,7 @@ class Links(unittest.TestCase):
         pages = {page.relative_to(DOCS).as_posix() for page in DOCS.rglob("*.md")}
         pages |= {f"../{page.name}" for page in ROOT.glob("*.md")}
         unlisted = pages - set(links(prose(DOCS / "README.md")))
-        self.assertEqual(unlisted, {"README.md", "../README.md", *MOVED})
-
-    def test_addresses_that_releases_print_lead_to_their_pages(self) -> None:
-        for old, new in MOVED.items():
-            self.assertIn(new, links(prose(DOCS / old)))
-
-    def test_moved_sections_keep_their_anchors(self) -> None:
-        for page, sections in MOVED_SECTIONS.items():
-            self.assertLessEqual(set(sections), anchors(prose(DOCS / page)))
+        self.assertEqual(unlisted, {"README.md", "../README.md"})
 
     def test_every_picture_is_shown(self) -> None:
         shown = {(document.parent / link).resolve() for document in files("*.md") for link in links(prose(document))}

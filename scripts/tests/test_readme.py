@@ -332,10 +332,6 @@ class Install(Clone):
         self.assertFalse((self.clone / "dangling/nowhere").exists())
         self.assertFalse((self.clone / "target/debug").exists())
 
-    def test_launcher_of_an_earlier_release_starts_the_new_program(self) -> None:
-        self.shell("mkdir -p target/serve && echo stale >target/serve/interleave && ./dev build")
-        self.assertIn("interleave", self.shell("target/serve/interleave --version"))
-
     def test_relative_folder_starts_where_the_user_is(self) -> None:
         self.shell("cd scripts && ../dev install 'my programs'")
         self.assertIn("interleave", self.shell("'my programs/interleave' --version"))

@@ -96,6 +96,3 @@ impl<S: Send + Sync> FromRequestParts<S> for RunId {
         if is_valid { Ok(Self(id)) } else { Err(ApiError::NoSuchRun(id.chars().take(RUN_ID_MAX).collect())) }
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::flood;

@@ -14,7 +14,7 @@ mod export;
 mod folders;
 mod headless;
 mod inventory;
-pub(crate) mod invocation;
+mod invocation;
 mod isolation;
 mod journal;
 mod judge;
@@ -42,21 +42,18 @@ use std::sync::OnceLock;
 use arguments::EngineArguments;
 use clap::CommandFactory;
 use exit::{Exit, Failure};
-pub use invocation::Invocation;
-use invocation::{Command, CommandLine};
+pub use invocation::Cli;
+use invocation::Command;
 
-#[expect(deprecated, reason = "released paths")]
-#[doc(hidden)]
-pub use crate::compat::cli::{Cli, main};
 use crate::support::engines::masked;
 
 /// The first error in writing to stdout.
 static STDOUT_ERROR: OnceLock<String> = OnceLock::new();
 
 /// Runs a command. A failure is reported on stderr.
-pub async fn invoke(Invocation(command): Invocation) -> ExitCode {
+pub async fn invoke(cli: Cli) -> ExitCode {
     signals::ignore_sigxfsz();
-    let done = run_with_engines(command).await;
+    let done = run_with_engines(cli.into_command()).await;
     let exit = done.unwrap_or_else(|Failure { exit, sentence }| {
         warn(&sentence);
         exit
@@ -68,7 +65,7 @@ pub async fn invoke(Invocation(command): Invocation) -> ExitCode {
 
 /// Runs a command beside the temporary PostgreSQL that it asks for, if any.
 async fn run_with_engines(mut command: Command) -> Result<Exit, Failure> {
-    let needs_postgres = matches!(&command, Command::Serve(flags) if serve::needs_postgres_at_once(&flags.server, &flags.workshop));
+    let needs_postgres = matches!(&command, Command::Serve(flags) if serve::needs_postgres_at_once(flags));
     let server = match engine_flags(&mut command) {
         Some(flags) if needs_postgres => temporary::provide_by_default(flags).await?,
         Some(flags) => temporary::provide(flags).await?,
@@ -81,7 +78,7 @@ async fn run_with_engines(mut command: Command) -> Result<Exit, Failure> {
 
 fn engine_flags(command: &mut Command) -> Option<&mut EngineArguments> {
     Some(match command {
-        Command::Serve(flags) | Command::Doctor(flags) => &mut flags.server.engines,
+        Command::Serve(arguments) | Command::Doctor(arguments) => &mut arguments.engines,
         Command::Run(arguments) => &mut arguments.engines,
         Command::Check(arguments) => &mut arguments.engines,
         Command::Isolation(arguments) => &mut arguments.engines,
@@ -101,7 +98,7 @@ fn engine_flags(command: &mut Command) -> Option<&mut EngineArguments> {
 
 async fn run_command(command: Command) -> Result<Exit, Failure> {
     match command {
-        Command::Serve(flags) => serve::serve(flags.server, flags.workshop).await,
+        Command::Serve(arguments) => serve::serve(arguments).await,
         Command::Run(arguments) => run::run(arguments).await,
         Command::Check(arguments) => check::check(arguments).await,
         Command::Test(arguments) => test::test(*arguments).await,
@@ -115,7 +112,7 @@ async fn run_command(command: Command) -> Result<Exit, Failure> {
         Command::Explore(arguments) => explore::explore(arguments).await,
         Command::Prove(arguments) => prove::prove(arguments).await,
         Command::Export(arguments) => export::export(arguments).await,
-        Command::Doctor(flags) => doctor::doctor(flags.server, flags.workshop).await,
+        Command::Doctor(arguments) => doctor::doctor(arguments).await,
         Command::Completions { shell } => Ok(completions(shell)),
         Command::Inventory => Ok(inventory::inventory()),
     }
@@ -124,7 +121,7 @@ async fn run_command(command: Command) -> Result<Exit, Failure> {
 fn completions(shell: clap_complete::Shell) -> Exit {
     // The generator panics if its writer fails, so it does not write to stdout itself.
     let mut script = Vec::new();
-    clap_complete::generate(shell, &mut CommandLine::command(), "interleave", &mut script);
+    clap_complete::generate(shell, &mut Cli::command(), "interleave", &mut script);
     say_to_programs(&String::from_utf8_lossy(&script));
     Exit::Fine
 }

@@ -13,7 +13,7 @@ mod redelivery;
 
 use std::path::{Path, PathBuf};
 
-use engine::script::{Database, Failure, Options};
+use script::{Database, Failure, Options};
 use script_report::exercise::About;
 
 use self::file::{Block, StartingState};

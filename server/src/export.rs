@@ -17,7 +17,7 @@ use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::http::{Request, StatusCode};
 use indicatif::ProgressBar;
-use lab::catalog::Catalog;
+use lab::spec::catalog::Catalog;
 use tower::ServiceExt;
 
 use self::contents::Page;
@@ -33,9 +33,12 @@ pub type Files = BTreeMap<String, Vec<u8>>;
 
 /// Describes the site that this catalog gives.
 pub fn describe(catalog: &Catalog, base: String, repository: Option<String>) -> StaticSite {
-    let mut site = StaticSite::default();
-    (site.base, site.repository) = (base, repository);
-    site.pages = contents::pages(catalog).into_iter().map(|page| page.path).collect();
+    let mut site = StaticSite {
+        base,
+        repository,
+        pages: contents::pages(catalog).into_iter().map(|page| page.path).collect(),
+        ..StaticSite::default()
+    };
     let questions = || catalog.lessons.iter().flat_map(|lesson| &lesson.parts);
     for store in catalog.engines_of("store") {
         if store.available && questions().any(|question| question.spec.engine.store == store.name) {

@@ -2,7 +2,6 @@
 //!
 //! The modules are layers, listed from the top. Each imports only those below it.
 //!
-//! - `compat` keeps released names and types that newer ones have replaced.
 //! - [`cli`] implements the commands.
 //! - `export` builds a static site from the pages.
 //! - [`serve()`] runs one server; [`router()`] holds all of its routes.
@@ -22,7 +21,6 @@
 pub mod api;
 pub mod class;
 pub mod cli;
-mod compat;
 pub mod exercises;
 mod export;
 pub mod http;
@@ -33,7 +31,4 @@ pub mod state;
 pub mod support;
 
 pub use router::router;
-pub use serve::serve;
-
-#[doc(hidden)]
-pub use crate::compat::names::root::*;
+pub use serve::{ServerConfig, serve};

@@ -8,7 +8,8 @@ mod memory;
 use std::io::{IsTerminal, stderr};
 use std::process::ExitCode;
 
-use server::cli::Invocation;
+use clap::Parser;
+use server::cli::Cli;
 use server::support::engines::masked;
 use tracing_subscriber::EnvFilter;
 
@@ -31,14 +32,14 @@ fn main() -> ExitCode {
         .with_writer(stderr)
         .with_ansi(stderr().is_terminal())
         .init();
-    let invocation = match Invocation::parse() {
-        Ok(invocation) => invocation,
+    let cli = match Cli::try_parse() {
+        Ok(cli) => cli,
         Err(error) => return exit_with_usage(&error),
     };
     match tokio::runtime::Builder::new_multi_thread().enable_all().on_thread_park(memory::give_back).build() {
         Ok(runtime) => runtime.block_on(async {
             tokio::select! {
-                exit = server::cli::invoke(invocation) => exit,
+                exit = server::cli::invoke(cli) => exit,
                 never = memory::rounds() => never,
             }
         }),

@@ -28,7 +28,7 @@ use axum::http::request::Parts;
 use axum::response::Response;
 use axum::routing::{MethodRouter, get};
 use axum::{Extension, Json, RequestExt, Router};
-use lab::event::Entry;
+use lab::journal::event::Entry;
 use leptos::context::{provide_context, use_context};
 use tower_http::compression::CompressionLayer;
 
@@ -137,7 +137,7 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     let path = if static_site.is_some() { path.map(LearningPath::lessons_only) } else { path };
     let lists_exercises = matches!(page, Route::Exercises | Route::Exercise | Route::Lessons | Route::Search);
     let outline = lists_exercises.then(|| outline(&state));
-    let (options, visit) = (state.site.options(state.address), Visit::new(page, name, query, data));
+    let (options, visit) = (state.site.options(state.address), Visit { route: page, name, query, data });
     let is_shared = state.share.is_some();
     let document = move || app::html_document(options.clone(), visit.clone(), is_shared);
     let catalog = state.lab.catalog();
@@ -157,10 +157,10 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
         provide_context(lessons.clone());
         provide_if_some(path.clone());
         if is_postgres_pending {
-            provide_context(PendingPostgres::default());
+            provide_context(PendingPostgres);
         }
         if has_teachers_system {
-            provide_context(TeachersSystem::default());
+            provide_context(TeachersSystem);
         }
         provide_context(catalog.clone());
         provide_context(recordings.clone());
@@ -180,7 +180,7 @@ fn outline(state: &AppState) -> Outline {
     let all = state.exercises.all().iter().map(|exercise| &exercise.about);
     let links =
         all.map(|about| ExerciseLink::new(&about.name, &about.title, &about.summary, about.database.title()));
-    let outline = Outline::new(links.collect());
+    let outline = Outline(links.collect());
     LearningPath::with_lessons(&state.lab.catalog(), &outline, &state.lab.lessons()).sorted(outline)
 }
 

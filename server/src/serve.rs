@@ -27,40 +27,43 @@ const RESPONSES_TIMEOUT: Duration = Duration::from_secs(3);
 /// removed before that.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// Serves until `stop` is cancelled. Then it closes the feeds, stops the systems, ends the runs and returns. `class`
-/// holds the options for sharing and talks.
+/// What a server offers beside its lab.
+pub struct ServerConfig {
+    /// The files that browsers load.
+    pub site: Site,
+    /// The options for sharing and talks.
+    pub class: Class,
+    /// Where a shared server keeps its class.
+    pub class_file: Option<ClassFile>,
+    /// The database servers on which users' SQL scripts may run.
+    pub engines: Engines,
+    /// The exercises that learners can try.
+    pub exercises: Library,
+}
+
+impl Default for ServerConfig {
+    fn default() -> Self {
+        Self {
+            site: Site::none(),
+            class: Class::default(),
+            class_file: None,
+            engines: Engines::default(),
+            exercises: Library::default(),
+        }
+    }
+}
+
+/// Serves until `stop` is cancelled. Then it closes the feeds, stops the systems, ends the runs and returns.
 ///
 /// # Errors
 /// When the socket has no address.
 pub async fn serve(
     listener: TcpListener,
     lab: Lab,
-    site: Site,
-    class: Class,
+    config: ServerConfig,
     stop: CancellationToken,
 ) -> io::Result<()> {
-    serve_with(listener, lab, site, class, Extras::default(), stop).await
-}
-
-/// What only the command line gives a server.
-#[derive(Default)]
-pub(crate) struct Extras {
-    /// The database servers on which users' SQL scripts may run.
-    pub engines: Engines,
-    pub exercises: Library,
-    /// Where a shared server keeps its class.
-    pub class_file: Option<ClassFile>,
-}
-
-/// As [`serve()`], with [`Extras`].
-pub(crate) async fn serve_with(
-    listener: TcpListener,
-    lab: Lab,
-    site: Site,
-    class: Class,
-    Extras { engines, exercises, class_file }: Extras,
-    stop: CancellationToken,
-) -> io::Result<()> {
+    let ServerConfig { site, class, class_file, engines, exercises } = config;
     open_files::raise_limit();
     let state = AppState::new(lab.clone(), listener.local_addr()?, site, class, stop.clone());
     let scripts = Arc::new(Runner::new(engines, stop.clone()).with_postgres_of(lab.clone()));

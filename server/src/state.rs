@@ -20,14 +20,13 @@ use crate::class::ballot::Ballot;
 use crate::class::follow::Lead;
 use crate::class::roster::Roster;
 use crate::class::talk::Talk;
-#[doc(hidden)]
-pub use crate::compat::names::state::*;
 use crate::exercises::Library;
 use crate::http::guard::Hosts;
 use crate::http::share::{Role, Share};
 use crate::pages::samples::Samples;
 use crate::pages::site::Site;
 use crate::support::engines::Engines;
+use crate::support::limits::{FEEDS_MAX, TEACHERS_FEEDS_MAX, WAITING_MAX};
 
 /// The server's shared parts; cheap to clone.
 #[derive(Clone)]

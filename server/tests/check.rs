@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use engine::script::examples;
+use script::examples;
 
 /// A folder that is the command's working and temporary folder.
 struct Folder(PathBuf);

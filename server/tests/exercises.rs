@@ -28,7 +28,7 @@ mod routes;
 #[path = "exercises/workshop.rs"]
 mod workshop;
 
-use engine::script::{Failure, Journal, Options};
+use script::{Failure, Options};
 use script_report::exercise::Grade;
 use server::exercises::Library;
 
@@ -47,7 +47,7 @@ async fn on_postgres() -> &'static Library {
     LIBRARY.get_or_init(moved).await
 }
 
-async fn grade(library: &Library, name: &str, sql: &str) -> Result<Grade<Journal>, Failure> {
+async fn grade(library: &Library, name: &str, sql: &str) -> Result<Grade, Failure> {
     let exercise = library.get(name).unwrap();
     exercise.grade(&exercise.handler(sql)?, &options()).await
 }

@@ -10,13 +10,13 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use client::{Folder, PATIENCE, Server, TestResponse};
-use engine::script::examples;
-use engine::script::limits::SCRIPT_BYTES_MAX;
 use futures::future::join_all;
+use script::examples;
+use script::limits::SCRIPT_BYTES_MAX;
 use serde_json::{Value, json};
 use server::api::scripts::ROWS_SENT_MAX;
 use server::api::scripts::runner::{ADMITTED_MAX, GUEST_TIME_MAX, GUESTS_RUNNING_MAX};
-use server::share::{JOIN, Share, TEACHER};
+use server::http::share::{JOIN, Share, TEACHER};
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::{Child, Command};
 use tokio::time::{sleep, timeout};

@@ -13,12 +13,13 @@ use app::words::recipes::{RECIPES, find};
 use app::words::symptoms;
 use axum::extract::Query;
 use axum::http::Uri;
-use engine::catalog::{Missing, catalog};
-use engine::script::examples::{self, Role};
+use engine::content::catalog::{Missing, catalog};
 use engine::{Config, Lab};
-use lab::event::Event;
+use lab::journal::event::Event;
+use lab::journal::verdict::{Ruling, Verdict};
 use lab::spec::{Pace, Spec};
-use lab::verdict::{Ruling, Verdict};
+use lab::teaching::lesson_file::Lessons;
+use script::examples::{self, Role};
 
 /// Runs the spec in a lab's address, as the page reads it.
 async fn verdict(lab: &Lab, address: &str) -> Verdict {
@@ -40,8 +41,7 @@ async fn verdict(lab: &Lab, address: &str) -> Verdict {
 async fn every_symptom_breaks_and_its_fix_holds() {
     let postgres = test_support::POSTGRES.url();
     let data = tempfile::tempdir().unwrap();
-    let config =
-        Config { data: data.path().to_owned(), postgres: Some(postgres), nats: None, zookeeper: None };
+    let config = Config { data: data.path().to_owned(), postgres: Some(postgres), ..Config::default() };
     let lab = Lab::open(config).await.unwrap();
     let mut wrong = Vec::new();
     for symptom in symptoms::all() {
@@ -90,8 +90,8 @@ fn symptom_and_recipe_links_resolve() {
         let (scenario, strategy) = path.split_once('/').unwrap();
         assert!(catalog.strategy(scenario, strategy).is_some() && find(recipe).is_some(), "{path}");
     }
-    for (name, recipe) in links::LESSONS {
-        assert!(catalog.lessons.iter().any(|it| it.name == *name) && find(recipe).is_some(), "{name}");
+    for lesson in Lessons::built_in().iter() {
+        assert!(lesson.recipe.as_deref().is_none_or(|recipe| find(recipe).is_some()), "{}", lesson.name);
     }
 }
 

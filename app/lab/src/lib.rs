@@ -6,7 +6,6 @@
 //!
 //! | layer | job |
 //! |---|---|
-//! | `compat` | keeps released types that newer ones have replaced |
 //! | [`shop`] | defines what the dashboard's shop accepts and reports |
 //! | [`teaching`] | grades lessons and challenges |
 //! | [`search`] | plans sets of related runs: crash points, interleavings, contention |
@@ -22,8 +21,8 @@
 //! `interleave catalog --json` prints:
 //!
 //! ```
-//! use lab::catalog::Catalog;
-//! use lab::event::Entry;
+//! use lab::spec::catalog::Catalog;
+//! use lab::journal::event::Entry;
 //!
 //! # let journal = include_str!("../tests/golden/unprotected-sqlite.jsonl");
 //! # let catalog = include_str!("../tests/excerpts/promises.json");
@@ -37,11 +36,8 @@
 //! assert!(story.why[0].text.starts_with("Lost update"));
 //! # Ok::<(), serde_json::Error>(())
 //! ```
-//!
-//! The re-exports below are short public paths for other crates. Code in this crate imports by the full path.
 
 pub mod checks;
-mod compat;
 pub mod journal;
 pub mod search;
 pub mod shop;
@@ -49,24 +45,3 @@ pub mod spec;
 pub mod story;
 pub mod teaching;
 pub mod view;
-
-#[expect(deprecated, reason = "the released path")]
-pub use compat::{sorted, system};
-pub use journal::{canon, event, hand, verdict, wire};
-pub use search::{explore, matrix, sweep, what_if, without};
-pub use spec::{catalog, counters, dice, knobs, names, query, retry};
-pub use story::step;
-pub use teaching::{challenge, lesson, proof};
-pub use view::{flow, fold, tables};
-
-/// The cost of a run, and the meter that measures it.
-pub mod price {
-    pub use crate::checks::meter::Meter;
-    pub use crate::journal::price::*;
-}
-
-/// Schedules, and how to recover one from a journal.
-pub mod schedule {
-    pub use crate::journal::choices::*;
-    pub use crate::spec::schedule::*;
-}

@@ -46,11 +46,6 @@ pub use settings::{
     ProtectionsPatch, Publishing, RELAY_LIMIT_PER_S, REPLICAS, Requests, Routing, Settings, Stock, Traffic,
     TrafficPatch, WRITERS, writer_of,
 };
-pub(crate) use settings::{named, present};
 pub use tour::{TourRecording, TourStop};
 pub use trace::{StepKind, StockRow, TRACED_TRIGGERS, Trace, TraceFrame, TraceStep, ViewChange};
 pub use trigger::{Description, Need, Requirement, Trigger};
-
-#[expect(deprecated, reason = "a released path")]
-#[doc(hidden)]
-pub use crate::compat::tour::TOUR;

@@ -55,7 +55,7 @@ pub struct Spec {
     pub retry: Retry,
     /// The injected faults, at most [`INJECTED_FAULTS_MAX`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[cfg_attr(feature = "schema", schemars(description = "The trouble that is injected.", length(max = HARDSHIPS_MAX)))]
+    #[cfg_attr(feature = "schema", schemars(description = "The trouble that is injected.", length(max = INJECTED_FAULTS_MAX)))]
     pub hardships: Vec<InjectedFault>,
     /// The database, broker and lock service.
     pub engine: Engines,
@@ -212,6 +212,3 @@ impl Spec {
         if self.is_scheduled() { 1 } else { self.pace.stretch() }
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::spec::*;

@@ -357,6 +357,3 @@ impl Sentence {
         self
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::story::*;

@@ -1,11 +1,11 @@
 //! Tests the verdicts and diagrams of recorded journals.
 
-use lab::canon;
 use lab::checks;
-use lab::event::{CounterRow, Entry, Event, RowRef, Sale};
-use lab::fold::{MarkKind, SpanKind, Stage};
-use lab::schedule;
-use lab::verdict::{Ruling, Verdict};
+use lab::journal::canon;
+use lab::journal::choices;
+use lab::journal::event::{CounterRow, Entry, Event, RowRef, Sale};
+use lab::journal::verdict::{Ruling, Verdict};
+use lab::view::fold::{MarkKind, SpanKind, Stage};
 
 fn journal(name: &str) -> Vec<Entry> {
     let path = format!("{}/tests/golden/{name}.jsonl", env!("CARGO_MANIFEST_DIR"));
@@ -98,8 +98,8 @@ fn cut_journal_cites_only_its_own_entries() {
 fn empty_fields_serialize_as_an_object() {
     let stored = Event::Stored {
         row: RowRef { table: "inbox".into(), key: "a".into() },
-        effect: lab::event::Effect::Unchanged,
-        now: lab::event::Fields::new(),
+        effect: lab::journal::event::Effect::Unchanged,
+        now: lab::journal::event::Fields::new(),
         committed: true,
     };
     let json = serde_json::to_value(&stored).expect("JSON");
@@ -213,7 +213,7 @@ fn unit_sold_twice_is_an_oversell() {
 #[test]
 fn schedule_counts_a_wait_as_one_choice() {
     let choices: Vec<String> =
-        schedule::of_journal(&journal("transaction-only-postgres")).iter().map(ToString::to_string).collect();
+        choices::of_journal(&journal("transaction-only-postgres")).iter().map(ToString::to_string).collect();
     let expected = [
         "buyer-1/begin#1",
         "buyer-2/begin#1",

@@ -7,31 +7,19 @@ use std::path::{Path, PathBuf};
 const MODULES_MAX: usize = 12;
 
 /// The layers of `lab`, top first.
-const LAB: [&str; 9] = ["compat", "shop", "teaching", "search", "story", "view", "checks", "journal", "spec"];
+const LAB: [&str; 8] = ["shop", "teaching", "search", "story", "view", "checks", "journal", "spec"];
 
 /// The layers of `engine`, top first.
-const ENGINE: [&str; 10] =
-    ["compat", "search", "shop", "runs", "content", "strategies", "bench", "schedule", "backends", "journal"];
+const ENGINE: [&str; 9] =
+    ["search", "shop", "runs", "content", "strategies", "bench", "schedule", "backends", "journal"];
 
 /// The layers of `server`, top first.
-const SERVER: [&str; 12] = [
-    "compat",
-    "cli",
-    "export",
-    "serve",
-    "router",
-    "api",
-    "class",
-    "pages",
-    "state",
-    "exercises",
-    "http",
-    "support",
-];
+const SERVER: [&str; 11] =
+    ["cli", "export", "serve", "router", "api", "class", "pages", "state", "exercises", "http", "support"];
 
 /// The layers of `app`, top first.
-const APP: [&str; 11] =
-    ["compat", "export", "pages", "parts", "state", "client", "stage", "sql", "words", "testids", "platform"];
+const APP: [&str; 10] =
+    ["export", "pages", "parts", "state", "client", "stage", "sql", "words", "testids", "platform"];
 
 /// The layers of the dashboard's pages, top first.
 const DASHBOARD: [&str; 10] =
@@ -117,7 +105,7 @@ fn check_crate(folder: &str, layers: &[&str]) {
         let path = file.strip_prefix(&src).expect("the file is below src");
         if path != Path::new("lib.rs") && !EXEMPT.iter().any(|exempt| file.ends_with(exempt)) {
             let source = fs::read_to_string(&file).expect("the source is readable");
-            errors.extend(violations(path, &without_released_paths(&source), layers, &root_items));
+            errors.extend(violations(path, &source, layers, &root_items));
         }
     }
     assert!(errors.is_empty(), "in {folder}:\n{}", errors.join("\n"));
@@ -135,13 +123,6 @@ fn rust_files(folder: &Path) -> Vec<PathBuf> {
     }
     files.sort();
     files
-}
-
-/// Removes the `#[doc(hidden)]` re-exports, which keep an item's released path and so may name any layer.
-fn without_released_paths(source: &str) -> String {
-    let mut parts = source.split("#[doc(hidden)]\npub use ");
-    let first = parts.next().unwrap_or_default();
-    parts.fold(first.to_owned(), |code, part| code + part.split_once(';').map_or(part, |(_, rest)| rest))
 }
 
 /// The forbidden imports of one file, whose `path` is relative to `src`.
@@ -272,10 +253,4 @@ fn higher_layers_and_re_exports_are_rejected() {
     assert_eq!(check("use crate::top::Item;"), ["middle/file.rs imports the higher layer `top`"]);
     assert!(check("use crate::alias::Item;")[0].contains("`alias` through the crate root"));
     assert!(check("use crate::*;")[0].contains("`*` through the crate root"));
-}
-
-#[test]
-fn only_hidden_re_exports_are_ignored() {
-    let source = "#[doc(hidden)]\npub use crate::a::{\n    Old,\n};\npub use crate::b::Item;\n";
-    assert_eq!(root_imports(&without_released_paths(source), 1), ["b"]);
 }

@@ -5,7 +5,7 @@ mod properties;
 
 use std::cell::Cell;
 
-use lab::query;
+use lab::spec::query;
 use lab::spec::{FieldErrors, Spec};
 use properties::CATALOG;
 use proptest::collection::vec;

@@ -40,7 +40,6 @@ pub async fn query(
         Purpose::Answer => "scope",
     };
     let path = Seed::add_to(seed, &format!("{}/{route}", incident.case_path(index)));
-    let mut request = QueryRequest::default();
-    request.sql = sql;
+    let request = QueryRequest { sql };
     call(Method::Post, &path, json(&request)).await?.parse()
 }

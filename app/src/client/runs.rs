@@ -2,13 +2,13 @@
 //!
 //! These calls fail with a whole [`Problem`], because the form shows its errors beside the fields.
 
-use lab::event::Entry;
-use lab::explore::Reduced;
-use lab::hand::{ManualMove, Offer};
-use lab::matrix::Matrix;
+use lab::journal::event::Entry;
+use lab::journal::hand::{ManualMove, Offer};
+use lab::journal::wire::{Followed, Problem, RunSummary};
+use lab::search::explore::Reduced;
+use lab::search::matrix::Matrix;
+use lab::search::sweep::Sweep;
 use lab::spec::{FieldError, Spec};
-use lab::sweep::Sweep;
-use lab::wire::{Followed, Problem, RunSummary};
 use serde::de::DeserializeOwned;
 
 use super::transport::Method::{self, Delete, Get, Post, Put};

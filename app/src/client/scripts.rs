@@ -1,6 +1,6 @@
 //! Calls the routes under `/api/v1/scripts`.
 
-use script_report::{Checked, Played};
+use script_report::{Played, Report};
 use serde::{Deserialize, Serialize};
 
 use super::transport::{Failure, Method, call, json};
@@ -69,7 +69,7 @@ pub async fn databases() -> Result<Vec<Database>, Failure> {
     call(Method::Get, &format!("{SCRIPTS}/databases"), None).await?.parse::<List>().map(|list| list.databases)
 }
 
-pub async fn check(script: &str, database: &str, id: &str) -> Result<Checked, Failure> {
+pub async fn check(script: &str, database: &str, id: &str) -> Result<Report, Failure> {
     let body = Body { script, database, id: Some(id), choices: None };
     call(Method::Post, &format!("{SCRIPTS}/check"), json(&body)).await?.parse()
 }

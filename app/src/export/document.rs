@@ -1,12 +1,12 @@
 //! Exports a run as one printable HTML document that needs no server, script or network.
 
 use crate::platform::reactive::Each;
-use lab::catalog::Catalog;
-use lab::event::Entry;
-use lab::fold::Stage;
+use lab::journal::event::Entry;
+use lab::journal::verdict::{Judgement, Ruling, Verdict};
+use lab::journal::wire::RunSummary;
+use lab::spec::catalog::Catalog;
 use lab::story::Story;
-use lab::verdict::{Judgement, Ruling, Verdict};
-use lab::wire::RunSummary;
+use lab::view::fold::Stage;
 use leptos::prelude::*;
 
 use crate::parts::stage_view::LegendItems;
@@ -223,7 +223,7 @@ mod tests {
         let text = std::fs::read_to_string(path).expect("the golden journal");
         let mut entries: Vec<Entry> =
             text.lines().map(|line| serde_json::from_str(line).expect("an entry")).collect();
-        let lab::event::Event::Header(header) = &entries[0].event else { panic!("a header first") };
+        let lab::journal::event::Event::Header(header) = &entries[0].event else { panic!("a header first") };
         let spec = header.spec.clone();
         entries[2].actor = Some("<script>alert(1)</script>".into());
         let run: RunSummary = serde_json::from_value(serde_json::json!({

@@ -10,7 +10,7 @@ mod state;
 mod stepper;
 mod subject;
 
-use lab::challenge::{Challenge, Goal};
+use lab::teaching::challenge::{Challenge, Goal};
 use leptos::prelude::*;
 
 use self::goal::GoalBar;

@@ -1,7 +1,7 @@
 //! Lists the challenges by lab and marks those solved in this browser.
 
-use lab::catalog::LabCard;
-use lab::challenge::Challenge;
+use lab::spec::catalog::LabCard;
+use lab::teaching::challenge::Challenge;
 use leptos::prelude::*;
 
 use super::frame::set_title;

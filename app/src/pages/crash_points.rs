@@ -1,13 +1,14 @@
 //! Lists a run's crash points, each as a link to the same run with a crash there.
 
-use lab::catalog::ScenarioCard;
-use lab::challenge::{Challenge, Means};
-use lab::event::{Entry, Event};
-use lab::matrix;
-use lab::schedule::{self, Schedule};
+use lab::journal::choices;
+use lab::journal::event::{Entry, Event};
+use lab::journal::wire::RunState;
+use lab::search::matrix;
+use lab::search::what_if;
+use lab::spec::catalog::ScenarioCard;
+use lab::spec::schedule::Schedule;
 use lab::spec::{FaultKind, InjectedFault, Spec};
-use lab::what_if;
-use lab::wire::RunState;
+use lab::teaching::challenge::{Challenge, Means};
 use leptos::prelude::*;
 
 use crate::parts::play::{Play, RunStarter};
@@ -105,7 +106,7 @@ fn points(replay: Replay, shelf: CatalogHandle, asked: Option<ChallengeFault>) -
             let mut calm = matrix::without_crashes(&spec);
             // Manual choices are recorded only in the journal.
             if spec.schedule.is_by_hand() {
-                let Some(choices) = schedule::for_an_address(entries) else { return Vec::new() };
+                let Some(choices) = choices::for_an_address(entries) else { return Vec::new() };
                 calm.schedule = Schedule::Recorded { choices };
             }
             let mut places = matrix::CrashPointCollector::of(None);
@@ -126,6 +127,3 @@ fn points(replay: Replay, shelf: CatalogHandle, asked: Option<ChallengeFault>) -
         })
     })
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::pages_crash_points::*;

@@ -31,8 +31,7 @@ pub const PAGE: &str = "/dashboard";
 
 /// In the server's context if the teacher has a running system. The document then says so, which saves the page a
 /// request that would fail.
-#[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
+#[derive(Debug, Clone, Copy)]
 pub struct TeachersSystem;
 
 /// The dashboard, one of its scenes, or the customer's view of it.

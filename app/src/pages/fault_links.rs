@@ -1,10 +1,11 @@
 //! Offers to repeat the current run with a fault injected at the selected entry.
 
-use lab::event::Entry;
-use lab::knobs::RELAY_KILLED_MS;
-use lab::schedule::{self, Choice, Schedule};
+use lab::journal::choices;
+use lab::journal::event::Entry;
+use lab::search::what_if;
+use lab::spec::knobs::RELAY_KILLED_MS;
+use lab::spec::schedule::{Choice, Schedule};
 use lab::spec::{FaultKind, InjectedFault, Spec};
-use lab::what_if;
 use leptos::prelude::*;
 
 use crate::parts::play::{Play, RunStarter};
@@ -81,8 +82,8 @@ fn variants(replay: Replay, shelf: CatalogHandle) -> Option<(Vec<Variant>, Optio
 /// crashes that its seed does not determine.
 fn replay_up_to(spec: Spec, entries: &[Entry], seq: u64) -> (Spec, Vec<Choice>) {
     // For a long run the steps up to the entry are enough; the seed decides the rest.
-    let up_to_there = || schedule::for_an_address(entries.get(..seq as usize)?);
-    let choices = schedule::for_an_address(entries).or_else(up_to_there).unwrap_or_default();
+    let up_to_there = || choices::for_an_address(entries.get(..seq as usize)?);
+    let choices = choices::for_an_address(entries).or_else(up_to_there).unwrap_or_default();
     if !matches!(spec.schedule, Schedule::Live | Schedule::ByHand { .. }) {
         return (spec, choices);
     }

@@ -112,6 +112,3 @@ pub fn set_title(title: impl FnOnce() -> String) {
     #[cfg(not(feature = "ssr"))]
     drop(title);
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::pages_frame::*;

@@ -1,7 +1,7 @@
 //! Renders the glossary on the server.
 
-use lab::catalog::Catalog;
 use lab::shop::scenes::SceneSpec;
+use lab::spec::catalog::Catalog;
 use leptos::prelude::*;
 
 use super::dashboard::scene_link::scene_address;

@@ -5,9 +5,9 @@ mod doors;
 mod shortcuts;
 pub(crate) mod tour;
 
-use lab::catalog::{Catalog, ScenarioCard};
-use lab::schedule::Schedule;
 use lab::shop::scenes::SceneSpec;
+use lab::spec::catalog::{Catalog, ScenarioCard};
+use lab::spec::schedule::Schedule;
 use lab::spec::{Engines, Pace, Spec};
 use leptos::prelude::*;
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use lab::catalog::Catalog;
 use lab::spec::Spec;
+use lab::spec::catalog::Catalog;
 use serde::{Deserialize, Serialize};
 
 use super::recording::Recording;
@@ -17,7 +17,6 @@ pub const IDEA_RUNS: &str = "/idea-runs";
 
 /// The ideas of all scenes, without their answers. An idea has the id of a lesson's question.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct IdeaMenu {
     /// The ids of each scene's ideas.
     pub scenes: BTreeMap<String, Vec<String>>,
@@ -32,7 +31,6 @@ impl Embedded for IdeaMenu {
 /// The short answer to an idea.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Label {
     /// Every invariant has a tested guarantee that covers the run.
     Works,
@@ -45,7 +43,6 @@ pub enum Label {
 /// The texts of an idea. Backticks mark code.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Idea {
     /// The words that follow "What if".
     pub what_if: String,
@@ -95,7 +92,7 @@ impl IdeaRun {
         assumptions: Vec<String>,
         catalog: &Catalog,
     ) -> Self {
-        let query = encode(&lab::query::pairs(&spec, catalog));
+        let query = encode(&lab::spec::query::pairs(&spec, catalog));
         let store = catalog.engines_of("store").find(|card| card.name == spec.engine.store);
         let mut picture = recording.picture.map(RunPicture::without_idle_lanes);
         for level in picture.iter_mut().flat_map(|picture| &mut picture.levels) {

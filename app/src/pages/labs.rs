@@ -1,7 +1,7 @@
 //! Renders the list of labs on the server, and a lab's card, which the home page has too.
 
-use lab::catalog::{Catalog, LabCard, ScenarioCard};
-use lab::query::{compare_address, workbench_address};
+use lab::spec::catalog::{Catalog, LabCard, ScenarioCard};
+use lab::spec::query::{compare_address, workbench_address};
 use leptos::prelude::*;
 
 use super::frame::set_title;

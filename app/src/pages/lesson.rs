@@ -9,9 +9,9 @@ mod scene;
 
 use std::rc::Rc;
 
-use lab::catalog::Catalog;
-use lab::lesson::Lesson;
 use lab::shop::scenes::SceneSpec;
+use lab::spec::catalog::Catalog;
+use lab::teaching::lesson::Lesson;
 use leptos::prelude::*;
 
 use self::plan::LessonPage;

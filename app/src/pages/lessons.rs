@@ -2,9 +2,9 @@
 
 mod essentials;
 
-use lab::catalog::LabCard;
-use lab::lesson::Lesson;
 use lab::shop::incidents::INCIDENTS;
+use lab::spec::catalog::LabCard;
+use lab::teaching::lesson::Lesson;
 use leptos::prelude::*;
 
 use super::frame::set_title;
@@ -65,7 +65,7 @@ fn topics_of(lab: &str, lessons: &[Lesson], path: &LearningPath) -> Vec<Topic> {
 #[component]
 fn Topics(shelf: CatalogHandle) -> impl IntoView {
     let progress = Progress::stored();
-    let outline = embedded::read().unwrap_or_else(|| Outline::new(Vec::new()));
+    let outline = embedded::read().unwrap_or_else(|| Outline(Vec::new()));
     let path = embedded::read().unwrap_or_else(|| {
         shelf.with_value(|catalog| LearningPath::with_lessons(catalog, &outline, &served_lessons()))
     });

@@ -8,7 +8,6 @@ use crate::platform::embedded::{self, Embedded};
 
 /// An exercise, as a list shows it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ExerciseLink {
     /// The name in its address.
     pub name: String,
@@ -36,15 +35,7 @@ impl ExerciseLink {
 /// The exercises in teaching order. The server provides this as a context to the pages that need it, and embeds it in
 /// their documents.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Outline(pub(super) Vec<ExerciseLink>);
-
-impl Outline {
-    /// Wraps the list.
-    pub fn new(exercises: Vec<ExerciseLink>) -> Self {
-        Self(exercises)
-    }
-}
+pub struct Outline(pub Vec<ExerciseLink>);
 
 impl Embedded for Outline {
     const ELEMENT: &'static str = "outline";

@@ -3,13 +3,10 @@
 //! Every navigation loads a new document, so only the server parses paths. The browser needs no router and no request
 //! before it hydrates.
 
-use lab::catalog::Catalog;
-use lab::event::Entry;
-use lab::wire::RunSummary;
+use lab::journal::event::Entry;
+use lab::journal::wire::RunSummary;
+use lab::spec::catalog::Catalog;
 use serde::{Deserialize, Serialize};
-
-#[doc(hidden)]
-pub use crate::compat::visit::*;
 
 /// The most runs in a comparison. Each needs a diagram that is still readable.
 pub const COMPARED_MAX: usize = 6;
@@ -37,6 +34,3 @@ pub struct EmbeddedRun {
     /// The run's explanation as HTML, if the page shows it and the run is finished and not too long.
     pub story: Option<String>,
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::pages_page_data::*;

@@ -8,9 +8,9 @@ pub(crate) mod progress;
 pub mod summary;
 mod track;
 
-use lab::catalog::Catalog;
 use lab::shop::incidents::{self, INCIDENTS};
 use lab::shop::scenes::SceneSpec;
+use lab::spec::catalog::Catalog;
 use lab::teaching::lesson_file::{Lessons, Next, NextKind};
 use serde::{Deserialize, Serialize};
 
@@ -99,7 +99,6 @@ impl Step {
 
 /// All steps, in teaching order. The server provides this as a context to the pages on the path.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct LearningPath {
     pub(crate) steps: Vec<Step>,
     pub(crate) topics: usize,
@@ -110,11 +109,6 @@ impl Embedded for LearningPath {
 }
 
 impl LearningPath {
-    /// The path of the built-in lessons.
-    pub fn new(catalog: &Catalog, outline: &Outline) -> Self {
-        Self::with_lessons(catalog, outline, Lessons::built_in())
-    }
-
     /// Assigns every challenge and exercise to a topic. A step that follows two lessons stays with the first.
     pub fn with_lessons(catalog: &Catalog, outline: &Outline, lessons: &Lessons) -> Self {
         let mut path = Self { steps: Vec::new(), topics: catalog.lessons.len() };
@@ -134,7 +128,6 @@ impl LearningPath {
                         let exercise = outline.0.iter().find(|exercise| exercise.name == *name);
                         exercise.map(|exercise| Step::of_exercise(topic, exercise, catalog))
                     }
-                    _ => None,
                 };
                 let step = step.filter(|step| path.find(step.kind, name).is_none());
                 path.steps.extend(step.map(|step| Step { is_extra: *is_extra || step.is_extra, ..step }));

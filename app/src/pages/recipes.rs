@@ -3,8 +3,8 @@
 mod highlight;
 pub mod links;
 
-use lab::catalog::Catalog;
 use lab::shop::scenes::SceneSpec;
+use lab::spec::catalog::Catalog;
 use leptos::prelude::*;
 
 use self::highlight::{Language, highlighted};

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lab::catalog::Catalog;
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
+use lab::journal::verdict::Ruling;
+use lab::spec::catalog::Catalog;
 use lab::teaching::lesson_file::Question;
-use lab::verdict::Ruling;
 use leptos::prelude::*;
 use serde::{Deserialize, Serialize};
 
@@ -20,7 +20,6 @@ const FRAMES_MAX: usize = 6;
 
 /// A real run, ready to be drawn.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Recording {
     /// For a question, the index of the right answer.
     pub right: Option<usize>,
@@ -133,7 +132,6 @@ fn element_id(key: &str) -> String {
 
 /// A page's recordings by key, which the server provides as a context.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct Recordings(BTreeMap<String, Arc<Recording>>);
 
 impl Recordings {

@@ -12,7 +12,6 @@ pub const SERVICES: &str = "/services";
 
 /// The kinds of page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Route {
     /// The home page.
     Home,
@@ -68,25 +67,18 @@ pub enum Route {
 
 /// The request and its data, from which the server and the browser render the same page.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Visit {
     /// The page to render.
-    #[serde(rename = "page")]
     pub route: Route,
     /// The lab, run, lesson, challenge, exercise, incident or recipe that the path names; otherwise empty.
     pub name: String,
     /// The URL's query.
     pub query: Pairs,
     /// The page's data.
-    pub parcel: PageData,
+    pub data: PageData,
 }
 
 impl Visit {
-    /// Describes a request for a page.
-    pub fn new(route: Route, name: String, query: Pairs, data: PageData) -> Self {
-        Self { route, name, query, parcel: data }
-    }
-
     /// Returns JSON that is safe inside a script element. `<` is escaped, because it could end the element.
     #[cfg(feature = "ssr")]
     pub(crate) fn to_json(&self) -> String {
@@ -113,7 +105,7 @@ pub(crate) async fn read_visit() -> Result<Visit, serde_json::Error> {
 
 #[cfg(all(test, feature = "ssr"))]
 mod tests {
-    use lab::catalog::Catalog;
+    use lab::spec::catalog::Catalog;
 
     use super::*;
 
@@ -131,7 +123,7 @@ mod tests {
         };
         let query = vec![("seed".into(), "\\</script><!--\u{201c}".into())];
         let data = PageData { catalog, shown: Vec::new(), problem: None };
-        let visit = Visit { route: Route::Lesson, name: "<b>".into(), query, parcel: data };
+        let visit = Visit { route: Route::Lesson, name: "<b>".into(), query, data };
         assert!(!visit.to_json().contains('<'));
         assert_eq!(serde_json::from_str::<Visit>(&visit.to_json()).expect("it can be read"), visit);
     }

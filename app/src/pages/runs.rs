@@ -1,8 +1,8 @@
 //! Lists the latest runs.
 
-use lab::catalog::Catalog;
-use lab::verdict::Verdict;
-use lab::wire::{RunState, RunSummary};
+use lab::journal::verdict::Verdict;
+use lab::journal::wire::{RunState, RunSummary};
+use lab::spec::catalog::Catalog;
 use leptos::prelude::*;
 
 use super::frame::set_title;

@@ -3,9 +3,9 @@
 mod key_sql;
 mod live_metrics;
 
-use lab::catalog::StrategyCard;
-use lab::fold::Stage;
-use lab::wire::RunState;
+use lab::journal::wire::RunState;
+use lab::spec::catalog::StrategyCard;
+use lab::view::fold::Stage;
 use leptos::prelude::*;
 
 use self::key_sql::KeySql;

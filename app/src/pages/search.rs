@@ -8,8 +8,8 @@ mod terms;
 
 use std::sync::Arc;
 
-use lab::catalog::Catalog;
-use lab::query::encode;
+use lab::spec::catalog::Catalog;
+use lab::spec::query::encode;
 use leptos::prelude::*;
 
 use self::index::{Document, Gallery};

@@ -1,7 +1,7 @@
 //! Renders the symptoms on the server, each with links to its run, its fix and its recipe.
 
-use lab::catalog::Catalog;
-use lab::query::encode;
+use lab::spec::catalog::Catalog;
+use lab::spec::query::encode;
 use leptos::prelude::*;
 
 use super::dashboard::scene_link::scene_address;

@@ -1,6 +1,6 @@
 //! Renders a lab's workbench, with the controls beside the run.
 
-use lab::verdict::Verdict;
+use lab::journal::verdict::Verdict;
 use leptos::prelude::*;
 
 use super::compare;
@@ -243,6 +243,3 @@ fn RunBar(workbench: Workbench, is_next_in_reach: bool) -> impl IntoView {
         </div>
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::pages_workbench::*;

@@ -1,6 +1,6 @@
 //! Shows a challenge's starting conditions and goal on the workbench.
 
-use lab::challenge::{Challenge, Means};
+use lab::teaching::challenge::{Challenge, Means};
 use leptos::prelude::*;
 
 use crate::state::CatalogHandle;
@@ -13,7 +13,7 @@ pub const PAGE: &str = "/challenges";
 
 /// Returns the URL of the workbench on which a challenge starts.
 pub fn address(challenge: &Challenge, shelf: CatalogHandle) -> String {
-    let mut pairs = shelf.with_value(|catalog| lab::query::pairs(&challenge.spec, catalog));
+    let mut pairs = shelf.with_value(|catalog| lab::spec::query::pairs(&challenge.spec, catalog));
     pairs.push((CHALLENGE_KEY.to_owned(), challenge.name.clone()));
     format!("/labs/{}{}", challenge.spec.lab, encode(&pairs))
 }
@@ -25,7 +25,7 @@ pub(crate) fn play_address(name: &str) -> String {
 
 /// Returns an invariant's title.
 pub fn invariant_title(invariant: &str, shelf: CatalogHandle) -> String {
-    let title = |card: &lab::catalog::InvariantCard| card.title.clone();
+    let title = |card: &lab::spec::catalog::InvariantCard| card.title.clone();
     shelf.with_value(|catalog| catalog.invariant(invariant).map_or_else(|| invariant.to_owned(), title))
 }
 
@@ -98,6 +98,3 @@ pub fn Given(
     }
     .into_any()
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::parts_challenge::*;

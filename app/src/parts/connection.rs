@@ -1,9 +1,9 @@
 //! Shows the connection status, and a banner when the connection is lost.
 
-use lab::catalog::Catalog;
-use lab::hand::{Mover, Offer};
-use lab::verdict::{Judgement, Ruling, Verdict};
-use lab::wire::RunState;
+use lab::journal::hand::{Mover, Offer};
+use lab::journal::verdict::{Judgement, Ruling, Verdict};
+use lab::journal::wire::RunState;
+use lab::spec::catalog::Catalog;
 use leptos::prelude::*;
 
 use super::story::Headline;

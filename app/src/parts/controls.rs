@@ -5,10 +5,10 @@ mod field;
 mod group;
 mod number;
 
-use lab::catalog::{EngineCard, StrategyCard};
-use lab::retry::{ATTEMPTS_MAX, BASE_MS_MAX, Policy};
-use lab::schedule::Schedule;
 use lab::spec::Pace;
+use lab::spec::catalog::{EngineCard, StrategyCard};
+use lab::spec::retry::{ATTEMPTS_MAX, BASE_MS_MAX, Policy};
+use lab::spec::schedule::Schedule;
 use leptos::prelude::*;
 
 use self::faults::FaultFields;
@@ -279,7 +279,7 @@ pub fn SeedField(
                 label=crate::words::SEED
                 help=words::SEED_HELP
                 unit=""
-                range=(0, lab::dice::SEED_MAX)
+                range=(0, lab::spec::dice::SEED_MAX)
             />
             <button
                 type="button"

@@ -2,7 +2,7 @@
 //!
 //! The style is in `style/pages/scene-code.css`.
 
-use lab::event::Value;
+use lab::journal::event::Value;
 use lab::shop::{ActionResult, AnomalyKind, Check, TableRow};
 use leptos::prelude::*;
 

@@ -1,7 +1,7 @@
 //! Shows all details of the selected entry.
 
-use lab::event::{Entry, Event, Request, RowRef};
-use lab::tables::is_rolled_back;
+use lab::journal::event::{Entry, Event, Request, RowRef};
+use lab::view::tables::is_rolled_back;
 use leptos::prelude::*;
 
 use crate::platform::reactive::{Each, piece, press};

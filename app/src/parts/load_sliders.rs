@@ -1,7 +1,7 @@
 //! Shows a slider for each kind of actor that changes a live run's load immediately.
 
-use lab::event::{Load, Text};
-use lab::hand::{LOAD_FULL, LOAD_MIN, MoveAction};
+use lab::journal::event::{Load, Text};
+use lab::journal::hand::{LOAD_FULL, LOAD_MIN, MoveAction};
 use leptos::prelude::*;
 
 use crate::platform::reactive::{Each, effect, piece, text};

@@ -1,7 +1,7 @@
 //! Shows the buttons that inject outages and crashes into a live run, and what is currently down.
 
-use lab::event::{Entry, Event, OutageMode, OutageTarget, Text};
-use lab::hand::MoveAction;
+use lab::journal::event::{Entry, Event, OutageMode, OutageTarget, Text};
+use lab::journal::hand::MoveAction;
 use leptos::prelude::*;
 
 use super::load_sliders::LoadSliders;

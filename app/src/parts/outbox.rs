@@ -1,6 +1,6 @@
 //! Shows the outbox's rows and the status of each.
 
-use lab::fold::{Outbox, OutboxRow, OutboxRowStatus, Stage};
+use lab::view::fold::{Outbox, OutboxRow, OutboxRowStatus, Stage};
 use leptos::prelude::*;
 
 use super::icon::{Icon, Sign};

@@ -42,7 +42,7 @@ impl RunStarter {
         spawn_local(async move {
             match runs::start(&spec).await {
                 Ok(run) => {
-                    let mut pairs = shelf.with_value(|catalog| lab::query::pairs(&spec, catalog));
+                    let mut pairs = shelf.with_value(|catalog| lab::spec::query::pairs(&spec, catalog));
                     pairs.push((RUN_KEY.to_owned(), run.id));
                     pairs.extend(challenge.map(|name| (CHALLENGE_KEY.to_owned(), name)));
                     // The browser may restore this page from its back-forward cache.
@@ -90,9 +90,6 @@ pub fn Play(
 
 /// Returns the URL of the workbench with this spec.
 pub fn workbench_of(spec: &Spec, shelf: CatalogHandle) -> String {
-    let query = shelf.with_value(|catalog| encode(&lab::query::pairs(spec, catalog)));
+    let query = shelf.with_value(|catalog| encode(&lab::spec::query::pairs(spec, catalog)));
     format!("/labs/{}{query}", spec.lab)
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::parts_play::*;

@@ -5,8 +5,7 @@ use leptos::prelude::*;
 use crate::testids::POSTGRES_STARTING;
 
 /// In the context of a page whose server has yet to start its PostgreSQL.
-#[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
+#[derive(Debug, Clone, Copy)]
 pub struct PendingPostgres;
 
 /// The notice belongs after the frame, where hydration ignores it.

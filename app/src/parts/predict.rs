@@ -1,7 +1,7 @@
 //! Asks the reader to predict a run and then shows the entry that decides the answer.
 
-use lab::event::Entry;
-use lab::verdict::{Evidence, Ruling, Verdict};
+use lab::journal::event::Entry;
+use lab::journal::verdict::{Evidence, Ruling, Verdict};
 use leptos::prelude::*;
 
 use super::story;
@@ -134,7 +134,7 @@ fn answer(guess: Guess, verdict: &Verdict, entries: &[Entry]) -> (String, Option
 
 #[cfg(test)]
 mod tests {
-    use lab::verdict::Judgement;
+    use lab::journal::verdict::Judgement;
 
     use super::*;
 

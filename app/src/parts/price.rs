@@ -1,8 +1,8 @@
 //! Shows a run's metrics.
 
-use lab::fold::Stage;
-use lab::price::Metrics;
+use lab::journal::price::Metrics;
 use lab::spec::Pace;
+use lab::view::fold::Stage;
 use leptos::prelude::*;
 
 use crate::platform::reactive::{Each, piece};

@@ -1,6 +1,6 @@
 //! Shows a strategy's guarantees with their assumptions.
 
-use lab::catalog::{Guarantee, GuaranteeValue, StrategyCard};
+use lab::spec::catalog::{Guarantee, GuaranteeValue, StrategyCard};
 use leptos::prelude::*;
 
 use super::icon::{Icon, Sign};

@@ -1,8 +1,8 @@
 //! Shows the replay controls: play, pause, step, scrub, jump to the next problem, and speed.
 
-use lab::hand::MoveAction;
+use lab::journal::hand::MoveAction;
+use lab::journal::wire::RunSummary;
 use lab::spec::Pace;
-use lab::wire::RunSummary;
 use leptos::prelude::*;
 
 use super::icon::{Icon, Sign};

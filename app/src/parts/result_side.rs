@@ -8,7 +8,6 @@ use crate::parts::icon::{Icon, Sign};
 
 /// What became of the data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Outcome {
     /// It is wrong.
     Broken,

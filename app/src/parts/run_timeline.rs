@@ -9,9 +9,9 @@ mod gauges;
 #[cfg(test)]
 mod tests;
 
-use lab::catalog::Catalog;
-use lab::event::{Entry, Event};
-use lab::verdict::{Judgement, Ruling, Verdict};
+use lab::journal::event::{Entry, Event};
+use lab::journal::verdict::{Judgement, Ruling, Verdict};
+use lab::spec::catalog::Catalog;
 use leptos::prelude::*;
 use serde::{Deserialize, Serialize};
 

@@ -12,10 +12,10 @@ mod transcript;
 
 use std::sync::Arc;
 
-use lab::fold::Stage;
-use lab::names::SHIPMENTS;
+use lab::journal::wire::RunState;
 use lab::spec::Spec;
-use lab::wire::RunState;
+use lab::spec::names::SHIPMENTS;
+use lab::view::fold::Stage;
 use leptos::html::Canvas;
 use leptos::prelude::*;
 
@@ -320,6 +320,3 @@ fn StaticDiagram(replay: Replay, shelf: CatalogHandle) -> impl IntoView {
     };
     still("still", draw)
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::parts_stage_view::*;

@@ -3,14 +3,12 @@
 #[cfg(feature = "ssr")]
 pub mod render;
 
+use lab::journal::wire::RunState;
 use lab::spec::Spec;
-use lab::wire::RunState;
 use leptos::prelude::*;
 use web_sys::wasm_bindgen::JsCast;
 use web_sys::{Element, MouseEvent};
 
-#[doc(hidden)]
-pub use crate::compat::names::parts_story::*;
 use crate::platform::browser;
 use crate::platform::reactive::{Press, flag, text};
 use crate::state::explanation::{BREAK, SEQ, part};
@@ -96,7 +94,7 @@ pub fn takes_more(replay: Replay, invariant: &str) -> bool {
     let name = [" ", invariant, " "].concat();
     luck(replay)
         .split("</p>")
-        .any(|line| line.contains(&name) && line.contains(lab::names::CONDITIONS_NOT_MET))
+        .any(|line| line.contains(&name) && line.contains(lab::spec::names::CONDITIONS_NOT_MET))
 }
 
 /// Returns the cause of the violation whose evidence is highlighted (tracked).

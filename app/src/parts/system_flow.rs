@@ -8,7 +8,6 @@ use crate::platform::reactive::{Each, Live, attribute, text};
 
 /// What is wrong with a part of a system, and the words on its badge.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Trouble {
     /// It does not work.
     Down(&'static str),

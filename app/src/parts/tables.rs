@@ -1,9 +1,9 @@
 //! Shows the contents of the tables and partitions at the current position of the replay.
 
-use lab::event::{Fields, RowRef, Text, Value};
-use lab::fold::partition_name;
-use lab::names::OUTBOX;
-use lab::tables::{Partition, Tables, key_of};
+use lab::journal::event::{Fields, RowRef, Text, Value};
+use lab::spec::names::OUTBOX;
+use lab::view::fold::partition_name;
+use lab::view::tables::{Partition, Tables, key_of};
 use leptos::prelude::*;
 use web_sys::MouseEvent;
 
@@ -139,7 +139,7 @@ fn write(output: &mut String, title: &str, lines: &[Line]) {
 
 #[cfg(test)]
 mod tests {
-    use lab::event::Entry;
+    use lab::journal::event::Entry;
     use serde_json::json;
 
     use super::*;

@@ -24,7 +24,6 @@ pub(crate) const MARKED: &str = "marked";
 
 /// A run, or its first steps.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Timeline {
     /// The names of the actors.
     pub lanes: Vec<String>,
@@ -60,7 +59,6 @@ pub(crate) struct Asked {
 
 /// One line of the steps, with what the timeline shows of it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Moment {
     /// An index into the lanes.
     pub lane: usize,
@@ -76,7 +74,6 @@ pub struct Moment {
 
 /// An actor's step. Each text is a label of two or three words, which may have a line break.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Action {
     /// It opens a transaction.
     Begin,
@@ -106,7 +103,6 @@ pub enum Action {
 
 /// A committed value over the course of a run.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Level {
     /// The table or the row.
     pub name: String,

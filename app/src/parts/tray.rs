@@ -1,6 +1,6 @@
 //! Shows in-flight messages as cards that can be reordered by pointer, touch or keyboard.
 
-use lab::hand::{
+use lab::journal::hand::{
     InFlightActionKind, InFlightMessage, InFlightMove, InFlightPosition, MoveAction, Mover, Offer,
 };
 use leptos::prelude::*;

@@ -1,7 +1,7 @@
 //! Shows the verdict for each invariant, with the expected value, the actual value and the evidence.
 
-use lab::verdict::{Evidence, Judgement, Ruling, Verdict};
-use lab::wire::RunState;
+use lab::journal::verdict::{Evidence, Judgement, Ruling, Verdict};
+use lab::journal::wire::RunState;
 use leptos::prelude::*;
 
 use super::icon::{Icon, Sign};

@@ -2,8 +2,8 @@
 
 use std::f64::consts::TAU;
 
-use lab::event::Text;
-use lab::fold::{Wait, Waits};
+use lab::journal::event::Text;
+use lab::view::fold::{Wait, Waits};
 use leptos::prelude::*;
 
 use crate::platform::reactive::{Each, piece, text};

@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use lab::dice::SEED_MAX;
+use lab::spec::dice::SEED_MAX;
 use leptos::prelude::*;
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlDialogElement, HtmlElement};
@@ -342,6 +342,3 @@ pub fn show_wasm_failure() {
 pub fn element<T: JsCast>(id: &str) -> Option<T> {
     document().get_element_by_id(id)?.dyn_into().ok()
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::platform_browser::*;

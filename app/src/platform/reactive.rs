@@ -155,6 +155,3 @@ where
 pub fn press(act: impl Fn() + 'static) -> Press {
     Box::new(move |_| act())
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::platform_reactive::*;

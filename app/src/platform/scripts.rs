@@ -46,7 +46,6 @@ pub fn RoomScript() -> impl IntoView {
 
 /// The scripts that a server with a class or a talk adds to a page. The server provides them as a context.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct ClassScripts {
     source: &'static str,
     talk: String,

@@ -15,7 +15,6 @@ const DASHBOARD: &str = "/dashboard";
 
 /// Describes a static site. The export provides this as a context.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct StaticSite {
     /// The path under which the host serves the site, without a final slash. Empty at the host's root.
     pub base: String,

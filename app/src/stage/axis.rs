@@ -2,7 +2,7 @@
 
 mod slices;
 
-use lab::fold::{Mark, Span, Stage};
+use lab::view::fold::{Mark, Span, Stage};
 
 pub use slices::Slices;
 
@@ -264,7 +264,7 @@ fn at_us(stage: &Stage, seq: u64) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use lab::fold::MarkKind;
+    use lab::view::fold::MarkKind;
 
     use super::*;
 

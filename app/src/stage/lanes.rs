@@ -1,6 +1,6 @@
 //! Computes the vertical position of each lane, and of a row's amount within its lane.
 
-use lab::fold::{Lane, LaneKind, Stage};
+use lab::view::fold::{Lane, LaneKind, Stage};
 
 /// The margin above the first lane, for the labels of bars.
 const TOP: f64 = 14.0;
@@ -188,12 +188,9 @@ fn amounts(lane: &Lane) -> (i64, i64) {
     amounts.fold((0, 0), |(low, high), amount| (low.min(amount), high.max(amount)))
 }
 
-#[doc(hidden)]
-pub use crate::compat::names::stage_lanes::*;
-
 #[cfg(test)]
 mod tests {
-    use lab::fold::Level;
+    use lab::view::fold::Level;
 
     use super::*;
 

@@ -1,6 +1,6 @@
 //! Gives each kind of mark its own shape, so that colour is never the only cue.
 
-use lab::fold::{Mark, MarkKind};
+use lab::view::fold::{Mark, MarkKind};
 
 use super::shape::{Anchor, Fill, Ink, Point, Shape};
 use crate::words::stage::amount;
@@ -340,9 +340,6 @@ fn draw_labels(mark: &Mark, (x, y): Point, room: MarkSpace, words: Option<&str>,
         out.push(Shape::label((x, y + R + 14.0), &crate::words::stage::attempt(mark.attempt), Ink::Faint));
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::stage_marks::*;
 
 #[cfg(test)]
 mod tests {

@@ -15,11 +15,11 @@ mod rows;
 mod spans;
 mod violations;
 
-use lab::fold::{LaneKind, PROVIDER, Stage};
-use lab::names::{ACCOUNTS, BUFFER, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS, SHIPMENTS, STOCK, VIEW};
+use lab::spec::names::{ACCOUNTS, BUFFER, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS, SHIPMENTS, STOCK, VIEW};
+use lab::view::fold::{LaneKind, PROVIDER, Stage};
 
 pub use columns::{HistogramExtent, stands_alone};
-pub use lab::wire::View;
+pub use lab::journal::wire::View;
 pub use look::DiagramOptions;
 pub use violations::{Badge, Violation, decisive};
 
@@ -345,6 +345,3 @@ pub fn squeeze(name: &str, letters: usize) -> String {
 
 #[cfg(test)]
 mod tests;
-
-#[doc(hidden)]
-pub use crate::compat::names::stage_picture::*;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::wire::{View, ViewState};
+use lab::journal::wire::{View, ViewState};
 use leptos::prelude::*;
 
 use crate::platform::browser;
@@ -101,9 +101,6 @@ pub fn keep_updated(subject: LivePairs, view: LivePairs) {
         address
     });
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::state_address::*;
 
 #[cfg(test)]
 mod tests {

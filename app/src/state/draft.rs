@@ -3,11 +3,11 @@
 //! A spec cannot hold an invalid value, so the form edits a draft. The draft is parsed by the same code as on the server,
 //! so the fields show the server's error messages.
 
-use lab::catalog::Catalog;
-use lab::query;
-pub use lab::query::encode;
-use lab::retry::Retry;
-use lab::schedule::Schedule;
+use lab::spec::catalog::Catalog;
+use lab::spec::query;
+pub use lab::spec::query::encode;
+use lab::spec::retry::Retry;
+use lab::spec::schedule::Schedule;
 use lab::spec::{Engines, FieldError, FieldErrors, InjectedFault, Pace, SEED_DEFAULT, Spec};
 
 pub use crate::platform::browser::PRESENTED;

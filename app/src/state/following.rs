@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use lab::wire::{Followed, Problem, ViewState};
+use lab::journal::wire::{Followed, Problem, ViewState};
 use leptos::ev::Custom;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
@@ -122,6 +122,3 @@ pub async fn send_view(page: String, view: ViewState) -> Result<Followed, Proble
     pairs.push(("lit".to_owned(), highlighted.join(",")));
     runs::set_followed(&encode(&pairs)).await
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::state_following::*;

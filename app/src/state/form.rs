@@ -1,6 +1,6 @@
 //! Holds the form's state: the draft, its validation errors and the server's response.
 
-use lab::catalog::Setting;
+use lab::spec::catalog::Setting;
 use lab::spec::{FieldError, FieldErrors, InjectedFault, RAFT, Spec};
 use leptos::prelude::*;
 

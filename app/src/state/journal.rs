@@ -3,9 +3,9 @@
 mod checkpoints;
 mod timeline;
 
-use lab::event::{Entry, Event};
-use lab::fold::Stage;
-use lab::verdict::Verdict;
+use lab::journal::event::{Entry, Event};
+use lab::journal::verdict::Verdict;
+use lab::view::fold::Stage;
 
 use self::checkpoints::Checkpoints;
 use self::timeline::{Incident, violations};
@@ -159,9 +159,6 @@ impl Journal {
             .map(|incident| incident.0)
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::state_journal::*;
 
 #[cfg(test)]
 mod tests {

@@ -1,6 +1,6 @@
 //! Sends the user's actions in manual mode, one at a time, and reports why one was refused.
 
-use lab::hand::{ManualMove, MoveAction, Mover, Offer};
+use lab::journal::hand::{ManualMove, MoveAction, Mover, Offer};
 use lab::spec::{Pace, Spec};
 use leptos::prelude::*;
 use leptos::task::{spawn_local, tick};
@@ -296,6 +296,3 @@ impl ManualMode {
         exists
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::state_manual::*;

@@ -8,11 +8,11 @@ mod playback;
 mod rerun;
 mod view_state;
 
-use lab::event::Entry;
-use lab::fold::Stage;
-use lab::hand::Offer;
-use lab::verdict::{Evidence, Verdict};
-use lab::wire::{RunState, RunSummary};
+use lab::journal::event::Entry;
+use lab::journal::hand::Offer;
+use lab::journal::verdict::{Evidence, Verdict};
+use lab::journal::wire::{RunState, RunSummary};
+use lab::view::fold::Stage;
 use leptos::prelude::*;
 use leptos::reactive::graph::Source;
 
@@ -389,6 +389,3 @@ impl Replay {
         }
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::state_replay::*;

@@ -1,6 +1,6 @@
 //! Texts for the list of challenges and for a challenge on the workbench.
 
-use lab::challenge::{Challenge, ChallengeResult, Goal, Means};
+use lab::teaching::challenge::{Challenge, ChallengeResult, Goal, Means};
 
 use super::units::count;
 
@@ -18,10 +18,6 @@ pub const HINT: &str = "Hint";
 pub const SETTINGS: &str = "All settings";
 /// Marks a solved challenge.
 pub const IS_SOLVED: &str = "Solved";
-/// Starts a challenge.
-pub const TAKE: &str = "Start";
-/// Starts a solved challenge again.
-pub const TAKE_AGAIN: &str = "Start again";
 /// Clears the stored progress.
 pub const FORGET: &str = "Reset my progress";
 /// Focuses the strategy field.
@@ -144,6 +140,3 @@ pub const LAST: &str = "That was the last challenge.";
 pub fn unknown(name: &str) -> String {
     format!("There is no challenge named \u{201c}{name}\u{201d}.")
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::words_challenge::*;

@@ -1,11 +1,11 @@
 //! Holds the texts of a challenge's own page.
 
-use lab::catalog::Catalog;
-use lab::challenge::{Challenge, ChallengeResult, Goal, Means};
-use lab::event::{Effect, Entry, Event};
-use lab::names::RESERVATIONS;
+use lab::journal::event::{Effect, Entry, Event};
+use lab::journal::verdict::{Ruling, Verdict};
+use lab::spec::catalog::Catalog;
+use lab::spec::names::RESERVATIONS;
 use lab::spec::{FaultKind, Spec};
-use lab::verdict::{Ruling, Verdict};
+use lab::teaching::challenge::{Challenge, ChallengeResult, Goal, Means};
 
 use super::challenge::outcome;
 use super::units::count;

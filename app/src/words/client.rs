@@ -29,6 +29,3 @@ pub const OTHER_VERSION: &str = "The server runs another version than this page.
 pub fn unexpected_status(status: u16) -> String {
     format!("The server answered with status {status}.")
 }
-
-#[doc(hidden)]
-pub use crate::compat::words::client::*;

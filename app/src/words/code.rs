@@ -44,6 +44,3 @@ pub fn paused(actor: &str) -> String {
 pub fn refused(actor: &str) -> String {
     format!("{actor} was refused")
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::words_code::*;

@@ -1,6 +1,6 @@
 //! Texts for the comparison page.
 
-use lab::price::Metrics;
+use lab::journal::price::Metrics;
 use lab::spec::FieldError;
 
 use super::NAME;
@@ -201,6 +201,3 @@ pub fn answered_within(price: &Metrics) -> String {
     let is_answered = price.operations_per_second > 0.0 || price.p99_us > 0;
     if is_answered { duration(price.p95_us) } else { "\u{2013}".to_owned() }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::words_compare::*;

@@ -1,7 +1,7 @@
 //! Labels and help texts for the form controls.
 
-use lab::retry::Policy;
 use lab::spec::Pace;
+use lab::spec::retry::Policy;
 
 /// The value of a switch that is off.
 pub const NO: &str = "No";
@@ -173,7 +173,7 @@ pub fn schedule(kind: &str) -> &'static str {
 pub fn schedule_help(kind: &str) -> String {
     let help = match kind {
         "by-hand" => {
-            let minutes = lab::hand::IDLE_S_MAX / 60;
+            let minutes = lab::journal::hand::IDLE_S_MAX / 60;
             return format!(
                 "Each actor has a button that runs its next step. The run ends after {minutes} idle minutes."
             );
@@ -253,6 +253,3 @@ pub fn family(strategy: &str) -> &'static str {
     let is_member = |prefixes: &[&str]| prefixes.iter().any(|prefix| strategy.starts_with(prefix));
     FAMILIES.iter().find(|(_, prefixes)| is_member(prefixes)).map_or("Other", |(family, _)| family)
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::words_controls::*;

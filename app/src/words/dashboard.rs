@@ -23,13 +23,6 @@ use std::ops::RangeInclusive;
 
 use lab::shop::{EngineNames, Notice, NoticeKind, Ordering, Protection, Protections, Stock};
 
-#[doc(hidden)]
-pub use crate::compat::names::words_dashboard::*;
-
-#[expect(deprecated, reason = "released paths")]
-#[doc(hidden)]
-pub use crate::compat::words::dashboard::one_of;
-
 /// Declares public text constants. Each text is its own documentation.
 macro_rules! texts {
     ($($name:ident = $text:literal;)+) => { $(#[doc = $text] pub const $name: &str = $text;)+ };

@@ -1,9 +1,9 @@
 //! Texts for the path of one order, payment or purchase.
 
 use lab::checks::history::request_of;
-use lab::event::{Effect, Entry, Event, Fields, Record, RowRef, Value};
-use lab::flow::{Channel, FLOW_ENTRIES_MAX, Flow, Hop, WriteOutcome};
-use lab::names::{OUTBOX, SAGAS, TEST, VIEW, WAITS};
+use lab::journal::event::{Effect, Entry, Event, Fields, Record, RowRef, Value};
+use lab::spec::names::{OUTBOX, SAGAS, TEST, VIEW, WAITS};
+use lab::view::flow::{Channel, FLOW_ENTRIES_MAX, Flow, Hop, WriteOutcome};
 
 use super::sentence;
 use super::units::count;
@@ -176,7 +176,7 @@ fn stored(row: &RowRef, effect: Effect, now: &Fields) -> String {
         Effect::Inserted => format!("inserts into {table}{state}"),
         Effect::Updated => format!("updates {table}{state}"),
         Effect::Removed => format!("deletes from {table}"),
-        Effect::Unchanged if table == lab::names::INBOX => "finds it in the inbox".into(),
+        Effect::Unchanged if table == lab::spec::names::INBOX => "finds it in the inbox".into(),
         Effect::Unchanged => format!("changes nothing in {table}"),
     }
 }

@@ -1,9 +1,9 @@
 //! Texts for manual mode: each actor's state, its next step and the schedule's actions.
 
-use lab::event::InFlightAction;
-use lab::fold::Wait;
-use lab::hand::{ActorState, InFlightActionKind};
+use lab::journal::event::InFlightAction;
+use lab::journal::hand::{ActorState, InFlightActionKind};
 use lab::spec::FaultKind;
+use lab::view::fold::Wait;
 
 use super::units::duration;
 

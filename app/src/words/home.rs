@@ -66,8 +66,6 @@ pub const CURE: &str = "Replay with the fix: ";
 pub const BY_HAND: &str = "Step manually";
 /// Precedes the number of actors in a live run.
 pub const LIVE_WITH: &str = "Live with ";
-/// The heading of the lab's other scenarios.
-pub const OTHER_SITUATIONS: &str = "More scenarios:";
 /// The link to the lab.
 pub const WORKBENCH: &str = "Open the lab";
 
@@ -99,6 +97,3 @@ pub const INTERLEAVINGS: Shortcut =
     ["All interleavings", "Run two buyers in every possible order and count the failures."];
 /// The link to the symptoms.
 pub(crate) const SYMPTOMS: Shortcut = ["Symptoms", "Go from a symptom to its fix."];
-
-#[doc(hidden)]
-pub use crate::compat::words::home::*;

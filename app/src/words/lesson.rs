@@ -103,6 +103,3 @@ pub fn lab(title: &str) -> String {
 pub(crate) fn exercise_title(title: &str, database: &str) -> String {
     if database == "SQLite" { title.to_owned() } else { format!("{title} ({database})") }
 }
-
-#[doc(hidden)]
-pub use crate::compat::words::lesson::*;

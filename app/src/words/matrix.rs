@@ -27,8 +27,6 @@ pub fn tried_with(settings: &[String]) -> String {
 pub const CAPTION: &str = "The result of a crash before each step, for each design";
 /// The heading of the first column.
 pub const BEFORE: &str = "Crash before";
-/// Shown for a design that does not have this step.
-pub const NO_STEP: &str = "no such step";
 /// Shown for a run in which every invariant holds.
 pub const FINE: &str = "holds";
 /// Shown if every invariant holds only because an order is left for manual repair.

@@ -1,6 +1,6 @@
 //! Texts for the panel that injects outages.
 
-use lab::event::{OutageMode, OutageTarget};
+use lab::journal::event::{OutageMode, OutageTarget};
 
 /// The heading.
 pub const TITLE: &str = "Inject a fault";

@@ -1,7 +1,7 @@
 //! Texts for the outbox panel.
 
-use lab::event::Record;
-use lab::fold::OutboxRowStatus;
+use lab::journal::event::Record;
+use lab::view::fold::OutboxRowStatus;
 
 use super::units::{count, duration};
 
@@ -65,6 +65,3 @@ pub fn standing(standing: &OutboxRowStatus) -> String {
 pub fn and_locked(by: &str) -> String {
     format!("; locked by {by}")
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::words_outbox::*;

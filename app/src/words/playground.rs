@@ -1,8 +1,6 @@
 //! Holds the texts of the SQL playground.
 
 use super::units::count;
-#[doc(hidden)]
-pub use crate::compat::names::words_playground::*;
 
 /// Declares texts whose names say where they stand.
 macro_rules! texts {

@@ -55,6 +55,3 @@ pub fn said_breaks(happened: &str) -> String {
 pub fn settles(seq: u64, sentence: &str) -> String {
     format!("Entry {seq} decides it: {sentence}")
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::words_predict::*;

@@ -1,6 +1,6 @@
 //! Texts for a run's metrics.
 
-use lab::price::Metrics;
+use lab::journal::price::Metrics;
 use lab::spec::Pace;
 
 use super::units::{count, duration};

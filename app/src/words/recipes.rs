@@ -20,8 +20,6 @@ pub const TESTED: &str = "Our tests run these handlers on PostgreSQL at three is
 pub const UNSURE: &str = "Not sure which one you need? ";
 /// The link from a recipe to the list.
 pub const ALL: &str = "All recipes";
-/// The link from the home page.
-pub const FROM_HOME: &str = "Recipes: the fixes in SQL, TypeScript, Python, Java and Go";
 /// The link from a strategy or a lesson.
 pub const TAKE_HOME: &str = "Recipe in four languages";
 /// The words by which search finds every recipe.

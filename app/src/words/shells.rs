@@ -92,6 +92,3 @@ pub const CUT: &str = "A connection was cut in this run, so a statement may or m
 /// The error for a run that uses change data capture.
 pub const READS_LOG: &str =
     "This run reads the database's log through a replication slot, which its steps do not create.";
-
-#[doc(hidden)]
-pub use crate::compat::names::words_shells::*;

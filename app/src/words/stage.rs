@@ -4,7 +4,7 @@ mod map;
 
 pub use map::*;
 
-use lab::fold::MarkKind;
+use lab::view::fold::MarkKind;
 
 use super::units::{count, duration};
 
@@ -297,6 +297,3 @@ pub fn short_wait(label: &str) -> String {
 pub fn short_pause(label: &str) -> &str {
     if label.starts_with("waits") { "backs off" } else { label }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::words_stage::*;

@@ -1,12 +1,12 @@
 //! Summarises specs, diagrams and runs in words.
 
-use lab::catalog::{Catalog, Setting};
-use lab::fold::{LaneKind, MarkKind, Stage};
-use lab::query;
-use lab::schedule::Schedule;
+use lab::journal::verdict::{Ruling, Verdict};
+use lab::journal::wire::RunState;
 use lab::spec::Spec;
-use lab::verdict::{Ruling, Verdict};
-use lab::wire::RunState;
+use lab::spec::catalog::{Catalog, Setting};
+use lab::spec::query;
+use lab::spec::schedule::Schedule;
+use lab::view::fold::{LaneKind, MarkKind, Stage};
 
 use super::controls;
 use super::units::count;

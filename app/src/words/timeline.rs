@@ -21,8 +21,6 @@ pub const RECEIVES: &str = "receives";
 pub const RECEIVES_AGAIN: &str = "gets it again";
 /// A consumer of Kafka commits.
 pub const COMMITS_OFFSET: &str = "commits offset";
-/// It has lost its partition meanwhile.
-pub const COMMIT_REFUSED: &str = "commit refused";
 /// A rebalance takes its partition.
 pub const LOSES_PARTITION: &str = "loses partition";
 /// It is back in its group after that.

@@ -19,6 +19,3 @@ pub const LATEST: &str = "Latest SQL";
 /// The tooltip of both headings.
 pub(crate) const WITHOUT_BOOKKEEPING: &str =
     "Without the columns and statements that only the checks use. The SQL view has all of them.";
-
-#[doc(hidden)]
-pub use crate::compat::words::transcript::*;

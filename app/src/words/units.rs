@@ -34,9 +34,6 @@ fn civil(days: u64) -> (u64, u64, u64) {
     (year + era * 400 + u64::from(month <= 2), month, day)
 }
 
-#[doc(hidden)]
-pub use crate::compat::words::units::*;
-
 #[cfg(test)]
 mod tests {
     use super::*;

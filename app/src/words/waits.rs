@@ -1,7 +1,7 @@
 //! Texts for the wait-for graph.
 
-use lab::event::Lock;
-use lab::fold::{Awaited, Wait};
+use lab::journal::event::Lock;
+use lab::view::fold::{Awaited, Wait};
 
 /// The heading.
 pub const TITLE: &str = "Wait-for graph";

@@ -47,6 +47,3 @@ pub const TABLES: &str = "Tables";
 pub const CRASH_POINTS: &str = "Crash points";
 /// The tab of all interleavings.
 pub const INTERLEAVINGS: &str = "All interleavings";
-
-#[doc(hidden)]
-pub use crate::compat::words::workbench::*;

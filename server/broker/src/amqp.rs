@@ -328,7 +328,7 @@ impl Amqp {
         send_basic(number, method, wire.output)?;
         send_content(number, properties::for_delivery(&taken), taken.message.draft.bytes(), wire.output)?;
         let act = if has_auto_ack { Act::ReceiveWithAutoAck } else { Act::Receive };
-        Ok(Some(Step { act, verb: act.nearest_verb(), ..delivery.step.clone() }))
+        Ok(Some(Step { act, ..delivery.step.clone() }))
     }
 
     fn dismiss_polls(

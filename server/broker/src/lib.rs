@@ -26,7 +26,7 @@ pub use message::{Address, Draft, Published};
 use model::Model;
 pub use model::{Deadline, Debt, Delivery};
 pub use outage::PublishError;
-pub use step::{Act, Step, Verb};
+pub use step::{Act, Step};
 
 /// The caller's number for a process, which stays the same when the process is restarted.
 pub type Process = usize;
@@ -35,7 +35,6 @@ pub type ConnectionId = usize;
 
 /// The broker that a connection expects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Protocol {
     /// AMQP 0-9-1, as RabbitMQ speaks it.
     Amqp,
@@ -58,7 +57,6 @@ impl Protocol {
 
 /// A message that failed, and succeeded only after other work was done.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Spared {
     /// The message's number, as in [`Step::messages`].
     pub message: usize,
@@ -76,7 +74,6 @@ pub struct Spared {
 
 /// The three stand-ins, with the connections of all processes.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct Broker {
     model: Model,
     connections: BTreeMap<ConnectionId, Connection>,

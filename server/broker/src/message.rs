@@ -8,7 +8,6 @@ use serde_json::Value as Json;
 
 /// Where a message is sent.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Address {
     /// A topic of Kafka. Without a partition, the key decides, or else the partitions take turns.
     Topic {
@@ -30,7 +29,6 @@ pub enum Address {
 
 /// A message that is not published yet.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Draft {
     /// Where it goes.
     pub address: Address,
@@ -70,7 +68,6 @@ pub(crate) struct Message {
 
 /// A message that a process has published in a run.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Published {
     /// As in [`crate::Step::messages`].
     pub number: usize,

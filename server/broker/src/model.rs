@@ -52,7 +52,6 @@ pub struct Placement {
 
 /// A message that a process could get next, or the assignment of the partition in which that message is.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Delivery {
     /// The step that it would be.
     pub step: Step,
@@ -81,7 +80,6 @@ pub(crate) enum Source {
 
 /// What a consumer must still send.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Debt {
     /// An ack or a nack.
     Ack,

@@ -10,7 +10,6 @@ use crate::Protocol;
 
 /// The failure that a publisher gets in place of its confirmation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum PublishError {
     /// Kafka answers with an error.
     KafkaError,

@@ -4,34 +4,9 @@ use bytes::Bytes;
 
 use crate::message::Message;
 
-/// What a producer or a consumer does. [`Act`] also tells rebalances and the passing of time apart.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-#[non_exhaustive]
-pub enum Verb {
-    /// A process publishes.
-    Publish,
-    /// A consumer gets a message.
-    Receive,
-    /// The same, and the broker forgets the message at once.
-    ReceiveWithAutoAck,
-    /// A consumer acknowledges or deletes a message.
-    Ack,
-    /// It gives a message back.
-    Requeue,
-    /// It gives a message up, which may become a dead letter.
-    Reject,
-    /// It commits offsets.
-    Commit,
-    /// Its timer does.
-    AutoCommit,
-    /// It loses its messages or partitions while it lives.
-    Lose,
-}
-
 /// What a step does.
 // Saved runs hold hashes of these, so their order must stay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Act {
     /// A process publishes.
     Publish,
@@ -66,30 +41,13 @@ impl Act {
     pub fn is_rebalance(self) -> bool {
         matches!(self, Self::Assign | Self::Rejoin | Self::Revoke)
     }
-
-    pub(crate) fn nearest_verb(self) -> Verb {
-        match self {
-            Self::Publish => Verb::Publish,
-            Self::Receive => Verb::Receive,
-            Self::ReceiveWithAutoAck => Verb::ReceiveWithAutoAck,
-            Self::Ack => Verb::Ack,
-            Self::Requeue | Self::Due => Verb::Requeue,
-            Self::Reject => Verb::Reject,
-            Self::Commit => Verb::Commit,
-            Self::AutoCommit => Verb::AutoCommit,
-            Self::Lose | Self::Assign | Self::Rejoin | Self::Revoke => Verb::Lose,
-        }
-    }
 }
 
 /// A step of a producer or a consumer.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Step {
     /// What it does.
     pub act: Act,
-    /// The same, less exactly: a rebalance is a [`Verb::Lose`], and a message that is due a [`Verb::Requeue`].
-    pub verb: Verb,
     /// For people, without the body: `acks "first credit"`.
     pub title: String,
     /// The body of the first message that is published or received.
@@ -110,7 +68,6 @@ impl Step {
     pub(crate) fn new(act: Act, title: String) -> Self {
         Self {
             act,
-            verb: act.nearest_verb(),
             title,
             body: None,
             messages: Vec::new(),

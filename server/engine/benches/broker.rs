@@ -13,7 +13,7 @@ use async_nats::jetstream;
 use async_nats::jetstream::consumer::{AckPolicy, pull};
 use engine::{Config, Lab};
 use futures::StreamExt;
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
 use lab::spec::Spec;
 
 /// The number of events of each order.

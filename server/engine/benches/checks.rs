@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use engine::{Config, Lab};
 use lab::checks::Judge;
-use lab::event::Entry;
+use lab::journal::event::Entry;
 use lab::spec::Spec;
 use serde_json::json;
 

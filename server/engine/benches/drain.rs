@@ -13,22 +13,22 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use engine::backends::broker::embedded::Embedded;
+use engine::backends::broker::network::{FaultRates, Network};
+use engine::backends::broker::{BrokerSettings, LEASE_US, Topology};
+use engine::backends::outages::Outages;
+use engine::backends::store::postgres::{Database, PostgresRunDatabase, Reserved};
+use engine::backends::store::{ChangeCapture, Layout, RunDatabase};
 use engine::bench::{ActorContext, Bench, CausalOrder, Replies, Requests};
-use engine::broker::embedded::Embedded;
-use engine::broker::network::{FaultRates, Network};
-use engine::broker::{BrokerSettings, LEASE_US, Topology};
-use engine::live::{Crashes, LockWaitSampler};
-use engine::outages::Outages;
-use engine::quiet::IdleDetector;
-use engine::recorder::{Entries, QUEUE_MAX, Recorder, queue};
-use engine::scenarios;
-use engine::store::postgres::{Database, PostgresRunDatabase, Reserved};
-use engine::store::{ChangeCapture, Layout, RunDatabase};
+use engine::content::scenarios;
+use engine::journal::recorder::{Entries, QUEUE_MAX, Recorder, queue};
+use engine::schedule::live::{Crashes, LockWaitSampler};
+use engine::schedule::quiet::IdleDetector;
+use engine::schedule::turn::Turn;
 use engine::strategies::{self, Place, Play, Relay, RelayResource};
-use engine::turn::Turn;
-use lab::dice::NamedRng;
-use lab::event::{Event, Message, Text, Value};
+use lab::journal::event::{Event, Message, Text, Value};
 use lab::spec::Spec;
+use lab::spec::dice::NamedRng;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 
 /// The number of rows that a relay reads at once, and marks together.
@@ -97,7 +97,7 @@ impl OutboxRun {
             "engine": { "store": "postgres" }, "schedule": { "kind": "live" },
             "workload": { "relay_batch": batch, "mark_together": 1 },
         });
-        let spec = Spec::read(&asked, &engine::catalog::catalog(Default::default()))?;
+        let spec = Spec::read(&asked, &engine::content::catalog::catalog(Default::default()))?;
         let database = Database::reach(url).await?;
         let connections = database.reserve(SERVICES as u64 + 2).await.ok_or("too few connections")?;
         let reads_log = *beside == RelayResource::Slot;
@@ -201,8 +201,8 @@ fn network(outages: &Arc<Outages>) -> Arc<Network> {
     Arc::new(Network::new(broker, topology, FaultRates::default(), outages.clone(), NamedRng::new(1), 1))
 }
 
-fn outbox(scenario: &scenarios::Scenario) -> Result<&'static engine::store::Table, Failure> {
-    let found = scenario.tables.iter().find(|table| table.name == lab::names::OUTBOX);
+fn outbox(scenario: &scenarios::Scenario) -> Result<&'static engine::backends::store::Table, Failure> {
+    let found = scenario.tables.iter().find(|table| table.name == lab::spec::names::OUTBOX);
     Ok(found.ok_or("no outbox")?)
 }
 

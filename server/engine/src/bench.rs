@@ -39,9 +39,9 @@ mod units;
 
 use std::sync::Arc;
 
-use lab::dice::NamedRng;
-use lab::event::{RowRef, Text};
+use lab::journal::event::{RowRef, Text};
 use lab::spec::Spec;
+use lab::spec::dice::NamedRng;
 
 use self::batch::Batch;
 use self::crash::Process;
@@ -197,6 +197,3 @@ impl Tools {
         self.turn.finish().await
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::bench::*;

@@ -24,10 +24,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use futures::TryStreamExt;
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
+use lab::journal::verdict::Verdict;
+use lab::journal::wire::{RunState, RunSummary};
 use lab::spec::Spec;
-use lab::verdict::Verdict;
-use lab::wire::{RunState, RunSummary};
 use sqlx::sqlite::{SqliteConnectOptions, SqliteJournalMode, SqlitePoolOptions, SqliteRow};
 use sqlx::{Connection, Row, SqliteConnection, SqlitePool};
 use tokio::sync::{mpsc, oneshot};
@@ -400,6 +400,3 @@ fn summary(row: &SqliteRow) -> Result<RunSummary, Error> {
         position: None,
     })
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::journal::*;

@@ -1,6 +1,6 @@
 //! Runs experiments on real backends.
 //!
-//! The crate is a stack of layers. Each imports only those below it, by their real paths.
+//! The crate is a stack of layers. Each imports only those below it.
 //!
 //! | layer | job |
 //! |---|---|
@@ -44,7 +44,6 @@
 
 pub mod backends;
 pub mod bench;
-mod compat;
 pub mod content;
 pub mod journal;
 pub mod runs;
@@ -57,23 +56,16 @@ use std::path::PathBuf;
 
 use lab::spec::FieldError;
 
-pub use compat::system;
+use backends::broker::shop_brokers::ShopBrokers;
+use runs::PostgresStarter;
+
 pub use journal::{Feed, FeedError, Lines, PINNED_BYTES_MAX};
 pub use runs::runner::header::actors;
 pub use runs::{DeleteResult, LOCK_FILE, Lab, Priority};
 pub use schedule::listener::{MoveRefusal, UserWaitLimits};
 
-// Short paths for other crates. Code in this crate imports by the real path, so that its layer is visible.
-pub use backends::{broker, locks, outages, provider, store};
-pub use content::{catalog, challenges, lessons, proofs, scenarios};
-pub use journal::recorder;
-pub use schedule::{live, quiet, turn};
-#[doc(no_inline)]
-pub use script;
-pub use search::{explore, matrix, sweep};
-
 /// The settings for opening a [`Lab`].
-#[derive(Debug, Clone, Default)]
+#[derive(Default)]
 pub struct Config {
     /// The data folder, which is created if it is missing.
     pub data: PathBuf,
@@ -83,6 +75,12 @@ pub struct Config {
     pub nats: Option<String>,
     /// The addresses of a ZooKeeper ensemble to take locks from: `host:port,host:port`.
     pub zookeeper: Option<String>,
+    /// Further brokers for the dashboard's shop.
+    pub shop_brokers: ShopBrokers,
+    /// Without `postgres`, the catalog offers this PostgreSQL, and the first run or shop that needs it waits for its start.
+    pub postgres_starter: Option<PostgresStarter>,
+    /// How long a run waits for the user.
+    pub patience: UserWaitLimits,
 }
 
 /// The reason why the lab could not be opened, as one sentence with the remedy.
@@ -183,6 +181,3 @@ impl From<Error> for StartError {
         if error.is_disk_full { Self::NoRoom(error.message) } else { Self::Broken(error.message) }
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::root::*;

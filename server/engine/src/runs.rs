@@ -17,12 +17,12 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use lab::catalog::Catalog;
-use lab::event::Entry;
+use lab::journal::event::Entry;
+use lab::journal::verdict::Verdict;
+use lab::journal::wire::{RunState, RunSummary};
 use lab::spec::Spec;
+use lab::spec::catalog::Catalog;
 use lab::teaching::lesson_file::Lessons;
-use lab::verdict::Verdict;
-use lab::wire::{RunState, RunSummary};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
@@ -100,49 +100,12 @@ impl Lab {
     ///
     /// # Errors
     /// When the folder or a configured backend cannot be used.
-    pub async fn open(config: Config) -> Result<Self, OpenError> {
-        Self::open_with(config, UserWaitLimits::default()).await
-    }
-
-    /// Like [`Lab::open`], with other limits on how long a run waits for the user.
-    ///
-    /// # Errors
-    /// As [`Lab::open`].
-    pub async fn open_with(config: Config, patience: UserWaitLimits) -> Result<Self, OpenError> {
-        Self::open_all(config, patience, ShopBrokers::default(), None).await
-    }
-
-    /// Like [`Lab::open`], with further brokers for the dashboard's shop.
-    ///
-    /// # Errors
-    /// As [`Lab::open`].
-    pub async fn open_with_brokers(config: Config, brokers: ShopBrokers) -> Result<Self, OpenError> {
-        Self::open_all(config, UserWaitLimits::default(), brokers, None).await
-    }
-
-    /// Like [`Lab::open_with_brokers`]. If `config` names no PostgreSQL, the catalog offers that of `starter`, and the
-    /// first run or shop that needs it waits for its start.
-    ///
-    /// # Errors
-    /// As [`Lab::open`].
-    pub async fn open_with_postgres_on_demand(
-        config: Config,
-        brokers: ShopBrokers,
-        starter: Option<PostgresStarter>,
-    ) -> Result<Self, OpenError> {
-        let starter = starter.filter(|_| config.postgres.is_none());
-        Self::open_all(config, UserWaitLimits::default(), brokers, starter).await
-    }
-
-    async fn open_all(
-        config: Config,
-        patience: UserWaitLimits,
-        shop_brokers: ShopBrokers,
-        starter: Option<PostgresStarter>,
-    ) -> Result<Self, OpenError> {
+    pub async fn open(mut config: Config) -> Result<Self, OpenError> {
+        let starter = config.postgres_starter.take().filter(|_| config.postgres.is_none());
         let folder_lock = provisioning::lock_folder(&config.data)?;
         let provisioner = Provisioner::open(&config, starter.is_some()).await?;
         let journal = Journal::open(&config.data, Durability::default()).await?;
+        let Config { shop_brokers, patience, .. } = config;
         let (tasks, closing) = (TaskTracker::new(), CancellationToken::new());
         tasks.spawn(provisioner.sweeper().run(closing.clone()));
         tasks.spawn(closing.clone().run_until_cancelled_owned(shop_brokers.clone().remove_leftovers()));
@@ -463,6 +426,3 @@ fn now_ms() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::runs::*;

@@ -78,7 +78,7 @@ pub use comparison::{COMPARISON_ROW_TIME, RunningComparison};
 pub use feed::Watcher;
 pub use incidents::{record_attempt, record_case, record_seeded_attempt, record_seeded_case};
 pub use instance::System;
-pub use tour::{record_side, record_tour, record_triggers};
+pub use tour::{record_side, record_tour};
 
 /// The most systems on one server. One place is reserved for the teacher.
 pub const SYSTEMS_MAX: usize = 64;

@@ -7,9 +7,9 @@ mod about;
 mod registry;
 
 use futures::future::BoxFuture;
-use lab::catalog::{Guarantee, GuaranteeValue, StrategyCard};
-use lab::event::{Message, Outcome};
-use lab::schedule::{Choice, Schedule};
+use lab::journal::event::{Message, Outcome};
+use lab::spec::catalog::{Guarantee, GuaranteeValue, StrategyCard};
+use lab::spec::schedule::{Choice, Schedule};
 use lab::spec::{InjectedFault, Spec};
 
 pub use about::{About, GuaranteeDecl};
@@ -375,6 +375,3 @@ fn parse_knob(word: &str) -> Option<(String, u64)> {
     let (knob, value) = word.split_once('=')?;
     Some((knob.to_owned(), value.parse().unwrap_or_default()))
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::strategies::*;

@@ -7,11 +7,11 @@ use std::net::TcpStream;
 use std::process::Command;
 use std::time::Duration;
 
-use engine::locks::LockService;
-use engine::locks::zookeeper::ZooKeeper;
+use engine::backends::locks::LockService;
+use engine::backends::locks::zookeeper::ZooKeeper;
 use engine::{Config, Lab};
 use lab::checks;
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
 use lab::spec::Spec;
 use serde_json::json;
 
@@ -92,12 +92,8 @@ async fn locks_survive_the_loss_of_the_leader() {
     assert_eq!(other.ask("a row").await.expect("it answers"), None);
 
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let config = Config {
-        data: folder.path().to_owned(),
-        postgres: None,
-        nats: None,
-        zookeeper: Some(cluster.clone()),
-    };
+    let config =
+        Config { data: folder.path().to_owned(), zookeeper: Some(cluster.clone()), ..Config::default() };
     let lab = Lab::open(config).await.expect("the lab opens");
 
     // Kill it during a run, between a grant and its write.

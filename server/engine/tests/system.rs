@@ -25,8 +25,6 @@ mod race;
 mod random_faults;
 #[path = "system/relay.rs"]
 mod relay;
-#[path = "system/released.rs"]
-mod released;
 #[path = "system/repairs.rs"]
 mod repairs;
 #[path = "system/results.rs"]

@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 
 /// Why an interleaving went wrong.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Cause {
     /// One sentence. Values stand between backticks.
     pub sentence: String,
@@ -65,7 +64,6 @@ impl Cause {
 /// An anomaly.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum CauseKind {
     /// A write that was computed from a stale read replaced another's write.
     LostUpdate,
@@ -153,66 +151,6 @@ impl CauseKind {
             Self::EventLost => "event lost between commit and publish",
             Self::CursorSkipped => "cursor skipped a late commit",
             Self::StaleCache => "stale cache",
-        }
-    }
-
-    /// The usual fix, as a sentence that follows "Fix:".
-    #[deprecated = "the fix depends on the run: use `service::Summary::fix`"]
-    pub fn fix(self) -> &'static str {
-        match self {
-            Self::LostUpdate => "lock the row when you read it (FOR UPDATE), or update it in one statement.",
-            Self::CheckThenAct => {
-                "lock the row before you check it, or repeat the check in the write's WHERE."
-            }
-            Self::DuplicateInsert => {
-                "add a unique or exclusion constraint, or lock a parent row before the check."
-            }
-            Self::UniqueViolation => "insert with ON CONFLICT, or catch the error and read the row again.",
-            Self::WriteSkew => "lock one common row before the check, or use SERIALIZABLE and retry.",
-            Self::ReadSkew => "read both in one statement, or in one REPEATABLE READ transaction.",
-            Self::StaleSnapshot => "lock one parent row first, in a statement of its own.",
-            Self::Deadlock => "take the locks in the same order everywhere, or retry the transaction.",
-            Self::SerializationFailure => "retry the whole transaction after error 40001.",
-            Self::StaleOverwrite => "store each message's version, and write only if it is newer.",
-            Self::RepeatedWork => "store an idempotency key with the work, and send one with each call.",
-            Self::CrashBetweenCommits => "commit both in one transaction, or let the retry finish the rest.",
-            Self::HandledTwice => {
-                "record the message's id under a unique key, in the transaction of its work."
-            }
-            Self::AcknowledgedBeforeWork => {
-                "acknowledge or commit after the work, not automatically, and make the work safe to repeat."
-            }
-            Self::QueuedBeforeCommit => "enqueue the job in the same transaction, or after its commit.",
-            Self::LeaseLost => "check a fencing token in each write, and make calls safe to repeat.",
-            Self::EventLost => {
-                "write the event to an outbox in the same transaction, and relay it from there."
-            }
-            Self::CursorSkipped => "mark or delete each row that is done; ids do not commit in order.",
-            Self::StaleCache => "put a generation into the cache key, and replace it after the commit.",
-        }
-    }
-
-    /// The name of the recipe that has the fix. `interleave serve` shows it at `/recipes/NAME`.
-    #[deprecated = "the recipe depends on the run: use `service::Summary::recipe`"]
-    pub fn recipe(self) -> Option<&'static str> {
-        match self {
-            Self::LostUpdate
-            | Self::CheckThenAct
-            | Self::DuplicateInsert
-            | Self::WriteSkew
-            | Self::StaleSnapshot
-            | Self::Deadlock => Some("row-locks"),
-            Self::StaleOverwrite => Some("version-check"),
-            Self::StaleCache => Some("cache-invalidation"),
-            Self::RepeatedWork => Some("idempotency-keys"),
-            Self::CrashBetweenCommits => Some("saga"),
-            Self::HandledTwice => Some("inbox"),
-            Self::LeaseLost => Some("fenced-lease"),
-            Self::AcknowledgedBeforeWork
-            | Self::QueuedBeforeCommit
-            | Self::EventLost
-            | Self::CursorSkipped => Some("outbox"),
-            Self::UniqueViolation | Self::ReadSkew | Self::SerializationFailure => None,
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Checked, Database, Step};
+use crate::{Database, Report, Step};
 
 /// The name of the fixed session that simulates a crash, and of the table in which it notes what is committed.
 pub const CRASH: &str = "crash";
@@ -14,7 +14,6 @@ pub fn is_crash(step: &Step) -> bool {
 
 /// An exercise without its answers and its later starting states.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct About {
     /// The name in addresses.
     pub name: String,
@@ -48,7 +47,6 @@ pub struct About {
 
 /// An invariant, an answer or a fixed session.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TitledSql {
     /// Its name.
     pub title: String,
@@ -56,16 +54,8 @@ pub struct TitledSql {
     pub sql: String,
 }
 
-impl TitledSql {
-    /// SQL under a title.
-    pub fn new(title: String, sql: String) -> Self {
-        Self { title, sql }
-    }
-}
-
 /// The rows and the requests that a check starts from.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct State {
     /// A few words.
     pub name: String,
@@ -79,7 +69,6 @@ pub struct State {
 
 /// One session that runs the handler.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Request {
     /// The session's name.
     pub session: String,
@@ -87,23 +76,14 @@ pub struct Request {
     pub inputs: String,
 }
 
-impl Request {
-    /// A session with its variables.
-    pub fn new(session: String, inputs: String) -> Self {
-        Self { session, inputs }
-    }
-}
-
-/// The result of an attempt. `J` is as in [`Checked`].
+/// The result of an attempt.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(bound = "")]
-#[non_exhaustive]
-pub struct Grade<J = ()> {
+pub struct Grade {
     /// Whether the check holds on every starting state, within the exercise's bound.
     pub solved: bool,
     /// The check of a state that is broken, or else of one that is undecided, or else of the first. Its lines are those
     /// of the attempt, and 0 for fixed SQL.
-    pub report: Checked<J>,
+    pub report: Report,
     /// The starting state of `report`.
     pub state: State,
     /// The interleavings that ran, on all states together.
@@ -130,7 +110,6 @@ pub struct Grade<J = ()> {
 
 /// Where a learner's attempt is in the server's queue. The default is that of a learner who has none there.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct QueuePlace {
     /// The attempt, or an equal one, is being graded.
     pub running: bool,
@@ -138,10 +117,10 @@ pub struct QueuePlace {
     pub place: Option<usize>,
 }
 
-impl<J> Grade<J> {
+impl Grade {
     /// An attempt that is not solved.
-    pub fn unsolved(report: Checked<J>, state: State) -> Self {
-        let interleavings = report.report.runs;
+    pub fn unsolved(report: Report, state: State) -> Self {
+        let interleavings = report.runs;
         Self {
             solved: false,
             report,

@@ -1,58 +1,15 @@
-//! A report or an interleaving, with the reasons for its verdict.
+//! The reasons for the verdict on a search or on one interleaving.
 
 use serde::{Deserialize, Serialize};
 
 use crate::text::{clip_to, one_line};
-use crate::{Cause, Database, Ending, Interleaving, Report, ScriptError, Step, StepError, Table, Verdict};
+use crate::{Cause, Database, Ending, Interleaving, Step, Table, Verdict};
 
 /// Characters of an error's message in a headline.
 const MESSAGE_CHARACTERS_MAX: usize = 120;
 
-/// A [`Report`] with its reasons. As JSON it is one object, with the fields of both.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(bound = "")]
-#[non_exhaustive]
-pub struct Checked<J = ()> {
-    /// The verdict and the counterexample.
-    #[serde(flatten)]
-    pub report: Report<J>,
-    /// Explains the counterexample.
-    pub explanation: Option<Explanation>,
-    /// An uncaught error that no serial order has.
-    pub error_example: Option<ErrorExample>,
-    /// Why finding no violation would prove nothing, each with its line and advice.
-    pub doubts: Vec<ScriptError>,
-    /// Present if interleavings were left out.
-    pub unfinished: Option<Unfinished>,
-    /// The doubts that the user has taken on themselves, such as `no-timeouts`. "Holds" is true only if these are.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub assumptions: Vec<String>,
-}
-
-impl<J> Checked<J> {
-    /// Names the assumptions, as a sentence that belongs beside the verdict. A counterexample needs none.
-    pub fn assuming(&self) -> Option<String> {
-        let is_needed = !self.assumptions.is_empty() && self.report.verdict != Verdict::Broken;
-        is_needed.then(|| format!("This assumes {}.", self.assumptions.join(" and ")))
-    }
-}
-
-impl<J> From<Report<J>> for Checked<J> {
-    fn from(report: Report<J>) -> Self {
-        Self {
-            report,
-            explanation: None,
-            error_example: None,
-            doubts: Vec::new(),
-            unfinished: None,
-            assumptions: Vec::new(),
-        }
-    }
-}
-
 /// An [`Interleaving`] with its verdict. As JSON it is one object, with the fields of both.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Played {
     /// The database that the script ran on.
     pub database: Database,
@@ -86,7 +43,6 @@ impl Played {
 
 /// What a reader needs to understand an ending.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Explanation {
     /// None unless the steps establish it.
     pub cause: Option<Cause>,
@@ -113,7 +69,6 @@ impl Explanation {
 
 /// The values behind a false invariant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct InvariantValue {
     /// The invariant's name.
     pub invariant: String,
@@ -121,22 +76,14 @@ pub struct InvariantValue {
     pub found: String,
 }
 
-impl InvariantValue {
-    /// The values of one invariant.
-    pub fn new(invariant: String, found: String) -> Self {
-        Self { invariant, found }
-    }
-}
-
 /// An interleaving in which a session ends with an error that it never has when the sessions run one after another.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ErrorExample {
     /// The session that failed.
     pub session: String,
     /// The line at which it failed.
     pub line: usize,
-    /// As in [`StepError`].
+    /// As in [`crate::StepError`].
     pub code: String,
     /// The server's message.
     pub message: String,
@@ -149,11 +96,6 @@ pub struct ErrorExample {
 }
 
 impl ErrorExample {
-    /// An example without steps.
-    pub fn new(session: String, line: usize, StepError { code, message }: StepError) -> Self {
-        Self { session, line, code, message, ..Self::default() }
-    }
-
     /// Names the error, as a clause.
     pub fn headline(&self) -> String {
         let message = clip_to(&one_line(&self.message), MESSAGE_CHARACTERS_MAX);
@@ -163,7 +105,6 @@ impl ErrorExample {
 
 /// How far a search came that left interleavings out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Unfinished {
     /// Why, as a clause.
     pub reason: String,
@@ -173,11 +114,6 @@ pub struct Unfinished {
 }
 
 impl Unfinished {
-    /// A search that stopped for this reason.
-    pub fn new(reason: String, preemptions_covered: Option<usize>) -> Self {
-        Self { reason, preemptions_covered }
-    }
-
     /// What a search without a violation has shown, as a sentence.
     pub fn coverage(&self) -> Option<String> {
         const PREEMPTION: &str = "A preemption is a switch away from a session that could have gone on.";

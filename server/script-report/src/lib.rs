@@ -12,7 +12,7 @@ mod report;
 
 pub use cause::{Cause, CauseKind};
 pub use database::Database;
-pub use explained::{Checked, ErrorExample, Explanation, InvariantValue, Played, Unfinished};
+pub use explained::{ErrorExample, Explanation, InvariantValue, Played, Unfinished};
 pub use report::{
     ERROR_INVARIANT, Ending, ErrorCount, Interleaving, InvariantResult, Progress, Report, SERIAL_INVARIANT,
     ScriptError, SerialOrders, Step, StepError, Table, Verdict, is_folded,

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::Database;
+use crate::{Database, ErrorExample, Explanation, Unfinished};
 
 /// The name under which a script without invariants breaks.
 pub const SERIAL_INVARIANT: &str = "the final tables equal those of a serial order";
@@ -45,10 +45,9 @@ pub struct Progress {
     pub stress_runs: u64,
 }
 
-/// The result of a check. `J` is the type of its journal, which is not serialised.
+/// The result of a check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(bound = "")]
-pub struct Report<J = ()> {
+pub struct Report {
     /// The answer.
     pub verdict: Verdict,
     /// Whether every interleaving ran or is equivalent to one that ran, and there is no doubt about the runs.
@@ -83,9 +82,25 @@ pub struct Report<J = ()> {
     pub notes: Vec<String>,
     /// With `Options::exhaustive`: a hash of each distinct final state, sorted.
     pub final_states: Vec<String>,
-    /// The journal of the counterexample, or else of the first interleaving.
-    #[serde(skip)]
-    pub journal: Option<J>,
+    /// Explains the counterexample.
+    pub explanation: Option<Explanation>,
+    /// An uncaught error that no serial order has.
+    pub error_example: Option<ErrorExample>,
+    /// Why finding no violation would prove nothing, each with its line and advice.
+    pub doubts: Vec<ScriptError>,
+    /// Present if interleavings were left out.
+    pub unfinished: Option<Unfinished>,
+    /// The doubts that the user has taken on themselves, such as `no-timeouts`. "Holds" is true only if these are.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub assumptions: Vec<String>,
+}
+
+impl Report {
+    /// Names the assumptions, as a sentence that belongs beside the verdict. A counterexample needs none.
+    pub fn assuming(&self) -> Option<String> {
+        let is_needed = !self.assumptions.is_empty() && self.verdict != Verdict::Broken;
+        is_needed.then(|| format!("This assumes {}.", self.assumptions.join(" and ")))
+    }
 }
 
 /// One interleaving, or the start of one.

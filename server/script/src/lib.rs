@@ -18,8 +18,8 @@
 //! -- @invariant both increments count
 //! select n = 2 from counter;
 //! ";
-//! let report = script::check(&Script::parse(text, None)?, &Options::default(), |_| ()).await?;
-//! assert_eq!(report.verdict, Verdict::Broken);
+//! let checked = script::check(&Script::parse(text, None)?, &Options::default(), |_| ()).await?;
+//! assert_eq!(checked.report.verdict, Verdict::Broken);
 //! # Ok(())
 //! # }
 //! ```
@@ -54,13 +54,13 @@ mod worker;
 
 pub use failure::{Failure, ScriptError};
 pub use journal::{Journal, Replay};
-pub use options::{Options, SearchOptions};
+pub use options::Options;
 pub use pool::Pool;
 pub use query::query;
 pub use script_report::{
     Cause, CauseKind, Database, ERROR_INVARIANT, Ending, ErrorCount, ErrorExample, Explanation, Interleaving,
-    InvariantResult, InvariantValue, Played, Progress, SERIAL_INVARIANT, SerialOrders, Step, StepError,
-    Table, Unfinished, Verdict, is_folded, text,
+    InvariantResult, InvariantValue, Played, Progress, Report, SERIAL_INVARIANT, SerialOrders, Step,
+    StepError, Table, Unfinished, Verdict, is_folded, text,
 };
 pub use syntax::assumptions::without_assumption;
 pub use syntax::{Format, Script};
@@ -68,9 +68,13 @@ pub use syntax::{Format, Script};
 use harness::Harness;
 
 /// The result of [`check`].
-pub type Report = script_report::Report<Journal>;
-/// The result of [`check_with`].
-pub type Checked = script_report::Checked<Journal>;
+#[derive(Debug, PartialEq, Eq)]
+pub struct Checked {
+    /// The verdict with its reasons.
+    pub report: Report,
+    /// The journal of the counterexample, or else of the first interleaving.
+    pub journal: Option<Journal>,
+}
 
 /// Searches the script's interleavings for one that breaks an invariant. `progress` is called after each.
 ///
@@ -82,26 +86,11 @@ pub type Checked = script_report::Checked<Journal>;
 pub async fn check(
     script: &Script,
     options: &Options,
-    progress: impl FnMut(Progress) + Send + 'static,
-) -> Result<Report, Failure> {
-    check_with(script, options, SearchOptions::default(), progress).await.map(|checked| checked.report)
-}
-
-/// As [`check`], with more options, and with the reasons for the verdict.
-///
-/// # Errors
-/// As [`check`].
-pub async fn check_with(
-    script: &Script,
-    options: &Options,
-    search_options: SearchOptions,
     mut progress: impl FnMut(Progress) + Send + 'static,
 ) -> Result<Checked, Failure> {
     let script = script.clone();
     worker::run(options, async move |options| {
-        let search = async |harness: &mut Harness<'_>| {
-            search::search(&script, harness, search_options, &mut progress).await
-        };
+        let search = async |harness: &mut Harness<'_>| search::search(&script, harness, &mut progress).await;
         let (mut checked, warnings) = Harness::with_warnings(&script, &options, search).await?;
         checked.report.notes.extend(warnings);
         Ok(checked)
@@ -110,38 +99,14 @@ pub async fn check_with(
 }
 
 /// Runs the given choices, each an index into [`Script::sessions`], and stops there. The result names the sessions that
-/// can move next, or has the ending if all have ended.
+/// can move next, or has the verdict and its reasons if all have ended.
 ///
 /// # Errors
 /// As [`check`]; also [`Failure::Choice`] if a chosen session is waiting or has ended.
-pub async fn play(script: &Script, options: &Options, choices: &[usize]) -> Result<Interleaving, Failure> {
-    play_given(script, options, choices, false).await.map(|played| played.interleaving)
-}
-
-/// As [`play`], with the verdict and its reasons once all sessions have ended.
-///
-/// # Errors
-/// As [`play`].
-pub async fn play_explained(
-    script: &Script,
-    options: &Options,
-    choices: &[usize],
-) -> Result<Played, Failure> {
-    play_given(script, options, choices, true).await
-}
-
-async fn play_given(
-    script: &Script,
-    options: &Options,
-    choices: &[usize],
-    explains: bool,
-) -> Result<Played, Failure> {
+pub async fn play(script: &Script, options: &Options, choices: &[usize]) -> Result<Played, Failure> {
     let (script, choices) = (script.clone(), choices.to_vec());
     worker::run(options, async move |options| {
-        Harness::with(&script, &options, async |harness| {
-            search::given::play(harness, &choices, explains).await
-        })
-        .await
+        Harness::with(&script, &options, async |harness| search::given::play(harness, &choices).await).await
     })
     .await
 }

@@ -7,7 +7,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::limits::{RUNS_DEFAULT, STATEMENT_TIMEOUT};
 
-/// Where and how a script runs. Build it with `..Options::default()`, since fields may be added.
+/// Where and how a script runs.
 #[derive(Clone)]
 pub struct Options {
     /// The URL of a PostgreSQL login that may create databases.
@@ -30,6 +30,30 @@ pub struct Options {
     pub time_limit: Option<Duration>,
     /// Stops the work.
     pub cancel: CancellationToken,
+    /// The scratch databases that are searched at once, up to [`Self::JOBS_MAX`]. The report does not depend on it.
+    pub jobs: usize,
+    /// An uncaught error that no serial order has breaks the check, as with `-- @fail-on-error`.
+    pub fail_on_error: bool,
+    /// If a statement hides several steps and [`Self::stress`] is 0, a short stress follows the search. It is on by default.
+    pub stress_hidden_steps: bool,
+    /// A search that needs more than [`Self::RUNS_UNBOUNDED`] runs leaves out the interleavings with more preemptions than
+    /// this. It is then undecided, and says how many it has covered.
+    pub preemptions: Option<usize>,
+    /// The search ends once slow statements have taken this long together. Waits for locks do not count.
+    pub slow_time: Option<Duration>,
+    /// A deadlock breaks the check, also if its victim catches it or retries.
+    pub fail_on_deadlock: bool,
+    /// On PostgreSQL each session of a deadlock is tried as its victim, which takes timed runs. It is on by default.
+    pub try_each_victim: bool,
+    /// An UPDATE that matches no row in any run is no reason for doubt. This suits invariants that demand the work.
+    pub allow_unmatched_updates: bool,
+}
+
+impl Options {
+    /// Each job has a thread, a scratch database and a connection for each session.
+    pub const JOBS_MAX: usize = 16;
+    /// A search of this size is cheap enough to complete, whatever its preemptions.
+    pub const RUNS_UNBOUNDED: u64 = 40;
 }
 
 impl Default for Options {
@@ -45,43 +69,6 @@ impl Default for Options {
             statement_timeout: STATEMENT_TIMEOUT,
             time_limit: None,
             cancel: CancellationToken::new(),
-        }
-    }
-}
-
-/// What [`super::check_with`] takes besides [`Options`]. Start from the default, and set its fields.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct SearchOptions {
-    /// The scratch databases that are searched at once, up to [`Self::JOBS_MAX`]. The report does not depend on it.
-    pub jobs: usize,
-    /// An uncaught error that no serial order has breaks the check, as with `-- @fail-on-error`.
-    pub fail_on_error: bool,
-    /// If a statement hides several steps and [`Options::stress`] is 0, a short stress follows the search. It is on by default.
-    pub stress_hidden_steps: bool,
-    /// A search that needs more than [`Self::RUNS_UNBOUNDED`] runs leaves out the interleavings with more preemptions than
-    /// this. It is then undecided, and says how many it has covered.
-    pub preemptions: Option<usize>,
-    /// The search ends once slow statements have taken this long together. Waits for locks do not count.
-    pub slow_time: Option<Duration>,
-    /// A deadlock breaks the check, also if its victim catches it or retries.
-    pub fail_on_deadlock: bool,
-    /// On PostgreSQL each session of a deadlock is tried as its victim, which takes timed runs. It is on by default.
-    pub try_each_victim: bool,
-    /// An UPDATE that matches no row in any run is no reason for doubt. This suits invariants that demand the work.
-    pub allow_unmatched_updates: bool,
-}
-
-impl SearchOptions {
-    /// Each job has a thread, a scratch database and a connection for each session.
-    pub const JOBS_MAX: usize = 16;
-    /// A search of this size is cheap enough to complete, whatever its preemptions.
-    pub const RUNS_UNBOUNDED: u64 = 40;
-}
-
-impl Default for SearchOptions {
-    fn default() -> Self {
-        Self {
             jobs: 1,
             fail_on_error: false,
             stress_hidden_steps: true,

@@ -11,7 +11,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio_util::task::TaskTracker;
 
 use super::harness::{Harness, Spare};
-use super::{Checked, Database, Failure, Options, Played, Script, SearchOptions, search, worker};
+use super::{Checked, Database, Failure, Options, Played, Script, search, worker};
 
 /// How long a thread keeps its database without work.
 const IDLE_MAX: Duration = Duration::from_secs(2);
@@ -27,7 +27,7 @@ struct Idle {
     jobs: mpsc::Sender<Job>,
 }
 
-/// Runs scripts as [`crate::check_with`] and [`crate::play_explained`] do, with as many threads as run at once.
+/// Runs scripts as [`crate::check`] and [`crate::play`] do, with as many threads as run at once.
 ///
 /// Between two scripts a database loses its schemas, and its connections are reset. Anything else that a login can leave
 /// there stays, such as a large object, so use a pool only for scripts that cannot. A script ends with an error once its
@@ -39,24 +39,18 @@ pub struct Pool {
 }
 
 impl Pool {
-    /// As [`crate::check_with`].
+    /// As [`crate::check`].
     ///
     /// # Errors
     /// As [`crate::check`].
-    pub async fn check(
-        &self,
-        script: &Script,
-        options: &Options,
-        search_options: SearchOptions,
-    ) -> Result<Checked, Failure> {
+    pub async fn check(&self, script: &Script, options: &Options) -> Result<Checked, Failure> {
         let searched = script.clone();
-        let search = async move |harness: &mut Harness<'_>| {
-            search::search(&searched, harness, search_options, &mut |_| ()).await
-        };
+        let search =
+            async move |harness: &mut Harness<'_>| search::search(&searched, harness, &mut |_| ()).await;
         self.run(script.clone(), options, search).await
     }
 
-    /// As [`crate::play_explained`].
+    /// As [`crate::play`].
     ///
     /// # Errors
     /// As [`crate::play`].
@@ -67,7 +61,7 @@ impl Pool {
         choices: &[usize],
     ) -> Result<Played, Failure> {
         let choices = choices.to_vec();
-        let play = async move |harness: &mut Harness<'_>| search::given::play(harness, &choices, true).await;
+        let play = async move |harness: &mut Harness<'_>| search::given::play(harness, &choices).await;
         self.run(script.clone(), options, play).await
     }
 

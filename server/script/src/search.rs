@@ -35,7 +35,7 @@ use super::findings::{Findings, Finished, Observed, Origin, Wanted};
 use super::harness::Harness;
 use super::limits::{STRESS_RUNS_DEFAULT, STRESS_TIME_DEFAULT};
 use super::run::{Mode, Run};
-use super::{Checked, Failure, Progress, Script, SearchOptions};
+use super::{Checked, Failure, Options, Progress, Script};
 
 /// How often a prefix is replayed before its branch is given up.
 const REPLAYS_MAX: u8 = 3;
@@ -45,13 +45,13 @@ const TIMING_REPLAYS_MAX: u8 = 200;
 pub async fn search(
     script: &Script,
     harness: &mut Harness<'_>,
-    search_options: SearchOptions,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Checked, Failure> {
-    let mut findings = Findings::new(harness, search_options.fail_on_error).await?;
-    findings.fail_on_deadlock(search_options.fail_on_deadlock);
-    findings.allow_unmatched_updates(search_options.allow_unmatched_updates);
-    let mut search = Search { script, options: search_options, findings, progress, fewest_open: None };
+    let options = harness.options;
+    let mut findings = Findings::new(harness, options.fail_on_error).await?;
+    findings.fail_on_deadlock(options.fail_on_deadlock);
+    findings.allow_unmatched_updates(options.allow_unmatched_updates);
+    let mut search = Search { script, options, findings, progress, fewest_open: None };
     match search.run(harness).await {
         Ok(()) => search.findings.check_invariants(harness)?,
         Err(Failure::Cancelled) => search.findings.interrupt(),
@@ -63,7 +63,7 @@ pub async fn search(
 
 struct Search<'a> {
     script: &'a Script,
-    options: SearchOptions,
+    options: &'a Options,
     findings: Findings,
     progress: &'a mut dyn FnMut(Progress),
     /// The fewest preemptions of an interleaving that was left out.
@@ -84,7 +84,7 @@ impl Search<'_> {
             }
         }
         explored?;
-        stress(harness, &mut self.findings, self.options, self.progress).await
+        stress(harness, &mut self.findings, self.progress).await
     }
 
     /// Searches again, with statements that try their lock only once it is free.
@@ -126,8 +126,7 @@ impl Search<'_> {
             let origin = if repeats { Origin::Repeated } else { Origin::Search };
             self.findings.add(observed, harness, origin).await?;
             let runs = self.findings.runs;
-            let bound =
-                self.options.preemptions.filter(|_| runs - earlier_runs >= SearchOptions::RUNS_UNBOUNDED);
+            let bound = self.options.preemptions.filter(|_| runs - earlier_runs >= Options::RUNS_UNBOUNDED);
             let next = match trail {
                 Err(divergence) if repeats => Some(branch.again(divergence == Divergence::Overtaken)),
                 trail => {
@@ -179,11 +178,10 @@ impl Search<'_> {
 async fn stress(
     harness: &mut Harness<'_>,
     findings: &mut Findings,
-    search_options: SearchOptions,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<(), Failure> {
     let is_default =
-        harness.options.stress == 0 && search_options.stress_hidden_steps && harness.model.hides_steps;
+        harness.options.stress == 0 && harness.options.stress_hidden_steps && harness.model.hides_steps;
     let rounds = if is_default { STRESS_RUNS_DEFAULT } else { harness.options.stress };
     let started = Instant::now();
     for round in 0..rounds {

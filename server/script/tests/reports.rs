@@ -3,9 +3,7 @@
 
 use std::time::Duration;
 
-use script::{
-    CauseKind, Checked, ERROR_INVARIANT, Journal, Options, Replay, Script, SearchOptions, Verdict, examples,
-};
+use script::{CauseKind, Checked, ERROR_INVARIANT, Journal, Options, Replay, Script, Verdict, examples};
 
 const SETUP: &str = "-- @setup
 create table t (id int primary key, n int);
@@ -34,9 +32,8 @@ fn options() -> Options {
 }
 
 async fn check_text(text: &str, options: &Options, jobs: usize, fail_on_error: bool) -> Checked {
-    let mut search = SearchOptions::default();
-    (search.jobs, search.fail_on_error) = (jobs, fail_on_error);
-    let checked = script::check_with(&Script::parse(text, None).unwrap(), options, search, |_| ()).await;
+    let options = Options { jobs, fail_on_error, ..options.clone() };
+    let checked = script::check(&Script::parse(text, None).unwrap(), &options, |_| ()).await;
     checked.unwrap_or_else(|failure| panic!("{failure}\n{text}"))
 }
 
@@ -66,9 +63,9 @@ async fn a_check_that_tested_nothing_is_undecided() {
             (Verdict::Undecided, false),
             "{statements}"
         );
-        let [doubt] = &checked.doubts[..] else { panic!("{checked:?}") };
+        let [doubt] = &checked.report.doubts[..] else { panic!("{checked:?}") };
         assert!(doubt.line == line && doubt.message.contains(reason), "{statements}: {doubt}");
-        assert!(checked.unfinished.is_none() && checked.error_example.is_none());
+        assert!(checked.report.unfinished.is_none() && checked.report.error_example.is_none());
     }
 }
 
@@ -81,23 +78,23 @@ async fn a_losing_copy_and_an_idle_observer_still_hold() {
     )
     .await;
     assert_eq!(checked.report.verdict, Verdict::Holds);
-    assert_eq!(checked.error_example, None, "the second insert also fails in a serial order");
+    assert_eq!(checked.report.error_example, None, "the second insert also fails in a serial order");
 }
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_deadlock_is_shown_and_breaks_only_on_request() {
     let checked = check(DEADLOCK).await;
-    let example = checked.error_example.unwrap();
+    let example = checked.report.error_example.unwrap();
     assert_eq!((checked.report.verdict, example.code.as_str()), (Verdict::Holds, "40P01"));
     let cause = example.cause.unwrap();
     let mut lines: Vec<usize> = cause.steps.iter().map(|index| example.steps[*index].line).collect();
     lines.sort_unstable();
     assert!(cause.sentence.starts_with("Deadlock") && lines == [8, 13], "{cause:?}");
 
-    let report = check_text(&format!("{SETUP}{DEADLOCK}"), &options(), 1, true).await.report;
+    let Checked { report, journal } = check_text(&format!("{SETUP}{DEADLOCK}"), &options(), 1, true).await;
     assert_eq!(report.broken_invariants, [ERROR_INVARIANT]);
-    let journal = Journal::from_lines(&report.journal.unwrap().to_lines()).unwrap();
+    let journal = Journal::from_lines(&journal.unwrap().to_lines()).unwrap();
     assert_eq!(journal.verdict(), Verdict::Broken);
     assert!(!matches!(journal.replay(&options()).await.unwrap(), Replay::Diverged(_)));
 }
@@ -110,10 +107,10 @@ begin;\nupdate t set n = n - 10 where id = 2;\nupdate t set n = n + 10 where id 
 -- @invariant paid\nselect sum(n) = 2 from t;\n-- @database postgres";
     let checked = check(sessions).await;
     assert_eq!(
-        (checked.report.verdict, checked.error_example.unwrap().session.as_str()),
+        (checked.report.verdict, checked.report.error_example.unwrap().session.as_str()),
         (Verdict::Broken, "all")
     );
-    let journal = Journal::from_lines(&checked.report.journal.unwrap().to_lines()).unwrap();
+    let journal = Journal::from_lines(&checked.journal.unwrap().to_lines()).unwrap();
     assert_eq!(journal.choices, checked.report.choices);
     assert_eq!(journal.replay(&options()).await.unwrap(), Replay::Exact);
 }
@@ -123,7 +120,7 @@ begin;\nupdate t set n = n - 10 where id = 2;\nupdate t set n = n + 10 where id 
 async fn a_deadlock_is_not_blamed_for_what_breaks_without_it() {
     let checked = check(&format!("{DEADLOCK}\n-- @invariant untouched\nselect sum(n) = 0 from t")).await;
     assert!(checked.report.counterexample.iter().any(|step| step.error.is_some()));
-    assert_eq!(checked.explanation.unwrap().cause, None);
+    assert_eq!(checked.report.explanation.unwrap().cause, None);
 }
 
 #[tokio::test]
@@ -133,14 +130,14 @@ async fn an_error_that_is_retried_is_no_example() {
         check(&DEADLOCK.replace("session a", "session a retry 2").replace("session b", "session b retry 2"))
             .await;
     assert!(checked.report.errors.iter().any(|error| error.code == "40P01"));
-    assert_eq!(checked.error_example, None);
+    assert_eq!(checked.report.error_example, None);
 }
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_duplicate_key_after_a_stale_read_is_an_example() {
     let sessions = "-- @session a x2\nselect id from t where id = 3 \\gset\n\\if :id is null\ninsert into t values (3, 0);\n\\endif";
-    let example = check(sessions).await.error_example.unwrap();
+    let example = check(sessions).await.report.error_example.unwrap();
     assert_eq!((example.line, example.code.as_str()), (8, "SQLITE_CONSTRAINT"));
     assert!(example.cause.unwrap().sentence.contains("acted on an empty result"));
 }
@@ -149,7 +146,7 @@ async fn a_duplicate_key_after_a_stale_read_is_an_example() {
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_lost_update_names_the_stale_read_and_the_written_table() {
     let checked = check(&format!("{LOST_UPDATE}-- @invariant both\nselect sum(n) = 2 from t")).await;
-    let (steps, explanation) = (checked.report.counterexample, checked.explanation.unwrap());
+    let (steps, explanation) = (checked.report.counterexample, checked.report.explanation.unwrap());
     let cause = explanation.cause.as_ref().unwrap();
     assert_eq!(cause.sentence, "a-1 acted on `n = 0`, read before a-2's update committed.");
     let marked: Vec<_> =
@@ -165,7 +162,7 @@ async fn a_lost_update_names_the_stale_read_and_the_written_table() {
 async fn a_log_of_the_stale_value_is_not_the_cause() {
     let sessions = LOST_UPDATE.replace("update t", "insert into log values (:n);\nupdate t");
     let checked = check(&format!("{sessions}-- @invariant both\nselect sum(n) = 2 from t")).await;
-    let (steps, cause) = (checked.report.counterexample, checked.explanation.unwrap().cause.unwrap());
+    let (steps, cause) = (checked.report.counterexample, checked.report.explanation.unwrap().cause.unwrap());
     let marked: Vec<&str> = cause.steps.iter().map(|index| &steps[*index].sql[..6]).collect();
     assert_eq!(marked, ["select", "update", "commit", "update"]);
 }
@@ -183,7 +180,7 @@ async fn a_statement_that_waited_is_blamed_for_the_rows_that_it_missed() {
             "{rows}-- @database postgres\n-- @session a x2\nbegin;\n{body}\ncommit;\n{invariant}"
         ))
         .await;
-        let (steps, cause) = (checked.report.counterexample, checked.explanation.unwrap().cause);
+        let (steps, cause) = (checked.report.counterexample, checked.report.explanation.unwrap().cause);
         let waiter = steps.iter().position(|step| step.waits_for.is_some()).unwrap();
         let is_missed =
             |step: &script::Step| step.session != steps[waiter].session && step.sql.starts_with(missed);
@@ -205,7 +202,7 @@ async fn a_violation_that_is_no_stale_read_has_no_cause() {
         "-- @session a x2\nselect n from t where id = 1 \\gset\nupdate t set n = :client_id + 1 where id = 1;
 -- @invariant the second wins\nselect n = 2 from t where id = 1";
     let checked = check(sessions).await;
-    assert_eq!((checked.report.verdict, checked.explanation.unwrap().cause), (Verdict::Broken, None));
+    assert_eq!((checked.report.verdict, checked.report.explanation.unwrap().cause), (Verdict::Broken, None));
 }
 
 #[tokio::test]
@@ -225,7 +222,8 @@ async fn a_false_invariant_shows_its_values() {
         ("select sum(n) = 2 or sum(n) = 0 from t", None),
         ("select not sum(n) = 1 from t", None),
     ] {
-        let explanation = check(&format!("{LOST_UPDATE}-- @invariant i\n{query}")).await.explanation.unwrap();
+        let explanation =
+            check(&format!("{LOST_UPDATE}-- @invariant i\n{query}")).await.report.explanation.unwrap();
         assert_eq!(explanation.value_of("i"), found, "{query}");
     }
 }
@@ -264,7 +262,7 @@ async fn an_unfinished_search_claims_only_the_preemptions_that_it_covered() {
         if checked.report.verdict == Verdict::Broken {
             break;
         }
-        most = most.max(checked.unfinished.unwrap().preemptions_covered);
+        most = most.max(checked.report.unfinished.unwrap().preemptions_covered);
     }
     // Three values need five slices, of which the last two end by themselves.
     assert!(matches!(most, Some(1..=3)), "{most:?}");

@@ -44,7 +44,7 @@ fn options() -> Options {
 }
 
 async fn try_check(text: &str, database: Database, options: &Options) -> Result<Report, Failure> {
-    script::check(&Script::parse(text, Some(database))?, options, |_| ()).await
+    script::check(&Script::parse(text, Some(database))?, options, |_| ()).await.map(|checked| checked.report)
 }
 
 async fn check(text: &str, database: Database) -> Report {

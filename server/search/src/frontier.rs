@@ -48,7 +48,6 @@ pub enum End {
 
 /// Why some run was not made.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Reason {
     /// The caller's limit on runs was reached.
     Runs,

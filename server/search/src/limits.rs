@@ -25,7 +25,6 @@ pub const CONFLICTS_MAX: usize = 2_000_000;
 
 /// How far a search goes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Limits {
     /// The most preemptions in a run without a fault.
     pub preemptions: usize,

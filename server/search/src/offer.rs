@@ -14,7 +14,6 @@ pub enum Kind {
 
 /// Something that can happen next.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub struct Move {
     /// Who makes the step, or suffers the fault.
     pub actor: usize,
@@ -61,7 +60,6 @@ impl Move {
 
 /// Everything that can happen next.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Offer {
     /// An actor's first step is its default. Each further one costs a preemption. If there are only faults, one of them
     /// is taken whatever the bound, so offer nothing when the run may end.
@@ -70,16 +68,8 @@ pub struct Offer {
     pub current: Option<usize>,
 }
 
-impl Offer {
-    /// An offer of these moves.
-    pub fn new(moves: Vec<Move>, current: Option<usize>) -> Self {
-        Self { moves, current }
-    }
-}
-
 /// Identifies a move across runs, whatever its position.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct Name {
     /// As in [`Move::actor`].
     pub actor: usize,
@@ -87,11 +77,4 @@ pub struct Name {
     pub shape: u64,
     /// How many moves of this shape the actor has taken before, plus those that precede this one in the same offer.
     pub occurrence: u32,
-}
-
-impl Name {
-    /// A name from its parts.
-    pub fn new(actor: usize, shape: u64, occurrence: u32) -> Self {
-        Self { actor, shape, occurrence }
-    }
 }

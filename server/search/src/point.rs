@@ -69,7 +69,7 @@ impl Point {
             let is_preemption = forced.is_none() && (is_switch || is_parallel);
             Choice {
                 offered: *offered,
-                name: Name::new(actor, shape, occurrence + namesakes as u32),
+                name: Name { actor, shape, occurrence: occurrence + namesakes as u32 },
                 key: Key { class, shape, occurrence },
                 cost: Cost { preemptions: is_preemption.into(), faults: (!is_step).into() },
                 is_default,

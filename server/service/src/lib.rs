@@ -52,7 +52,6 @@ pub use world::driver::{guard_notice, guard_obstacle};
 
 /// Where a test runs, and how far it searches.
 #[derive(Clone)]
-#[non_exhaustive]
 pub struct Options {
     /// The URL of a PostgreSQL login that may create databases.
     pub postgres: String,
@@ -85,7 +84,6 @@ type Notify = Arc<dyn Fn(&str) + Send + Sync + RefUnwindSafe>;
 
 /// A shared cache of the database states that test setups produce.
 #[derive(Clone, Default)]
-#[non_exhaustive]
 pub struct Setups(database::SetupCache);
 
 impl Options {

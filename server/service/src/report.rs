@@ -21,12 +21,11 @@ pub const STUCK_INVARIANT: &str = "no work is stuck";
 
 /// The result of a service test. Its JSON extends the report of `interleave check` with more fields.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Tested {
     /// The verdict, the counterexample and any reasons for `undecided`. Its `sessions` end with `after` and
     /// `background` if those have steps.
     #[serde(flatten)]
-    pub checked: script::Checked,
+    pub report: Report,
     /// Whether the runs came from a systematic search or from sampling.
     #[serde(default)]
     pub method: Method,
@@ -67,7 +66,6 @@ pub struct Tested {
 /// How the runs of a test were chosen.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Method {
     /// A systematic search of every interleaving within the bound, one step at a time.
     #[default]
@@ -78,7 +76,6 @@ pub enum Method {
 
 /// How far a replay could follow its saved run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Replayed {
     /// The number of saved scheduling choices that the replay could repeat.
     pub followed: usize,
@@ -86,16 +83,8 @@ pub struct Replayed {
     pub choices: usize,
 }
 
-impl Tested {
-    /// The verdict and the counterexample.
-    pub fn report(&self) -> &Report {
-        &self.checked.report
-    }
-}
-
 /// The limits of a search: how many preemptions and which faults a run may have.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Bound {
     /// The most preemptions in a run without a fault.
     pub preemptions: usize,
@@ -129,7 +118,6 @@ impl std::fmt::Display for Bound {
 /// Data that accompanies a run's steps in a report: process output, changed rows and the summary.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Details {
     /// The kind of each step.
     pub step_kinds: Vec<StepKind>,
@@ -147,7 +135,6 @@ pub struct Details {
 /// The kind of a [`script::Step`], whose `sql` field holds the step's text even if that is not SQL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum StepKind {
     /// The tester sent an HTTP request.
     Request,
@@ -163,7 +150,6 @@ pub enum StepKind {
 
 /// The tail of one process's output.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Output {
     /// A label for the process, which names the sessions that it serves.
     pub process: String,
@@ -173,7 +159,6 @@ pub struct Output {
 
 /// The state of a run that a user steps through manually.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct Stepped {
     /// The steps so far, and the ending once no session can move.
     #[serde(flatten)]
@@ -187,7 +172,6 @@ pub struct Stepped {
 
 /// A step that the user can choose next in a manually stepped run.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct Move {
     /// The number to append to the list of choices to make this move.
     pub choice: usize,

@@ -378,8 +378,10 @@ impl<'r> Run<'r> {
         // Switching away from the last actor is a preemption only if it can continue its request or job.
         let can_go_on = |actor: ActorId| state.has_response(actor) || !state.held_work(actor).is_empty();
         let current = self.last.filter(|last| !self.moves().is_looping(*last) && can_go_on(*last));
-        let offer =
-            Offer::new(choices.iter().map(|choice| choice.offered).collect(), current.map(ActorId::get));
+        let offer = Offer {
+            moves: choices.iter().map(|choice| choice.offered).collect(),
+            current: current.map(ActorId::get),
+        };
         Ok((choices, offer))
     }
 

@@ -9,12 +9,12 @@ use axum::routing::MethodRouter;
 
 use super::{
     catalog, docs, exercises, explore, export, feed, follow, hand, health, journal, journal_schema, matrix,
-    metrics, openapi, query, room, runs, scripts, story, sweep, systems,
+    metrics, openapi, postgres, query, room, runs, scripts, story, sweep, systems,
 };
 use crate::state::AppState;
 
-/// The calls that the documentation shows first. The length is part of this released type, so more go into `FURTHER`.
-pub const ALL: [&Call; 47] = [
+/// All calls, in the order in which the documentation shows them.
+pub const ALL: &[&Call] = &[
     &catalog::CATALOG,
     &runs::CREATE,
     &matrix::MATRIX,
@@ -62,9 +62,6 @@ pub const ALL: [&Call; 47] = [
     &health::ALIVE,
     &health::READY,
     &metrics::METRICS,
-];
-
-const FURTHER: [&Call; 11] = [
     &systems::TRACE,
     &systems::HELD,
     &systems::BROKER,
@@ -75,13 +72,8 @@ const FURTHER: [&Call; 11] = [
     &systems::OPEN_SCENE,
     &systems::SCENE,
     &exercises::QUEUE,
-    &super::postgres::STATE,
+    &postgres::STATE,
 ];
-
-/// All calls, in the order in which the documentation shows them.
-pub(crate) fn all() -> impl Iterator<Item = &'static Call> {
-    ALL.into_iter().chain(FURTHER)
-}
 
 /// The calls that are also served at the root, where monitoring tools expect them.
 const AT_ROOT: [(&str, &Call); 3] =
@@ -182,7 +174,7 @@ impl Call {
 
 /// Returns the routes of the calls whose path starts with `prefix`, without that prefix.
 pub fn below(prefix: &str) -> Router<AppState> {
-    let calls = all().filter_map(|call| Some((call, call.path.strip_prefix(prefix)?)));
+    let calls = ALL.iter().filter_map(|&call| Some((call, call.path.strip_prefix(prefix)?)));
     calls.fold(Router::new(), |router, (call, path)| {
         let handler = (call.handler)();
         let has_no_query = call.query.is_empty();
@@ -195,6 +187,3 @@ pub fn below(prefix: &str) -> Router<AppState> {
 pub fn at_root() -> Router<AppState> {
     AT_ROOT.iter().fold(Router::new(), |router, (path, call)| router.route(path, (call.handler)()))
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::api_calls::*;

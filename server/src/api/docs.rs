@@ -43,8 +43,8 @@ pub async fn named(Path(name): Path<String>) -> Result<Redirect, ApiError> {
 }
 
 async fn page(layout: Layout) -> Html<String> {
-    let calls: Vec<_> = calls::all().map(section).collect();
-    let entries: Vec<_> = calls::all().map(nav_entry).collect();
+    let calls: Vec<_> = calls::ALL.iter().copied().map(section).collect();
+    let entries: Vec<_> = calls::ALL.iter().copied().map(nav_entry).collect();
     let all: Vec<_> = problem::examples().iter().map(|error| error_entry(error.problem(), true)).collect();
     let body = view! {
         <style nonce=layout.nonce.to_string() inner_html=STYLE></style>
@@ -141,7 +141,7 @@ fn example(text: &'static str) -> impl IntoView {
 }
 
 /// Renders an error. With `has_anchor`, it is the target of its type URI.
-fn error_entry(problem: lab::wire::Problem, has_anchor: bool) -> impl IntoView {
+fn error_entry(problem: lab::journal::wire::Problem, has_anchor: bool) -> impl IntoView {
     let name = problem.kind.rsplit('/').next().unwrap_or_default().to_owned();
     let anchor = has_anchor.then(|| name.clone());
     view! { <dt id=anchor>{problem.status}" "<code>{name}</code></dt><dd>{problem.detail}</dd> }

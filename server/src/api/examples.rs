@@ -69,11 +69,11 @@ pub(super) const MOVE: &str =
 
 #[cfg(test)]
 mod tests {
-    use lab::event::Entry;
-    use lab::hand::{ManualMove, Offer};
+    use lab::journal::event::Entry;
+    use lab::journal::hand::{ManualMove, Offer};
+    use lab::journal::wire::{Frame, RunSummary};
     use lab::spec::Spec;
     use lab::story::Story;
-    use lab::wire::{Frame, RunSummary};
 
     use super::*;
 

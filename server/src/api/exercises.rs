@@ -11,7 +11,7 @@ use axum::Json;
 use axum::extract::{FromRequestParts, Path, Request, State};
 use axum::http::HeaderMap;
 use axum::http::request::Parts;
-use engine::script::{Database, Failure, Journal, Options, Played, Verdict};
+use script::{Database, Failure, Options, Played, Verdict};
 use script_report::exercise::{About, Grade, QueuePlace};
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -120,7 +120,7 @@ async fn attempt(
     learner: Learner,
     headers: HeaderMap,
     request: Request,
-) -> Result<WithSession<Grade<Journal>>, ApiError> {
+) -> Result<WithSession<Grade>, ApiError> {
     let sql = Fields::read(request, &["sql"]).await?.text("sql", "the handler's SQL")?;
     let result = grade(&state, &learner, named.clone(), &sql).await;
     let graded = match &result {
@@ -142,12 +142,7 @@ async fn queue_place(State(state): State<AppState>, _: Named, headers: HeaderMap
     Json(state.scripts.exercises.place(learner.unwrap_or_default()))
 }
 
-async fn grade(
-    state: &AppState,
-    learner: &Learner,
-    named: Named,
-    sql: &str,
-) -> Result<Grade<Journal>, ApiError> {
+async fn grade(state: &AppState, learner: &Learner, named: Named, sql: &str) -> Result<Grade, ApiError> {
     let named = named.ready(state).await;
     let handler = named.exercise().handler(sql).map_err(ScriptProblem::BadScript)?;
     if learner.caller == Caller::Guest {
@@ -159,7 +154,7 @@ async fn grade(
         let started = Instant::now();
         let mut grade = named.exercise().grade_in(&runner.pool, &handler, &options).await?;
         let is_interrupted = started.elapsed() >= TIME_MAX || options.cancel.is_cancelled();
-        if is_interrupted && grade.report.report.verdict == Verdict::Undecided {
+        if is_interrupted && grade.report.verdict == Verdict::Undecided {
             return Err(Failure::Cancelled);
         }
         finish(&mut grade.report, caller, false);

@@ -19,7 +19,7 @@ use axum::response::Response;
 use axum::routing::get;
 use engine::{Feed, FeedError, Lines};
 use futures::{Stream, StreamExt, stream};
-use lab::wire::{CloseReason, Frame, PROTOCOL};
+use lab::journal::wire::{CloseReason, Frame, PROTOCOL};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::CancellationToken;

@@ -4,8 +4,8 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, Method};
 use axum::routing::{get, put};
-use lab::event::ENTRIES_MAX;
-use lab::wire::{Followed, View, ViewState};
+use lab::journal::event::ENTRIES_MAX;
+use lab::journal::wire::{Followed, View, ViewState};
 
 use super::calls::{Call, Content, Parameter, ParameterType, SuccessResponse};
 use super::query::Pairs;

@@ -5,7 +5,7 @@ use axum::extract::{FromRequest, Request, State};
 use axum::http::{HeaderMap, Method};
 use axum::routing::{get, post};
 use engine::Lab;
-use lab::hand::{IDLE_S_MAX, MANUAL_OUTAGE_S_MAX, ManualMove, Offer, PAUSED_S_MAX};
+use lab::journal::hand::{IDLE_S_MAX, MANUAL_OUTAGE_S_MAX, ManualMove, Offer, PAUSED_S_MAX};
 use lab::spec::{FieldError, FieldErrors};
 
 use super::runs::{check_owner, find};

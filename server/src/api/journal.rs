@@ -10,8 +10,8 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use engine::Lab;
 use futures::{StreamExt, stream};
-use lab::dice::SEED_MAX;
-use lab::event::Entry;
+use lab::journal::event::Entry;
+use lab::spec::dice::SEED_MAX;
 
 use super::query::Pairs;
 use super::{RunId, runs};

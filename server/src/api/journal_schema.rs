@@ -5,7 +5,7 @@ use axum::http::{Method, header};
 use axum::response::IntoResponse;
 use axum::routing::get;
 use lab::checks;
-use lab::event::Entry;
+use lab::journal::event::Entry;
 use schemars::Schema;
 
 use crate::api::calls::{Call, Content, SuccessResponse};

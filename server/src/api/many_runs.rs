@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::http::HeaderMap;
-use engine::matrix::MatrixError;
+use engine::search::matrix::MatrixError;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio_util::sync::CancellationToken;
 
@@ -112,6 +112,3 @@ impl From<MatrixError> for ApiError {
         }
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::api_many_runs::*;

@@ -15,7 +15,7 @@ use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use lab::wire::RunState;
+use lab::journal::wire::RunState;
 
 use crate::api::calls::{Call, Content, Limit, SuccessResponse};
 use crate::http::problem::ApiError;

@@ -6,16 +6,16 @@ mod spec_schema;
 use axum::Json;
 use axum::http::Method;
 use axum::routing::get;
-use lab::catalog::Catalog;
-use lab::event::Entry;
-use lab::explore::Reduced;
-use lab::hand::{ManualMove, Offer};
-use lab::matrix::Matrix;
+use lab::journal::event::Entry;
+use lab::journal::hand::{ManualMove, Offer};
+use lab::journal::wire::{Followed, Frame, Problem, RunSummary};
+use lab::search::explore::Reduced;
+use lab::search::matrix::Matrix;
+use lab::search::sweep::Sweep;
 use lab::shop;
 use lab::spec::Spec;
+use lab::spec::catalog::Catalog;
 use lab::story::Story;
-use lab::sweep::Sweep;
-use lab::wire::{Followed, Frame, Problem, RunSummary};
 use schemars::generate::{SchemaGenerator, SchemaSettings};
 use serde_json::{Map, Value, json};
 
@@ -23,10 +23,10 @@ use super::exercises::{self, EXERCISES};
 use super::runs;
 use super::scripts::{self, SCRIPTS};
 use super::systems::{self, IDEMPOTENCY_KEY, SYSTEMS};
-use super::token::TOKEN_HEADER;
 use crate::api::calls::{self, Call, Content, Limit, Parameter, ParameterType, SuccessResponse};
+use crate::class::login;
 use crate::http::problem::{self, ApiError, PROBLEM_JSON, SystemProblem};
-use crate::http::share;
+use crate::http::share::{self, TOKEN_HEADER};
 
 /// The OpenAPI version. 3.1 accepts JSON Schema unchanged.
 const OPENAPI_VERSION: &str = "3.1.0";
@@ -93,7 +93,7 @@ fn key(header: &str, about: &str) -> Value {
 
 fn paths() -> Map<String, Value> {
     let mut paths = Map::new();
-    for call in calls::all() {
+    for call in calls::ALL {
         let methods = paths.entry(call.path).or_insert_with(|| json!({}));
         methods[call.method.as_str().to_lowercase()] = operation(call);
     }
@@ -256,9 +256,9 @@ fn content(content: &Content) -> Value {
 }
 
 /// Returns every error that a call can return: the common ones and its own.
-pub fn refusals(call: &Call) -> Vec<lab::wire::Problem> {
+pub fn refusals(call: &Call) -> Vec<lab::journal::wire::Problem> {
     let origin = call.minds_origin().then_some(ORIGIN_REFUSAL);
-    let joined = (!share::OPEN.contains(&call.path)).then_some(JOIN_REFUSAL);
+    let joined = (!login::OPEN.contains(&call.path)).then_some(JOIN_REFUSAL);
     let named = |name: &str| {
         call.refusals.contains(&name)
             || COMMON_REFUSALS.contains(&name)
@@ -360,7 +360,7 @@ mod tests {
     #[test]
     fn every_declared_error_exists() {
         let known: Vec<&str> = problem::examples().iter().map(|error| error.name()).collect();
-        for call in calls::all() {
+        for call in calls::ALL {
             for name in call.refusals {
                 assert!(known.contains(name), "{} names {name}", call.id);
             }

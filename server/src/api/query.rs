@@ -8,9 +8,8 @@ use axum::middleware::Next;
 use axum::response::Response;
 use lab::spec::{FieldError, FieldErrors};
 
-#[doc(hidden)]
-pub use crate::compat::names::api_query::*;
 use crate::http::problem::ApiError;
+use crate::support::text::clip;
 
 /// The parameters of a query that were not read yet, and the errors found so far.
 pub struct Pairs {

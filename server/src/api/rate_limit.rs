@@ -110,9 +110,6 @@ impl Bucket {
     }
 }
 
-#[doc(hidden)]
-pub use crate::compat::names::api_rate_limit::*;
-
 #[cfg(test)]
 mod tests {
     use super::*;

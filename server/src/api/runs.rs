@@ -9,7 +9,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use engine::{DeleteResult, Priority};
-use lab::wire::{RunState, RunSummary};
+use lab::journal::wire::{RunState, RunSummary};
 use serde::Serialize;
 use tokio::time::{Instant, sleep};
 

@@ -9,9 +9,7 @@ use axum::Json;
 use axum::extract::{FromRequestParts, Path, Request, State};
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
-use engine::script::{
-    self, Checked, Database, Ending, Options, Progress, SearchOptions, Step, Verdict, examples,
-};
+use script::{Database, Ending, Options, Progress, Report, Step, Verdict, examples};
 use serde_json::{Value, json};
 
 use self::runner::Caller;
@@ -66,30 +64,29 @@ async fn check(
     session: Session,
     caller: Caller,
     request: Request,
-) -> Result<WithSession<Checked>, ApiError> {
+) -> Result<WithSession<Report>, ApiError> {
     let (script, id) = body::check(request).await?;
     let ticket = state.scripts.admit(script.database(), caller, id)?;
     let on_progress = ticket.on_progress();
     let work = move |options: Options| async move {
-        script::check_with(&script, &options, SearchOptions::default(), on_progress).await
+        Ok(script::check(&script, &options, on_progress).await?.report)
     };
-    let (mut checked, is_timed_out) = ticket.run(work).await?;
-    finish(&mut checked, caller, is_timed_out);
-    Ok(with_session(&session, checked))
+    let (mut report, is_timed_out) = ticket.run(work).await?;
+    finish(&mut report, caller, is_timed_out);
+    Ok(with_session(&session, report))
 }
 
 /// Prepares a report for a response: names the time limit if it ended the search, and cuts long results.
-pub(super) fn finish(checked: &mut Checked, caller: Caller, is_timed_out: bool) {
-    let report = &mut checked.report;
+pub(super) fn finish(report: &mut Report, caller: Caller, is_timed_out: bool) {
     if let Some(unfinished) =
-        checked.unfinished.as_mut().filter(|_| is_timed_out && report.verdict == Verdict::Undecided)
+        report.unfinished.as_mut().filter(|_| is_timed_out && report.verdict == Verdict::Undecided)
     {
         let seconds = caller.time_limit().as_secs();
         unfinished.reason = format!("the search reached the server's limit of {seconds} s");
         report.incomplete_reason = Some(unfinished.reason.clone());
     }
     trim(&mut report.counterexample, report.ending.as_mut());
-    checked.error_example.iter_mut().for_each(|example| trim(&mut example.steps, None));
+    report.error_example.iter_mut().for_each(|example| trim(&mut example.steps, None));
 }
 
 /// `POST /scripts/play`.
@@ -101,8 +98,7 @@ async fn play(
 ) -> Result<Response, ApiError> {
     let (script, choices) = body::play(request).await?;
     let ticket = state.scripts.admit(script.database(), caller, None)?;
-    let work =
-        move |options: Options| async move { script::play_explained(&script, &options, &choices).await };
+    let work = move |options: Options| async move { script::play(&script, &options, &choices).await };
     let (mut played, _) = ticket.run(work).await?;
     trim(&mut played.interleaving.steps, played.interleaving.ending.as_mut());
     Ok(with_session(&session, played).into_response())
@@ -134,6 +130,3 @@ pub(super) fn trim(steps: &mut [Step], ending: Option<&mut Ending>) {
         table.rows.truncate(ROWS_SENT_MAX);
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::script_problem as problem;

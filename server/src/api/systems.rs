@@ -23,12 +23,13 @@ use lab::shop::{
 };
 
 use self::owners::Owner;
-use super::query::{Pairs, clip};
+use super::query::Pairs;
 use super::token::{self, Session};
 use crate::class::activity::Activity;
 use crate::class::follow;
 use crate::http::problem::{ApiError, SystemProblem};
 use crate::state::AppState;
+use crate::support::text::clip;
 
 pub use self::calls::{ACT, CHANGE, CREATE, EVIDENCE, FEED, ORDER, RESULT, SHOW, STOP, TABLE};
 pub(super) use self::calls::{BROKER, HELD, TRACE};
@@ -277,10 +278,11 @@ async fn table(
 ) -> Result<Json<MarkedRows>, ApiError> {
     let limit = query.number("limit", 1..=TABLE_ROWS_MAX, TABLE_ROWS_DEFAULT);
     let before = query.number_if_there("before", 0..=ROW_NUMBER_MAX);
-    let mut filter = RowFilter::default();
-    filter.order_id = query.number_if_there("order_id", 0..=ROW_NUMBER_MAX);
-    filter.product = query.text("product");
-    filter.is_wrong = query.name("wrong", WRONG_ONLY) == "true";
+    let filter = RowFilter {
+        order_id: query.number_if_there("order_id", 0..=ROW_NUMBER_MAX),
+        product: query.text("product"),
+        is_wrong: query.name("wrong", WRONG_ONLY) == "true",
+    };
     query.end()?;
     Ok(Json(system.page(&name, &filter, before, limit).await?))
 }

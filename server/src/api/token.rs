@@ -10,11 +10,9 @@ use axum::http::{HeaderMap, HeaderValue};
 use uuid::Uuid;
 
 use super::rate_limit::{OPEN_MAX, RunSlot};
-#[doc(hidden)]
-pub use crate::compat::names::api_token::*;
 use crate::http::cookies;
 use crate::http::problem::ApiError;
-use crate::http::share::JOIN;
+use crate::http::share::{JOIN, TOKEN_HEADER};
 use crate::state::AppState;
 
 /// The cookie that tells sessions apart.

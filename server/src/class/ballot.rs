@@ -5,8 +5,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use app::parts::predict::Guess;
+use lab::journal::wire::View;
 use lab::spec::Spec;
-use lab::wire::View;
 use tokio::sync::OnceCell;
 
 use super::links::LessonQuestion;
@@ -214,6 +214,3 @@ pub(super) fn choice_of(guess: Guess) -> usize {
 fn is_same(one: &Spec, other: &Spec) -> bool {
     *one == Spec { pace: one.pace, ..other.clone() }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::class_ballot::*;

@@ -47,7 +47,7 @@ struct SavedClass {
 }
 
 /// The file of a class.
-pub(crate) struct ClassFile {
+pub struct ClassFile {
     path: PathBuf,
     /// The class of the last start, until it is restored.
     earlier: Option<SavedClass>,

@@ -11,14 +11,12 @@ use axum::http::HeaderMap;
 use axum::http::header::REFERER;
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
-use lab::wire::{Followed, RunSummary, ViewState};
+use lab::journal::wire::{Followed, RunSummary, ViewState};
 use leptos::prelude::*;
 
 use super::links::DASHBOARD;
 use super::vote::VOTE;
 use crate::class::plain::Layout;
-#[doc(hidden)]
-pub use crate::compat::names::class_follow::*;
 use crate::http::problem::ApiError;
 use crate::http::share::Role;
 use crate::state::AppState;

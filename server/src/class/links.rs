@@ -4,13 +4,13 @@ use app::pages::recording::question_key;
 use app::state::draft::Draft;
 use axum::extract::Query;
 use axum::http::Uri;
-use lab::catalog::{Catalog, EngineCard};
-use lab::lesson::LessonPart;
-use lab::query::workbench_address;
 use lab::shop::incidents::{self, CASE_KEY, Incident, SEED_KEY, Seed};
 use lab::shop::scenes::SceneSpec;
 use lab::shop::{ORDERS_PER_S, Protection, Protections, ProtectionsPatch, REPLICAS, SHOP_BROKER_PORT};
 use lab::spec::Spec;
+use lab::spec::catalog::{Catalog, EngineCard};
+use lab::spec::query::workbench_address;
+use lab::teaching::lesson::LessonPart;
 use lab::teaching::lesson_file::{Lessons, check_name};
 
 use super::activity::INCIDENTS;

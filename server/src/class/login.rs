@@ -10,7 +10,7 @@ use axum::middleware::Next;
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::get;
 use axum::{Extension, Router};
-use lab::query;
+use lab::spec::query;
 use leptos::nonce::Nonce;
 use leptos::prelude::*;
 use serde::Deserialize;

@@ -174,9 +174,6 @@ pub fn escaped(text: &str) -> String {
     safe
 }
 
-#[doc(hidden)]
-pub use crate::compat::names::class_plain::*;
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -7,11 +7,11 @@ use axum::extract::{Form, Path, RawQuery, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
-use engine::script::Table;
-use lab::challenge::{ChallengeResult, struck};
+use lab::journal::wire::ViewState;
 use lab::shop::incidents::Incident;
-use lab::wire::ViewState;
+use lab::teaching::challenge::{ChallengeResult, struck};
 use leptos::prelude::*;
+use script::Table;
 use serde::Deserialize;
 
 use super::activity::{Activity, CHALLENGES, EXERCISES, INCIDENTS};

@@ -14,9 +14,9 @@ use axum::http::header::REFERER;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::get;
-use lab::catalog::Catalog;
+use lab::journal::wire::ViewState;
+use lab::spec::catalog::Catalog;
 use lab::teaching::lesson_file::Lessons;
-use lab::wire::ViewState;
 use leptos::prelude::*;
 use serde::Deserialize;
 

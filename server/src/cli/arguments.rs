@@ -7,9 +7,6 @@ use clap::Args;
 use clap::builder::BoolishValueParser;
 
 pub use super::check::arguments::CheckArguments;
-#[expect(deprecated, reason = "released paths")]
-#[doc(hidden)]
-pub use crate::compat::cli::{Cli, Command};
 use crate::http::share::origin;
 
 /// The flags of `serve` and `doctor`.
@@ -42,6 +39,22 @@ pub struct ServeArguments {
     /// The engines.
     #[command(flatten)]
     pub engines: EngineArguments,
+    /// A folder of your own exercises, which are offered beside the built-in ones.
+    #[arg(long, value_name = "DIR", env = "INTERLEAVE_EXERCISES")]
+    pub exercises: Option<PathBuf>,
+    /// A folder of your own lessons. A file with a built-in lesson's name replaces that lesson.
+    #[arg(long, value_name = "DIR", env = "INTERLEAVE_LESSONS")]
+    pub lessons: Option<PathBuf>,
+    /// With --share: start with a new join code and no guests. Otherwise a class of the last 24 hours continues.
+    #[arg(long)]
+    pub new_class: bool,
+    /// With --share, for a container or a remote machine that only you use: print no join code, and one link that logs
+    /// you in and opens the home page.
+    #[arg(long)]
+    pub solo: bool,
+    /// Do not start an installed PostgreSQL when a page needs one. Without --engine postgres=URL there is then only SQLite.
+    #[arg(long)]
+    pub no_temporary_postgres: bool,
 }
 
 /// The external engines.

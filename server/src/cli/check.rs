@@ -9,10 +9,10 @@ mod transcript;
 use std::path::Path;
 use std::time::Duration;
 
-use engine::script::limits::FILE_BYTES_MAX;
-use engine::script::{self, Format, Options, Progress, Report, Script, SearchOptions, Verdict};
 use indicatif::ProgressBar;
 pub(super) use journal::{is_journal, judge, replay};
+use script::limits::FILE_BYTES_MAX;
+use script::{Checked, Format, Options, Progress, Script, Verdict};
 
 use super::arguments::{CheckArguments, StatementArguments};
 use super::exit::{Exit, Failure};
@@ -55,28 +55,27 @@ pub(super) async fn check(arguments: CheckArguments) -> Result<Exit, Failure> {
         exhaustive: arguments.all,
         max_runs: arguments.max_runs,
         stress: arguments.stress,
+        jobs: arguments.jobs,
+        fail_on_error: arguments.fail_on_error,
         ..options(&engines, &arguments.limit)?
     };
     // It draws on stderr, and only if that is a terminal.
     let spinner = ProgressBar::new_spinner().with_message("setting up");
     spinner.enable_steady_tick(SPINNER_TICK);
     let shown_on = spinner.clone();
-    let mut search_options = SearchOptions::default();
-    (search_options.jobs, search_options.fail_on_error) = (arguments.jobs, arguments.fail_on_error);
     let on_progress = move |progress| shown_on.set_message(describe(progress));
-    let checked = script::check_with(&script, &options, search_options, on_progress).await;
+    let checked = script::check(&script, &options, on_progress).await;
     spinner.finish_and_clear();
-    let mut checked = checked.map_err(fail)?;
+    let Checked { mut report, journal } = checked.map_err(fail)?;
     let notice = default_database::notice(&engines).filter(|_| is_default);
     if arguments.json {
-        checked.report.notes.extend(notice);
-        say_to_programs(&format!("{:#}\n", serde_json::json!(checked)));
+        report.notes.extend(notice);
+        say_to_programs(&format!("{:#}\n", serde_json::json!(report)));
     } else {
-        say(&summary::of_check(&checked, notice.as_deref()));
+        say(&summary::of_check(&report, notice.as_deref()));
     }
-    let report = checked.report;
-    if let Some(path) = &arguments.journal {
-        write_journal(&report, path)?;
+    if let (Some(path), Some(journal)) = (&arguments.journal, journal) {
+        std::fs::write(path, journal.to_lines()).map_err(|error| unwritten(path, &error))?;
     }
     Ok(match report.verdict {
         Verdict::Holds => Exit::Fine,
@@ -143,11 +142,6 @@ fn check_destination(journal: &Path, script: &Path) -> Result<(), Failure> {
         Some(Err(error)) => Err(unwritten(journal, &error)),
         _ => Ok(()),
     }
-}
-
-fn write_journal(report: &Report, path: &Path) -> Result<(), Failure> {
-    let Some(journal) = &report.journal else { return Ok(()) };
-    std::fs::write(path, journal.to_lines()).map_err(|error| unwritten(path, &error))
 }
 
 fn unwritten(path: &Path, error: &std::io::Error) -> Failure {

@@ -3,19 +3,18 @@
 use std::path::Path;
 use std::process::Command;
 
-use engine::broker::nats::Nats;
-use engine::store::postgres::Database;
-use engine::{Config, Lab, script};
-use lab::catalog::{Catalog, EngineCard};
-use lab::event::Event;
-use lab::schedule::Schedule;
+use engine::backends::broker::nats::Nats;
+use engine::backends::store::postgres::Database;
+use engine::{Config, Lab};
+use lab::journal::event::Event;
+use lab::spec::catalog::{Catalog, EngineCard};
+use lab::spec::schedule::Schedule;
 use lab::spec::{Pace, Spec};
 use lab::teaching::lesson_file::Lessons;
 
 use super::arguments::ServeArguments;
 use super::exit::{Exit, Failure};
 use super::folders::{self, Scratch};
-use super::invocation::WorkshopArguments;
 use super::{lessons, listen, say, shop_brokers};
 use crate::class::talk::Talk;
 use crate::exercises::Library;
@@ -34,9 +33,9 @@ const TEST_RUNS: [&str; 3] = [
 
 /// Runs all checks, with a test run on each given engine. It creates the data folder, and leaves its marker in a
 /// PostgreSQL database. The exit code is that of the worst finding.
-pub(super) async fn doctor(arguments: ServeArguments, workshop: WorkshopArguments) -> Result<Exit, Failure> {
+pub(super) async fn doctor(arguments: ServeArguments) -> Result<Exit, Failure> {
     let engines = Engines::read(&arguments.engines.engine)?;
-    let data = folders::data(arguments.data)?;
+    let data = folders::data(arguments.data.clone())?;
     let mut findings = vec![
         port(&arguments.listen, arguments.share).await,
         folders::check_writable(&data)
@@ -50,7 +49,7 @@ pub(super) async fn doctor(arguments: ServeArguments, workshop: WorkshopArgument
     findings.extend(shop_brokers::check(&arguments.engines.engine).await);
     findings.extend(scripts(&engines).await);
     let mut library = None;
-    if let Some(folder) = &workshop.exercises {
+    if let Some(folder) = &arguments.exercises {
         match exercises(folder, &engines).await {
             Ok(loaded) => {
                 library = Some(loaded);
@@ -60,8 +59,8 @@ pub(super) async fn doctor(arguments: ServeArguments, workshop: WorkshopArgument
         }
     }
     let mut offered = Lessons::clone(Lessons::built_in());
-    if let Some(folder) = &workshop.lessons {
-        let built_in = workshop.exercises.is_none().then(Library::default);
+    if let Some(folder) = &arguments.lessons {
+        let built_in = arguments.exercises.is_none().then(Library::default);
         match lessons::check(folder, &engines, library.as_ref().or(built_in.as_ref())).await {
             Ok(checked) => {
                 findings.extend(checked.confirmed.into_iter().chain(checked.untested).map(Ok));
@@ -73,7 +72,7 @@ pub(super) async fn doctor(arguments: ServeArguments, workshop: WorkshopArgument
     }
     if let Some(file) = &arguments.playlist {
         let brokers = shop_brokers::cards(&arguments.engines.engine);
-        findings.extend(talk(file, &engines, &workshop, brokers, library.as_ref(), &offered).await);
+        findings.extend(talk(file, &engines, &arguments, brokers, library.as_ref(), &offered).await);
     }
     let mut worst = Exit::Fine;
     for finding in findings {
@@ -147,6 +146,7 @@ pub(super) async fn open(engines: &Engines) -> Result<(Lab, Scratch), Failure> {
         postgres: engines.postgres.clone(),
         nats: engines.nats.clone(),
         zookeeper: engines.zookeeper.clone(),
+        ..Config::default()
     });
     Ok((lab.await?, scratch))
 }
@@ -190,7 +190,7 @@ async fn exercises(folder: &Path, engines: &Engines) -> Result<Library, Failure>
 async fn talk(
     file: &Path,
     engines: &Engines,
-    workshop: &WorkshopArguments,
+    arguments: &ServeArguments,
     brokers: Vec<EngineCard>,
     library: Option<&Library>,
     lessons: &Lessons,
@@ -202,12 +202,12 @@ async fn talk(
     let mut problems = match catalog(engines).await {
         Ok(mut catalog) => {
             catalog.engines.extend(brokers);
-            if super::serve::may_start_postgres(engines, workshop) {
+            if super::serve::may_start_postgres(engines, arguments) {
                 let of_postgres =
                     catalog.engines.iter_mut().filter(|card| card.name == "postgres" || card.port == "log");
                 of_postgres.for_each(|card| card.available = true);
             }
-            catalog.lessons = engine::lessons::cards(lessons, &catalog);
+            catalog.lessons = engine::content::lessons::cards(lessons, &catalog);
             talk.problems_with(&catalog, lessons)
         }
         // The engine checks have reported this.

@@ -3,9 +3,9 @@
 use lab::shop::{KAFKA, RABBITMQ};
 
 use super::exit::Failure;
-#[doc(hidden)]
-pub use crate::compat::names::cli_engines::*;
-use crate::support::engines::{MYSQL_SCHEMES, NATS_SCHEMES, PASSWORD, POSTGRES_SCHEMES, password, servers};
+use crate::support::engines::{
+    Engines, MYSQL_SCHEMES, NATS_SCHEMES, PASSWORD, POSTGRES_SCHEMES, masked, password, servers,
+};
 use crate::support::text::clip;
 
 /// The engines that a flag may name.

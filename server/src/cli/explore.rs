@@ -1,6 +1,6 @@
 //! `interleave explore`: runs a spec in every interleaving and prints the outcomes.
 
-use lab::explore::{ExploredInterleaving, Reduced};
+use lab::search::explore::{ExploredInterleaving, Reduced};
 use lab::spec::Spec;
 
 use super::arguments::ExploreArguments;

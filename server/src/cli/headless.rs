@@ -2,11 +2,11 @@
 
 use std::pin::pin;
 
-use engine::matrix::MatrixError;
+use engine::search::matrix::MatrixError;
 use engine::{Config, Lab};
-use lab::event::Entry;
-use lab::explore::Reduced;
-use lab::matrix::CrashResult;
+use lab::journal::event::Entry;
+use lab::search::explore::Reduced;
+use lab::search::matrix::CrashResult;
 use lab::spec::Spec;
 use tokio_util::sync::CancellationToken;
 
@@ -40,6 +40,7 @@ impl Headless {
             postgres: engines.postgres.clone(),
             nats: engines.nats.clone(),
             zookeeper: engines.zookeeper.clone(),
+            ..Config::default()
         };
         let lab = Lab::open(config).await.map_err(|error| mask_passwords(error.into(), &engines))?;
         let stop = CancellationToken::new();

@@ -1,58 +1,48 @@
 //! Defines the commands, and parses the command line.
 
-use std::path::PathBuf;
-
-use clap::{Args, Parser, Subcommand};
+use clap::{Parser, Subcommand};
 
 use super::arguments::{
     CatalogArguments, CheckArguments, ExploreArguments, IsolationArguments, JudgeArguments, MatrixArguments,
     ProveArguments, ReplayArguments, RunArguments, ServeArguments,
 };
-pub(crate) use super::check::arguments::CHECK_EXITS;
+use super::check::arguments::CHECK_EXITS;
 use super::export::ExportArguments;
 use super::test::arguments::TestArguments;
 
-pub(crate) const ABOUT: &str =
+const ABOUT: &str =
     "Find and explain race conditions and lost messages on real databases. The default command is serve.";
 
 /// The exit codes of `run` and `judge`.
-pub(crate) const EXITS: &str = "\
+const EXITS: &str = "\
 Exit code: 0 as expected, 1 not as expected, 2 invalid spec, journal or command line,
 3 undecided or interrupted, 4 an engine is unreachable, 5 the result cannot be written.
 A violation found before an interruption still counts: 1, or 0 with --expect breaks.";
 
-/// A parsed command line.
-#[derive(Debug)]
-pub struct Invocation(pub(crate) Command);
-
-impl Invocation {
-    /// Parses this process's arguments.
-    ///
-    /// # Errors
-    /// The arguments are wrong, or ask for help.
-    pub fn parse() -> Result<Self, clap::Error> {
-        let CommandLine { command, serve } = CommandLine::try_parse()?;
-        Ok(Self(command.unwrap_or(Command::Serve(serve))))
-    }
-}
-
 /// The command line.
 #[derive(Debug, Parser)]
 #[command(name = "interleave", version, about = ABOUT, args_conflicts_with_subcommands = true)]
-pub(super) struct CommandLine {
+pub struct Cli {
     /// The command.
     #[command(subcommand)]
     command: Option<Command>,
     /// The flags of `serve`, when no command is named.
     #[command(flatten)]
-    serve: ServeFlags,
+    serve: ServeArguments,
+}
+
+impl Cli {
+    /// The command that was named, or else `serve`.
+    pub(super) fn into_command(self) -> Command {
+        self.command.unwrap_or(Command::Serve(self.serve))
+    }
 }
 
 /// The commands.
 #[derive(Debug, Subcommand)]
-pub(crate) enum Command {
+pub(super) enum Command {
     /// Start the web server.
-    Serve(ServeFlags),
+    Serve(ServeArguments),
     /// Run a spec without a server. The exit code reports the verdict.
     #[command(after_help = EXITS)]
     Run(RunArguments),
@@ -79,7 +69,7 @@ pub(crate) enum Command {
     /// Write the lessons, with recordings of their runs, as a site for any static host.
     Export(ExportArguments),
     /// Check the port, the data folder, the engines, the exercises, the lessons and the talk.
-    Doctor(ServeFlags),
+    Doctor(ServeArguments),
     /// Print a completion script for a shell.
     #[command(
         after_help = "Example: interleave completions bash > ~/.local/share/bash-completion/completions/interleave"
@@ -91,35 +81,4 @@ pub(crate) enum Command {
     /// Print the lists that Interleave's own tests use.
     #[command(hide = true)]
     Inventory,
-}
-
-/// All flags of `serve` and `doctor`.
-#[derive(Debug, Args)]
-pub(crate) struct ServeFlags {
-    #[command(flatten)]
-    pub server: ServeArguments,
-    #[command(flatten)]
-    pub workshop: WorkshopArguments,
-}
-
-/// The flags of `serve` and `doctor` beside those of [`ServeArguments`].
-#[derive(Debug, Default, Args)]
-#[command(about = None, long_about = None)]
-pub(crate) struct WorkshopArguments {
-    /// A folder of your own exercises, which are offered beside the built-in ones.
-    #[arg(long, value_name = "DIR", env = "INTERLEAVE_EXERCISES")]
-    pub exercises: Option<PathBuf>,
-    /// A folder of your own lessons. A file with a built-in lesson's name replaces that lesson.
-    #[arg(long, value_name = "DIR", env = "INTERLEAVE_LESSONS")]
-    pub lessons: Option<PathBuf>,
-    /// With --share: start with a new join code and no guests. Otherwise a class of the last 24 hours continues.
-    #[arg(long)]
-    pub new_class: bool,
-    /// With --share, for a container or a remote machine that only you use: print no join code, and one link that logs
-    /// you in and opens the home page.
-    #[arg(long)]
-    pub solo: bool,
-    /// Do not start an installed PostgreSQL when a page needs one. Without --engine postgres=URL there is then only SQLite.
-    #[arg(long)]
-    pub no_temporary_postgres: bool,
 }

@@ -2,7 +2,7 @@
 
 use std::io::IsTerminal;
 
-use engine::script::isolation::{self, Spec};
+use script::isolation::{self, Spec};
 
 use super::arguments::IsolationArguments;
 use super::exit::{Exit, Failure};

@@ -4,7 +4,7 @@ mod split;
 
 use std::path::Path;
 
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
 use serde_json::Value;
 
 use self::split::{OBJECT_BYTES_MAX, Objects};
@@ -80,7 +80,7 @@ fn check_version(header: &[u8]) -> Result<Option<String>, String> {
         Some(found) if found < known => Err(format!("has a spec of version {found}; it must be {known}.")),
         _ => {
             let is_newer = numbers(text("program")) > numbers(env!("CARGO_PKG_VERSION"))
-                || numbers(text("catalog")) > numbers(engine::catalog::VERSION);
+                || numbers(text("catalog")) > numbers(engine::content::catalog::VERSION);
             Ok(is_newer.then_some(newer))
         }
     }

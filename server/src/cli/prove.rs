@@ -13,12 +13,12 @@ use std::path::Path;
 use std::time::Duration;
 
 use futures::{StreamExt, stream};
-use lab::catalog::{Catalog, Guarantee, GuaranteeValue, StrategyCard};
-use lab::event::{Entry, Event};
-use lab::explore;
-use lab::proof::{self, Proof, Proofs};
+use lab::journal::event::{Entry, Event};
+use lab::journal::verdict::{Ruling, Verdict};
+use lab::search::explore;
+use lab::spec::catalog::{Catalog, Guarantee, GuaranteeValue, StrategyCard};
 use lab::spec::{Pace, Spec};
-use lab::verdict::{Ruling, Verdict};
+use lab::teaching::proof::{self, Proof, Proofs};
 
 use super::arguments::ProveArguments;
 use super::exit::{Exit, Failure};

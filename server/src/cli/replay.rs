@@ -1,8 +1,9 @@
 //! `interleave replay`: executes a journal's schedule again and compares the results.
 
-use lab::canon;
-use lab::event::{DeadLettered, Entry, Event, Header, NoAnswer, Outcome};
-use lab::schedule::{Schedule, of_journal};
+use lab::journal::canon;
+use lab::journal::choices::of_journal;
+use lab::journal::event::{DeadLettered, Entry, Event, Header, NoAnswer, Outcome};
+use lab::spec::schedule::Schedule;
 use lab::spec::{Pace, Spec};
 
 use super::arguments::ReplayArguments;

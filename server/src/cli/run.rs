@@ -5,8 +5,8 @@ use std::io::{self, IsTerminal, LineWriter, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use lab::catalog::Catalog;
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
+use lab::spec::catalog::Catalog;
 use lab::spec::{Pace, Spec};
 
 use super::arguments::RunArguments;

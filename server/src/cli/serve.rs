@@ -6,13 +6,12 @@ use std::path::Path;
 use engine::runs::PostgresState;
 use engine::{Config, Lab};
 use futures::future::{FutureExt, ready};
-use lab::catalog::Catalog;
+use lab::spec::catalog::Catalog;
 use tokio_util::sync::CancellationToken;
 
 use super::arguments::ServeArguments;
 use super::exit::{Exit, Failure};
 use super::headless::mask_passwords;
-use super::invocation::WorkshopArguments;
 use super::shop_brokers::Brokers;
 use super::{cargo_run, folders, lessons, listen, say, signals, temporary, warn};
 use crate::class::Class;
@@ -22,20 +21,20 @@ use crate::class::talk::Talk;
 use crate::exercises::Library;
 use crate::http::share::{Share, reached_at};
 use crate::pages::site::Site;
-use crate::serve::Extras;
+use crate::serve::ServerConfig;
 use crate::support::engines::Engines;
 use crate::support::temp_folder;
 
 /// Serves until ctrl-c or SIGTERM.
-pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments) -> Result<Exit, Failure> {
+pub(super) async fn serve(arguments: ServeArguments) -> Result<Exit, Failure> {
     let address = listen::address(&arguments.listen, arguments.share)?;
-    check_share_flags(&arguments, &workshop)?;
+    check_share_flags(&arguments)?;
     let engines = Engines::read(&arguments.engines.engine)?;
     let talk = arguments.playlist.as_deref().map(Talk::read).transpose().map_err(Failure::usage)?;
-    let exercises = workshop.exercises.as_deref().map(Library::with_folder).transpose();
+    let exercises = arguments.exercises.as_deref().map(Library::with_folder).transpose();
     let mut exercises = exercises.map_err(Failure::usage)?.unwrap_or_default();
     exercises.verify(&engines.script_options()).await.map_err(Failure::usage)?;
-    let own_lessons = lessons::load(workshop.lessons.as_deref(), &engines, Some(&exercises)).await?;
+    let own_lessons = lessons::load(arguments.lessons.as_deref(), &engines, Some(&exercises)).await?;
     let site = site(arguments.site.as_deref())?;
     let data = folders::data(arguments.data.clone())?;
     folders::check_writable(&data)?;
@@ -45,24 +44,26 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
     let bound = listener
         .local_addr()
         .map_err(|error| Failure::machine(format!("The listening socket failed: {error}.")))?;
+    let brokers = Brokers::connect(&arguments.engines.engine).await?;
+    let may_start = may_start_postgres(&engines, &arguments);
+    // A PostgreSQL that is needed at once would be among the engines by now.
+    let has_failed = may_start && needs_postgres_at_once(&arguments);
+    let (starter, started) = may_start.then(temporary::on_demand).unzip();
+    let starter = if has_failed { Some(ready(None).boxed()) } else { starter };
     let config = Config {
         data: data.clone(),
         postgres: engines.postgres.clone(),
         nats: engines.nats.clone(),
         zookeeper: engines.zookeeper.clone(),
+        shop_brokers: brokers.connected.clone(),
+        postgres_starter: starter,
+        ..Config::default()
     };
-    let brokers = Brokers::connect(&arguments.engines.engine).await?;
-    let may_start = may_start_postgres(&engines, &workshop);
-    // A PostgreSQL that is needed at once would be among the engines by now.
-    let has_failed = may_start && needs_postgres_at_once(&arguments, &workshop);
-    let (starter, started) = may_start.then(temporary::on_demand).unzip();
-    let starter = if has_failed { Some(ready(None).boxed()) } else { starter };
-    let lab = Lab::open_with_postgres_on_demand(config, brokers.connected.clone(), starter).await;
-    let mut lab = lab.map_err(|error| mask_passwords(error.into(), &engines))?;
+    let mut lab = Lab::open(config).await.map_err(|error| mask_passwords(error.into(), &engines))?;
     if let Some(lessons) = own_lessons {
         lab = lab.with_lessons(lessons);
     }
-    let open_class = || if workshop.new_class { Ok(ClassFile::new(&data)) } else { ClassFile::open(&data) };
+    let open_class = || if arguments.new_class { Ok(ClassFile::new(&data)) } else { ClassFile::open(&data) };
     let class_file = arguments.share.then(open_class).transpose().map_err(Failure::usage)?;
     if has_failed {
         lab.start_postgres().await;
@@ -71,7 +72,7 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
     let stop = CancellationToken::new();
     let signalled = signals::cancel(stop.clone())?;
     // A terminal would turn the address into a second link, which does not log in.
-    let scheme = if workshop.solo { "" } else { "http://" };
+    let scheme = if arguments.solo { "" } else { "http://" };
     say(&format!(
         "Interleave listens on {scheme}{bound}\n{}{}",
         brokers.startup_text(),
@@ -79,9 +80,9 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
     ));
     let share = class_file.as_ref().map(|file| file.share(arguments.hosts));
     if let Some(share) = &share {
-        say(&if workshop.solo { solo_link(share, bound) } else { invitation(share, bound) });
+        say(&if arguments.solo { solo_link(share, bound) } else { invitation(share, bound) });
     }
-    if !workshop.solo && class_file.as_ref().is_some_and(ClassFile::is_continued) {
+    if !arguments.solo && class_file.as_ref().is_some_and(ClassFile::is_continued) {
         say("  The last class continues, with its code and its guests. Add --new-class for a new one.\n");
     }
     if let Some(talk) = &talk {
@@ -98,8 +99,8 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
         open_browser(bound, share.as_ref());
     }
     let class = Class { share, talk };
-    let extras = Extras { engines, exercises, class_file };
-    let served = crate::serve::serve_with(listener, lab, site, class, extras, stop).await;
+    let config = ServerConfig { site, class, class_file, engines, exercises };
+    let served = crate::serve::serve(listener, lab, config, stop).await;
     brokers.remove().await;
     signalled.abort();
     temporary::remove(started.and_then(|mut started| started.try_recv().ok())).await;
@@ -109,28 +110,28 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
 }
 
 /// Refuses the flags that need `--share`, if that is missing.
-fn check_share_flags(arguments: &ServeArguments, workshop: &WorkshopArguments) -> Result<(), Failure> {
+fn check_share_flags(arguments: &ServeArguments) -> Result<(), Failure> {
     let flag = match arguments.hosts.first() {
         _ if arguments.share => return Ok(()),
         Some(host) => format!("--host {host}"),
-        None if workshop.new_class => "--new-class".to_owned(),
-        None if workshop.solo => "--solo".to_owned(),
+        None if arguments.new_class => "--new-class".to_owned(),
+        None if arguments.solo => "--solo".to_owned(),
         None => return Ok(()),
     };
     Err(Failure::usage(format!("{flag} only applies to a shared server: add --share.")))
 }
 
 /// Whether the server provides a temporary PostgreSQL without being asked.
-pub(super) fn may_start_postgres(engines: &Engines, workshop: &WorkshopArguments) -> bool {
-    engines.postgres.is_none() && !workshop.no_temporary_postgres && temporary::is_installed()
+pub(super) fn may_start_postgres(engines: &Engines, arguments: &ServeArguments) -> bool {
+    engines.postgres.is_none() && !arguments.no_temporary_postgres && temporary::is_installed()
 }
 
 /// Whether a temporary PostgreSQL cannot wait for its first use: a teacher should learn of a failure before the
 /// workshop, and a folder of exercises or lessons is tested on it before the server listens.
-pub(super) fn needs_postgres_at_once(arguments: &ServeArguments, workshop: &WorkshopArguments) -> bool {
+pub(super) fn needs_postgres_at_once(arguments: &ServeArguments) -> bool {
     let is_workshop = arguments.playlist.as_deref().is_some_and(Talk::is_workshop);
-    let has_folder = workshop.exercises.is_some() || workshop.lessons.is_some();
-    !workshop.no_temporary_postgres && (is_workshop || has_folder && temporary::is_installed())
+    let has_folder = arguments.exercises.is_some() || arguments.lessons.is_some();
+    !arguments.no_temporary_postgres && (is_workshop || has_folder && temporary::is_installed())
 }
 
 /// Moves the exercises to PostgreSQL if there is one. Returns a sentence that says which database grades.

@@ -4,12 +4,12 @@ mod temporary;
 
 use std::time::Duration;
 
-use engine::broker::shop_brokers::ShopBrokers;
+use engine::backends::broker::shop_brokers::ShopBrokers;
 use engine::shop::{System, Systems};
 use engine::{Config, Lab, Priority};
 use futures::future::join_all;
-use lab::catalog::EngineCard;
 use lab::shop::{KAFKA, OrderRequest, RABBITMQ, SHOP_BROKER_PORT, Settings};
+use lab::spec::catalog::EngineCard;
 use tokio::time::{sleep, timeout};
 
 use self::temporary::Server;
@@ -113,8 +113,8 @@ pub(super) async fn check(flags: &[String]) -> Vec<Result<String, Failure>> {
 
 async fn try_shop(name: &str, brokers: ShopBrokers) -> Result<(), Failure> {
     let scratch = Scratch::new()?;
-    let config = Config { data: scratch.folder().to_owned(), ..Config::default() };
-    let lab = Lab::open_with_brokers(config, brokers).await?;
+    let config = Config { data: scratch.folder().to_owned(), shop_brokers: brokers, ..Config::default() };
+    let lab = Lab::open(config).await?;
     let (systems, mut settings) = (Systems::new(lab.clone()), Settings::default());
     (settings.engine.broker, settings.traffic.orders_per_s) = (name.to_owned(), Some(0));
     let shipped = match systems.start(settings, Priority::InTurn).await {

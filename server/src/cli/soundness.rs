@@ -3,7 +3,7 @@
 use std::collections::{HashMap, HashSet};
 
 use lab::checks::history::request_of;
-use lab::event::{CounterRow, Entry, Event, RowRef, Sale, Text};
+use lab::journal::event::{CounterRow, Entry, Event, RowRef, Sale, Text};
 
 /// Tracks the recorded writes and operations.
 #[derive(Debug, Default)]

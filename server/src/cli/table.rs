@@ -1,10 +1,10 @@
 //! Prints a verdict as a table or as JSON.
 
 use lab::checks::money_conserved;
-use lab::event::{Entry, Event, Header};
-use lab::price::Metrics;
+use lab::journal::event::{Entry, Event, Header};
+use lab::journal::price::Metrics;
+use lab::journal::verdict::{Judgement, Ruling, Verdict};
 use lab::story::{GuaranteeCheck, GuaranteeOutcome, Story};
-use lab::verdict::{Judgement, Ruling, Verdict};
 use serde_json::json;
 
 use super::arguments::VerdictArguments;
@@ -214,7 +214,7 @@ fn ms(us: u64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use lab::event::{Entry, Event};
+    use lab::journal::event::{Entry, Event};
 
     use super::*;
 

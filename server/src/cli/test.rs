@@ -17,9 +17,9 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use arguments::TestArguments;
-use engine::script::{self, Progress, Verdict};
 use init::hosts;
 use outcome::Outcome;
+use script::{Progress, Verdict};
 use serde_json::Value;
 use service::{Options, Setups, TestFile, Tested};
 use tokio_util::sync::CancellationToken;
@@ -133,8 +133,8 @@ fn advise_on_hosts(result: &mut Result<Tested, Failure>, path: &Path, is_guarded
             let advice = hosts::advice(path, &failure.sentence, is_guarded);
             failure.sentence.extend(advice.map(|advice| format!("\n{advice}")));
         }
-        Ok(tested) if tested.report().verdict != Verdict::Holds => {
-            let doubts = tested.checked.doubts.iter().map(|doubt| doubt.message.as_str());
+        Ok(tested) if tested.report.verdict != Verdict::Holds => {
+            let doubts = tested.report.doubts.iter().map(|doubt| doubt.message.as_str());
             let mut outputs = tested.details.output.iter().map(|output| output.text.as_str()).chain(doubts);
             let advice = outputs
                 .find(|text| hosts::has_lookup_error(text))

@@ -2,8 +2,8 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use engine::script::text::one_line;
-use engine::script::{Database, Failure, Format, Script, ScriptError, Step, Table};
+use script::text::one_line;
+use script::{Database, Failure, Format, Script, ScriptError, Step, Table};
 use script_report::exercise::{self, CRASH, State, TitledSql};
 
 use super::file::{Block, Request, StartingState};
@@ -54,19 +54,22 @@ impl Request {
 
 impl StartingState {
     pub fn shown(&self, draws: &Draws) -> State {
-        let mut state = State::default();
-        (state.name, state.rows) = (self.rows.title.clone(), draws.fill(&self.rows.sql));
+        let mut requests = Vec::new();
         for request in &self.requests {
             let inputs: Vec<String> =
                 request.inputs.iter().map(|(name, value)| format!(":{name} = {value}")).collect();
             let inputs = draws.fill(&inputs.join(", "));
-            state
-                .requests
-                .extend(request.sessions().map(|name| exercise::Request::new(name, inputs.clone())));
+            requests.extend(
+                request.sessions().map(|name| exercise::Request { session: name, inputs: inputs.clone() }),
+            );
         }
-        let other = |block: &Block| TitledSql::new(block.title.clone(), draws.fill(&block.sql));
-        state.others = self.others.iter().map(other).collect();
-        state
+        let other = |block: &Block| TitledSql { title: block.title.clone(), sql: draws.fill(&block.sql) };
+        State {
+            name: self.rows.title.clone(),
+            rows: draws.fill(&self.rows.sql),
+            requests,
+            others: self.others.iter().map(other).collect(),
+        }
     }
 
     /// The statement that creates [`REQUEST_TABLE`].

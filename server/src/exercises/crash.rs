@@ -3,8 +3,8 @@
 //! The session `crash` only notes what is committed at some moment, in the table `crash`, and the other sessions go on.
 //! So a run that is shown is cut at that step, and keeps only the invariants that read that table.
 
-use engine::script::{
-    Checked, Ending, Explanation, Failure, Interleaving, Options, Played, Pool, Script, Step, Table,
+use script::{
+    Ending, Explanation, Failure, Interleaving, Options, Played, Pool, Report, Script, Step, Table,
 };
 use script_report::exercise::{CRASH, is_crash};
 
@@ -14,12 +14,11 @@ impl Exercise {
     /// Cuts a counterexample at its crash, if the crash breaks an invariant.
     pub(super) async fn cut_counterexample(
         &self,
-        checked: &mut Checked,
+        report: &mut Report,
         script: &Script,
         pool: &Pool,
         options: &Options,
     ) -> Result<(), Failure> {
-        let report = &mut checked.report;
         let Some(crash) = report.counterexample.iter().position(is_crash) else { return Ok(()) };
         let Some(before) = report.choices.get(..crash) else { return Ok(()) };
         let has_waited = report.counterexample[crash].waits_for.is_some();
@@ -30,7 +29,7 @@ impl Exercise {
         report.broken_invariants.retain(|name| self.is_about_crash(name));
         report.counterexample.truncate(crash + 1);
         report.choices.truncate(crash + 1);
-        self.cut_ending(report.ending.as_mut(), checked.explanation.as_mut(), committed);
+        self.cut_ending(report.ending.as_mut(), report.explanation.as_mut(), committed);
         Ok(())
     }
 

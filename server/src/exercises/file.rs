@@ -1,8 +1,8 @@
 //! Parses an exercise's file.
 
-use engine::script::limits::{RETRIES_MAX, SESSIONS_MAX};
-use engine::script::text::clip;
-use engine::script::{Database, ScriptError};
+use script::limits::{RETRIES_MAX, SESSIONS_MAX};
+use script::text::clip;
+use script::{Database, ScriptError};
 use script_report::exercise::TitledSql;
 
 use super::compose::{Draws, REQUEST_TABLE, SNAPSHOT_PREFIX};
@@ -53,7 +53,7 @@ pub struct Block {
 
 impl Block {
     pub fn titled(&self) -> TitledSql {
-        TitledSql::new(self.title.clone(), self.sql.clone())
+        TitledSql { title: self.title.clone(), sql: self.sql.clone() }
     }
 
     pub fn error(&self, message: impl Into<String>) -> ScriptError {

@@ -2,10 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use engine::script::{
-    self, Cause, Checked, Database, Failure, Journal, Options, Played, Pool, Script, ScriptError,
-    SearchOptions, Step, Verdict,
-};
+use script::{Cause, Database, Failure, Options, Played, Pool, Report, Script, ScriptError, Step, Verdict};
 use script_report::exercise::{Grade, is_crash};
 
 use super::compose::{Composed, Draws};
@@ -24,7 +21,7 @@ impl Exercise {
     ///
     /// # Errors
     /// The handler's SQL does not run, the database cannot be used, or the work was cancelled before any result.
-    pub async fn grade(&self, handler: &Handler, options: &Options) -> Result<Grade<Journal>, Failure> {
+    pub async fn grade(&self, handler: &Handler, options: &Options) -> Result<Grade, Failure> {
         let pool = Pool::default();
         let result = self.grade_in(&pool, handler, options).await;
         pool.close().await;
@@ -37,9 +34,9 @@ impl Exercise {
         pool: &Pool,
         handler: &Handler,
         options: &Options,
-    ) -> Result<Grade<Journal>, Failure> {
+    ) -> Result<Grade, Failure> {
         if let Some(why) = &handler.needs_postgres {
-            let mut grade = Grade::unsolved(Checked::from(unchecked()), self.about.state.clone());
+            let mut grade = Grade::unsolved(unchecked(), self.about.state.clone());
             withhold(&mut grade, why.clone());
             grade.needs_postgres = true;
             return Ok(grade);
@@ -63,46 +60,44 @@ impl Exercise {
         handler: &Handler,
         rules: Rules,
         options: &Options,
-    ) -> Result<Grade<Journal>, Failure> {
+    ) -> Result<Grade, Failure> {
         let (started, draws) = (Instant::now(), self.draw(&handler.canonical));
-        let (mut worst, mut interleavings) = (None::<Grade<Journal>>, 0);
+        let (mut worst, mut interleavings) = (None::<Grade>, 0);
         let (mut checked_states, mut preemptions_covered) = (0, None);
         let max_runs = self.preemptions.map_or(options.max_runs, |_| options.max_runs.min(BOUNDED_RUNS_MAX));
         for state in &self.states {
             let time_limit = options.time_limit.map(|limit| limit.saturating_sub(started.elapsed()));
-            let is_undecided =
-                worst.as_ref().is_some_and(|grade| grade.report.report.verdict != Verdict::Holds);
-            let options =
-                Options { time_limit, max_runs, statement_timeout: STATEMENT_TIME_MAX, ..options.clone() };
+            let is_undecided = worst.as_ref().is_some_and(|grade| grade.report.verdict != Verdict::Holds);
+            let options = Options { time_limit, max_runs, ..self.search_options(options) };
             let composed = self.compose(state, handler, rules, &draws);
-            let mut checked = check(&composed, &options, self.search_options(), pool).await?;
-            let covered = self.accept_within_bound(&mut checked);
+            let mut report = check(&composed, &options, pool).await?;
+            let covered = self.accept_within_bound(&mut report);
             preemptions_covered = preemptions_covered.into_iter().chain(covered).min();
-            if checked.report.counterexample.iter().any(is_crash) {
-                self.cut_counterexample(&mut checked, &composed.parse()?, pool, &options).await?;
+            if report.counterexample.iter().any(is_crash) {
+                self.cut_counterexample(&mut report, &composed.parse()?, pool, &options).await?;
             }
-            if let Some(explanation) = checked.explanation.as_mut().filter(|it| it.cause.is_none())
-                && let Some(experiment) = redelivery::experiment(state, &checked.report)
+            if let Some(experiment) = redelivery::experiment(state, &report)
+                && let Some(explanation) = report.explanation.as_mut().filter(|it| it.cause.is_none())
             {
                 let once = self.compose(&experiment.state, handler, rules, &draws);
                 // After a failed experiment the verdict stands without a cause.
-                let again = check(&once, &options, self.search_options(), pool).await;
-                if again.is_ok_and(|again| again.report.verdict == Verdict::Holds) {
+                let again = check(&once, &options, pool).await;
+                if again.is_ok_and(|again| again.verdict == Verdict::Holds) {
                     explanation.cause = Some(experiment.cause);
                 }
             }
-            if let Some(ending) = &mut checked.report.ending {
+            if let Some(ending) = &mut report.ending {
                 self.hide_grading_tables(&mut ending.tables);
             }
-            let verdict = checked.report.verdict;
+            let verdict = report.verdict;
             // After a doubt, a later state may still show a counterexample. A budget that is used up ends the attempt.
             let is_spent =
-                verdict == Verdict::Undecided && checked.unfinished.is_some() && checked.doubts.is_empty();
-            interleavings += checked.report.runs;
+                verdict == Verdict::Undecided && report.unfinished.is_some() && report.doubts.is_empty();
+            interleavings += report.runs;
             checked_states += 1;
             if worst.is_none() || verdict == Verdict::Broken || verdict == Verdict::Undecided && !is_undecided
             {
-                worst = Some(Grade::unsolved(checked, state.shown(&draws)));
+                worst = Some(Grade::unsolved(report, state.shown(&draws)));
             }
             if verdict == Verdict::Broken || is_spent {
                 break;
@@ -110,29 +105,34 @@ impl Exercise {
         }
         let mut grade = worst.ok_or(Failure::Cancelled)?;
         grade.interleavings = interleavings;
-        grade.solved = checked_states == self.states.len() && grade.report.report.verdict == Verdict::Holds;
+        grade.solved = checked_states == self.states.len() && grade.report.verdict == Verdict::Holds;
         (grade.runs_max, grade.preemptions_covered) =
             (max_runs, preemptions_covered.filter(|_| grade.solved));
         Ok(grade)
     }
 
-    fn search_options(&self) -> SearchOptions {
-        let mut options = SearchOptions::default();
-        (options.fail_on_error, options.fail_on_deadlock) = (true, self.forbids_deadlocks);
-        (options.preemptions, options.slow_time) = (self.preemptions, Some(SLOW_TIME_MAX));
-        // A grade must not depend on chance or on timing. The requests run one handler, so each of them closes a deadlock
-        // in some interleaving, and is its victim there.
-        (options.stress_hidden_steps, options.try_each_victim) = (false, self.preemptions.is_none());
-        // A right guard, such as `status = 'pending'`, matches no row in a state whose order is already cancelled.
-        options.allow_unmatched_updates = true;
-        options
+    fn search_options(&self, options: &Options) -> Options {
+        Options {
+            statement_timeout: STATEMENT_TIME_MAX,
+            fail_on_error: true,
+            fail_on_deadlock: self.forbids_deadlocks,
+            preemptions: self.preemptions,
+            slow_time: Some(SLOW_TIME_MAX),
+            // A grade must not depend on chance or on timing. The requests run one handler, so each of them closes a
+            // deadlock in some interleaving, and is its victim there.
+            stress_hidden_steps: false,
+            try_each_victim: self.preemptions.is_none(),
+            // A right guard, such as `status = 'pending'`, matches no row in a state whose order is already cancelled.
+            allow_unmatched_updates: true,
+            ..options.clone()
+        }
     }
 
     /// Lets a search hold that has found nothing within the exercise's bound, and returns the preemptions that it covers.
-    fn accept_within_bound(&self, checked: &mut Checked) -> Option<usize> {
-        let covered = checked.unfinished.as_ref()?.preemptions_covered?;
-        (covered >= self.preemptions? && checked.report.verdict == Verdict::Undecided).then(|| {
-            checked.report.verdict = Verdict::Holds;
+    fn accept_within_bound(&self, report: &mut Report) -> Option<usize> {
+        let covered = report.unfinished.as_ref()?.preemptions_covered?;
+        (covered >= self.preemptions? && report.verdict == Verdict::Undecided).then(|| {
+            report.verdict = Verdict::Holds;
             covered
         })
     }
@@ -185,7 +185,7 @@ impl Exercise {
     }
 
     async fn verify_in(&self, pool: &Pool, options: &Options) -> Result<(), Failure> {
-        let check = async |block: &Block| -> Result<Option<Grade<Journal>>, Failure> {
+        let check = async |block: &Block| -> Result<Option<Grade>, Failure> {
             let handler = self.own_handler(block)?;
             if handler.needs_postgres.is_some() {
                 return Ok(None);
@@ -195,7 +195,7 @@ impl Exercise {
         for answer in &self.answers {
             let Some(grade) = check(answer).await? else { continue };
             if !grade.solved {
-                let (state, report) = (grade.state.name, grade.report.report);
+                let (state, report) = (grade.state.name, grade.report);
                 let why = match report.broken_invariants.first() {
                     Some(invariant) => format!("it breaks {invariant:?}"),
                     None => format!(
@@ -209,11 +209,11 @@ impl Exercise {
         let needs_postgres =
             || self.starter.error("this handler needs PostgreSQL; add -- @database postgres");
         let starter = check(&self.starter).await?.ok_or_else(needs_postgres)?;
-        if starter.report.report.verdict != Verdict::Broken || starter.state != self.about.state {
+        if starter.report.verdict != Verdict::Broken || starter.state != self.about.state {
             return Err(self.starter.error("no interleaving of the first state breaks this handler").into());
         }
         for wrong in &self.wrong {
-            if check(wrong).await?.is_some_and(|grade| grade.report.report.verdict != Verdict::Broken) {
+            if check(wrong).await?.is_some_and(|grade| grade.report.verdict != Verdict::Broken) {
                 return Err(wrong
                     .error("this wrong fix breaks no invariant; add a state or an invariant")
                     .into());
@@ -225,8 +225,8 @@ impl Exercise {
 
 /// Withdraws a verdict of SQLite that PostgreSQL might not share. A counterexample stands unless SQLITE_BUSY has a part
 /// in it, because PostgreSQL can run the same steps.
-fn apply_postgres_rules(grade: &mut Grade<Journal>, handler: &Handler) {
-    let was_busy = grade.report.report.counterexample.iter().any(is_busy);
+fn apply_postgres_rules(grade: &mut Grade, handler: &Handler) {
+    let was_busy = grade.report.counterexample.iter().any(is_busy);
     grade.has_late_begin = !handler.reliance.late_begins.is_empty();
     if let Some(doubt) = handler.reliance.doubt.as_ref().filter(|_| grade.solved || was_busy) {
         let message = format!("SQLite has a single writer, and your fix may rely on that: {}", doubt.message);
@@ -237,22 +237,22 @@ fn apply_postgres_rules(grade: &mut Grade<Journal>, handler: &Handler) {
 }
 
 /// Makes a grade undecided, for this reason.
-fn withhold(grade: &mut Grade<Journal>, why: ScriptError) {
-    let ran = &grade.report.report;
-    grade.report = Checked::from(script::Report {
+fn withhold(grade: &mut Grade, why: ScriptError) {
+    let ran = &grade.report;
+    grade.report = Report {
         incomplete_reason: Some(why.message.clone()),
         runs: ran.runs,
         server: ran.server.clone(),
         sessions: ran.sessions.clone(),
+        doubts: vec![why],
         ..unchecked()
-    });
-    grade.report.doubts.push(why);
+    };
     grade.solved = false;
 }
 
 /// The report of a check on SQLite that has not run.
-fn unchecked() -> script::Report {
-    script::Report {
+fn unchecked() -> Report {
+    Report {
         verdict: Verdict::Undecided,
         complete: false,
         incomplete_reason: None,
@@ -270,7 +270,11 @@ fn unchecked() -> script::Report {
         ignored_columns: Vec::new(),
         notes: Vec::new(),
         final_states: Vec::new(),
-        journal: None,
+        explanation: None,
+        error_example: None,
+        doubts: Vec::new(),
+        unfinished: None,
+        assumptions: Vec::new(),
     }
 }
 
@@ -279,48 +283,43 @@ fn is_busy(step: &Step) -> bool {
 }
 
 /// Checks one state. The report and an error have the handler's lines.
-async fn check(
-    composed: &Composed,
-    options: &Options,
-    search_options: SearchOptions,
-    pool: &Pool,
-) -> Result<Checked, Failure> {
+async fn check(composed: &Composed, options: &Options, pool: &Pool) -> Result<Report, Failure> {
     let script = composed.parse()?;
-    let checked = match pool.check(&script, options, search_options).await {
+    let report = match pool.check(&script, options).await {
         Err(Failure::Script(error)) if composed.is_in_invariant(&error) => {
             let without_invariants = composed.parse_without_invariants()?;
             first_interleaving(&script, &without_invariants, options, pool, error).await
         }
-        result => result,
+        result => result.map(|found| found.report),
     };
-    let mut checked = checked.map_err(|failure| composed.locate_failure(failure))?;
-    composed.relocate_steps(&mut checked.report.counterexample);
-    if let Some(explanation) = &mut checked.explanation {
+    let mut report = report.map_err(|failure| composed.locate_failure(failure))?;
+    composed.relocate_steps(&mut report.counterexample);
+    let busy_cause = busy_cause(&report);
+    if let Some(explanation) = &mut report.explanation {
         // A session that only watches for a half-done write is not its cause.
-        let is_fixed =
-            |index: &usize| checked.report.counterexample.get(*index).is_none_or(|step| step.line == 0);
+        let is_fixed = |index: &usize| report.counterexample.get(*index).is_none_or(|step| step.line == 0);
         explanation.cause.take_if(|cause| cause.steps.iter().any(is_fixed));
-        explanation.cause = busy_cause(&checked.report).or(explanation.cause.take());
+        explanation.cause = busy_cause.or(explanation.cause.take());
     }
-    if let Some(example) = &mut checked.error_example {
+    if let Some(example) = &mut report.error_example {
         example.line = composed.handler_line(example.line);
         composed.relocate_steps(&mut example.steps);
     }
-    for doubt in &mut checked.doubts {
+    for doubt in &mut report.doubts {
         doubt.line = composed.handler_line(doubt.line);
         // A handler cannot have directives.
         doubt.message = script::without_assumption(&doubt.message).to_owned();
     }
     // These sentences cite lines of the composed script.
-    checked.report.notes.clear();
-    if let (None, Some(doubt)) = (&checked.unfinished, checked.doubts.first()) {
-        checked.report.incomplete_reason = Some(doubt.message.clone());
+    report.notes.clear();
+    if let (None, Some(doubt)) = (&report.unfinished, report.doubts.first()) {
+        report.incomplete_reason = Some(doubt.message.clone());
     }
-    Ok(checked)
+    Ok(report)
 }
 
 /// The cause if a session has ended on SQLITE_BUSY. Its stale read is then not what went wrong.
-fn busy_cause(report: &script::Report) -> Option<Cause> {
+fn busy_cause(report: &Report) -> Option<Cause> {
     let steps = &report.counterexample;
     let last_of = |session: &String| steps.iter().rposition(|step| step.session == *session && step.line > 0);
     let index = report.sessions.iter().filter_map(last_of).find(|index| is_busy(&steps[*index]))?;
@@ -339,17 +338,14 @@ async fn first_interleaving(
     options: &Options,
     pool: &Pool,
     error: ScriptError,
-) -> Result<Checked, Failure> {
-    let mut first_only = SearchOptions::default();
-    (first_only.fail_on_error, first_only.stress_hidden_steps) = (true, false);
-    let found =
-        pool.check(without_invariants, &Options { max_runs: 1, ..options.clone() }, first_only).await?;
-    let choices = found.report.journal.as_ref().ok_or(Failure::Cancelled)?.choices.clone();
+) -> Result<Report, Failure> {
+    let found = pool.check(without_invariants, &Options { max_runs: 1, ..options.clone() }).await?;
+    let choices = found.journal.ok_or(Failure::Cancelled)?.choices;
     let played = pool.play(script, options, &choices).await?;
     if played.verdict != Some(Verdict::Broken) {
         return Err(error.into());
     }
-    let mut checked = Checked::from(script::Report {
+    Ok(Report {
         verdict: Verdict::Broken,
         complete: false,
         incomplete_reason: Some("the search stopped after it found a counterexample".into()),
@@ -358,9 +354,11 @@ async fn first_interleaving(
         counterexample: played.interleaving.steps,
         choices,
         ending: played.interleaving.ending,
-        journal: None,
+        explanation: played.explanation,
+        error_example: None,
+        doubts: Vec::new(),
+        unfinished: None,
+        assumptions: Vec::new(),
         ..found.report
-    });
-    checked.explanation = played.explanation;
-    Ok(checked)
+    })
 }

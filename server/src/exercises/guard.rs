@@ -10,8 +10,8 @@ mod tokens;
 
 use std::ops::Range;
 
-use engine::script::text::clip;
-use engine::script::{Database, ScriptError};
+use script::text::clip;
+use script::{Database, ScriptError};
 
 use self::single_writer::Reliance;
 use self::tokens::{Kind, Token};

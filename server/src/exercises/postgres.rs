@@ -1,6 +1,6 @@
 //! Moves the exercises that run on either database to PostgreSQL.
 
-use engine::script::{self, Database, Failure, Options};
+use script::{Database, Failure, Options};
 
 use super::{Exercise, Library, Rules, located};
 

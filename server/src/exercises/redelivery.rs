@@ -2,7 +2,7 @@
 //!
 //! The repeat is established as the cause by an experiment: the same starting state holds without it.
 
-use engine::script::{Cause, Report};
+use script::{Cause, Report};
 use script_report::exercise::is_crash;
 
 use super::file::{Block, StartingState};

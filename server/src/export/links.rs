@@ -98,9 +98,11 @@ mod tests {
 
     #[test]
     fn links_lead_to_a_file_or_to_the_install_page() {
-        let mut site = StaticSite::default();
-        (site.base, site.pages) =
-            ("/lab".into(), ["/", "/glossary", "/dashboard", "/dashboard/gap"].map(String::from).into());
+        let site = StaticSite {
+            base: "/lab".into(),
+            pages: ["/", "/glossary", "/dashboard", "/dashboard/gap"].map(String::from).into(),
+            ..StaticSite::default()
+        };
         let links = Links::new(&site, ["/favicon.svg".to_owned()].into());
         for (address, target) in [
             ("/", "/lab/"),

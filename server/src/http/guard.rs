@@ -11,8 +11,6 @@ use axum::http::{HeaderMap, Method, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 
-#[doc(hidden)]
-pub use crate::compat::names::http_guard::*;
 use crate::http::cookies;
 use crate::http::problem::ApiError;
 use crate::http::share::Share;

@@ -6,8 +6,8 @@ mod system;
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use engine::{MoveRefusal, StartError};
+use lab::journal::wire::Problem;
 use lab::spec::{FieldError, FieldErrors};
-use lab::wire::Problem;
 use serde::Serialize;
 
 pub use self::script::ScriptProblem;

@@ -209,9 +209,6 @@ pub(crate) fn constant_time_eq(left: &[u8], right: &[u8]) -> bool {
     left.len() == right.len() && left.iter().zip(right).fold(0, |differs, (a, b)| differs | (a ^ b)) == 0
 }
 
-#[doc(hidden)]
-pub use crate::compat::names::http_share::*;
-
 #[cfg(test)]
 mod tests {
     use axum::http::HeaderValue;

@@ -10,8 +10,8 @@ use app::pages::recording::Recording;
 use axum::Json;
 use axum::extract::{Path, State};
 use engine::Lab;
-use lab::catalog::{Catalog, GuaranteeValue};
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
+use lab::spec::catalog::{Catalog, GuaranteeValue};
 use lab::spec::{Pace, Spec};
 use lab::story::{GuaranteeOutcome, explain};
 use lab::teaching::lesson_file::{Lessons, Question};
@@ -60,7 +60,7 @@ pub(super) async fn idea_run(
 
 async fn record(lab: Lab, idea: &'static Idea, question: &'static Question) -> Result<Arc<IdeaRun>, String> {
     let catalog = lab.catalog();
-    let spec = Spec { pace: Pace::Instant, ..engine::lessons::spec(&question.run, &catalog)? };
+    let spec = Spec { pace: Pace::Instant, ..engine::content::lessons::spec(&question.run, &catalog)? };
     let recording = if catalog.missing_engine(&spec).is_some() {
         Recording::without_run(question.right())
     } else {

@@ -11,7 +11,7 @@ use axum::extract::{Path, State};
 use engine::Lab;
 use engine::shop::{SystemError, record_side};
 use futures::future::join_all;
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
 use lab::shop::scenes::{SceneSpec, SideSpec};
 use lab::spec::{Pace, Spec};
 use lab::teaching::lesson_file::LessonFile;
@@ -90,7 +90,8 @@ async fn record(lab: &Lab, lesson: &LessonFile) -> Result<Recording, SystemError
     }
     let mut journals = Vec::new();
     for (side, written) in sides.iter().zip(&lesson.sides) {
-        let spec = engine::lessons::spec(&written.run, &lab.catalog()).map_err(SystemError::Unavailable)?;
+        let spec =
+            engine::content::lessons::spec(&written.run, &lab.catalog()).map_err(SystemError::Unavailable)?;
         let entries = lab.run_headless(Spec { pace: Pace::Instant, ..spec }, |_| ()).await?;
         check_ending(side, is_broken(&entries))?;
         journals.push(entries);

@@ -6,10 +6,10 @@ use app::parts::story::render::html;
 use app::state::address::{listed, value};
 use app::state::draft::{CHALLENGE_KEY, RUN_KEY};
 use engine::{Error, Lab};
-use lab::challenge::Goal;
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
+use lab::journal::wire::{RunState, RunSummary};
 use lab::spec::Spec;
-use lab::wire::{RunState, RunSummary};
+use lab::teaching::challenge::Goal;
 
 use super::excerpt::{Course, add_challenge_lessons, add_hidden_failures, excerpt};
 use crate::state::AppState;

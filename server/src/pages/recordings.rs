@@ -12,7 +12,7 @@ use axum::Json;
 use axum::extract::{Path, State};
 use engine::Lab;
 use futures::future::{BoxFuture, FutureExt, Shared};
-use lab::event::Entry;
+use lab::journal::event::Entry;
 use lab::spec::{Pace, Spec};
 use lab::teaching::lesson_file::Question;
 
@@ -89,7 +89,7 @@ impl Recorder {
         let (key, lab, question) = (full_id(lesson, question), lab.clone(), question.clone());
         self.once(key, async move {
             let (catalog, right) = (lab.catalog(), question.right());
-            let spec = engine::lessons::spec(&question.run, &catalog)?;
+            let spec = engine::content::lessons::spec(&question.run, &catalog)?;
             if catalog.missing_engine(&spec).is_some() {
                 return Ok(Arc::new(Recording::without_run(right)));
             }

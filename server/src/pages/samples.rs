@@ -5,12 +5,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use engine::Lab;
-use lab::catalog::Catalog;
-use lab::challenge::Challenge;
-use lab::event::Entry;
-use lab::schedule::Schedule;
+use lab::journal::event::Entry;
 use lab::shop::TourRecording;
+use lab::spec::catalog::Catalog;
+use lab::spec::schedule::Schedule;
 use lab::spec::{Pace, Spec};
+use lab::teaching::challenge::Challenge;
 use tokio::sync::OnceCell;
 
 use super::incidents::IncidentRuns;

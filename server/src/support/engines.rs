@@ -1,7 +1,5 @@
 //! Holds the addresses of external engines, and masks the passwords in their URLs.
 
-use engine::script;
-
 /// The schemes of a PostgreSQL URL.
 pub(crate) const POSTGRES_SCHEMES: [&str; 2] = ["postgres://", "postgresql://"];
 /// The schemes of a MySQL or MariaDB URL.

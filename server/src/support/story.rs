@@ -2,11 +2,11 @@
 
 use engine::{Error, Lab};
 use lab::checks::Judge;
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
+use lab::journal::verdict::Verdict;
+use lab::journal::wire::{RunState, RunSummary};
+use lab::search::without;
 use lab::story::{Explainer, SUGGESTIONS_MAX, Story};
-use lab::verdict::Verdict;
-use lab::wire::{RunState, RunSummary};
-use lab::without;
 
 /// The number of entries that are read from the journal at once.
 const PAGE: usize = 1_000;

@@ -5,8 +5,8 @@
 use std::collections::HashSet;
 use std::fmt;
 
-use lab::catalog::Catalog;
-use lab::hand::ManualMove;
+use lab::journal::hand::ManualMove;
+use lab::spec::catalog::Catalog;
 use lab::spec::{FieldError, FieldErrors, Spec};
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 

@@ -9,7 +9,6 @@ use crate::SharedServer;
 const SHELL: &str = r#"while read -r line; do eval "$line"; done"#;
 
 /// A server that lives until this value is dropped or the test process ends.
-#[non_exhaustive]
 pub struct OwnServer {
     /// The server's address, in the form that `--engine` takes.
     pub url: String,

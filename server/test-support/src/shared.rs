@@ -23,7 +23,6 @@ static ALL: [&SharedServer; 6] = [&POSTGRES, &MYSQL, &NATS, &ZOOKEEPER, &KAFKA, 
 ///
 /// If variables such as `INTERLEAVE_TEST_POSTGRES` name servers, the tests get only those. Otherwise a run with
 /// `--ignored` or `--include-ignored` starts each server on its first use.
-#[non_exhaustive]
 pub struct SharedServer {
     engine: &'static str,
     pub(crate) script: &'static str,

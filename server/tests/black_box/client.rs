@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use engine::{Config, Lab};
 use futures::{SinkExt, StreamExt};
-use lab::event::Entry;
-use lab::wire::{CloseReason, Frame, Problem, RunSummary};
+use lab::journal::event::Entry;
+use lab::journal::wire::{CloseReason, Frame, Problem, RunSummary};
+use server::ServerConfig;
 use server::class::Class;
 use server::http::share::Share;
 use server::pages::site::Site;
@@ -85,11 +86,11 @@ impl Server {
 
     async fn open(site: Site, class: Class, postgres: Option<String>) -> Self {
         let data = Folder::new();
-        let lab =
-            Lab::open(Config { data: data.0.clone(), postgres, nats: None, zookeeper: None }).await.unwrap();
+        let lab = Lab::open(Config { data: data.0.clone(), postgres, ..Config::default() }).await.unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let (address, stop) = (listener.local_addr().unwrap(), CancellationToken::new());
-        let served = tokio::spawn(server::serve(listener, lab, site, class, stop.clone()));
+        let config = ServerConfig { site, class, ..ServerConfig::default() };
+        let served = tokio::spawn(server::serve(listener, lab, config, stop.clone()));
         Self { address, stop, served, _data: data }
     }
 

@@ -4,12 +4,11 @@
 
 use std::path::{Path, PathBuf};
 
-use engine::script::Options;
 use engine::{Config, Lab};
+use script::Options;
 use serde_json::{Value, json};
-use server::class::Class;
+use server::ServerConfig;
 use server::exercises::Library;
-use server::pages::site::Site;
 use tokio::net::TcpListener;
 
 use super::client::{Folder, Server};
@@ -99,7 +98,7 @@ pub async fn server_on_released_data(release: Release) -> (Server, Folder) {
     let lab = Lab::open(Config { data: data.0.clone(), ..Config::default() }).await.unwrap();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let mut client = Server::at(listener.local_addr().unwrap());
-    let served = server::serve(listener, lab, Site::none(), Class::default(), client.stop.clone());
+    let served = server::serve(listener, lab, ServerConfig::default(), client.stop.clone());
     client.served = tokio::spawn(served);
     (client, data)
 }

@@ -1,6 +1,6 @@
 //! Tests the search of all interleavings over HTTP.
 
-use lab::explore::Explored;
+use lab::search::explore::Explored;
 use serde_json::{Value, json};
 
 use super::client::{Server, TestResponse};
@@ -49,6 +49,6 @@ async fn reduced_search_counts_every_interleaving() {
     let spec = json!({ "strategy": "unprotected", "workload": { "buyers": 4, "quantity": 4 } }).to_string();
     let headers = [("Content-Type", "application/json")];
     let answer = server.send("POST /api/v1/explore?reduce=true", &headers, spec.as_bytes()).await;
-    let reduced: lab::explore::Reduced = answer.json();
+    let reduced: lab::search::explore::Reduced = answer.json();
     assert_eq!((reduced.is_all, reduced.runs, reduced.total()), (true, 24, 2_520));
 }

@@ -37,10 +37,8 @@ fn built_in_files_pass_a_teachers_checks() {
 
 #[test]
 fn released_questions_keep_their_numbers() {
-    let releases = [
-        include_str!("../stored/bfc03a96/questions.tsv"),
-        include_str!("../stored/92b10db9/questions.tsv"),
-    ];
+    let releases =
+        [include_str!("../stored/bfc03a96/questions.tsv"), include_str!("../stored/92b10db9/questions.tsv")];
     for line in releases.into_iter().flat_map(str::lines) {
         let (name, ids) = line.split_once('\t').unwrap();
         let lesson = Lessons::built_in().get(name).unwrap();
@@ -148,8 +146,7 @@ fn files_and_questions_have_limits() {
 fn links() -> BTreeSet<(&'static str, &'static str)> {
     let mut links = BTreeSet::from_iter(SceneSpec::all().map(|scene| (scene.lesson, scene.lesson_anchor())));
     for stock in Stock::ALL {
-        let mut all = Protections::ON;
-        all.stock = *stock;
+        let all = Protections { stock: *stock, ..Protections::ON };
         for trigger in Trigger::ALL.iter().map(|trigger| trigger.description()) {
             links.extend((trigger.lesson)(all).map(|lesson| (lesson, trigger.lesson_anchor)));
         }

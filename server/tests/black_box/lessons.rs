@@ -3,23 +3,30 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use app::pages::lesson::plan::{COMPARISON, Plan, RECORDINGS};
+use app::pages::lesson::plan::{COMPARISON, RECORDINGS};
 use futures::future::join_all;
-use lab::catalog::Catalog;
 use lab::shop::comparison::{Comparison, STOCKS, WORKLOADS};
+use lab::shop::scenes::SceneSpec;
+use lab::spec::catalog::Catalog;
+use lab::teaching::lesson_file::Lessons;
 
 use super::client::Server;
+
+fn main_questions(lesson: &str) -> Vec<usize> {
+    Lessons::built_in().get(lesson).expect(lesson).main_numbers()
+}
 
 #[tokio::test]
 async fn every_lesson_has_up_to_three_main_questions() {
     let catalog: Catalog = Server::start().await.get("/api/v1/catalog").await.json();
     for lesson in &catalog.lessons {
-        let plan = Plan::of(&lesson.name).expect(&lesson.name);
+        let main = main_questions(&lesson.name);
         let known: BTreeSet<_> =
-            plan.questions.iter().filter(|number| (1..=lesson.parts.len()).contains(number)).collect();
-        assert!((1..=3).contains(&known.len()) && known.len() == plan.questions.len(), "{}", lesson.name);
-        let runs = plan.sides.iter().filter(|side| side.triggers.is_empty()).count();
-        assert_eq!(engine::lessons::opening_runs(&lesson.name).len(), runs, "{}", lesson.name);
+            main.iter().filter(|number| (1..=lesson.parts.len()).contains(number)).collect();
+        assert!((1..=3).contains(&known.len()) && known.len() == main.len(), "{}", lesson.name);
+        let sides = &SceneSpec::of_lesson(&lesson.name).expect(&lesson.name).sides[..2];
+        let runs = sides.iter().filter(|side| side.presses.is_empty()).count();
+        assert_eq!(engine::content::lessons::opening_runs(&lesson.name).len(), runs, "{}", lesson.name);
     }
 }
 
@@ -45,7 +52,7 @@ async fn every_lesson_has_its_picture_in_the_document() {
         assert_eq!(recording.status, 200, "{}: {}", lesson.name, recording.body);
         let page = server.get(&format!("/lessons/{}", lesson.name)).await.body;
         let place = |testid: &str| page.find(&format!("data-testid=\"{testid}\"")).expect(testid);
-        let main = Plan::of(&lesson.name).unwrap().questions;
+        let main = main_questions(&lesson.name);
         let scene = &page[place("scene-trigger")..place(&format!("scene-{}", main[0]))];
         assert!(scene.contains("shop-picture") || scene.contains("run-picture"), "{}", lesson.name);
         for number in 1..=lesson.parts.len() {

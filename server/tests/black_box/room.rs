@@ -1,8 +1,8 @@
 //! Tests the room: who has joined, what the teacher asks of the guests, and what each side may see.
 
 use futures::StreamExt;
-use lab::catalog::Catalog;
-use lab::query::workbench_address;
+use lab::spec::catalog::Catalog;
+use lab::spec::query::workbench_address;
 use lab::spec::{Pace, Spec};
 use serde_json::{Value, json};
 use server::class::Class;

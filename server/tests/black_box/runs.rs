@@ -2,8 +2,8 @@
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use lab::event::Event;
-use lab::wire::{RunState, RunSummary};
+use lab::journal::event::Event;
+use lab::journal::wire::{RunState, RunSummary};
 use serde_json::Value;
 use server::support::limits::WAITING_MAX;
 

@@ -1,6 +1,6 @@
 //! Tests that an attempt cannot pass without doing the work.
 
-use engine::script::{Database, Verdict};
+use script::{Database, Verdict};
 use server::exercises::Library;
 
 use crate::grade;
@@ -90,7 +90,7 @@ async fn writing_the_expected_rows_fails() {
     let library = Library::default();
     for (name, sql) in SHORTCUTS {
         let grade = grade(&library, name, sql).await.unwrap();
-        assert_eq!((grade.solved, grade.report.report.verdict), (false, Verdict::Broken), "{name}: {sql}");
+        assert_eq!((grade.solved, grade.report.verdict), (false, Verdict::Broken), "{name}: {sql}");
     }
 }
 

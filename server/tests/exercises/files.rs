@@ -1,6 +1,6 @@
 //! Tests a teacher's own exercises: encodings, errors with their lines, and the flag that loads them.
 
-use engine::script::Database;
+use script::Database;
 use server::exercises::Library;
 
 use crate::client::Folder;

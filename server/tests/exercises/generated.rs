@@ -4,7 +4,7 @@
 
 use std::time::{Duration, Instant};
 
-use engine::script::{self, Failure, Options, Script};
+use script::{Failure, Options, Script};
 use server::exercises::Library;
 
 const CASES_DEFAULT: u64 = 30;

@@ -1,6 +1,6 @@
 //! Grades each built-in exercise with its starter, its right fixes and its wrong ones.
 
-use engine::script::{Checked, Database, Options, Verdict};
+use script::{Database, Options, Report, Verdict};
 use script_report::exercise::is_crash;
 use server::exercises::Library;
 use test_support::is_full_tier;
@@ -37,17 +37,17 @@ async fn answers_pass_and_the_wrapped_starter_fails(library: &Library, name: &st
     for (title, sql) in &answers {
         let grade = grade(library, name, sql).await.unwrap();
         if about.database == Database::Sqlite && title.ends_with(POSTGRES_ONLY) {
-            assert!(grade.needs_postgres && grade.report.report.verdict == Verdict::Undecided, "{title}");
+            assert!(grade.needs_postgres && grade.report.verdict == Verdict::Undecided, "{title}");
             continue;
         }
         assert!(grade.solved && !grade.may_need_sqlite, "{title}: {grade:#?}");
-        assert_eq!((grade.report.report.database, grade.answers.len()), (about.database, answers.len()));
+        assert_eq!((grade.report.database, grade.answers.len()), (about.database, answers.len()));
     }
     let wrapped = |begin: &str| format!("{begin};\n{}commit;", about.starter);
     let plain = grade(library, name, &wrapped("begin")).await.unwrap();
-    assert_eq!(plain.report.report.verdict, Verdict::Broken, "{plain:#?}");
+    assert_eq!(plain.report.verdict, Verdict::Broken, "{plain:#?}");
     match grade(library, name, &wrapped("begin immediate")).await {
-        Ok(grade) => assert_eq!(grade.report.report.verdict, Verdict::Broken, "{grade:#?}"),
+        Ok(grade) => assert_eq!(grade.report.verdict, Verdict::Broken, "{grade:#?}"),
         Err(refusal) => {
             assert!(refusal.to_string().contains("PostgreSQL has no BEGIN IMMEDIATE"), "{refusal}")
         }
@@ -57,12 +57,12 @@ async fn answers_pass_and_the_wrapped_starter_fails(library: &Library, name: &st
 async fn wrong_fixes_fail(library: &Library, name: &str) {
     let about = &library.get(name).unwrap().about;
     let starter = grade(library, name, &about.starter).await.unwrap();
-    assert_eq!((starter.report.report.verdict, &starter.state), (Verdict::Broken, &about.state));
-    let can_hold = starter.report.report.broken_runs < starter.report.report.runs;
+    assert_eq!((starter.report.verdict, &starter.state), (Verdict::Broken, &about.state));
+    let can_hold = starter.report.broken_runs < starter.report.runs;
     assert_eq!(can_hold, name != WITHOUT_RACE);
     assert_verdict_is_in_words(&starter.report);
     assert!(!starter.solved && starter.answers.is_empty());
-    let played = library.get(name).unwrap().play(&starter.report.report.choices, &options()).await.unwrap();
+    let played = library.get(name).unwrap().play(&starter.report.choices, &options()).await.unwrap();
     assert_eq!(played.verdict, Some(Verdict::Broken));
 
     let mut wrong = sections(name, "wrong");
@@ -71,18 +71,17 @@ async fn wrong_fixes_fail(library: &Library, name: &str) {
     wrong.push(("everything rolled back".into(), "begin; select 1; rollback;".into()));
     for (title, sql) in &wrong {
         let grade = grade(library, name, sql).await.unwrap();
-        assert_eq!((grade.solved, grade.report.report.verdict), (false, Verdict::Broken), "{title}");
-        assert!(!grade.report.report.counterexample.is_empty(), "{title}");
+        assert_eq!((grade.solved, grade.report.verdict), (false, Verdict::Broken), "{title}");
+        assert!(!grade.report.counterexample.is_empty(), "{title}");
         assert_verdict_is_in_words(&grade.report);
     }
 }
 
 /// Asserts that each false invariant shows its values, under names instead of SQL expressions.
-fn assert_verdict_is_in_words(checked: &Checked) {
-    let invariants = checked.report.ending.iter().flat_map(|ending| &ending.invariants);
+fn assert_verdict_is_in_words(report: &Report) {
+    let invariants = report.ending.iter().flat_map(|ending| &ending.invariants);
     for invariant in invariants.filter(|one| one.returned == "false") {
-        let found =
-            checked.explanation.as_ref().and_then(|explanation| explanation.value_of(&invariant.name));
+        let found = report.explanation.as_ref().and_then(|explanation| explanation.value_of(&invariant.name));
         let has_only_names =
             |found: &str| found.split('`').skip(1).step_by(2).all(|code| !code.contains('('));
         assert!(found.is_some_and(has_only_names), "{}: {found:?}", invariant.name);
@@ -194,11 +193,11 @@ async fn sqlite_passes_no_fix_that_relies_on_its_single_writer() {
     for (name, sql) in OWED_TO_THE_SINGLE_WRITER {
         let on_sqlite = grade(&Library::default(), name, sql).await.unwrap();
         assert!(!on_sqlite.solved && on_sqlite.may_need_sqlite && on_sqlite.answers.is_empty(), "{sql}");
-        assert_eq!(on_sqlite.report.report.verdict, Verdict::Undecided, "{sql}");
+        assert_eq!(on_sqlite.report.verdict, Verdict::Undecided, "{sql}");
         assert!(on_sqlite.report.doubts[0].message.contains("single writer"), "{sql}");
         if is_full_tier() {
             let on_postgres = grade(on_postgres().await, name, sql).await.unwrap();
-            assert_eq!(on_postgres.report.report.verdict, Verdict::Broken, "{sql}");
+            assert_eq!(on_postgres.report.verdict, Verdict::Broken, "{sql}");
         }
     }
 }
@@ -276,7 +275,7 @@ async fn unfinished_search_is_not_solved() {
     let exercise = library.get("lost-update").unwrap();
     let handler = exercise.handler(&sections("lost-update", "answer")[1].1).unwrap();
     let grade = exercise.grade(&handler, &Options { max_runs: 2, ..options() }).await.unwrap();
-    assert_eq!((grade.solved, grade.report.report.verdict), (false, Verdict::Undecided));
+    assert_eq!((grade.solved, grade.report.verdict), (false, Verdict::Undecided));
     assert!(grade.report.unfinished.is_some() && grade.answers.is_empty());
 }
 
@@ -285,7 +284,7 @@ async fn doubt_is_not_solved_and_has_the_handlers_line() {
     let sql = "update account set balance = balance + :amount where id = :account;\n\
                select id from account order by random() limit 1;";
     let grade = grade(&Library::default(), "lost-update", sql).await.unwrap();
-    assert_eq!((grade.solved, grade.report.report.verdict), (false, Verdict::Undecided));
+    assert_eq!((grade.solved, grade.report.verdict), (false, Verdict::Undecided));
     assert!(
         !grade.report.doubts.is_empty() && grade.report.doubts.iter().all(|doubt| doubt.line == 2),
         "{grade:#?}"
@@ -336,7 +335,7 @@ async fn transaction_that_reads_first_loses_the_update_on_sqlite_too() {
     let sql = "begin; select balance from account where id = :account \\gset
         update account set balance = :balance + :amount where id = :account; commit;";
     let grade = grade(&Library::default(), "lost-update", sql).await.unwrap();
-    let report = grade.report.report;
+    let report = grade.report;
     assert!(grade.has_late_begin && report.counterexample.iter().all(|step| step.error.is_none()));
     assert_eq!(report.broken_invariants, ["every deposit is in the balance"]);
     assert_eq!(report.counterexample[0].line, 1);
@@ -346,7 +345,7 @@ async fn transaction_that_reads_first_loses_the_update_on_sqlite_too() {
 async fn crash_ends_the_counterexample_with_the_rows_that_were_committed() {
     let library = Library::default();
     let starter = &library.get("outbox").unwrap().about.starter;
-    let report = grade(&library, "outbox", starter).await.unwrap().report.report;
+    let report = grade(&library, "outbox", starter).await.unwrap().report;
     assert!(is_crash(report.counterexample.last().unwrap()), "{report:#?}");
     let tables = report.ending.unwrap().tables;
     let rows = |name: &str| tables.iter().find(|table| table.name == name).map(|table| table.rows.len());
@@ -398,7 +397,7 @@ fn a_refund_cannot_be_taken_back() {
 }
 
 /// The check of the wrong fix for `late-payment` whose title starts with these words.
-async fn wrong_late_payment(title: &str) -> Checked {
+async fn wrong_late_payment(title: &str) -> Report {
     let fixes = sections("late-payment", "wrong");
     let (_, sql) = fixes.iter().find(|(known, _)| known.starts_with(title)).unwrap();
     grade(on_postgres().await, "late-payment", sql).await.unwrap().report
@@ -407,9 +406,9 @@ async fn wrong_late_payment(title: &str) -> Checked {
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn cause_is_the_write_that_depends_on_the_stale_read() {
-    let checked = wrong_late_payment("Decide on the refund").await;
-    let cause = checked.explanation.unwrap().cause.unwrap();
-    let marked = cause.steps.iter().map(|index| &checked.report.counterexample[*index]);
+    let report = wrong_late_payment("Decide on the refund").await;
+    let cause = report.explanation.unwrap().cause.unwrap();
+    let marked = cause.steps.iter().map(|index| &report.counterexample[*index]);
     let verbs: Vec<&str> =
         marked.filter(|step| step.session == "webhook").map(|step| &step.sql[..6]).collect();
     assert_eq!(verbs, ["select", "update"]);
@@ -429,7 +428,7 @@ async fn redelivery_is_the_cause_only_if_a_single_delivery_holds() {
 async fn equal_deposits_are_not_called_a_redelivery() {
     let sql = "update account set balance = balance + :amount, version = version + 1
                where id = :account and version < 3;";
-    let checked = grade(on_postgres().await, "lost-update", sql).await.unwrap().report;
-    let sentence = checked.explanation.unwrap().cause.unwrap().sentence;
+    let report = grade(on_postgres().await, "lost-update", sql).await.unwrap().report;
+    let sentence = report.explanation.unwrap().cause.unwrap().sentence;
     assert!(sentence.contains("client-3") && !sentence.contains("deliver"), "{sentence}");
 }

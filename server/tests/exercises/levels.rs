@@ -1,12 +1,12 @@
 //! Grades the shown answers in sessions whose default is above READ COMMITTED, where a reader may copy them to.
 
-use engine::script::Verdict;
+use script::Verdict;
 
 use crate::{grade, on_postgres, sections};
 
 async fn verdict_at(level: &str, name: &str, sql: &str) -> Verdict {
     let sql = format!("set default_transaction_isolation = '{level}';\n{sql}");
-    grade(on_postgres().await, name, &sql).await.unwrap().report.report.verdict
+    grade(on_postgres().await, name, &sql).await.unwrap().report.verdict
 }
 
 async fn assert_answers_hold_at(level: &str) {

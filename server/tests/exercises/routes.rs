@@ -5,7 +5,7 @@ use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use serde_json::{Value, json};
 use server::exercises::SQL_BYTES_MAX;
-use server::share::{JOIN, Share};
+use server::http::share::{JOIN, Share};
 
 use crate::client::{Server, TestResponse};
 

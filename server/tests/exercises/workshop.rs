@@ -3,7 +3,7 @@
 use std::process::Stdio;
 
 use serde_json::json;
-use server::share::{JOIN, TEACHER};
+use server::http::share::{JOIN, TEACHER};
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::{Child, Command};
 

@@ -2,12 +2,12 @@
 
 use engine::shop::SYSTEMS_MAX;
 use futures::future::join_all;
-use lab::catalog::Catalog;
+use lab::journal::wire::Followed;
 use lab::shop::{Frame, Status};
-use lab::wire::Followed;
+use lab::spec::catalog::Catalog;
 use server::api::systems::owners::{GUEST_ORDERS_PER_S_MAX, GUEST_SYSTEMS_MAX};
 use server::class::talk::{Stop, Talk};
-use server::share::{JOIN, Share, TEACHER};
+use server::http::share::{JOIN, Share, TEACHER};
 use uuid::Uuid;
 
 use super::caller::{Caller, QUIET, expect, refused};
@@ -139,7 +139,9 @@ async fn forty_guests_open_the_dashboard_at_once() {
         expect(201, guest.order(&teachers, &format!(r#"{{"customer":"guest-{number}"}}"#)).await);
         let orders = if id == teachers { 40 } else { 1 };
         let has_orders = |frame| match frame {
-            Frame::Sample(status) if status.sample.counters.orders >= orders => Some(status.sample.anomalies),
+            Frame::Sample { status, .. } if status.sample.counters.orders >= orders => {
+                Some(status.sample.anomalies)
+            }
             _ => None,
         };
         assert_eq!(feed.until(has_orders).await.total(), 0);

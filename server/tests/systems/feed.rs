@@ -11,7 +11,7 @@ use super::client::{PATIENCE, Server};
 /// Reads up to the first sample at or after a time, and returns its time.
 async fn sample_at(feed: &mut Feed, at_ms: u64) -> u64 {
     feed.until(|frame| match frame {
-        Frame::Sample(status) => Some(status.sample.at_ms).filter(|now| *now >= at_ms),
+        Frame::Sample { status, .. } => Some(status.sample.at_ms).filter(|now| *now >= at_ms),
         _ => None,
     })
     .await

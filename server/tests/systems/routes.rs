@@ -35,13 +35,10 @@ async fn a_patch_changes_only_the_fields_that_it_names() {
     let id = caller.create(QUIET).await;
     let patch = async |body: &str| expect(200, caller.call("PATCH", &id, body).await).json::<Status>();
     let status = patch(r#"{"protections":{"dedup":"none"},"traffic":{"relay_limit_per_s":7}}"#).await;
-    let mut protections = Protections::ON;
-    protections.dedup = Dedup::None;
+    let protections = Protections { dedup: Dedup::None, ..Protections::ON };
     assert_eq!(status.protections, protections);
-    let mut traffic = Traffic::DEFAULT;
-    traffic.orders_per_s = 0;
-    traffic.automatic = false;
-    traffic.relay_limit_per_s = Some(7);
+    let traffic =
+        Traffic { orders_per_s: 0, automatic: false, relay_limit_per_s: Some(7), ..Traffic::DEFAULT };
     assert_eq!(status.traffic, traffic);
     assert_eq!(patch("").await.traffic, status.traffic);
     assert_eq!(patch(r#"{"traffic":{"relay_limit_per_s":null}}"#).await.traffic.relay_limit_per_s, None);

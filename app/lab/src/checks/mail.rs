@@ -417,6 +417,3 @@ impl MessageHistory {
         }
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::checks_mail::*;

@@ -449,6 +449,3 @@ pub enum Event {
     /// The last entry.
     Verdict(Box<Verdict>),
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::journal_event::*;

@@ -256,9 +256,6 @@ impl ManualMove {
     }
 }
 
-#[doc(hidden)]
-pub use crate::compat::names::journal_hand::*;
-
 #[cfg(test)]
 mod tests {
     use super::*;

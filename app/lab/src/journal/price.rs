@@ -89,6 +89,3 @@ pub struct Metrics {
 fn is_zero(count: &u64) -> bool {
     *count == 0
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::journal_price::*;

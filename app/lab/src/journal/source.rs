@@ -6,7 +6,6 @@ use xxhash_rust::xxh3::xxh3_64;
 
 /// The identity of a strategy's functions, and their place in its file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SourceId {
     /// A hash of the lines from the first async function on, in which a line of comment counts as empty. Later releases
     /// must compute the same.

@@ -194,6 +194,3 @@ pub struct Problem {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub faults: Vec<FieldError>,
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::journal_wire::*;

@@ -146,9 +146,6 @@ pub fn smallest(scenario: &ScenarioCard, card: &StrategyCard, engine: &str) -> O
     Some(spec)
 }
 
-#[doc(hidden)]
-pub use crate::compat::names::search_explore::*;
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -135,9 +135,6 @@ pub fn steps_by_actor<'a>(matrices: impl IntoIterator<Item = Vec<&'a str>>) -> V
     actors
 }
 
-#[doc(hidden)]
-pub use crate::compat::names::search_matrix::*;
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -118,9 +118,6 @@ impl SweepPoint {
     }
 }
 
-#[doc(hidden)]
-pub use crate::compat::names::search_sweep::*;
-
 #[cfg(test)]
 mod tests {
     use super::*;

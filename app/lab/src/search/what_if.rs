@@ -145,6 +145,3 @@ fn strikes_step(kind: FaultKind, (step, event): (&str, &Event), spec: &Spec, exa
         _ => false,
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::search_what_if::*;

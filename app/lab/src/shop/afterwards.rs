@@ -18,7 +18,6 @@ pub const READS_MAX: usize = 64;
 
 named! {
     /// The receiver of replayed events.
-    #[non_exhaustive]
     ReplayTarget as "SystemReplayTarget" {
         /// The consumers, with all their effects and the shop's switches.
         Consumers = "consumers",
@@ -30,7 +29,6 @@ named! {
 /// A query for one kind of anomaly, and the rows that it returns.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemCheck"))]
-#[non_exhaustive]
 pub struct Check {
     /// The query, which reads only the shop's tables.
     pub sql: String,
@@ -45,7 +43,6 @@ pub struct Check {
 /// The work of one repair.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemRepair"))]
-#[non_exhaustive]
 pub struct Repair {
     /// The statements of the first transaction, with their values.
     pub statements: Vec<String>,
@@ -64,7 +61,6 @@ pub struct Repair {
 /// An order's row of `order_view`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemOrderView"))]
-#[non_exhaustive]
 pub struct OrderView {
     /// The order.
     pub order_id: u64,
@@ -76,7 +72,6 @@ pub struct OrderView {
 
 named! {
     /// The answer that a buyer gets who reads the view right after ordering.
-    #[non_exhaustive]
     ReadOutcome as "SystemReadOutcome" {
         /// The view had no row for the order.
         Missed = "missed",

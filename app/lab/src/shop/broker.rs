@@ -12,7 +12,6 @@ pub const SHOP_BROKER_PORT: &str = "shop-broker";
 /// One partition or queue. Fields that the broker does not have are left out.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemLane"))]
-#[non_exhaustive]
 pub struct Lane {
     /// The partition, from 0; null for RabbitMQ's shared queue.
     pub partition: Option<u8>,
@@ -38,7 +37,6 @@ pub struct Lane {
 /// The broker's own view of a shop.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemBroker"))]
-#[non_exhaustive]
 pub struct BrokerState {
     /// The name of Kafka's topic and consumer group, or of RabbitMQ's exchange, with which its queues' names begin.
     /// Null on the other brokers.

@@ -26,7 +26,6 @@ pub const KEPT: usize = 10;
 /// A comparison, as far as it has come.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemComparison"))]
-#[non_exhaustive]
 pub struct Comparison {
     /// The comparison's number in its system, from 1.
     pub id: u64,
@@ -51,7 +50,6 @@ pub struct Comparison {
 /// One protection under one workload. Every number is counted from the journal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemMeasurement"))]
-#[non_exhaustive]
 pub struct Measurement {
     /// The protection.
     pub stock: Stock,

@@ -17,7 +17,6 @@ pub const REGULAR_PRODUCTS: [&str; 16] = [
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemMarkKind"))]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum MarkKind {
     /// The audit has found one more `anomaly`. Lost events count once for each order that they leave incomplete.
     Damage,
@@ -29,7 +28,6 @@ pub enum MarkKind {
 /// One step of an order, or one anomaly. Fields that do not apply to its kind are left out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemFlowMark"))]
-#[non_exhaustive]
 pub struct FlowMark {
     /// The kind of step that this mark records.
     pub kind: MarkKind,
@@ -86,7 +84,6 @@ impl FlowMark {
 /// An order's rows in one table, or a product's row.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemFlowRow"))]
-#[non_exhaustive]
 pub struct FlowRow {
     /// The order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -111,7 +108,6 @@ pub struct FlowRow {
 /// A few rows of the tables, newest first, with the wrong ones after the others.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemFlowTables"))]
-#[non_exhaustive]
 pub struct FlowTables {
     /// The newest views, and the newest stale ones.
     pub order_view: Vec<FlowRow>,
@@ -127,7 +123,6 @@ pub struct FlowTables {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemFlowFrame"))]
 #[serde(tag = "type", rename = "flow")]
-#[non_exhaustive]
 pub struct FlowFrame {
     /// The marks, oldest first.
     pub marks: Vec<FlowMark>,

@@ -21,7 +21,6 @@ pub const CASE_KEY: &str = "case";
 
 /// One ticket, with its causes and the fixes on offer.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Incident {
     /// The incident's name in an address.
     pub name: &'static str,
@@ -51,7 +50,6 @@ pub struct Incident {
 
 /// A diagnosis with its fix.
 #[derive(Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Choice {
     /// The fix's name in an address.
     pub name: &'static str,
@@ -67,7 +65,6 @@ pub struct Choice {
 
 /// One cause of an incident's ticket.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Case {
     /// The trigger that does the damage.
     pub fault: Action,

@@ -13,7 +13,6 @@ pub const PAGE_HIDDEN: &str = "hidden";
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemThrottle"))]
 #[serde(rename_all = "kebab-case", tag = "cause")]
-#[non_exhaustive]
 pub enum Throttle {
     /// The server is busy, and the traffic is automatic.
     Busy {

@@ -10,7 +10,6 @@ pub const HELD_ORDERS_MAX: usize = 8;
 /// An event that waits for a `deliver` or a `release`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemHeldEvent"))]
-#[non_exhaustive]
 pub struct HeldEvent {
     /// The event's id.
     pub event: String,
@@ -30,7 +29,6 @@ impl HeldEvent {
 /// All held events and buyers of a shop.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemHeld"))]
-#[non_exhaustive]
 pub struct Held {
     /// The events, by order and version.
     pub events: Vec<HeldEvent>,

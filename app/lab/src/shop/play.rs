@@ -8,7 +8,6 @@ use super::{ActionResult, Trace};
 /// The body that opens a scene, which resets the shop and gives it the settings of one side.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemSceneRequest"))]
-#[non_exhaustive]
 #[serde(deny_unknown_fields)]
 pub struct SceneRequest {
     /// The scene's name, such as `lost-update`.
@@ -30,7 +29,6 @@ impl SceneRequest {
 
 named! {
     /// The progress of a play.
-    #[non_exhaustive]
     PlayState as "SystemPlayState" {
         /// The scene is open, and no trigger was asked for.
         Ready = "ready",
@@ -46,7 +44,6 @@ named! {
 /// One side of a scene, as far as a shop has played it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemScenePlay"))]
-#[non_exhaustive]
 pub struct ScenePlay {
     /// The play's number. Each request to a shop gets a higher one.
     pub number: u64,
@@ -85,7 +82,6 @@ impl ScenePlay {
 /// The code that decides how a scene ends, with its transaction's bounds, its guards and its branches.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemListing"))]
-#[non_exhaustive]
 pub struct Listing {
     /// The actor and the moment, such as "The consumer, on the second delivery".
     pub title: String,
@@ -101,7 +97,6 @@ pub struct Listing {
 /// A statement, a part of one, or a comment for a step that is not SQL.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemCodeLine"))]
-#[non_exhaustive]
 pub struct CodeLine {
     /// The `seq` of the trace's step to which the line belongs.
     pub seq: u64,

@@ -7,7 +7,6 @@ use super::{Listing, Stock, TraceStep};
 
 named! {
     /// Whether a buyer can take a step.
-    #[non_exhaustive]
     BuyerState as "SystemBuyerState" {
         /// The buyer has stopped before its next step.
         Ready = "ready",
@@ -20,7 +19,6 @@ named! {
 
 named! {
     /// A step that a buyer takes.
-    #[non_exhaustive]
     BuyerStep as "SystemBuyerStep" {
         /// The read of the stock, with its lock if there is one.
         Read = "read",
@@ -32,7 +30,6 @@ named! {
 /// One of the two buyers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemBuyer"))]
-#[non_exhaustive]
 pub struct Buyer {
     /// The buyer's number: 1 or 2.
     pub buyer: u64,
@@ -44,17 +41,9 @@ pub struct Buyer {
     pub state: BuyerState,
 }
 
-impl Buyer {
-    /// Creates the report of a buyer.
-    pub const fn new(buyer: u64, order_id: u64, next: Option<BuyerStep>, state: BuyerState) -> Self {
-        Self { buyer, order_id, next, state }
-    }
-}
-
 /// A buyer's wait, read, conflict or commit.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemRaceEvent"))]
-#[non_exhaustive]
 pub struct RaceEvent {
     /// The buyer's number.
     pub buyer: u64,
@@ -62,17 +51,9 @@ pub struct RaceEvent {
     pub step: TraceStep,
 }
 
-impl RaceEvent {
-    /// Creates the event.
-    pub const fn new(buyer: u64, step: TraceStep) -> Self {
-        Self { buyer, step }
-    }
-}
-
 /// A race by hand, as far as it has come.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemRace"))]
-#[non_exhaustive]
 pub struct Race {
     /// The number of the race's result.
     pub action: u64,

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::load::Throttle;
 use super::settings::{Engines, Protection, Protections, Traffic, named};
-use super::{DEAD_LETTERS, Link, Process};
+use super::{DEAD_LETTERS, FrameDetails, Link, Process};
 use crate::journal::event::{Entry, Value};
 
 /// The tables that can be read. The dead letters are read like one.
@@ -51,7 +51,6 @@ named! {
 
 named! {
     /// A kind of anomaly that the audit of the tables can find.
-    #[non_exhaustive]
     AnomalyKind as "SystemAnomalyKind" {
         /// More orders than units taken from the stock.
         LostUpdates = "lost_updates",
@@ -104,7 +103,6 @@ named! {
 
 named! {
     /// A metric that the dashboard charts.
-    #[non_exhaustive]
     Metric as "SystemMetric" {
         /// Orders a second.
         Orders = "orders",
@@ -136,7 +134,6 @@ named! {
 /// Totals since the start or the last reset. `orders` is counted in the table, the others in the journal.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemCounters"))]
-#[non_exhaustive]
 pub struct Counters {
     /// Orders committed.
     pub orders: u64,
@@ -169,7 +166,6 @@ pub struct Counters {
 /// The sizes of the backlogs at one moment.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemGauges"))]
-#[non_exhaustive]
 pub struct Gauges {
     /// Unsent rows in the outbox.
     pub outbox_depth: u64,
@@ -192,7 +188,6 @@ pub struct Gauges {
 /// The totals of the anomalies that the audit has found.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemAnomalies"))]
-#[non_exhaustive]
 pub struct Anomalies {
     /// Over all products: orders - (supplied + returned - amount).
     pub lost_updates: u64,
@@ -260,7 +255,6 @@ pub struct Latency {
 /// The numbers at one moment. A rate is the difference of two samples' counters over their times.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemSample"))]
-#[non_exhaustive]
 pub struct Sample {
     /// Milliseconds since the system was created.
     pub at_ms: u64,
@@ -321,7 +315,6 @@ pub struct EngineNames {
 /// Everything about a system at one moment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemStatus"))]
-#[non_exhaustive]
 pub struct Status {
     /// The system's id.
     pub id: String,
@@ -421,7 +414,6 @@ pub struct Notice {
 /// The evidence for one anomaly. The newest 100 are kept.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemEvidence"))]
-#[non_exhaustive]
 pub struct Evidence {
     /// The id of its notice.
     pub id: u64,
@@ -461,7 +453,6 @@ pub struct Rows {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemFrame"))]
 #[serde(tag = "type", rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Frame {
     /// Replaces all that the client knows. It comes first, after a reset, and when the client has fallen behind.
     Snapshot {
@@ -471,9 +462,19 @@ pub enum Frame {
         samples: Vec<Sample>,
         /// Recent notices, oldest first.
         events: Vec<Notice>,
+        /// The results, the audit and the other parts that a status lacks.
+        #[serde(flatten)]
+        details: Box<FrameDetails>,
     },
     /// The current status: five times a second, and at once after a trigger or a switch.
-    Sample(Box<Status>),
+    Sample {
+        /// The current status.
+        #[serde(flatten)]
+        status: Box<Status>,
+        /// The parts that have changed.
+        #[serde(flatten)]
+        details: Box<FrameDetails>,
+    },
     /// A notice.
     Event(Notice),
     /// The system has stopped; nothing follows.

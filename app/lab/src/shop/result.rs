@@ -34,7 +34,6 @@ pub fn order_of_row(table: &str, row: &TableRow) -> Option<u64> {
 /// The response to a trigger.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemAccepted"))]
-#[non_exhaustive]
 pub struct Accepted {
     /// The number of the trigger's result. Its notice on the feed has the same id.
     pub action: u64,
@@ -43,17 +42,9 @@ pub struct Accepted {
     pub status: Status,
 }
 
-impl Accepted {
-    /// Creates the response.
-    pub const fn new(action: u64, status: Status) -> Self {
-        Self { action, status }
-    }
-}
-
 /// Marks a row that is part of an anomaly.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemWrongRow"))]
-#[non_exhaustive]
 pub struct WrongRow {
     /// The row's position among the rows, from 0.
     pub index: usize,
@@ -61,16 +52,8 @@ pub struct WrongRow {
     pub kind: AnomalyKind,
 }
 
-impl WrongRow {
-    /// Creates the mark.
-    pub const fn new(index: usize, kind: AnomalyKind) -> Self {
-        Self { index, kind }
-    }
-}
-
 /// Selects rows of a table. A row must match every condition.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RowFilter {
     /// The rows of this order; in `stock`, its product.
     pub order_id: Option<u64>,
@@ -95,7 +78,6 @@ impl RowFilter {
 /// One page of a table, newest first, with its wrong rows marked.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemMarkedRows"))]
-#[non_exhaustive]
 pub struct MarkedRows {
     /// The page.
     #[serde(flatten)]
@@ -107,7 +89,6 @@ pub struct MarkedRows {
 /// The effect of one trigger on the orders that it placed or struck.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemActionResult"))]
-#[non_exhaustive]
 pub struct ActionResult {
     /// The trigger's number.
     pub action: u64,
@@ -206,7 +187,6 @@ impl ActionResult {
 /// The last time that protections were switched on.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemFix"))]
-#[non_exhaustive]
 pub struct Fix {
     /// The protections that were switched on.
     pub protections: Vec<Protection>,
@@ -217,7 +197,6 @@ pub struct Fix {
 /// One line of the audit: an anomaly of an order, or all those of a product.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemFinding"))]
-#[non_exhaustive]
 pub struct Finding {
     /// The id of its evidence.
     pub id: u64,
@@ -242,7 +221,6 @@ impl Finding {
 /// The audit's totals, split at the last fix. A fix does not repair data, so earlier anomalies stay in the tables.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemAudit"))]
-#[non_exhaustive]
 pub struct AuditSummary {
     /// The last fix; null if no protection was switched on since the start or the last reset.
     pub fix: Option<Fix>,
@@ -261,7 +239,6 @@ pub struct AuditSummary {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemFrameDetails"))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct FrameDetails {
     /// Results of triggers, oldest first. `orders` and `rows` are cut down to one or two orders, wrong ones first.
     #[serde(skip_serializing_if = "Vec::is_empty")]

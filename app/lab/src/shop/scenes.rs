@@ -52,7 +52,6 @@ pub static TIPS: [&SideSpec; 3] =
 
 /// The scenes about one topic.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Chapter {
     /// The heading in the list of scenes.
     pub title: &'static str,
@@ -62,7 +61,6 @@ pub struct Chapter {
 
 /// One scene of the registry.
 #[derive(Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SceneSpec {
     /// The scene's name in an address.
     pub name: &'static str,
@@ -146,7 +144,6 @@ enum Ending {
 
 /// One side of a scene's switch.
 #[derive(Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SideSpec {
     /// The side's label on the switch.
     pub label: &'static str,

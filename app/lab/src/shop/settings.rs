@@ -49,7 +49,6 @@ pub(crate) use named;
 
 named! {
     /// One of the switches.
-    #[non_exhaustive]
     Protection as "SystemProtection" {
         /// Concurrency control on the stock row.
         Stock = "stock",
@@ -70,7 +69,6 @@ named! {
 
 named! {
     /// Concurrency control on the stock row.
-    #[non_exhaustive]
     Stock as "SystemStock" {
         /// Read, wait, write.
         None = "none",
@@ -153,7 +151,6 @@ named! {
 
 named! {
     /// The handling of a late event in the view.
-    #[non_exhaustive]
     Ordering as "SystemOrdering" {
         /// A late event overwrites the view.
         LastWriteWins = "last-write-wins",
@@ -166,7 +163,6 @@ named! {
 
 named! {
     /// The handling of a cancelled order's unit.
-    #[non_exhaustive]
     Compensation as "SystemCompensation" {
         /// The unit stays taken.
         None = "none",
@@ -178,7 +174,6 @@ named! {
 /// The position of all switches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemProtections"))]
-#[non_exhaustive]
 pub struct Protections {
     /// Concurrency control on the stock row.
     pub stock: Stock,
@@ -280,7 +275,6 @@ impl Protections {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemProtectionsPatch"))]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct ProtectionsPatch {
     /// Concurrency control on the stock row.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -339,7 +333,6 @@ impl From<Protections> for ProtectionsPatch {
 /// The load on the shop.
 #[derive(Debug, Clone, Copy, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemTraffic"))]
-#[non_exhaustive]
 pub struct Traffic {
     /// Background orders a second. Each order makes three events.
     pub orders_per_s: u64,
@@ -404,7 +397,6 @@ impl Traffic {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemTrafficPatch"))]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct TrafficPatch {
     /// Background orders a second.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -431,9 +423,7 @@ pub struct TrafficPatch {
 }
 
 /// Distinguishes a null from a missing field.
-pub(crate) fn present<'de, D: serde::Deserializer<'de>>(
-    deserializer: D,
-) -> Result<Option<Option<u64>>, D::Error> {
+fn present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<Option<u64>>, D::Error> {
     Option::deserialize(deserializer).map(Some)
 }
 
@@ -460,7 +450,6 @@ impl Default for Engines {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemSettings"))]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Settings {
     /// Switches that are not named are on.
     pub protections: ProtectionsPatch,
@@ -474,7 +463,6 @@ pub struct Settings {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemPatch"))]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Patch {
     /// Switches to change.
     pub protections: ProtectionsPatch,

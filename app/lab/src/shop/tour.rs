@@ -7,7 +7,6 @@ use super::{Action, Protections, Trace};
 
 /// One press of the tour.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct TourStop {
     /// The switches during the scene.
     pub protections: Protections,
@@ -34,7 +33,6 @@ impl TourStop {
 
 /// The traces of each stop of the tour, as they were at its end.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TourRecording {
     /// One list of traces for each stop.
     pub stops: Vec<Vec<Trace>>,

@@ -12,7 +12,6 @@ pub const TRACED_TRIGGERS: usize = 10;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemStepKind"))]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum StepKind {
     /// The request for `product` reached the order service.
     Requested,
@@ -93,7 +92,6 @@ pub enum StepKind {
 /// A stock row as a statement returned it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemStockRow"))]
-#[non_exhaustive]
 pub struct StockRow {
     /// The units left.
     pub amount: i64,
@@ -101,17 +99,9 @@ pub struct StockRow {
     pub version: i64,
 }
 
-impl StockRow {
-    /// Creates the row.
-    pub const fn new(amount: i64, version: i64) -> Self {
-        Self { amount, version }
-    }
-}
-
 /// A write to an order's row in `order_view`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemViewChange"))]
-#[non_exhaustive]
 pub struct ViewChange {
     /// The row's version before; 0 if there was no row.
     pub from: u8,
@@ -119,17 +109,9 @@ pub struct ViewChange {
     pub to: u8,
 }
 
-impl ViewChange {
-    /// Creates the change.
-    pub const fn new(from: u8, to: u8) -> Self {
-        Self { from, to }
-    }
-}
-
 /// One step of an order. Fields that do not apply to its kind are left out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemStep"))]
-#[non_exhaustive]
 pub struct TraceStep {
     /// The number of its journal entry, which orders the steps of all orders.
     pub seq: u64,
@@ -246,7 +228,6 @@ impl TraceStep {
 /// The steps of one order so far.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemTrace"))]
-#[non_exhaustive]
 pub struct Trace {
     /// The order.
     pub order_id: u64,
@@ -254,18 +235,10 @@ pub struct Trace {
     pub steps: Vec<TraceStep>,
 }
 
-impl Trace {
-    /// Creates the trace.
-    pub const fn new(order_id: u64, steps: Vec<TraceStep>) -> Self {
-        Self { order_id, steps }
-    }
-}
-
 /// A feed's message of the type `trace`: new steps of one order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemTraceFrame"))]
 #[serde(tag = "type", rename = "trace")]
-#[non_exhaustive]
 pub struct TraceFrame {
     /// The number of the order's trigger; null for an order of the background traffic.
     pub action: Option<u64>,

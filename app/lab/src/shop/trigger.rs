@@ -9,7 +9,6 @@ use crate::spec::names::{INBOX, ORDERS, OUTBOX, SHIPMENTS, STOCK, VIEW};
 
 named! {
     /// An action's kind together with its target, in the order of the dashboard's buttons.
-    #[non_exhaustive]
     Trigger as "SystemTrigger" {
         /// Concurrent orders for one product.
         Burst = "burst",
@@ -80,7 +79,6 @@ named! {
 
 /// A setting without which a trigger has no meaning. The server refuses the trigger, and the page offers the setting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Need {
     /// The name of a switch, or `engine.store`.
     pub setting: &'static str,
@@ -99,7 +97,6 @@ impl Need {
 
 /// A trigger's [`Need`], with its test and the words of the page's offer.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct Requirement {
     /// The setting.
     pub need: Need,
@@ -112,7 +109,6 @@ pub struct Requirement {
 
 /// The facts about one trigger.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct Description {
     /// The setting that the trigger needs.
     pub requirement: Option<Requirement>,

@@ -437,6 +437,3 @@ impl Catalog {
         self.invariants.iter().find(|invariant| invariant.name == name)
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::spec_catalog::*;

@@ -29,9 +29,6 @@ impl NamedRng {
     }
 }
 
-#[doc(hidden)]
-pub use crate::compat::names::spec_dice::*;
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -122,6 +122,3 @@ pub(crate) const SERVICE_CALL_STEPS: [&str; 3] = ["reserve", "pay", "ship"];
 pub fn is_always_answered(actor: &str, step: &str) -> bool {
     actor.starts_with(COORDINATOR) && !SERVICE_CALL_STEPS.contains(&step)
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::spec_names::*;

@@ -261,6 +261,3 @@ impl<'a> Counterexample<'a> {
         other.map_or_else(|| premises.clone(), |other| format!("on {}: {premises}", other.title))
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::teaching_challenge::*;

@@ -40,9 +40,6 @@ impl LessonPart {
     }
 }
 
-#[doc(hidden)]
-pub use crate::compat::names::teaching_lesson::*;
-
 #[cfg(test)]
 mod tests {
     use super::*;

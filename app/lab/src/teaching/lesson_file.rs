@@ -60,7 +60,6 @@ impl Lessons {
 /// One lesson. In its prose, backticks mark code and asterisks mark terms of the glossary.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a table")]
-#[non_exhaustive]
 pub struct LessonFile {
     /// The name of the file, without its extension.
     #[serde(skip)]
@@ -151,7 +150,6 @@ impl LessonFile {
 /// One side of the switch of a scene that plays a lab's runs.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a [[side]] table")]
-#[non_exhaustive]
 pub struct Side {
     /// The sentence after the verdict.
     #[serde(deserialize_with = "values::line")]
@@ -163,7 +161,6 @@ pub struct Side {
 /// A section without a question.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a [[note]] table")]
-#[non_exhaustive]
 pub struct Note {
     /// The section's anchor is `note-` and this id.
     #[serde(deserialize_with = "values::id")]
@@ -179,7 +176,6 @@ pub struct Note {
 /// A run whose result the reader predicts.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a [[question]] table")]
-#[non_exhaustive]
 pub struct Question {
     /// The question's name within its lesson.
     #[serde(deserialize_with = "values::id")]
@@ -221,7 +217,6 @@ impl Question {
 /// A possible answer.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a table with a text and a fact")]
-#[non_exhaustive]
 pub struct Answer {
     /// The answer's words.
     #[serde(deserialize_with = "values::line")]
@@ -237,7 +232,6 @@ pub struct Answer {
 /// A run, given either as a link or by the other fields.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default, deny_unknown_fields, expecting = "keys such as run.link")]
-#[non_exhaustive]
 pub struct Run {
     /// The address of a lab's page.
     pub link: Option<String>,
@@ -252,7 +246,6 @@ pub struct Run {
 /// The step at which a question's picture stops, and what the picture shows.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default, deny_unknown_fields, expecting = "keys such as picture.before")]
-#[non_exhaustive]
 pub struct Picture {
     /// The step that the question is about.
     pub before: Option<String>,
@@ -269,7 +262,6 @@ pub struct Picture {
 /// A subject that needs other lanes or values than its scenario usually has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Emphasis {
     /// The backlog of each partition. Messages in a row share a chip.
     Backlogs,

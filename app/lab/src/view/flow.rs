@@ -309,6 +309,3 @@ fn transaction_outcome(entry: &Entry) -> Option<WriteOutcome> {
         _ => None,
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::view_flow::*;

@@ -373,6 +373,3 @@ impl Stage {
         }
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::view_fold::*;

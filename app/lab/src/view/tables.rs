@@ -268,9 +268,6 @@ fn record(table: &Counters, operation: &str, of: &str, taken: i64) -> (RowRef, F
     (row, fields.into_iter().map(|(name, value)| (name.into(), value)).collect())
 }
 
-#[doc(hidden)]
-pub use crate::compat::names::view_tables::*;
-
 #[cfg(test)]
 mod tests {
     use serde_json::{Value as Json, json};

@@ -41,9 +41,8 @@ const TEXT_ATTRIBUTES: [&str; 10] = [
 ];
 /// Attributes whose values have several words but are not shown.
 const TECHNICAL_ATTRIBUTES: [&str; 3] = ["class", "content", "http-equiv"];
-/// Calls and attributes whose messages only programmers read.
-const DIAGNOSTIC_CALLS: [&str; 7] =
-    ["expect(", "panic!(", "unreachable!(", "assert!(", "log!(", "#[deprecated =", "deprecated, reason ="];
+/// Calls whose messages only programmers read.
+const DIAGNOSTIC_CALLS: [&str; 5] = ["expect(", "panic!(", "unreachable!(", "assert!(", "log!("];
 
 /// The context of a string literal.
 enum Context<'a> {
@@ -163,7 +162,7 @@ fn page_texts_live_in_words() {
     let mut violations = Vec::new();
     let mut used = Vec::new();
     for (path, source) in files("app/src", ".rs") {
-        let is_words = path.starts_with("app/src/words") || path.starts_with("app/src/compat/words");
+        let is_words = path.starts_with("app/src/words");
         let is_trigger = path.starts_with("app/src/parts/shop_stage/triggers");
         // SQL is the same in every language.
         if is_words || is_trigger || path.ends_with("/sql.rs") || path.ends_with("tests.rs") {

@@ -2,9 +2,9 @@
 
 use std::sync::LazyLock;
 
-use lab::catalog::Catalog;
-use lab::query;
-use lab::schedule::Choice;
+use lab::spec::catalog::Catalog;
+use lab::spec::query;
+use lab::spec::schedule::Choice;
 use lab::spec::{FieldErrors, Spec};
 
 /// An error stays readable, however long the input is.

@@ -7,7 +7,7 @@
 use std::fmt;
 use std::ops::Deref;
 
-use lab::event::Entry;
+use lab::journal::event::Entry;
 use lab::story::{GuaranteeCheck, Sentence, SentenceKind, Story};
 
 /// A story and the journal that it explains.

@@ -1,9 +1,9 @@
 //! Tests what a story says about the guarantees, and which runs it suggests next.
 
-use lab::catalog::Catalog;
 use lab::checks::judge;
-use lab::event::{Entry, Event};
-use lab::query::workbench_address;
+use lab::journal::event::{Entry, Event};
+use lab::spec::catalog::Catalog;
+use lab::spec::query::workbench_address;
 use lab::story::{GuaranteeOutcome, SentenceKind};
 
 use crate::explained::Explained;

@@ -1,6 +1,6 @@
 //! Tests what a story credits when little or nothing broke: a protection, a crash or luck.
 
-use lab::catalog::{Catalog, StrategyCard};
+use lab::spec::catalog::{Catalog, StrategyCard};
 use lab::story::{GuaranteeOutcome, SentenceKind};
 
 use crate::explained::Explained;

@@ -1,10 +1,10 @@
 //! Loads the recorded runs and catalogs in `tests/excerpts`.
 
-use lab::catalog::Catalog;
 use lab::checks;
-use lab::event::Entry;
+use lab::journal::event::Entry;
+use lab::journal::verdict::EVIDENCE_MAX;
+use lab::spec::catalog::Catalog;
 use lab::story::{SentenceKind, explain};
-use lab::verdict::EVIDENCE_MAX;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 

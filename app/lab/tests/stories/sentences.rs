@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use lab::checks;
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
 use lab::story::{Sentence, SentenceKind, explain};
 use serde::Deserialize;
 

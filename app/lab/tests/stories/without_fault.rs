@@ -2,11 +2,11 @@
 
 use serde_json::{Value, json};
 
-use lab::catalog::Catalog;
-use lab::price::Metrics;
-use lab::retry::Retry;
-use lab::wire::RunSummary;
-use lab::without::beside;
+use lab::journal::price::Metrics;
+use lab::journal::wire::RunSummary;
+use lab::search::without::beside;
+use lab::spec::catalog::Catalog;
+use lab::spec::retry::Retry;
 
 fn run(id: &str, faults: &Value, ruling: &str) -> RunSummary {
     let spec = json!({
@@ -55,7 +55,7 @@ fn manual_runs_are_not_compared() {
     };
     assert!(is_compared(&now, &before));
     for run in [&mut now, &mut before] {
-        run.spec = lab::explore::by_hand(&run.spec);
+        run.spec = lab::search::explore::by_hand(&run.spec);
     }
     assert!(!is_compared(&now, &before));
 }

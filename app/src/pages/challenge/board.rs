@@ -1,12 +1,13 @@
 //! Turns a run's journal and offer into what the stepper shows.
 
-use lab::catalog::Catalog;
-use lab::challenge::{self, Challenge, ChallengeResult};
-use lab::event::{Entry, Event};
-use lab::hand::{ActorState, ActorStatus};
-use lab::schedule::{self, Choice, Schedule};
+use lab::journal::choices;
+use lab::journal::event::{Entry, Event};
+use lab::journal::hand::{ActorState, ActorStatus};
+use lab::journal::verdict::{Judgement, Ruling};
 use lab::spec::Spec;
-use lab::verdict::{Judgement, Ruling};
+use lab::spec::catalog::Catalog;
+use lab::spec::schedule::{Choice, Schedule};
+use lab::teaching::challenge::{self, Challenge, ChallengeResult};
 use leptos::prelude::*;
 
 use super::counterexample::Counterexample;
@@ -130,7 +131,7 @@ impl Board {
             }
         });
         let schedule = if run.spec.schedule.is_by_hand() {
-            Schedule::ByHand { choices: schedule::of_journal(&entries) }
+            Schedule::ByHand { choices: choices::of_journal(&entries) }
         } else {
             run.spec.schedule.clone()
         };

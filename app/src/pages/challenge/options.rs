@@ -2,9 +2,9 @@
 //!
 //! The menus are alphabetical, because the catalog lists each fix after the mistakes.
 
-use lab::catalog::{Catalog, Setting, StrategyCard};
-use lab::challenge::{Challenge, Means};
 use lab::spec::Spec;
+use lab::spec::catalog::{Catalog, Setting, StrategyCard};
+use lab::teaching::challenge::{Challenge, Means};
 use leptos::prelude::*;
 
 use super::state::Game;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use lab::event::{Entry, Event, Fields, RowRef};
-use lab::tables::{Tables, key_of};
+use lab::journal::event::{Entry, Event, Fields, RowRef};
+use lab::view::tables::{Tables, key_of};
 use leptos::prelude::*;
 use script_report::Table;
 

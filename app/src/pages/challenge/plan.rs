@@ -2,7 +2,7 @@
 //!
 //! The steps come from real runs, so the list cannot differ from the strategy's code.
 
-use lab::event::{Entry, Event, Sql};
+use lab::journal::event::{Entry, Event, Sql};
 use leptos::prelude::*;
 
 use super::board::{Actor, Board};

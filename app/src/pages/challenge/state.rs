@@ -2,12 +2,12 @@
 //!
 //! A run cannot go back or accept a new fault. So Undo, Crash and Pause start a new run that replays the steps so far.
 
-use lab::challenge::{Challenge, Goal};
-use lab::event::Entry;
-use lab::hand::{ManualMove, MoveAction, Mover};
-use lab::schedule::{Choice, Schedule};
+use lab::journal::event::Entry;
+use lab::journal::hand::{ManualMove, MoveAction, Mover};
+use lab::journal::wire::RunState;
+use lab::spec::schedule::{Choice, Schedule};
 use lab::spec::{FaultKind, InjectedFault, Spec};
-use lab::wire::RunState;
+use lab::teaching::challenge::{Challenge, Goal};
 use leptos::prelude::*;
 use leptos::task::{spawn_local, tick};
 
@@ -149,7 +149,7 @@ impl Game {
         });
     }
 
-    fn settle(self, standing: &[lab::hand::ActorStatus]) {
+    fn settle(self, standing: &[lab::journal::hand::ActorStatus]) {
         let read = |challenge: &Challenge| {
             self.shelf.with_value(|catalog| Board::of(self.replay, standing, challenge, catalog))
         };

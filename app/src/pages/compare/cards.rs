@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
+use lab::journal::wire::RunSummary;
 use lab::spec::FaultKind;
-use lab::wire::RunSummary;
 use leptos::prelude::*;
 
 use super::state::{CLOCK, ComparedRun, Comparison};

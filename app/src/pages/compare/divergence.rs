@@ -1,8 +1,8 @@
 //! Finds the step at which runs of the same spec diverge.
 
 use lab::checks::mail::is_relay;
-use lab::event::{Entry, Event, OperationKind, RowRef};
-use lab::tables::is_rolled_back;
+use lab::journal::event::{Entry, Event, OperationKind, RowRef};
+use lab::view::tables::is_rolled_back;
 use leptos::prelude::*;
 
 use super::cards::PICTURES;

@@ -1,9 +1,9 @@
 //! Shows the verdicts and metrics of the compared runs as tables and highlights the differences.
 
 use lab::checks::outbox_drained::NO_ROW;
-use lab::event::Event;
-use lab::price::Metrics;
-use lab::verdict::{Judgement, Ruling, Verdict};
+use lab::journal::event::Event;
+use lab::journal::price::Metrics;
+use lab::journal::verdict::{Judgement, Ruling, Verdict};
 use leptos::prelude::*;
 
 use super::divergence::Divergences;

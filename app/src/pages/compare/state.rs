@@ -4,9 +4,9 @@ mod clock;
 
 use std::sync::Arc;
 
-use lab::catalog::Catalog;
+use lab::journal::wire::{RunState, RunSummary, ViewState};
+use lab::spec::catalog::Catalog;
 use lab::spec::{Pace, Spec};
-use lab::wire::{RunState, RunSummary, ViewState};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
@@ -290,7 +290,7 @@ pub fn address_of(spec: &Spec, catalog: &Catalog) -> String {
     let strategies =
         chosen(catalog, (&spec.scenario, &spec.engine.store), std::slice::from_ref(&spec.strategy));
     let strategies: Vec<&str> = strategies.iter().map(String::as_str).collect();
-    format!("{}&{START_KEY}=1", lab::query::compare_address(spec, &strategies, catalog))
+    format!("{}&{START_KEY}=1", lab::spec::query::compare_address(spec, &strategies, catalog))
 }
 
 /// Returns those of the strategies that belong to the scenario. Fewer than two are filled up with the scenario's own

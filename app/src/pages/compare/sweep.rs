@@ -1,7 +1,7 @@
 //! Measures and plots the throughput of the selected strategies as contention grows.
 
+use lab::search::sweep::{self, SweepPoint, VALUES};
 use lab::spec::Spec;
-use lab::sweep::{self, SweepPoint, VALUES};
 use leptos::ev::Custom;
 use leptos::prelude::*;
 use leptos::task::spawn_local;

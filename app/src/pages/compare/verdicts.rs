@@ -1,9 +1,9 @@
 //! Leads a comparison with a row for each strategy: its verdict beside its run as a labelled timeline.
 
-use lab::catalog::{Catalog, GuaranteeValue};
-use lab::event::Event;
+use lab::journal::event::Event;
+use lab::journal::verdict::Ruling;
 use lab::spec::Spec;
-use lab::verdict::Ruling;
+use lab::spec::catalog::{Catalog, GuaranteeValue};
 use leptos::prelude::*;
 
 use super::cards::{PICTURES, was_spared};

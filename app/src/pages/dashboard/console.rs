@@ -23,9 +23,9 @@ mod verdict;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use lab::catalog::EngineCard;
+use lab::journal::wire::ViewState;
 use lab::shop::Metric;
-use lab::wire::ViewState;
+use lab::spec::catalog::EngineCard;
 use leptos::prelude::*;
 
 use self::result::ResultCard;

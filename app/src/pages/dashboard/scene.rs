@@ -20,10 +20,10 @@ mod what_if;
 
 use std::sync::Arc;
 
-use lab::catalog::EngineCard;
+use lab::journal::wire::ViewState;
 use lab::shop::PlayState;
 use lab::shop::scenes::SceneSpec;
-use lab::wire::ViewState;
+use lab::spec::catalog::EngineCard;
 use leptos::prelude::*;
 
 use self::by_hand::{ByHand, RACE_KEY};

@@ -235,7 +235,7 @@ async fn follow(shop: Shop, status: Status, is_owner: bool) {
                 let frame = serde_json::from_str(&text)
                     .unwrap_or_else(|_| Frame::Stopped { reason: OTHER_VERSION.to_owned() });
                 let is_last = matches!(frame, Frame::Stopped { .. });
-                shop.apply(frame, serde_json::from_str(&text).unwrap_or_default());
+                shop.apply(frame);
                 if is_last {
                     return;
                 }

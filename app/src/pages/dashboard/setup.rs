@@ -64,10 +64,7 @@ impl Setup {
     /// The body that creates such a system.
     pub fn settings(&self) -> Settings {
         let Patch { protections, traffic, .. } = self.patch();
-        let mut settings = Settings::default();
-        (settings.protections, settings.traffic, settings.engine) =
-            (protections, traffic, self.engine.clone());
-        settings
+        Settings { protections, traffic, engine: self.engine.clone() }
     }
 
     /// The name of the engine at one of the [`PORTS`].
@@ -195,9 +192,14 @@ mod tests {
     #[test]
     fn settings_round_trip_without_defaults() {
         assert_eq!(Setup::default().pairs(), []);
-        let mut traffic = Traffic::DEFAULT;
-        (traffic.orders_per_s, traffic.automatic, traffic.payment_check_ms) = (20, false, 50);
-        (traffic.relay_limit_per_s, traffic.replicas, traffic.random_faults) = (Some(0), 2, true);
+        let traffic = Traffic {
+            orders_per_s: 20,
+            automatic: false,
+            payment_check_ms: 50,
+            relay_limit_per_s: Some(0),
+            replicas: 2,
+            random_faults: true,
+        };
         let mut setup = Setup { protections: Protections::OFF, traffic, ..Setup::default() };
         setup.set_engine("store", "postgres".into());
         let request = PageRequest::read(&setup.pairs());

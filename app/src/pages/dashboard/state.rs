@@ -19,7 +19,9 @@ pub mod storage;
 mod surroundings;
 pub mod tour;
 
-use lab::shop::{Frame, FrameDetails, Link, Metric, Notice, NoticeKind, Protection, Status, Trigger};
+use lab::shop::{
+    Frame, FrameDetails, Lane, Link, Metric, Notice, NoticeKind, Protection, Sample, Status, Trigger,
+};
 use leptos::prelude::*;
 
 pub use self::commands::Commands;
@@ -90,40 +92,56 @@ impl Shop {
     }
 
     /// Applies one frame of the feed.
-    pub fn apply(self, frame: Frame, details: FrameDetails) {
-        if details.scene.is_some() || matches!(frame, Frame::Snapshot { .. }) {
-            self.results.play.set(details.scene);
-        }
-        if matches!(frame, Frame::Snapshot { .. } | Frame::Sample(_)) {
-            self.status.tickets_left.change(details.tickets_left);
-            self.results.race.change(details.race);
-        }
-        let is_sample = matches!(frame, Frame::Sample(_));
-        let lanes = details.broker.as_ref().map(|broker| broker.lanes.clone()).unwrap_or_default();
+    pub fn apply(self, frame: Frame) {
         match frame {
-            Frame::Snapshot { status, samples, events } => {
-                self.measurements.restart(samples, events);
-                self.results.recent.set(Vec::new());
-                self.commands.close_offer();
-                self.status.clock_ms.set(0);
-                self.playlist.restart(&details.results, &status);
-                self.status.apply(&status);
-                self.flow.restart(&status.sample, self.measurements.add_sample(&status, lanes));
-                self.connection.go_live();
+            Frame::Snapshot { status, samples, events, details } => {
+                self.apply_snapshot(&status, samples, events, *details);
             }
-            Frame::Sample(status) => {
-                self.status.apply(&status);
-                self.flow.add_moment(status.sample.at_ms, self.measurements.add_sample(&status, lanes));
-            }
+            Frame::Sample { status, details } => self.apply_sample(&status, *details),
             Frame::Event(notice) => self.apply_notice(notice),
             Frame::Stopped { reason } => self.connection.end(reason),
-            _ => {}
         }
+    }
+
+    fn apply_snapshot(
+        self,
+        status: &Status,
+        samples: Vec<Sample>,
+        events: Vec<Notice>,
+        details: FrameDetails,
+    ) {
+        let lanes = lanes(&details);
+        self.results.play.set(details.scene);
+        self.status.tickets_left.change(details.tickets_left);
+        self.results.race.change(details.race);
+        self.measurements.restart(samples, events);
+        self.results.recent.set(Vec::new());
+        self.commands.close_offer();
+        self.status.clock_ms.set(0);
+        self.playlist.restart(&details.results, status);
+        self.status.apply(status);
+        self.flow.restart(&status.sample, self.measurements.add_sample(status, lanes));
+        self.connection.go_live();
+        self.measurements.add_details(details.audit, details.broker);
+        for result in details.results {
+            self.results.record(result);
+        }
+    }
+
+    fn apply_sample(self, status: &Status, details: FrameDetails) {
+        let lanes = lanes(&details);
+        if details.scene.is_some() {
+            self.results.play.set(details.scene);
+        }
+        self.status.tickets_left.change(details.tickets_left);
+        self.results.race.change(details.race);
+        self.status.apply(status);
+        self.flow.add_moment(status.sample.at_ms, self.measurements.add_sample(status, lanes));
         self.measurements.add_details(details.audit, details.broker);
         for result in &details.results {
             self.results.record(result.clone());
         }
-        if is_sample && !self.connection.is_for_scenes {
+        if !self.connection.is_for_scenes {
             self.playlist.advance(&details.results);
         }
     }
@@ -152,4 +170,8 @@ fn chart_new_outages(status: LiveStatus, measurements: Measurements) {
         }
         known = cut;
     });
+}
+
+fn lanes(details: &FrameDetails) -> Vec<Lane> {
+    details.broker.as_ref().map(|broker| broker.lanes.clone()).unwrap_or_default()
 }

@@ -63,7 +63,7 @@ fn of_failure(failure: &Failure) -> AnyView {
 }
 
 fn of_grade(grade: &Grade, states: usize) -> AnyView {
-    let (checked, report) = (&grade.report, &grade.report.report);
+    let report = &grade.report;
     if grade.solved {
         let sentences = match grade.preemptions_covered {
             None => vec![words::holds(grade.interleavings, states, &report.server)],
@@ -75,7 +75,7 @@ fn of_grade(grade: &Grade, states: usize) -> AnyView {
         return banner("solved", words::SOLVED, sentences);
     }
     if grade.needs_postgres {
-        let doubts = checked.doubts.iter().map(|doubt| words::doubt(doubt.line, &doubt.message));
+        let doubts = report.doubts.iter().map(|doubt| words::doubt(doubt.line, &doubt.message));
         return banner(
             "undecided",
             words::NOT_GRADED,
@@ -84,8 +84,8 @@ fn of_grade(grade: &Grade, states: usize) -> AnyView {
     }
     let state = words::in_state(&grade.state.name);
     if report.verdict != Verdict::Broken {
-        let reason = checked.unfinished.as_ref().map(|unfinished| words::incomplete(&unfinished.reason));
-        let doubts = checked.doubts.iter().map(|doubt| words::doubt(doubt.line, &doubt.message));
+        let reason = report.unfinished.as_ref().map(|unfinished| words::incomplete(&unfinished.reason));
+        let doubts = report.doubts.iter().map(|doubt| words::doubt(doubt.line, &doubt.message));
         let sentences =
             [words::UNDECIDED_NOTE.to_owned()].into_iter().chain(reason).chain(doubts).chain([state]);
         return banner("undecided", words::UNDECIDED, sentences.collect());
@@ -93,7 +93,7 @@ fn of_grade(grade: &Grade, states: usize) -> AnyView {
     let names: Vec<String> =
         report.broken_invariants.iter().filter(|name| *name != ERROR_INVARIANT).cloned().collect();
     let violated = (!names.is_empty()).then(|| step_view::expected(&names));
-    let cause = checked
+    let cause = report
         .explanation
         .as_ref()
         .and_then(|explanation| Some(explanation.cause.as_ref()?.sentence.clone()));
@@ -109,7 +109,7 @@ fn of_grade(grade: &Grade, states: usize) -> AnyView {
     if grade.has_late_begin {
         sentences.push(words::LATE_BEGIN.to_owned());
     }
-    let value = checked.explanation.as_ref().and_then(|explanation| plain_wrong_value(&names, explanation));
+    let value = report.explanation.as_ref().and_then(|explanation| plain_wrong_value(&names, explanation));
     let content = paragraphs(&sentences);
     view! { <Headline testid=VERDICT kind="broken" title=words::NOT_SOLVED value content /> }.into_any()
 }

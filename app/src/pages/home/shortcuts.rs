@@ -1,7 +1,7 @@
 //! Links the home page to message reordering, the comparison, the crash points, all interleavings and the symptoms.
 
-use lab::catalog::{Catalog, ScenarioCard};
-use lab::schedule::Schedule;
+use lab::spec::catalog::{Catalog, ScenarioCard};
+use lab::spec::schedule::Schedule;
 use lab::spec::{Pace, Spec};
 use leptos::prelude::*;
 

@@ -1,8 +1,8 @@
 //! Renders an incident's tables. No row is marked or counted, because finding the damage is the task.
 
-use lab::names::ORDERS;
 use lab::shop::TableRow;
 use lab::shop::incidents::{TABLES, Tables};
+use lab::spec::names::ORDERS;
 use leptos::prelude::*;
 
 use crate::parts::damage::cell;

@@ -1,9 +1,9 @@
 //! Renders what follows a solved case: the deciding rows, the query that finds them, the repair, and the scene.
 
-use lab::names::{SHIPMENTS, VIEW};
 use lab::shop::incidents::Solution;
 use lab::shop::scenes::SceneSpec;
 use lab::shop::{AnomalyKind, COMPENSATIONS, DEAD_LETTERS};
+use lab::spec::names::{SHIPMENTS, VIEW};
 use leptos::prelude::*;
 
 use super::rows;

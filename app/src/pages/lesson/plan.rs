@@ -1,6 +1,6 @@
 //! Defines how a lesson's page is arranged, and the recording of its scene that the server makes for it.
 
-use lab::event::Entry;
+use lab::journal::event::Entry;
 use lab::shop::{ActionResult, Trace};
 use lab::teaching::lesson_file::{LessonFile, Note};
 use serde::{Deserialize, Serialize};
@@ -56,7 +56,6 @@ pub type RecordedTrigger = (ActionResult, Vec<Trace>);
 /// The recorded run for each side of a scene's switch.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Recording {
     /// The triggers of each side.
     Shop(Vec<Vec<RecordedTrigger>>),
@@ -67,6 +66,3 @@ pub enum Recording {
 impl Embedded for Recording {
     const ELEMENT: &'static str = "lesson-recording";
 }
-
-#[doc(hidden)]
-pub use crate::compat::lessons::{Plan, Side};

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use lab::dice::NamedRng;
-use lab::lesson::LessonPart;
+use lab::spec::dice::NamedRng;
+use lab::teaching::lesson::LessonPart;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 

@@ -1,8 +1,8 @@
 //! Renders a question: its run up to the step that it asks about, and the answers, which play the rest.
 
-use lab::catalog::Catalog;
-use lab::lesson::LessonPart;
+use lab::spec::catalog::Catalog;
 use lab::spec::{Pace, Spec};
+use lab::teaching::lesson::LessonPart;
 use leptos::prelude::*;
 
 use super::prose::{line, paragraphs};

@@ -39,7 +39,7 @@ fn search(page: Playground, on_all: bool, then: fn(Playground)) {
                 Some(reason) => Err(Failure::new(reason)),
                 None => scripts::check(&text, &database, &watch(page, &database))
                     .await
-                    .map(|checked| Arc::new(checked.into())),
+                    .map(|report| Arc::new(report.into())),
             };
             if page.generation.get_value() != generation {
                 return;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use leptos::prelude::*;
-use script_report::{Checked, ERROR_INVARIANT, Report, SERIAL_INVARIANT, Verdict};
+use script_report::{ERROR_INVARIANT, Report, SERIAL_INVARIANT, Verdict};
 
 use super::shown::Shown;
 use super::snapshots::Snapshots;
@@ -97,10 +97,10 @@ pub fn of_failure(failure: &Failure) -> Banner {
 }
 
 pub fn of_report(shown: &Shown) -> Banner {
-    let Some(checked) = &shown.search else { return manual::banner(shown) };
-    let Report { runs, server, broken_runs, verdict, .. } = &checked.report;
-    let error = checked.error_example.as_ref().map(|example| words::can_fail(&example.headline()));
-    let (kind, title, summary) = match (verdict, &checked.unfinished) {
+    let Some(report) = &shown.search else { return manual::banner(shown) };
+    let Report { runs, server, broken_runs, verdict, .. } = report;
+    let error = report.error_example.as_ref().map(|example| words::can_fail(&example.headline()));
+    let (kind, title, summary) = match (verdict, &report.unfinished) {
         (Verdict::Broken, _) => ("broken", words::BROKEN, words::broken(*broken_runs, *runs, server)),
         (Verdict::Holds, _) if error.is_some() => {
             ("holds", words::HOLDS_WITH_ERROR, words::holds(*runs, server))
@@ -112,9 +112,9 @@ pub fn of_report(shown: &Shown) -> Banner {
         (_, None) => ("undecided", words::UNDECIDED, words::in_doubt(*runs, server)),
     };
     let violation = (*verdict == Verdict::Broken).then(|| violation(shown));
-    let coverage = checked.unfinished.as_ref().and_then(|unfinished| unfinished.coverage());
-    let doubts = checked.doubts.iter().map(|doubt| words::doubt(doubt.line, &doubt.message));
-    let verdict = violation.into_iter().chain(error).chain([summary]).chain(checked.assuming());
+    let coverage = report.unfinished.as_ref().and_then(|unfinished| unfinished.coverage());
+    let doubts = report.doubts.iter().map(|doubt| words::doubt(doubt.line, &doubt.message));
+    let verdict = violation.into_iter().chain(error).chain([summary]).chain(report.assuming());
     let sentences = verdict.chain(coverage).chain(doubts).collect();
     Banner {
         value: shown.wrong_value(),
@@ -137,9 +137,8 @@ fn comparison(page: Playground) -> AnyView {
     let card = move |(index, Outcome { database, result }): (usize, Outcome)| {
         let (Banner { kind, title, .. }, detail) = match &result {
             Ok(report) => {
-                let describe = |Checked { report, .. }: &Checked| {
-                    format!("{}, {}", report.server, words::interleavings(report.runs))
-                };
+                let describe =
+                    |report: &Report| format!("{}, {}", report.server, words::interleavings(report.runs));
                 (of_report(report), report.search.as_ref().map(describe).unwrap_or_default())
             }
             Err(_) if page.why_unavailable(&database).is_some() => {
@@ -176,7 +175,7 @@ fn comparison(page: Playground) -> AnyView {
 }
 
 fn details(page: Playground, report: Arc<Shown>) -> AnyView {
-    let coverage = report.search.as_ref().map(|checked| coverage(&checked.report)).into_any();
+    let coverage = report.search.as_ref().map(coverage).into_any();
     let title =
         if report.interleaving.ending.is_some() { words::COUNTEREXAMPLE } else { words::ERROR_EXAMPLE };
     let count = report.interleaving.steps.len();

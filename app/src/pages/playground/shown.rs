@@ -1,7 +1,7 @@
 //! One interleaving on screen, from a search or from manual mode.
 
 use script_report::exercise::CRASH;
-use script_report::{Cause, Checked, Explanation, Interleaving, Played, Table, Verdict};
+use script_report::{Cause, Explanation, Interleaving, Played, Report, Table, Verdict};
 
 use crate::parts::step_view::{self, Rows, Trace};
 use crate::words::playground as words;
@@ -16,7 +16,7 @@ pub struct Shown {
     pub interleaving: Interleaving,
     pub explanation: Explanation,
     /// The search that it comes from.
-    pub search: Option<Checked>,
+    pub search: Option<Report>,
     /// Before the ending: the committed rows.
     pub tables: Vec<Table>,
     /// The committed rows one step earlier, if they are known.
@@ -88,10 +88,10 @@ impl From<Played> for Shown {
     }
 }
 
-impl From<Checked> for Shown {
-    fn from(checked: Checked) -> Self {
-        let (report, mut explanation) = (&checked.report, checked.explanation.clone().unwrap_or_default());
-        let (steps, choices) = match checked.error_example.as_ref().filter(|_| report.ending.is_none()) {
+impl From<Report> for Shown {
+    fn from(report: Report) -> Self {
+        let mut explanation = report.explanation.clone().unwrap_or_default();
+        let (steps, choices) = match report.error_example.as_ref().filter(|_| report.ending.is_none()) {
             Some(example) => {
                 explanation.cause.clone_from(&example.cause);
                 (example.steps.clone(), example.choices.clone())
@@ -105,7 +105,7 @@ impl From<Checked> for Shown {
             broken_invariants: report.broken_invariants.clone(),
             interleaving: Interleaving { choices, steps, next: Vec::new(), ending: report.ending.clone() },
             explanation,
-            search: Some(checked),
+            search: Some(report),
             tables: Vec::new(),
             earlier_tables: None,
             next_lines: Vec::new(),

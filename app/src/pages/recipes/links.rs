@@ -46,6 +46,3 @@ pub(super) fn strip(recipe: &str) -> AnyView {
         StaticSite::current().map(|_| Subject::sharing(Page::Recipe, recipe).skip(1).map(template).each());
     (subject::strip(Page::Recipe, recipe), others).into_any()
 }
-
-#[doc(hidden)]
-pub use crate::compat::lessons::{LESSONS, of_lesson};

@@ -1,7 +1,7 @@
 //! Shows the few statements that decided a run, or the latest ones while it plays.
 
-use lab::event::{Entry, Event};
-use lab::verdict::Ruling;
+use lab::journal::event::{Entry, Event};
+use lab::journal::verdict::Ruling;
 use leptos::prelude::*;
 
 use crate::parts::highlight;

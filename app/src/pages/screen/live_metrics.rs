@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use lab::event::{Entry, Event};
-use lab::fold::Stage;
-use lab::names::OUTBOX;
+use lab::journal::event::{Entry, Event};
+use lab::spec::names::OUTBOX;
+use lab::view::fold::Stage;
 use leptos::prelude::*;
 
 use crate::parts::tile::Tile;

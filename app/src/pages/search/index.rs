@@ -1,9 +1,9 @@
 //! Lists everything that search can find: glossary terms, lessons, scenes, symptoms, recipes, SQL examples, labs, strategies, settings, challenges and exercises.
 
-use lab::catalog::{Catalog, ScenarioCard};
-use lab::query::encode;
 use lab::shop::incidents;
 use lab::shop::scenes::SceneSpec;
+use lab::spec::catalog::{Catalog, ScenarioCard};
+use lab::spec::query::encode;
 
 use crate::pages::dashboard::scene_link::scene_address;
 use crate::pages::path::summary;
@@ -36,7 +36,6 @@ pub struct Document {
 
 /// Lists the playground's examples. The server provides this as a context.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct Gallery(pub(super) fn() -> Vec<Document>);
 
 impl Gallery {

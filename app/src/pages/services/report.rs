@@ -128,7 +128,9 @@ fn grid(row: &ChangedRow) -> Grid {
     Grid {
         name: format!("{}, {}", row.table, row.key),
         columns: row.cells.iter().map(|cell| cell.column.clone()).collect(),
-        rows: vec![row.cells.iter().map(|cell| Cell::new(cell.old.clone(), cell.new.clone())).collect()],
+        rows: vec![
+            row.cells.iter().map(|cell| Cell { old: cell.old.clone(), new: cell.new.clone() }).collect(),
+        ],
         ..Grid::default()
     }
 }

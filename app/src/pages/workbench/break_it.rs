@@ -1,6 +1,6 @@
 //! Shows and offers a lab's classic failure before anything has run.
 
-use lab::query::workbench_address;
+use lab::spec::query::workbench_address;
 use leptos::prelude::*;
 
 use super::state::Workbench;

@@ -1,7 +1,7 @@
 //! Shows whether the workbench's run solves the current challenge, and what to do next.
 
-use lab::challenge::{self, Challenge, ChallengeResult, Means};
 use lab::spec::Spec;
+use lab::teaching::challenge::{self, Challenge, ChallengeResult, Means};
 use leptos::prelude::*;
 
 use crate::parts::challenge::{PAGE, address, invariant_title};

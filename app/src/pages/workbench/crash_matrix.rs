@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use lab::catalog::{Catalog, Design, ScenarioCard};
-use lab::matrix::{CrashResult, steps_by_actor};
+use lab::search::matrix::{CrashResult, steps_by_actor};
 use lab::spec::Spec;
+use lab::spec::catalog::{Catalog, Design, ScenarioCard};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 

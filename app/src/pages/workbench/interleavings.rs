@@ -1,9 +1,9 @@
 //! Runs the form's spec in every interleaving and links to each run.
 
-use lab::catalog::Catalog;
-use lab::explore::{ExploredInterleaving, Reduced};
-use lab::matrix::CrashResult;
+use lab::search::explore::{ExploredInterleaving, Reduced};
+use lab::search::matrix::CrashResult;
 use lab::spec::Spec;
+use lab::spec::catalog::Catalog;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 

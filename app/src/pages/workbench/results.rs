@@ -1,7 +1,7 @@
 //! Shows the workbench's current run and the actions that can follow it.
 
+use lab::journal::verdict::{Judgement, Ruling, Verdict};
 use lab::spec::Spec;
-use lab::verdict::{Judgement, Ruling, Verdict};
 use leptos::prelude::*;
 
 use super::NextButton;

@@ -1,9 +1,9 @@
 //! Provides the button, status line and result links shared by the panels that run a spec many times.
 
-use lab::catalog::Catalog;
-use lab::matrix::CrashResult;
-use lab::retry::Retry;
+use lab::search::matrix::CrashResult;
 use lab::spec::Spec;
+use lab::spec::catalog::Catalog;
+use lab::spec::retry::Retry;
 use leptos::prelude::*;
 
 use super::sections::Section;

@@ -2,7 +2,7 @@
 //!
 //! Every section is always in the document. `style/pages/simple.css` hides those that are closed.
 
-use lab::catalog::ScenarioCard;
+use lab::spec::catalog::ScenarioCard;
 use leptos::prelude::*;
 
 use super::state::Workbench;

@@ -3,13 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::catalog::{GuaranteeValue, StrategyCard};
-use lab::hand::OutageMove;
-use lab::schedule::{self, Schedule};
+use lab::journal::choices;
+use lab::journal::hand::OutageMove;
+use lab::journal::verdict::Verdict;
+use lab::journal::wire::RunState;
+use lab::search::what_if::with_live_crashes;
+use lab::spec::catalog::{GuaranteeValue, StrategyCard};
+use lab::spec::schedule::Schedule;
 use lab::spec::{Pace, Spec};
-use lab::verdict::Verdict;
-use lab::what_if::with_live_crashes;
-use lab::wire::RunState;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
@@ -377,7 +378,7 @@ impl Workbench {
     fn recorded_schedule(&self, spec: &Spec) -> Schedule {
         let choices = match spec.schedule {
             Schedule::Recorded { .. } => None,
-            _ => self.replay.with_entries(schedule::for_an_address),
+            _ => self.replay.with_entries(choices::for_an_address),
         };
         choices.map_or_else(|| spec.schedule.clone(), |choices| Schedule::Recorded { choices })
     }

@@ -1,6 +1,6 @@
 //! Shows the guarantees of a scenario's strategies in one table, with a run for each cell.
 
-use lab::catalog::{Catalog, EngineCard, Guarantee, GuaranteeValue, StrategyCard};
+use lab::spec::catalog::{Catalog, EngineCard, Guarantee, GuaranteeValue, StrategyCard};
 use leptos::prelude::*;
 
 use crate::pages::recipes::with_code;

@@ -1,7 +1,7 @@
 //! Lets the user inject faults at named steps, by picking them from lists or by typing them.
 
+use lab::search::what_if::faults_at;
 use lab::spec::InjectedFault;
-use lab::what_if::faults_at;
 use leptos::prelude::*;
 
 use super::field::TextField;

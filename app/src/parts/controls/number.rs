@@ -1,6 +1,6 @@
 //! Renders a number input, with a slider if the range is small enough.
 
-use lab::catalog::Setting;
+use lab::spec::catalog::Setting;
 use leptos::html::Input;
 use leptos::prelude::*;
 

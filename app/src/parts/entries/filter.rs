@@ -1,6 +1,6 @@
 //! Filters the entry list by actor and by kind of entry.
 
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
 use leptos::prelude::*;
 
 use crate::platform::reactive::{Each, Live, effect, piece, text};

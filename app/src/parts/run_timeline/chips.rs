@@ -1,7 +1,7 @@
 //! Chooses the entries of a journal that get a chip, and joins those that a reader takes as one step.
 
-use lab::event::{Effect, Entry, Event};
-use lab::names::{BUFFER, PROGRESS, SAGAS};
+use lab::journal::event::{Effect, Entry, Event};
+use lab::spec::names::{BUFFER, PROGRESS, SAGAS};
 
 use super::focus::{Emphasis, Focus};
 use super::{Question, RunPicture, Step, broken};

@@ -1,6 +1,6 @@
 //! Says where a question stops its run, and what its picture shows or leaves out.
 
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
 pub(crate) use lab::teaching::lesson_file::Emphasis;
 use lab::teaching::lesson_file::Picture;
 

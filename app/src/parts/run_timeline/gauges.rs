@@ -1,12 +1,12 @@
 //! Chooses the values that a run is about, and reads them from the committed rows after each step.
 
-use lab::catalog::Catalog;
-use lab::counters::{self, Counters};
-use lab::event::{Entry, Event, RowRef};
-use lab::fold::{PROVIDER, Stage};
-use lab::names::{LEDGER, ORDERS, OUTBOX, PAYMENTS, RESERVATIONS, SHIPMENTS, STEPS, VIEW, WAITS};
-use lab::tables::Tables;
-use lab::verdict::Judgement;
+use lab::journal::event::{Entry, Event, RowRef};
+use lab::journal::verdict::Judgement;
+use lab::spec::catalog::Catalog;
+use lab::spec::counters::{self, Counters};
+use lab::spec::names::{LEDGER, ORDERS, OUTBOX, PAYMENTS, RESERVATIONS, SHIPMENTS, STEPS, VIEW, WAITS};
+use lab::view::fold::{PROVIDER, Stage};
+use lab::view::tables::Tables;
 
 use super::focus::Emphasis;
 use super::{Step, broken};
@@ -232,7 +232,7 @@ impl Gauge<'_> {
                     .any(|undone| matches!(&undone.event, Event::Stored { row, .. } if row.table == *table));
                 Reading {
                     text: words::service(table, state, was_undone),
-                    height: i64::from(state == lab::names::TAKEN),
+                    height: i64::from(state == lab::spec::names::TAKEN),
                 }
             }
             Self::Backlog(partition) => {

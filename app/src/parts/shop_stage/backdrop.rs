@@ -1,7 +1,7 @@
 //! Draws the fixed parts of the stage: the service, the outbox, the lanes, the consumers, the gates and the tables.
 
-use lab::names::{SHIPMENTS, VIEW};
 use lab::shop::{Protection, Protections};
+use lab::spec::names::{SHIPMENTS, VIEW};
 use leptos::prelude::*;
 
 use super::layout::{CONSUMERS, Focus, OUTBOX_SLOTS, Part, Plan, Point, SIZE, Zone};

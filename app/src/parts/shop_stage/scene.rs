@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use lab::event::Value;
-use lab::names::STOCK;
+use lab::journal::event::Value;
 use lab::shop::scenes::SceneSpec;
 use lab::shop::{
     Action, ActionResult, Ordering, Protection, Protections, StepKind, StockRow, Trace, TraceFrame, TraceStep,
 };
+use lab::spec::names::STOCK;
 
 use super::layout::{CONSUMERS, Focus, Plan};
 use super::overview;
@@ -323,7 +323,7 @@ fn stock_of(result: &ActionResult) -> Option<StockLine> {
     match (row.get("product")?, row.get("amount")?, row.get("version")?) {
         (Value::Text(product), Value::Integer(amount), Value::Integer(version)) => Some(StockLine {
             product: product.to_string(),
-            row: StockRow::new(*amount, *version),
+            row: StockRow { amount: *amount, version: *version },
             first_amount: *amount,
             has_lost_update: result.anomalies.lost_updates > 0,
         }),

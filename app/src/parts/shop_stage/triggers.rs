@@ -118,7 +118,7 @@ impl Concern {
             Protection::Publishing => Self::Outbox,
             Protection::Ordering | Protection::Routing => Self::Ordering,
             Protection::Dedup | Protection::Requests => Self::Duplicates,
-            _ => Self::Writes,
+            Protection::Stock | Protection::Compensation => Self::Writes,
         }
     }
 }

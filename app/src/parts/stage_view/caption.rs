@@ -1,9 +1,9 @@
 //! Describes the current entry above the diagram, in words and in SQL.
 
-use lab::event::{Entry, Event};
-use lab::flow::subject;
-use lab::hand::Mover;
-use lab::verdict::Evidence;
+use lab::journal::event::{Entry, Event};
+use lab::journal::hand::Mover;
+use lab::journal::verdict::Evidence;
+use lab::view::flow::subject;
 use leptos::prelude::*;
 
 use super::canvas::Painter;

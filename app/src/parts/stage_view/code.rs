@@ -2,8 +2,8 @@
 
 mod revisions;
 
-use lab::event::{Entry, Event};
-use lab::hand::{ActorState, ActorStatus, Mover};
+use lab::journal::event::{Entry, Event};
+use lab::journal::hand::{ActorState, ActorStatus, Mover};
 use lab::journal::source::{SourceId, begins_async_function};
 use leptos::prelude::*;
 

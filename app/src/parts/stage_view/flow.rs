@@ -2,8 +2,8 @@
 
 use std::cell::Cell;
 
-use lab::event::Entry;
-use lab::flow::{Flow, Hop, HopEntry, WriteOutcome, subject};
+use lab::journal::event::Entry;
+use lab::view::flow::{Flow, Hop, HopEntry, WriteOutcome, subject};
 use leptos::prelude::*;
 
 use super::caption::{described_entry, is_too_fast, visible_count};

@@ -1,6 +1,6 @@
 //! Explains a run's marks, drawing them with the same code as the diagram.
 
-use lab::fold::{LaneKind, Mark, MarkKind, SpanKind, Stage};
+use lab::view::fold::{LaneKind, Mark, MarkKind, SpanKind, Stage};
 use leptos::prelude::*;
 
 use super::Painter;

@@ -1,6 +1,6 @@
 //! Shows a small run as a labelled timeline, above the lanes that have a mark for every entry.
 
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
 use leptos::prelude::*;
 
 use crate::parts::run_timeline::{Focus, RunPicture};

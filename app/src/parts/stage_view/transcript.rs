@@ -1,6 +1,6 @@
 //! Shows a run's SQL statements in order, with one column per actor.
 
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
 use leptos::prelude::*;
 
 use super::caption::{described_entry, is_too_fast, visible_count};

@@ -13,7 +13,6 @@ const COLOURS: usize = 4;
 
 /// How the steps are arranged.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Layout {
     /// A column for each session.
     #[default]

@@ -12,7 +12,6 @@ const CURSOR: &str = "step-cursor";
 
 /// A listing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Program {
     /// The listing's test id.
     pub testid: &'static str,

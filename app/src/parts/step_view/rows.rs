@@ -13,7 +13,6 @@ const ROWS_SHOWN: usize = 20;
 
 /// The pane of the rows.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Rows {
     /// The pane's test id.
     pub testid: &'static str,
@@ -33,7 +32,6 @@ pub struct Rows {
 
 /// A table, or a part of one.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Grid {
     /// The table's name.
     pub name: String,
@@ -49,7 +47,6 @@ pub struct Grid {
 
 /// A value, and the one before it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Cell {
     /// None in a row that was inserted.
     pub old: Option<String>,
@@ -58,11 +55,6 @@ pub struct Cell {
 }
 
 impl Cell {
-    /// A cell with these values, which may be equal.
-    pub fn new(old: Option<String>, new: Option<String>) -> Self {
-        Self { old, new }
-    }
-
     fn view(self) -> AnyView {
         match (self.old, self.new) {
             (Some(old), Some(new)) if old == new => view! { <td>{new}</td> }.into_any(),
@@ -96,9 +88,10 @@ impl Grid {
                 |old: &Vec<String>| if has_key { old.first() == new.first() } else { *old == new };
             let old = old_rows.iter().position(is_same_row).map(|index| old_rows.remove(index));
             let mut old = old.into_iter().flatten();
-            rows.push(new.into_iter().map(|new| Cell::new(old.next(), Some(new))).collect());
+            rows.push(new.into_iter().map(|new| Cell { old: old.next(), new: Some(new) }).collect());
         }
-        let deleted = |old: Vec<String>| old.into_iter().map(|old| Cell::new(Some(old), None)).collect();
+        let deleted =
+            |old: Vec<String>| old.into_iter().map(|old| Cell { old: Some(old), new: None }).collect();
         rows.extend(old_rows.into_iter().map(deleted));
         let has_more = table.truncated || rows.len() > ROWS_SHOWN;
         if has_more {

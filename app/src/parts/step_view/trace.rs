@@ -21,7 +21,6 @@ const FOLD_LINES_MIN: usize = 3;
 
 /// The lines of a run.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Trace {
     /// The names of the sessions.
     pub lanes: Vec<String>,
@@ -33,7 +32,6 @@ pub struct Trace {
 
 /// The start of a step, the end of one that had to wait, or several folded steps.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Line {
     /// An index into the lanes; none if it concerns all of them.
     pub lane: Option<usize>,
@@ -67,7 +65,6 @@ pub struct Line {
 
 /// What a line stands for.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Kind {
     /// A statement, or any step that has no look of its own.
     #[default]
@@ -86,7 +83,6 @@ pub enum Kind {
 
 /// How a step ended.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum State {
     /// Without an error.
     #[default]

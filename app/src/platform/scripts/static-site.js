@@ -34,7 +34,7 @@
         const element = document.getElementById("visit");
         const visit = JSON.parse(element.textContent);
         const asked = [...new URLSearchParams(location.search)].filter(([key, value]) => PASSED_KEYS.includes(key) || (key === "tab" && value === "what-if"));
-        if (["Dashboard", "Incident", "Lesson"].includes(visit.page)) element.textContent = JSON.stringify({ ...visit, query: [...visit.query, ...asked] });
+        if (["Dashboard", "Incident", "Lesson"].includes(visit.route)) element.textContent = JSON.stringify({ ...visit, query: [...visit.query, ...asked] });
     };
 
     // No wasm renders a recipe, so its page brings the strips of its other subjects along.

@@ -1,9 +1,9 @@
 //! Draws the map's boxes for actors, partitions and rows with their current contents.
 
-use lab::fold::{
+use lab::spec::names::{OUTBOX, VIEW};
+use lab::view::fold::{
     ActorActivity, LaneKind, MarkKind, OutboxRowStatus, PROVIDER, RETRY_TOPIC, SECOND_TOPIC, Stage,
 };
-use lab::names::{OUTBOX, VIEW};
 
 use super::Frame;
 use super::text::{below, body_text, letters, line, small_letters, title};

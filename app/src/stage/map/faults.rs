@@ -1,7 +1,7 @@
 //! Draws outages, unsent messages and violations on the map.
 
-use lab::event::OutageTarget;
-use lab::fold::{Mark, MarkKind, PROVIDER, Stage};
+use lab::journal::event::OutageTarget;
+use lab::view::fold::{Mark, MarkKind, PROVIDER, Stage};
 
 use super::boxes::around;
 use super::{Column, Frame, GAP, STACK_BELOW_PX, grouped};

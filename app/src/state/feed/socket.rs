@@ -5,7 +5,7 @@ use std::pin::Pin;
 use futures::{Sink, StreamExt};
 use gloo_net::websocket::futures::WebSocket;
 use gloo_net::websocket::{self, Message};
-use lab::wire::{CloseReason, Frame, PROTOCOL, RunState};
+use lab::journal::wire::{CloseReason, Frame, PROTOCOL, RunState};
 use leptos::prelude::*;
 
 use crate::client::transport::open_websocket;

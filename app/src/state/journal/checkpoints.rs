@@ -1,7 +1,7 @@
 //! Saves checkpoints of the fold, so that stepping back in a long run need not start at the first entry.
 
-use lab::event::Entry;
-use lab::fold::Stage;
+use lab::journal::event::Entry;
+use lab::view::fold::Stage;
 
 /// The most checkpoints. Each holds all marks up to its position, so together they are about as large as the entries.
 const CHECKPOINTS_MAX: usize = 8;

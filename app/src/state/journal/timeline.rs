@@ -1,8 +1,8 @@
 //! Computes the marks above the scrubber: faults, refused or overwritten writes, and violations.
 
-use lab::event::Entry;
-use lab::fold::MarkKind;
-use lab::verdict::{Judgement, Ruling, Verdict};
+use lab::journal::event::Entry;
+use lab::journal::verdict::{Judgement, Ruling, Verdict};
+use lab::view::fold::MarkKind;
 
 use super::Journal;
 use crate::stage::marks::is_trouble;

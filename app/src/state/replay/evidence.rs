@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use lab::verdict::{Evidence, Judgement, Ruling};
+use lab::journal::verdict::{Evidence, Judgement, Ruling};
 use leptos::prelude::*;
 
 use super::{FRAME_MS, PICKED, Replay};

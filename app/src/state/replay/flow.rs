@@ -1,8 +1,8 @@
 //! Highlights the entries of one order, payment or purchase in sequence.
 
-use lab::event::{Entry, Event};
-use lab::flow::subject;
-use lab::verdict::{Evidence, Judgement};
+use lab::journal::event::{Entry, Event};
+use lab::journal::verdict::{Evidence, Judgement};
+use lab::view::flow::subject;
 use leptos::prelude::*;
 
 use super::Replay;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use lab::event::Entry;
-use lab::wire::{RunState, RunSummary};
+use lab::journal::event::Entry;
+use lab::journal::wire::{RunState, RunSummary};
 use leptos::prelude::*;
 
 use super::{Connection, ENTRIES_PER_REQUEST, Replay};

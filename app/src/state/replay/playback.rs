@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use lab::wire::RunState;
+use lab::journal::wire::RunState;
 use leptos::prelude::*;
 
 use super::{FRAME_MS, Replay};

@@ -1,12 +1,13 @@
 //! Builds the spec of a new run that starts with the steps of the displayed run.
 
-use lab::event::{Entry, Event};
-use lab::hand::OutageMove;
-use lab::matrix::with_crash;
-use lab::schedule::{self, CHOICES_IN_ADDRESS_MAX, Choice, Schedule};
+use lab::journal::choices;
+use lab::journal::event::{Entry, Event};
+use lab::journal::hand::OutageMove;
+use lab::journal::wire::RunState;
+use lab::search::matrix::with_crash;
+use lab::search::what_if::with_live_crashes;
+use lab::spec::schedule::{CHOICES_IN_ADDRESS_MAX, Choice, Schedule};
 use lab::spec::{Selector, Spec};
-use lab::what_if::with_live_crashes;
-use lab::wire::RunState;
 use leptos::prelude::*;
 
 use super::Replay;
@@ -34,9 +35,9 @@ impl Replay {
     pub fn taken_over(&self) -> Result<Spec, &'static str> {
         let shown = untrack(|| self.moment());
         let mut choices =
-            self.with_entries(|entries| schedule::of_journal(&entries[..shown.min(entries.len())]));
+            self.with_entries(|entries| choices::of_journal(&entries[..shown.min(entries.len())]));
         // After the last step nothing is left to choose, so the user gets that step.
-        let all = self.with_entries(schedule::of_journal).len();
+        let all = self.with_entries(choices::of_journal).len();
         if choices.len() == all && self.state.get_untracked() == Some(RunState::Finished) {
             choices.truncate(all.saturating_sub(self.with_entries(unused_choices)));
             remove_last_step(&mut choices);
@@ -49,7 +50,7 @@ impl Replay {
     /// # Errors
     /// As [`Replay::taken_over`].
     pub fn played_anew(&self, restart: &Restart) -> Result<Spec, &'static str> {
-        let mut choices = self.with_entries(schedule::of_journal);
+        let mut choices = self.with_entries(choices::of_journal);
         let removed_crash = match restart {
             Restart::WithCrash(step_name) => return self.manual_spec_with_crash(step_name, choices),
             Restart::WithoutCrash(step_name) => Some(step_name.clone()),

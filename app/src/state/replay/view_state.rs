@@ -1,8 +1,8 @@
 //! Derives the current view of a run, exports it to the URL and follower screens, and restores it from them.
 
-use lab::event::{Entry, Event, Refusal};
-use lab::verdict::{Ruling, Verdict};
-use lab::wire::ViewState;
+use lab::journal::event::{Entry, Event, Refusal};
+use lab::journal::verdict::{Ruling, Verdict};
+use lab::journal::wire::ViewState;
 use leptos::prelude::*;
 
 use super::Replay;

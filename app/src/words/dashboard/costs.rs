@@ -139,8 +139,7 @@ mod tests {
 
     /// The first statement, when optimistic locking has this rate and every other protection has 100.
     fn first_statement(store: &str, optimistic_per_s: u64) -> Statement {
-        let mut comparison = Comparison::default();
-        comparison.store = store.into();
+        let mut comparison = Comparison { store: store.into(), ..Comparison::default() };
         for products in WORKLOADS {
             for stock in STOCKS {
                 let mut row = Measurement::new(stock, products);

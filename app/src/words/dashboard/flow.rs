@@ -5,10 +5,6 @@ use lab::shop::{Ordering, Protection, Protections, Sample, Stock};
 use super::{number, texts};
 use crate::words::units::count;
 
-#[expect(deprecated, reason = "released paths")]
-#[doc(hidden)]
-pub use crate::compat::words::dashboard::{about, effect, protection, stock};
-
 texts! {
     TITLE = "Order flow";
     CUSTOMERS = "Customers";
@@ -19,15 +15,12 @@ texts! {
     CONSUMERS = "Consumers";
     RESULTS = "Results";
     TABLES = "Tables: press one to see its newest rows";
-    DIRECT = "publish after commit";
 
-    REQUESTS_PER_S = "requests/s";
     EVENTS_PER_S = "events/s";
     ORDERS = "orders";
     UNSENT = "waiting";
     LAG = "lag";
     WAITING = "waiting";
-    PARTITION_LAG = "lag by partition";
 
     CRASHED = "Crashed";
     NO_DATABASE = "No database";
@@ -46,7 +39,6 @@ texts! {
     OUTRUN = "Orders make events faster than the relay publishes them. Raise its limit or lower the traffic.";
     DRAINING = "The relay is catching up.";
 
-    PROTECTIONS = "Protections";
     ALL_ON = "All on";
     ALL_OFF = "All off";
     RELAY_LIMIT = "Relay speed limit";
@@ -72,7 +64,6 @@ pub(crate) const fn switch_name(protection: Protection) -> &'static str {
         Protection::Dedup => "Inbox",
         Protection::Ordering => "Version check",
         Protection::Compensation => "Compensation",
-        _ => protection.name(),
     }
 }
 
@@ -90,7 +81,6 @@ pub(crate) const fn switch_help(protection: Protection) -> &'static str {
         Protection::Compensation => {
             "A consumer of the event \u{201c}cancelled\u{201d} returns the unit in a second transaction."
         }
-        _ => "",
     }
 }
 
@@ -105,7 +95,6 @@ pub(crate) const fn stock_name(stock: Stock) -> &'static str {
         Stock::Mutex => "Mutex in memory",
         Stock::UnfencedLock => "Unfenced lock",
         Stock::SingleWriter => "Single writer",
-        _ => stock.name(),
     }
 }
 
@@ -167,7 +156,9 @@ pub(crate) fn switch_effect(
             Stock::Mutex => "Guards one replica only",
             Stock::UnfencedLock => "A late holder still writes",
             Stock::SingleWriter => "Orders queue by product",
-            _ => return count(counters.conflicts, "conflict caught", "conflicts caught"),
+            Stock::None | Stock::Optimistic => {
+                return count(counters.conflicts, "conflict caught", "conflicts caught");
+            }
         },
         (Protection::Requests, false) => "A retry orders again",
         (Protection::Requests, true) => {
@@ -190,7 +181,6 @@ pub(crate) fn switch_effect(
         (Protection::Compensation, true) => {
             return count(counters.compensations, "unit returned", "units returned");
         }
-        _ => "",
     };
     fixed.to_owned()
 }

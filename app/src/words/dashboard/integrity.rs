@@ -1,20 +1,11 @@
 //! Holds the texts of the dashboard's integrity feed and its explanations.
 
-use lab::event::{Effect, Entry, Event, Value};
-use lab::names::{ORDERS, SHIPMENTS, VIEW};
+use lab::journal::event::{Effect, Entry, Event, Value};
 use lab::shop::{AnomalyKind, AuditSummary, COMPENSATIONS, Protection, Protections, Stock};
+use lab::spec::names::{ORDERS, SHIPMENTS, VIEW};
 
 use super::cards::open_count;
 use super::{flow, many, number, texts};
-
-#[doc(hidden)]
-pub use crate::compat::names::words_dashboard_integrity::*;
-
-#[expect(deprecated, reason = "released paths")]
-#[doc(hidden)]
-pub use crate::compat::words::dashboard::{
-    cause, found, remedy, short_label, short_label as sign, switch_on, was_off,
-};
 
 texts! {
     TITLE = "Data integrity";
@@ -134,7 +125,6 @@ pub(crate) fn anomaly_count(kind: AnomalyKind, total: u64) -> String {
         AnomalyKind::StaleViews => many(total, "stale view", "stale views"),
         AnomalyKind::StrandedUnits => many(total, "stranded unit", "stranded units"),
         AnomalyKind::DoubleCompensations => many(total, "unit returned twice", "units returned twice"),
-        _ => many(total, kind.name(), kind.name()),
     }
 }
 
@@ -174,7 +164,6 @@ pub(crate) const fn anomaly_cause(kind: AnomalyKind) -> &'static str {
         AnomalyKind::DoubleCompensations => {
             "The event \u{201c}cancelled\u{201d} was delivered more than once, and each delivery returned a unit."
         }
-        _ => "",
     }
 }
 
@@ -188,7 +177,6 @@ pub(crate) const fn anomaly_label(kind: AnomalyKind) -> &'static str {
         AnomalyKind::StaleViews => "stale view",
         AnomalyKind::StrandedUnits => "unit stranded",
         AnomalyKind::DoubleCompensations => "returned twice",
-        _ => kind.name(),
     }
 }
 
@@ -250,10 +238,8 @@ mod tests {
 
     #[test]
     fn fix_is_not_blamed_for_problems_of_another_kind() {
-        let mut fix = Fix::default();
-        fix.protections = vec![Protection::Dedup];
-        let mut audit = AuditSummary::default();
-        audit.fix = Some(fix);
+        let fix = Fix { protections: vec![Protection::Dedup], ..Fix::default() };
+        let mut audit = AuditSummary { fix: Some(fix), ..AuditSummary::default() };
         audit.earlier.double_shipments = 1;
         audit.new.lost_updates = 22;
         let text = since_fix(&audit, 30, Protections::ON.with_stock(Stock::None), 1);

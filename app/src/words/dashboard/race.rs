@@ -58,7 +58,7 @@ pub const fn gate(stock: Stock) -> Option<&'static str> {
         Stock::Mutex => Some(labels::MUTEX),
         Stock::SingleWriter => Some("queue"),
         Stock::RowLock | Stock::DistributedLock | Stock::UnfencedLock => Some(labels::LOCK),
-        _ => None,
+        Stock::None | Stock::Optimistic | Stock::AtomicUpdate => None,
     }
 }
 
@@ -131,7 +131,9 @@ pub fn caption(race: &Race) -> String {
         Stock::Optimistic => {
             "The write with the old version changed no row, and the retry read the new amount."
         }
-        _ => "The second buyer had to wait, and so read the new amount.",
+        Stock::None | Stock::RowLock | Stock::DistributedLock | Stock::SingleWriter => {
+            "The second buyer had to wait, and so read the new amount."
+        }
     };
     sentence.into()
 }
@@ -181,6 +183,6 @@ pub const fn note(race: &Race) -> &'static str {
         Stock::RowLock | Stock::DistributedLock | Stock::UnfencedLock => {
             "Take your time: no lease or lock wait runs out in this race."
         }
-        _ => "",
+        Stock::None | Stock::Optimistic | Stock::AtomicUpdate | Stock::Mutex => "",
     }
 }

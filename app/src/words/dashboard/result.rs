@@ -1,8 +1,8 @@
 //! Holds the texts of the dashboard's result card. A verdict states only what the result's totals and rows show.
 
-use lab::event::Value;
-use lab::names::{ORDERS, SHIPMENTS, VIEW};
+use lab::journal::event::Value;
 use lab::shop::{Action, ActionResult, AnomalyKind, BUFFER, DEAD_LETTERS, Link, Ordering, Protection, Stock};
+use lab::spec::names::{ORDERS, SHIPMENTS, VIEW};
 
 use super::{flow, integrity, many, number, texts};
 

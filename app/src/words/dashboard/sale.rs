@@ -7,10 +7,6 @@ use lab::shop::{OrderPlaced, Stock};
 use super::{flow, number_in, texts};
 use crate::words::units::count;
 
-#[expect(deprecated, reason = "released paths")]
-#[doc(hidden)]
-pub use crate::compat::words::dashboard::conditions;
-
 texts! {
     TITLE = "Flash sale";
     NO_SALE = "Few tickets, and everyone presses Buy at once";

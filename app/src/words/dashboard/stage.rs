@@ -266,7 +266,7 @@ pub fn retries(count: u32) -> String {
 
 /// The title of the stock row.
 pub fn stock(product: &str) -> String {
-    if product.is_empty() { lab::names::STOCK.to_owned() } else { format!("stock: {product}") }
+    if product.is_empty() { lab::spec::names::STOCK.to_owned() } else { format!("stock: {product}") }
 }
 
 /// The stock row's amount.
@@ -375,6 +375,5 @@ pub fn step(step: &TraceStep) -> String {
         }
         StepKind::Rejected => format!("Consumer {consumer} cannot read {event}."),
         StepKind::DeadLettered => format!("{event} becomes a dead letter."),
-        _ => String::new(),
     }
 }

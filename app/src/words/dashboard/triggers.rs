@@ -5,16 +5,11 @@ use lab::shop::load::Throttle;
 
 use super::{number, texts};
 
-#[expect(deprecated, reason = "released paths")]
-#[doc(hidden)]
-pub use crate::compat::words::dashboard::{help, label};
-
 texts! {
     TITLE = "Traffic and triggers";
     TRAFFIC = "Traffic";
     MORE = "More";
     HINT = "Each button injects a fault. Try it with its protection on, then off.";
-    NEEDS_OUTBOX = "Needs the outbox: without it there is no relay.";
     NEEDS_POSTGRES = "Needs PostgreSQL: SQLite has no connection to cut. See Settings.";
     SUGGESTION = "Suggestion";
     TRY = "Try it";

@@ -1,9 +1,9 @@
 //! Holds the texts of the timeline under Why?. A chip's label has up to two short lines, and follows its actor's name.
 
-use lab::event::{Effect, Entry, Event};
-use lab::hand::InFlightActionKind;
-use lab::names::{CANCELLED, COMMIT, ORDERS, SHIPMENTS, STOCK, VIEW};
+use lab::journal::event::{Effect, Entry, Event};
+use lab::journal::hand::InFlightActionKind;
 use lab::shop::{AnomalyKind, COMPENSATIONS};
+use lab::spec::names::{CANCELLED, COMMIT, ORDERS, SHIPMENTS, STOCK, VIEW};
 
 use super::{integrity, texts};
 use crate::words::run_timeline::{number, step_name, text};
@@ -34,7 +34,10 @@ pub const fn scope(kind: AnomalyKind) -> Option<&'static str> {
         AnomalyKind::StrandedUnits => {
             Some("The cancellation ends at the marked step, and nothing returns the unit.")
         }
-        _ => None,
+        AnomalyKind::DuplicateOrders
+        | AnomalyKind::DoubleShipments
+        | AnomalyKind::StaleViews
+        | AnomalyKind::DoubleCompensations => None,
     }
 }
 

@@ -1,6 +1,6 @@
 //! Lists each recipe's handlers in Java and Go, with the traps of Spring that apply to it.
 
-/// A recipe in Java and Go. The released [`super::Files`] cannot take further fields.
+/// A recipe in Java and Go.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Ports {
     recipe: &'static str,

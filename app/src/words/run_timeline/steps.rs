@@ -1,7 +1,9 @@
 //! Labels the entries of a journal for the timeline.
 
-use lab::event::{Basis, Effect, Entry, Event, Fields, IN_PROGRESS, OperationKind, Outcome, Refusal, RowRef};
-use lab::names::{
+use lab::journal::event::{
+    Basis, Effect, Entry, Event, Fields, IN_PROGRESS, OperationKind, Outcome, Refusal, RowRef,
+};
+use lab::spec::names::{
     BUFFER, CANCELLED, CONFIRMED, DECLINED, INBOX, LEDGER, ORDERS, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS,
     SAGAS, SHIPMENTS, SOURCE, STAMP, STOCK, TAKEN, VIEW,
 };

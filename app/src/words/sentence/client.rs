@@ -1,6 +1,6 @@
 //! Describes entries about sends, heartbeats and offset commits.
 
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
 
 use crate::words::units::duration;
 

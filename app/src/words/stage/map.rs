@@ -138,6 +138,3 @@ pub fn oldest(us: u64) -> String {
 pub fn outbox(waiting: i64) -> String {
     format!("{waiting} waiting")
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::words_stage_map::*;

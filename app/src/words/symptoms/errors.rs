@@ -2,7 +2,6 @@
 
 /// An error message, with the playground's examples of it.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct DatabaseError {
     /// The anchor on the page.
     pub name: &'static str,

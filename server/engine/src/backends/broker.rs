@@ -25,7 +25,7 @@ mod topology;
 pub mod tray;
 
 use futures::future::BoxFuture;
-use lab::event::{Message, Text};
+use lab::journal::event::{Message, Text};
 
 use crate::backends::store::BackendError;
 use group::ConsumerGroup;
@@ -33,7 +33,7 @@ pub use topology::{Topology, forwarder};
 use tray::InFlightMessages;
 
 /// The default ack timeout, in microseconds of run time.
-pub const LEASE_US: u64 = lab::knobs::ACK_TIMEOUT_MS_DEFAULT * 1_000;
+pub const LEASE_US: u64 = lab::spec::knobs::ACK_TIMEOUT_MS_DEFAULT * 1_000;
 /// The most messages that one run's broker keeps.
 pub const MESSAGES_MAX: usize = 300_000;
 
@@ -265,6 +265,3 @@ pub trait Broker: Send + Sync {
     /// Removes everything that belongs to the run.
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>>;
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::backends_broker::*;

@@ -86,6 +86,3 @@ pub trait Links: Send + Sync {
     /// majority. The result describes the current state, and may differ from run to run.
     fn settle(&self) -> BoxFuture<'_, Result<BTreeMap<String, String>, BackendError>>;
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::backends_locks::*;

@@ -12,7 +12,7 @@ use hyper::body::Bytes;
 use hyper::client::conn::http1;
 use hyper::header::{CONTENT_TYPE, HOST};
 use hyper_util::rt::TokioIo;
-use lab::event::{Fields, Record, Request, RowRef, Text, Value};
+use lab::journal::event::{Fields, Record, Request, RowRef, Text, Value};
 use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
 
@@ -123,7 +123,7 @@ impl Account {
                 Some(Value::Text(id)) => id,
                 _ => Text::default(),
             };
-            Record { row: RowRef { table: lab::names::CHARGES.into(), key }, fields }
+            Record { row: RowRef { table: lab::spec::names::CHARGES.into(), key }, fields }
         };
         Ok((request, ledger.into_values().flatten().map(record).collect()))
     }
@@ -250,8 +250,5 @@ const PROVIDER_CALL: u64 = 1;
 
 /// Whether a run of this spec calls the provider.
 pub(crate) fn is_used_by(spec: &lab::spec::Spec) -> bool {
-    spec.knob(lab::knobs::EFFECT) == PROVIDER_CALL
+    spec.knob(lab::spec::knobs::EFFECT) == PROVIDER_CALL
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::backends_provider::*;

@@ -19,10 +19,10 @@ pub mod table;
 use std::collections::BTreeMap;
 
 use futures::future::BoxFuture;
-use lab::event::{Counter, CounterRow, Effect, Record, Refusal, RowRef, Sale, Sql, Text};
+use lab::journal::event::{Counter, CounterRow, Effect, Record, Refusal, RowRef, Sale, Sql, Text};
 use smol_str::format_smolstr;
 
-pub use lab::counters::{self, Counters};
+pub use lab::spec::counters::{self, Counters};
 pub use layout::{Contents, Layout};
 pub use locking::{LockNeed, Locking};
 pub use observers::{Listener, LockWait, LockWatch};
@@ -183,7 +183,7 @@ pub struct Custom {
 
 impl Custom {
     /// Builds the result from the SQL that ran and the last statement's rows.
-    fn answer(sql: Vec<Sql>, rows: Vec<lab::event::Fields>) -> StatementResult {
+    fn answer(sql: Vec<Sql>, rows: Vec<lab::journal::event::Fields>) -> StatementResult {
         let effect = if sql.len() > 1 || rows.is_empty() { Effect::Unchanged } else { Effect::Updated };
         let records = rows
             .into_iter()
@@ -406,6 +406,3 @@ pub trait RunDatabase: Send + Sync {
     /// Drops everything that belongs to the run.
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>>;
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::backends_store::*;

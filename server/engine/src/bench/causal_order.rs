@@ -10,8 +10,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use hashbrown::{HashMap, HashSet};
-use lab::event::{Effect, Event, Lock, RowRef, Text};
-use lab::names::SETUP;
+use lab::journal::event::{Effect, Event, Lock, RowRef, Text};
+use lab::spec::names::SETUP;
 use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 

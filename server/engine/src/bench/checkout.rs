@@ -3,12 +3,12 @@
 //! Every call carries the order's id as its key, so a retry is idempotent. A cancelled row remains as a tombstone,
 //! which refuses a step that arrives late.
 
-use lab::event::{Effect, Event, Fields, NoAnswer, Record, RowRef, Text, Value};
-use lab::names::{
+use lab::journal::event::{Effect, Event, Fields, NoAnswer, Record, RowRef, Text, Value};
+use lab::spec::FaultKind;
+use lab::spec::names::{
     CANCELLED, CONFIRMED, DECLINED, NEEDS_A_PERSON, NOTHING, OPEN, ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE,
     RESERVATIONS, SAGAS, TAKEN,
 };
-use lab::spec::FaultKind;
 
 use super::calls::LOST_KNOB;
 use super::outbox::claimed;

@@ -5,8 +5,8 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hashbrown::HashMap;
-use lab::event::{Counter, Message, Outcome, RowRef, Text, Value};
-use lab::names::REPEAT_SEPARATOR;
+use lab::journal::event::{Counter, Message, Outcome, RowRef, Text, Value};
+use lab::spec::names::REPEAT_SEPARATOR;
 
 use super::{Delivery, Halt, Purchase, Tools, Written, fields};
 use crate::Error;

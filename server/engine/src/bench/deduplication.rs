@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use lab::event::{Effect, Event, Message, Pruned, RowRef, Text, Value};
-use lab::names::INBOX;
+use lab::journal::event::{Effect, Event, Message, Pruned, RowRef, Text, Value};
+use lab::spec::names::INBOX;
 
 use super::records::fields;
 use super::{Halt, Tools};
@@ -12,7 +12,7 @@ use crate::backends::store::{Column, Isolation, OnExisting, Statement, Statement
 /// The column for the run time at which a message was handled.
 const HANDLED_US: &str = "handled_us";
 /// The setting for how long ids are retained, in milliseconds of run time; 0 means forever.
-pub(crate) const RETENTION_KNOB: &str = lab::knobs::KEPT_MS;
+pub(crate) const RETENTION_KNOB: &str = lab::spec::knobs::KEPT_MS;
 
 /// The inbox: the ids of handled messages.
 pub const INBOX_TABLE: Table = Table {

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use futures::stream::{FuturesUnordered, StreamExt};
 use hashbrown::{HashMap, HashSet};
-use lab::event::{
+use lab::journal::event::{
     DeadLettered, Event, FAILED, InFlightAction, Message, Rebalanced, Stuck, Text, UNREADABLE, Value,
 };
-use lab::hand::{InFlightActionKind, NETWORK};
+use lab::journal::hand::{InFlightActionKind, NETWORK};
 use lab::spec::FaultKind;
 
 use super::causal_order::wait_for_send_entry;
@@ -23,18 +23,18 @@ use crate::schedule::live::Work;
 use crate::schedule::message::LockEffect;
 
 /// The message field for the sender's time. Before the message is sent, it holds the sender's clock skew.
-pub(crate) use lab::names::STAMP;
+pub(crate) use lab::spec::names::STAMP;
 /// The field that marks a poison message, whose format no consumer can read yet.
 const POISON: &str = "poison";
 /// The setting for the percentage of messages that the seed poisons.
-const POISON_KNOB: &str = lab::knobs::POISONED;
+const POISON_KNOB: &str = lab::spec::knobs::POISONED;
 /// The setting for the percentage of events whose first handling fails.
 const FAILURES_KNOB: &str = "failures";
 /// The setting that sends such events to a retry topic, if it is 1.
 const RETRY_TOPIC_KNOB: &str = "retry_topic";
 /// The setting for a forwarder between two topics: 0 for none, 1 to partition by order, and 2 ([`BY_STEP`]) to
 /// partition by step.
-pub(crate) const SECOND_HOP_KNOB: &str = lab::knobs::SECOND_HOP;
+pub(crate) const SECOND_HOP_KNOB: &str = lab::spec::knobs::SECOND_HOP;
 const BY_STEP: u64 = 2;
 /// The reason with which a forwarder rejects an event.
 const NOT_FORWARDED: &str = "the second topic could not be reached";

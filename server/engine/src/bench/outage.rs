@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lab::event::{CutOff, Event, OutageTarget, Reconnected};
+use lab::journal::event::{CutOff, Event, OutageTarget, Reconnected};
 use lab::spec::FaultKind;
 
 use super::{Halt, Operation, Tools};

@@ -1,7 +1,7 @@
 //! Steps that write orders with their outbox rows, and relay those rows to the broker.
 
-use lab::event::{Effect, Event, Marked, Message, Record, RowRef, Text, Value};
-use lab::names::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, WAITS};
+use lab::journal::event::{Effect, Event, Marked, Message, Record, RowRef, Text, Value};
+use lab::spec::names::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, WAITS};
 
 use super::records::{fields, integer};
 use super::{Halt, Tools};

@@ -1,6 +1,6 @@
 //! Decides whether the broker stores a send, which may fail on its way or have the wrong sequence number.
 
-use lab::event::{Event, Message};
+use lab::journal::event::{Event, Message};
 use lab::spec::FaultKind;
 
 use super::Tools;

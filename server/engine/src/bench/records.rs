@@ -1,7 +1,7 @@
 //! Steps that read and write records, such as the view and the shipments.
 
-use lab::event::{Effect, Event, Fields, Message, Record, RowRef, Value};
-use lab::names::{EVENT, PROGRESS, REVISION, SHIPMENTS, VIEW};
+use lab::journal::event::{Effect, Event, Fields, Message, Record, RowRef, Value};
+use lab::spec::names::{EVENT, PROGRESS, REVISION, SHIPMENTS, VIEW};
 
 use super::{Delivery, Halt, Operation, STAMP, Tools};
 use crate::backends::store::table::Overwrite;

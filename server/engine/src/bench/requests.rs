@@ -8,9 +8,9 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hashbrown::HashMap;
-use lab::event::{Event, Message, NoAnswer, Outcome, Reason, Request, RowRef, Text, Value};
-use lab::names::{ORDERS, REPEAT_SEPARATOR};
+use lab::journal::event::{Event, Message, NoAnswer, Outcome, Reason, Request, RowRef, Text, Value};
 use lab::spec::FaultKind;
+use lab::spec::names::{ORDERS, REPEAT_SEPARATOR};
 use smol_str::format_smolstr;
 
 use super::calls::{LOSSES_MAX, LOST_KNOB};
@@ -406,6 +406,6 @@ impl Tools {
         let (key, answer) = (asked.key.clone(), Value::Text(asked.event().key));
         let fields = fields([(ANSWER, answer)]);
         let effect = self.put("key", REQUESTS, &key, fields, OnExisting::Leave).await?;
-        Ok(effect == lab::event::Effect::Inserted)
+        Ok(effect == lab::journal::event::Effect::Inserted)
     }
 }

@@ -6,8 +6,8 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hashbrown::HashMap;
-use lab::event::{Event, Message, RowRef, Text, Value};
-use lab::names::{SOURCE, STEPS, VIEW};
+use lab::journal::event::{Event, Message, RowRef, Text, Value};
+use lab::spec::names::{SOURCE, STEPS, VIEW};
 
 use super::records::{fields, integer};
 use super::{Halt, Tools};

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::dice::NamedRng;
-use lab::event::{CutOff, Event, OutageTarget, Text};
-use lab::retry::Retry;
-use lab::schedule::Schedule;
+use lab::journal::event::{CutOff, Event, OutageTarget, Text};
+use lab::spec::dice::NamedRng;
+use lab::spec::retry::Retry;
+use lab::spec::schedule::Schedule;
 use lab::spec::{Engines, Pace, Spec};
 
 use super::{

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use lab::event::{Event, Text};
-use lab::names::{RETURN, VIEW};
+use lab::journal::event::{Event, Text};
 use lab::spec::FaultKind;
+use lab::spec::names::{RETURN, VIEW};
 use smol_str::format_smolstr;
 
 use super::causal_order::{lock_effect, lock_taken};

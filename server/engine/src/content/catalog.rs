@@ -1,11 +1,11 @@
 //! Builds the catalog from the registries.
 
-use lab::catalog::{
+use lab::checks;
+use lab::spec::catalog::{
     Catalog, Design, EngineCard, GuaranteeValue, LabCard, ScenarioCard, Setting, StrategyCard,
 };
-use lab::checks;
-use lab::retry::Retry;
-use lab::schedule::Schedule;
+use lab::spec::retry::Retry;
+use lab::spec::schedule::Schedule;
 use lab::spec::{self, Engines, Pace, RAFT, SEED_DEFAULT, Spec, ZOOKEEPER};
 use lab::teaching::lesson_file::Lessons;
 

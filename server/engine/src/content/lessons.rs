@@ -1,10 +1,10 @@
 //! Turns the lessons' files into the catalog's lessons, and their runs into specs.
 
-use lab::catalog::Catalog;
-use lab::lesson::{Fact, Lesson, LessonAnswer, LessonPart};
-use lab::query;
-use lab::schedule::{Choice, Schedule};
+use lab::spec::catalog::Catalog;
+use lab::spec::query;
+use lab::spec::schedule::{Choice, Schedule};
 use lab::spec::{InjectedFault, Pace, Spec};
+use lab::teaching::lesson::{Fact, Lesson, LessonAnswer, LessonPart};
 use lab::teaching::lesson_file::{Answer, LessonFile, Lessons, Question, Run, check_name};
 use percent_encoding::percent_decode_str;
 

@@ -14,8 +14,8 @@ pub mod stock;
 pub mod transfer;
 
 use futures::future::BoxFuture;
-use lab::catalog::{Setting, SettingOption};
-use lab::event::{CounterRow, Text};
+use lab::journal::event::{CounterRow, Text};
+use lab::spec::catalog::{Setting, SettingOption};
 use lab::spec::{DATABASE_OUTAGE_SETTING, Spec};
 
 use crate::Error;
@@ -24,7 +24,7 @@ use crate::backends::store::Table;
 use crate::bench::Bench;
 use crate::strategies::{self, Strategy};
 
-pub use lab::names::SETUP;
+pub use lab::spec::names::SETUP;
 
 /// A scenario's registry entry.
 pub struct Scenario {
@@ -236,6 +236,3 @@ pub const ALL: &[&Scenario] = &[
 pub fn find(name: &str) -> Option<&'static Scenario> {
     ALL.iter().copied().find(|scenario| scenario.name == name)
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::content_scenarios::*;

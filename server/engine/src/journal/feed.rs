@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lab::wire::{RunState, RunSummary};
+use lab::journal::wire::{RunState, RunSummary};
 use tokio::sync::watch;
 
 use super::Journal;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use lab::checks::Judge;
-use lab::event::{ENTRIES_MAX, Entry, Event, Sql, Text};
+use lab::journal::event::{ENTRIES_MAX, Entry, Event, Sql, Text};
 use tokio::sync::mpsc;
 
 use crate::Error;

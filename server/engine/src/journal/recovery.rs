@@ -4,9 +4,9 @@
 //! between the last entry and the end of the process is unknown, and the verdict judges the stored entries.
 
 use lab::checks::Judge;
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
+use lab::journal::wire::RunState;
 use lab::spec::Spec;
-use lab::wire::RunState;
 use rusqlite::{OptionalExtension, Row, params};
 
 use super::HeaderOf;

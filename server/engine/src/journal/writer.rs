@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::thread;
 
-use lab::verdict::Verdict;
-use lab::wire::{RunState, RunSummary};
+use lab::journal::verdict::Verdict;
+use lab::journal::wire::{RunState, RunSummary};
 use rusqlite::Connection;
 use tokio::sync::{mpsc, oneshot};
 

@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 use std::sync::{MutexGuard, PoisonError};
 
+use lab::journal::wire::{RunState, RunSummary};
 use lab::spec::Spec;
-use lab::wire::{RunState, RunSummary};
 use tokio_util::sync::CancellationToken;
 
 use super::Lab;
@@ -130,7 +130,7 @@ impl Lab {
 
 #[cfg(test)]
 mod tests {
-    use lab::schedule::{Choice, Schedule};
+    use lab::spec::schedule::{Choice, Schedule};
 
     use super::*;
     use crate::Config;
@@ -138,7 +138,7 @@ mod tests {
     #[tokio::test]
     async fn long_specs_are_refused_at_the_limit() {
         let data = tempfile::tempdir().expect("a temporary folder");
-        let config = Config { data: data.path().to_owned(), postgres: None, nats: None, zookeeper: None };
+        let config = Config { data: data.path().to_owned(), ..Config::default() };
         let lab = Lab::open(config).await.expect("it opens");
         let short = Spec::read(&serde_json::json!({}), &lab.catalog()).expect("defaults are a spec");
         let actor = "x".repeat(SPECS_BYTES_MAX / 4);

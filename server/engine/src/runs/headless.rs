@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
 use lab::spec::Spec;
 use uuid::Uuid;
 

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::PoisonError;
 
-use lab::hand::{ManualMove, Offer};
+use lab::journal::hand::{ManualMove, Offer};
 use tokio::sync::watch;
 
 use super::Lab;

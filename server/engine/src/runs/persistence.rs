@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use lab::event::Event;
-use lab::verdict::Verdict;
-use lab::wire::RunSummary;
+use lab::journal::event::Event;
+use lab::journal::verdict::Verdict;
+use lab::journal::wire::RunSummary;
 use tokio::runtime::Handle;
 
 use super::CHUNK_MAX;

@@ -15,7 +15,6 @@ pub type PostgresStarter = BoxFuture<'static, Option<String>>;
 /// Whether a lab can use PostgreSQL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum PostgresState {
     /// The lab has no PostgreSQL, and cannot start one.
     Missing,

@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::dice::NamedRng;
-use lab::event::{Event, SOURCE_BYTES, Text};
+use lab::journal::event::{Event, SOURCE_BYTES, Text};
 use lab::journal::source::SourceId;
 use lab::spec::Spec;
+use lab::spec::dice::NamedRng;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;

@@ -1,6 +1,6 @@
 //! Checks that a well-formed spec can run: its strategy suits its backends, and its faults target actors that exist.
 
-use lab::catalog::{Catalog, Guarantee, GuaranteeValue};
+use lab::spec::catalog::{Catalog, Guarantee, GuaranteeValue};
 use lab::spec::{EVENT, FieldError, Spec};
 
 use super::provisioning::STORE;

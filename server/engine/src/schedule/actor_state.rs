@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use lab::event::{Lock, Text};
-use lab::schedule::Choice;
+use lab::journal::event::{Lock, Text};
+use lab::spec::schedule::Choice;
 use tokio::sync::oneshot;
 
 use super::message::{LockEffect, Woken};

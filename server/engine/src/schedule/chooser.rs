@@ -2,10 +2,10 @@
 
 use std::collections::{HashMap, VecDeque};
 
-use lab::dice::NamedRng;
-use lab::event::OutageTarget;
-use lab::hand::OutageMove;
-use lab::schedule::{Choice, Schedule};
+use lab::journal::event::OutageTarget;
+use lab::journal::hand::OutageMove;
+use lab::spec::dice::NamedRng;
+use lab::spec::schedule::{Choice, Schedule};
 
 /// Picks the actor that moves next in a scheduled run.
 #[derive(Debug)]
@@ -141,6 +141,3 @@ impl SeededPicker {
         chosen
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::schedule_chooser::*;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use lab::event::{Event, Lock, Text};
+use lab::journal::event::{Event, Lock, Text};
 use lab::spec::{Pace, Spec};
 use tokio::sync::mpsc;
 
@@ -403,6 +403,3 @@ impl Scheduler {
         self.recorder.write(draft).await
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::schedule_director::*;

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use lab::hand::{IDLE_S_MAX, ManualMove, Mover, Offer, PAUSED_S_MAX};
+use lab::journal::hand::{IDLE_S_MAX, ManualMove, Mover, Offer, PAUSED_S_MAX};
 use tokio::sync::{mpsc, oneshot, watch};
 
 /// The most moves that may wait for the scheduler; further ones are refused. People make one at a time.
@@ -264,6 +264,3 @@ impl ControlReceiver {
         self.offers.borrow().clone()
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::schedule_listener::*;

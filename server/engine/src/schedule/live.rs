@@ -10,7 +10,7 @@ mod outage_expiry;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use lab::event::{Event, Lock, Text};
+use lab::journal::event::{Event, Lock, Text};
 use tokio::sync::Notify;
 
 use crate::Error;
@@ -110,6 +110,3 @@ impl LockWaitSampler {
         self.by_actor.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::schedule_live::*;

@@ -5,9 +5,11 @@
 
 use std::time::Duration;
 
-use lab::event::Event;
-use lab::hand::{ActorState as ShownState, ActorStatus, InFlightMove, ManualMove, MoveAction, Mover, Offer};
-use lab::schedule::Choice;
+use lab::journal::event::Event;
+use lab::journal::hand::{
+    ActorState as ShownState, ActorStatus, InFlightMove, ManualMove, MoveAction, Mover, Offer,
+};
+use lab::spec::schedule::Choice;
 use tokio::time::{Instant, timeout_at};
 
 use super::actor_state::{Actor, ActorState};

@@ -1,6 +1,6 @@
 //! Defines the messages that actors send to the scheduler, which replies when the actor may continue.
 
-use lab::event::{RowRef, Text};
+use lab::journal::event::{RowRef, Text};
 use tokio::sync::oneshot;
 
 use crate::backends::store::LockNeed;
@@ -113,6 +113,3 @@ pub enum LockEffect {
     /// The transaction has ended, so the actor holds no locks.
     Nothing,
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::schedule_message::*;

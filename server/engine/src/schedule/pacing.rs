@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use lab::event::{Effect, Event};
+use lab::journal::event::{Effect, Event};
 use lab::spec::Pace;
 
 /// This many moves get their full time, which covers the classic failures. Fifty would be too slow to follow.

@@ -158,9 +158,6 @@ impl IdleDetector {
     }
 }
 
-#[doc(hidden)]
-pub use crate::compat::names::schedule_quiet::*;
-
 #[cfg(test)]
 mod tests {
     use super::*;

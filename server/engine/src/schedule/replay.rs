@@ -4,10 +4,10 @@
 //! from another strategy, names only some. Between those, the actor takes its strategy's other steps, such as `BEGIN`,
 //! so that the named steps happen in the list's order.
 
-use lab::event::OutageTarget;
-use lab::hand::{InFlightMove, NETWORK, OutageMove};
-use lab::names::{COMMIT, RELAY, WAREHOUSE};
-use lab::schedule::Choice;
+use lab::journal::event::OutageTarget;
+use lab::journal::hand::{InFlightMove, NETWORK, OutageMove};
+use lab::spec::names::{COMMIT, RELAY, WAREHOUSE};
+use lab::spec::schedule::Choice;
 use lab::spec::{FaultKind, InjectedFault};
 
 use super::actor_state::{Actor, ActorState};

@@ -2,7 +2,7 @@
 //!
 //! A strategy never sees this; a new kind of schedule needs no change to any strategy.
 
-use lab::event::{Lock, Text};
+use lab::journal::event::{Lock, Text};
 use lab::spec::Pace;
 use tokio::sync::{mpsc, oneshot};
 

@@ -7,9 +7,10 @@ mod walk;
 use std::collections::VecDeque;
 
 use futures::future::try_join_all;
-use lab::event::Entry;
-use lab::explore::{self, Explored, ExploredInterleaving, Reduced};
-use lab::schedule::{self, Schedule};
+use lab::journal::choices;
+use lab::journal::event::Entry;
+use lab::search::explore::{self, Explored, ExploredInterleaving, Reduced};
+use lab::spec::schedule::Schedule;
 use lab::spec::{FieldError, FieldErrors, Spec};
 
 use crate::runs::Lab;
@@ -152,7 +153,7 @@ fn expand(classes: &mut Classes, prefix: &Prefix, walk: &Walk, open: &mut VecDeq
 
 /// Returns the result of one run, with a spec that replays it.
 fn order(spec: &Spec, entries: &[Entry]) -> ExploredInterleaving {
-    let choices = schedule::of_journal(entries);
+    let choices = choices::of_journal(entries);
     let steps = choices.iter().map(ToString::to_string).collect();
     let recorded = Spec { schedule: Schedule::Recorded { choices }, ..spec.clone() };
     ExploredInterleaving::of(steps, recorded, &lab::checks::judge(entries))

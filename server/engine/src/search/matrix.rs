@@ -2,8 +2,8 @@
 
 use futures::stream;
 use futures::{StreamExt, TryStreamExt};
-use lab::event::Entry;
-use lab::matrix::{self, CrashResult};
+use lab::journal::event::Entry;
+use lab::search::matrix::{self, CrashResult};
 use lab::spec::{FieldError, FieldErrors, INJECTED_FAULTS_MAX, Pace, Selector, Spec};
 use tokio_util::sync::CancellationToken;
 
@@ -104,8 +104,8 @@ impl Lab {
     }
 }
 
-fn with_crashes(catalog: &lab::catalog::Catalog) -> String {
-    let crash = |card: &&lab::catalog::ScenarioCard| card.may_crash();
+fn with_crashes(catalog: &lab::spec::catalog::Catalog) -> String {
+    let crash = |card: &&lab::spec::catalog::ScenarioCard| card.may_crash();
     let names: Vec<&str> = catalog.scenarios.iter().filter(crash).map(|card| card.name.as_str()).collect();
     names.join(", ")
 }

@@ -1,7 +1,7 @@
 //! Runs a sweep as consecutive live runs, so that none disturbs another's measurement.
 
+use lab::search::sweep::{self, SweepPoint, VALUES};
 use lab::spec::{FieldError, FieldErrors, Spec};
-use lab::sweep::{self, SweepPoint, VALUES};
 
 use crate::runs::Lab;
 use crate::search::matrix::MatrixError;

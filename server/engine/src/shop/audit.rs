@@ -166,8 +166,7 @@ impl Audit {
     pub async fn split_at_fix(&self, protections: Vec<Protection>) {
         let last_order = self.progress.last_id();
         let mut stock = self.stock.lock().await;
-        let mut fix = Fix::default();
-        (fix.protections, fix.orders_before) = (protections, stock.split(self).await);
+        let fix = Fix { protections, orders_before: stock.split(self).await };
         locked(&self.ledger).split(fix, last_order);
     }
 }

@@ -72,9 +72,13 @@ impl Plan {
     pub fn start(self, id: u64) -> Result<RunningComparison, SystemError> {
         let ended = self.owner_stopped.child_token();
         self.registry.comparing.admit(self.rank, ended.clone())?;
-        let mut comparison = Comparison::default();
-        (comparison.id, comparison.store) = (id, self.engines.store.clone());
-        (comparison.connections, comparison.writers) = (SERVICE_CONNECTIONS, WRITERS.into());
+        let comparison = Comparison {
+            id,
+            store: self.engines.store.clone(),
+            connections: SERVICE_CONNECTIONS,
+            writers: WRITERS.into(),
+            ..Comparison::default()
+        };
         let shared = Arc::new(Mutex::new(comparison));
         let running = RunningComparison(shared.clone());
         tokio::spawn(async move {

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use lab::event::{Effect, Event, Message, Record, UNREADABLE};
-use lab::names::SHIPMENTS;
+use lab::journal::event::{Effect, Event, Message, Record, UNREADABLE};
 use lab::shop::{NoticeKind, Ordering, Process};
+use lab::spec::names::SHIPMENTS;
 use tokio::time::sleep;
 
 use super::network::POISON;

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
-use lab::event::{Entry, Event, Outcome, Text};
-use lab::hand::InFlightActionKind;
+use lab::journal::event::{Entry, Event, Outcome, Text};
+use lab::journal::hand::InFlightActionKind;
 use lab::shop::{AnomalyKind, Evidence, Protection};
 use smol_str::format_smolstr;
 

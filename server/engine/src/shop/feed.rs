@@ -72,15 +72,6 @@ struct History {
     audit: Option<AuditSummary>,
 }
 
-/// A snapshot or a sample with its further fields.
-#[derive(Serialize)]
-struct Detailed {
-    #[serde(flatten)]
-    frame: Frame,
-    #[serde(flatten)]
-    details: FrameDetails,
-}
-
 fn json(frame: &impl Serialize) -> Arc<str> {
     serde_json::to_string(frame).unwrap_or_default().into()
 }
@@ -93,7 +84,7 @@ fn push_bounded<T>(queue: &mut VecDeque<T>, item: T) {
 }
 
 impl History {
-    fn send<F: Serialize>(&self, frame: impl FnOnce() -> F) {
+    fn send(&self, frame: impl FnOnce() -> Frame) {
         self.broadcast(|| Message { json: json(&frame()), channel: Channel::All });
     }
 
@@ -112,13 +103,13 @@ impl History {
         self.last_notice
     }
 
-    fn snapshot(&self, (status, details): (Status, FrameDetails)) -> Detailed {
+    fn snapshot(&self, (status, details): (Status, FrameDetails)) -> Frame {
         let detailed_from = status.sample.at_ms.saturating_sub(DETAILED_MS);
         let mut samples: Vec<Sample> = self.samples.iter().cloned().collect();
         samples.dedup_by(|next, kept| next.at_ms < detailed_from && next.at_ms / 1_000 == kept.at_ms / 1_000);
         let mut events: Vec<Notice> = self.notices.values().flatten().cloned().collect();
         events.sort_by_key(|notice| notice.id);
-        Detailed { frame: Frame::Snapshot { status: Box::new(status), samples, events }, details }
+        Frame::Snapshot { status: Box::new(status), samples, events, details: Box::new(details) }
     }
 }
 
@@ -193,7 +184,7 @@ impl Feed {
             history.samples.push_back(status.sample.clone());
         }
         while history.samples.pop_front_if(|first| first.at_ms + HISTORY_MS < at_ms).is_some() {}
-        history.send(|| Detailed { frame: Frame::Sample(Box::new(status)), details });
+        history.send(|| Frame::Sample { status: Box::new(status), details: Box::new(details) });
     }
 
     pub fn notice(&self, kind: NoticeKind, name: &str, text: String) {
@@ -329,7 +320,7 @@ mod tests {
             feed.notice(kind, "name", String::new());
         }
         let snapshot = locked(&feed.history).snapshot((Status::new(String::new()), FrameDetails::default()));
-        let Frame::Snapshot { events, .. } = snapshot.frame else { panic!("no snapshot") };
+        let Frame::Snapshot { events, .. } = snapshot else { panic!("no snapshot") };
         assert_eq!(events.iter().take(3).map(|notice| notice.kind).collect::<Vec<_>>(), markers);
     }
 }

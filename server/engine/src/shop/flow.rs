@@ -5,7 +5,7 @@ mod selection;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use lab::event::Entry;
+use lab::journal::event::Entry;
 use lab::shop::{AnomalyKind, Counters, FlowMark, FlowTables, MarkKind, StepKind, Trace, TraceStep};
 
 use self::selection::Selection;
@@ -152,7 +152,7 @@ impl Flow {
             commit.other_order =
                 self.orders.range(..order).find(|(_, other)| has_same_key(other)).map(|(id, _)| *id);
         }
-        (done.first()?.kind == StepKind::Requested).then(|| Trace::new(order, steps))
+        (done.first()?.kind == StepKind::Requested).then_some(Trace { order_id: order, steps })
     }
 
     /// The newest order that has replaced a write to a product's stock without having read it.

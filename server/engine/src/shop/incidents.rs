@@ -108,8 +108,7 @@ async fn on_seeded_shop<T, F: Future<Output = Result<T, SystemError>>>(
 }
 
 fn settings(incident: &Incident) -> Settings {
-    let mut settings = Settings::default();
-    settings.protections = incident.protections(None).into();
+    let mut settings = Settings { protections: incident.protections(None).into(), ..Settings::default() };
     (settings.traffic.orders_per_s, settings.traffic.payment_check_ms) = (Some(0), Some(0));
     settings
 }
@@ -139,10 +138,11 @@ struct CaseRun {
 impl CaseRun {
     async fn open(self) -> Result<CaseFile, SystemError> {
         let (tables, _) = self.make_history().await?;
-        let mut file = CaseFile::default();
-        file.ticket = tables.ticket(self.plan.as_ref().map_or(TICKET_ORDER, |plan| plan.ticket_order));
-        (file.tables, file.store) = (tables, self.system.report().versions.store);
-        Ok(file)
+        Ok(CaseFile {
+            ticket: tables.ticket(self.plan.as_ref().map_or(TICKET_ORDER, |plan| plan.ticket_order)),
+            tables,
+            store: self.system.report().versions.store,
+        })
     }
 
     async fn attempt(self, choice: &'static Choice) -> Result<Attempt, SystemError> {
@@ -162,8 +162,11 @@ impl CaseRun {
             return Err(missed());
         }
         if has_helped {
-            let mut solution = Solution::default();
-            (solution.damaged, solution.queue) = (self.incident.evidence(&at_ticket, &damaged), queue);
+            let mut solution = Solution {
+                damaged: self.incident.evidence(&at_ticket, &damaged),
+                queue,
+                ..Solution::default()
+            };
             if let Some(anomaly) = self.case.anomaly {
                 solution.check = Some(self.system.check(anomaly).await?);
                 solution.repair = self.repair(anomaly).await?;

@@ -188,7 +188,7 @@ impl System {
             self.changed();
             self.running_shop().await?.trigger(action).await?
         };
-        Ok(Accepted::new(number, self.changed()))
+        Ok(Accepted { action: number, status: self.changed() })
     }
 
     /// Orders one unit. A repeated `key` gets the first response while the `requests` protection is on.
@@ -382,10 +382,10 @@ impl System {
 
     /// The events and the buyers that wait for the user.
     pub fn held(&self) -> Held {
-        let mut held = Held::default();
-        held.events = self.shop().messaging().held().list();
-        held.buyers = self.shop().races().report().map(|race| race.buyers).unwrap_or_default();
-        held
+        Held {
+            events: self.shop().messaging().held().list(),
+            buyers: self.shop().races().report().map(|race| race.buyers).unwrap_or_default(),
+        }
     }
 
     /// The broker's partitions or queues, with their owners.
@@ -443,13 +443,11 @@ impl System {
     }
 
     fn with_details(&self, results: Vec<ActionResult>, scene: Option<ScenePlay>) -> (Status, FrameDetails) {
-        let mut details = FrameDetails::default();
-        (details.results, details.audit) = (results, Some(self.audit_summary()));
-        details.scene = scene;
-        details.race = self.shop().races().report();
-        details.broker = Some(self.broker());
+        let (audit, race, broker) = (self.audit_summary(), self.shop().races().report(), self.broker());
         let status = self.report();
-        details.tickets_left = status.sale.as_ref().and_then(|sale| self.shop().tickets_left(sale));
+        let tickets_left = status.sale.as_ref().and_then(|sale| self.shop().tickets_left(sale));
+        let details =
+            FrameDetails { results, audit: Some(audit), tickets_left, broker: Some(broker), race, scene };
         (status, details)
     }
 

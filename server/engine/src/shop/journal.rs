@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use lab::event::{Entry, Event, RowRef, Sql};
+use lab::journal::event::{Entry, Event, RowRef, Sql};
 use lab::shop::{Action, Counters, Latency, NoticeKind};
 use tokio::sync::{mpsc, watch};
 use tokio::time::sleep;

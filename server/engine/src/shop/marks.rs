@@ -1,6 +1,6 @@
 //! Records what happens only in the shop, and so has no event in the labs' journals, as a note with data.
 
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
 use lab::shop::ReadOutcome;
 use serde::{Deserialize, Serialize};
 

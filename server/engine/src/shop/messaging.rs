@@ -3,7 +3,7 @@
 use std::sync::{Arc, MutexGuard};
 use std::time::{Duration, Instant};
 
-use lab::event::Message;
+use lab::journal::event::Message;
 use lab::shop::{Action, HELD_ORDERS_MAX, NoticeKind, Publishing};
 use tokio::sync::oneshot;
 use tokio::time::sleep;

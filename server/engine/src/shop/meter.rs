@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
 
-use lab::event::{Effect, Entry, Event, Outcome, Text};
-use lab::names::{INBOX, VIEW};
+use lab::journal::event::{Effect, Entry, Event, Outcome, Text};
 use lab::shop::{BUFFER, COMPENSATIONS, Counters, Latency, NoticeKind};
+use lab::spec::names::{INBOX, VIEW};
 
 use super::marks::Mark;
 use super::schema::order_of;

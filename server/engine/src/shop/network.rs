@@ -9,8 +9,8 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use futures::future::{BoxFuture, ready};
-use lab::event::{Event, InFlightAction, Message, Value};
-use lab::hand::{InFlightActionKind, NETWORK};
+use lab::journal::event::{Event, InFlightAction, Message, Value};
+use lab::journal::hand::{InFlightActionKind, NETWORK};
 use tokio::sync::{Notify, oneshot};
 use tokio::time::sleep;
 

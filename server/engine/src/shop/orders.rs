@@ -6,10 +6,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use lab::dice::NamedRng;
-use lab::event::{Effect, Event, Message, Outcome, Reason, Text};
-use lab::names::ORDERS;
+use lab::journal::event::{Effect, Event, Message, Outcome, Reason, Text};
 use lab::shop::{Compensation, Engines, OrderPlaced, OrderRequest, Process, Publishing};
+use lab::spec::dice::NamedRng;
+use lab::spec::names::ORDERS;
 use smol_str::format_smolstr;
 use tokio::time::sleep;
 use uuid::Uuid;

@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use lab::event::{RowRef, Text};
-use lab::names::STOCK;
+use lab::journal::event::{RowRef, Text};
 use lab::shop::{Sale, Stock};
+use lab::spec::names::STOCK;
 use tokio::sync::RwLock;
 
 use super::protections::mutex::Mutexes;

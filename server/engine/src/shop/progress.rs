@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex};
 
-use lab::names::{ORDERS, SHIPMENTS, VIEW};
 use lab::shop::{AnomalyKind, COMPENSATIONS};
+use lab::spec::names::{ORDERS, SHIPMENTS, VIEW};
 
 use super::locked;
 use super::schema::STATUSES;

@@ -21,7 +21,7 @@ use lab::shop::Stock;
 use tokio::sync::OwnedMutexGuard;
 
 use super::orders::placement::{Attempt, Placement};
-use super::{Health, Journal, Pinned, Product, Switches, SystemError, Wiring};
+use super::{Health, Journal, Pinned, Product, Switches, Wiring};
 use crate::bench::Halt;
 
 /// Makes one attempt at an order, from its first read to its commit, as the `stock` switch says.
@@ -35,7 +35,6 @@ pub async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attemp
         Stock::Mutex => mutex::buy(order, locks.switches.traffic().replicas).await,
         Stock::SingleWriter => single_writer::buy(order).await,
         Stock::None => unprotected::buy(order).await,
-        other => Ok(Attempt::Failed(SystemError::NotNow(format!("This shop has no {}.", other.name())))),
     }
 }
 

@@ -117,5 +117,5 @@ impl RandomFaults {
 
 /// A random number below `bound`. The last bits of a version 7 UUID are random.
 fn random_below(bound: u64) -> u64 {
-    lab::dice::NamedRng::new(uuid::Uuid::now_v7().as_u64_pair().1).below(&[], bound)
+    lab::spec::dice::NamedRng::new(uuid::Uuid::now_v7().as_u64_pair().1).below(&[], bound)
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::event::Record;
+use lab::journal::event::Record;
 use lab::shop::{
     AnomalyKind, Check, OrderView, Query, READ_WAIT_MS_MAX, READS_MAX, Rows, TABLE_ROWS_MAX, TableRow,
 };
@@ -54,13 +54,11 @@ impl Reader {
         let _place = self.admit()?;
         let Query { sql, columns, .. } = kind.check();
         let Rows { columns, mut rows, .. } = self.rows(sql, columns, TABLE_ROWS_MAX + 1).await?;
-        let mut check = Check::default();
-        check.truncated = rows.len() as u64 > TABLE_ROWS_MAX;
-        if check.truncated {
+        let truncated = rows.len() as u64 > TABLE_ROWS_MAX;
+        if truncated {
             rows.pop();
         }
-        (check.sql, check.columns, check.rows) = (sql.to_owned(), columns, rows);
-        Ok(check)
+        Ok(Check { sql: sql.to_owned(), columns, rows, truncated })
     }
 
     /// The first rows of a query, by its first column.
@@ -96,11 +94,10 @@ impl Reader {
     /// Reads the view once.
     pub async fn look(&self, order: u64, min_version: Option<u64>) -> Result<Option<OrderView>, SystemError> {
         let rows = self.inspector.run(select_view(order, min_version)).await.map_err(unavailable)?;
-        Ok(rows.first().map(|row| {
-            let mut view = OrderView::default();
-            (view.order_id, view.status, view.version) =
-                (order, row.text("status").to_owned(), count(row, "version"));
-            view
+        Ok(rows.first().map(|row| OrderView {
+            order_id: order,
+            status: row.text("status").to_owned(),
+            version: count(row, "version"),
         }))
     }
 

@@ -6,7 +6,7 @@ mod record;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
 
-use lab::event::Entry;
+use lab::journal::event::Entry;
 use lab::shop::{Action, ActionResult, Evidence, Link, Protection, Protections, RESULTS_KEPT};
 
 use self::record::Record;

@@ -1,8 +1,8 @@
 //! Defines the shop's tables, and builds and reads the statements on them. The SQL runs unchanged on both databases.
 
-use lab::event::{Counter, Effect, Event, Record, RowRef, Sql, Text, Value};
-use lab::names::{INBOX, ORDERS, OUTBOX, PARKED, SHIPMENTS, STOCK, VIEW, WAITS};
+use lab::journal::event::{Counter, Effect, Event, Record, RowRef, Sql, Text, Value};
 use lab::shop::{BUFFER, COMPENSATIONS};
+use lab::spec::names::{INBOX, ORDERS, OUTBOX, PARKED, SHIPMENTS, STOCK, VIEW, WAITS};
 use smol_str::format_smolstr;
 
 use crate::backends::store::{Custom, Layout, StatementResult, Table};
@@ -156,7 +156,7 @@ pub(super) fn counter(answer: &StatementResult) -> Option<Counter> {
 pub(super) fn stored(row: RowRef, effect: Effect, answer: &StatementResult) -> Event {
     let (effect, now) = match answer.records.first() {
         Some(record) => (effect, record.fields.clone()),
-        None => (Effect::Unchanged, lab::event::Fields::new()),
+        None => (Effect::Unchanged, lab::journal::event::Fields::new()),
     };
     Event::Stored { row, effect, now, committed: false }
 }

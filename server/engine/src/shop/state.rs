@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use lab::event::{Entry, Text};
+use lab::journal::event::{Entry, Text};
 use lab::shop::{
     Action, Down, Engines, FrameDetails, NoticeKind, Protection, Protections, RANDOM_FAULTS, Routing, Sale,
     Status, Stock, Traffic,

@@ -156,7 +156,6 @@ pub(super) fn announcement(protections: Protections, switched: Protection) -> St
         Protection::Compensation => "Compensation",
         Protection::Ordering if protections.ordering == Ordering::Buffer => "Buffer",
         Protection::Ordering => "Version check",
-        _ => switched.name(),
     };
     format!("{name} {}", if protections.is_on(switched) { "on" } else { "off" })
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::event::Record;
+use lab::journal::event::Record;
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 

@@ -2,37 +2,17 @@
 
 use futures::future::join_all;
 use lab::shop::scenes::{self, SideSpec};
-use lab::shop::{Action, ActionResult, Settings, TourRecording, TourStop, Trace};
+use lab::shop::{ActionResult, Settings, TourRecording, TourStop, Trace};
 
 use super::scenes::{SCENE_LEASE_MS, SideRunner};
 use super::{Limits, System, SystemError, Systems};
 use crate::runs::{Lab, Priority};
 
-/// Sends these triggers to a new shop, one after the other, and returns the result and the traces of each.
-///
-/// # Errors
-/// When the shop cannot start, refuses a trigger, or does not settle in time.
-pub async fn record_triggers(
-    lab: Lab,
-    settings: Settings,
-    triggers: &[Action],
-) -> Result<Vec<(ActionResult, Vec<Trace>)>, SystemError> {
-    on_new_system(lab, settings, |system| async move {
-        let mut recorded = Vec::new();
-        for trigger in triggers {
-            let number = system.trigger(trigger.clone()).await?.action;
-            recorded.push(player(&system).follow(number, false).await?);
-        }
-        Ok(recorded)
-    })
-    .await
-}
-
 /// Plays one side of a scene on a new shop, and returns the result and the traces of each trigger. The last trigger has
 /// the traces of all orders.
 ///
 /// # Errors
-/// As [`record_triggers`].
+/// When the shop cannot start, refuses a trigger, or does not settle in time.
 pub async fn record_side(lab: Lab, side: &SideSpec) -> Result<Vec<(ActionResult, Vec<Trace>)>, SystemError> {
     on_new_system(lab, side.settings(), |system| async move { player(&system).play(side).await }).await
 }

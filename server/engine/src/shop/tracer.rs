@@ -4,7 +4,7 @@ pub(super) mod steps;
 
 use std::collections::{BTreeMap, VecDeque};
 
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
 use lab::shop::{Action, Link, StepKind, TRACED_TRIGGERS, Trace, TraceFrame, TraceStep};
 
 use self::steps::Steps;
@@ -207,14 +207,17 @@ impl Tracer {
 
     /// The whole trace of an order, with its SQL.
     pub fn trace(&self, order: u64) -> Option<Trace> {
-        Some(Trace::new(order, self.orders.get(&order)?.steps.done.clone()))
+        Some(Trace { order_id: order, steps: self.orders.get(&order)?.steps.done.clone() })
     }
 
     /// The traces of all triggers' orders, without their SQL.
     pub fn of_triggers(&self) -> Vec<Trace> {
         let traced = self.orders.iter().filter(|(_, it)| it.action.is_some());
         traced
-            .map(|(order, it)| Trace::new(*order, it.steps.done.iter().cloned().map(without_sql).collect()))
+            .map(|(order, it)| Trace {
+                order_id: *order,
+                steps: it.steps.done.iter().cloned().map(without_sql).collect(),
+            })
             .collect()
     }
 
@@ -246,11 +249,8 @@ impl Tracer {
             return None;
         }
         let trigger = self.triggers.iter().find(|trigger| Some(trigger.action) == traced.action);
-        let mut frame = TraceFrame::new(Trace::new(order, steps));
-        frame.action = traced.action;
-        frame.trigger = trigger.map(|trigger| trigger.kind.to_owned());
-        frame.from = from;
-        Some(frame)
+        let trigger = trigger.map(|trigger| trigger.kind.to_owned());
+        Some(TraceFrame { action: traced.action, trigger, from, trace: Trace { order_id: order, steps } })
     }
 }
 

@@ -1,6 +1,6 @@
 //! Tests the ack timeout, heartbeats, and the provider's retryable statuses.
 
-use lab::event::{BROKER_DELIVERIES, DELIVERIES_SET_ASIDE, Entry, Event, is_retryable};
+use lab::journal::event::{BROKER_DELIVERIES, DELIVERIES_SET_ASIDE, Entry, Event, is_retryable};
 use lab::spec::Spec;
 use serde_json::{Value, json};
 

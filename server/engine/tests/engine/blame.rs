@@ -1,6 +1,6 @@
 //! Tests that a story blames the fault that did the harm, and never one that did not strike.
 
-use lab::event::Event;
+use lab::journal::event::Event;
 use lab::story::SentenceKind;
 
 use crate::citations::transcript::Transcript;

@@ -4,13 +4,13 @@ use std::slice;
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::broker::embedded::Embedded;
-use engine::broker::nats::Nats;
-use engine::broker::{
+use engine::backends::broker::embedded::Embedded;
+use engine::backends::broker::nats::Nats;
+use engine::backends::broker::{
     Availability, Broker, BrokerSettings, Delivery, LEASE_US, MessagePosition, PollResult, PublishError,
     Topology,
 };
-use lab::event::{Fields, Message, Text};
+use lab::journal::event::{Fields, Message, Text};
 
 use crate::harness::{nats_url, unused_name};
 

@@ -1,9 +1,9 @@
 //! Tests the caveats of runs in which every invariant holds and something still went wrong.
 
-use lab::event::Event;
-use lab::fold::{PROVIDER, Stage};
+use lab::journal::event::Event;
 use lab::spec::{Pace, Spec};
 use lab::story::SentenceKind;
+use lab::view::fold::{PROVIDER, Stage};
 use serde_json::{Value, json};
 
 use crate::citations::transcript::Transcript;

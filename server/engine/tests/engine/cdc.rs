@@ -1,12 +1,12 @@
 //! Tests the outbox that is read from PostgreSQL's log: order, lost slots, the cleanup after killed runs, and missing
 //! privileges.
 
-use engine::store::postgres::Database;
+use engine::backends::store::postgres::Database;
 use engine::{Config, Lab, StartError};
-use lab::canon;
-use lab::event::{Entry, Event, Refusal};
+use lab::journal::canon;
+use lab::journal::event::{Entry, Event, Refusal};
+use lab::journal::verdict::Ruling;
 use lab::spec::{FieldError, Spec};
-use lab::verdict::Ruling;
 use serde_json::{Value, json};
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 
@@ -172,7 +172,7 @@ async fn dropped_slot_loses_unread_events() {
 async fn relay_crash_republishes_into_the_inbox() {
     let (lab, _folder) = open_lab().await;
     let mut asked = cdc_spec(&lab, json!({ "orders": 2 }), None);
-    let at = "relay/advance#1".parse::<lab::schedule::Choice>().expect("a choice");
+    let at = "relay/advance#1".parse::<lab::spec::schedule::Choice>().expect("a choice");
     asked.hardships.extend(lab::spec::InjectedFault::new("crash", at.into()));
     let entries = run(&lab, asked).await;
     let all = entries.iter().filter(|entry| matches!(entry.event, Event::Published { .. })).count();
@@ -196,7 +196,7 @@ async fn unreadable_row_blocks_every_order() {
 async fn two_relays_on_one_slot_lose_nothing() {
     let (lab, _folder) = open_lab().await;
     let mut asked = cdc_spec(&lab, json!({ "services": 2, "orders": 20, "relays": 2 }), None);
-    asked.schedule = lab::schedule::Schedule::Live;
+    asked.schedule = lab::spec::schedule::Schedule::Live;
     let entries = run(&lab, asked).await;
     assert_eq!(published(&entries).len(), 40);
     for invariant in ["no-event-lost", "no-phantom", "outbox-drained", "no-double-effect"] {
@@ -259,7 +259,7 @@ async fn missing_replication_privilege_is_named() {
     let (host, _) = place.rsplit_once('/').expect("a path");
     let folder = Folder::new();
     let postgres = Some(format!("postgres://{name}:clerk@{host}/{name}"));
-    let lab = Lab::open(Config { data: folder.0.clone(), postgres, nats: None, zookeeper: None }).await;
+    let lab = Lab::open(Config { data: folder.0.clone(), postgres, ..Config::default() }).await;
     let lab = lab.expect("the lab opens: everything else can be done");
     let grant = format!("alter role {name} replication");
     let card = lab.catalog().engines.iter().find(|card| card.port == "log").cloned().expect("it is listed");

@@ -1,10 +1,11 @@
 //! Checks that every challenge starts unsolved, can be solved, and accepts only sound solutions.
 
-use engine::{Lab, challenges};
-use lab::catalog::{Guarantee, GuaranteeValue};
-use lab::challenge::{Challenge, ChallengeResult, Goal, Means, struck};
-use lab::schedule::Schedule;
+use engine::Lab;
+use engine::content::challenges;
+use lab::spec::catalog::{Guarantee, GuaranteeValue};
+use lab::spec::schedule::Schedule;
 use lab::spec::{InjectedFault, Pace, Selector, Spec};
+use lab::teaching::challenge::{Challenge, ChallengeResult, Goal, Means, struck};
 
 use crate::harness::{open_lab, run, seeds, verdict};
 

@@ -1,9 +1,9 @@
 //! Tests sagas: what a crash leaves behind, and that an unresolved order is reported.
 
-use lab::event::{Effect, Entry, Event};
-use lab::names::{NEEDS_A_PERSON, ORDERS};
+use lab::journal::event::{Effect, Entry, Event};
+use lab::journal::verdict::Ruling;
 use lab::spec::Spec;
-use lab::verdict::Ruling;
+use lab::spec::names::{NEEDS_A_PERSON, ORDERS};
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, open_lab, run, spec, verdict};
@@ -100,7 +100,7 @@ async fn lost_response_needs_a_log_or_a_retry() {
         assert_eq!(judgement.ruling, Ruling::Broken, "{store}");
         assert!(!entries.iter().any(|entry| matches!(entry.event, Event::Crashed)), "{store}: nobody died");
         // The order is the payment's key, so the second call finds it done.
-        let entries = run(&lab, Spec { retry: lab::retry::Retry::default(), ..once }).await;
+        let entries = run(&lab, Spec { retry: lab::spec::retry::Retry::default(), ..once }).await;
         assert_eq!(calls(&entries, "pay#2"), [("coordinator-1", Effect::Unchanged)], "{store}");
         assert!(verdict(&entries).holds(), "{store}: {:?}", verdict(&entries));
     }

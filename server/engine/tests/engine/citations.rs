@@ -5,7 +5,7 @@ pub mod explained;
 #[path = "citations/transcript.rs"]
 pub mod transcript;
 
-use lab::event::Event;
+use lab::journal::event::Event;
 use lab::spec::Spec;
 use lab::story::SentenceKind;
 use serde_json::{Value, json};
@@ -353,9 +353,9 @@ async fn manual_duplicate_replays_behind_a_relay() {
     .await;
     let deliveries = entries.iter().filter(|entry| matches!(entry.event, Event::Delivered { .. }));
     assert_eq!(deliveries.count(), 2, "{entries:#?}");
-    let moves = lab::schedule::of_journal(&entries);
+    let moves = lab::journal::choices::of_journal(&entries);
     let again = play(moves.iter().map(ToString::to_string).collect()).await;
-    assert_eq!(lab::schedule::of_journal(&again), moves);
+    assert_eq!(lab::journal::choices::of_journal(&again), moves);
 }
 
 #[tokio::test]
@@ -403,6 +403,6 @@ async fn prevented_anomaly_is_reported_as_prevented() {
     });
     let story = stories.on("postgres", fields).await;
     let judged = crate::harness::verdict(&story.entries).on("no-circular-flow").expect("it is judged");
-    assert_eq!(judged.ruling, lab::verdict::Ruling::Holds);
+    assert_eq!(judged.ruling, lab::journal::verdict::Ruling::Holds);
     insta::assert_snapshot!(stories);
 }

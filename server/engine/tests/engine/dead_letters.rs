@@ -1,8 +1,8 @@
 //! Tests dead letters, the buffer for early events, and redrives.
 
 use engine::Lab;
-use lab::event::{Entry, Event, Text};
-use lab::verdict::Ruling;
+use lab::journal::event::{Entry, Event, Text};
+use lab::journal::verdict::Ruling;
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, open_lab, run, seeds, spec, verdict};

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use lab::event::{Entry, Event};
-use lab::fold::{ActorActivity, OutboxRowStatus, SpanKind, Stage};
-use lab::tables::Tables;
+use lab::journal::event::{Entry, Event};
+use lab::view::fold::{ActorActivity, OutboxRowStatus, SpanKind, Stage};
+use lab::view::tables::Tables;
 
 use crate::harness::{open_lab, run_at, verdict};
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use lab::event::Event;
+use lab::journal::event::Event;
 use lab::spec::{Pace, Spec};
 
 use crate::harness::{open_lab, run};

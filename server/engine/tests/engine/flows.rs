@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use lab::event::{Effect, Entry, Event};
-use lab::flow::{Channel, Flow, WriteOutcome, subject};
+use lab::journal::event::{Effect, Entry, Event};
+use lab::view::flow::{Channel, Flow, WriteOutcome, subject};
 use serde_json::{Value, json};
 
 use crate::harness::{open_lab, run, seeds, spec};

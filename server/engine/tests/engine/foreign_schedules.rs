@@ -1,7 +1,8 @@
 //! Tests that a schedule recorded for one strategy causes no faults of its own under another.
 
-use lab::event::{Entry, Event, LeaseReleased};
-use lab::{canon, schedule};
+use lab::journal::canon;
+use lab::journal::choices;
+use lab::journal::event::{Entry, Event, LeaseReleased};
 use serde_json::{Value, json};
 
 use crate::harness::{open_lab, run, run_at, spec, verdict};
@@ -11,7 +12,7 @@ async fn played(address: &str, choices: &str) -> Vec<Entry> {
     let (lab, _folder) = open_lab().await;
     let with = |choices: &str| format!("/labs/{address}&schedule=recorded&choices={choices}");
     let entries = run_at(&lab, &with(choices)).await;
-    let own: Vec<String> = schedule::of_journal(&entries).iter().map(ToString::to_string).collect();
+    let own: Vec<String> = choices::of_journal(&entries).iter().map(ToString::to_string).collect();
     let again = run_at(&lab, &with(&own.join(","))).await;
     assert_eq!(canon::first_difference(&entries[1..], &again[1..]), None, "{address}");
     entries.to_vec()

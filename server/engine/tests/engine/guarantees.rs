@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lab::catalog::{Catalog, Guarantee, GuaranteeValue, Setting, StrategyCard};
+use lab::journal::verdict::Ruling;
+use lab::spec::catalog::{Catalog, Guarantee, GuaranteeValue, Setting, StrategyCard};
 use lab::spec::{Pace, Spec};
 use lab::story::{GuaranteeOutcome, SentenceKind};
-use lab::verdict::Ruling;
 use serde_json::json;
 
 use crate::harness::{STORES, open_lab, run, run_all, run_at, seeds, spec, verdict};

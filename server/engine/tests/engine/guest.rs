@@ -2,7 +2,7 @@
 
 use std::net::TcpListener;
 
-use engine::store::postgres::{Database, DatabaseError};
+use engine::backends::store::postgres::{Database, DatabaseError};
 use engine::{Config, Lab};
 use serde_json::json;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
@@ -30,7 +30,7 @@ async fn guest(role_options: &str, is_owner: bool) -> String {
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_run_over_the_roles_limit_is_refused() {
     let (url, folder) = (guest("connection limit 8", true).await, Folder::new());
-    let config = Config { data: folder.0.clone(), postgres: Some(url), nats: None, zookeeper: None };
+    let config = Config { data: folder.0.clone(), postgres: Some(url), ..Config::default() };
     let lab = Lab::open(config).await.expect("the lab opens");
     let with = |buyers: u64| {
         let fields = json!({ "strategy": "row-lock", "schedule": { "kind": "seeded" }, "workload": { "buyers": buyers } });
@@ -82,7 +82,7 @@ async fn the_roles_timeouts_do_not_end_a_run() {
                 alter role current_user set idle_in_transaction_session_timeout to '1ms'; \
                 alter role current_user set statement_timeout to '1ms'";
     sqlx::raw_sql(text).execute(&mut connection).await.expect("they are set");
-    let config = Config { data: folder.0.clone(), postgres: Some(url), nats: None, zookeeper: None };
+    let config = Config { data: folder.0.clone(), postgres: Some(url), ..Config::default() };
     let lab = Lab::open(config).await.expect("the lab opens");
     let fields = json!({ "strategy": "row-lock", "schedule": { "kind": "live" } });
     assert!(verdict(&run(&lab, spec(&lab, "postgres", fields)).await).holds());

@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use engine::{Config, Lab};
 use futures::StreamExt;
-use lab::event::Entry;
-use lab::hand::NETWORK;
-use lab::schedule::Schedule;
+use lab::journal::event::Entry;
+use lab::journal::hand::NETWORK;
+use lab::spec::schedule::Schedule;
 use lab::spec::{Pace, Spec};
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -47,8 +47,7 @@ pub async fn open_lab() -> (Lab, Folder) {
     let config = Config {
         data: folder.0.clone(),
         postgres: test_support::POSTGRES.optional_url(),
-        nats: None,
-        zookeeper: None,
+        ..Config::default()
     };
     (Lab::open(config).await.expect("the lab opens"), folder)
 }
@@ -69,7 +68,7 @@ pub async fn run(lab: &Lab, spec: Spec) -> Arc<[Entry]> {
     let of_actors = entries.iter().filter(|entry| entry.actor.as_deref() != Some(NETWORK));
     for step in of_actors.filter_map(|entry| entry.step.as_deref()) {
         let label = step.split('#').next().expect("a label");
-        assert!(lab::schedule::is_step(label), "lab::schedule::STEPS does not know {label}");
+        assert!(lab::spec::schedule::is_step(label), "lab::spec::schedule::STEPS does not know {label}");
     }
     entries.into()
 }
@@ -84,9 +83,9 @@ pub async fn run_at(lab: &Lab, address: &str) -> Arc<[Entry]> {
 }
 
 /// The verdict in a journal.
-pub fn verdict(entries: &[Entry]) -> &lab::verdict::Verdict {
+pub fn verdict(entries: &[Entry]) -> &lab::journal::verdict::Verdict {
     match entries.last().map(|entry| &entry.event) {
-        Some(lab::event::Event::Verdict(verdict)) => verdict,
+        Some(lab::journal::event::Event::Verdict(verdict)) => verdict,
         other => panic!("the last entry is no verdict: {other:?}"),
     }
 }

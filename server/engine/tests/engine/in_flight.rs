@@ -1,15 +1,16 @@
 //! Tests manual moves on in-flight messages (reorder, hold, duplicate, drop), and that they replay.
 
 use engine::MoveRefusal;
-use lab::event::{Entry, Event, Text};
-use lab::hand::{
+use lab::checks;
+use lab::journal::canon;
+use lab::journal::event::{Entry, Event, Text};
+use lab::journal::hand::{
     InFlightActionKind, InFlightMessage, InFlightMove, InFlightPosition, MoveAction, Mover, Offer,
 };
-use lab::schedule::Schedule;
+use lab::journal::verdict::Ruling;
+use lab::journal::wire::RunState;
 use lab::spec::Spec;
-use lab::verdict::Ruling;
-use lab::wire::RunState;
-use lab::{canon, checks};
+use lab::spec::schedule::Schedule;
 use serde_json::{Value, json};
 
 use crate::citations::transcript::evidence_text;
@@ -260,7 +261,8 @@ async fn random_message_moves_replay() {
     let mut moved = 0;
     for card in &lab.catalog().strategies {
         for store in STORES {
-            let is_here = |cell: &&lab::catalog::Guarantee| cell.engine == store && cell.trial.is_some();
+            let is_here =
+                |cell: &&lab::spec::catalog::Guarantee| cell.engine == store && cell.trial.is_some();
             let Some(trial) = card.promises.iter().find(is_here).and_then(|cell| cell.trial.clone()) else {
                 continue;
             };
@@ -280,7 +282,7 @@ async fn random_message_moves_replay() {
 
 /// Makes random moves that no run's seed would, half of them on messages. Returns how many of those were accepted.
 async fn plays_at_random(played: &mut ManualRun<'_>, name: &str) -> usize {
-    let dice = lab::dice::NamedRng::new(7);
+    let dice = lab::spec::dice::NamedRng::new(7);
     let mut moved = 0;
     while played.moves < MOVES_MAX {
         let Some(offer) = played.offer_or_end().await else { break };

@@ -1,8 +1,8 @@
 //! Tests stored runs: the journal, the feed, and what a restart finds.
 
 use engine::{Config, DeleteResult, Lab};
-use lab::event::Entry;
-use lab::wire::RunState;
+use lab::journal::event::Entry;
+use lab::journal::wire::RunState;
 use serde_json::json;
 
 use crate::harness::{Folder, open_lab, spec};
@@ -69,13 +69,13 @@ async fn cancelled_run_ends_with_a_verdict() {
 #[tokio::test(flavor = "multi_thread")]
 async fn run_survives_a_restart_until_deleted() {
     let folder = Folder::new();
-    let config = Config { data: folder.0.clone(), postgres: None, nats: None, zookeeper: None };
-    let lab = Lab::open(config.clone()).await.expect("opens");
+    let config = || Config { data: folder.0.clone(), ..Config::default() };
+    let lab = Lab::open(config()).await.expect("opens");
     let run = lab.start(spec(&lab, "sqlite", json!({}))).await.expect("starts");
     let before = drain(&lab, &run.id, 0).await;
     lab.close().await;
     drop(lab);
-    let lab = Lab::open(config).await.expect("opens again");
+    let lab = Lab::open(config()).await.expect("opens again");
     assert_eq!(drain(&lab, &run.id, 0).await, before);
     assert_eq!(lab.forget(&run.id).await.expect("writes"), DeleteResult::Done);
     assert!(lab.run(&run.id).await.expect("reads").is_none());

@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use engine::lessons;
+use engine::content::lessons;
 use lab::spec::{Pace, Spec};
 
 use crate::harness::{open_lab, run, verdict};

@@ -1,10 +1,10 @@
 //! Tests live runs: real concurrency on real connections.
 
-use lab::event::{Entry, Event};
-use lab::fold::{MarkKind, Stage};
-use lab::schedule::Schedule;
+use lab::journal::event::{Entry, Event};
+use lab::journal::verdict::Ruling;
 use lab::spec::Spec;
-use lab::verdict::Ruling;
+use lab::spec::schedule::Schedule;
+use lab::view::fold::{MarkKind, Stage};
 use serde_json::json;
 
 use crate::harness::{STORES, open_lab, run, run_at, sample, seeds, spec, verdict};
@@ -97,7 +97,8 @@ async fn wait_is_recorded_before_its_result() {
     let waits: Vec<_> = entries.iter().filter(|entry| matches!(entry.event, Event::Blocked { .. })).collect();
     assert!(!waits.is_empty());
     for wait in waits {
-        let same = |entry: &&lab::event::Entry| (&entry.actor, &entry.step) == (&wait.actor, &wait.step);
+        let same =
+            |entry: &&lab::journal::event::Entry| (&entry.actor, &entry.step) == (&wait.actor, &wait.step);
         let answer = entries.iter().rfind(same).expect("it was answered");
         assert!(answer.seq > wait.seq && !matches!(answer.event, Event::Blocked { .. }), "{wait:?}");
     }

@@ -1,7 +1,7 @@
 //! Tests setting the load of a live run manually.
 
-use lab::event::{Entry, Event};
-use lab::hand::{ManualMove, MoveAction, Offer};
+use lab::journal::event::{Entry, Event};
+use lab::journal::hand::{ManualMove, MoveAction, Offer};
 use serde_json::json;
 
 use crate::harness::{open_lab, spec, verdict};

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use engine::Lab;
-use lab::canon;
-use lab::event::{Entry, Event, Refusal};
-use lab::fold::Stage;
+use lab::journal::canon;
+use lab::journal::event::{Entry, Event, Refusal};
+use lab::view::fold::Stage;
 use serde_json::{Value, json};
 
 use crate::harness::{is_full_tier, open_lab, run, seeds, spec, verdict};

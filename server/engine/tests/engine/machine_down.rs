@@ -1,8 +1,8 @@
 //! Tests what happens to the locks and connections of a machine that is down for a while.
 
 use engine::{Config, Lab};
-use lab::canon;
-use lab::event::{Entry, Event};
+use lab::journal::canon;
+use lab::journal::event::{Entry, Event};
 use serde_json::json;
 use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
 use tokio::sync::oneshot;
@@ -57,7 +57,7 @@ async fn terminated_connections_interrupt_the_run() {
     admin.execute(AssertSqlSafe(format!("create database {name}"))).await.expect("it is made");
     let (base, _) = url.rsplit_once('/').expect("a URL has a path");
     let (folder, own) = (Folder::new(), Some(format!("{base}/{name}")));
-    let config = Config { data: folder.0.clone(), postgres: own, nats: None, zookeeper: None };
+    let config = Config { data: folder.0.clone(), postgres: own, ..Config::default() };
     let lab = Lab::open(config).await.expect("the lab opens");
     let workload = json!({ "buyers": 4, "purchases": 500, "quantity": 2_000 });
     let asked = spec(&lab, "postgres", json!({ "schedule": { "kind": "seeded" }, "workload": workload }));

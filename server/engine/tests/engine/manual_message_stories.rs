@@ -1,6 +1,6 @@
 //! Tests that a manual move on a message hits the right message, lets the run end, and appears in the story.
 
-use lab::event::Event;
+use lab::journal::event::Event;
 use lab::story::{GuaranteeOutcome, SentenceKind, Story};
 
 use crate::citations::transcript::Transcript;
@@ -72,8 +72,9 @@ async fn manual_redrive_contradicts_no_guarantee() {
 #[tokio::test]
 async fn long_hold_contradicts_no_guarantee() {
     let mut stories = Transcript::new().await;
-    let nacks: String =
-        (1..=engine::broker::ledger::NACKS_MAX).map(|nth| format!(",consumer-1/nack#{nth}")).collect();
+    let nacks: String = (1..=engine::backends::broker::ledger::NACKS_MAX)
+        .map(|nth| format!(",consumer-1/nack#{nth}"))
+        .collect();
     let moves = format!("network/hold:order-1.placed#1{nacks},consumer-1/receive#13");
     let (_, story) =
         stories.at(&format!("messages?strategy=version-requeue&consumers=1&{SENT},{moves}")).await;

@@ -3,12 +3,14 @@
 use std::time::Duration;
 
 use engine::{Config, Lab, MoveRefusal, UserWaitLimits};
-use lab::event::{Entry, Event};
-use lab::hand::{ActorState, ManualMove, MoveAction, Mover, Offer};
-use lab::schedule::{self, Schedule};
+use lab::checks;
+use lab::journal::canon;
+use lab::journal::choices;
+use lab::journal::event::{Entry, Event};
+use lab::journal::hand::{ActorState, ManualMove, MoveAction, Mover, Offer};
+use lab::journal::wire::{RunState, RunSummary};
+use lab::spec::schedule::Schedule;
 use lab::spec::{Pace, Spec};
-use lab::wire::{RunState, RunSummary};
-use lab::{canon, checks};
 use serde_json::{Value, json};
 
 use crate::harness::{Folder, STORES, open_lab, postgres_url, run, sample, spec};
@@ -90,7 +92,7 @@ fn not_now(answer: Result<Offer, MoveRefusal>) -> String {
 
 /// Replays a journal's choices as a recorded schedule.
 pub(crate) async fn recorded(lab: &Lab, spec: &Spec, journal: &[Entry]) -> std::sync::Arc<[Entry]> {
-    let schedule = Schedule::Recorded { choices: schedule::of_journal(journal) };
+    let schedule = Schedule::Recorded { choices: choices::of_journal(journal) };
     run(lab, Spec { schedule, ..spec.clone() }).await
 }
 
@@ -190,7 +192,7 @@ async fn recorded_prefix_runs_before_manual_moves() {
         assert!(before.len() as u64 <= offer.seq, "{store}");
         played.choose_each(&["buyer-2"]).await;
         let (journal, _) = played.journal().await;
-        let chosen: Vec<String> = schedule::of_journal(&journal).iter().map(ToString::to_string).collect();
+        let chosen: Vec<String> = choices::of_journal(&journal).iter().map(ToString::to_string).collect();
         assert_eq!(chosen[..3], *choices.as_array().expect("a list"), "{store}");
         assert!(!checks::judge(&journal).holds(), "{store}");
     }
@@ -302,10 +304,10 @@ async fn live_run_pauses_and_speeds_up() {
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn idle_manual_run_ends_and_paused_run_resumes() {
     let folder = Folder::new();
-    let config =
-        Config { data: folder.0.clone(), postgres: Some(postgres_url()), zookeeper: None, nats: None };
     let patience = UserWaitLimits { idle: Duration::ZERO, paused: Duration::ZERO };
-    let lab = Lab::open_with(config, patience).await.expect("the lab opens");
+    let config =
+        Config { data: folder.0.clone(), postgres: Some(postgres_url()), patience, ..Config::default() };
+    let lab = Lab::open(config).await.expect("the lab opens");
     let idle = lab.start(by_hand(&lab, "postgres", json!({}))).await.expect("it starts");
     let (journal, state) = journal_of(&lab, &idle.id).await;
     assert_eq!(state, RunState::Interrupted);
@@ -370,11 +372,12 @@ const MOVES_MAX: u64 = 40;
 #[ignore = "slow: ./dev test full rust"]
 async fn random_manual_moves_replay() {
     let (lab, _folder) = open_lab().await;
-    let dice = lab::dice::NamedRng::new(1);
+    let dice = lab::spec::dice::NamedRng::new(1);
     for card in sample(&lab.catalog().strategies, 9) {
         for store in STORES {
             // The trials of a strategy differ little: one on each engine is enough.
-            let is_here = |cell: &&lab::catalog::Guarantee| cell.engine == store && cell.trial.is_some();
+            let is_here =
+                |cell: &&lab::spec::catalog::Guarantee| cell.engine == store && cell.trial.is_some();
             let Some(cell) = card.promises.iter().find(is_here) else { continue };
             let Some(trial) = cell.trial.clone() else { continue };
             let spec = Spec { schedule: Schedule::ByHand { choices: Vec::new() }, ..trial };

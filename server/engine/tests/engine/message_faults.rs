@@ -1,10 +1,10 @@
 //! Tests faults that a spec aims at one message, such as the second event of an order.
 
 use engine::Lab;
-use lab::event::{Entry, Event, Text};
-use lab::hand::InFlightActionKind;
+use lab::journal::event::{Entry, Event, Text};
+use lab::journal::hand::InFlightActionKind;
+use lab::journal::verdict::Ruling;
 use lab::spec::Spec;
-use lab::verdict::Ruling;
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, open_lab, run, spec, verdict};

@@ -5,21 +5,21 @@ use std::net::TcpListener;
 use std::process::{Child, Command};
 use std::time::Duration;
 
-use engine::broker::nats::Nats;
-use engine::broker::{BrokerSettings, Topology};
+use engine::backends::broker::nats::Nats;
+use engine::backends::broker::{BrokerSettings, Topology};
 use engine::{Config, Lab, OpenError};
-use lab::canon;
-use lab::catalog::GuaranteeValue;
-use lab::event::{Entry, Event};
+use lab::journal::canon;
+use lab::journal::event::{Entry, Event};
+use lab::journal::verdict::Ruling;
+use lab::spec::catalog::GuaranteeValue;
 use lab::spec::{Pace, Spec};
-use lab::verdict::Ruling;
 use serde_json::json;
 
 use crate::harness::{Folder, nats_url, run, run_all, sample, seeds, spec, unused_name, verdict};
 
 pub async fn open_at(url: String) -> (Lab, Folder) {
     let folder = Folder::new();
-    let config = Config { data: folder.0.clone(), postgres: None, nats: Some(url), zookeeper: None };
+    let config = Config { data: folder.0.clone(), nats: Some(url), ..Config::default() };
     (Lab::open(config).await.expect("the lab opens"), folder)
 }
 
@@ -69,7 +69,7 @@ async fn nats_journal_matches_the_embedded_one() {
         for card in
             sample(catalog.strategies_of(&scenario.name).filter(|card| card.runs_on_broker("nats")), 4)
         {
-            let on_sqlite = |cell: &&lab::catalog::Guarantee| cell.engine == "sqlite";
+            let on_sqlite = |cell: &&lab::spec::catalog::Guarantee| cell.engine == "sqlite";
             let trial = card.promises.iter().filter(on_sqlite).find_map(|cell| cell.trial.as_ref());
             let Some(trial) = trial else { continue };
             for seed in seeds(1, 2) {
@@ -158,16 +158,18 @@ async fn only_streams_of_dead_servers_are_removed() {
         Nats::reach(&nats_url()).await.expect("it answers");
     }
     assert!(context.get_stream(format!("INTERLEAVE-{living}")).await.is_ok());
-    engine::broker::Broker::tear_down(&used).await.expect("it is removed");
+    engine::backends::broker::Broker::tear_down(&used).await.expect("it is removed");
     assert!(context.get_stream(format!("INTERLEAVE-{living}")).await.is_err());
-    engine::broker::Broker::tear_down(&used).await.expect("that somebody else removed it is as good");
+    engine::backends::broker::Broker::tear_down(&used)
+        .await
+        .expect("that somebody else removed it is as good");
 }
 
 #[tokio::test]
 async fn unreachable_nats_error_hides_the_password() {
     let folder = Folder::new();
     let url = Some("nats://u:secret@127.0.0.1:1".into());
-    match Lab::open(Config { data: folder.0.clone(), postgres: None, nats: url, zookeeper: None }).await {
+    match Lab::open(Config { data: folder.0.clone(), nats: url, ..Config::default() }).await {
         Err(OpenError::Engine(sentence)) => {
             assert!(sentence.contains("127.0.0.1:1") && sentence.contains("--engine nats="), "{sentence}");
             assert!(!sentence.contains("secret"), "{sentence}");
@@ -179,7 +181,7 @@ async fn unreachable_nats_error_hides_the_password() {
 #[tokio::test]
 async fn unconfigured_nats_is_refused() {
     let folder = Folder::new();
-    let config = Config { data: folder.0.clone(), postgres: None, nats: None, zookeeper: None };
+    let config = Config { data: folder.0.clone(), ..Config::default() };
     let lab = Lab::open(config).await.expect("the lab opens");
     let asked = through_nats(&spec(&lab, "sqlite", json!({ "lab": "messages" })));
     let refused = lab.start(asked).await.expect_err("there is none").to_string();

@@ -1,12 +1,12 @@
 //! Tests that runs recover from cut connections to PostgreSQL and from an unreachable broker.
 
 use engine::MoveRefusal;
-use lab::catalog::{Guarantee, GuaranteeValue, StrategyCard};
-use lab::event::{Entry, Event, OutageBegan, OutageEnded, OutageMode, OutageTarget, Reconnected};
-use lab::hand::{ActiveOutage, ManualMove, MoveAction};
-use lab::schedule::Schedule;
+use lab::journal::event::{Entry, Event, OutageBegan, OutageEnded, OutageMode, OutageTarget, Reconnected};
+use lab::journal::hand::{ActiveOutage, ManualMove, MoveAction};
+use lab::journal::verdict::Ruling;
+use lab::spec::catalog::{Guarantee, GuaranteeValue, StrategyCard};
+use lab::spec::schedule::Schedule;
 use lab::spec::{Pace, Spec};
-use lab::verdict::Ruling;
 use serde_json::{Value, json};
 
 use crate::harness::{is_full_tier, open_lab, run, run_all, sample, seeds, spec, verdict};
@@ -115,13 +115,13 @@ async fn scheduled_outage_is_reproducible() {
             let asked = spec(&lab, "postgres", orders(strategy, with_outage(9, manner)));
             let first = run(&lab, asked.clone()).await;
             let again = run(&lab, asked.clone()).await;
-            assert_eq!(lab::canon::first_difference(&first, &again), None, "{strategy} {manner}");
-            let choices = lab::schedule::of_journal(&first);
+            assert_eq!(lab::journal::canon::first_difference(&first, &again), None, "{strategy} {manner}");
+            let choices = lab::journal::choices::of_journal(&first);
             let replayed = run(&lab, Spec { schedule: Schedule::Recorded { choices }, ..asked }).await;
             let departed = count(&replayed, |event| matches!(event, Event::Departed { .. }));
             assert_eq!(departed, 0, "{strategy} {manner}");
             assert_eq!(
-                lab::canon::first_difference(&first[1..], &replayed[1..]),
+                lab::journal::canon::first_difference(&first[1..], &replayed[1..]),
                 None,
                 "{strategy} {manner}"
             );

@@ -1,6 +1,6 @@
 //! Tests a late release of a lease, without and with an owner check.
 
-use lab::event::{Entry, Event, LeaseReleased};
+use lab::journal::event::{Entry, Event, LeaseReleased};
 use lab::spec::{Pace, Spec};
 
 use crate::harness::{STORES, open_lab, run, run_at, seeds, verdict};

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use engine::Lab;
-use lab::event::{Entry, Event};
-use lab::lesson::LessonPart;
+use lab::journal::event::{Entry, Event};
+use lab::journal::verdict::Ruling;
 use lab::spec::{Pace, Spec};
-use lab::verdict::Ruling;
+use lab::teaching::lesson::LessonPart;
 use serde_json::{Value, json};
 
 use crate::harness::{is_full_tier, open_lab, run, seeds, spec, verdict};

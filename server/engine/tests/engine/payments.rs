@@ -1,10 +1,10 @@
 //! Tests calls to the payment provider over HTTP, and idempotency keys and inbox rows that expire.
 
-use engine::provider::{Account, CallConditions};
-use lab::canon;
-use lab::event::{Entry, Event, Fields, Lock, Refusal, Request, Text, Value};
+use engine::backends::provider::{Account, CallConditions};
+use lab::journal::canon;
+use lab::journal::event::{Entry, Event, Fields, Lock, Refusal, Request, Text, Value};
+use lab::journal::verdict::Ruling;
 use lab::spec::Spec;
-use lab::verdict::Ruling;
 use serde_json::json;
 use std::time::Duration;
 
@@ -155,7 +155,7 @@ async fn named_value_is_read_by_name_or_number() {
     for effect in [json!("provider-call"), json!(1)] {
         let spec = Spec::read(&asked(effect), &lab.catalog()).expect("a good spec");
         assert_eq!(spec.knob("effect"), 1);
-        let pairs = lab::query::pairs(&spec, &lab.catalog());
+        let pairs = lab::spec::query::pairs(&spec, &lab.catalog());
         assert!(pairs.contains(&("effect".to_owned(), "provider-call".to_owned())), "{pairs:?}");
     }
     let faults = Spec::read(&asked(json!("postcard")), &lab.catalog()).expect_err("no such effect");
@@ -213,7 +213,8 @@ async fn second_insert_waits_for_the_unique_key() {
         Event::Blocked { lock, by } => Some((lock, by.join(","))),
         _ => None,
     });
-    let key = Lock::Key { row: lab::event::RowRef { table: "inbox".into(), key: "payment-1".into() } };
+    let key =
+        Lock::Key { row: lab::journal::event::RowRef { table: "inbox".into(), key: "payment-1".into() } };
     assert_eq!(waits.collect::<Vec<_>>(), [(&key, "consumer-1".to_owned())]);
     insta::assert_snapshot!(key);
     let wait = entries.iter().find(|entry| matches!(entry.event, Event::Blocked { .. })).unwrap();

@@ -1,11 +1,11 @@
 //! Tests runs whose leases come from three in-process Raft nodes, with and without partitions.
 
 use engine::Lab;
-use lab::canon;
-use lab::event::{Entry, Event, LeaseReleased, OutageBegan, OutageEnded, OutageMode, OutageTarget};
-use lab::hand::{ActiveOutage, ManualMove, MoveAction};
+use lab::journal::canon;
+use lab::journal::event::{Entry, Event, LeaseReleased, OutageBegan, OutageEnded, OutageMode, OutageTarget};
+use lab::journal::hand::{ActiveOutage, ManualMove, MoveAction};
+use lab::journal::verdict::Ruling;
 use lab::spec::Spec;
-use lab::verdict::Ruling;
 use serde_json::{Value, json};
 
 use crate::harness::{Folder, run, run_all, sample, seeds, spec, verdict};

@@ -1,9 +1,10 @@
 //! Tests that a manual outage replays from its list of moves, and that a story says what the outage did.
 
-use lab::canon;
-use lab::event::Event;
-use lab::schedule::{Schedule, of_journal};
+use lab::journal::canon;
+use lab::journal::choices::of_journal;
+use lab::journal::event::Event;
 use lab::spec::Spec;
+use lab::spec::schedule::Schedule;
 use lab::story::{GuaranteeOutcome, SentenceKind};
 
 use crate::citations::transcript::Transcript;

@@ -3,7 +3,7 @@
 
 use std::collections::HashSet;
 
-use lab::event::{Entry, Event, FenceRaised, OutageTarget, Refusal, RowRef};
+use lab::journal::event::{Entry, Event, FenceRaised, OutageTarget, Refusal, RowRef};
 use lab::story::Counted;
 use serde_json::Value;
 
@@ -214,7 +214,7 @@ fn waits(entries: &[Entry]) -> u64 {
 /// A delivery, and whether it came from the second topic, which a forwarder fills.
 struct SeenDelivery<'a> {
     seq: u64,
-    message: &'a lab::event::Message,
+    message: &'a lab::journal::event::Message,
     is_second: bool,
 }
 

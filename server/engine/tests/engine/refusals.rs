@@ -23,8 +23,7 @@ fn check(sentence: &str, parts: &[&str]) {
 async fn unreachable_postgres_hides_the_password() {
     let folder = Folder::new();
     let url = "postgres://somebody:hush@127.0.0.1:1/shop".to_owned();
-    let sentence =
-        refused(Config { data: folder.0.clone(), postgres: Some(url), nats: None, zookeeper: None }).await;
+    let sentence = refused(Config { data: folder.0.clone(), postgres: Some(url), ..Config::default() }).await;
     check(&sentence, &["127.0.0.1:1/shop", "--engine postgres=URL"]);
     assert!(!sentence.contains("hush"));
 }
@@ -42,8 +41,7 @@ async fn database_with_foreign_tables_is_refused() {
     inside.execute("create table customers (id int)").await.expect("it is made");
     let folder = Folder::new();
     let sentence =
-        refused(Config { data: folder.0.clone(), postgres: Some(foreign), nats: None, zookeeper: None })
-            .await;
+        refused(Config { data: folder.0.clone(), postgres: Some(foreign), ..Config::default() }).await;
     check(&sentence, &[&name, "public.customers"]);
     let (_, address) = base.rsplit_once('@').expect("a host");
     insta::assert_snapshot!(sentence.replace(address, "HOST").replace(&name, "NAME"));
@@ -58,8 +56,7 @@ async fn database_with_foreign_tables_is_refused() {
 async fn a_data_folder_that_is_a_file_is_refused() {
     let folder = Folder::new();
     std::fs::write(&folder.0, "not a folder").expect("written");
-    let sentence =
-        refused(Config { data: folder.0.clone(), postgres: None, nats: None, zookeeper: None }).await;
+    let sentence = refused(Config { data: folder.0.clone(), ..Config::default() }).await;
     check(&sentence, &[&folder.0.display().to_string(), "--data"]);
     std::fs::remove_file(&folder.0).expect("removed");
 }
@@ -67,8 +64,7 @@ async fn a_data_folder_that_is_a_file_is_refused() {
 #[tokio::test]
 async fn a_data_folder_in_use_is_refused() {
     let (_lab, folder) = open_lab().await;
-    let sentence =
-        refused(Config { data: folder.0.clone(), postgres: None, nats: None, zookeeper: None }).await;
+    let sentence = refused(Config { data: folder.0.clone(), ..Config::default() }).await;
     check(&sentence, &["--data"]);
     insta::assert_snapshot!(sentence.replace(&folder.0.display().to_string(), "FOLDER"));
 }
@@ -76,9 +72,7 @@ async fn a_data_folder_in_use_is_refused() {
 #[tokio::test]
 async fn unconfigured_postgres_is_refused() {
     let folder = Folder::new();
-    let lab = Lab::open(Config { data: folder.0.clone(), postgres: None, nats: None, zookeeper: None })
-        .await
-        .expect("opens");
+    let lab = Lab::open(Config { data: folder.0.clone(), ..Config::default() }).await.expect("opens");
     match lab.start(spec(&lab, "postgres", json!({}))).await {
         Err(StartError::EngineMissing(fault)) => check(&fault.message, &["--engine postgres=URL"]),
         other => panic!("{other:?}"),

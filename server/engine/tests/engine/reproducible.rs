@@ -1,10 +1,12 @@
 //! Tests that the same spec and seed give the same journal, and that a journal's own schedule replays it.
 
-use lab::catalog::{Guarantee, GuaranteeValue, StrategyCard};
-use lab::event::{Entry, Event};
-use lab::schedule::{self, Schedule};
+use lab::checks;
+use lab::journal::canon;
+use lab::journal::choices;
+use lab::journal::event::{Entry, Event};
 use lab::spec::Spec;
-use lab::{canon, checks};
+use lab::spec::catalog::{Guarantee, GuaranteeValue, StrategyCard};
+use lab::spec::schedule::Schedule;
 use serde_json::json;
 
 use crate::harness::{STORES, open_lab, run, sample, seeds, spec, verdict};
@@ -109,7 +111,7 @@ async fn runs_with_faults_repeat_and_replay() {
         let place = format!("{} on {}", trial.strategy, trial.engine.store);
         let again = run(&lab, trial.clone()).await;
         assert_same(&first, &again, &place);
-        let choices = schedule::of_journal(&first);
+        let choices = choices::of_journal(&first);
         let recorded = run(&lab, Spec { schedule: Schedule::Recorded { choices }, ..trial.clone() }).await;
         // The headers differ, because the specs do; everything after them must not.
         assert_same(&first[1..], &recorded[1..], &format!("{place}, recorded"));
@@ -141,7 +143,7 @@ async fn recorded_schedule_replays_a_seeded_run() {
             let seeded = spec(&lab, store, fields);
             let first = run(&lab, seeded.clone()).await;
             let mut recorded = seeded;
-            recorded.schedule = Schedule::Recorded { choices: schedule::of_journal(&first) };
+            recorded.schedule = Schedule::Recorded { choices: choices::of_journal(&first) };
             let again = run(&lab, recorded).await;
             // The headers differ, because the specs do; everything after them must not.
             assert_same(&first[1..], &again[1..], &format!("{strategy} on {store}"));
@@ -168,7 +170,7 @@ async fn impossible_choice_is_recorded_with_reason() {
     };
     assert!(unknown.contains("buyer-9") && done.contains("buyer-1"), "{departed:?}");
     // Skipped choices are part of the journal's own list, so a replay skips the same ones.
-    let choices = schedule::of_journal(&entries);
+    let choices = choices::of_journal(&entries);
     let again = run(&lab, Spec { schedule: Schedule::Recorded { choices }, ..asked }).await;
     assert_eq!(canon::form(&entries[1..]), canon::form(&again[1..]));
 }

@@ -1,8 +1,8 @@
 //! Tests which stage of the shop preserves which invariant.
 
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
+use lab::journal::verdict::Ruling;
 use lab::story::{Counted, GuaranteeCheck, GuaranteeOutcome};
-use lab::verdict::Ruling;
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, open_lab, run, run_all, seeds, spec, verdict};
@@ -137,7 +137,7 @@ async fn retried_request_gets_the_stored_response() {
                 Event::CallAnswered { status, replayed, body } => {
                     assert_eq!(
                         body.get("order"),
-                        Some(&lab::event::Value::Text("order-1".into())),
+                        Some(&lab::journal::event::Value::Text("order-1".into())),
                         "{store}"
                     );
                     Some((*status, *replayed))
@@ -157,7 +157,10 @@ async fn sqlite_refuses_a_stale_key_lookup() {
     asked["hardships"] = json!([{ "kind": "pause", "at": "service-1/order#1" }]);
     let entries = run(&lab, spec(&lab, "sqlite", asked)).await;
     let is_stale = |entry: &Entry| {
-        matches!(entry.event, Event::EngineRefused { refusal: lab::event::Refusal::StaleSnapshot, .. })
+        matches!(
+            entry.event,
+            Event::EngineRefused { refusal: lab::journal::event::Refusal::StaleSnapshot, .. }
+        )
     };
     assert!(entries.iter().any(is_stale));
     assert_eq!(broken(&entries), [""; 0]);

@@ -1,6 +1,6 @@
 //! Checks the strategy source line that each journal entry cites.
 
-use lab::event::{Event, SOURCE_BYTES};
+use lab::journal::event::{Event, SOURCE_BYTES};
 use lab::journal::source::SourceId;
 use lab::spec::{Pace, Spec};
 use serde_json::json;

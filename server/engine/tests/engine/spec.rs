@@ -1,8 +1,8 @@
 //! Tests that a spec is checked against the catalog, and that an error names the field, the value and the range.
 
-use lab::event::Event;
-use lab::query;
-use lab::schedule::Schedule;
+use lab::journal::event::Event;
+use lab::spec::query;
+use lab::spec::schedule::Schedule;
 use lab::spec::{Pace, Spec};
 use serde_json::{Value, json};
 

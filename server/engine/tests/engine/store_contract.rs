@@ -1,13 +1,13 @@
 //! Tests one contract for every database: the same statements give the same results, and each difference is asserted by
 //! name.
 
-use engine::store::postgres::{Database, PostgresRunDatabase};
-use engine::store::sqlite::SqliteRunDatabase;
-use engine::store::{
+use engine::backends::store::postgres::{Database, PostgresRunDatabase};
+use engine::backends::store::sqlite::SqliteRunDatabase;
+use engine::backends::store::{
     BackendError, Column, Guard, Isolation, Layout, Locking, OnExisting, Put, RecordFilter, RunDatabase,
     Session, Statement, StatementResult, Table,
 };
-use lab::event::{Counter, CounterRow, Effect, Fields, Refusal, RowRef, Sale, Text, Value};
+use lab::journal::event::{Counter, CounterRow, Effect, Fields, Refusal, RowRef, Sale, Text, Value};
 use lab::spec::Pace;
 
 use crate::harness::{Folder, STORES, postgres_url};

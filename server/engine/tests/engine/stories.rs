@@ -9,13 +9,13 @@ mod struck;
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
-use lab::catalog::{Catalog, GuaranteeValue};
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
+use lab::journal::verdict::Ruling;
+use lab::spec::catalog::{Catalog, GuaranteeValue};
 use lab::spec::{Pace, Spec};
 use lab::story::{
     Counted, GuaranteeOutcome, SENTENCES_MAX, SUGGESTIONS_MAX, Sentence, SentenceKind, Story, explain,
 };
-use lab::verdict::Ruling;
 use serde_json::json;
 
 use crate::harness::{STORES, open_lab, run, sample, spec, verdict};
@@ -129,7 +129,7 @@ pub fn spec_at(address: &str, catalog: &Catalog) -> Option<Spec> {
     let decoded = |text: &str| text.replace("%23", "#").replace("%40", "@").replace("%20", " ");
     let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
     let pairs: Vec<(String, String)> = pairs.map(|(key, value)| (decoded(key), decoded(value))).collect();
-    let read = lab::query::read(lab, &pairs, &[], catalog);
+    let read = lab::spec::query::read(lab, &pairs, &[], catalog);
     Some(read.unwrap_or_else(|faults| panic!("whatever is offered can be run: {address}: {faults:?}")))
 }
 
@@ -195,7 +195,7 @@ async fn stories_of_faulty_runs_match_their_entries() {
                     }
                     let spec = spec(&lab, store, fields.clone());
                     let missing =
-                        |cell: &lab::catalog::Guarantee| cell.value == GuaranteeValue::NotOnThisEngine;
+                        |cell: &lab::spec::catalog::Guarantee| cell.value == GuaranteeValue::NotOnThisEngine;
                     if card.promises.iter().any(|cell| cell.is_about(&spec) && missing(cell)) {
                         continue;
                     }

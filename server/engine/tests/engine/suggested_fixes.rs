@@ -2,10 +2,10 @@
 
 use engine::Lab;
 use futures::future::join_all;
-use lab::catalog::{Guarantee, GuaranteeValue};
+use lab::journal::verdict::{Ruling, Verdict};
+use lab::spec::catalog::{Guarantee, GuaranteeValue};
 use lab::spec::{Pace, Spec};
 use lab::story::explain;
-use lab::verdict::{Ruling, Verdict};
 
 use crate::harness::{open_lab, run, sample, verdict};
 use crate::stories::spec_at;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use lab::canon;
+use lab::journal::canon;
+use lab::journal::verdict::Ruling;
 use lab::spec::{Pace, Spec};
-use lab::verdict::Ruling;
 use sqlx::{Connection, PgConnection};
 
 use crate::harness::{open_lab, postgres_url, run, run_at, seeds, verdict};

@@ -1,9 +1,9 @@
 //! Tests transfers: deadlocks that replay, lock order, and an unprotected writer.
 
-use lab::canon;
-use lab::catalog::{GuaranteeValue, StrategyCard};
-use lab::event::{Entry, Event, Refusal};
-use lab::verdict::Ruling;
+use lab::journal::canon;
+use lab::journal::event::{Entry, Event, Refusal};
+use lab::journal::verdict::Ruling;
+use lab::spec::catalog::{GuaranteeValue, StrategyCard};
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, is_full_tier, open_lab, run, seeds, spec, verdict};
@@ -77,8 +77,8 @@ async fn deadlock_with_queued_actors_is_resolved() {
         let entries = run(&lab, seeded.clone()).await;
         assert!(verdict(&entries).holds(), "seed {seed}: {:?}", entries.iter().rev().nth(1));
         broken += deadlocks(&entries).len();
-        let choices = lab::schedule::of_journal(&entries);
-        let schedule = lab::schedule::Schedule::Recorded { choices };
+        let choices = lab::journal::choices::of_journal(&entries);
+        let schedule = lab::spec::schedule::Schedule::Recorded { choices };
         let recorded = run(&lab, lab::spec::Spec { schedule, ..seeded }).await;
         assert_eq!(canon::form(&entries[1..]), canon::form(&recorded[1..]), "seed {seed}");
     }

@@ -2,24 +2,24 @@
 
 use std::sync::Arc;
 
-use engine::bench::{ActorContext, Bench, CausalOrder, Locking, Purchase, Replies, Requests};
-use engine::broker::embedded::Embedded;
-use engine::broker::network::{FaultRates, Network};
-use engine::broker::{BrokerSettings, Topology};
-use engine::live::{Crashes, LockWaitSampler};
-use engine::outages::Outages;
-use engine::quiet::IdleDetector;
-use engine::recorder::{QUEUE_MAX, Recorder};
-use engine::store::postgres::{Database, PostgresRunDatabase};
-use engine::store::sqlite::SqliteRunDatabase;
-use engine::store::{
+use engine::backends::broker::embedded::Embedded;
+use engine::backends::broker::network::{FaultRates, Network};
+use engine::backends::broker::{BrokerSettings, Topology};
+use engine::backends::outages::Outages;
+use engine::backends::store::postgres::{Database, PostgresRunDatabase};
+use engine::backends::store::sqlite::SqliteRunDatabase;
+use engine::backends::store::{
     BackendError, Contents, Guard, Isolation, Layout, RunDatabase, Session, Statement, StatementResult,
 };
+use engine::bench::{ActorContext, Bench, CausalOrder, Locking, Purchase, Replies, Requests};
+use engine::journal::recorder::{QUEUE_MAX, Recorder};
+use engine::schedule::live::{Crashes, LockWaitSampler};
+use engine::schedule::quiet::IdleDetector;
+use engine::schedule::turn::Turn;
 use engine::strategies::{self, Play};
-use engine::turn::Turn;
-use lab::dice::NamedRng;
-use lab::event::{Counter, CounterRow, Entry, Event, Outcome, Reason, RowRef, Sale, Text};
+use lab::journal::event::{Counter, CounterRow, Entry, Event, Outcome, Reason, RowRef, Sale, Text};
 use lab::spec::Pace;
+use lab::spec::dice::NamedRng;
 use serde_json::json;
 use tokio::sync::mpsc;
 
@@ -32,7 +32,7 @@ fn product() -> RowRef {
 fn layout(units: i64) -> Layout {
     let counter = Counter { amount: units, version: 1, last_op: "setup".into() };
     let product = CounterRow { row: product(), counter, unit_of: None };
-    Layout { rows: engine::scenarios::stock::unit_rows(&[product]), ..Layout::default() }
+    Layout { rows: engine::content::scenarios::stock::unit_rows(&[product]), ..Layout::default() }
 }
 
 async fn postgres(folder: &Folder, units: i64) -> Arc<dyn RunDatabase> {
@@ -225,7 +225,7 @@ async fn buyer_waits_for_each_holder_in_turn() {
         "strategy": "units-skip-locked", "schedule": { "kind": "recorded", "choices": choices },
         "workload": { "buyers": 3, "quantity": 2, "think_ms": 0 },
     });
-    let mut stage = lab::fold::Stage::default();
+    let mut stage = lab::view::fold::Stage::default();
     let mut told = Vec::new();
     for entry in run(&lab, spec(&lab, "postgres", fields)).await.iter() {
         stage.see(entry);

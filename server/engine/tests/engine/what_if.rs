@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use lab::event::{Entry, Event};
-use lab::schedule::{self, Schedule};
+use lab::journal::choices;
+use lab::journal::event::{Entry, Event};
+use lab::search::what_if;
+use lab::spec::schedule::{self, Schedule};
 use lab::spec::{FaultKind, InjectedFault, Pace, Spec};
-use lab::what_if;
 
 use crate::harness::{open_lab, run, run_at, verdict};
 
@@ -32,7 +33,7 @@ async fn offered_faults_occur_at_their_entry() {
     for scenario in &catalog.scenarios {
         let classic = Spec { pace: Pace::Instant, ..scenario.classic.clone() };
         let entries = run(&lab, classic.clone()).await;
-        let moves = schedule::of_journal(&entries);
+        let moves = choices::of_journal(&entries);
         let offered = entries.iter().flat_map(|entry| what_if::faults_at(entry, &classic, &scenario.strikes));
         // One of a kind for each actor or message is enough.
         let mut tried = BTreeSet::new();
@@ -54,7 +55,7 @@ async fn others_continue_during_a_recorded_pause() {
     let (lab, _folder) = open_lab().await;
     let calm = run_at(&lab, "/labs/concurrency?strategy=distributed-lock&quantity=2").await;
     let Event::Header(header) = &calm[0].event else { panic!("no header") };
-    let moves = schedule::of_journal(&calm);
+    let moves = choices::of_journal(&calm);
     let write = moves.iter().find(|choice| choice.label == "write").expect("a write").clone();
     let by_hand = Spec { schedule: Schedule::ByHand { choices: Vec::new() }, ..header.spec.clone() };
     let pause = InjectedFault { kind: FaultKind::Pause, at: write.into(), for_ms: None };
@@ -89,11 +90,11 @@ async fn seeded_run_is_unchanged_before_a_pause() {
     let (lab, _folder) = open_lab().await;
     let calm = run_at(&lab, "/labs/concurrency?strategy=transaction-only&buyers=3&quantity=3").await;
     let Event::Header(header) = &calm[0].event else { panic!("no header") };
-    let moves = schedule::of_journal(&calm);
+    let moves = choices::of_journal(&calm);
     for (place, choice) in moves.iter().enumerate() {
         let pause = InjectedFault { kind: FaultKind::Pause, at: choice.clone().into(), for_ms: None };
         let entries =
             run(&lab, what_if::with(&header.spec, pause, moves.clone()).expect("a short run")).await;
-        assert_eq!(schedule::of_journal(&entries)[..place], moves[..place], "before {choice}");
+        assert_eq!(choices::of_journal(&entries)[..place], moves[..place], "before {choice}");
     }
 }

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use engine::locks::zookeeper::{ZooKeeper, ZooKeeperRun};
+use engine::backends::locks::zookeeper::{ZooKeeper, ZooKeeperRun};
 use engine::{Config, Lab, OpenError};
-use lab::canon;
-use lab::event::{Entry, Event};
+use lab::journal::canon;
+use lab::journal::event::{Entry, Event};
+use lab::journal::verdict::Ruling;
 use lab::spec::Spec;
-use lab::verdict::Ruling;
 use serde_json::{Value, json};
 
 use crate::harness::{Folder, run, seeds, spec, verdict};
@@ -24,7 +24,7 @@ fn cluster() -> String {
 
 async fn open_lab() -> (Lab, Folder) {
     let folder = Folder::new();
-    let config = Config { data: folder.0.clone(), postgres: None, nats: None, zookeeper: Some(cluster()) };
+    let config = Config { data: folder.0.clone(), zookeeper: Some(cluster()), ..Config::default() };
     (Lab::open(config).await.expect("the lab opens"), folder)
 }
 
@@ -141,7 +141,7 @@ async fn fenced_lock_survives_session_expiry() {
 async fn unreachable_zookeeper_names_the_remedy() {
     let folder = Folder::new();
     let config =
-        Config { data: folder.0.clone(), postgres: None, nats: None, zookeeper: Some("127.0.0.1:1".into()) };
+        Config { data: folder.0.clone(), zookeeper: Some("127.0.0.1:1".into()), ..Config::default() };
     match Lab::open(config).await {
         Err(OpenError::Engine(sentence)) => {
             assert!(

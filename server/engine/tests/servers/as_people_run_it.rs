@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use engine::backends::store::postgres::Database;
 use engine::shop::{System, SystemError};
-use engine::store::postgres::Database;
 use lab::shop::{Action, OrderRequest};
 use lab::spec::InjectedFault;
 use serde_json::{Value, json};

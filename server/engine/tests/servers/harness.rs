@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use engine::{Config, Lab};
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
 use lab::spec::Spec;
 use serde_json::Value;
 use tempfile::TempDir;
@@ -37,7 +37,7 @@ pub async fn eventually<T>(what: &str, mut check: impl AsyncFnMut() -> Option<T>
 pub async fn open(url: &str) -> Result<(Lab, TempDir), String> {
     let (folder, is_postgres) = (folder(), url.starts_with("postgres"));
     let (postgres, nats) = (is_postgres.then(|| url.to_owned()), (!is_postgres).then(|| url.to_owned()));
-    let lab = Lab::open(Config { data: folder.path().to_owned(), postgres, nats, zookeeper: None }).await;
+    let lab = Lab::open(Config { data: folder.path().to_owned(), postgres, nats, ..Config::default() }).await;
     lab.map(|lab| (lab, folder)).map_err(|error| error.to_string())
 }
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use engine::broker::nats::Nats;
-use engine::broker::{BrokerSettings, Topology};
+use engine::backends::broker::nats::Nats;
+use engine::backends::broker::{BrokerSettings, Topology};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

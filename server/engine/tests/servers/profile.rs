@@ -3,8 +3,8 @@
 //! The server requires TLS and a password, and has the default of 100 connections. Our login is no superuser. The other
 //! application uses the same login, so no privilege check protects it from us.
 
+use engine::backends::store::postgres::resolve_url;
 use engine::shop::{System, Systems};
-use engine::store::postgres::resolve_url;
 use engine::{Lab, Priority};
 use lab::shop::Status;
 use serde_json::{Value, json};

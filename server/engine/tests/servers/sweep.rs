@@ -1,7 +1,7 @@
 //! Tests that the PostgreSQL sweep drops only schemas that are ours and unused.
 
-use engine::store::RunDatabase;
-use engine::store::postgres::{Database, PostgresRunDatabase};
+use engine::backends::store::RunDatabase;
+use engine::backends::store::postgres::{Database, PostgresRunDatabase};
 use sqlx::PgConnection;
 
 use crate::harness::eventually;

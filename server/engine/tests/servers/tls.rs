@@ -2,8 +2,7 @@
 
 use std::process::Command;
 
-use engine::script;
-use engine::store::postgres::resolve_url;
+use engine::backends::store::postgres::resolve_url;
 use sqlx::{Connection, PgConnection};
 
 use crate::harness::{Server, certificates, path};

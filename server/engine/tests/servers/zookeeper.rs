@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use engine::locks::LockService;
-use engine::locks::zookeeper::ZooKeeper;
+use engine::backends::locks::LockService;
+use engine::backends::locks::zookeeper::ZooKeeper;
 use engine::shop::Systems;
 use engine::{Config, Lab, Priority};
 use uuid::Uuid;

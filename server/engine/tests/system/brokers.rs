@@ -9,9 +9,9 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use engine::Priority;
-use engine::broker::shop_brokers::ShopBrokers;
-use lab::dice::NamedRng;
+use engine::backends::broker::shop_brokers::ShopBrokers;
 use lab::shop::{BrokerState, KAFKA, OrderRequest, RABBITMQ, State};
+use lab::spec::dice::NamedRng;
 use serde_json::json;
 use tokio::process::Command;
 use tokio::time::sleep;

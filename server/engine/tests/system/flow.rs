@@ -64,7 +64,7 @@ impl Flow {
                     }
                     match serde_json::from_str(&text).expect("a frame") {
                         Frame::Snapshot { status, .. } => seen.at_snapshot = status.sample.counters,
-                        Frame::Sample(status) => seen.sample_ms = status.sample.at_ms,
+                        Frame::Sample { status, .. } => seen.sample_ms = status.sample.at_ms,
                         _ => {}
                     }
                 });
@@ -98,8 +98,7 @@ async fn marks_agree(on: &str, length: Duration) {
     sleep(length / 2).await;
     assert_eq!(flow.so_far(&shop).await.damage().total(), 0);
 
-    let mut off = Protections::OFF;
-    off.routing = Protections::ON.routing;
+    let off = Protections { routing: Protections::ON.routing, ..Protections::OFF };
     shop.change(json!({ "protections": off })).await;
     flow.until(|seen| KINDS.iter().all(|kind| seen.damage().of(*kind) > 0)).await;
     sleep(length / 2).await;

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::time::Duration;
 
-use engine::broker::shop_brokers::ShopBrokers;
+use engine::backends::broker::shop_brokers::ShopBrokers;
 use engine::shop::{Limits, System, Systems};
 use engine::{Config, Lab, Priority};
-use lab::event::Value;
+use lab::journal::event::Value;
 use lab::shop::{Anomalies, Evidence, Frame, KAFKA, Notice, NoticeKind, RABBITMQ, Status};
 use serde_json::{Value as Json, json};
 use tempfile::TempDir;
@@ -45,8 +45,8 @@ impl Server {
     pub async fn on_broker(name: &str, url: &str) -> Result<Self, String> {
         let (folder, mut brokers) = (TempDir::new().expect("a folder"), ShopBrokers::default());
         brokers.add(name, url).await?;
-        let config = Config { data: folder.path().to_owned(), ..Config::default() };
-        let lab = Lab::open_with_brokers(config, brokers).await.expect("a lab");
+        let config = Config { data: folder.path().to_owned(), shop_brokers: brokers, ..Config::default() };
+        let lab = Lab::open(config).await.expect("a lab");
         // No page watches the soak, which outlasts the usual limit.
         let limits = Limits { unwatched: Duration::from_hours(1), ..Limits::default() };
         Ok(Self { systems: Systems::with_limits(lab, limits), _folder: folder })
@@ -62,8 +62,13 @@ impl Server {
 
     async fn open(limits: Limits, postgres: Option<String>, nats: Option<String>) -> Self {
         let folder = TempDir::new().expect("a folder");
-        let config =
-            Config { data: folder.path().to_owned(), postgres, nats, zookeeper: ZOOKEEPER.optional_url() };
+        let config = Config {
+            data: folder.path().to_owned(),
+            postgres,
+            nats,
+            zookeeper: ZOOKEEPER.optional_url(),
+            ..Config::default()
+        };
         Self {
             systems: Systems::with_limits(Lab::open(config).await.expect("a lab"), limits),
             _folder: folder,

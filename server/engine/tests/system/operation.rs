@@ -5,7 +5,7 @@ use std::time::Duration;
 use engine::Priority;
 use engine::shop::{Limits, ORDERS_IN_FLIGHT_MAX, SystemError};
 use futures::future::join_all;
-use lab::event::Value;
+use lab::journal::event::Value;
 use lab::shop::{Frame, OrderRequest, Settings, State};
 use serde_json::json;
 use sqlx::Connection;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use engine::shop::{Limits, SystemError};
 use futures::future::join_all;
-use lab::event::Value;
+use lab::journal::event::Value;
 use lab::shop::{
     Action, BuyerState, FrameDetails, LEASES, OrderRequest, Race, RowFilter, StepKind, Stock, writer_of,
 };

@@ -51,10 +51,12 @@ impl Shop {
             views.iter().map(|row| (number(row, "order_id"), number(row, "version"))).collect();
         let taken: u64 =
             self.rows("stock").await.iter().map(|row| number(row, "supplied") - number(row, "amount")).sum();
-        let mut damage = Anomalies::default();
-        damage.lost_updates = orders.len() as u64 - taken;
-        damage.duplicate_orders = surplus(&orders, "request_key");
-        damage.double_shipments = surplus(&shipments, "order_id");
+        let mut damage = Anomalies {
+            lost_updates: orders.len() as u64 - taken,
+            duplicate_orders: surplus(&orders, "request_key"),
+            double_shipments: surplus(&shipments, "order_id"),
+            ..Anomalies::default()
+        };
         for order in &orders {
             let id = number(order, "id");
             if !shipped.contains(&id) {
@@ -150,8 +152,8 @@ async fn each_other_missing_protection_does_its_own_damage() {
 async fn repairs_leave_only_the_harmless_lost_events() {
     let server = Server::start(Limits::default()).await;
     let shop = faulty_shop(&server, json!({})).await;
-    let mut off = Protections::OFF;
-    (off.dedup, off.requests) = (Protections::ON.dedup, Protections::ON.requests);
+    let off =
+        Protections { dedup: Protections::ON.dedup, requests: Protections::ON.requests, ..Protections::OFF };
     // At this rate, some order is between two of its events when the cut ends.
     shop.change(json!({ "protections": off, "traffic": { "orders_per_s": 20 } })).await;
     shop.until("lost events of both kinds", |now| {

@@ -2,7 +2,7 @@
 
 use engine::shop::{Limits, SystemError};
 use futures::future::join_all;
-use lab::event::Value;
+use lab::journal::event::Value;
 use lab::shop::AnomalyKind::{self, *};
 use lab::shop::{Action, ActionResult, Link, Process, Protections, READS_MAX, Repair, ReplayTarget};
 use serde_json::{Value as Json, json};

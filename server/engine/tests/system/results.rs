@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use engine::shop::Limits;
-use lab::event::Value;
+use lab::journal::event::Value;
 use lab::shop::{
     ActionResult, Anomalies, AnomalyKind, DEAD_LETTERS, FrameDetails, Protection, Protections, RESULTS_KEPT,
     RowFilter, TABLES, order_of_row,
@@ -241,8 +241,7 @@ async fn the_audit_splits_at_the_fix_and_lists_a_product_once() {
     let snapshot = shop.watch().next().await.expect("a snapshot");
     let details: FrameDetails = serde_json::from_str(&snapshot).expect("its details");
     let audit = details.audit.expect("the audit");
-    let mut expected = Anomalies::default();
-    expected.double_shipments = 1;
+    let expected = Anomalies { double_shipments: 1, ..Anomalies::default() };
     assert_eq!((audit.earlier, audit.new), (before.anomalies, expected));
     assert_eq!(audit.fix.expect("a fix").orders_before, before.counters.orders);
     assert_eq!(audit.findings.iter().map(|it| it.is_new).collect::<Vec<_>>(), [true, false, false]);
@@ -283,8 +282,7 @@ async fn filters_select_the_same_rows_as_a_scan() {
             let is_of_first =
                 |row: &Row| order_of_row(table, row).map_or(has_product(row, "console"), |id| id == 1);
             check(RowFilter::of_order(1), &is_of_first).await;
-            let mut wrong = RowFilter::default();
-            wrong.is_wrong = true;
+            let wrong = RowFilter { is_wrong: true, ..RowFilter::default() };
             check(wrong, &|row| *table == "stock" && has_product(row, "console")).await;
         }
         shop.stop().await;

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use futures::future::join_all;
-use lab::event::Sql;
+use lab::journal::event::Sql;
 use lab::shop::scenes::{CHAPTERS, SceneSpec};
 use lab::shop::{
     CodeLine, FrameDetails, Listing, OrderRequest, PlayState, ScenePlay, SceneRequest, StepKind, TraceStep,

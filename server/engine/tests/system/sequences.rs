@@ -1,8 +1,8 @@
 //! Plays seeded random sequences of all triggers and switches, and compares the audit with a recount of the tables.
 
 use engine::shop::SystemError;
-use lab::dice::NamedRng;
 use lab::shop::{Action, Link, Ordering, Patch, Process, Protection, Protections, Status, Stock};
+use lab::spec::dice::NamedRng;
 use serde_json::json;
 
 use crate::harness::{Server, Shop};

@@ -1,6 +1,6 @@
 //! Fires every trigger with its protection off and on, on each combination of engines.
 
-use lab::event::Event;
+use lab::journal::event::Event;
 use lab::shop::{AnomalyKind, Counters, Protection, Protections, Status};
 use serde_json::{Value as Json, json};
 

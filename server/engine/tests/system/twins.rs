@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use engine::script::{self, Database, Options, Script, Verdict, examples};
 use lab::shop::Listing;
 use lab::shop::scenes::SceneSpec;
+use script::{Database, Options, Script, Verdict, examples};
 use test_support::POSTGRES;
 
 /// A part without which a fix breaks.
@@ -246,8 +246,10 @@ async fn expect_verdict(text: &str, database: Database, expected: Verdict) {
         ..Options::default()
     };
     let script = Script::parse(text, Some(database)).unwrap_or_else(|error| panic!("{error}\n{text}"));
-    let report =
-        script::check(&script, &options, |_| ()).await.unwrap_or_else(|error| panic!("{error}\n{text}"));
+    let report = script::check(&script, &options, |_| ())
+        .await
+        .unwrap_or_else(|error| panic!("{error}\n{text}"))
+        .report;
     assert_eq!(report.verdict, expected, "{text}\n{report:?}");
     // A script that an edit has made invalid would break for the wrong reason. Class 42 has those errors.
     assert!(report.errors.iter().all(|error| !error.code.starts_with("42")), "{text}\n{report:?}");

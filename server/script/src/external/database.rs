@@ -20,7 +20,6 @@ const QUERY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The server's answer to SQL of the user that failed.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct SetupError {
     /// The message and the SQLSTATE.
     pub message: String,
@@ -256,7 +255,8 @@ impl ExternalDatabase {
                 found.extend(probe.describe(&answer));
             }
         }
-        let value = (!found.is_empty()).then(|| InvariantValue::new(name.to_owned(), found.join("; ")));
+        let value = (!found.is_empty())
+            .then(|| InvariantValue { invariant: name.to_owned(), found: found.join("; ") });
         Ok(Ok((InvariantResult { name: name.to_owned(), returned }, value)))
     }
 

@@ -59,7 +59,6 @@ const TRANSACTIONAL: [&str; 3] = ["execute", "truncate", "notify"];
 
 /// What a statement means to a scheduler.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Role {
     /// It begins a transaction.
     Begin,
@@ -83,7 +82,6 @@ pub enum Role {
 
 /// One statement, and what it may do.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct StatementFacts {
     /// Its text.
     pub sql: String,

@@ -50,7 +50,7 @@ impl Findings {
             preemptions_covered.filter(|_| shortest.is_none() && !self.has_unjudged && doubts.is_empty());
         let (run, ending) = shortest.map(|shortest| (shortest.run, shortest.ending)).unzip();
         let (counterexample, choices) = run.map(|run| (run.steps, run.choices)).unwrap_or_default();
-        let mut checked = Checked::from(Report {
+        let report = Report {
             verdict,
             complete: incomplete_reason.is_none(),
             incomplete_reason,
@@ -68,12 +68,13 @@ impl Findings {
             ignored_columns: ignored_columns.unwrap_or_default(),
             notes,
             final_states: self.states.into_iter().collect(),
-            journal,
-        });
-        checked.unfinished = self.incomplete.map(|reason| Unfinished::new(reason, covered));
-        (checked.explanation, checked.error_example, checked.doubts) = (explanation, error_example, doubts);
-        checked.assumptions = harness.script.assumptions.iter().map(|one| one.name().to_owned()).collect();
-        checked
+            explanation,
+            error_example,
+            doubts,
+            unfinished: self.incomplete.map(|reason| Unfinished { reason, preemptions_covered: covered }),
+            assumptions: harness.script.assumptions.iter().map(|one| one.name().to_owned()).collect(),
+        };
+        Checked { report, journal }
     }
 
     fn journal(&self, harness: &Harness<'_>) -> Option<Journal> {
@@ -140,9 +141,13 @@ impl Findings {
 
 fn error_example(harness: &Harness<'_>, judged: &Judged, cause: Option<Cause>) -> Option<ErrorExample> {
     let uncaught = judged.race_error.as_ref()?;
-    let session = harness.script.sessions[uncaught.session].name.clone();
-    let mut example = ErrorExample::new(session, uncaught.line, uncaught.error.clone());
-    (example.steps, example.choices, example.cause) =
-        (judged.run.steps.clone(), judged.run.choices.clone(), cause);
-    Some(example)
+    Some(ErrorExample {
+        session: harness.script.sessions[uncaught.session].name.clone(),
+        line: uncaught.line,
+        code: uncaught.error.code.clone(),
+        message: uncaught.error.message.clone(),
+        steps: judged.run.steps.clone(),
+        choices: judged.run.choices.clone(),
+        cause,
+    })
 }

@@ -43,10 +43,10 @@ pub async fn read(
             found.extend(probe.describe(&answer));
         }
         if !found.is_empty() {
-            values.push(InvariantValue::new(
-                invariant.name.clone(),
-                clip_to(&found.join("; "), FOUND_CHARACTERS_MAX),
-            ));
+            values.push(InvariantValue {
+                invariant: invariant.name.clone(),
+                found: clip_to(&found.join("; "), FOUND_CHARACTERS_MAX),
+            });
         }
     }
     Ok(values)

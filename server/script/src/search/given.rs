@@ -6,8 +6,8 @@ use crate::run::{Mode, Run, session_of};
 use crate::session::Next;
 use crate::{ERROR_INVARIANT, Failure, Interleaving, Journal, Played, Step};
 
-/// Runs the given choices and no more. With `explains` it also looks for the cause of a violation, which takes more runs.
-pub async fn play(harness: &mut Harness<'_>, choices: &[usize], explains: bool) -> Result<Played, Failure> {
+/// Runs the given choices and no more. It also looks for the cause of a violation, which takes more runs.
+pub async fn play(harness: &mut Harness<'_>, choices: &[usize]) -> Result<Played, Failure> {
     let findings = Findings::new(harness, false).await?;
     let mut run = Run::begin(harness, Mode::Scheduled).await?;
     for (number, session) in (1..).zip(choices) {
@@ -16,8 +16,8 @@ pub async fn play(harness: &mut Harness<'_>, choices: &[usize], explains: bool) 
     let next = run.movable();
     let next_lines = run.next_lines();
     let finished = Finished::of(run);
-    let mut played = findings.played(harness, finished, next, explains).await?;
-    if explains && played.interleaving.ending.is_none() {
+    let mut played = findings.played(harness, finished, next, true).await?;
+    if played.interleaving.ending.is_none() {
         played.rows = harness.committed_rows().await;
         played.next_lines = next_lines;
     }

@@ -14,7 +14,7 @@ use crate::database::{Hints, Keep};
 use crate::findings::Wanted;
 use crate::harness::{Harness, needs_one_job};
 use crate::syntax::statement::Kind;
-use crate::{Database, Failure, Options, Script, SearchOptions, worker};
+use crate::{Database, Failure, Options, Script, worker};
 
 /// A search that ends within this many runs is not worth another database.
 const RUNS_ALONE: u64 = 16;
@@ -73,7 +73,7 @@ impl Jobs {
     pub fn new(script: &Script, count: usize, states: States, wanted: Wanted, visited: Arc<Visited>) -> Self {
         Self {
             script: script.clone(),
-            count: if needs_one_job(script) { 1 } else { count.clamp(1, SearchOptions::JOBS_MAX) },
+            count: if needs_one_job(script) { 1 } else { count.clamp(1, Options::JOBS_MAX) },
             runs: 0,
             shared: Arc::new(Shared {
                 states,

@@ -23,9 +23,9 @@ async fn included_files_run_and_parse_again_without_the_files() {
     ];
     let first = parse(&format!("-- @setup\n\\i db/all.sql\n{SESSIONS}"), &files).unwrap();
     for script in [Script::parse_stored(first.text(), Format::Sql, None).unwrap(), first] {
-        let report = script::check(&script, &options(), |_| ()).await.unwrap();
-        assert_eq!(report.verdict, Verdict::Holds);
-        assert_eq!(report.journal.unwrap().steps[0].line, 4);
+        let checked = script::check(&script, &options(), |_| ()).await.unwrap();
+        assert_eq!(checked.report.verdict, Verdict::Holds);
+        assert_eq!(checked.journal.unwrap().steps[0].line, 4);
     }
 }
 
@@ -86,7 +86,7 @@ async fn no_break_spaces_are_spaces_except_in_strings() {
         pasted("create table t (n int); -- it's pasted\n  insert into t values (unicode(' ') - 160);");
     let text = pasted(&format!("  -- @setup\n\\i a.sql\n{SESSIONS}"));
     let script = parse(&text, &[("a.sql", &schema)]).unwrap();
-    assert_eq!(script::check(&script, &options(), |_| ()).await.unwrap().verdict, Verdict::Holds);
+    assert_eq!(script::check(&script, &options(), |_| ()).await.unwrap().report.verdict, Verdict::Holds);
 
     let error = parse(&pasted("-- @session a\n  select :nope;"), &[]).unwrap_err();
     assert_eq!((error.line, error.column), (2, 10));

@@ -64,11 +64,11 @@ async fn a_waiting_session_cannot_be_chosen_and_resumes_after_the_commit() {
     );
     for database in Database::ALL {
         let script = Script::parse(&text, Some(database)).unwrap();
-        let waiting = script::play(&script, &options(), &[0, 1]).await.unwrap();
+        let waiting = script::play(&script, &options(), &[0, 1]).await.unwrap().interleaving;
         assert_eq!((waiting.next, waiting.ending), (vec![0], None), "{database}");
         assert_eq!(waiting.steps[1].waits_for, Some(vec!["a".into()]), "{database}");
         assert!(matches!(script::play(&script, &options(), &[0, 1, 1]).await, Err(Failure::Choice(_))));
-        let whole = script::play(&script, &options(), &[0, 1, 0, 1]).await.unwrap();
+        let whole = script::play(&script, &options(), &[0, 1, 0, 1]).await.unwrap().interleaving;
         assert!(whole.steps[2].implicit && whole.steps[2].sql == "commit");
         assert_eq!(
             (whole.steps[1].resumed_after, whole.steps[1].row_count),
@@ -85,7 +85,7 @@ async fn on_sqlite_a_transaction_that_has_read_fails_at_once_and_retries() {
         "w x2 retry 1\nbegin;\nselect n from t where id = 1 \\gset\nupdate t set n = :n + 1 where id = 1;\ncommit;",
     );
     let script = Script::parse(&text, None).unwrap();
-    let played = script::play(&script, &options(), &[0, 0, 0, 1, 1, 1, 1]).await.unwrap();
+    let played = script::play(&script, &options(), &[0, 0, 0, 1, 1, 1, 1]).await.unwrap().interleaving;
     assert_eq!(played.steps[5].error.as_ref().unwrap().code, "SQLITE_BUSY");
     assert_eq!((played.steps[5].waits_for.clone(), played.steps[6].attempt), (None, 2));
 }
@@ -184,7 +184,7 @@ async fn trigger_bodies_stay_whole() {
 #[tokio::test]
 async fn a_search_that_is_cut_short_never_holds() {
     let script = example("optimistic-locking-retry");
-    let limited = script::check(&script, &Options { max_runs: 2, ..options() }, |_| ()).await.unwrap();
+    let limited = script::check(&script, &Options { max_runs: 2, ..options() }, |_| ()).await.unwrap().report;
     assert_eq!((limited.verdict, limited.complete, limited.runs), (Verdict::Undecided, false, 2));
     let (options, seen) = (options(), Arc::new(Mutex::new(Vec::new())));
     let (cancel, log) = (options.cancel.clone(), Arc::clone(&seen));
@@ -192,7 +192,7 @@ async fn a_search_that_is_cut_short_never_holds() {
         log.lock().unwrap().push(progress.runs);
         cancel.cancel();
     };
-    let cancelled = script::check(&script, &options, progress).await.unwrap();
+    let cancelled = script::check(&script, &options, progress).await.unwrap().report;
     assert_eq!((cancelled.verdict, seen.lock().unwrap().clone()), (Verdict::Undecided, vec![1]));
 }
 
@@ -200,9 +200,10 @@ async fn a_search_that_is_cut_short_never_holds() {
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn stress_runs_are_judged_too() {
     let one_order = Options { max_runs: 1, stress: 50, ..options() };
-    let report = try_check(example("lost-update").text(), Database::Postgres, &one_order).await.unwrap();
+    let script = Script::parse(example("lost-update").text(), Some(Database::Postgres)).unwrap();
+    let script::Checked { report, journal } = script::check(&script, &one_order, |_| ()).await.unwrap();
     assert_eq!((report.verdict, report.runs, report.stress_runs), (Verdict::Broken, 1, 50));
-    let journal = Journal::from_lines(&report.journal.unwrap().to_lines()).unwrap();
+    let journal = Journal::from_lines(&journal.unwrap().to_lines()).unwrap();
     assert!(matches!(journal.replay(&options()).await, Err(Failure::Choice(_))));
 }
 

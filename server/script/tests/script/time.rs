@@ -29,12 +29,10 @@ fn script(database: Database, more: &str, session: &str) -> String {
 
 /// The doubt, if there is one. It needs only the first run.
 async fn doubt(database: Database, text: &str) -> Option<String> {
-    let options = script::Options { max_runs: 1, ..crate::options() };
-    let mut search = script::SearchOptions::default();
-    search.stress_hidden_steps = false;
+    let options = script::Options { max_runs: 1, stress_hidden_steps: false, ..crate::options() };
     let script = Script::parse(text, Some(database)).unwrap();
-    let checked = script::check_with(&script, &options, search, |_| ()).await;
-    let doubts = checked.unwrap_or_else(|failure| panic!("{failure}\n{text}")).doubts;
+    let checked = script::check(&script, &options, |_| ()).await;
+    let doubts = checked.unwrap_or_else(|failure| panic!("{failure}\n{text}")).report.doubts;
     doubts.into_iter().map(|doubt| doubt.message).find(|message| message.ends_with("-- @assume no-timeouts"))
 }
 

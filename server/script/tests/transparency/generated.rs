@@ -213,7 +213,8 @@ async fn compare(database: Database, dialect: &Dialect, scripts: usize) {
         sessions.sort_by_key(|(name, _)| *name != checked[0].0);
         let plain = plainly(database, &setup, &sessions).await;
         let script = Script::parse(&text, Some(database)).unwrap();
-        let played = outcomes(&script::play(&script, &options, &report.choices).await.unwrap().steps);
+        let played =
+            outcomes(&script::play(&script, &options, &report.choices).await.unwrap().interleaving.steps);
         for (how, ours) in [("check", checked), ("play", played)] {
             let differs = ours.iter().zip(&plain).position(|(ours, plain)| ours != plain);
             let shown = differs.map(|index| (index, &ours[index], &plain[index]));

@@ -294,7 +294,7 @@ async fn a_database_that_cannot_be_dropped_costs_a_note_and_not_the_verdict() {
         // A connected superuser has the same effect, after a wait of five seconds.
         admin.must(&format!("alter database {name} owner to current_user")).await;
         drop(go_on);
-        let report = checking.await.unwrap().unwrap();
+        let report = checking.await.unwrap().unwrap().report;
         assert_eq!(report.verdict, Verdict::Holds);
         assert!(report.notes.iter().any(|note| note.contains(&name)), "{:?}", report.notes);
         admin.must(&format!("drop database if exists {name} with (force)")).await;

@@ -93,7 +93,7 @@ fn a_world_that_changes_at_any_point_is_not_exhausted() {
     at_each_point(|_, mut search| {
         let is_first_run = search.covered().is_none() && search.pending() == 1;
         while let Some(mut plan) = search.next_run() {
-            plan.choose(&Offer::new(vec![Move::step(9, 9)], None));
+            plan.choose(&Offer { moves: vec![Move::step(9, 9)], current: None });
             search.record(plan, completed(Vec::new()));
         }
         assert!(is_first_run || matches!(search.end(), End::Stopped(Reason::Diverged(_))));
@@ -102,7 +102,7 @@ fn a_world_that_changes_at_any_point_is_not_exhausted() {
 
 /// Offers one step of each of `actors`, once.
 fn choose_among(plan: &mut Plan, actors: impl Iterator<Item = usize>) -> Option<usize> {
-    plan.choose(&Offer::new(actors.map(|actor| Move::step(actor, 0)).collect(), None))
+    plan.choose(&Offer { moves: actors.map(|actor| Move::step(actor, 0)).collect(), current: None })
 }
 
 /// A search whose first run has chosen among `actors`.
@@ -120,7 +120,7 @@ fn a_run_that_ends_before_its_branch_has_diverged() {
     while let Some(plan) = search.next_run() {
         search.record(plan, completed(Vec::new()));
     }
-    assert_eq!(search.end(), End::Stopped(Reason::Diverged(Name::new(1, 0, 0))));
+    assert_eq!(search.end(), End::Stopped(Reason::Diverged(Name { actor: 1, shape: 0, occurrence: 0 })));
 }
 
 #[test]
@@ -162,7 +162,7 @@ fn a_contended_divergence_gets_twenty_tries_and_its_path_is_searched_once() {
     }
     chosen.sort_unstable();
     assert_eq!(chosen, [vec![0; 20], vec![1]].concat());
-    assert_eq!(search.end(), End::Stopped(Reason::Diverged(Name::new(1, 0, 0))));
+    assert_eq!(search.end(), End::Stopped(Reason::Diverged(Name { actor: 1, shape: 0, occurrence: 0 })));
 }
 
 #[test]
@@ -187,7 +187,7 @@ fn urgent_branches_come_first_and_crashes_last() {
     expiry.urgency = 1;
     let mut step = Move::step(0, 0);
     step.urgency = 2;
-    let offer = Offer::new(vec![step, Move::fault(0, 1), Move::step(1, 0), expiry], Some(0));
+    let offer = Offer { moves: vec![step, Move::fault(0, 1), Move::step(1, 0), expiry], current: Some(0) };
     let mut search = Search::new(Limits::new(1, false));
     let mut chosen = Vec::new();
     while let Some(mut plan) = search.next_run() {

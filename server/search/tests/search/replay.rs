@@ -23,7 +23,10 @@ fn run(plan: &mut Plan, programs: [Vec<u64>; 2]) -> (Vec<(usize, u64)>, Outcome)
             step.is_read = step.shape < WRITE;
             Some(step)
         };
-        let offer = Offer::new((0..2).filter_map(step).collect(), taken.last().map(|(actor, _)| *actor));
+        let offer = Offer {
+            moves: (0..2).filter_map(step).collect(),
+            current: taken.last().map(|(actor, _)| *actor),
+        };
         let Some(index) = plan.choose(&offer) else { break };
         let Move { actor, shape, .. } = offer.moves[index];
         programs[actor].pop_front();
@@ -58,7 +61,8 @@ fn a_replay_repeats_each_run_of_a_search() {
 
 #[test]
 fn a_replay_skips_missing_names_and_takes_new_reads() {
-    let names = [(0, READ), (0, 5), (1, READ), (1, WRITE)].map(|(actor, shape)| Name::new(actor, shape, 0));
+    let names =
+        [(0, READ), (0, 5), (1, READ), (1, WRITE)].map(|(actor, shape)| Name { actor, shape, occurrence: 0 });
     let mut plan = Plan::replay(names.to_vec());
     let (order, _) = run(&mut plan, [vec![1, READ, WRITE + 1], vec![2, READ, WRITE]]);
     assert_eq!(order, [(0, READ), (1, READ), (1, WRITE), (0, WRITE + 1)]);
@@ -68,9 +72,9 @@ fn a_replay_skips_missing_names_and_takes_new_reads() {
 
 #[test]
 fn parallel_steps_of_one_shape_have_different_names() {
-    let offer = Offer::new(vec![Move::step(0, 7); 2], None);
+    let offer = Offer { moves: vec![Move::step(0, 7); 2], current: None };
     assert_eq!(Plan::serial().choose(&offer), Some(0));
-    let mut plan = Plan::replay(vec![Name::new(0, 7, 1)]);
+    let mut plan = Plan::replay(vec![Name { actor: 0, shape: 7, occurrence: 1 }]);
     assert_eq!(plan.choose(&offer), Some(1));
     assert_eq!(plan.cost(), 1);
 }
@@ -118,5 +122,5 @@ fn endless_extra_reads_are_a_divergence() {
         program = [vec![1; 300], vec![WRITE]].concat();
         search.record(plan, outcome);
     }
-    assert_eq!(search.end(), End::Stopped(Reason::Diverged(Name::new(1, WRITE, 0))));
+    assert_eq!(search.end(), End::Stopped(Reason::Diverged(Name { actor: 1, shape: WRITE, occurrence: 0 })));
 }

@@ -189,7 +189,7 @@ impl World {
         }
         moves.iter_mut().for_each(|offered| offered.class = self.classes[offered.actor]);
         let current = state.current.filter(|actor| !self.steps(state, *actor).is_empty());
-        Offer::new(moves, current)
+        Offer { moves, current }
     }
 
     fn apply(&self, state: &mut State, taken: &Move) -> Footprint {

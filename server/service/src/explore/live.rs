@@ -40,7 +40,6 @@ pub struct Live {
 
 /// A command from the user to a [`Live`] system.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub enum Request {
     /// Executes a whole run. Progress arrives as [`Update::Steps`], and the result as [`Update::Ran`].
     Run(RunPlan),
@@ -52,7 +51,6 @@ pub enum Request {
 
 /// An event that a [`Live`] system sends to its user.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum Update {
     /// The system has started, with this topology and these scenarios. Resent if the search restarts.
     Ready(Flow, Vec<Trigger>),
@@ -70,7 +68,6 @@ pub enum Update {
 
 /// A predefined scenario that the user can run, such as a crash at a particular step.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Trigger {
     /// The category of fault or reordering that the trigger causes.
     pub kind: TriggerKind,
@@ -82,7 +79,6 @@ pub struct Trigger {
 
 /// An opaque description of a run, which can also be used after the service is edited and restarted.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct RunPlan(Plan);
 
 #[derive(Debug, Clone)]
@@ -103,7 +99,6 @@ impl Trigger {
 
 /// A complete or partial run of a [`Live`] system, prepared for display.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Watched {
     /// The run's steps, its verdict once it has ended, and the next moves in manual mode.
     pub stepped: Stepped,

@@ -1,6 +1,6 @@
 //! Decides the verdict of a search, and writes its report.
 
-use script::{Checked, Database, ScriptError, Unfinished, Verdict};
+use script::{Database, ScriptError, Unfinished, Verdict};
 use search::{End, Search};
 
 use super::budget::Budget;
@@ -63,22 +63,22 @@ impl<'a> Report<'a> {
         preemptions: usize,
     ) -> Tested {
         let (world, findings) = (evaluator.world(), &self.attempt.findings);
-        let (mut checked, finding) = (self.outline(evaluator, sampled), findings.shown());
+        let (mut report, finding) = (self.outline(evaluator, sampled), findings.shown());
         let details = finding.map(|finding| {
             let shown = Shown::of(finding, sampled.and_then(Sampled::serial_run).or(evaluator.serial_run()));
-            checked.report.broken_invariants = shown.ending.broken();
-            checked.report.sessions = shown.sessions;
-            checked.report.counterexample = shown.steps;
-            checked.report.choices = shown.choices;
-            checked.report.ending = Some(shown.ending);
-            checked.explanation = Some(shown.explanation);
+            report.broken_invariants = shown.ending.broken();
+            report.sessions = shown.sessions;
+            report.counterexample = shown.steps;
+            report.choices = shown.choices;
+            report.ending = Some(shown.ending);
+            report.explanation = Some(shown.explanation);
             shown.details
         });
         let replayable = finding.map(|finding| &finding.judged.record).filter(|record| !record.is_burst());
         let other_finding = findings.serial().filter(|_| findings.has_main());
         let [setup_ms, search_ms, total_ms] = self.budget.milliseconds();
         Tested {
-            checked,
+            report,
             method: if sampled.is_some() { Method::Sampling } else { Method::Search },
             bound: bound(world, preemptions),
             details: details.unwrap_or_default(),
@@ -103,7 +103,7 @@ impl<'a> Report<'a> {
         }
     }
 
-    fn outline(&self, evaluator: &RunEvaluator<'_>, sampled: Option<&Sampled>) -> Checked {
+    fn outline(&self, evaluator: &RunEvaluator<'_>, sampled: Option<&Sampled>) -> script::Report {
         let (world, attempt, verdict) = (evaluator.world(), self.attempt, self.verdict);
         let mut secrets = world.secrets_of_messages();
         if let Some(serial) = evaluator.serial_run() {
@@ -130,7 +130,11 @@ impl<'a> Report<'a> {
             .then(|| "the search stops at the first counterexample".to_owned());
         let incomplete_reason = self.limit.clone().or(first_doubt).or(cut_short);
         let renamed_columns = evaluator.serial_orders().map(|orders| orders.comparison.renamed_columns());
-        let mut checked = Checked::from(script::Report {
+        let covered = attempt.search.as_ref().and_then(Search::covered).filter(|_| doubts.is_empty());
+        // A fault costs 1, so covering only cost 0 completes no preemption bound if faults are enabled.
+        let covered = covered.filter(|cost| *cost > 0 || world.file.faults.is_empty());
+        let limit = self.limit.clone().filter(|_| verdict == Verdict::Undecided);
+        script::Report {
             verdict,
             complete: incomplete_reason.is_none() && attempt.replayed.is_none(),
             incomplete_reason,
@@ -148,17 +152,12 @@ impl<'a> Report<'a> {
             ignored_columns: renamed_columns.unwrap_or_default(),
             notes,
             final_states: Vec::new(),
-            journal: None,
-        });
-        let covered = attempt.search.as_ref().and_then(Search::covered).filter(|_| doubts.is_empty());
-        // A fault costs 1, so covering only cost 0 completes no preemption bound if faults are enabled.
-        let covered = covered.filter(|cost| *cost > 0 || world.file.faults.is_empty());
-        let limit = self.limit.clone().filter(|_| verdict == Verdict::Undecided);
-        checked.unfinished = limit.map(|reason| Unfinished::new(reason, covered));
-        checked.assumptions =
-            world.file.assume.iter().map(|assumption| assumption.name().to_owned()).collect();
-        checked.doubts = doubts;
-        checked
+            explanation: None,
+            error_example: None,
+            doubts,
+            unfinished: limit.map(|reason| Unfinished { reason, preemptions_covered: covered }),
+            assumptions: world.file.assume.iter().map(|assumption| assumption.name().to_owned()).collect(),
+        }
     }
 }
 
@@ -194,7 +193,10 @@ impl Stop {
                 Self::Doubt(reason.at(world.line_of(process)))
             }
             search::Reason::Disturbed => Self::Doubt(Reason::RunsDisturbed.at(world.cast.line_of_system())),
-            _ => Self::Limit("it was interrupted".into()),
+            search::Reason::Cancelled
+            | search::Reason::Stalled(_)
+            | search::Reason::Unfinished
+            | search::Reason::InvalidConflict => Self::Limit("it was interrupted".into()),
         })
     }
 }

@@ -119,7 +119,7 @@ impl Case {
             let result = explorer.run(&mut |_| ()).await;
             explorer.excuse_by_obstacle(result).unwrap();
             let ((verdict, doubts), tested) = (explorer.decide().into_verdict(), explorer.report());
-            let report = tested.checked.report;
+            let report = tested.report;
             let reasons = doubts.iter().map(|doubt| doubt.reason.clone()).collect();
             let counterexample =
                 report.counterexample.iter().map(|step| format!("{}: {}", step.session, step.sql)).collect();

@@ -27,7 +27,6 @@ const OF_A_ROLE_MAX: usize = 6;
 
 /// The kind of fault or reordering that a trigger causes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum TriggerKind {
     /// All actors run concurrently, taking steps round-robin.
     Burst,

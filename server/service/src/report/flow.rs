@@ -2,7 +2,6 @@
 
 /// The data-flow graph of the tested system, with the events of one run.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Flow {
     /// The components that have been observed in any run so far.
     pub nodes: Vec<FlowNode>,
@@ -12,7 +11,6 @@ pub struct Flow {
 
 /// A component of the tested system, such as a service, a queue or a polled table.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FlowNode {
     /// The component's name in the test file, the database or the broker.
     pub name: String,
@@ -28,7 +26,6 @@ pub struct FlowNode {
 
 /// The kind of component that a [`FlowNode`] stands for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum NodeKind {
     /// The senders of the test file's requests.
     Clients,
@@ -50,7 +47,6 @@ pub enum NodeKind {
 
 /// An event at one node of the data-flow graph, such as an arrival or a crash.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FlowEvent {
     /// The number of steps after which the event has happened; 0 for the initial state.
     pub steps: usize,
@@ -62,7 +58,6 @@ pub struct FlowEvent {
 
 /// The kind of a [`FlowEvent`].
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum FlowChange {
     /// The node made a step.
     Step,
@@ -90,7 +85,6 @@ pub enum FlowChange {
 
 /// A step's effect on transactions and messages, in structured form for the timeline.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum StepRole {
     /// A statement of SQL.
     Statement {

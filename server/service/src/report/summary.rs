@@ -8,7 +8,6 @@ use super::StepKind;
 
 /// The short explanation of a violation. Each of its texts is masked and fits on one line.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Summary {
     /// A sentence that states the violation, with the wrong value if known. Code is in backticks.
     pub headline: String,
@@ -34,7 +33,6 @@ pub struct Summary {
 
 /// One step of a [`Summary`], or several that are folded.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SummaryLine {
     /// The index of the step's actor in [`Summary::lanes`].
     pub lane: usize,
@@ -55,7 +53,6 @@ pub struct SummaryLine {
 /// The kind of write that changed a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum ChangeKind {
     /// The row is new.
     Inserted,
@@ -69,7 +66,6 @@ pub enum ChangeKind {
 
 /// A row that was written. It displays as one line.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ChangedRow {
     /// The table's name.
     pub table: String,
@@ -85,7 +81,6 @@ pub struct ChangedRow {
 
 /// A cell of a [`ChangedRow`]. Its values are shortened, and a null reads `NULL`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ChangedCell {
     /// The column's name.
     pub column: String,

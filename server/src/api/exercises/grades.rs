@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use engine::script::{Journal, Verdict};
+use script::Verdict;
 use script_report::exercise::Grade;
 
 use crate::exercises::{Exercise, Handler};
@@ -31,33 +31,30 @@ impl Answer {
 
 /// The oldest first.
 #[derive(Default)]
-pub(in crate::api) struct Grades(Mutex<VecDeque<(Answer, Grade<Journal>)>>);
+pub(in crate::api) struct Grades(Mutex<VecDeque<(Answer, Grade)>>);
 
 impl Grades {
-    pub(super) fn get(&self, answer: &Answer) -> Option<Grade<Journal>> {
-        let is_equal = |(known, grade): &&(Answer, Grade<Journal>)| {
+    pub(super) fn get(&self, answer: &Answer) -> Option<Grade> {
+        let is_equal = |(known, grade): &&(Answer, Grade)| {
             known.canonical == answer.canonical && (grade.solved || known.text == answer.text)
         };
         self.all().iter().find(is_equal).map(|(_, grade)| grade.clone())
     }
 
     /// A search that was cut short may have been interrupted, so it runs again.
-    pub(super) fn remember(&self, answer: Answer, grade: &Grade<Journal>) {
-        let is_final = grade.report.report.verdict != Verdict::Undecided || grade.report.unfinished.is_none();
+    pub(super) fn remember(&self, answer: Answer, grade: &Grade) {
+        let is_final = grade.report.verdict != Verdict::Undecided || grade.report.unfinished.is_none();
         if !is_final || !serde_json::to_vec(grade).is_ok_and(|json| json.len() <= GRADE_BYTES_MAX) {
             return;
         }
-        let mut grade = grade.clone();
-        // No response has it.
-        grade.report.report.journal = None;
         let mut all = self.all();
         if all.len() == GRADES_MAX {
             all.pop_front();
         }
-        all.push_back((answer, grade));
+        all.push_back((answer, grade.clone()));
     }
 
-    fn all(&self) -> MutexGuard<'_, VecDeque<(Answer, Grade<Journal>)>> {
+    fn all(&self) -> MutexGuard<'_, VecDeque<(Answer, Grade)>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

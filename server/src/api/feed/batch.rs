@@ -51,8 +51,8 @@ impl Batch {
 
 #[cfg(test)]
 mod tests {
-    use lab::event::{Entry, Event};
-    use lab::wire::Frame;
+    use lab::journal::event::{Entry, Event};
+    use lab::journal::wire::Frame;
 
     use super::*;
 

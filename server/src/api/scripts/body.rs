@@ -1,8 +1,8 @@
 //! Reads the JSON bodies of the calls on scripts, and describes them for OpenAPI.
 
 use axum::extract::Request;
-use engine::script::limits::SCRIPT_BYTES_MAX;
-use engine::script::{Database, Script};
+use script::limits::SCRIPT_BYTES_MAX;
+use script::{Database, Script};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use engine::script::{self, Database};
+use script::Database;
 use serde::Serialize;
 use tokio::sync::Mutex;
 

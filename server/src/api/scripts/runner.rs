@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 
 use engine::Lab;
 use engine::runs::PostgresState;
-use engine::script::{Database, Failure, Options, Pool, Progress};
 use lab::spec::FieldError;
+use script::{Database, Failure, Options, Pool, Progress};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;

@@ -12,9 +12,10 @@ use lab::shop::comparison::{Comparison, KEPT};
 use super::calls::{json, ok};
 use super::{Found, Owned, SYSTEMS, body};
 use crate::api::calls::{Call, Limit, Parameter, ParameterType, SuccessResponse};
-use crate::api::query::{Pairs, clip};
+use crate::api::query::Pairs;
 use crate::http::problem::ApiError;
 use crate::state::AppState;
+use crate::support::text::clip;
 
 /// The values of `store`; the first is the default.
 const STORES: &[&str] = &["own", "postgres"];

@@ -9,8 +9,9 @@ use lab::shop::{AnomalyKind, Check, OrderView, READ_WAIT_MS_MAX, READS_MAX, TABL
 use super::calls::{json, ok};
 use super::{Found, ROW_NUMBER_MAX, SYSTEMS};
 use crate::api::calls::{Call, Limit, Parameter, ParameterType};
-use crate::api::query::{Pairs, clip};
+use crate::api::query::Pairs;
 use crate::http::problem::ApiError;
+use crate::support::text::clip;
 
 const FOUND: &str = r#"{
   "sql": "select order_id, count(*) as parcels\nfrom shipments\ngroup by order_id having count(*) > 1",

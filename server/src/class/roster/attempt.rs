@@ -2,7 +2,7 @@
 
 use app::parts::step_view::plain_wrong_value;
 use app::words::step_view::expected;
-use engine::script::{Cause, Checked, Journal, Step, StepError, Table, Verdict};
+use script::{Cause, Report, Step, StepError, Table, Verdict};
 use script_report::exercise::Grade;
 use serde::{Deserialize, Serialize};
 
@@ -69,8 +69,8 @@ pub(crate) struct Counterexample {
 
 impl Graded {
     /// The result of an attempt that was checked.
-    pub fn checked(grade: &Grade<Journal>) -> Self {
-        let (checked, report) = (&grade.report, &grade.report.report);
+    pub fn checked(grade: &Grade) -> Self {
+        let report = &grade.report;
         let (mark, summary) = match report.verdict {
             _ if grade.solved => {
                 let bound = grade.preemptions_covered.map(|most| format!(" with up to {most} preemptions"));
@@ -86,7 +86,7 @@ impl Graded {
                 (Mark::Undecided, format!("No result, because {reason}."))
             }
         };
-        let counterexample = (mark == Mark::Wrong).then(|| Counterexample::of(checked));
+        let counterexample = (mark == Mark::Wrong).then(|| Counterexample::of(report));
         Self { mark, summary: clipped(&summary, TEXT_CHARS_MAX), counterexample }
     }
 
@@ -97,9 +97,8 @@ impl Graded {
 }
 
 impl Counterexample {
-    fn of(checked: &Checked) -> Self {
-        let report = &checked.report;
-        let explanation = checked.explanation.clone().unwrap_or_default();
+    fn of(report: &Report) -> Self {
+        let explanation = report.explanation.clone().unwrap_or_default();
         let written = |tables: &[Table]| {
             explanation.written(tables).into_iter().take(TABLES_MAX).map(small_table).collect()
         };

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use engine::script::text::paste_mistake;
+use script::text::paste_mistake;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 

@@ -3,12 +3,12 @@
 use app::parts::predict::Guess;
 use app::state::draft::{PICTURE_KEY, PRESENTED, START_KEY};
 use app::words::{ORDER, summary};
-use lab::catalog::Catalog;
-use lab::query::workbench_address;
-use lab::schedule::Choice;
+use lab::journal::verdict::Verdict;
+use lab::journal::wire::{RunSummary, View};
+use lab::spec::catalog::Catalog;
+use lab::spec::query::workbench_address;
+use lab::spec::schedule::Choice;
 use lab::spec::{FaultKind, InjectedFault, Spec};
-use lab::verdict::Verdict;
-use lab::wire::{RunSummary, View};
 use leptos::prelude::*;
 
 use super::super::ballot::{Question, choice_of};

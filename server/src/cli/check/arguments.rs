@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use clap::builder::RangedU64ValueParser;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, FromArgMatches};
-use engine::script::limits::RUNS_DEFAULT;
-use engine::script::{Database, SearchOptions};
+use script::limits::RUNS_DEFAULT;
+use script::{Database, Options};
 
 use crate::cli::arguments::{EngineArguments, StatementArguments};
 
@@ -37,7 +37,7 @@ pub struct CheckArguments {
     #[arg(long, value_name = "N", default_value_t = RUNS_DEFAULT, value_parser = clap::value_parser!(u64).range(1..=100_000_000))]
     pub max_runs: u64,
     /// Search on N scratch databases at once. The report is the same.
-    #[arg(long, value_name = "N", default_value_t = 1, value_parser = RangedU64ValueParser::<usize>::new().range(1..=SearchOptions::JOBS_MAX as u64))]
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = RangedU64ValueParser::<usize>::new().range(1..=Options::JOBS_MAX as u64))]
     pub jobs: usize,
     /// Count an uncaught error that no serial order has, such as a deadlock, as broken.
     #[arg(long)]

@@ -4,8 +4,8 @@ use std::fs::File;
 use std::io::{self, BufRead};
 use std::path::Path;
 
-use engine::script::limits::JOURNAL_BYTES_MAX;
-use engine::script::{ERROR_INVARIANT, Ending, Journal, Options, Replay, SERIAL_INVARIANT, Verdict};
+use script::limits::JOURNAL_BYTES_MAX;
+use script::{ERROR_INVARIANT, Ending, Journal, Options, Replay, SERIAL_INVARIANT, Verdict};
 use serde_json::json;
 
 use super::summary;

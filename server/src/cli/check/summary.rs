@@ -1,8 +1,8 @@
 //! The text that `check` and `judge` print about a script.
 
-use engine::script::text::{one_line, row};
-use engine::script::{
-    Cause, Checked, ERROR_INVARIANT, Ending, ErrorExample, Explanation, Journal, Report, Step, Table, Verdict,
+use script::text::{one_line, row};
+use script::{
+    Cause, ERROR_INVARIANT, Ending, ErrorExample, Explanation, Journal, Report, Step, Table, Verdict,
 };
 
 use super::transcript;
@@ -11,18 +11,17 @@ use super::transcript;
 const ROWS_SHOWN: usize = 20;
 
 /// `notice` follows the verdict.
-pub(super) fn of_check(checked: &Checked, notice: Option<&str>) -> String {
-    let report = &checked.report;
-    let mut text = headline(checked) + "\n";
-    let coverage = checked.unfinished.as_ref().and_then(|unfinished| unfinished.coverage());
+pub(super) fn of_check(report: &Report, notice: Option<&str>) -> String {
+    let mut text = headline(report) + "\n";
+    let coverage = report.unfinished.as_ref().and_then(|unfinished| unfinished.coverage());
     text.extend(coverage.as_deref().into_iter().chain(notice).map(|sentence| format!("{sentence}\n")));
-    if report.verdict == Verdict::Broken && !checked.doubts.is_empty() {
+    if report.verdict == Verdict::Broken && !report.doubts.is_empty() {
         text += "Read the counterexample with care:\n";
     }
-    for doubt in &checked.doubts {
+    for doubt in &report.doubts {
         text += &format!("  line {}: {}.\n", doubt.line, one_line(&doubt.message).trim_end_matches('.'));
     }
-    if let Some((ending, explanation)) = report.ending.as_ref().zip(checked.explanation.as_ref()) {
+    if let Some((ending, explanation)) = report.ending.as_ref().zip(report.explanation.as_ref()) {
         let (cause, broken) = (explanation.cause.as_ref(), report.broken_runs);
         text += &why(cause);
         text += &format!("{broken} of {} on {} broke. The shortest found:\n", runs(report), report.server);
@@ -30,7 +29,7 @@ pub(super) fn of_check(checked: &Checked, notice: Option<&str>) -> String {
         text += &final_state(ending, Some(explanation));
     }
     if let Some(example) =
-        checked.error_example.as_ref().filter(|example| example.steps != report.counterexample)
+        report.error_example.as_ref().filter(|example| example.steps != report.counterexample)
     {
         text += &error_example(report, example);
     }
@@ -49,11 +48,11 @@ pub(super) fn of_check(checked: &Checked, notice: Option<&str>) -> String {
 }
 
 /// The first line: the verdict, its assumptions, and the error that concurrency can cause.
-fn headline(checked: &Checked) -> String {
-    let (report, runs) = (&checked.report, runs(&checked.report));
-    let error = checked.error_example.as_ref().map(ErrorExample::headline);
+fn headline(report: &Report) -> String {
+    let runs = runs(report);
+    let error = report.error_example.as_ref().map(ErrorExample::headline);
     let server = &report.server;
-    let verdict = match (report.verdict, &checked.unfinished) {
+    let verdict = match (report.verdict, &report.unfinished) {
         (Verdict::Broken, _) => {
             let names = report.broken_invariants.iter().filter(|name| *name != ERROR_INVARIANT);
             return format!("broken: {}", names.cloned().chain(error).collect::<Vec<_>>().join("; "));
@@ -68,7 +67,7 @@ fn headline(checked: &Checked) -> String {
             )
         }
     };
-    let verdict = checked.assuming().map_or(verdict.clone(), |assuming| format!("{verdict} {assuming}"));
+    let verdict = report.assuming().map_or(verdict.clone(), |assuming| format!("{verdict} {assuming}"));
     error.map_or(verdict.clone(), |error| format!("{verdict} But {}.", error.trim_end_matches('.')))
 }
 

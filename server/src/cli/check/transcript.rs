@@ -1,7 +1,7 @@
 //! An interleaving as a table with one column for each session.
 
-use engine::script::text::{clip_to, one_line, row};
-use engine::script::{Step, is_folded};
+use script::text::{clip_to, one_line, row};
+use script::{Step, is_folded};
 
 use super::summary::counted;
 

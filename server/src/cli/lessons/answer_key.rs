@@ -4,15 +4,17 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use engine::Lab;
-use lab::catalog::Catalog;
-use lab::event::{Entry, Event, Value};
-use lab::lesson::Fact;
-use lab::names::{CANCELLED, CONFIRMED, DECLINED, NOTHING, OPEN, PARCELS, PAYMENTS, RESERVATIONS, TAKEN};
+use lab::journal::event::{Entry, Event, Value};
+use lab::journal::verdict::Verdict;
 use lab::shop::scenes::SceneSpec;
+use lab::spec::catalog::Catalog;
+use lab::spec::names::{
+    CANCELLED, CONFIRMED, DECLINED, NOTHING, OPEN, PARCELS, PAYMENTS, RESERVATIONS, TAKEN,
+};
 use lab::spec::{Pace, Spec};
 use lab::story::Explainer;
+use lab::teaching::lesson::Fact;
 use lab::teaching::lesson_file::{LessonFile, Picture, Question, check_name};
-use lab::verdict::Verdict;
 
 use super::names::valid_spec;
 use super::{Mistake, at};

@@ -1,11 +1,11 @@
 //! Checks a lesson without running it: its limits, and that each name in it exists.
 
 use app::words::recipes::RECIPES;
-use lab::catalog::Catalog;
-use lab::lesson::Fact;
-use lab::schedule::NETWORK;
 use lab::shop::scenes::SceneSpec;
 use lab::spec::Spec;
+use lab::spec::catalog::Catalog;
+use lab::spec::schedule::NETWORK;
+use lab::teaching::lesson::Fact;
 use lab::teaching::lesson_file::{LessonFile, NextKind, Question, Run, check_name};
 
 use super::{Mistake, at};
@@ -128,7 +128,7 @@ pub(super) fn valid_spec(run: &Run, key: &str, catalog: &Catalog) -> Result<Spec
     };
     let field = if run.link.is_some() { "link" } else { "given" };
     let key = format!("{key}.run.{field}");
-    let spec = engine::lessons::spec(run, catalog).and_then(validate).map_err(at(key.as_str()))?;
+    let spec = engine::content::lessons::spec(run, catalog).and_then(validate).map_err(at(key.as_str()))?;
     // A run skips the steps of an unknown actor. A link may have kept those of another strategy.
     if run.link.is_none() {
         check_actors(&spec).map_err(at(key.as_str()))?;
@@ -146,6 +146,6 @@ fn check_actors(spec: &Spec) -> Result<(), String> {
 
 /// A sentence to append to a refusal if the question's link has an unknown actor, which may be its cause.
 pub(super) fn actor_hint(run: &Run, catalog: &Catalog) -> Option<String> {
-    let spec = engine::lessons::spec(run, catalog).ok()?;
+    let spec = engine::content::lessons::spec(run, catalog).ok()?;
     check_actors(&spec).err().map(|reason| format!(" The run skips a step of run.link: {reason}"))
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clap::Args;
 use clap::builder::RangedU64ValueParser;
-use engine::script::limits::RUNS_DEFAULT;
+use script::limits::RUNS_DEFAULT;
 
 use crate::cli::arguments::{EngineArguments, seconds};
 

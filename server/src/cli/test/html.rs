@@ -7,9 +7,9 @@ pub(super) mod timeline;
 use app::parts::step_view::{Headline, Rows, StepView, Trace, with_code, wrong_value};
 use app::parts::timeline::{Timeline, TimelineView};
 use app::words::{playground as words, step_view};
-use engine::script::{Cause, Verdict};
 use leptos::nonce::Nonce;
 use leptos::prelude::*;
+use script::{Cause, Verdict};
 use service::{Output, Tested};
 
 use super::outcome::Outcome;
@@ -127,12 +127,12 @@ pub(super) fn timeline_of(tested: &Tested) -> Option<Timeline> {
 
 fn lanes_of(tested: &Tested) -> lanes::Lanes<'_> {
     lanes::Lanes {
-        sessions: &tested.report().sessions,
-        steps: &tested.report().counterexample,
+        sessions: &tested.report.sessions,
+        steps: &tested.report.counterexample,
         kinds: &tested.details.step_kinds,
         roles: &tested.details.step_roles,
         changes: &tested.details.changes,
-        explanation: tested.checked.explanation.as_ref(),
+        explanation: tested.report.explanation.as_ref(),
     }
 }
 
@@ -168,7 +168,7 @@ pub(super) fn verdict(result: &Result<Tested, Failure>, reservation: Option<&str
         Ok(tested) => tested,
         Err(error) => return failure(error),
     };
-    let verdict = tested.report().verdict;
+    let verdict = tested.report.verdict;
     let title = match verdict {
         Verdict::Broken => "Broken",
         Verdict::Holds => words::HOLDS,
@@ -178,7 +178,7 @@ pub(super) fn verdict(result: &Result<Tested, Failure>, reservation: Option<&str
     let first = match verdict {
         // The title has it.
         Verdict::Broken if has_summary => None,
-        Verdict::Broken => Some(step_view::expected(&tested.report().broken_invariants)),
+        Verdict::Broken => Some(step_view::expected(&tested.report.broken_invariants)),
         _ if !tested.is_confirmed => Some(format!("Unconfirmed: {}", text::violation(tested))),
         _ => Some(format!("There was {}", text::headline(tested))),
     };
@@ -188,7 +188,7 @@ pub(super) fn verdict(result: &Result<Tested, Failure>, reservation: Option<&str
     let more = invariants.into_iter().chain(text::coverage(tested)).chain(text::doubts(tested));
     content.extend(more.chain(text::remarks(tested)).map(|text| paragraph(&text)));
     if verdict == Verdict::Broken {
-        let found = || wrong_value(&tested.report().broken_invariants, tested.checked.explanation.as_ref()?);
+        let found = || wrong_value(&tested.report.broken_invariants, tested.report.explanation.as_ref()?);
         let value = if has_summary { Some(text::violation(tested)) } else { found() };
         return broken_banner(title, value, content);
     }
@@ -200,7 +200,7 @@ pub(super) fn verdict(result: &Result<Tested, Failure>, reservation: Option<&str
 
 /// The counterexample, and the limits of the verdict. Beside a summary, the rest is folded.
 pub(super) fn details(tested: &Tested) -> AnyView {
-    let (report, lanes) = (tested.report(), lanes_of(tested));
+    let (report, lanes) = (&tested.report, lanes_of(tested));
     let ending = report.ending.as_ref().map(|ending| lanes.ending(ending));
     let output = output(&tested.details.output);
     let errors =
@@ -242,7 +242,7 @@ fn notes(title: &'static str, lines: Vec<String>) -> Option<AnyView> {
 mod tests {
     use std::time::Duration;
 
-    use engine::script::{Ending, InvariantResult, Step, Table};
+    use script::{Ending, InvariantResult, Step, Table};
 
     use super::*;
 

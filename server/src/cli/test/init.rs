@@ -35,7 +35,7 @@ use std::fs::{self, File};
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
-use engine::script::text::one_line;
+use script::text::one_line;
 use serde_json::Value;
 
 use self::compose::{Compose, Problem};

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use engine::script::limits::FILE_BYTES_MAX as SQL_BYTES_MAX;
-use engine::script::{self, Verdict};
+use script::Verdict;
+use script::limits::FILE_BYTES_MAX as SQL_BYTES_MAX;
 use serde_json::{Value, json};
 use service::{FILE_BYTES_MAX, TestFile, Tested};
 
@@ -39,7 +39,7 @@ impl Outcome {
     }
 
     pub fn exit(&self) -> Exit {
-        match self.result.as_ref().map(|tested| tested.report().verdict) {
+        match self.result.as_ref().map(|tested| tested.report.verdict) {
             Ok(Verdict::Holds) => Exit::Fine,
             Ok(Verdict::Broken) => Exit::Not,
             Ok(Verdict::Undecided) => Exit::Undecided,

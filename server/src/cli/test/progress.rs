@@ -3,8 +3,8 @@
 use std::pin::pin;
 use std::time::Duration;
 
-use engine::script::Progress;
 use indicatif::{ProgressBar, ProgressStyle};
+use script::Progress;
 use tokio::time::{Instant, interval_at};
 
 use super::text;

@@ -6,8 +6,8 @@ mod short;
 #[cfg(test)]
 pub(super) mod tests;
 
-use engine::script::text::{clip_to, one_line};
-use engine::script::{Progress, SERIAL_INVARIANT, Verdict};
+use script::text::{clip_to, one_line};
+use script::{Progress, SERIAL_INVARIANT, Verdict};
 use service::{
     EXIT_INVARIANT, Method, Replayed, STATUS_INVARIANT, STATUSES_INVARIANT, STUCK_INVARIANT, Summary, Tested,
 };
@@ -43,7 +43,7 @@ pub(super) struct Style<'a> {
 }
 
 pub(super) fn report(tested: &Tested, style: &Style) -> String {
-    let mut text = format!("{}: {}\n", word(tested.report().verdict), headline(tested));
+    let mut text = format!("{}: {}\n", word(tested.report.verdict), headline(tested));
     text.extend(answer(tested).into_iter().map(|line| line + "\n"));
     text += &match &tested.details.summary {
         Some(summary) if !style.verbose => short::body(tested, summary),
@@ -66,27 +66,27 @@ pub(super) fn headline(tested: &Tested) -> String {
     let mut result = result(tested);
     result.extend(tested.waited_ms.map(|waited| format!(", even after {} s", waited as f64 / 1_000.0)));
     result.extend(tested.caveats.iter().map(|caveat| format!(" {caveat}")));
-    match tested.connections_unwatched && tested.report().counterexample.is_empty() {
+    match tested.connections_unwatched && tested.report.counterexample.is_empty() {
         true => format!("{result} Connections to other servers were not watched."),
         false => result,
     }
 }
 
 fn result(tested: &Tested) -> String {
-    let report = tested.report();
+    let report = &tested.report;
     let runs = counted(report.runs, "run");
-    let assumed = match &tested.checked.assumptions[..] {
+    let assumed = match &tested.report.assumptions[..] {
         [] => String::new(),
         names => format!(", assuming {}", names.join(" and ")),
     };
-    match (report.verdict, &tested.checked.unfinished) {
+    match (report.verdict, &tested.report.unfinished) {
         (Verdict::Broken, _) => violation(tested),
         _ if !tested.is_confirmed => format!("unconfirmed: {}", violation(tested)),
         (Verdict::Holds, _) if tested.replay.is_some() => {
             format!("no violation in this one run{assumed}. No other order was tried.")
         }
         (Verdict::Holds, _) => {
-            let cover = if tested.report().runs == 1 { "covers" } else { "cover" };
+            let cover = if tested.report.runs == 1 { "covers" } else { "cover" };
             format!("no violation in {runs}, which {cover} every order with {}{assumed}.", tested.bound)
         }
         (Verdict::Undecided, _) if tested.method == Method::Sampling => {
@@ -113,7 +113,7 @@ pub(super) fn violation(tested: &Tested) -> String {
     match &tested.details.summary {
         Some(Summary { headline, anomaly: Some(anomaly), .. }) => format!("{headline} ({anomaly})"),
         Some(summary) => summary.headline.clone(),
-        None => Vec::from_iter(tested.report().broken_invariants.iter().map(|name| finding(name))).join("; "),
+        None => Vec::from_iter(tested.report.broken_invariants.iter().map(|name| finding(name))).join("; "),
     }
 }
 
@@ -146,7 +146,7 @@ fn leading_doubt(tested: &Tested) -> Option<String> {
 
 /// Names the broken invariants of the test file.
 pub(super) fn own_invariants(tested: &Tested) -> Option<String> {
-    let names = tested.report().broken_invariants.iter().map(String::as_str);
+    let names = tested.report.broken_invariants.iter().map(String::as_str);
     let names: Vec<&str> = names.filter(|name| !BUILT_IN.contains(name)).collect();
     let title = if names.len() == 1 { "Invariant" } else { "Invariants" };
     (!names.is_empty())
@@ -157,7 +157,7 @@ pub(super) fn own_invariants(tested: &Tested) -> Option<String> {
 pub(super) fn repetition(tested: &Tested, style: &Style) -> Option<String> {
     let file = shell_word(style.file);
     match style.saved_to {
-        _ if tested.report().counterexample.is_empty() => None,
+        _ if tested.report.counterexample.is_empty() => None,
         Some(run) => Some(format!(
             "Repeat it, with the same --engine: interleave test {file} --replay {}",
             shell_word(run)
@@ -196,13 +196,13 @@ pub(super) fn coverage(tested: &Tested) -> Vec<String> {
             false => format!("The replay followed all {saved}."),
         }];
     }
-    match (tested.report().verdict, &tested.checked.unfinished) {
+    match (tested.report.verdict, &tested.report.unfinished) {
         (Verdict::Holds, _) => vec![format!("{PREEMPTION} --preemptions raises the bound.")],
         (Verdict::Undecided, Some(unfinished)) if tested.is_confirmed => {
             // With a doubt, the smaller bound would be undecided too.
             let acceptable = unfinished
                 .preemptions_covered
-                .filter(|covered| tested.checked.doubts.is_empty() && *covered < tested.bound.preemptions);
+                .filter(|covered| tested.report.doubts.is_empty() && *covered < tested.bound.preemptions);
             let advice = acceptable.map(|count| {
                 format!("To accept that bound, put `preemptions = {count}` at the top of the file.")
             });
@@ -222,7 +222,7 @@ pub(super) fn remarks(tested: &Tested) -> Vec<String> {
 }
 
 pub(super) fn doubts(tested: &Tested) -> Vec<String> {
-    let doubts = tested.checked.doubts.iter().map(|doubt| {
+    let doubts = tested.report.doubts.iter().map(|doubt| {
         let message = without_colours(doubt.message.trim_end());
         let stop = if message.contains('\n') || message.ends_with(['.', '?']) { "" } else { "." };
         format!("line {}: {message}{stop}", doubt.line)
@@ -232,7 +232,7 @@ pub(super) fn doubts(tested: &Tested) -> Vec<String> {
 
 /// What the verdict does not cover, and what the search took.
 pub(super) fn notes(tested: &Tested) -> Vec<String> {
-    let report = tested.report();
+    let report = &tested.report;
     let ignored = (!report.ignored_columns.is_empty()).then(|| {
         let columns = report.ignored_columns.join(", ");
         format!("Left out, because they hold new ids or values that differ from run to run: {columns}.")
@@ -241,7 +241,7 @@ pub(super) fn notes(tested: &Tested) -> Vec<String> {
 }
 
 fn effort(tested: &Tested) -> String {
-    let report = tested.report();
+    let report = &tested.report;
     let seconds = |milliseconds: u64| milliseconds as f64 / 1000.0;
     let bursts = match report.stress_runs {
         0 => String::new(),

@@ -1,6 +1,6 @@
 //! Finds the syntax that only one of SQLite and PostgreSQL has.
 
-use engine::script::ScriptError;
+use script::ScriptError;
 
 use super::tokens::Token;
 

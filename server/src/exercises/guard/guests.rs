@@ -3,8 +3,8 @@
 //! Its login has no privileges, but any login may read the server's settings, list its roles, store large objects and
 //! fill its table of locks. All of that takes a function, or a type whose input is looked up in a catalog.
 
-use engine::script::ScriptError;
-use engine::script::text::clip;
+use script::ScriptError;
+use script::text::clip;
 
 use super::tokens::{Kind, Token};
 

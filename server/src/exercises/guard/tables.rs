@@ -1,6 +1,6 @@
 //! Finds the places in a statement where a table is named.
 
-use engine::script::ScriptError;
+use script::ScriptError;
 
 use super::tokens::{Kind, Token};
 

@@ -3,8 +3,8 @@
 //! It accepts only forms that the script's parser, SQLite and PostgreSQL all read alike, and blanks the comments. A full
 //! tokenizer could take for a string or a comment what the database runs.
 
-use engine::script::text::paste_mistake;
-use engine::script::{Database, ScriptError};
+use script::text::paste_mistake;
+use script::{Database, ScriptError};
 
 use super::SQL_BYTES_MAX;
 

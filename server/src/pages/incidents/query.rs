@@ -5,9 +5,9 @@ use std::time::Duration;
 use app::state::address::Pairs;
 use axum::Json;
 use axum::extract::{Path, Query, Request, State};
-use engine::script::{self, Failure, Options, ScriptError};
 use engine::shop::SystemError;
 use lab::shop::incidents::{Plan, QueryRequest, QueryResult, ScopeGrade};
+use script::{Failure, Options, ScriptError};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
@@ -79,9 +79,7 @@ async fn execute(state: &AppState, shop: CaseShop, sql: &str) -> Result<QueryRes
         Err(Failure::Script(error)) => return Err(ScriptProblem::BadScript(error).into()),
         Err(failure) => return Err(ApiError::EngineUnreachable(failure.to_string())),
     };
-    let mut result = QueryResult::default();
-    (result.columns, result.rows) = (table.columns, table.rows);
-    Ok(result)
+    Ok(QueryResult { columns: table.columns, rows: table.rows, ..QueryResult::default() })
 }
 
 fn compare(

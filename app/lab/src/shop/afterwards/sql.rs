@@ -4,7 +4,6 @@
 
 /// A query with the order of its columns.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct Query {
     /// The statement.
     pub sql: &'static str,
@@ -15,7 +14,6 @@ pub struct Query {
 /// The SQL of a repair. `:keys` stands for a list of keys from the check, and `:COLUMN` or, as in psql,
 /// `:'COLUMN'` for a value of one of its rows.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct RepairSql {
     /// The statements of one transaction. The last returns a row for each change.
     pub statements: &'static [&'static str],

@@ -28,7 +28,6 @@ pub enum Pace {
 /// How the protections without a lock fared against the row lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemConclusion"))]
-#[non_exhaustive]
 pub struct Conclusion {
     /// Optimistic locking, on 16 products.
     pub optimistic_spread: Pace,
@@ -40,7 +39,6 @@ pub struct Conclusion {
 
 /// What explains a row's throughput.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Reason {
     /// Nothing is held during the payment check, and no attempt met a conflict.
     NoConflicts,

@@ -25,7 +25,6 @@ pub struct Tables(BTreeMap<String, Vec<TableRow>>);
 
 /// The facts that the writer of a ticket knows.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Ticket {
     /// The order in the customer's confirmation.
     pub order_id: u64,
@@ -37,7 +36,6 @@ pub struct Ticket {
 
 /// The fate of the orders that one fault has struck.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Outcome {
     /// The orders' parcels.
     pub parcels: i64,
@@ -49,7 +47,6 @@ pub struct Outcome {
 
 /// A case as the learner gets it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct CaseFile {
     /// The ticket.
     pub ticket: Ticket,
@@ -61,7 +58,6 @@ pub struct CaseFile {
 
 /// The result of deploying one fix, and striking again.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Attempt {
     /// The outcome of the second strike.
     pub outcome: Outcome,
@@ -73,7 +69,6 @@ pub struct Attempt {
 
 /// The damage behind a ticket, and its repair.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Solution {
     /// The rows that show the first strike, at the time of the ticket.
     pub damaged: Tables,

@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 
 /// The kind of row that an incident's fault strikes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Scope {
     /// A query names orders by their ids.
     Orders,
@@ -24,7 +23,6 @@ impl Scope {
 
 /// The body of a request that runs a query.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct QueryRequest {
     /// One read-only statement.
     pub sql: String,
@@ -32,7 +30,6 @@ pub struct QueryRequest {
 
 /// The result of a query on the learner's shop.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct QueryResult {
     /// The names of the columns.
     pub columns: Vec<String>,
@@ -44,7 +41,6 @@ pub struct QueryResult {
 
 /// The difference between a query's rows and the victims.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ScopeGrade {
     /// The number of strikes.
     pub victims: usize,

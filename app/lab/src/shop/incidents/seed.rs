@@ -54,7 +54,6 @@ impl fmt::Display for Seed {
 
 /// The course of a purchase.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum PurchaseKind {
     /// The order ships once.
     Shipped,
@@ -66,7 +65,6 @@ pub enum PurchaseKind {
 
 /// One healthy order, or the orders of one strike.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Purchase {
     /// The ids that the orders get.
     pub orders: Vec<u64>,
@@ -78,7 +76,6 @@ pub struct Purchase {
 
 /// The history of a seed's shop.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Plan {
     /// The purchases, oldest first.
     pub purchases: Vec<Purchase>,

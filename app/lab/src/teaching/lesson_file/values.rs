@@ -128,7 +128,6 @@ impl fmt::Display for Fact {
 /// A step that follows a lesson on the path.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(try_from = "WrittenNext")]
-#[non_exhaustive]
 pub struct Next {
     /// The kind of page.
     pub kind: NextKind,
@@ -140,7 +139,6 @@ pub struct Next {
 
 /// The kinds of page that can follow a lesson.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum NextKind {
     /// A scene of the dashboard.
     Scene,

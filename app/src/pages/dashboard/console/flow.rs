@@ -42,8 +42,8 @@ fn open(dialogs: Dialogs, table: &'static str, wrong: Option<FlowRow>) {
     if let Some(evidence) = row.evidence {
         return why::open(dialogs, evidence);
     }
-    let mut filter = RowFilter::default();
-    (filter.order_id, filter.product) = (row.order_id, row.product.map(String::from));
+    let filter =
+        RowFilter { order_id: row.order_id, product: row.product.map(String::from), ..RowFilter::default() };
     rows::open(dialogs, table, filter);
 }
 

@@ -23,7 +23,6 @@ const fn key(protection: Protection) -> &'static str {
         Protection::Dedup => "i",
         Protection::Ordering => "v",
         Protection::Compensation => "c",
-        _ => "",
     }
 }
 
@@ -154,8 +153,10 @@ pub fn random_faults(status: LiveStatus, commands: Commands) -> AnyView {
 pub fn buffer(status: LiveStatus, measurements: Measurements, commands: Commands) -> AnyView {
     let is_on = move || status.protections().ordering == Ordering::Buffer;
     let flip = move || {
-        let mut patch = ProtectionsPatch::default();
-        patch.ordering = Some(if untrack(is_on) { Ordering::VersionCheck } else { Ordering::Buffer });
+        let patch = ProtectionsPatch {
+            ordering: Some(if untrack(is_on) { Ordering::VersionCheck } else { Ordering::Buffer }),
+            ..ProtectionsPatch::default()
+        };
         commands.set_protections(patch);
     };
     let toggle = Toggle {

@@ -1,7 +1,7 @@
 //! Runs Compare locks on the page's system, and shows it in a dialog while it grows.
 
-use lab::catalog::EngineCard;
 use lab::shop::comparison::Comparison;
+use lab::spec::catalog::EngineCard;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 

@@ -1,9 +1,9 @@
 //! Shows the newest rows of one of the shop's tables, filtered, and with the wrong ones marked.
 
-use lab::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 use lab::shop::{
     Action, Anomalies, COMPENSATIONS, DEAD_LETTERS, MarkedRows, RowFilter, TABLES, TableRow, order_of_row,
 };
+use lab::spec::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
@@ -29,8 +29,7 @@ pub fn open(dialogs: Dialogs, table: &'static str, filter: RowFilter) {
 /// Opens a table at its wrong rows if the audit has found any, and otherwise at its newest.
 pub fn open_at_problems(measurements: Measurements, dialogs: Dialogs, table: &'static str) {
     let found: Anomalies = measurements.damage.get_untracked().open;
-    let mut filter = RowFilter::default();
-    filter.is_wrong = match table {
+    let is_wrong = match table {
         STOCK => found.lost_updates > 0,
         ORDERS => found.duplicate_orders + found.lost_events + found.stranded_units > 0,
         COMPENSATIONS => found.double_compensations > 0,
@@ -38,6 +37,7 @@ pub fn open_at_problems(measurements: Measurements, dialogs: Dialogs, table: &'s
         VIEW => found.stale_views > 0,
         _ => false,
     };
+    let filter = RowFilter { is_wrong, ..RowFilter::default() };
     open(dialogs, table, filter);
 }
 

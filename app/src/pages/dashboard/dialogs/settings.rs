@@ -1,7 +1,7 @@
 //! Shows the choice of engines, the list of what is simulated, and the curl command.
 
-use lab::catalog::EngineCard;
 use lab::shop::{KAFKA, RABBITMQ, SHOP_BROKER_PORT};
+use lab::spec::catalog::EngineCard;
 use leptos::prelude::*;
 
 use crate::client::systems;

@@ -1,8 +1,8 @@
 //! Shows the steps of an order on the stage in a dialog, with their SQL and the order's rows.
 
-use lab::event::Sql;
-use lab::names::{ORDERS, SHIPMENTS, VIEW};
+use lab::journal::event::Sql;
 use lab::shop::{BUFFER, COMPENSATIONS, MarkedRows, RowFilter, Trace, TraceStep};
+use lab::spec::names::{ORDERS, SHIPMENTS, VIEW};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 

@@ -3,10 +3,10 @@
 pub mod afterwards;
 mod evidence;
 
-use lab::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 use lab::shop::{
     AnomalyKind, COMPENSATIONS, Evidence, MarkedRows, Protection, Protections, RowFilter, WrongRow,
 };
+use lab::spec::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
@@ -77,7 +77,6 @@ async fn load(id: &str, anomaly: u64) -> Result<(Evidence, Tables), Failure> {
         AnomalyKind::LostEvents | AnomalyKind::StaleViews => &[ORDERS, VIEW],
         AnomalyKind::DoubleShipments => &[SHIPMENTS],
         AnomalyKind::StrandedUnits | AnomalyKind::DoubleCompensations => &[ORDERS, STOCK, COMPENSATIONS],
-        _ => &[],
     };
     let mut tables = Tables::new();
     for name in names {
@@ -88,7 +87,9 @@ async fn load(id: &str, anomaly: u64) -> Result<(Evidence, Tables), Failure> {
                 break;
             };
             let offset = all.page.rows.len();
-            all.wrong.extend(found.wrong.iter().map(|mark| WrongRow::new(offset + mark.index, mark.kind)));
+            all.wrong.extend(
+                found.wrong.iter().map(|mark| WrongRow { index: offset + mark.index, kind: mark.kind }),
+            );
             all.page.rows.extend(found.page.rows);
             all.page.columns = found.page.columns;
         }

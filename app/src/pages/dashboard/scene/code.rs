@@ -48,7 +48,7 @@ fn statements(playback: Playback) -> AnyView {
             let note = match state {
                 PlayState::Ready => words::CODE_BEFORE,
                 PlayState::Playing => words::CODE_PENDING,
-                _ => words::NO_CODE,
+                PlayState::Ended | PlayState::Failed => words::NO_CODE,
             };
             view! { <h2 class="visually-hidden">{words::CODE}</h2><p class="scene-waiting">{note}</p> }
                 .into_any()

@@ -153,8 +153,7 @@ mod tests {
     fn history(seconds: u64, fill: impl Fn(&mut Sample)) -> History {
         let mut history = History::default();
         for at_ms in (0..=seconds * 1_000).step_by(200) {
-            let mut sample = Sample::default();
-            sample.at_ms = at_ms;
+            let mut sample = Sample { at_ms, ..Sample::default() };
             fill(&mut sample);
             history.push(sample);
         }

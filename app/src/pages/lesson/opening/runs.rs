@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use lab::event::{Entry, Event};
+use lab::journal::event::{Entry, Event};
 use lab::shop::scenes::SceneSpec;
 use lab::spec::{Pace, Spec};
 use leptos::prelude::*;

@@ -87,7 +87,7 @@ fn stock(sheet: &mut Sheet, cell: Cell, race: &Race) {
     let (units, written) = (race.units.cast_signed(), words::commits(race));
     let stock = StockLine {
         product: race.product.clone(),
-        row: written.last().copied().unwrap_or(StockRow::new(units, 0)),
+        row: written.last().copied().unwrap_or(StockRow { amount: units, version: 0 }),
         first_amount: units,
         has_lost_update: race.lost_updates > Some(0),
     };

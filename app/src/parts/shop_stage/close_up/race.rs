@@ -144,7 +144,7 @@ impl Way {
             Stock::Optimistic => (self.check, labels::OPTIMISTIC_LOCKING),
             Stock::RowLock => (self.lock, labels::LOCK),
             Stock::DistributedLock | Stock::UnfencedLock => (self.lock, labels::LOCK_SERVICE),
-            _ => return,
+            Stock::None | Stock::AtomicUpdate | Stock::Mutex | Stock::SingleWriter => return,
         };
         sheet.gate(column.at(all), first_trail, true, name);
     }

@@ -17,7 +17,7 @@ fn scene(action: Action, steps: impl IntoIterator<Item = Value>) -> Scene {
         step["seq"] = seq.into();
         let order = step["order"].as_u64().unwrap_or(1);
         if scene.traces.iter().all(|trace| trace.order_id != order) {
-            scene.traces.push(Trace::new(order, Vec::new()));
+            scene.traces.push(Trace { order_id: order, steps: Vec::new() });
         }
         let trace = scene.traces.iter_mut().find(|trace| trace.order_id == order).expect("just added");
         trace.steps.push(serde_json::from_value(step).expect("a step"));

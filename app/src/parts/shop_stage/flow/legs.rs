@@ -358,7 +358,9 @@ impl Builder<'_> {
             AnomalyKind::LostEvents => (faults::LOST, Goal::Lost, Shape::Lost),
             AnomalyKind::DoubleShipments => (faults::SHIPPED_TWICE, Goal::Tables, Shape::EventCopy),
             AnomalyKind::StaleViews => (faults::STALE, Goal::Tables, Shape::Late),
-            _ => return None,
+            AnomalyKind::Oversold | AnomalyKind::StrandedUnits | AnomalyKind::DoubleCompensations => {
+                return None;
+            }
         };
         for leg in self.legs.iter_mut().filter(|leg| leg.goal == goal && leg.shape == shape) {
             (leg.tone, leg.shape) = (Tone::Wrong, fault.shape);

@@ -1,7 +1,7 @@
 //! Shows the newest rows at the end of the flow, with the newest wrong ones.
 
-use lab::names::{ORDERS, SHIPMENTS, VIEW};
 use lab::shop::{FlowRow, FlowTables};
+use lab::spec::names::{ORDERS, SHIPMENTS, VIEW};
 use leptos::prelude::*;
 
 use super::{Flow, Host, backdrop};

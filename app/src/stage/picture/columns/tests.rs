@@ -1,6 +1,6 @@
 //! Tests which entries the histogram counts and which keep their marks.
 
-use lab::event::{Basis, Event, Refusal};
+use lab::journal::event::{Basis, Event, Refusal};
 
 use super::super::tests::{counter, entry, header, look, row};
 use super::super::{DiagramOptions, Picture};

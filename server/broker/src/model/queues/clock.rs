@@ -17,7 +17,6 @@ pub(super) const DEDUPLICATION_WINDOW: Duration = Duration::from_secs(300);
 
 /// The next moment at which time alone makes a message deliverable or dead.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Deadline {
     /// From the logical now.
     pub after: Duration,

@@ -6,8 +6,8 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use futures::future::BoxFuture;
-use lab::event::Message;
-use lab::hand::{InFlightMessage, InFlightMove};
+use lab::journal::event::Message;
+use lab::journal::hand::{InFlightMessage, InFlightMove};
 
 use super::group::{Commit, ConsumerGroup};
 use super::ledger::Ledger;

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use lab::event::Message;
+use lab::journal::event::Message;
 use lab::spec::{EVENT, FaultKind, InjectedFault, Spec};
 
 /// The faults of a spec that name a message.
@@ -39,6 +39,3 @@ impl MessageFaults {
         self.asked.iter().find(matches)
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::backends_broker_named::*;

@@ -8,10 +8,10 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hashbrown::HashMap;
-use lab::dice::NamedRng;
-use lab::event::{InFlightAction as MessageFault, Message, Text};
-use lab::hand::InFlightActionKind;
+use lab::journal::event::{InFlightAction as MessageFault, Message, Text};
+use lab::journal::hand::InFlightActionKind;
 use lab::spec::FaultKind;
+use lab::spec::dice::NamedRng;
 
 use super::named::MessageFaults;
 use super::tray::InFlightMessages;
@@ -445,6 +445,3 @@ fn message_fault(act: InFlightActionKind, delivery: &Delivery, again_at_us: Opti
     let message = delivery.message.id.clone();
     MessageFault { act, card: message.clone(), message, before: None, again_at_us }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::backends_broker_network::*;

@@ -5,8 +5,8 @@
 use std::sync::Arc;
 
 use futures::future::{BoxFuture, join_all};
-use lab::catalog::EngineCard;
 use lab::shop::{KAFKA, RABBITMQ, SHOP_BROKER_PORT};
+use lab::spec::catalog::EngineCard;
 use tokio::sync::Notify;
 use uuid::Uuid;
 

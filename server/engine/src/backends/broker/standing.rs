@@ -7,7 +7,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use lab::event::Message;
+use lab::journal::event::Message;
 use lab::shop::BrokerState;
 
 use super::{DeadLetter, Delivery, MessagePosition};
@@ -21,7 +21,6 @@ pub(crate) const DELIVERIES_MAX: u64 = 3;
 
 /// The broker's answer to an acknowledgement.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Ack {
     /// The message is not delivered again, unless the broker fails.
     Accepted,
@@ -31,7 +30,6 @@ pub enum Ack {
 
 /// The ways in which a broker does the work of the shop's simulated network itself.
 #[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
 pub struct Abilities {
     /// A duplicate is a handled message that its consumer gives back.
     pub repeats: bool,

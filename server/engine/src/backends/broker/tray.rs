@@ -1,7 +1,7 @@
 //! Defines the interface for manual actions on in-flight messages.
 
-use lab::event::Text;
-use lab::hand::{InFlightMessage, InFlightMove};
+use lab::journal::event::Text;
+use lab::journal::hand::{InFlightMessage, InFlightMove};
 
 use super::{DeadLetter, Delivery, MessagePosition};
 
@@ -55,6 +55,3 @@ impl MessageActionRefused {
         }
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::backends_broker_tray::*;

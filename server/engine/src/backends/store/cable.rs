@@ -16,6 +16,3 @@ pub trait DatabaseLink: Send + Sync {
     /// Waits until the database has noticed that this actor's connection broke.
     fn let_go(&self, actor: usize) -> BoxFuture<'_, Result<(), BackendError>>;
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::backends_store_cable::*;

@@ -1,6 +1,6 @@
 //! Describes how a statement locks, and which lock it needs.
 
-use lab::event::Lock;
+use lab::journal::event::Lock;
 
 /// The locking behaviour of a read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

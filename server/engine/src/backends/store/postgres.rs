@@ -28,7 +28,7 @@ use std::sync::Arc;
 
 use backend::Backend;
 use futures::future::BoxFuture;
-use lab::event::Sql;
+use lab::journal::event::Sql;
 use owner::{Owner, Tenant};
 use pool::{Pool, PooledConnection};
 use sqlx::postgres::PgConnectOptions;
@@ -377,6 +377,3 @@ impl RunDatabase for PostgresRunDatabase {
         })
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::backends_store_postgres::*;

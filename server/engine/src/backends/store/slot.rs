@@ -2,7 +2,7 @@
 //!
 //! A slot is a position in the database's log. The database keeps every later commit until the slot's reader confirms it.
 
-use lab::event::Text;
+use lab::journal::event::Text;
 
 use super::Table;
 
@@ -36,6 +36,3 @@ pub struct ChangeCapture {
     /// Whether the slot exists before the first step.
     pub has_slot: bool,
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::backends_store_slot::*;

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use lab::event::Sql;
+use lab::journal::event::Sql;
 use lab::spec::Pace;
 
 use self::connection::{ConnectionOwner, FileConnection};
@@ -164,6 +164,3 @@ impl Drop for SqliteRunDatabase {
         }
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::backends_store_sqlite::*;

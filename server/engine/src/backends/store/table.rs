@@ -2,8 +2,8 @@
 //!
 //! A scenario names its tables, and an adapter creates them.
 
-use lab::event::{Fields, RowRef, Text, Value};
-pub use lab::names::PLACE;
+use lab::journal::event::{Fields, RowRef, Text, Value};
+pub use lab::spec::names::PLACE;
 
 /// The name of every table's key column, which holds text.
 pub const KEY: &str = "id";
@@ -128,6 +128,3 @@ impl Overwrite {
         self.keep.iter().any(|(_, to)| *to == column)
     }
 }
-
-#[doc(hidden)]
-pub use crate::compat::names::backends_store_table::*;

@@ -1,6 +1,6 @@
 //! Challenges on locks, versions, leases and sagas.
 
-use lab::challenge::{Goal, Means};
+use lab::teaching::challenge::{Goal, Means};
 
 use super::Plan;
 

@@ -1,6 +1,6 @@
 //! Challenges on duplicated and lost effects.
 
-use lab::challenge::{Goal, Means};
+use lab::teaching::challenge::{Goal, Means};
 
 use super::Plan;
 

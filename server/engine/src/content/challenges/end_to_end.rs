@@ -1,6 +1,6 @@
 //! Challenges on the end-to-end flow of an order.
 
-use lab::challenge::{Goal, Means};
+use lab::teaching::challenge::{Goal, Means};
 
 use super::Plan;
 

@@ -1,6 +1,6 @@
 //! Challenges on message order.
 
-use lab::challenge::{Goal, Means};
+use lab::teaching::challenge::{Goal, Means};
 
 use super::Plan;
 

@@ -6,8 +6,8 @@
 
 mod knobs;
 
-use lab::event::{Message, Value};
-use lab::names::{SOURCE_VERSION, VIEW};
+use lab::journal::event::{Message, Value};
+use lab::spec::names::{SOURCE_VERSION, VIEW};
 
 use super::{About, Actor, ActorTask, Only, Role, Scenario, acting, no_rows};
 use crate::Error;

@@ -4,11 +4,11 @@
 //! provider. The broker delivers at least once. Runs show double and missing charges after a crash, and what
 //! happens when a cache, an inbox or the provider no longer has an ID.
 
-use lab::catalog::Setting;
-use lab::dice::NamedRng;
-use lab::event::{Message, Value};
-use lab::knobs::EFFECT;
-use lab::names::{LEDGER, PAYMENTS};
+use lab::journal::event::{Message, Value};
+use lab::spec::catalog::Setting;
+use lab::spec::dice::NamedRng;
+use lab::spec::knobs::EFFECT;
+use lab::spec::names::{LEDGER, PAYMENTS};
 use smol_str::format_smolstr;
 
 use super::acting::OUTSIDER_KNOB;

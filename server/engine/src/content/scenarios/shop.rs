@@ -6,10 +6,10 @@
 mod knobs;
 
 use futures::future::BoxFuture;
-use lab::event::Reason::EngineRefused;
-use lab::event::{Outcome, Text};
-use lab::names::RELAY;
+use lab::journal::event::Reason::EngineRefused;
+use lab::journal::event::{Outcome, Text};
 use lab::spec::Spec;
+use lab::spec::names::RELAY;
 use smol_str::format_smolstr;
 
 use super::order_placed::{ORDERS_TABLE, SHIPMENTS_TABLE};

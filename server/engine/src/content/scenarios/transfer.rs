@@ -4,12 +4,12 @@
 //! it, so a transfer reads a row that it does not write. Runs show write skew, and the deadlock caused by
 //! locking rows in different orders.
 
-use lab::catalog::Setting;
-use lab::dice::NamedRng;
-use lab::event::{Counter, CounterRow, RowRef};
-use lab::knobs::ORDERS;
-use lab::names::ACCOUNTS;
+use lab::journal::event::{Counter, CounterRow, RowRef};
 use lab::spec::Spec;
+use lab::spec::catalog::Setting;
+use lab::spec::dice::NamedRng;
+use lab::spec::knobs::ORDERS;
+use lab::spec::names::ACCOUNTS;
 use smol_str::format_smolstr;
 
 use super::{About, Actor, ActorTask, Role, SETUP, Scenario, knob, named};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lab::event::{Event, Header};
+use lab::journal::event::{Event, Header};
 use lab::spec::Spec;
 
 use super::actors_of;

@@ -4,8 +4,8 @@
 
 use std::sync::Arc;
 
-use lab::event::{Load, Text};
-use lab::hand::LOAD_FULL;
+use lab::journal::event::{Load, Text};
+use lab::journal::hand::LOAD_FULL;
 use tokio::sync::watch;
 
 use super::Clock;

@@ -6,8 +6,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::event::{Event, OutageBegan, OutageEnded, OutageMode, OutageTarget, Text};
-use lab::hand::{ActiveOutage, ManualMove, MoveAction, Mover, Offer};
+use lab::journal::event::{Event, OutageBegan, OutageEnded, OutageMode, OutageTarget, Text};
+use lab::journal::hand::{ActiveOutage, ManualMove, MoveAction, Mover, Offer};
 use lab::spec::{Engines, Pace, Spec};
 use tokio::time::Instant;
 

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use lab::event::{Entry, Event};
-use lab::hand::{ActorState, ActorStatus};
+use lab::journal::event::{Entry, Event};
+use lab::journal::hand::{ActorState, ActorStatus};
 use lab::spec::Spec;
 
 /// Scenarios whose actors share nothing but a database.

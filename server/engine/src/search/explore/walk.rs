@@ -1,7 +1,7 @@
 //! Steps one run to its end in manual mode, and notes the alternatives at each move.
 
-use lab::event::{Entry, Event};
-use lab::hand::{ActorState, ManualMove, MoveAction, Mover, Offer};
+use lab::journal::event::{Entry, Event};
+use lab::journal::hand::{ActorState, ManualMove, MoveAction, Mover, Offer};
 use lab::spec::Spec;
 
 use super::classes::Classes;

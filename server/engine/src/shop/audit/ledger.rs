@@ -98,12 +98,14 @@ impl Ledger {
     }
 
     pub fn summary(&self) -> AuditSummary {
-        let mut summary = AuditSummary::default();
-        (summary.fix, summary.earlier, summary.new) = (self.fix.clone(), self.earlier, self.new);
         let earlier = self.missing_events.range(..=self.last_earlier_order).count() as u64;
-        summary.earlier_orders_missing_events = (earlier > 0).then_some(earlier);
-        summary.findings = self.findings.iter().map(|(finding, _)| finding.clone()).collect();
-        summary
+        AuditSummary {
+            fix: self.fix.clone(),
+            earlier: self.earlier,
+            new: self.new,
+            earlier_orders_missing_events: (earlier > 0).then_some(earlier),
+            findings: self.findings.iter().map(|(finding, _)| finding.clone()).collect(),
+        }
     }
 
     pub fn split(&mut self, fix: Fix, last_order: u64) {

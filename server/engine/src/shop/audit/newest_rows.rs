@@ -99,8 +99,7 @@ async fn read_newest(audit: &Audit) -> Result<FlowTables, BackendError> {
     );
     let mut tables = FlowTables::default();
     for record in audit.inspector.run(query(select, [])).await? {
-        let mut row = FlowRow::default();
-        row.order_id = Some(count(&record, "order_id"));
+        let mut row = FlowRow { order_id: Some(count(&record, "order_id")), ..FlowRow::default() };
         match count(&record, "shipments") {
             0 => {
                 row.status = Some(record.text("status").into());

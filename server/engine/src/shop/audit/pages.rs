@@ -1,11 +1,11 @@
 //! Reads filtered pages of the shop's tables, and marks the rows in which the audit has found an anomaly.
 
-use lab::event::{Record, Value};
-use lab::names::{INBOX, ORDERS, OUTBOX, STOCK};
+use lab::journal::event::{Record, Value};
 use lab::shop::{
-    AnomalyKind, BUFFER, COMPENSATIONS, DEAD_LETTERS, LEASES, MarkedRows, RowFilter, TABLE_ROWS_MAX, TABLES,
-    TableRow, WrongRow, order_of_row,
+    AnomalyKind, BUFFER, COMPENSATIONS, DEAD_LETTERS, LEASES, MarkedRows, RowFilter, Rows, TABLE_ROWS_MAX,
+    TABLES, TableRow, WrongRow, order_of_row,
 };
+use lab::spec::names::{INBOX, ORDERS, OUTBOX, STOCK};
 
 use super::stock::StockAudit;
 use crate::backends::broker::{Broker, DeadLetter};
@@ -94,13 +94,15 @@ impl Pages<'_> {
             let records = self.inspector.run(query(select, values)).await.map_err(unavailable)?;
             records.iter().map(|record| (count(record, key), cells(record, columns))).collect()
         };
-        let (mut marked, has_more) = (MarkedRows::default(), found.len() as u64 > limit);
+        let has_more = found.len() as u64 > limit;
         found.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
-        marked.page.next = found.last().filter(|_| has_more).map(|(key, _)| *key);
-        marked.page.columns = columns.iter().map(|column| (*column).to_owned()).collect();
-        marked.page.rows = found.into_iter().map(|(_, row)| row).collect();
-        marked.wrong = self.marks(table, &marked.page.rows).await;
-        Ok(marked)
+        let page = Rows {
+            next: found.last().filter(|_| has_more).map(|(key, _)| *key),
+            columns: columns.iter().map(|column| (*column).to_owned()).collect(),
+            rows: found.into_iter().map(|(_, row)| row).collect(),
+        };
+        let wrong = self.marks(table, &page.rows).await;
+        Ok(MarkedRows { page, wrong })
     }
 
     async fn marks(&self, table: &str, rows: &[TableRow]) -> Vec<WrongRow> {
@@ -112,7 +114,10 @@ impl Pages<'_> {
                 is_wrong.then_some(AnomalyKind::LostUpdates)
             }
         };
-        rows.iter().enumerate().filter_map(|(index, row)| Some(WrongRow::new(index, kind(row)?))).collect()
+        rows.iter()
+            .enumerate()
+            .filter_map(|(index, row)| Some(WrongRow { index, kind: kind(row)? }))
+            .collect()
     }
 
     /// The dead letters as rows, each with its order's id. An order has one at most.

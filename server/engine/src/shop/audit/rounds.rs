@@ -3,10 +3,10 @@
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use lab::event::Record;
-use lab::names::WAITS;
+use lab::journal::event::Record;
 use lab::shop::load::BUFFER_DEPTH_MAX;
 use lab::shop::{AnomalyKind, Evidence, Finding, Gauges, Link, NoticeKind, Protection};
+use lab::spec::names::WAITS;
 use tokio::time::sleep;
 
 use super::Findings;

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::atomic::Ordering;
 
-use lab::event::Record;
+use lab::journal::event::Record;
 use lab::shop::{Anomalies, AnomalyKind, Finding, FlowRow};
 
 use crate::backends::store::BackendError;
@@ -152,9 +152,8 @@ impl StockAudit {
                 }
                 _ => continue,
             };
-            let mut row = FlowRow::default();
-            row.product = Some(name.into());
-            (row.anomaly, row.evidence) = (Some(kind), evidence);
+            let row =
+                FlowRow { product: Some(name.into()), anomaly: Some(kind), evidence, ..FlowRow::default() };
             rows.push(row);
         }
         rows

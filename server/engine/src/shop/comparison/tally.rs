@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use lab::event::{Event, Outcome, Refusal};
+use lab::journal::event::{Event, Outcome, Refusal};
 use lab::shop::comparison::Measurement;
 
 /// The measured time is cut into this many slices. The spread of their rates gives the standard error.
@@ -105,7 +105,7 @@ impl Tally {
 
 #[cfg(test)]
 mod tests {
-    use lab::event::Reason;
+    use lab::journal::event::Reason;
     use lab::shop::Stock;
 
     use super::*;

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::future::try_join_all;
-use lab::event::Entry;
+use lab::journal::event::Entry;
 use lab::shop::comparison::{CHECK_MS, CLIENTS, Comparison, Measurement, STOCKS, WORKLOADS};
 use lab::shop::{Engines, OrderRequest, Protections, Traffic};
 use tokio::sync::mpsc;
@@ -46,8 +46,7 @@ impl ScratchShop {
         let (id, lease) = (Uuid::now_v7().to_string(), Duration::from_millis(registry.lease_ms));
         let Engines { store, locks, .. } = engines.clone();
         let engine_names = lab::spec::Engines { store, locks, broker: Engines::default().broker };
-        let mut traffic = Traffic::DEFAULT;
-        traffic.payment_check_ms = CHECK_MS;
+        let traffic = Traffic { payment_check_ms: CHECK_MS, ..Traffic::DEFAULT };
         let switches = Arc::new(Switches::new(Protections::ON, traffic));
         let resources = Resources {
             engines: registry.lab.scratch_engines(&id, &engine_names, CONNECTIONS, lease).await?,

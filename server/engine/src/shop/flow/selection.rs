@@ -60,8 +60,7 @@ impl Selection {
         let pending = std::mem::take(&mut self.pending);
         let faults = pending.iter().filter(|mark| is_fault(mark)).count() as u64;
         self.measure(now_ms, faults, pending.len() as u64 - faults);
-        let mut frame = FlowFrame::default();
-        frame.one_in = self.one_in();
+        let mut frame = FlowFrame { one_in: self.one_in(), ..FlowFrame::default() };
         let mut room_for_faults =
             if self.is_crowded { faults.min(self.saved * FAULTS_PERCENT_MAX / 100) } else { faults };
         let mut room_for_others = self.saved - room_for_faults;

@@ -4,10 +4,10 @@ mod stock;
 
 use std::time::Duration;
 
-use lab::event::{Effect, Event, Value};
-use lab::names::ORDERS;
-use lab::retry::{Policy, Retry};
+use lab::journal::event::{Effect, Event, Value};
 use lab::shop::{OrderPlaced, Protections};
+use lab::spec::names::ORDERS;
+use lab::spec::retry::{Policy, Retry};
 
 use super::{actor, event};
 use crate::backends::store::StatementResult;
@@ -165,7 +165,7 @@ impl<'a> Placement<'a> {
     /// Reads outside a transaction, across any outage.
     pub async fn look_up(
         &mut self,
-        row: lab::event::RowRef,
+        row: lab::journal::event::RowRef,
         select: crate::backends::store::Custom,
     ) -> StatementResult {
         let bench = self.bench().await;

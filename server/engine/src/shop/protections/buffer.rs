@@ -5,7 +5,7 @@
 
 use std::sync::Mutex;
 
-use lab::event::{Effect, Message, Record};
+use lab::journal::event::{Effect, Message, Record};
 use lab::shop::BUFFER;
 use lab::shop::load::BUFFER_DEPTH_MAX;
 use tokio::sync::Notify;

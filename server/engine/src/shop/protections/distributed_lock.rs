@@ -1,6 +1,6 @@
 //! The distributed lock: an order takes a lease, and the row rejects a write whose fencing token is outdated.
 
-use lab::event::{Event, FenceRaised, Value};
+use lab::journal::event::{Event, FenceRaised, Value};
 
 use super::StockLocks;
 use crate::backends::store::StatementResult;

@@ -1,6 +1,6 @@
 //! The idempotency key: a request's key commits with its order, and a retry gets the stored response.
 
-use lab::event::{Effect, Event, Fields};
+use lab::journal::event::{Effect, Event, Fields};
 use lab::shop::{OrderPlaced, Requests};
 
 use crate::bench::{Halt, Isolation, integer};

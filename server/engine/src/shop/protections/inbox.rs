@@ -1,6 +1,6 @@
 //! The inbox: an event's id commits with its effects, so a second delivery finds the id and does nothing.
 
-use lab::event::Message;
+use lab::journal::event::Message;
 use lab::shop::Dedup;
 
 use crate::bench::{Bench, Halt};

@@ -8,7 +8,7 @@ mod batch;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::event::{Event, Message};
+use lab::journal::event::{Event, Message};
 use lab::shop::{Process, Traffic};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until, timeout};

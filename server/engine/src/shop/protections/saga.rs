@@ -5,9 +5,9 @@
 
 use std::sync::Arc;
 
-use lab::event::{Effect, Message, Value};
-use lab::names::ORDERS;
+use lab::journal::event::{Effect, Message, Value};
 use lab::shop::{COMPENSATIONS, Compensation, Stock};
+use lab::spec::names::ORDERS;
 use tokio::sync::OwnedRwLockWriteGuard;
 
 use super::{Permit, StockLocks, distributed_lock};

@@ -1,8 +1,8 @@
 //! The version check: the view takes an event only if its version is higher. Without it, the last write wins.
 
-use lab::event::{Effect, Message};
-use lab::names::VIEW;
+use lab::journal::event::{Effect, Message};
 use lab::shop::Ordering;
+use lab::spec::names::VIEW;
 
 use crate::backends::store::{Custom, StatementResult};
 use crate::bench::{Bench, Halt, integer};

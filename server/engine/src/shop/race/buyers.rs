@@ -49,7 +49,7 @@ impl<'a> HeldBuyer<'a> {
             _ => attempt(1).to_vec(),
         };
         let stops = points.into_iter().map(|(point, step)| (breakpoints.set(order, point), step)).collect();
-        Self { number, order, stops, ended, trace: Trace::new(order, Vec::new()), reported: 0 }
+        Self { number, order, stops, ended, trace: Trace { order_id: order, steps: Vec::new() }, reported: 0 }
     }
 
     /// The step before which the buyer has stopped.
@@ -72,7 +72,7 @@ impl<'a> HeldBuyer<'a> {
         } else {
             return None;
         };
-        Some(Buyer::new(self.number, self.order, next, state))
+        Some(Buyer { buyer: self.number, order_id: self.order, next, state })
     }
 
     /// Whether an attempt has failed for another reason than the rival's write.
@@ -93,7 +93,7 @@ impl<'a> HeldBuyer<'a> {
             };
             let mut shown = step.clone();
             (shown.kind, shown.sql) = (kind, Vec::new());
-            race.events.push(RaceEvent::new(self.number, shown));
+            race.events.push(RaceEvent { buyer: self.number, step: shown });
             if kind != StepKind::Waited {
                 race.code = latest_attempt(race, self.number, &self.trace);
             } else if let Some(code) = &mut race.code {
@@ -174,7 +174,7 @@ impl Buyers<'_> {
         match self.race.stock {
             Stock::None | Stock::Optimistic | Stock::AtomicUpdate => false,
             Stock::Mutex => self.race.replicas == 1,
-            _ => true,
+            Stock::RowLock | Stock::DistributedLock | Stock::UnfencedLock | Stock::SingleWriter => true,
         }
     }
 

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::names::STOCK;
 use lab::shop::{Engines, Race, Stock};
 use lab::spec::LEASE_TABLE;
+use lab::spec::names::STOCK;
 use tokio::time::Instant;
 
 use super::buyers::Failure;

@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use lab::names::STOCK;
 use lab::shop::{ActionResult, AnomalyKind, MarkedRows, RowFilter, TABLE_ROWS_MAX, TABLES, WrongRow};
+use lab::spec::names::STOCK;
 
 use super::record::Record;
 use crate::shop::audit::Level;
@@ -125,7 +125,8 @@ impl Results {
             );
             // The audit may not have seen this level yet.
             let is_wrong = now.lost_updates() > 0 && !page.page.rows.is_empty();
-            page.wrong = Vec::from_iter(is_wrong.then(|| WrongRow::new(0, AnomalyKind::LostUpdates)));
+            page.wrong =
+                Vec::from_iter(is_wrong.then_some(WrongRow { index: 0, kind: AnomalyKind::LostUpdates }));
         }
         self.change(action, |record| {
             (record.result.anomalies.lost_updates, record.result.anomalies.oversold) = rise;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
-use lab::event::{Entry, Event, Text};
+use lab::journal::event::{Entry, Event, Text};
 use lab::shop::{
     Action, ActionResult, Anomalies, AnomalyKind, Evidence, Link, Protection, Protections, RESULT_ORDERS_MAX,
     WrongRow, order_of_row,
@@ -152,9 +152,11 @@ impl Record {
         let kept = Vec::from_iter(self.handed_over.iter().filter_map(|id| self.orders.remove_entry(id)));
         progress.update_states(&mut self.orders);
         self.orders.extend(kept);
-        let mut anomalies = Anomalies::default();
-        anomalies.lost_updates = self.result.anomalies.lost_updates;
-        anomalies.oversold = self.result.anomalies.oversold;
+        let mut anomalies = Anomalies {
+            lost_updates: self.result.anomalies.lost_updates,
+            oversold: self.result.anomalies.oversold,
+            ..Anomalies::default()
+        };
         let mut missing_events = 0;
         for state in self.orders.values() {
             if let OrderState::Settled(order) = state {
@@ -210,7 +212,11 @@ impl Record {
             for (index, row) in std::mem::take(rows).into_iter().enumerate() {
                 if order_of_row(table, &row).is_none_or(|order| orders.contains(&order)) {
                     if let Some(kind) = self.result.mark(table, index) {
-                        brief.wrong.entry(table.clone()).or_default().push(WrongRow::new(rows.len(), kind));
+                        brief
+                            .wrong
+                            .entry(table.clone())
+                            .or_default()
+                            .push(WrongRow { index: rows.len(), kind });
                     }
                     rows.push(row);
                 }

@@ -108,19 +108,23 @@ struct Code {
 
 impl Code {
     fn new(title: impl Into<String>, trace: &Trace, is_protected: bool) -> Self {
-        let mut listing = Listing::default();
-        (listing.title, listing.order_id) = (title.into(), trace.order_id);
+        let listing = Listing { title: title.into(), order_id: trace.order_id, ..Listing::default() };
         Self { listing, is_protected }
     }
 
     /// Reads a line's margin; `None` if this side does not have the line.
     fn line(&self, step: &TraceStep, written: &str) -> Option<CodeLine> {
         let (margin, text) = written.split_at_checked(MARGIN)?;
-        let mut line = CodeLine::default();
         let (text, remark) =
             text.split_once(" -- ").map_or((text, None), |(text, remark)| (text, Some(remark)));
-        (line.seq, line.text, line.remark) = (step.seq, text.to_owned(), remark.map(str::to_owned));
-        (line.is_added, line.decides) = (margin.contains('+'), margin.contains('>'));
+        let line = CodeLine {
+            seq: step.seq,
+            text: text.to_owned(),
+            remark: remark.map(str::to_owned),
+            is_added: margin.contains('+'),
+            decides: margin.contains('>'),
+            ..CodeLine::default()
+        };
         (self.is_protected || !line.is_added).then_some(line)
     }
 

@@ -4,10 +4,10 @@
 
 use std::collections::BTreeMap;
 
-use lab::event::{Basis, Counter, Effect, Entry, Event, Fields, Outcome, Reason, Sql, Text, Value};
-use lab::hand::InFlightActionKind;
-use lab::names::{INBOX, ORDERS, OUTBOX, SHIPMENTS, STOCK, VIEW};
+use lab::journal::event::{Basis, Counter, Effect, Entry, Event, Fields, Outcome, Reason, Sql, Text, Value};
+use lab::journal::hand::InFlightActionKind;
 use lab::shop::{BUFFER, Process, ReadOutcome, StepKind, StockRow, TraceStep, ViewChange};
+use lab::spec::names::{INBOX, ORDERS, OUTBOX, SHIPMENTS, STOCK, VIEW};
 
 use crate::shop::marks::Mark;
 use crate::shop::orders::SERVICE_ACTOR;
@@ -64,7 +64,7 @@ struct Transaction {
 }
 
 fn stock_row(counter: &Counter) -> StockRow {
-    StockRow::new(counter.amount, counter.version)
+    StockRow { amount: counter.amount, version: counter.version }
 }
 
 fn number<T: TryFrom<i64>>(fields: &Fields, column: &str) -> Option<T> {
@@ -186,7 +186,7 @@ impl Steps {
                 }
             }
             Event::Read { found: Some(found), .. }
-            | Event::FenceRaised(lab::event::FenceRaised { found: Some(found), .. }) => {
+            | Event::FenceRaised(lab::journal::event::FenceRaised { found: Some(found), .. }) => {
                 self.read_version = Some(found.version);
                 (step.kind, step.stock) = (StepKind::Read, Some(stock_row(found)));
             }
@@ -262,7 +262,7 @@ impl Steps {
             Mark::Projected { version, from } => {
                 step.version = u8::try_from(version).ok();
                 let versions = from.and_then(|from| u8::try_from(from).ok()).zip(step.version);
-                step.view = versions.map(|(from, to)| ViewChange::new(from, to));
+                step.view = versions.map(|(from, to)| ViewChange { from, to });
                 if step.view.is_some() { StepKind::Applied } else { StepKind::RepeatIgnored }
             }
             Mark::ViewAwaited => StepKind::ViewAwaited,
@@ -349,13 +349,13 @@ impl Steps {
                     transaction.is_known_to_inbox = *effect == Effect::Unchanged;
                 } else if row.table == VIEW {
                     let versions = number(now, "previous_version").zip(number(now, "version"));
-                    transaction.view = versions.map(|(from, to)| ViewChange::new(from, to));
+                    transaction.view = versions.map(|(from, to)| ViewChange { from, to });
                     transaction.view_seq = Some(entry.seq);
                 } else if row.table == SHIPMENTS {
                     transaction.shipment = number(now, "id");
                 } else if row.table == STOCK {
                     let stock = number(now, "amount").zip(number(now, "version"));
-                    transaction.stock = stock.map(|(amount, version)| StockRow::new(amount, version));
+                    transaction.stock = stock.map(|(amount, version)| StockRow { amount, version });
                 } else if row.table == BUFFER {
                     transaction.missing = number(now, "missing").filter(|_| *effect == Effect::Inserted);
                     transaction.from_buffer = *effect == Effect::Removed;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use lab::names::ORDERS;
 use lab::shop::{AnomalyKind, TableRow, order_of_row};
+use lab::spec::names::ORDERS;
 
 use crate::shop::audit::Reopened;
 use crate::shop::reader::Reader;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::event::{Record, Value};
+use lab::journal::event::{Record, Value};
 use lab::shop::{Action, AnomalyKind, Protection, Query, Repair, RepairSql, Rows, TableRow};
 use tokio::time::timeout;
 
@@ -63,9 +63,8 @@ impl Repairer {
             self.results.show_stock(action, product);
         }
         let (columns, shown) = (kind.check().columns, &rows[..rows.len().min(SHOWN_MAX)]);
-        let mut repair = Repair::default();
-        repair.skipped = skipped;
-        repair.before = self.effect(sql.effect, shown).await?;
+        let mut repair =
+            Repair { skipped, before: self.effect(sql.effect, shown).await?, ..Repair::default() };
 
         let batch_size = if columns.contains(&"product") { 1 } else { BATCH_MAX };
         for batch in rows.chunks(batch_size) {

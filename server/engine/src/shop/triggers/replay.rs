@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use lab::names::{SENT, WAITS};
 use lab::shop::{Action, AnomalyKind, Ordering, REPLAY_ORDERS_MAX, ReplayTarget};
+use lab::spec::names::{SENT, WAITS};
 
 use super::damage::{self, Damage, SETTLE_WAIT_MAX, orders_of};
 use super::{Strike, Turn, misrouted};
@@ -134,7 +134,11 @@ impl Replayer {
     }
 
     /// Runs a replay's first statement. The mark comes first, because the relay may publish the rows at once.
-    async fn begin(&self, order: u64, statement: Custom) -> Result<Vec<lab::event::Record>, SystemError> {
+    async fn begin(
+        &self,
+        order: u64,
+        statement: Custom,
+    ) -> Result<Vec<lab::journal::event::Record>, SystemError> {
         self.journal.mark_statement(order, Mark::ReplayBegan, statement.sql.clone()).await;
         self.inspector.run(statement).await.map_err(unavailable)
     }

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use engine::Lab;
-use lab::event::Entry;
+use lab::journal::event::Entry;
 use lab::spec::{Pace, Spec};
 use lab::story::SentenceKind;
 use serde_json::Value;

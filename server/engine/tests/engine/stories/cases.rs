@@ -1,6 +1,6 @@
 //! Tests runs that are easy to explain wrongly, one for each kind of mistake.
 
-use lab::event::Event;
+use lab::journal::event::Event;
 use lab::story::{GuaranteeOutcome, SentenceKind};
 use serde_json::{Value, json};
 
@@ -106,7 +106,7 @@ async fn a_declined_transfer_is_not_sold_out() {
     let story =
         Transcript::new().await.of(json!({ "scenario": "transfer", "strategy": "locks-on-all-read" })).await;
     assert!(verdict(&story.entries).price.sold_out > 0);
-    let stage = lab::fold::Stage::of(&story.entries);
+    let stage = lab::view::fold::Stage::of(&story.entries);
     assert!(stage.marks.iter().any(|mark| mark.label == "insufficient funds"));
     assert!(!story.full_text().contains("sold"), "{story:?}");
 }

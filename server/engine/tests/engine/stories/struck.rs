@@ -1,8 +1,8 @@
 //! Checks, over seeded runs with many faults, that a cause cites only faults that struck its own operations.
 
 use lab::checks::mail::is_relay;
-use lab::event::{Entry, Event};
-use lab::names::request_of;
+use lab::journal::event::{Entry, Event};
+use lab::spec::names::request_of;
 use lab::story::{Sentence, SentenceKind};
 use serde_json::json;
 

@@ -30,7 +30,6 @@ pub struct Target {
 }
 
 /// A connection that has logged in, for a proxy to use.
-#[non_exhaustive]
 pub struct Upstream {
     /// The socket, with TLS if the URL asks for it.
     pub socket: Box<dyn Socket>,

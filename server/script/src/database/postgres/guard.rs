@@ -27,7 +27,6 @@ pub enum Login {
 
 /// Why a statement is not sent.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Refusal {
     /// The cause and the advice, in lower case and without a full stop.
     pub message: String,

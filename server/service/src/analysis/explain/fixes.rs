@@ -58,7 +58,6 @@ pub fn choose(history: &History, pattern: Option<Pattern>, candidate: &Candidate
         (CauseKind::EventLost, _) => Some(registry::OUTBOX),
         (CauseKind::CursorSkipped, _) => Some(registry::MARK_EACH_ROW),
         (CauseKind::StaleCache, _) => Some(registry::CACHE_GENERATION),
-        _ => None,
     }
 }
 

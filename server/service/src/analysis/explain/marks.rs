@@ -1,4 +1,4 @@
-//! Converts between step ids and the plain numbers by which a released [`Cause`] marks its steps.
+//! Converts between step ids and the plain numbers by which a [`Cause`] marks its steps.
 
 use script::Cause;
 

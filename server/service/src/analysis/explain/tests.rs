@@ -99,7 +99,7 @@ impl Run {
         Self {
             actors: kinds.iter().enumerate().map(actor).collect(),
             ending: Ending { invariants, ..Ending::default() },
-            values: vec![InvariantValue::new("all is well".into(), found.into())],
+            values: vec![InvariantValue { invariant: "all is well".into(), found: found.into() }],
             lines: ti_vec![LineNumber::FIRST; kinds.len()],
             attempts: ti_vec![1; kinds.len()],
             transactions: TransactionId::up_to(kinds.len()).collect(),

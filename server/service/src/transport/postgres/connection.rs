@@ -260,7 +260,7 @@ impl Connection {
             Role::Data | Role::Procedure => !unit.continues_portal || facts.locks,
             Role::Commit | Role::Rollback | Role::RollbackTo => unit.executes && transaction.has_steps,
             Role::Ping => transaction.is_in_block && !transaction.has_steps && self.has_snapshot(),
-            _ => false,
+            Role::Begin | Role::Local | Role::Forbidden => false,
         };
         match unit.kind {
             Kind::Sync => !transaction.is_in_block && transaction.locks && !transaction.has_failed,

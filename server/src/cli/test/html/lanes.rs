@@ -1,7 +1,7 @@
 //! Turns the steps and the changed rows of a test into what the step view draws.
 
 use app::parts::step_view::{Cell, Grid, Kind, Rows, State, Trace};
-use engine::script::{Ending, Explanation, Step};
+use script::{Ending, Explanation, Step};
 use service::{ChangedRow, StepKind, StepRole};
 
 use crate::cli::test::text::shortened;
@@ -76,9 +76,12 @@ pub(super) fn rows(title: String, changed: &[ChangedRow]) -> Rows {
 }
 
 fn grid(row: &ChangedRow) -> Grid {
-    let mut grid = Grid::default();
-    grid.name = row.key.as_ref().map_or_else(|| row.table.clone(), |key| format!("{}, {key}", row.table));
-    grid.columns = row.cells.iter().map(|cell| cell.column.clone()).collect();
-    grid.rows = vec![row.cells.iter().map(|cell| Cell::new(cell.old.clone(), cell.new.clone())).collect()];
-    grid
+    Grid {
+        name: row.key.as_ref().map_or_else(|| row.table.clone(), |key| format!("{}, {key}", row.table)),
+        columns: row.cells.iter().map(|cell| cell.column.clone()).collect(),
+        rows: vec![
+            row.cells.iter().map(|cell| Cell { old: cell.old.clone(), new: cell.new.clone() }).collect(),
+        ],
+        ..Grid::default()
+    }
 }

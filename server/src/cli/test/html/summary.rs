@@ -33,9 +33,8 @@ pub(in crate::cli::test) fn fix(
 
 /// `changed` has the rows that each step of the counterexample changed.
 pub(in crate::cli::test) fn steps(summary: &Summary, changed: &[Vec<ChangedRow>]) -> AnyView {
-    let mut trace = Trace::default();
-    trace.lanes.clone_from(&summary.lanes);
-    trace.lines = summary.lines.iter().map(|summarised| line(summarised, changed)).collect();
+    let lines = summary.lines.iter().map(|summarised| line(summarised, changed)).collect();
+    let trace = Trace { lanes: summary.lanes.clone(), lines, ..Trace::default() };
     let mut rows = lanes::rows("What changed".into(), &summary.rows);
     rows.notes.extend(summary.notes.iter().cloned());
     let has_rows = !summary.rows.is_empty() || !summary.notes.is_empty();
@@ -44,8 +43,7 @@ pub(in crate::cli::test) fn steps(summary: &Summary, changed: &[Vec<ChangedRow>]
 }
 
 fn line(summarised: &SummaryLine, changed: &[Vec<ChangedRow>]) -> Line {
-    let mut line = Line::default();
-    line.lane = Some(summarised.lane);
+    let mut line = Line { lane: Some(summarised.lane), ..Line::default() };
     let Some(step) = summarised.step else {
         line.kind = Kind::Folded;
         line.sentence = Some(summarised.text.clone());

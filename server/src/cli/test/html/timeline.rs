@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use app::parts::step_view::{Line, State};
 use app::parts::timeline::{ACTORS_MIN, Action, Level, Moment, Timeline};
 use app::words::timeline as words;
-use engine::script::Step;
+use script::Step;
 use script_report::is_folded;
 use service::{ChangeKind, ChangedCell, ChangedRow, StepKind, StepRole, Summary};
 
@@ -175,7 +175,7 @@ impl Run<'_> {
             StepRole::ServiceAnswer(name, Some(status @ ..500)) => Action::Other(format!("{name}: {status}")),
             StepRole::ServiceAnswer(name, _) => Action::Failure(format!("{name} fails")),
             StepRole::Http => self.http(index),
-            _ => Action::Other(first_word(step).into()),
+            StepRole::Settle | StepRole::Command => Action::Other(first_word(step).into()),
         }
     }
 

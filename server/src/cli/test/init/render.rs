@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use engine::script::text::one_line;
+use script::text::one_line;
 
 use super::MIGRATION_WARNING;
 use super::commands::BINARIES;

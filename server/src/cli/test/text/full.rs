@@ -1,7 +1,7 @@
 //! The report without folding: that of `--verbose`, and that of a test without a violation.
 
-use engine::script::text::one_line;
-use engine::script::{Ending, Explanation, Step, Table};
+use script::text::one_line;
+use script::{Ending, Explanation, Step, Table};
 use service::{Output, Tested};
 
 use super::{CHANGED_TABLES, coverage, doubts, notes, remarks, shortened, without_colours};
@@ -12,11 +12,11 @@ const OUTPUT_LINES_SHOWN: usize = 30;
 
 /// What follows the answer.
 pub(super) fn body(tested: &Tested, is_verbose: bool) -> String {
-    let report = tested.report();
-    let explanation = tested.checked.explanation.as_ref();
+    let report = &tested.report;
+    let explanation = tested.report.explanation.as_ref();
     let has_steps = !report.counterexample.is_empty();
     let mut text: String = coverage(tested).into_iter().map(|sentence| sentence + "\n").collect();
-    if has_steps && !tested.checked.doubts.is_empty() {
+    if has_steps && !tested.report.doubts.is_empty() {
         text += "Read the counterexample with care:\n";
     }
     text.extend(doubts(tested).iter().map(|doubt| format!("  {}\n", doubt.replace('\n', "\n    "))));

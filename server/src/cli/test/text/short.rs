@@ -1,6 +1,6 @@
 //! The short report of a violation, which fits on one screen whatever the application does.
 
-use engine::script::text::{clip_to, one_line};
+use script::text::{clip_to, one_line};
 use service::{ChangedRow, EXIT_INVARIANT, STATUS_INVARIANT, StepKind, Summary, Tested};
 
 use super::{coverage, doubts, effort, lanes, leading_doubt, remarks, without_colours};
@@ -44,7 +44,7 @@ fn limits(tested: &Tested) -> Vec<String> {
     all.extend(
         doubts(tested).into_iter().skip(shown_above).map(|doubt| format!("Read it with care: {doubt}")),
     );
-    all.extend(tested.report().notes.iter().cloned());
+    all.extend(tested.report.notes.iter().cloned());
     let mut lines: Vec<String> =
         all.iter().take(REMARKS_MAX).map(|text| clip_to(&one_line(text), REMARK_CHARACTERS_MAX)).collect();
     if all.len() > REMARKS_MAX {
@@ -55,7 +55,7 @@ fn limits(tested: &Tested) -> Vec<String> {
 
 /// After a 5xx or an exit: the end of what that process printed, without the frames of a stack trace.
 fn output(tested: &Tested) -> Vec<String> {
-    let report = tested.report();
+    let report = &tested.report;
     if !report
         .broken_invariants
         .iter()

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use engine::script::{CauseKind, ScriptError, Step, Unfinished};
+use script::{CauseKind, ScriptError, Step, Unfinished};
 use serde_json::{Value, json};
 
 use super::*;
@@ -47,7 +47,7 @@ pub fn lost_update() -> Tested {
         ("response", "201", 1),
     ] {
         for (lane, session) in ["ann", "bob"].into_iter().enumerate() {
-            let steps = &mut tested.checked.report.counterexample;
+            let steps = &mut tested.report.counterexample;
             lines.push(match count {
                 1 => json!({
                     "lane": lane, "step": steps.len(), "kind": kind, "is_marked": kind == "statement", "text": text,
@@ -78,7 +78,7 @@ pub fn lost_update() -> Tested {
         "recipe": fix["recipe"], "scene": "lost-update",
         "lanes": ["ann", "bob"], "lines": lines, "rows": [row("allocated", Some("2"))], "notes": [],
     }));
-    let report = &mut tested.checked.report;
+    let report = &mut tested.report;
     report.verdict = Verdict::Broken;
     report.broken_invariants = vec!["every sold lamp is allocated".into()];
     report.ending = from_json(
@@ -98,8 +98,8 @@ pub fn largest(text: &str) -> Tested {
     summary.rows = from_json(json!(vec![row(text, Some(text)); 4]));
     summary.notes = vec![text.to_owned(); 3];
     tested.warnings = vec![text.to_owned(); 20];
-    tested.checked.doubts = vec![ScriptError { line: 1, column: 1, message: text.into() }; 20];
-    tested.checked.report.broken_invariants.extend([STATUS_INVARIANT.to_owned(), text.to_owned()]);
+    tested.report.doubts = vec![ScriptError { line: 1, column: 1, message: text.into() }; 20];
+    tested.report.broken_invariants.extend([STATUS_INVARIANT.to_owned(), text.to_owned()]);
     tested.details.output = from_json(json!([{ "process": "ann", "text": format!("{text}\n").repeat(100) }]));
     tested
 }
@@ -150,15 +150,15 @@ fn only_a_failed_request_shows_the_output_of_its_process() {
     tested.details.output =
         from_json(json!([{ "process": "ann", "text": "fine" }, { "process": "bob", "text": trace }]));
     assert!(!report(&tested, &STYLE).contains("TypeError"));
-    tested.checked.report.broken_invariants = vec![STATUS_INVARIANT.into()];
-    tested.checked.report.counterexample.last_mut().unwrap().sql = "500".into();
+    tested.report.broken_invariants = vec![STATUS_INVARIANT.into()];
+    tested.report.counterexample.last_mut().unwrap().sql = "500".into();
     assert!(report(&tested, &STYLE).contains("(bob):\n  TypeError: no stock\n"));
 }
 
 #[test]
 fn unconfirmed_violation_is_undecided_and_shown() {
     let mut tested = lost_update();
-    tested.checked.report.verdict = Verdict::Undecided;
+    tested.report.verdict = Verdict::Undecided;
     tested.is_confirmed = false;
     let text = report(&tested, &STYLE);
     assert!(
@@ -170,7 +170,7 @@ fn unconfirmed_violation_is_undecided_and_shown() {
 #[test]
 fn holds_covers_its_bound_or_only_the_replayed_run() {
     let mut tested = holds();
-    tested.checked.assumptions = vec!["no-timeouts".into()];
+    tested.report.assumptions = vec!["no-timeouts".into()];
     let first = headline(&tested);
     assert!(
         [" in 12 runs", "up to 2 preemptions", "no-timeouts"].iter().all(|fact| first.contains(fact)),
@@ -189,12 +189,13 @@ fn holds_covers_its_bound_or_only_the_replayed_run() {
 #[test]
 fn unfinished_search_says_how_to_accept_its_bound() {
     let mut tested = holds();
-    tested.checked.report.verdict = Verdict::Undecided;
-    tested.checked.unfinished = Some(Unfinished::new("the time ran out".into(), Some(1)));
+    tested.report.verdict = Verdict::Undecided;
+    tested.report.unfinished =
+        Some(Unfinished { reason: "the time ran out".into(), preemptions_covered: Some(1) });
     let text = report(&tested, &STYLE);
     assert!(text.contains("the time ran out") && text.contains("`preemptions = 1`"), "{text}");
 
-    tested.checked.doubts.push(ScriptError { line: 7, column: 1, message: "a trigger hides steps".into() });
+    tested.report.doubts.push(ScriptError { line: 7, column: 1, message: "a trigger hides steps".into() });
     let text = report(&tested, &STYLE);
     assert!(text.contains("line 7: a trigger hides steps") && !text.contains("`preemptions = 1`"), "{text}");
 }

@@ -3,7 +3,7 @@
 use app::parts::result_side::Outcome;
 use app::parts::step_view::wrong_value;
 use app::words::step_view;
-use engine::script::Verdict;
+use script::Verdict;
 use service::{FlowChange, Summary, Watched};
 
 use crate::cli::check::summary::counted;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use engine::script::{ScriptError, Verdict};
+use script::{ScriptError, Verdict};
 use service::{Live, Request, Tested, Update};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
@@ -200,7 +200,7 @@ impl Controller {
             }
             Command::Stop | Command::StopSearch if self.screen.phase == Phase::Starting => {
                 self.stop().await;
-                self.take(Update::Ended(engine::script::Failure::Cancelled));
+                self.take(Update::Ended(script::Failure::Cancelled));
             }
             Command::Stop | Command::StopSearch => self.ask(Request::StopSearch),
             Command::Play(choices) if is_free => {
@@ -335,12 +335,12 @@ impl Controller {
 
 /// What was searched may not be what is on the disk.
 fn doubt_the_build(tested: &mut Tested, source: &str) {
-    if tested.report().verdict == Verdict::Holds {
+    if tested.report.verdict == Verdict::Holds {
         let message = format!(
             "{source} changed after the system had started. If that was you, search again; if your build writes it, give \
              --watch a folder without it"
         );
-        tested.checked.report.verdict = Verdict::Undecided;
-        tested.checked.doubts.push(ScriptError { line: 1, column: 1, message });
+        tested.report.verdict = Verdict::Undecided;
+        tested.report.doubts.push(ScriptError { line: 1, column: 1, message });
     }
 }

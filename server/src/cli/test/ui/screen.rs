@@ -1,7 +1,7 @@
 //! What the page of `--ui` shows, and how the updates of the live system change it.
 
 use app::parts::result_side::Outcome;
-use engine::script::{Progress, Verdict};
+use script::{Progress, Verdict};
 use serde::{Deserialize, Serialize};
 use service::{Flow, RunPlan, Tested, Trigger, TriggerKind, Update, Watched};
 
@@ -181,7 +181,7 @@ impl Screen {
 
     /// None while the search runs, and no verdict if it failed.
     pub fn verdict(&self) -> Option<Option<Verdict>> {
-        self.result().map(|result| result.as_ref().ok().map(|tested| tested.report().verdict))
+        self.result().map(|result| result.as_ref().ok().map(|tested| tested.report.verdict))
     }
 
     /// Why a search that holds is no success: the latest run has shown something that it does not.
@@ -260,7 +260,7 @@ impl Screen {
     }
 
     /// `explain` turns the system's failures into sentences.
-    pub fn take(&mut self, update: Update, explain: impl Fn(engine::script::Failure) -> Failure) {
+    pub fn take(&mut self, update: Update, explain: impl Fn(script::Failure) -> Failure) {
         match update {
             Update::Ready(parts, triggers) => {
                 self.phase = Phase::Live;
@@ -277,7 +277,6 @@ impl Screen {
             }
             Update::Ran(result) => self.end_run(result.map_err(explain)),
             Update::Ended(failure) => self.fail(explain(failure)),
-            _ => {}
         }
     }
 
@@ -352,7 +351,7 @@ impl LastRun {
 }
 
 pub(super) fn word_of(result: &Result<Tested, Failure>) -> &'static str {
-    result.as_ref().map_or("error", |tested| text::word(tested.report().verdict))
+    result.as_ref().map_or("error", |tested| text::word(tested.report.verdict))
 }
 
 pub(super) fn name_of(kind: TriggerKind) -> &'static str {
@@ -362,7 +361,6 @@ pub(super) fn name_of(kind: TriggerKind) -> &'static str {
         TriggerKind::Reorder => "Reorder",
         TriggerKind::Expire => "Expire",
         TriggerKind::Crash => "Crash",
-        _ => "Trigger",
     }
 }
 

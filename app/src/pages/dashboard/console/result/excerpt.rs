@@ -1,10 +1,10 @@
 //! Shows the few rows of a result that prove its verdict.
 
-use lab::event::Value;
-use lab::names::{INBOX, ORDERS, OUTBOX, STOCK, VIEW};
+use lab::journal::event::Value;
 use lab::shop::{
     ActionResult, AnomalyKind, BUFFER, DEAD_LETTERS, Metric, RowFilter, TABLES, TableRow, WRITERS, writer_of,
 };
+use lab::spec::names::{INBOX, ORDERS, OUTBOX, STOCK, VIEW};
 use leptos::prelude::*;
 
 use crate::pages::dashboard::dialogs::rows;

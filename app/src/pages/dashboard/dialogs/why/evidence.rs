@@ -6,7 +6,7 @@
 mod damage;
 mod steps;
 
-use lab::event::Entry;
+use lab::journal::event::Entry;
 use lab::shop::AnomalyKind;
 use leptos::prelude::*;
 

@@ -138,7 +138,10 @@ mod tests {
         let next = |taken: &[u64], first, second| {
             let mut race = Race::new(1, "console".into(), 10, Stock::RowLock, 1);
             race.steps = taken.to_vec();
-            race.buyers = vec![Buyer::new(1, 1, None, first), Buyer::new(2, 2, None, second)];
+            race.buyers = vec![
+                Buyer { buyer: 1, order_id: 1, next: None, state: first },
+                Buyer { buyer: 2, order_id: 2, next: None, state: second },
+            ];
             next_in_repeat(&[1, 2, 2, 1], &race)
         };
         assert_eq!(next(&[1, 2], Ready, Ready), Some(2));

@@ -83,13 +83,16 @@ fn button(what_if: WhatIf, name: String) -> AnyView {
 }
 
 fn code(run: &IdeaRun) -> AnyView {
-    let code_line = |written: &String| {
-        let mut line = CodeLine::default();
-        (line.is_added, line.text) = (written.starts_with('+'), written.chars().skip(MARGIN).collect());
-        line
+    let code_line = |written: &String| CodeLine {
+        is_added: written.starts_with('+'),
+        text: written.chars().skip(MARGIN).collect(),
+        ..CodeLine::default()
     };
-    let mut listing = Listing::default();
-    (listing.title, listing.lines) = (words::CODE.to_owned(), run.idea.code.iter().map(code_line).collect());
+    let listing = Listing {
+        title: words::CODE.to_owned(),
+        lines: run.idea.code.iter().map(code_line).collect(),
+        ..Listing::default()
+    };
     let listing = listing_at(listing, Memo::new(|_| Some(u64::MAX)));
     view! { <div class="idea-code" data-testid="what-if-code">{listing}</div> }.into_any()
 }

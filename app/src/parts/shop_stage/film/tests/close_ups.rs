@@ -89,11 +89,11 @@ fn a_large_burst_draws_its_first_writes_and_takes_its_sum_from_the_result() {
     let read = |order| {
         [
             json!({ "order": order, "kind": "requested", "product": "lamp" }),
-            json!({ "order": order, "kind": "read", "stock": StockRow::new(10, 0) }),
+            json!({ "order": order, "kind": "read", "stock": StockRow { amount: 10, version: 0 } }),
         ]
     };
     let write = |order: i64| {
-        let (stock, overwrote) = (StockRow::new(9, order), (order > 1).then_some(order - 1));
+        let (stock, overwrote) = (StockRow { amount: 9, version: order }, (order > 1).then_some(order - 1));
         json!({ "order": order, "kind": "committed", "version": 1, "stock": stock, "overwrote": overwrote })
     };
     let mut scene = Scene::of(1, &Action::Burst { clients: None }, Protections::ON.with_stock(Stock::None));
@@ -104,7 +104,7 @@ fn a_large_burst_draws_its_first_writes_and_takes_its_sum_from_the_result() {
     scene.findings.orders = 16;
     scene.findings.stock = Some(StockLine {
         product: "lamp".to_owned(),
-        row: StockRow::new(9, 16),
+        row: StockRow { amount: 9, version: 16 },
         first_amount: 9,
         has_lost_update: true,
     });
@@ -119,7 +119,7 @@ fn the_marked_overwrites_add_up_to_the_lost_updates_in_every_interleaving_of_two
         let request = |order: u64| json!({ "order": order, "kind": "requested", "replica": (order - 1) % 2 });
         let mut steps = Vec::from_iter((1..=4).map(request));
         let (mut row, mut writer, mut orders, mut reads) =
-            (StockRow::new(10, 0), 0, [1, 2], [None::<StockRow>; 2]);
+            (StockRow { amount: 10, version: 0 }, 0, [1, 2], [None::<StockRow>; 2]);
         for server in (0..8).map(|bit| usize::from((turns >> bit) & 1)) {
             let order = orders[server];
             let Some(read) = reads[server].take() else {
@@ -129,7 +129,7 @@ fn the_marked_overwrites_add_up_to_the_lost_updates_in_every_interleaving_of_two
             };
             let overwrote = (read != row).then_some(writer);
             (row, writer, orders[server]) =
-                (StockRow::new(read.amount - 1, row.version + 1), order, order + 2);
+                (StockRow { amount: read.amount - 1, version: row.version + 1 }, order, order + 2);
             steps.push(json!({ "order": order, "kind": "committed", "version": 1, "stock": row, "overwrote": overwrote }));
         }
         let scene = side("mutex", 1, &traces(steps));

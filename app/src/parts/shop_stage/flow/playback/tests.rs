@@ -19,9 +19,14 @@ fn shop(_: u64) -> Surroundings {
 }
 
 fn feed(playback: &mut Playback, marks: &[FlowMark], at_ms: u64, around: Surroundings) {
-    let mut frame = FlowFrame::default();
-    frame.marks =
-        marks.iter().filter(|mark| mark.at_ms.div_ceil(SAMPLE_MS) == at_ms / SAMPLE_MS).cloned().collect();
+    let frame = FlowFrame {
+        marks: marks
+            .iter()
+            .filter(|mark| mark.at_ms.div_ceil(SAMPLE_MS) == at_ms / SAMPLE_MS)
+            .cloned()
+            .collect(),
+        ..FlowFrame::default()
+    };
     playback.add_frame(frame);
     playback.add_moment(at_ms, around);
 }

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use lab::event::Message;
+use lab::journal::event::Message;
 use tokio::sync::{Notify, oneshot};
 
 use crate::backends::broker::standing::{Ack, PARTITIONS_MAX, delivery, locked};

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use futures::future::{BoxFuture, ready};
-use lab::event::Message;
+use lab::journal::event::Message;
 use lab::shop::{BrokerState, Lane};
 use rdkafka::consumer::{BaseConsumer, Consumer};
 use rdkafka::error::{KafkaError, KafkaResult, RDKafkaErrorCode};
@@ -412,17 +412,20 @@ impl Topic for KafkaTopic {
     }
 
     fn broker_state(&self) -> BrokerState {
-        let (mut state, offsets) = (BrokerState::default(), locked(&self.offsets).clone());
-        state.name = Some(self.group.name.clone());
+        let offsets = locked(&self.offsets).clone();
+        let mut state = BrokerState { name: Some(self.group.name.clone()), ..BrokerState::default() };
         // A new partition is empty until its offsets have been read.
         let offsets = offsets.into_iter().chain(std::iter::repeat(Offsets::default()));
         for ((partition, offsets), number) in self.group.partitions().into_iter().zip(offsets).zip(0..) {
             let left = partition.reassigned_at.map(|at| at.saturating_duration_since(Instant::now()));
-            let mut lane = Lane::default();
-            lane.partition = Some(number);
-            lane.owner = partition.owner.and_then(|owner| u8::try_from(owner).ok());
-            lane.reassigned_in_ms = left.and_then(|left| u64::try_from(left.as_millis()).ok());
-            (lane.end_offset, lane.committed_offset) = (Some(offsets.end), Some(offsets.committed));
+            let lane = Lane {
+                partition: Some(number),
+                owner: partition.owner.and_then(|owner| u8::try_from(owner).ok()),
+                reassigned_in_ms: left.and_then(|left| u64::try_from(left.as_millis()).ok()),
+                end_offset: Some(offsets.end),
+                committed_offset: Some(offsets.committed),
+                ..Lane::default()
+            };
             state.lanes.push(lane);
         }
         state

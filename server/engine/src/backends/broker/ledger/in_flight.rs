@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use lab::hand::{InFlightActionKind, InFlightMessage, InFlightMove, InFlightPosition, KEEPS_ORDER};
+use lab::journal::hand::{InFlightActionKind, InFlightMessage, InFlightMove, InFlightPosition, KEEPS_ORDER};
 
 use super::{Ledger, State, StoredMessage};
 use crate::backends::broker::tray::{MessageActionDone, MessageActionRefused};

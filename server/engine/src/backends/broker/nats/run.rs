@@ -12,7 +12,7 @@ use async_nats::jetstream::message::PublishMessage;
 use async_nats::jetstream::publish::PublishAck;
 use async_nats::jetstream::stream::{Config, ConsumerErrorKind, Stream};
 use async_nats::jetstream::{AckKind, Message as NatsMessage};
-use lab::event::Message;
+use lab::journal::event::Message;
 use tokio::sync::Mutex as AsyncMutex;
 use tokio::time::Instant;
 

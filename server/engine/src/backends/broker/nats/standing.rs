@@ -18,7 +18,7 @@ use async_nats::jetstream::stream::{
 };
 use futures::StreamExt;
 use futures::future::{BoxFuture, join, join_all};
-use lab::event::Message;
+use lab::journal::event::Message;
 use lab::shop::BrokerState;
 use tokio::sync::{Notify, SetOnce};
 use tokio::time::{sleep, timeout};

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use async_nats::jetstream::Message as NatsMessage;
-use lab::event::{Message, Text};
+use lab::journal::event::{Message, Text};
 
 use super::tally::Tally;
 use crate::backends::broker::ledger::Ledger;

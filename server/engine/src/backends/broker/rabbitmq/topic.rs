@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use futures::future::{BoxFuture, join, ready};
-use lab::event::Message;
+use lab::journal::event::Message;
 use lab::shop::{BrokerState, Lane};
 use lapin::options::{BasicAckOptions, BasicNackOptions, BasicPublishOptions, BasicRejectOptions};
 use tokio::sync::{Notify, OwnedSemaphorePermit};
@@ -344,12 +344,14 @@ impl Topic for RabbitTopic {
     }
 
     fn broker_state(&self) -> BrokerState {
-        let mut state = BrokerState::default();
-        state.name = Some(self.topology.exchange.clone());
+        let mut state = BrokerState { name: Some(self.topology.exchange.clone()), ..BrokerState::default() };
         for queue in self.topology.work_queues() {
             let ready = locked(&self.ready).get(&queue).copied().unwrap_or(0);
-            let mut lane = Lane::default();
-            (lane.ready, lane.unacknowledged) = (Some(ready), Some(self.consumers.unacknowledged(queue)));
+            let mut lane = Lane {
+                ready: Some(ready),
+                unacknowledged: Some(self.consumers.unacknowledged(queue)),
+                ..Lane::default()
+            };
             if let Queue::Partition(partition) = queue {
                 lane.partition = u8::try_from(partition).ok();
                 lane.owner = self.consumers.subscriber(partition).and_then(|it| u8::try_from(it).ok());

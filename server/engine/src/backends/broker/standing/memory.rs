@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use futures::future::{BoxFuture, ready};
-use lab::event::Message;
+use lab::journal::event::Message;
 use lab::shop::BrokerState;
 use tokio::sync::Notify;
 

@@ -76,10 +76,12 @@ impl Owners {
         for partition in 0..partitions {
             let stall = self.stall_of(self.usual_owner(partition));
             let left = stall.and_then(|it| it.loses_at.checked_duration_since(Instant::now()));
-            let mut lane = Lane::default();
-            lane.partition = u8::try_from(partition).ok();
-            lane.owner = self.owner(partition).and_then(|owner| u8::try_from(owner).ok());
-            lane.reassigned_in_ms = left.and_then(|left| u64::try_from(left.as_millis()).ok());
+            let lane = Lane {
+                partition: u8::try_from(partition).ok(),
+                owner: self.owner(partition).and_then(|owner| u8::try_from(owner).ok()),
+                reassigned_in_ms: left.and_then(|left| u64::try_from(left.as_millis()).ok()),
+                ..Lane::default()
+            };
             state.lanes.push(lane);
         }
         state

@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use lab::event::{Sql, Text, Value};
+use lab::journal::event::{Sql, Text, Value};
 use sqlx::{PgConnection, Row};
 use tokio::time::{Instant, sleep};
 

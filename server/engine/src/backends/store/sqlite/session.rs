@@ -1,7 +1,9 @@
 //! Runs one actor's statements on SQLite, and interprets its error codes.
 
 use futures::future::BoxFuture;
-use lab::event::{Counter, CounterRow, Effect, Lock, Record, Refusal, RowRef, Sale, Sql, Text, Value};
+use lab::journal::event::{
+    Counter, CounterRow, Effect, Lock, Record, Refusal, RowRef, Sale, Sql, Text, Value,
+};
 use rusqlite::ffi;
 
 use super::connection::{FileConnection, Row};

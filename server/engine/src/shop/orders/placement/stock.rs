@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use lab::event::{Basis, Counter, Effect, Event, Value};
+use lab::journal::event::{Basis, Counter, Effect, Event, Value};
 use tokio::sync::{Barrier, watch};
 use tokio::time::{sleep, timeout};
 
@@ -186,7 +186,7 @@ impl Placement<'_> {
 }
 
 /// Turns the engine's answer to a stock write into a journal event.
-fn written(row: lab::event::RowRef, write: Write, answer: &StatementResult) -> Event {
+fn written(row: lab::journal::event::RowRef, write: Write, answer: &StatementResult) -> Event {
     let applied = answer.records.first().filter(|_| answer.effect != Some(Effect::Unchanged));
     match (applied, counter(answer), write) {
         (Some(record), Some(now), _) => {

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use lab::event::Message;
+use lab::journal::event::Message;
 
 /// The events of a batch that are still to be published, oldest first.
 pub struct Batch<'a>(VecDeque<&'a Message>);

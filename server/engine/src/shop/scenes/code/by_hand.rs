@@ -36,7 +36,7 @@ fn lock_comment(stock: Stock, step: &TraceStep) -> Option<String> {
         Stock::Mutex => Some(format!("+> -- lock the mutex of server {}", step.replica? + 1)),
         Stock::SingleWriter => Some(format!("+> -- wait in the queue of writer {}", step.writer? + 1)),
         Stock::DistributedLock | Stock::UnfencedLock => Some("+> -- take the lease".into()),
-        _ => None,
+        Stock::None | Stock::Optimistic | Stock::RowLock | Stock::AtomicUpdate => None,
     }
 }
 

@@ -164,7 +164,7 @@ impl Picture<'_> {
                 )
             }
             NodeKind::Outside => number(self.count(index, &FlowChange::Arrival), "received"),
-            _ => return None,
+            NodeKind::Process | NodeKind::Redis => return None,
         })
     }
 
@@ -219,7 +219,7 @@ fn full_name(node: &FlowNode) -> String {
         NodeKind::Jobs | NodeKind::Log => "table ",
         NodeKind::Queue => "queue ",
         NodeKind::Topic => "topic ",
-        _ => "",
+        NodeKind::Clients | NodeKind::Process | NodeKind::Redis | NodeKind::Outside => "",
     };
     format!("{kind}{}", node.name)
 }

@@ -2,8 +2,8 @@
 
 use app::parts::step_view::{Headline, colour, wrong_value};
 use app::words::{playground as words, step_view};
-use engine::script::Verdict;
 use leptos::prelude::*;
+use script::Verdict;
 use service::{Move, StepKind, Stepped, Watched};
 
 use super::search::STARTING;
@@ -61,7 +61,7 @@ pub(super) fn body(screen: &Screen, manual: &Manual) -> AnyView {
     let play = |choices: &[usize]| (!is_busy).then(|| Command::Play(choices.to_vec()));
     let earlier = choices.split_last().map(|(_, earlier)| earlier);
     let tested = screen.result().and_then(|result| result.as_ref().ok());
-    let follow = tested.map(|tested| &tested.report().choices).filter(|all| !all.is_empty()).map(|all| {
+    let follow = tested.map(|tested| &tested.report.choices).filter(|all| !all.is_empty()).map(|all| {
         let next = all.get(..=choices.len()).filter(|next| next.starts_with(choices));
         button("test-follow", "Follow the counterexample", next.and_then(play), false)
     });

@@ -1,8 +1,8 @@
 //! Renders the search: its progress, its verdict, and what the watch for edits has passed over.
 
 use app::words::playground as words;
-use engine::script::text::clip_to;
 use leptos::prelude::*;
+use script::text::clip_to;
 
 use super::button;
 use crate::cli::check::summary::counted;
@@ -28,7 +28,7 @@ pub(super) fn status(screen: &Screen) -> AnyView {
         let cause = screen.edited.iter().map(|name| paragraph(&format!("{name} has changed."))).collect();
         return banner("none", words::SEARCHING, cause);
     };
-    let runs = result.as_ref().map(|tested| format!(", after {}", counted(tested.report().runs, "run")));
+    let runs = result.as_ref().map(|tested| format!(", after {}", counted(tested.report.runs, "run")));
     view! { <p class="live-label">{format!("The search{}", runs.unwrap_or_default())}</p>{html::verdict(result, screen.reservation())} }.into_any()
 }
 

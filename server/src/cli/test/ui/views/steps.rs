@@ -17,7 +17,7 @@ const LINES_MAX: usize = 120;
 pub(super) fn picture(screen: &Screen) -> AnyView {
     let (subject, title, button, timeline) = match &screen.focus {
         Focus::Search => match screen.result() {
-            Some(Ok(tested)) if !tested.report().counterexample.is_empty() => {
+            Some(Ok(tested)) if !tested.report.counterexample.is_empty() => {
                 let rewind = screen.counterexample.as_ref().map(|_| rewind());
                 ("search", "The counterexample".to_owned(), rewind, html::timeline_of(tested))
             }

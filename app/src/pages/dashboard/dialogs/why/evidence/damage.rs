@@ -2,9 +2,9 @@
 //!
 //! An excerpt does not know whole tables, so each count is one of the drawn steps.
 
-use lab::event::Event;
-use lab::names::{CANCELLED, ORDERS, SHIPMENTS, STOCK, VIEW};
+use lab::journal::event::Event;
 use lab::shop::{AnomalyKind, COMPENSATIONS};
+use lab::spec::names::{CANCELLED, ORDERS, SHIPMENTS, STOCK, VIEW};
 
 use super::steps::{Steps, Write};
 use crate::parts::timeline::{Action, Level};
@@ -30,7 +30,6 @@ pub(super) fn of(kind: AnomalyKind, steps: &Steps<'_>) -> Option<Damage> {
         AnomalyKind::LostEvents => lost_events(steps),
         AnomalyKind::StaleViews => stale_view(steps),
         AnomalyKind::StrandedUnits => stranded_unit(steps),
-        _ => None,
     }?;
     damage.levels.last_mut()?.anomaly = Some(anomaly_label(kind).to_owned());
     Some(damage)

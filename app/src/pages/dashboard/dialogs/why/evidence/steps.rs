@@ -2,10 +2,10 @@
 
 use std::collections::HashMap;
 
-use lab::event::{Effect, Entry, Event};
-use lab::hand::InFlightActionKind;
-use lab::names::{COMMIT, ORDERS, SHIPMENTS, STOCK, VIEW};
+use lab::journal::event::{Effect, Entry, Event};
+use lab::journal::hand::InFlightActionKind;
 use lab::shop::{AnomalyKind, COMPENSATIONS};
+use lab::spec::names::{COMMIT, ORDERS, SHIPMENTS, STOCK, VIEW};
 
 use crate::parts::step_view::Line;
 use crate::parts::timeline::{Action, Moment};
@@ -117,7 +117,7 @@ fn is_about(kind: AnomalyKind, event: &Event) -> bool {
         AnomalyKind::DoubleShipments => &[SHIPMENTS],
         AnomalyKind::StaleViews => &[VIEW],
         AnomalyKind::StrandedUnits | AnomalyKind::DoubleCompensations => &[ORDERS, COMPENSATIONS],
-        _ => &[ORDERS],
+        AnomalyKind::DuplicateOrders | AnomalyKind::LostEvents => &[ORDERS],
     };
     match event {
         Event::Stored { row, .. } => tables.contains(&row.table.as_str()),
