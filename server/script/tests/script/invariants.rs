@@ -59,5 +59,5 @@ fn a_comparison_of_numbers_is_no_number() {
 async fn the_script_of_a_journal_runs_as_it_did() {
     let text = with_invariant(r#"select count(*) from t where n = 2 and "yes" = 'yes'"#);
     let script = Script::parse_stored(&text, Format::Sql, Some(Database::Sqlite)).unwrap();
-    assert_eq!(script::check(&script, &options(), |_| ()).await.unwrap().verdict, Verdict::Holds);
+    assert_eq!(script::check(&script, &options(), |_| ()).await.unwrap().report.verdict, Verdict::Holds);
 }
