@@ -3,9 +3,9 @@
 import gzip
 import json
 
-from harness import EXAMPLES, Case, Table, full_tier
+from harness import EXAMPLES, TESTS, Case, Table, full_tier
 
-RELEASED = EXAMPLES.parent / "server/tests/stored"
+STORED = EXAMPLES.parent / "server/tests/stored"
 
 
 def missing(path: str, old: object, new: object) -> list[str]:
@@ -29,7 +29,7 @@ def missing(path: str, old: object, new: object) -> list[str]:
 class Released(Case):
     def unpack(self, commit: str) -> dict[str, Table]:
         """Writes a release's Python shop into the test's folder, and returns its tests by name."""
-        release = json.loads(gzip.decompress((RELEASED / commit / "services.json.gz").read_bytes()))
+        release = json.loads(gzip.decompress((STORED / commit / "services.json.gz").read_bytes()))
         self.path = self.folder / commit / "python/test.toml"
         self.path.parent.mkdir(parents=True)
         for name, text in release["files"].items():
@@ -62,6 +62,15 @@ class Released(Case):
             for name, test in self.unpack(commit).items():
                 with self.subTest(commit=commit, name=name):
                     self.assert_replays(test)
+
+    @full_tier
+    def test_saved_runs_with_quick_retries_and_a_called_service_replay(self) -> None:
+        self.env["STEPS"] = str(TESTS / "python")
+        for name in ("early", "called"):
+            with self.subTest(name):
+                file, saved = (STORED / "87188e5f" / f"{name}.{ending}" for ending in ("toml", "run"))
+                replay = self.assert_broken(file.read_bytes(), "--replay", str(saved))["replay"]
+                self.assertEqual(replay["followed"], replay["choices"])
 
     @full_tier
     def test_every_file_keeps_its_verdict(self) -> None:

@@ -76,6 +76,7 @@ async fn class_of_each_release_keeps_its_code() {
         include_str!("../stored/ca81a025/class.json"),
         include_str!("../stored/bfc03a96/class.json"),
         include_str!("../stored/92b10db9/class.json"),
+        include_str!("../stored/87188e5f/class.json"),
     ] {
         let data = Folder::new();
         data.file(FILE, text);

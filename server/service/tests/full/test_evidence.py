@@ -146,7 +146,10 @@ class EarlyMessages(FixCase):
         self.assert_fixes("RETRY_EARLY", sink(KAFKA), sink(KAFKA, RETRIES="true"))
 
     def test_sqs(self) -> None:
-        self.assert_fixes("RETRY_EARLY", sink(SQS), sink(SQS, RETRIES="true"))
+        """The awaited message has another consumer, so only the user knows that the tries have no limit."""
+        endless: Table = {"assume": ["no-timeouts"]}
+        self.assert_undecided(QUICK | sink(SQS, RETRIES="true"), "no-timeouts")
+        self.assert_fixes("RETRY_EARLY", sink(SQS) | endless, sink(SQS, RETRIES="true") | endless)
 
 
 class OneQueue(FixCase):
