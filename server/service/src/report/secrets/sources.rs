@@ -53,7 +53,9 @@ impl Secrets {
     fn add_setting(&mut self, Setting { name, value, written, origin }: &Setting) {
         let is_long = value.len() >= UNNAMED_BYTES_MIN;
         let is_secret = match origin {
-            Origin::TestFile | Origin::File(_) => is_long || names::is_suspect(name),
+            Origin::TestFile => is_long || names::is_suspect(name),
+            // A short plain word, as in `SESSION_DRIVER=database`, is a setting.
+            Origin::File(_) => is_long || names::is_suspect(name) && !value.chars().all(char::is_lowercase),
             Origin::Environment => is_long && names::is_suspect(name),
         };
         // Mask both the expanded and the raw value, since not every dotenv library expands `$NAME`.

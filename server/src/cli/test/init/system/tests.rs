@@ -541,12 +541,12 @@ fn an_included_project_has_its_own_folder_and_variables() {
         |name: &str| format!("services: {{ {name}: {{ build: ., environment: [VALUE=$INNER-$OUTER] }} }}");
     let system = init(&[
         ("compose.yml", "include: [a/part.yml, { path: part.yml, project_directory: b, env_file: b.env }]"),
-        (".env", "OUTER=top"),
+        (".env.example", "OUTER=top"),
         ("a/part.yml", &service("a")),
-        ("a/.env", "INNER=a\nOUTER=a"),
+        ("a/.env.example", "INNER=a\nOUTER=a"),
         ("a/package.json", NODE),
         ("part.yml", &service("b")),
-        ("b.env", "INNER=b"),
+        ("b.env.example", "INNER=b"),
         ("b/package.json", NODE),
     ]);
     assert_eq!((system.env("a", "VALUE"), system.env("b", "VALUE")), ("a-top", "b-top"));
