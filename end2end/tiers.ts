@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 /** The tests of `./dev test`, one journey for each feature: a spec file, and a part of the test's title. */
 const JOURNEYS: Record<string, string> = {
   'by-hand.hydrated': 'two buyers lose an update',
-  'challenges.hydrated': 'solves a challenge',
+  'challenge-page.hydrated': 'missed, undone and won',
   'classic.hydrated': 'two clicks from home',
   'compare.hydrated': 'each strategy gets a run',
   'dashboard-controls.hydrated': 'Pause holder offers',
@@ -38,7 +38,6 @@ const FAST: Record<string, string[]> = {
   'alive.hydrated': ['/labs/outbox', 'a half of the program'],
   'by-hand.hydrated': ['two buyers lose an update'],
   'challenge-page.hydrated': ['missed, undone and won', 'heads its lane', 'a transaction alone is rejected'],
-  'challenges.hydrated': ['solves a challenge'],
   'classic.hydrated': ['two clicks from home', 'in the order that broke the classic'],
   'close-ups.hydrated': ['an unplayed scene', 'a repair is copied'],
   'code.hydrated': ['stand at the read'],

@@ -1,6 +1,6 @@
 //! Defines the `data-testid` names by which browser tests find elements.
 //!
-//! The names are a contract: add new ones, but do not rename or remove any.
+//! An element keeps its name while it exists. The changelog lists the names that go.
 //!
 //! Beside these there are names made from others: `knob-NAME`, `retry-policy`, `retry-attempts_max`,
 //! `retry-base_ms`, `fault-FIELD.PATH`, `judgement-INVARIANT`, `show-me-INVARIANT`, `entry-SEQ`, `price-FIELD`,
@@ -304,14 +304,12 @@ pub const PLAY_BY_HAND: &str = "play-by-hand";
 pub const OTHER_STRATEGY: &str = "other-strategy";
 /// Replays the interleaving with the chosen one.
 pub const SAME_MOVES: &str = "same-moves";
-/// The challenge that is being solved on a workbench; in the list of challenges each is `challenge-NAME`.
+/// A challenge's task, on its page.
 pub const CHALLENGE: &str = "challenge";
 /// The run's result for the challenge; it has `data-outcome` (`solved`, `not-yet`).
 pub const CHALLENGE_OUTCOME: &str = "challenge-outcome";
 /// The link to the next challenge.
 pub const CHALLENGE_NEXT: &str = "challenge-next";
-/// The link back to the list of crash points.
-pub const ANOTHER_CRASH: &str = "another-crash";
 /// The number of solved challenges.
 pub const CHALLENGES_SOLVED: &str = "challenges-solved";
 /// The link to the list of challenges.

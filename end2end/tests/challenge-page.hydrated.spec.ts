@@ -3,6 +3,8 @@ import { AxeBuilder } from '@axe-core/playwright';
 import type { Locator } from '@playwright/test';
 import { expect, test, type Lab } from './lab.js';
 import { Server } from './server.js';
+import { WORDING } from './wording.js';
+import { invariantOf } from './explained.js';
 
 const steps = (actor: string, times = 1): string[] => Array<string>(times).fill(`step-${actor}`);
 const choose = (strategy: string): string[] => [`game-strategy=${strategy}`, 'game-try'];
@@ -64,8 +66,9 @@ async function play(lab: Lab, buttons: string[]): Promise<void> {
   }
 }
 
-async function ends(lab: Lab, outcome: 'solved' | 'not-yet'): Promise<void> {
+async function ends(lab: Lab, outcome: 'solved' | 'not-yet', words?: RegExp | string): Promise<void> {
   await expect(lab.at('challenge-outcome')).toHaveAttribute('data-outcome', outcome);
+  if (words) await expect(lab.at('challenge-outcome')).toContainText(words);
 }
 
 test('a lost update is missed, undone and won, and the path counts it', async ({ lab, page }) => {
@@ -79,7 +82,7 @@ test('a lost update is missed, undone and won, and the path counts it', async ({
   await expect(lab.at('game-program')).toContainText(/update stock set.*version \+ 1.*insert into sales/);
   await expect(lab.at('step-rows')).toContainText('stock');
   await play(lab, [...steps('buyer-1', 2), 'step-buyer-2']);
-  await ends(lab, 'not-yet');
+  await ends(lab, 'not-yet', WORDING.stillHolds);
 
   await play(lab, ['game-undo', 'game-undo']);
   await expect(moves(lab)).toHaveText([/buyer-1 reads .*select/]);
@@ -87,11 +90,15 @@ test('a lost update is missed, undone and won, and the path counts it', async ({
   await expect(lab.at('game-program').locator('[data-state=done]')).toHaveText([/got 1/]);
   await expect(lab.at('game-goal')).toContainText('sales = 0');
   await play(lab, ['step-buyer-2', 'step-buyer-1', 'step-buyer-2']);
-  await ends(lab, 'solved');
+  await ends(lab, 'solved', WORDING.oneWriteLost);
   await expect(lab.at('game-evidence').first()).toBeVisible();
   await expect(lab.at('challenge-next')).toHaveAttribute('href', '/lessons/wait-your-turn');
   await lab.open('/lessons');
   await expect(lab.at('path-done')).toHaveText(/^1 of/);
+  await lab.open('/challenges');
+  await expect(lab.at('challenges-solved')).toHaveText(/^1 of/);
+  await page.getByRole('button', { name: WORDING.forgetChallenges }).click();
+  await expect(lab.at('challenges-solved')).toHaveText(/^0 of/);
 });
 
 test('on a phone a crash is undone, survives a reload, and wins', async ({ lab, page }) => {
@@ -143,10 +150,13 @@ test('a given run is stepped, and only a sound strategy wins it', async ({ lab, 
   await expect(lab.at('step-consumer-1')).toBeDisabled();
   await play(lab, ['step-publisher', 'step-consumer-1', 'game-undo']);
   await expect(moves(lab)).toHaveCount(1);
+  await expect(lab.at('game-strategy').getByRole('option', { name: 'Idempotency key', exact: true }), 'it needs other settings').toHaveCount(0);
+  await play(lab, [END]);
+  await ends(lab, 'not-yet', (await invariantOf(lab, 'no-double-charge')).title);
   await play(lab, choose('dedup-then-effect'));
-  await ends(lab, 'not-yet');
+  await ends(lab, 'not-yet', WORDING.luckyDedup);
   await play(lab, choose('inbox'));
-  await ends(lab, 'solved');
+  await ends(lab, 'solved', WORDING.everythingHeld);
   expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
 });
 
@@ -205,13 +215,37 @@ test('a game goes on after the server has ended its run', async ({ lab, request 
   await ends(lab, 'solved');
 });
 
-test('the lab keeps its challenge, and an unknown challenge is not found', async ({ lab, request }) => {
-  await open(lab, 'two-buyers');
-  await lab.at('game-lab').click();
-  await expect(lab.at('pace')).toBeVisible();
-  await expect(lab.at('to-game')).toHaveAttribute('href', '/challenges/two-buyers');
-  expect((await request.get('/challenges/fly')).status()).toBe(404);
+test("a lab's address that names a challenge opens its page, and an unknown challenge is not found", async ({ lab, page, request }) => {
+  await lab.open('/labs/concurrency?scenario=stock&schedule=by-hand&challenge=two-buyers');
+  await expect(page).toHaveURL('/challenges/two-buyers');
+  await expect(lab.at('aim')).toHaveText(WORDING.challengeAim);
+  await lab.open('/labs/concurrency?challenge=fly');
+  await expect(lab.at('break-it')).toBeVisible();
+  await expect(page.locator('.other-faults')).toBeEmpty();
+  const unknown = await request.get('/challenges/fly');
+  expect(unknown.status()).toBe(404);
+  expect(await unknown.text()).toMatch(WORDING.noSuchChallenge);
   expect(Object.keys(SOLUTIONS)).toEqual((await lab.api.catalog()).challenges.map(({ name }) => name));
+});
+
+test('pauses in the wrong places solve nothing, and no more are offered than the challenge allows', async ({ lab }) => {
+  await open(lab, 'the-holder-sleeps');
+  await play(lab, ['pause-buyer-1']);
+  await expect(lab.at('game-faults')).toHaveText(/^0/);
+  await expect(lab.at('pause-buyer-2')).toBeDisabled();
+  await play(lab, [END]);
+  await ends(lab, 'not-yet', WORDING.stillHolds);
+});
+
+test('the last challenge is solved stage by stage, and a weak stage is named', async ({ lab, page }) => {
+  await open(lab, 'the-whole-way');
+  await play(lab, [END]);
+  await lab.at('game-choose-again').click();
+  await expect(page.locator('#game-options')).toBeFocused();
+  await play(lab, ['game-request=claimed', 'game-handed_on=outbox', 'game-receipt=by-inbox', 'game-try']);
+  await ends(lab, 'not-yet', WORDING.luckyQueue);
+  await play(lab, ['game-queue=by-order', 'game-try']);
+  await ends(lab, 'solved', WORDING.everythingHeld);
 });
 
 for (const [name, solution] of Object.entries(SOLUTIONS)) {

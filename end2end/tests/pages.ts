@@ -42,13 +42,11 @@ export const PAGES: Stop[] = [
   {
     name: 'a challenge that is solved',
     go: async (lab) => {
-      await lab.open('/challenges');
-      await lab.at('challenge-nobody-was-told').click();
-      await expect(lab.at('challenge')).toBeVisible();
-      await lab.isAwake();
-      await lab.at('pace').selectOption('instant');
-      await lab.at('crash').fill('service-1/publish#1');
-      await lab.run();
+      await lab.open('/challenges/half-an-order');
+      for (const button of ['step-coordinator-1', 'crash-coordinator-1']) {
+        await expect(lab.at('game')).not.toHaveAttribute('data-phase', 'busy');
+        await lab.at(button).click();
+      }
       await expect(lab.at('challenge-outcome')).toHaveAttribute('data-outcome', 'solved');
     },
   },

@@ -19,13 +19,15 @@ use app::pages::lesson::plan::{COMPARISON, LessonPage, RECORDINGS};
 use app::pages::outline::{ExerciseLink, Outline};
 use app::pages::path::LearningPath;
 use app::pages::route::{Route, Visit};
+use app::parts::challenge::play_address;
 use app::parts::postgres_notice::PendingPostgres;
 use app::platform::static_site::{INSTALL_PAGE, StaticSite};
-use app::state::address::Pairs;
+use app::state::address::{Pairs, value};
+use app::state::draft::CHALLENGE_KEY;
 use axum::extract::{Path, Query, Request, State};
 use axum::http::Method;
 use axum::http::request::Parts;
-use axum::response::Response;
+use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{MethodRouter, get};
 use axum::{Extension, Json, RequestExt, Router};
 use lab::journal::event::Entry;
@@ -110,6 +112,12 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     // An unreadable name matches nothing, and the page reports that.
     let name = request.extract_parts().await.map_or_else(|_| String::new(), |Path(name)| name);
     let query: Pairs = Query::try_from_uri(request.uri()).map(|Query(pairs)| pairs).unwrap_or_default();
+    if page == Route::Workbench
+        && let Some(challenge) = value(&query, CHALLENGE_KEY)
+        && state.lab.catalog().challenge(&challenge).is_some()
+    {
+        return Redirect::to(&play_address(&challenge)).into_response();
+    }
     if page == Route::Incident && request.extensions().get::<StaticSite>().is_none() {
         incidents::prepare(&state, &name, &query);
     }

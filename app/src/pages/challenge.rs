@@ -23,7 +23,7 @@ use super::frame::set_title;
 use super::lost::{Lost, unreadable};
 use super::path::{Kind, links};
 use crate::pages::page_data::PageData;
-use crate::parts::challenge::{PAGE, address};
+use crate::parts::challenge::PAGE;
 use crate::state::CatalogHandle;
 use crate::testids;
 use crate::words::{challenge as challenge_words, challenge_page as words};
@@ -50,7 +50,6 @@ fn Body(index: usize, shelf: CatalogHandle) -> impl IntoView {
     game.follow_runs();
     let name = challenge.name.clone();
     let place = words::place(index + 1, shelf.with_value(|catalog| catalog.challenges.len()));
-    let lab_address = address(&challenge, shelf);
     let options = (challenge.goal == Goal::Keep).then(|| view! { <Options game /> });
     view! {
         // The classroom's script reads these attributes.
@@ -75,7 +74,6 @@ fn Body(index: usize, shelf: CatalogHandle) -> impl IntoView {
                 <AllSteps game />
                 <p class="sql-row">
                     <a href=PAGE>{place}</a>
-                    <a href=lab_address data-testid="game-lab">{words::IN_LAB}</a>
                 </p>
             </div>
         </div>

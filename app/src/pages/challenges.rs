@@ -7,7 +7,7 @@ use leptos::prelude::*;
 use super::frame::set_title;
 use super::lost::unreadable;
 use crate::pages::page_data::PageData;
-use crate::parts::challenge::{address, invariant_title, play_address};
+use crate::parts::challenge::{invariant_title, play_address};
 use crate::parts::icon::{Icon, Sign};
 use crate::platform::browser::{self, StoredList};
 use crate::platform::reactive::{Each, effect, flag, piece_when, press, text};
@@ -112,10 +112,6 @@ fn Card(challenge: Challenge, number: usize, solved: Solved, shelf: CatalogHandl
             <div class="challenge-links">
                 <a class="button primary" href=play_address(&challenge.name) data-testid=format!("play-{}", challenge.name)>
                     {text(move || if is_solved.get() { page_words::PLAY_AGAIN } else { page_words::PLAY })}
-                    <span class="visually-hidden">": " {challenge.title.clone()}</span>
-                </a>
-                <a href=address(&challenge, shelf) data-testid=format!("challenge-{}", challenge.name)>
-                    {page_words::IN_LAB}
                     <span class="visually-hidden">": " {challenge.title.clone()}</span>
                 </a>
             </div>

@@ -9,7 +9,7 @@
 use leptos::prelude::*;
 
 use crate::pages::page_data::PageData;
-use crate::pages::workbench::{RunDisplay, Workbench};
+use crate::pages::workbench::Workbench;
 use crate::pages::{
     challenge, challenges, compare, dashboard, exercises, home, incidents, lesson, lessons, playground, run,
     workbench,
@@ -19,8 +19,8 @@ use crate::pages::{
 pub enum LazyPart {
     /// The scenario's tables above the workbench's form, and whether they are open.
     Tables(Box<Workbench>, bool),
-    /// The run on the workbench, with its actions.
-    Played(Box<Workbench>, RunDisplay),
+    /// The run on the workbench, with its actions, and whether it is presented.
+    Played(Box<Workbench>, RwSignal<bool>),
     /// The page of one run.
     Run(PageData),
     /// Several runs side by side.
@@ -59,7 +59,7 @@ pub const WHOLE: &str = "whole";
 fn show(part: LazyPart) -> AnyView {
     match part {
         LazyPart::Tables(workbench, is_open) => workbench::tables(*workbench, is_open),
-        LazyPart::Played(workbench, played) => played.show(*workbench),
+        LazyPart::Played(workbench, presenting) => workbench::played(*workbench, presenting),
         LazyPart::Run(data) => run::show(data),
         LazyPart::Compare(data) => compare::show(data),
         LazyPart::Lessons(data) => lessons::show(data),

@@ -10,7 +10,7 @@ use leptos::prelude::*;
 
 use self::key_sql::KeySql;
 use self::live_metrics::LiveMetrics;
-use super::crash_points::{ChallengeFault, CrashPoints};
+use super::crash_points::CrashPoints;
 use super::fault_links::FaultLinks;
 use super::recipes;
 use crate::parts::connection::ConnectionState;
@@ -32,8 +32,6 @@ use crate::parts::wait_graph::WaitGraph;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, piece, piece_when, soon};
 use crate::state::CatalogHandle;
-use crate::state::address;
-use crate::state::draft::CHALLENGE_KEY;
 use crate::state::following;
 use crate::state::manual::ManualMode;
 use crate::state::replay::{Replay, Restart};
@@ -92,12 +90,6 @@ pub fn Screen(
         }
     });
     following::publish_changes(move || replay.seen());
-    // A challenge that asks for a crash or a pause needs the steps first; in others they would mislead.
-    let challenge = address::initial_value(CHALLENGE_KEY);
-    let is_challenge = challenge.is_some();
-    let asked =
-        challenge.and_then(|name| shelf.with_value(|catalog| ChallengeFault::by(catalog.challenge(&name)?)));
-    let crash_points = move || view! { <CrashPoints replay shelf asked /> };
     let has_run = replay.run.with_untracked(Option::is_some);
     view! {
             <ConnectionState replay shelf />
@@ -105,7 +97,7 @@ pub fn Screen(
             // Above the diagram, which grows during a run: buttons must not move.
             {soon(has_run, move || view! { <ReplayBar hand take_over /> }.into_any())}
             <StageView hand presenting shelf invitation>
-                {(!is_challenge).then(|| view! { <FaultLinks replay shelf /> })}
+                <FaultLinks replay shelf />
             </StageView>
             {piece_when(is_by_hand, move || view! { <HandPanel hand on_anew shelf /> })}
             {piece_when(move || !is_by_hand(), move || view! { <HandPanel hand on_anew shelf /> })}
@@ -116,7 +108,6 @@ pub fn Screen(
             }.into_any())}
             {piece_when(had_waits, move || view! { <div class="waits-panel panel"><WaitGraph replay /></div> })}
             {children.map(|children| children())}
-            {asked.is_some().then(crash_points)}
             {soon(has_run, move || view! {
                 <StoryPanel replay />
                 <div class="findings">
@@ -131,7 +122,7 @@ pub fn Screen(
                     <Inspector replay />
                 </div>
             }.into_any())}
-            {(!is_challenge).then(crash_points)}
+            <CrashPoints replay shelf />
             <AboutStrategy shelf names />
     }
 }

@@ -9,23 +9,19 @@ use super::lost::Lost;
 use super::screen::run_state;
 use crate::pages::lazy::{LazyPart, WHOLE, lazy};
 use crate::pages::page_data::{EmbeddedRun, PageData};
-use crate::parts::challenge::Given;
 use crate::parts::controls::Controls;
 use crate::parts::predict::Predict;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, flag, piece, piece_when, press, text};
 use crate::state::CatalogHandle;
 use crate::state::address::{self, Pairs};
-use crate::state::draft::{
-    CHALLENGE_KEY, DETAIL_KEY, Draft, PRESENT_KEY, RUN_KEY, SECTION_KEY, START_KEY, SUBJECT_KEY,
-};
+use crate::state::draft::{DETAIL_KEY, Draft, PRESENT_KEY, RUN_KEY, SECTION_KEY, START_KEY, SUBJECT_KEY};
 use crate::state::form::Form;
 use crate::state::replay::{PICKED, Replay};
 use crate::testids;
 use crate::words::workbench as words;
 
 mod break_it;
-mod challenge_outcome;
 mod crash_matrix;
 mod interleavings;
 mod origin;
@@ -37,7 +33,7 @@ mod state;
 mod strategy_table;
 
 use self::origin::Origin;
-pub use self::results::{RunDisplay, tables};
+pub use self::results::{played, tables};
 use self::sections::DetailSwitch;
 pub use self::sections::Section;
 use self::settings::SettingsSwitch;
@@ -49,10 +45,10 @@ pub fn show(data: PageData, lab: String) -> AnyView {
         let sentence = data.problem.unwrap_or_else(|| words::NO_LAB.to_owned());
         return view! { <Lost title=crate::words::NO_SUCH_LAB sentence status=404 /> }.into_any();
     }
-    let (pairs, challenge) = (address::query(), address::initial_value(CHALLENGE_KEY));
+    let pairs = address::query();
     let shelf = StoredValue::new(data.catalog);
     // The workbench opens even if the run in the URL no longer exists.
-    view! { <WorkbenchBody lab pairs shelf shown=data.shown.into_iter().next() challenge /> }.into_any()
+    view! { <WorkbenchBody lab pairs shelf shown=data.shown.into_iter().next() /> }.into_any()
 }
 
 #[component]
@@ -61,7 +57,6 @@ fn WorkbenchBody(
     pairs: Pairs,
     shelf: CatalogHandle,
     shown: Option<EmbeddedRun>,
-    challenge: Option<String>,
 ) -> impl IntoView {
     let presenting = RwSignal::new(address::value(&pairs, PRESENT_KEY).is_some());
     let is_open = shown.is_none();
@@ -85,34 +80,26 @@ fn WorkbenchBody(
     form.spec.with_untracked(|_| ());
     let workbench = Workbench::new(form, replay);
     workbench.problem.set(is_gone.then(|| words::RUN_GONE.to_owned()));
-    workbench.keep_address(challenge.clone(), presenting);
+    workbench.keep_address(presenting);
     workbench.comes_to_life();
-    let is_challenge = challenge.is_some();
-    // In a challenge, the table of all strategies would give the answer away.
-    let tables = (!is_challenge).then(|| lazy(LazyPart::Tables(Box::new(workbench), is_open), WHOLE));
-    let played = RunDisplay { challenge: challenge.clone(), presenting };
-    // Needed if Run is pressed before hydration.
-    let challenge_input =
-        challenge.clone().map(|name| view! { <input type="hidden" name=CHALLENGE_KEY value=name /> });
-    let given = challenge.map(|name| view! { <Given name shelf /> });
+    let tables = lazy(LazyPart::Tables(Box::new(workbench), is_open), WHOLE);
     set_title(|| crate::words::titled(&title));
     view! {
         <div
-            class="workbench" class:solving=is_challenge
+            class="workbench"
             class:presenting=flag(move || presenting.get())
             // The style sheet uses classes instead of the attributes below, because each change of those would restyle
             // the whole page.
             class:is-choosing=flag(move || workbench.hand.chooses())
             class:is-announcing=flag(move || presenting.get() && replay.state.get().is_none())
-            class:offers-classic=flag(move || !is_challenge && workbench.classic().is_some())
-            class:has-matrix=flag(move || !is_challenge && has_matrix(form))
+            class:offers-classic=flag(move || workbench.classic().is_some())
+            class:has-matrix=flag(move || has_matrix(form))
             data-testid="workbench"
             data-run-state=text(move || run_state(replay))
             data-hand=attribute(move || workbench.hand.turn())
             data-section=attribute(move || workbench.section.get().map(Section::name))
         >
-            <Head workbench title=title.clone() is_challenge />
-            {given}
+            <Head workbench title=title.clone() />
             {tables}
             <form
                 class="controls panel"
@@ -126,20 +113,19 @@ fn WorkbenchBody(
                 }
             >
                 <OtherFaults form />
-                <SettingsSwitch form is_open=is_challenge />
+                <SettingsSwitch form />
                 <Controls form replay />
                 <Predict guess=workbench.guess replay />
-                <RunBar workbench is_next_in_reach=!is_challenge />
-                {challenge_input}
+                <RunBar workbench />
             </form>
-            {lazy(LazyPart::Played(Box::new(workbench), played), "screen")}
+            {lazy(LazyPart::Played(Box::new(workbench), presenting), "screen")}
         </div>
     }
 }
 
-/// The lab's title, the link to the comparison, and the level of detail. A challenge always has the complete page.
+/// The lab's title, the link to the comparison, and the level of detail.
 #[component]
-fn Head(workbench: Workbench, title: String, is_challenge: bool) -> impl IntoView {
+fn Head(workbench: Workbench, title: String) -> impl IntoView {
     let shelf = workbench.form.shelf;
     let comparison = attribute(move || {
         workbench.to_compare().map(|spec| shelf.with_value(|catalog| compare::address_of(&spec, catalog)))
@@ -150,7 +136,7 @@ fn Head(workbench: Workbench, title: String, is_challenge: bool) -> impl IntoVie
             {origin::strip(workbench)}
             <Origin workbench />
             <a class="button" data-testid=testids::COMPARE href=comparison>{words::SIDE_BY_SIDE}</a>
-            {(!is_challenge).then(|| view! { <DetailSwitch /> })}
+            <DetailSwitch />
         </div>
     }
 }
@@ -204,20 +190,17 @@ fn NextButton(workbench: Workbench, class: &'static str, testid: &'static str) -
 
 /// The Run button. On a phone it stays at the bottom of the screen.
 #[component]
-fn RunBar(workbench: Workbench, is_next_in_reach: bool) -> impl IntoView {
+fn RunBar(workbench: Workbench) -> impl IntoView {
     let is_busy = move || workbench.is_busy();
     let label = move || if is_busy() { crate::words::RUNNING } else { words::RUN };
     let stop = move || {
         browser::move_keyboard_focus(PICKED);
         workbench.stop();
     };
-    // On a phone, the suggestion is below the diagram, whereas this bar is always visible.
-    let in_reach = is_next_in_reach.then(|| {
-        view! { <NextButton workbench class="button primary next-in-reach" testid=testids::NEXT_IN_REACH /> }
-    });
     view! {
         <div class="run-bar" on:click:capture=browser::ignore_double_click>
-            {in_reach}
+            // On a phone, the suggestion is below the diagram, whereas this bar is always visible.
+            <NextButton workbench class="button primary next-in-reach" testid=testids::NEXT_IN_REACH />
             <button
                 class="button primary run-button"
                 name=START_KEY

@@ -8,15 +8,12 @@ use lab::spec::{FaultKind, InjectedFault, LEASE_TABLE, Spec};
 use lab::view::fold::MarkKind;
 use leptos::prelude::*;
 
-use super::challenge;
 use super::icon::{Icon, Sign};
 use super::tray::Tray;
 use super::wait_graph::WaitGraph;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, effect, flag, piece, press, text};
 use crate::state::CatalogHandle;
-use crate::state::address;
-use crate::state::draft::CHALLENGE_KEY;
 use crate::state::manual::ManualMode;
 use crate::state::replay::{Replay, Restart};
 use crate::testids;
@@ -24,8 +21,6 @@ use crate::words::hand as words;
 
 /// The most invariants that the goal names.
 const BREACHES_MAX: usize = 2;
-/// From this window width on, the choices stand beside the diagram (`workbench.css`).
-const BESIDE_PX: f64 = 992.0;
 /// The number of actors that can be chosen with a digit key.
 const DIGITS: usize = 9;
 /// The parameters for faults that the user can also cause manually, with in-flight messages or a crash.
@@ -41,23 +36,16 @@ pub fn HandPanel(
     /// The catalog.
     shelf: CatalogHandle,
 ) -> impl IntoView {
-    // A challenge has its own goal.
-    let is_free_play = address::initial_value(CHALLENGE_KEY).is_none();
     // The generation of the run that the panel is shown for.
     let run = Memo::new(move |before: Option<&Option<u64>>| match before {
         Some(before) if hand.is_replaced() => *before,
         _ => (hand.turn().is_some() && !hand.may_break()).then(|| hand.replay.generation.get()),
     });
-    piece(move || run.get().map(|_| view! { <Panel hand on_anew shelf is_free_play /> }))
+    piece(move || run.get().map(|_| view! { <Panel hand on_anew shelf /> }))
 }
 
 #[component]
-fn Panel(
-    hand: ManualMode,
-    on_anew: Option<Callback<Restart>>,
-    shelf: CatalogHandle,
-    is_free_play: bool,
-) -> impl IntoView {
+fn Panel(hand: ManualMode, on_anew: Option<Callback<Restart>>, shelf: CatalogHandle) -> impl IntoView {
     let offer = Memo::new(move |before: Option<&Option<Offer>>| match before {
         Some(before) if hand.is_replaced() => before.clone(),
         _ => hand.replay.offer.get(),
@@ -70,10 +58,7 @@ fn Panel(
     {
         // With in-flight messages below the diagram, there is no room for what is above it.
         let has_tray = offer.with_untracked(|offer| offer.as_ref().is_some_and(|offer| offer.tray.is_some()));
-        // Nor is there room for a challenge's text if the diagram is beside the choices.
-        effect(move || {
-            browser::scroll_soon("hand", if is_free_play { has_tray } else { browser::width() >= BESIDE_PX })
-        });
+        effect(move || browser::scroll_soon("hand", has_tray));
     }
     let replayed = hand.replay.run.with_untracked(|run| {
         let spec = &run.as_ref()?.spec;
@@ -81,19 +66,17 @@ fn Panel(
         (spec.schedule.is_by_hand() && moves > 0).then(|| words::replayed(moves))
     });
     let aim = hand.replay.run.with_untracked(|run| {
-        let spec =
-            run.as_ref().map(|run| &run.spec).filter(|spec| is_free_play && spec.schedule.is_by_hand())?;
+        let spec = run.as_ref().map(|run| &run.spec).filter(|spec| spec.schedule.is_by_hand())?;
         Some(shelf.with_value(|catalog| {
             words::aim(&breaches(spec, catalog, true), &breaches(spec, catalog, false))
                 + if leases_never_expire(spec, catalog) { words::LIVES_ON } else { "" }
         }))
     });
-    let aim = aim.or_else(|| challenge::aim(shelf));
     let may_take_long = |run: &RunSummary| shelf.with_value(|catalog| has_lock_service(&run.spec, catalog));
     let awaited = hand.replay.run.with_untracked(|run| run.as_ref().is_some_and(may_take_long));
     hand.keep_place();
     hand.kills.set(false);
-    let may_kill = on_anew.filter(|_| is_free_play && may_crash(hand.replay, shelf));
+    let may_kill = on_anew.filter(|_| may_crash(hand.replay, shelf));
     // Each offer rebuilds the list, but not the panel around it.
     let actors = Memo::new(move |_| {
         offer
@@ -133,10 +116,8 @@ fn Panel(
                 </div>
                 <WaitGraph replay=hand.replay />
             </div>
-            {challenge::reminder(shelf)}
         </section>
-        // A challenge does not allow changes to in-flight messages.
-        {is_free_play.then(|| view! { <Tray hand offer /> })}
+        <Tray hand offer />
     }
 }
 

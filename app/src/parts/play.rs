@@ -7,33 +7,21 @@ use leptos::task::spawn_local;
 use crate::client::runs;
 use crate::platform::browser;
 use crate::state::CatalogHandle;
-use crate::state::address;
-use crate::state::draft::{CHALLENGE_KEY, RUN_KEY, encode};
+use crate::state::draft::{RUN_KEY, encode};
 
 /// The state of starting a run, shared by the links that report errors in one place.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 pub struct RunStarter {
     /// Whether a run is being started.
     pub is_on: RwSignal<bool>,
     /// Why the run did not start.
     pub problem: RwSignal<Option<String>>,
-    /// The challenge that is being solved. It is stored because the query is available while the view is built, but not
-    /// in a click handler.
-    pub challenge: StoredValue<Option<String>>,
-}
-
-/// The state before any link is pressed.
-impl Default for RunStarter {
-    fn default() -> Self {
-        let challenge = StoredValue::new(address::initial_value(CHALLENGE_KEY));
-        Self { is_on: RwSignal::new(false), problem: RwSignal::new(None), challenge }
-    }
 }
 
 impl RunStarter {
-    /// Starts a run and opens it on the workbench, where a challenge in progress continues.
+    /// Starts a run and opens it on the workbench.
     pub fn start(self, spec: Spec, shelf: CatalogHandle) {
-        let (Self { is_on, problem, .. }, challenge) = (self, self.challenge.get_value());
+        let Self { is_on, problem } = self;
         if is_on.get_untracked() {
             return;
         }
@@ -44,7 +32,6 @@ impl RunStarter {
                 Ok(run) => {
                     let mut pairs = shelf.with_value(|catalog| lab::spec::query::pairs(&spec, catalog));
                     pairs.push((RUN_KEY.to_owned(), run.id));
-                    pairs.extend(challenge.map(|name| (CHALLENGE_KEY.to_owned(), name)));
                     // The browser may restore this page from its back-forward cache.
                     window_event_listener_untyped("pageshow", move |_| {
                         is_on.try_set(false);

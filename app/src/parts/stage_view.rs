@@ -37,8 +37,6 @@ use crate::stage::axis::{Axis, SPACED_MAX, Zoom};
 use crate::stage::picture::{DiagramOptions, Picture, View};
 use crate::stage::svg::still;
 use crate::state::CatalogHandle;
-use crate::state::address;
-use crate::state::draft::CHALLENGE_KEY;
 use crate::state::following;
 use crate::state::manual::ManualMode;
 use crate::state::replay::Replay;
@@ -84,8 +82,6 @@ pub fn StageView(
     });
     let first = Memo::new(move |_| if replay.view.get() == View::Map { View::Map } else { View::Lanes });
     let description = move || replay.with_stage(summary::stage).unwrap_or_default();
-    // A challenge is for a closer look.
-    let has_overview = address::initial_value(CHALLENGE_KEY).is_none();
     let is_empty = move || replay.count.get() == 0 && !hand.is_replaced();
     let has_run = replay.run.with_untracked(Option::is_some);
     view! {
@@ -117,7 +113,7 @@ pub fn StageView(
                 let invitation = invitation.as_ref().map(ViewFn::run);
                 view! { <div class="stage-empty">{invitation}<p>{text(message)}</p></div> }
             })}
-            {has_overview.then(|| view! { <Overview replay shelf /> })}
+            <Overview replay shelf />
             // Above the diagram, which grows: text must not move while it is read.
             {soon(has_run, move || view! { <Caption replay painter hover shelf>{children()}</Caption> }.into_any())}
             {piece_when(move || replay.view.get() == View::Code && !is_empty(), move || view! { <Code replay shelf hover /> })}

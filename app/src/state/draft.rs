@@ -40,7 +40,7 @@ pub const SHOWN_KEY: &str = "shown";
 pub const PICKED_KEY: &str = "picked";
 /// The key of the kind of diagram.
 pub const PICTURE_KEY: &str = "picture";
-/// The key of the name of the challenge that is being solved.
+/// Names a challenge in a lab's address. The server redirects to that challenge's page.
 pub const CHALLENGE_KEY: &str = "challenge";
 /// The key of the symptom that led to a workbench. Like the page keys, it is not part of the spec.
 pub(crate) const SYMPTOM_KEY: &str = "symptom";

@@ -5,7 +5,7 @@ use lab::spec::{FieldError, FieldErrors, InjectedFault, RAFT, Spec};
 use leptos::prelude::*;
 
 use crate::state::CatalogHandle;
-use crate::state::draft::{CHALLENGE_KEY, Draft, key_of};
+use crate::state::draft::{Draft, key_of};
 
 /// The state that all fields of a form share. Copies refer to the same form.
 #[derive(Debug, Clone, Copy)]
@@ -18,8 +18,6 @@ pub struct Form {
     pub spec: Memo<Result<Spec, FieldErrors>>,
     /// The errors from the URL or from the server's response. Each is removed when its field changes.
     pub told: RwSignal<Vec<FieldError>>,
-    /// Whether a challenge fixes the workload, which then stays even if it does not suit the strategy.
-    has_fixed_workload: bool,
 }
 
 impl Form {
@@ -27,8 +25,7 @@ impl Form {
     pub fn new(shelf: CatalogHandle, draft: Draft, told: Vec<FieldError>) -> Self {
         let draft = RwSignal::new(draft);
         let spec = Memo::new(move |_| draft.with(|draft| shelf.with_value(|catalog| draft.spec(catalog))));
-        let has_fixed_workload = crate::state::address::initial_value(CHALLENGE_KEY).is_some();
-        Self { shelf, draft, spec, told: RwSignal::new(told), has_fixed_workload }
+        Self { shelf, draft, spec, told: RwSignal::new(told) }
     }
 
     /// The lab (tracked).
@@ -45,7 +42,7 @@ impl Form {
     pub fn set(&self, key: &str, value: &str) {
         self.told.update(|told| told.retain(|fault| key_of(fault) != key));
         self.draft.update(|draft| draft.set(key, value));
-        if key == "strategy" && !self.has_fixed_workload {
+        if key == "strategy" {
             self.fit_settings_to_strategy();
         }
     }
@@ -59,11 +56,6 @@ impl Form {
         if let Some((knob, value)) = way_out {
             self.draft.update(|draft| draft.set(&knob, &value));
         }
-    }
-
-    /// Whether the strategy conflicts with a parameter that a challenge has fixed.
-    pub fn is_at_odds_with_given(&self, spec: &Spec) -> bool {
-        self.has_fixed_workload && self.shelf.with_value(|catalog| catalog.way_out(spec).is_some())
     }
 
     /// Returns all errors of the form (tracked).

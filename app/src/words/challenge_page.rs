@@ -14,8 +14,6 @@ use super::{capital, hand};
 pub const UNKNOWN: &str = "No such challenge";
 pub const PLAY: &str = "Play";
 pub const PLAY_AGAIN: &str = "Play again";
-pub const IN_LAB: &str = "Open in the lab";
-pub const PLAY_STEP_BY_STEP: &str = "Play it step by step";
 
 pub const STEPPER: &str = "Stepper";
 pub const STEPS: &str = "Steps";

@@ -4,7 +4,7 @@ use app::pages::page_data::{COMPARED_MAX, EmbeddedRun, PageData};
 use app::pages::route::Route;
 use app::parts::story::render::html;
 use app::state::address::{listed, value};
-use app::state::draft::{CHALLENGE_KEY, RUN_KEY};
+use app::state::draft::RUN_KEY;
 use engine::{Error, Lab};
 use lab::journal::event::{Entry, Event};
 use lab::journal::wire::{RunState, RunSummary};
@@ -49,7 +49,6 @@ pub(super) async fn page_data(
     let shown = found.unwrap_or_default();
     let catalog = lab.catalog();
     let (in_depth, course) = match page {
-        Route::Workbench if value(query, CHALLENGE_KEY).is_some() => (Some(name), Course::Challenges),
         Route::Workbench => (Some(name), Course::Nothing),
         Route::Run => (shown.first().map(|shown| shown.run.spec.lab.as_str()), Course::Nothing),
         Route::Lessons => (None, Course::Path),

@@ -6,7 +6,6 @@ use leptos::prelude::*;
 
 use super::NextButton;
 use super::break_it::{BreakIt, ClassicPicture};
-use super::challenge_outcome::ChallengeOutcome;
 use super::crash_matrix::CrashMatrix;
 use super::interleavings::InterleavingsPanel;
 use super::sections::Tabs;
@@ -25,50 +24,35 @@ use crate::words::hand::reached;
 use crate::words::summary;
 use crate::words::workbench as words;
 
-/// The options with which the workbench shows its run.
-pub struct RunDisplay {
-    /// The challenge that is being solved.
-    pub challenge: Option<String>,
-    /// Whether presentation mode is on.
-    pub presenting: RwSignal<bool>,
-}
-
-impl RunDisplay {
-    /// Renders the run and the suggestions for what to try next.
-    pub fn show(self, workbench: Workbench) -> AnyView {
-        let Self { challenge, presenting } = self;
-        let (form, replay, shelf) = (workbench.form, workbench.replay, workbench.form.shelf);
-        let is_challenge = challenge.is_some();
-        let every_order = (!is_challenge).then(|| view! { <InterleavingsPanel workbench /> }.into_any());
-        let outcome = challenge.map(|name| view! { <ChallengeOutcome name replay shelf /> });
-        let invitation = (!is_challenge)
-            .then(|| ViewFn::from(move || view! { <ClassicPicture workbench /><BreakIt workbench /> }));
-        start_feed(replay);
-        start_story(replay);
-        effect(move || workbench.note_trouble());
-        view! {
-            <RunKeys hand=workbench.hand presenting on_run=Some(Callback::new(move |()| workbench.run())) />
-            <Screen
-                hand=workbench.hand
-                take_over=Callback::new(move |()| workbench.take_over())
-                on_anew=Some(Callback::new(move |anew| workbench.play_anew(anew)))
-                shelf
-                names=Signal::derive(move || scenario_and_strategy(form, replay))
-                presenting
-                more=every_order
-                invitation
-            >
-                <PresentedWorkload form presenting />
-                <PrintedSettings form replay />
-                {outcome}
-                <Answer said=workbench.said replay />
-                {(!is_challenge).then(|| view! { <Reached workbench /> })}
-                <NextSteps workbench is_challenge />
-                {(!is_challenge).then(|| view! { <Tabs workbench /> })}
-            </Screen>
-        }
-        .into_any()
+/// Renders the run and the suggestions for what to try next.
+pub fn played(workbench: Workbench, presenting: RwSignal<bool>) -> AnyView {
+    let (form, replay, shelf) = (workbench.form, workbench.replay, workbench.form.shelf);
+    let every_order = view! { <InterleavingsPanel workbench /> }.into_any();
+    let invitation = ViewFn::from(move || view! { <ClassicPicture workbench /><BreakIt workbench /> });
+    start_feed(replay);
+    start_story(replay);
+    effect(move || workbench.note_trouble());
+    view! {
+        <RunKeys hand=workbench.hand presenting on_run=Some(Callback::new(move |()| workbench.run())) />
+        <Screen
+            hand=workbench.hand
+            take_over=Callback::new(move |()| workbench.take_over())
+            on_anew=Some(Callback::new(move |anew| workbench.play_anew(anew)))
+            shelf
+            names=Signal::derive(move || scenario_and_strategy(form, replay))
+            presenting
+            more=Some(every_order)
+            invitation=Some(invitation)
+        >
+            <PresentedWorkload form presenting />
+            <PrintedSettings form replay />
+            <Answer said=workbench.said replay />
+            <Reached workbench />
+            <NextSteps workbench />
+            <Tabs workbench />
+        </Screen>
     }
+    .into_any()
 }
 
 /// Renders the tables that need no run: the guarantees of all strategies, and the crash points.
@@ -133,9 +117,9 @@ fn Reached(workbench: Workbench) -> impl IntoView {
     view! { <div class="said" aria-live="polite">{content}</div> }
 }
 
-/// After a run: its link and the suggested next run. A challenge gets no suggestion, which would reveal the answer.
+/// After a run: its link and the suggested next run.
 #[component]
-fn NextSteps(workbench: Workbench, is_challenge: bool) -> impl IntoView {
+fn NextSteps(workbench: Workbench) -> impl IntoView {
     let link = piece(move || {
         workbench.replay.run.with(|run| run.as_ref().map(|run| format!("/runs/{}", run.id))).map(|href| {
             view! {
@@ -143,9 +127,6 @@ fn NextSteps(workbench: Workbench, is_challenge: bool) -> impl IntoView {
             }
         })
     });
-    if is_challenge {
-        return view! { <div class="next-steps">{link}</div> }.into_any();
-    }
     let stop = move || {
         view! { <button type="button" class="button" on:click=press(move || workbench.stop())>{words::STOP}</button> }
     };

@@ -31,8 +31,6 @@ pub fn show(is_open: bool) {
 pub fn SettingsSwitch(
     /// The form.
     form: Form,
-    /// Whether the fields are shown from the start, as in a challenge, where the task is to find the right ones.
-    is_open: bool,
 ) -> impl IntoView {
     let strategy = move || {
         let (scenario, strategy) = (form.value("scenario"), form.value("strategy"));
@@ -42,7 +40,7 @@ pub fn SettingsSwitch(
     };
     view! {
         <label class="settings-switch" data-testid=testids::SETTINGS>
-            <input type="checkbox" id=SWITCH autocomplete="off" checked=is_open />
+            <input type="checkbox" id=SWITCH autocomplete="off" />
             <span>{words::SETTINGS}</span>
             <span class="quiet">{text(strategy)}</span>
         </label>

@@ -25,7 +25,7 @@ use crate::parts::story;
 use crate::platform::browser;
 use crate::platform::reactive::effect;
 use crate::state::address;
-use crate::state::draft::{CHALLENGE_KEY, Draft, RUN_KEY, START_KEY, SUBJECT_KEY, SYMPTOM_KEY, encode};
+use crate::state::draft::{Draft, RUN_KEY, START_KEY, SUBJECT_KEY, SYMPTOM_KEY, encode};
 use crate::state::form::Form;
 use crate::state::manual::ManualMode;
 use crate::state::replay::{Replay, Restart};
@@ -139,10 +139,6 @@ impl Workbench {
         // The focus stays where the run was started, and does not return to the last step of an earlier run.
         self.hand.pressed.set_value(None);
         match self.form.spec.get_untracked() {
-            Ok(spec) if self.form.is_at_odds_with_given(&spec) => {
-                self.problem.set(Some(not_started(crate::words::challenge::NOT_FOR_THIS)));
-                browser::focus("strategy");
-            }
             Ok(spec) => self.start(spec),
             Err(faults) => {
                 if let Some(fault) = faults.0.first() {
@@ -401,15 +397,14 @@ impl Workbench {
         });
     }
 
-    /// Keeps the URL in sync with the screen and the current challenge.
-    pub fn keep_address(&self, challenge: Option<String>, presenting: RwSignal<bool>) {
+    /// Keeps the URL in sync with the screen.
+    pub fn keep_address(&self, presenting: RwSignal<bool>) {
         let workbench @ Self { form, replay, .. } = *self;
         let asked = move || {
             let mut pairs = form.draft.with(|draft| form.shelf.with_value(|catalog| draft.query(catalog)));
             if let Some(id) = replay.run.with(|run| run.as_ref().map(|run| run.id.clone())) {
                 pairs.push((RUN_KEY.to_owned(), id));
             }
-            pairs.extend(challenge.clone().map(|name| (CHALLENGE_KEY.to_owned(), name)));
             pairs.extend(workbench.symptom().map(|(name, _)| (SYMPTOM_KEY.to_owned(), name.to_owned())));
             pairs.extend(
                 Subject::in_address().map(|subject| (SUBJECT_KEY.to_owned(), subject.name.to_owned())),

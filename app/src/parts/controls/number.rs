@@ -6,8 +6,6 @@ use leptos::prelude::*;
 
 use super::field::{LabelledField, SelectField, SelectOption, described_by};
 use crate::platform::reactive::{attribute, effect, text};
-use crate::state::address;
-use crate::state::draft::CHALLENGE_KEY;
 use crate::state::form::Form;
 use crate::words::controls as words;
 
@@ -31,12 +29,8 @@ pub fn KnobField(
         return view! { <Number form key=name testid label help unit range=(min, max) has_slider=true /> }
             .into_any();
     }
-    let mut picks: Vec<SelectOption> =
+    let picks: Vec<SelectOption> =
         words.iter().map(|word| SelectOption::of(&word.name, &word.title)).collect();
-    // The catalog lists each fix last, which would give a challenge's answer away.
-    if address::initial_value(CHALLENGE_KEY).is_some() {
-        picks.sort_by(|one, other| one.words.cmp(&other.words));
-    }
     let picks = Signal::derive(move || picks.clone());
     view! { <SelectField form key=name testid label help picks /> }.into_any()
 }

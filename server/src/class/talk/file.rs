@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use app::parts::challenge::play_address;
+use app::state::draft::CHALLENGE_KEY;
 use script::text::paste_mistake;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
@@ -64,6 +66,10 @@ impl Talk {
                 let link = &stop.link;
                 format!("stops[{index}].link is {link:?}; it must be the address of an Interleave page, or its path.")
             })?;
+            // A vote is on the lab's run, whatever else its link names.
+            if let Some(name) = challenge_in_lab(&stop.link).filter(|_| !stop.ask) {
+                stop.link = play_address(name);
+            }
             if stop.ask && ![LABS, LESSONS].iter().any(|prefix| stop.link.starts_with(prefix)) {
                 let link = &stop.link;
                 return Err(format!(
@@ -119,11 +125,36 @@ fn local_link(link: &str) -> Option<String> {
     (is_local_link(path) && PAGES.contains(&page)).then(|| path.to_owned())
 }
 
+/// The challenge that a link such as `/labs/concurrency?challenge=two-buyers` names.
+fn challenge_in_lab(link: &str) -> Option<&str> {
+    let (_, query) = link.strip_prefix(LABS)?.split('#').next()?.split_once('?')?;
+    let mut pairs = query.split('&').filter_map(|pair| pair.split_once('='));
+    pairs.find(|(key, _)| *key == CHALLENGE_KEY).map(|(_, name)| name)
+}
+
 /// Names a mistake of pasting if the parser has stopped at one. The parser's columns count bytes.
 fn syntax_error(text: &str, error: &serde_json::Error) -> String {
     let line = text.lines().nth(error.line().saturating_sub(1)).unwrap_or_default();
     match line.get(error.column().saturating_sub(1)..).and_then(paste_mistake) {
         Some(mistake) => format!("line {}: {mistake}", error.line()),
         None => format!("it is not a talk: {error}."),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn challenge_in_a_labs_link_leads_to_its_own_page_unless_the_class_votes() {
+        let in_lab = "/labs/concurrency?scenario=stock&challenge=two-buyers#outcome";
+        let stops = serde_json::json!([
+            { "title": "Play", "link": in_lab },
+            { "title": "Vote", "link": in_lab, "ask": true },
+            { "title": "Lab", "link": "/labs/concurrency?scenario=stock" },
+        ]);
+        let talk = Talk::parse(&serde_json::json!({ "title": "T", "stops": stops }).to_string()).unwrap();
+        let links: Vec<&str> = talk.stops.iter().map(|stop| stop.link.as_str()).collect();
+        assert_eq!(links, ["/challenges/two-buyers", in_lab, "/labs/concurrency?scenario=stock"]);
     }
 }

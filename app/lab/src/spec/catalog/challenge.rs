@@ -57,17 +57,6 @@ pub enum Means {
 }
 
 impl Means {
-    /// The name, as in JSON.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Order => "order",
-            Self::Crash => "crash",
-            Self::Pause => "pause",
-            Self::Strategy => "strategy",
-            Self::Stages => "stages",
-        }
-    }
-
     /// The kind of fault that the player may place.
     pub fn hardship(self) -> Option<&'static str> {
         match self {
