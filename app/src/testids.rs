@@ -42,14 +42,6 @@ pub const CHOSEN_FAULTS: &str = "chosen-faults";
 pub const FAULTS_AS_TEXT: &str = "faults-as-text";
 /// Shows how each guarantee was tested.
 pub const HOW_TESTED: &str = "how-tested";
-/// On the home page: starts a run in which two messages can be reordered.
-pub const PLAY_REORDER: &str = "play-reorder";
-/// On the home page: the link to the comparison of strategies.
-pub const TO_COMPARISON: &str = "to-comparison";
-/// On the home page: the link to the table of crash points.
-pub const TO_CRASH_POINTS: &str = "to-crash-points";
-/// On the home page: the link to all interleavings.
-pub const TO_INTERLEAVINGS: &str = "to-interleavings";
 /// The button that starts a run.
 pub const RUN: &str = "run";
 /// The button that stops the run in progress.
@@ -234,14 +226,6 @@ pub const NEXT_TROUBLE: &str = "next-trouble";
 pub const CONNECTION: &str = "connection";
 /// Runs a lab's typical failure.
 pub const PLAY_CLASSIC: &str = "play-classic";
-/// Runs the first lab's typical failure, from the top of the home page.
-pub const PLAY_FIRST: &str = "play-first";
-/// Plays the fix on the same interleaving.
-pub const PLAY_CURE: &str = "play-cure";
-/// Starts a lab's live run.
-pub const PLAY_CROWD: &str = "play-crowd";
-/// Runs the typical failure of another scenario of the same lab.
-pub const PLAY_OTHER: &str = "play-other";
 /// Opens a run's spec in the workbench.
 pub const OPEN_WORKBENCH: &str = "open-workbench";
 /// The list of runs.

@@ -52,22 +52,12 @@ test.describe('home', () => {
     await expect(lab.at('report-rows').locator('ins')).toHaveText('98');
   });
 
-  test('has one button that plays the classic failure, and four ways on', async ({ lab }) => {
+  test('has one button that plays the classic failure, and two ways on', async ({ lab }) => {
     await lab.page.goto('/');
     const card = lab.at('lab-concurrency');
     await expect(card.getByTestId('play-classic')).toHaveText('Break it');
-    for (const way of [/replay with the fix/i, /step manually/i, /live with 16/i, /open the lab/i]) {
+    for (const way of [/step manually/i, /open the lab/i]) {
       await expect(card.getByRole('link', { name: way })).toHaveAttribute('href', /^\/labs\/concurrency/);
-    }
-  });
-
-  test('has a live run for every lab', async ({ lab }) => {
-    await lab.page.goto('/');
-    const { labs } = await lab.api.catalog();
-    for (const { name } of labs) {
-      const crowd = lab.at(`lab-${name}`).getByTestId('play-crowd');
-      await expect(crowd).toHaveText(name === 'outbox' ? /fills and drains/ : /^Live with (8|16) [a-z]+$/);
-      await expect(crowd, 'live is what needs no word').not.toHaveAttribute('href', /schedule=/);
     }
   });
 

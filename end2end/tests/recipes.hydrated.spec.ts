@@ -20,8 +20,7 @@ async function isAccessible(page: Page): Promise<void> {
 test.use({ contextOptions: { reducedMotion: 'reduce' } });
 
 test('one click on a symptom shows its failure, and another its fix', async ({ lab, page }) => {
-  await lab.open('/');
-  await lab.at('to-symptoms').click();
+  await lab.open('/symptoms');
   const symptom = page.locator('#charged-twice');
   await lab.another(() => symptom.getByTestId('symptom-run').click());
   await lab.rules('no-double-charge', 'broken');

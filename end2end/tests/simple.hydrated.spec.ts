@@ -2,7 +2,6 @@
 import { AxeBuilder } from '@axe-core/playwright';
 import type { Page } from '@playwright/test';
 import { CLASSIC_ADDRESS, expect, test, type Lab } from './lab.js';
-import { cards, goesBack, swap } from './tray.js';
 
 test.use({ detail: 'simple' });
 
@@ -192,31 +191,10 @@ test('a fault is picked from the steps of a run, and removed again', async ({ la
   await expect(lab.at('crash')).toHaveValue('');
 });
 
-test('a message is reordered with two clicks from home', async ({ lab }) => {
-  await lab.open('/');
-  await lab.at('play-reorder').click();
-  await expect(lab.page).toHaveURL(/run=/);
-  await lab.isAwake();
-  await expect.poll(() => cards(lab)).toEqual(['order-1.placed', 'order-1.paid']);
-  await swap(lab, () => lab.at('tray-earlier-order-1.paid').click());
-  await goesBack(lab);
-});
-
-test('home links to the comparison, the crash points and all interleavings', async ({ lab }) => {
-  await lab.page.emulateMedia({ reducedMotion: 'reduce' });
-  const tools = [
-    { link: 'to-comparison', result: 'outcomes' },
-    { link: 'to-crash-points', button: 'try-crashes', result: 'matrix' },
-    { link: 'to-interleavings', button: 'try-orders', result: 'orders' },
-  ];
-  for (const { link, button, result } of tools) {
-    await lab.open('/');
-    await lab.at(link).click();
-    await expect(lab.page).toHaveURL(/\?/);
-    await lab.isAwake();
-    if (button) await lab.at(button).click();
-    await expect(lab.at(result), link).toBeVisible();
-  }
+test('the address opens a section', async ({ lab }) => {
+  await lab.open('/labs/concurrency?section=interleavings');
+  await lab.at('try-orders').click();
+  await expect(lab.at('orders')).toBeVisible();
 });
 
 test('a lab without designs tests the crash points of the chosen strategy', async ({ lab }) => {
@@ -227,7 +205,9 @@ test('a lab without designs tests the crash points of the chosen strategy', asyn
 });
 
 test('the live outbox fills and drains, and the tiles agree with the totals', async ({ lab }) => {
-  await start(lab, 'lab-outbox', 'play-crowd');
+  // The broker is down while most orders are placed.
+  await lab.open('/labs/outbox?strategy=outbox-polling&schedule=live&pace=brisk&services=2&orders=6&outage_ms=600&mark_together=1');
+  await lab.at('run').click();
   const backlog = lab.at('live-outbox-value');
   await expect.poll(async () => Number(await backlog.textContent()), { intervals: [100] }).toBeGreaterThanOrEqual(5);
   await expect(lab.at('live-outbox')).toBeInViewport();

@@ -49,9 +49,9 @@ test('the first screen has the stage and one button, and the doors and a real ra
     await expect(lab.at('lab-concurrency'), `the labs at ${screen.width} px`).not.toBeInViewport({ ratio: 0.5 });
   }
   await expect(page.locator('.home-door h2')).toHaveText(Object.keys(SECTIONS));
-  await expect(lab.at('home-race').getByTestId('run-timeline')).toContainText('oversold');
+  await expect(lab.at('lab-concurrency').getByTestId('run-timeline')).toContainText('oversold');
   await expect(lab.at('open-sql')).toHaveAttribute('href', '/sql');
-  await lab.at('play-first').click();
+  await lab.at('lab-concurrency').getByTestId('play-classic').click();
   await expect(page).toHaveURL(/\/labs\/concurrency\?.*run=/);
 });
 

@@ -2,32 +2,24 @@
 
 mod animation;
 mod doors;
-mod shortcuts;
 pub(crate) mod tour;
 
 use lab::shop::scenes::SceneSpec;
+use lab::spec::Spec;
 use lab::spec::catalog::{Catalog, ScenarioCard};
 use lab::spec::schedule::Schedule;
-use lab::spec::{Engines, Pace, Spec};
 use leptos::prelude::*;
 
-use self::shortcuts::Shortcuts;
 use super::frame::set_title;
 use super::lazy::{LazyPart, lazy};
 use super::{dashboard, labs};
 use crate::pages::page_data::{EmbeddedRun, PageData};
-use crate::parts::play::{Play, RunStarter, workbench_of};
+use crate::parts::play::{Play, RunStarter};
 use crate::platform::reactive::{Each, fixed, piece, text};
 use crate::platform::static_site::StaticSite;
 use crate::state::CatalogHandle;
 use crate::testids;
 use crate::words::{home as words, static_site};
-
-/// The scenario whose live run shows the fix at work instead of the failure.
-const OUTBOX_SCENARIO: &str = "order-placed";
-/// The broker is down while most orders are placed, so the outbox fills for about five seconds and then drains.
-const OUTBOX_WORKLOAD: [(&str, u64); 4] =
-    [("services", 2), ("orders", 6), ("outage_ms", 600), ("mark_together", 1)];
 
 /// Renders the home page. It works without diagrams, so an unreadable journal is not an error.
 pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
@@ -76,93 +68,29 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
 
 fn lab_list(catalog: &Catalog, runs: &[EmbeddedRun]) -> AnyView {
     let shelf = StoredValue::new(catalog.clone());
-    let cards = catalog.labs.iter().enumerate().filter_map(|(index, lab)| {
-        let (is_first, mut scenarios) = (index == 0, labs::scenarios_of(lab, catalog));
-        let scenario = scenarios.next()?;
-        let links = lab_links(scenario, scenarios.cloned().collect(), is_first, shelf);
-        let card = labs::card(lab, view! { <h3>{lab.title.clone()}</h3> }.into_any(), links, runs, catalog);
-        Some(view! { <div data-testid=is_first.then_some("home-race")>{card}</div> })
+    let cards = catalog.labs.iter().filter_map(|lab| {
+        let links = lab_links(labs::scenarios_of(lab, catalog).next()?, shelf);
+        Some(labs::card(lab, view! { <h3>{lab.title.clone()}</h3> }.into_any(), links, runs, catalog))
     });
-    let cards = cards.each();
-    view! { {cards}<Shortcuts shelf /> }.into_any()
+    cards.each().into_any()
 }
 
-/// Renders the button that runs a lab's typical failure, and the quiet links to its other runs.
-fn lab_links(
-    scenario: &ScenarioCard,
-    others: Vec<ScenarioCard>,
-    is_first: bool,
-    shelf: CatalogHandle,
-) -> AnyView {
+/// Renders the button that runs a lab's typical failure, and the quiet links to manual mode and to the lab.
+fn lab_links(scenario: &ScenarioCard, shelf: CatalogHandle) -> AnyView {
     let starting = RunStarter::default();
-    let play_link = move |words: String, spec: Spec, testid: &str| {
-        view! {
-            <li>
-                <Play spec shelf starting class="" testid=testid.to_owned()>{words}</Play>
-            </li>
-        }
-    };
-    let address = |spec: &Spec| workbench_of(spec, shelf);
-    let fix = shelf.with_value(|catalog| catalog.strategy(&scenario.name, &scenario.cure).cloned());
-    let with_fix = Spec { strategy: scenario.cure.clone(), ..scenario.classic.clone() };
-    let fix =
-        fix.map(|card| play_link(format!("{}{}", words::CURE, card.title), with_fix, testids::PLAY_CURE));
     let by_hand = Spec { schedule: Schedule::ByHand { choices: Vec::new() }, ..scenario.classic.clone() };
-    let crowd = live_run(scenario).map(|(words, spec)| play_link(words, spec, testids::PLAY_CROWD));
-    let others =
-        others.into_iter().map(|other| match shelf.with_value(|catalog| playable(catalog, &other.classic)) {
-            Some(spec) => play_link(other.title, spec, testids::PLAY_OTHER).into_any(),
-            None => view! { <li><a href=address(&other.classic)>{other.title}</a></li> }.into_any(),
-        });
     let (spec, workbench) = (scenario.classic.clone(), format!("{}/{}", labs::PAGE, scenario.lab));
     view! {
         <Play spec shelf starting class="button" testid=testids::PLAY_CLASSIC.to_owned()>
-            <span data-testid=is_first.then_some(testids::PLAY_FIRST)>
-                {text(move || if starting.is_on.get() { words::STARTING } else { words::BREAK_IT })}
-            </span>
+            {text(move || if starting.is_on.get() { words::STARTING } else { words::BREAK_IT })}
         </Play>
         <p class="fault" role="alert">{piece(move || starting.problem.get())}</p>
         <ul class="small-links">
-            {fix}
-            {play_link(words::BY_HAND.to_owned(), by_hand, testids::PLAY_BY_HAND)}
-            {crowd}
+            <li>
+                <Play spec=by_hand shelf starting class="" testid=testids::PLAY_BY_HAND.to_owned()>{words::BY_HAND}</Play>
+            </li>
             <li><a href=workbench>{words::WORKBENCH}</a></li>
-            {others.each()}
         </ul>
     }
     .into_any()
-}
-
-/// The live run in a lab's card, with the text of its link.
-fn live_run(scenario: &ScenarioCard) -> Option<(String, Spec)> {
-    let crowd = scenario.crowd.as_ref()?;
-    let mut spec = Spec { schedule: Schedule::Live, ..crowd.of(&scenario.classic) };
-    if scenario.messages {
-        // At the slowest speed, waiting for messages takes too long.
-        spec.pace = Pace::Brisk;
-    }
-    if scenario.name != OUTBOX_SCENARIO {
-        return Some((format!("{}{}", words::LIVE_WITH, crowd.title), spec));
-    }
-    spec.workload.extend(OUTBOX_WORKLOAD.map(|(name, value)| (name.to_owned(), value)));
-    Some((
-        words::OUTBOX_LIVE.to_owned(),
-        Spec { strategy: scenario.cure.clone(), hardships: Vec::new(), ..spec },
-    ))
-}
-
-/// Returns the spec, or if this server lacks its database, the same scenario on an available database with its first
-/// strategy.
-fn playable(catalog: &Catalog, spec: &Spec) -> Option<Spec> {
-    let stores: Vec<&String> =
-        catalog.engines_of("store").filter(|engine| engine.available).map(|engine| &engine.name).collect();
-    if stores.contains(&&spec.engine.store) {
-        return Some(spec.clone());
-    }
-    let store = (*stores.first()?).clone();
-    let card = catalog.first_strategy(&spec.scenario, &store).filter(|card| !card.is_missing_on(&store))?;
-    let engine = Engines { store, ..spec.engine.clone() };
-    // The faults name steps that another strategy may not take.
-    let hardships = Vec::new();
-    Some(Spec { strategy: card.name.clone(), engine, schedule: Schedule::Seeded, hardships, ..spec.clone() })
 }

@@ -34,8 +34,7 @@ mod strategy_table;
 
 use self::origin::Origin;
 pub use self::results::{played, tables};
-use self::sections::DetailSwitch;
-pub use self::sections::Section;
+use self::sections::{DetailSwitch, Section};
 use self::settings::SettingsSwitch;
 pub use self::state::Workbench;
 

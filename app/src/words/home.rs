@@ -60,12 +60,8 @@ pub(crate) fn failure_of(lab: &str) -> Option<&'static str> {
 pub const BREAK_IT: &str = "Break it";
 /// Replaces [`BREAK_IT`] while the run starts.
 pub const STARTING: &str = "Starting";
-/// Precedes the title of the fix.
-pub const CURE: &str = "Replay with the fix: ";
 /// Starts the run in manual mode.
 pub const BY_HAND: &str = "Step manually";
-/// Precedes the number of actors in a live run.
-pub const LIVE_WITH: &str = "Live with ";
 /// The link to the lab.
 pub const WORKBENCH: &str = "Open the lab";
 
@@ -75,25 +71,3 @@ pub const SAMPLE: &str = "A real run on this server.";
 pub const LATEST: &str = "The latest run.";
 /// Shown until there is a run to draw.
 pub const NO_PICTURE: &str = "Press \u{201c}Break it\u{201d} to draw a run here.";
-/// Starts a live run with a broker outage.
-pub const OUTBOX_LIVE: &str = "Live: the outbox fills and drains";
-/// The heading of the shortcuts.
-pub const TOOLS: &str = "Things to try";
-
-/// A shortcut's title and description.
-pub type Shortcut = [&'static str; 2];
-
-/// Starts a manual run with two in-flight messages.
-pub const REORDER: Shortcut =
-    ["Reorder messages", "Swap two in-flight events and watch a read model go back in time."];
-/// The link to the comparison.
-pub const COMPARE: Shortcut =
-    ["Compare strategies", "Run several strategies on the same race, side by side."];
-/// The link to the table of crash points.
-pub const CRASH_POINTS: Shortcut =
-    ["Crash points", "Crash before every step and see which designs lose an event."];
-/// The link to all interleavings.
-pub const INTERLEAVINGS: Shortcut =
-    ["All interleavings", "Run two buyers in every possible order and count the failures."];
-/// The link to the symptoms.
-pub(crate) const SYMPTOMS: Shortcut = ["Symptoms", "Go from a symptom to its fix."];
