@@ -58,7 +58,6 @@ const FAST: Record<string, string[]> = {
   'filter.hydrated': ['the list narrowed'],
   'first-use.hydrated': ['the dashboard waits'],
   'fixture.hydrated': ['a refused call'],
-  'flow.hydrated': ['sent twice is a fork'],
   'impatient.hydrated': ['Break it, pressed before'],
   'incident-queries.hydrated': ['finds who else', 'is refused'],
   'incidents.hydrated': ['a pasted error'],

@@ -100,16 +100,8 @@ pub const SEED: &str = "seed";
 pub const ROLL_SEED: &str = "roll-seed";
 /// The diagram of the run.
 pub const STAGE: &str = "stage";
-/// The map, when it is shown together with the lanes.
-pub const STAGE_MAP: &str = "stage-map";
 /// The strategy's code above the lanes.
 pub const STAGE_CODE: &str = "stage-code";
-/// The SQL of each actor, above the diagram.
-pub const TRANSCRIPT: &str = "transcript";
-/// The path of an order through the system, instead of the diagram.
-pub const FLOW: &str = "flow";
-/// The select for that order.
-pub const FLOW_SUBJECT: &str = "flow-subject";
 /// Highlights the entries of the order, payment or purchase that the selected entry belongs to.
 pub const ITS_WAY: &str = "its-way";
 /// The text alternative of the diagram.

@@ -17,7 +17,6 @@ pub mod document;
 pub mod entries;
 pub(crate) mod exercises;
 pub mod explore;
-pub mod flow;
 pub mod frame;
 pub mod glance;
 pub mod glossary;

@@ -33,25 +33,6 @@ test('whoever chooses the moves sees at which line each buyer will go on', async
   await expect(standing(lab, 'bench.write(')).toHaveText('buyer-1 next');
 });
 
-test("each buyer's statements stand in a column of its own, and a press on one picks its entry", async ({ lab }) => {
-  await lab.open(CLASSIC_ADDRESS);
-  await lab.run();
-  await lab.at('view-4').click();
-  const [left, right] = [0, 1].map((column) => lab.at('transcript').locator(`.column-${column}`));
-  await expect(left!).toHaveText([/^select .*buyer-1 reads/, /update stock .*buyer-1 writes/]);
-  await expect(right!).toHaveText([/^select .*buyer-2 reads/, /update stock .*buyer-2 writes/]);
-  await expect(lab.at('transcript')).not.toContainText('previous_op');
-  await left!.last().click();
-  await expect(left!.last()).toContainText("last_op = 'buyer-1.1'");
-});
-
-test('the statements of a cure are scrolled to the step that its story tells of', async ({ lab }) => {
-  await lab.open('/labs/outbox?strategy=outbox-polling&crash=relay/publish%231&schedule=seeded&picture=sql&pace=instant');
-  await lab.run();
-  await expect(lab.at('transcript').locator('.is-lit')).toContainText('relay publishes');
-  await expect(lab.at('transcript').locator('.is-lit')).toBeInViewport();
-});
-
 test('who waits for a lock is said to, at the line that asks for it', async ({ lab }) => {
   const choices = 'buyer-1/read#1,buyer-2/read#1';
   await lab.open(workbench({ strategy: 'row-lock', 'engine.store': 'postgres', schedule: 'recorded', choices }));

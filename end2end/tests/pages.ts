@@ -56,14 +56,6 @@ export const PAGES: Stop[] = [
     go: (lab) => lab.open('/labs/concurrency?buyers=900&colour=red&seed=none'),
   },
   {
-    name: 'the flow of an order',
-    go: async (lab) => {
-      await lab.open('/labs/whole?strategy=no-stage&crash=service-1/commit%231,consumer-1/ack%231&schedule=seeded&picture=flow&pace=instant');
-      await lab.run();
-      await expect(lab.at('flow')).toContainText('duplicate effect');
-    },
-  },
-  {
     name: 'the workbench after a broken run',
     go: async (lab) => {
       await lab.open(CLASSIC_ADDRESS);
@@ -81,12 +73,11 @@ export const PAGES: Stop[] = [
     },
   },
   {
-    name: 'a run with its statements, and its list narrowed',
+    name: 'a run with its list narrowed',
     go: async (lab) => {
       await runsWithAWait(lab);
-      await lab.at('view-4').click();
       await lab.at('filter-actor').selectOption('buyer-2');
-      await expect(lab.at('transcript')).toContainText('buyer-2 waits');
+      await expect(lab.at('entries')).toContainText('buyer-2 waits');
     },
   },
   {

@@ -267,19 +267,14 @@ test('of a long run the page holds the first entries, says so, and loads more wh
   await expect(lab.at('part')).toHaveCount(0);
 });
 
-test('lanes and map are shown together, and a press on either picks the same', async ({ lab }) => {
-  await lab.breaks();
-  await lab.at('view-2').click();
-  await expect(lab.at('stage')).toBeVisible();
-  await expect(lab.page).toHaveURL(/picture=both/);
-  const box = (await lab.at('stage-map').boundingBox())!;
-  await lab.page.mouse.click(box.x + 60, box.y + 55);
-  await expect(lab.at('inspector')).toContainText('buyer-1');
-  await lab.page.reload();
-  await lab.isAwake();
-  await expect(lab.at('stage-map')).toBeVisible();
-  await lab.at('view-0').click();
-  await expect(lab.at('stage-map')).toHaveCount(0);
+test('the key m goes through the views, and a link to any other opens the default one', async ({ lab }) => {
+  await lab.open(`${CLASSIC_ADDRESS}&picture=flow`);
+  await lab.run();
+  await expect(lab.page).not.toHaveURL(/picture=/);
+  for (const view of ['Lanes', 'Map', 'Code', 'Lanes']) {
+    await expect(lab.at('view').getByRole('button', { pressed: true })).toHaveText(view);
+    await lab.page.keyboard.press('m');
+  }
 });
 
 test('what if: the run is played once more with trouble at the entry that is picked', async ({ lab }) => {

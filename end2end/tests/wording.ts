@@ -39,13 +39,7 @@ export const WORDING = {
   pressAColumn: 'Select a column',
   noRows: 'No table has a row yet.',
   partitionsTable: 'Broker partitions',
-  shipment: 'inserts into shipments',
-  notCommitted: 'not committed yet',
-  storedResponse: 'the stored response',
-  crashBeforePublish: 'crashes before publish',
   eventLost: 'lost event',
-  outboxHop: /crashes before mark.*inserts into shipments/,
-  inboxHop: /outbox: sent.*finds it in the inbox/,
   blockedStatement: /begin immediate.*was sent and is blocked/s,
   nextConflictKey: 'Next conflict or violation',
   // Manual mode and faults

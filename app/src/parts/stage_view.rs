@@ -3,12 +3,10 @@
 mod canvas;
 mod caption;
 mod code;
-mod flow;
 mod height;
 mod legend;
 mod overview;
 mod screen_reader;
-mod transcript;
 
 use std::sync::Arc;
 
@@ -23,13 +21,11 @@ pub use self::canvas::Painter;
 use self::canvas::{LivePicture, watch};
 use self::caption::Caption;
 use self::code::Code;
-use self::flow::Flows;
 pub use self::legend::{Legend, LegendItems};
 use self::overview::Overview;
 pub(crate) use self::overview::small_picture;
 pub use self::screen_reader::Spoken;
 use self::screen_reader::SpokenLog;
-use self::transcript::Transcript;
 use super::switch::Switch;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, Live, effect, flag, piece_when, press, soon, text};
@@ -50,8 +46,6 @@ const SVG_ENTRIES_MAX: usize = 60;
 const SVG_WIDTH: f64 = 900.0;
 /// The zoom factor of one press of a zoom button.
 const ZOOM_STEP: f64 = 1.6;
-/// The views in the order of their buttons: the two main ones first.
-const VIEWS: [View; 6] = [View::Lanes, View::Sql, View::Map, View::Both, View::Code, View::Flow];
 
 /// The diagram's panel.
 #[component]
@@ -80,7 +74,7 @@ pub fn StageView(
             request_animation_frame(browser::scroll_to_stage);
         }
     });
-    let first = Memo::new(move |_| if replay.view.get() == View::Map { View::Map } else { View::Lanes });
+    let drawn = Memo::new(move |_| if replay.view.get() == View::Map { View::Map } else { View::Lanes });
     let description = move || replay.with_stage(summary::stage).unwrap_or_default();
     let is_empty = move || replay.count.get() == 0 && !hand.is_replaced();
     let has_run = replay.run.with_untracked(Option::is_some);
@@ -117,8 +111,6 @@ pub fn StageView(
             // Above the diagram, which grows: text must not move while it is read.
             {soon(has_run, move || view! { <Caption replay painter hover shelf>{children()}</Caption> }.into_any())}
             {piece_when(move || replay.view.get() == View::Code && !is_empty(), move || view! { <Code replay shelf hover /> })}
-            {piece_when(move || replay.view.get() == View::Sql && !is_empty(), move || view! { <Transcript replay hover /> })}
-            {piece_when(move || replay.view.get() == View::Flow && !is_empty(), move || view! { <Flows replay shelf hover presenting /> })}
             <div
                 class="stage-scroll"
                 class:is-empty=flag(is_empty)
@@ -126,18 +118,9 @@ pub fn StageView(
                 role="group"
                 aria-label=words::LANES
             >
-                <LivePicture replay shelf presenting painter hover view=first label=text(description) testid=testids::STAGE scripted />
+                <LivePicture replay shelf presenting painter hover view=drawn label=text(description) scripted />
                 {piece_when(move || !scripted.get(), move || view! { <StaticDiagram replay shelf /> })}
             </div>
-            {piece_when(move || scripted.get() && replay.view.get() == View::Both, move || {
-                let (painter, map) = (Painter::default(), Memo::new(|_| View::Map));
-                let label = text(|| words::MAP);
-                view! {
-                    <div class="stage-scroll stage-map">
-                        <LivePicture replay shelf presenting painter hover view=map label testid=testids::STAGE_MAP scripted />
-                    </div>
-                }
-            })}
             {soon(has_run, move || view! {
                 <Notes replay shelf painter />
                 <Legend replay painter />
@@ -163,7 +146,7 @@ fn title(replay: Replay, shelf: CatalogHandle) -> String {
 #[component]
 fn Notes(replay: Replay, shelf: CatalogHandle, painter: Painter) -> impl IntoView {
     let description = move || replay.with_stage_at(replay.moment(), summary::stage).unwrap_or_default();
-    let has_axis = move || !matches!(replay.view.get(), View::Map | View::Flow);
+    let has_axis = move || replay.view.get() != View::Map;
     let remarks = move || {
         let has = |table: &str| replay.with_stage(|stage| stage.lane(table).is_some()).unwrap_or_default();
         let remarks = [
@@ -254,18 +237,17 @@ fn StageTools(replay: Replay, painter: Painter) -> impl IntoView {
         painter.look_again();
         replay.axis.set(Some(if index == 1 { Axis::Time } else { Axis::Entries }));
     });
-    let has_no_axis = move || matches!(replay.view.get(), View::Map | View::Flow);
+    let has_no_axis = move || replay.view.get() == View::Map;
     let view_button = |view: View| {
-        let is_main = matches!(view, View::Lanes | View::Sql);
         view! {
             <button
                 type="button"
-                class=if is_main { "button" } else { "button minor-view" }
+                class="button"
                 data-testid=format!("{}-{}", testids::VIEW, view as usize)
                 aria-pressed=text(move || if replay.view.get() == view { "true" } else { "false" })
                 on:click=press(move || replay.view.set(view))
             >
-                {words::PICTURES[view as usize]}
+                {words::picture(view)}
             </button>
         }
     };
@@ -279,7 +261,7 @@ fn StageTools(replay: Replay, painter: Painter) -> impl IntoView {
     view! {
         <div class="stage-tools" class:has-no-axis=flag(has_no_axis)>
             <div class="switch views" role="group" aria-label=words::PICTURE data-testid=testids::VIEW>
-                {VIEWS.into_iter().map(view_button).each()}
+                {View::DRAWN.into_iter().map(view_button).each()}
             </div>
             <Switch testid=testids::AXIS name=words::AXIS sides=&words::AXES chosen=chosen(move || usize::from(!by_entry())) turn=axis />
             <div class="switch zooms">

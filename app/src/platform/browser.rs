@@ -130,24 +130,6 @@ fn reveal(id: &str, around: i32) {
     }
 }
 
-/// On the next frame, scrolls a container so that an element inside it is centred, unless it is already visible.
-pub fn reveal_within(frame: &'static str, id: &'static str) {
-    let reveal = move || {
-        let (Some(frame), Some(inner)) = (element::<HtmlElement>(frame), element::<HtmlElement>(id)) else {
-            return;
-        };
-        let (outer, at) = (frame.get_bounding_client_rect(), inner.get_bounding_client_rect());
-        let by = |from: f64, size: f64, room: f64| {
-            if from < 0.0 || from + size > room { from + (size - room) / 2.0 } else { 0.0 }
-        };
-        frame.scroll_by_with_x_and_y(
-            by(at.left() - outer.left(), at.width(), outer.width()),
-            by(at.top() - outer.top(), at.height(), outer.height()),
-        );
-    };
-    request_animation_frame(reveal);
-}
-
 /// The time that a new diagram needs to reach its final height.
 const LAYOUT_DELAY: Duration = Duration::from_millis(150);
 

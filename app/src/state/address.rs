@@ -110,7 +110,7 @@ mod tests {
     fn view_round_trips_through_the_query() {
         let looks = [
             ViewState::default(),
-            ViewState { shown: Some(0), picked: None, lit: Vec::new(), picture: View::Both },
+            ViewState { shown: Some(0), picked: None, lit: Vec::new(), picture: View::Code },
             ViewState { shown: None, picked: Some(9), lit: Vec::new(), picture: View::Lanes },
         ];
         for seen in looks {
@@ -121,5 +121,12 @@ mod tests {
             encode(&pairs(&ViewState { picked: Some(9), picture: View::Map, ..ViewState::default() }, false)),
             "?picked=9&picture=map"
         );
+    }
+
+    #[test]
+    fn name_that_is_no_view_gives_the_default_one() {
+        for name in ["sql", "flow", "both", "mosaic"] {
+            assert_eq!(parse_view(&[(PICTURE_KEY.to_owned(), name.to_owned())]), ViewState::default());
+        }
     }
 }

@@ -15,7 +15,7 @@ pub const KEYS: [(&str, &str); 16] = [
     ("Shift and Left, Right", "Previous or next entry of the same actor"),
     ("Home, End", "First or last entry"),
     ("v", "Next conflict or violation"),
-    ("m", "Switch the view: lanes, map, both, code, SQL, flow"),
+    ("m", "Switch the view: lanes, map, code"),
     ("p", "Presentation: large type, diagram and verdict only"),
     ("n, b", "Next or previous stop of a talk; after a vote, n shows the result"),
     ("Escape", "Leave the presentation, clear the selection"),

@@ -4,6 +4,7 @@ mod map;
 
 pub use map::*;
 
+use lab::journal::wire::View;
 use lab::view::fold::MarkKind;
 
 use super::units::{count, duration};
@@ -54,10 +55,14 @@ pub const LEGEND: &str = "What the marks mean";
 
 /// The accessible name of the choice of view.
 pub const PICTURE: &str = "View";
-/// The views.
-pub const PICTURES: [&str; 6] = ["Lanes", "Map", "Both", "Code", "SQL", "Flow"];
-/// The text alternative of the map.
-pub const MAP: &str = "Map of the run: the state of each actor and table at the current step";
+/// The text on a view's button.
+pub fn picture(view: View) -> &'static str {
+    match view {
+        View::Map => "Map",
+        View::Code => "Code",
+        _ => "Lanes",
+    }
+}
 
 /// The accessible name of the choice of axis.
 pub const AXIS: &str = "Axis";

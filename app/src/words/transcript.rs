@@ -1,16 +1,9 @@
-//! Texts for the transcript of a run's SQL statements.
+//! Texts for the SQL statements beside a run's diagram.
 
-/// The accessible name of the view.
-pub const TITLE: &str = "SQL by actor";
-/// Shown while statements arrive too fast.
-pub const TOO_FAST: &str = "The statements appear when the run is paused or finished.";
+use lab::journal::event::{Entry, Event};
 
-/// The note below the view.
-pub fn about(first: usize, last: usize) -> String {
-    format!(
-        "The actors\u{2019} SQL in entries {first} to {last}, in order of completion. Three dots replace bookkeeping; select a statement to see all of it."
-    )
-}
+use super::sentence;
+
 /// The heading of the statements that decided a run.
 pub const KEY: &str = "The SQL that mattered";
 /// The heading of the latest statements while a run plays.
@@ -18,4 +11,22 @@ pub const LATEST: &str = "Latest SQL";
 
 /// The tooltip of both headings.
 pub(crate) const WITHOUT_BOOKKEEPING: &str =
-    "Without the columns and statements that only the checks use. The SQL view has all of them.";
+    "Without the columns and statements that only the checks use. Select a step to see all of its SQL.";
+
+/// Describes a fault in a few words, without its actor. Returns `None` for any other entry.
+pub fn fault(entry: &Entry) -> Option<String> {
+    Some(match &entry.event {
+        Event::Crashed => {
+            let step = entry.step.as_deref().and_then(|step| step.split('#').next()).unwrap_or_default();
+            format!("crashes before {step}")
+        }
+        Event::AckLost { .. } => "its ack is lost".into(),
+        Event::ConfirmLost { .. } => "the publisher confirm is lost".into(),
+        Event::SendFailed { .. } => "the send fails".into(),
+        Event::Skipped { .. } => "fails, and reads on".into(),
+        Event::CommittedPast { .. } => sentence::deed(entry).trim_end_matches('.').to_owned(),
+        Event::NoAnswer(call) if call.answered => "its response is lost".into(),
+        Event::NoAnswer(_) => "gets no response".into(),
+        _ => return None,
+    })
+}

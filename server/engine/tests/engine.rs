@@ -36,8 +36,6 @@ mod explicit_transactions;
 mod explore;
 #[path = "engine/fault_examples.rs"]
 mod fault_examples;
-#[path = "engine/flows.rs"]
-mod flows;
 #[path = "engine/foreign_schedules.rs"]
 mod foreign_schedules;
 #[path = "engine/guarantees.rs"]

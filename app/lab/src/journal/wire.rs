@@ -81,15 +81,14 @@ pub enum View {
 }
 
 impl View {
-    /// All views, in the order in which they are offered.
-    pub const ALL: [Self; 6] = [Self::Lanes, Self::Map, Self::Both, Self::Code, Self::Sql, Self::Flow];
-    /// Their names in an address.
+    /// The views that a page draws, in the order of their buttons.
+    pub const DRAWN: [Self; 3] = [Self::Lanes, Self::Map, Self::Code];
+    /// The names that the API accepts, in the order of the variants.
     pub const NAMES: [&'static str; 6] = ["lanes", "map", "both", "code", "sql", "flow"];
 
-    /// Returns the view with this name, or the lanes for an unknown name.
+    /// Returns the view with this name, or the default one if no page draws such a view.
     pub fn named(name: &str) -> Self {
-        let place = Self::NAMES.iter().position(|known| *known == name);
-        place.map_or(Self::Lanes, |place| Self::ALL[place])
+        Self::DRAWN.into_iter().find(|view| view.name() == name).unwrap_or_default()
     }
 
     /// The name in an address.
@@ -99,7 +98,7 @@ impl View {
 
     /// Returns the next view, wrapping around.
     pub fn next(self) -> Self {
-        Self::ALL[(self as usize + 1) % Self::ALL.len()]
+        Self::DRAWN.into_iter().skip_while(|view| *view != self).nth(1).unwrap_or_default()
     }
 }
 

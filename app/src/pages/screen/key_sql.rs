@@ -1,6 +1,6 @@
 //! Shows the few statements that decided a run, or the latest ones while it plays.
 
-use lab::journal::event::{Entry, Event};
+use lab::journal::event::Entry;
 use lab::journal::verdict::Ruling;
 use leptos::prelude::*;
 
@@ -10,7 +10,7 @@ use crate::sql::{Weight, essential};
 use crate::state::explanation::cited_in_headline;
 use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::{flow, transcript as words};
+use crate::words::transcript as words;
 
 /// The panel lists at most this many steps.
 const ROWS_MAX: usize = 4;
@@ -131,17 +131,8 @@ fn rows<'a>(entries: impl DoubleEndedIterator<Item = &'a Entry>) -> Vec<Row> {
 
 /// An entry's SQL, or its fault.
 fn step(entry: &Entry) -> Option<Step> {
-    match entry.event {
-        _ if !entry.sql.is_empty() => {
-            Some(essential(&entry.sql)).filter(|statements| !statements.is_empty()).map(Step::Sql)
-        }
-        Event::Crashed
-        | Event::AckLost { .. }
-        | Event::ConfirmLost { .. }
-        | Event::SendFailed { .. }
-        | Event::Skipped { .. }
-        | Event::CommittedPast { .. }
-        | Event::NoAnswer(_) => flow::done(entry).map(Step::Fault),
-        _ => None,
+    if entry.sql.is_empty() {
+        return words::fault(entry).map(Step::Fault);
     }
+    Some(essential(&entry.sql)).filter(|statements| !statements.is_empty()).map(Step::Sql)
 }

@@ -54,11 +54,6 @@ impl Listed {
     }
 }
 
-/// Returns the indexes of the rows around an entry, or of the latest rows if there is none.
-pub fn rows_around(shown: usize, seq: Option<u64>) -> Range<usize> {
-    rows_shown(shown, None, seq.map(|seq| seq.saturating_sub(ROWS_MAX as u64 / 4).max(1)), false)
-}
-
 /// Returns the indexes of the rows to render out of `shown`: the page that the user turned to, or else those around the
 /// selected entry, or else the latest.
 pub fn rows_shown(shown: usize, page: Option<usize>, picked: Option<u64>, is_followed: bool) -> Range<usize> {

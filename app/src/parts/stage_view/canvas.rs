@@ -18,6 +18,7 @@ use crate::stage::svg::travelling;
 use crate::state::CatalogHandle;
 use crate::state::explanation::cited_in_headline;
 use crate::state::replay::Replay;
+use crate::testids;
 
 /// A run's diagram on a canvas. A click on a mark selects its entry.
 #[component]
@@ -36,8 +37,6 @@ pub fn LivePicture(
     view: Memo<View>,
     /// The text alternative.
     label: Live<String>,
-    /// The name for tests.
-    testid: &'static str,
     /// False while hydrating, so that the page starts as the server wrote it.
     scripted: RwSignal<bool>,
 ) -> impl IntoView {
@@ -54,7 +53,7 @@ pub fn LivePicture(
             class:is-ready=flag(move || scripted.get())
             class:is-pointing=flag(move || hover.get().is_some())
             aria-label=label
-            data-testid=testid
+            data-testid=testids::STAGE
             on:pointerdown=move |event| painter.start_drag(&event)
             on:pointermove=move |event| {
                 if let Some((from, to)) = painter.dragged(&event) {

@@ -1,7 +1,6 @@
 //! Describes the current entry above the diagram, in words and in SQL.
 
 use lab::journal::event::{Entry, Event};
-use lab::journal::hand::Mover;
 use lab::journal::verdict::Evidence;
 use lab::view::flow::subject;
 use leptos::prelude::*;
@@ -45,7 +44,6 @@ pub(super) fn Caption(
         if is_at_rest() {
             return match replay.view.get() {
                 View::Map => Some(words::PRESS_A_BOX),
-                View::Flow => None,
                 _ if painter.is_counted() => Some(words::PRESS_A_COLUMN),
                 _ => Some(words::PRESS_A_MARK),
             };
@@ -133,19 +131,6 @@ pub(super) fn caption_text(replay: Replay, shelf: CatalogHandle, seq: Option<u64
 pub(super) fn described_entry(replay: Replay, hover: Option<RwSignal<Option<u64>>>) -> Option<u64> {
     let lit = replay.lit.with(|lit| lit.last().copied());
     lit.or_else(|| hover?.get()).or_else(|| replay.selected.get()).or_else(|| replay.happens_now())
-}
-
-/// Whether entries arrive too fast to describe each one (tracked).
-pub(super) fn is_too_fast(replay: Replay, hover: RwSignal<Option<u64>>) -> bool {
-    let is_stopped = replay
-        .offer
-        .with(|offer| offer.as_ref().is_some_and(|offer| offer.paused || offer.mover == Mover::Hand));
-    replay.is_followed() && !is_stopped && described_entry(replay, Some(hover)).is_none()
-}
-
-/// The number of entries shown so far (tracked). While evidence is highlighted, later entries count as not yet happened.
-pub(super) fn visible_count(replay: Replay) -> usize {
-    replay.lit.with(|lit| lit.last().map(|seq| *seq as usize)).unwrap_or(usize::MAX).min(replay.shown())
 }
 
 /// Controls for stepping through the evidence, beside its text. On a phone, the main controls are out of view.

@@ -89,15 +89,15 @@ impl LegendItems {
     /// Renders each kind with its meaning, as list items.
     pub fn told(self, view: View) -> impl IntoView {
         let Self { kinds, has_span_kind, has_messages, has_broker, has_outbox, has_crowd } = self;
-        let has_map = matches!(view, View::Map | View::Both);
+        let has_map = view == View::Map;
         let key = if has_map { map::key(MIDDLE, has_broker, has_outbox) } else { Vec::new() };
         let key = key.into_iter().map(|(shapes, meaning)| legend_item(picture(shapes), meaning)).each();
         let about_map =
             has_map.then(|| view! { <li>{words::MAP_KEY}{has_crowd.then_some(words::CROWD_KEY)}</li> });
         // A map explains itself in text; the marks belong to the lanes.
-        let kinds = if view == View::Map { Vec::new() } else { kinds };
+        let kinds = if has_map { Vec::new() } else { kinds };
         let told = kinds.into_iter().filter_map(|kind| Some((kind, words::mark(kind, has_messages)?)));
-        let bars = (0..SPAN_BARS.len()).filter(|place| has_span_kind[*place] && view != View::Map);
+        let bars = (0..SPAN_BARS.len()).filter(|place| has_span_kind[*place] && !has_map);
         let bars = bars.map(|place| (bar_picture(SPAN_BARS[place]), words::SPAN_LEGEND[place]));
         let items = told.map(|(kind, meaning)| (of_mark(kind), meaning)).chain(bars);
         let items = items.map(|(picture, meaning)| legend_item(picture, meaning));
