@@ -17,11 +17,11 @@ pub const PRESENT: &str = "present";
 pub const POSTGRES_STARTING: &str = "postgres-starting";
 /// The first sentence of the explanation, above the diagram.
 pub const HEADLINE: &str = "headline";
-/// Opens the fields of the workbench on a phone.
+/// The note that the result on the screen belongs to earlier settings, in a lab or a challenge.
+pub const EARLIER_RUN: &str = "earlier-run";
+/// Opens the fields of the workbench.
 pub const SETTINGS: &str = "settings";
-/// Switches between the simple screen and the complete page.
-pub const SHOW_EVERYTHING: &str = "show-everything";
-/// A tab of the simple screen: `section-explanation`, `-checks`, `-metrics`, `-steps`, `-tables`, `-strategy`,
+/// A lab's tab: `section-explanation`, `-checks`, `-metrics`, `-steps`, `-tables`, `-strategy`,
 /// `-crash-points` and `-interleavings`.
 pub const SECTION: &str = "section";
 /// Opens a group of settings: `group-workload`, `-design`, `-retries`, `-faults`, `-random-faults` and `-execution`.
@@ -38,7 +38,7 @@ pub const PICK_PLACE: &str = "pick-place";
 pub const ADD_FAULT: &str = "add-fault";
 /// The faults in the form.
 pub const CHOSEN_FAULTS: &str = "chosen-faults";
-/// Shows the text fields for faults on the simple screen.
+/// Shows the text fields for faults.
 pub const FAULTS_AS_TEXT: &str = "faults-as-text";
 /// Shows how each guarantee was tested.
 pub const HOW_TESTED: &str = "how-tested";

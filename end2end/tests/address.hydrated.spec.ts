@@ -1,5 +1,5 @@
 // The address says what is on the screen: copy it, open it elsewhere, see the same.
-import { expect, test, workbench, type Lab } from './lab.js';
+import { expect, test, withAllOpen, workbench, type Lab } from './lab.js';
 import { WORDING } from './wording.js';
 
 const CHOSEN: Record<string, string> = {
@@ -33,7 +33,7 @@ async function isChosen(lab: { getByTestId: Lab['at'] }): Promise<void> {
 }
 
 test('every value of the form is in the address, and is there again after a reload', async ({ lab }) => {
-  await lab.open('/labs/concurrency');
+  await lab.open(withAllOpen('/labs/concurrency'));
   await choose(lab);
   await expect(lab.page).toHaveURL(/seed=123456789/);
   await lab.page.reload();

@@ -1,5 +1,5 @@
 // The user says who moves next, step by step, on the real engine.
-import { expect, test, workbench, type Lab } from './lab.js';
+import { expect, test, withAllOpen, workbench, type Lab } from './lab.js';
 import { invariantOf, offersNext } from './explained.js';
 import { WORDING } from './wording.js';
 
@@ -280,7 +280,7 @@ test('a deadlock stays on the screen until the next move', async ({ lab }) => {
 });
 
 test('a move lets go of the entry that was picked, and the panels go on with the run', async ({ lab }) => {
-  await lab.open('/labs/concurrency?strategy=row-lock&schedule=by-hand&choices=buyer-1/begin%231&pace=instant');
+  await lab.open(withAllOpen('/labs/concurrency?strategy=row-lock&schedule=by-hand&choices=buyer-1/begin%231&pace=instant'));
   await lab.at('run').click();
   await waits(lab);
   await lab.at('entry-3').click();

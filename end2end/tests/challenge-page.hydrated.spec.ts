@@ -160,6 +160,18 @@ test('a given run is stepped, and only a sound strategy wins it', async ({ lab, 
   expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
 });
 
+test('a result is marked as the earlier one once another strategy is chosen', async ({ lab }) => {
+  await open(lab, 'two-buyers-safe');
+  await play(lab, choose('optimistic'));
+  await ends(lab, 'solved');
+  await expect(lab.at('earlier-run')).toHaveCount(0);
+  await play(lab, ['game-strategy=unprotected']);
+  await expect(lab.at('challenge-outcome').getByTestId('earlier-run')).toBeVisible();
+  await play(lab, ['game-try']);
+  await ends(lab, 'not-yet');
+  await expect(lab.at('earlier-run')).toHaveCount(0);
+});
+
 test('taught strategies come first, and a flawed winner names its fault', async ({ lab }) => {
   await open(lab, 'two-buyers-safe');
   const taught = await lab.at('game-strategy').locator('optgroup:first-of-type option').evaluateAll((all) => all.map((option) => option.getAttribute('value')));

@@ -1,5 +1,5 @@
 // The first minute of a stranger: two clicks, a broken row, the proof, and the cure on the same bad luck.
-import { CLASSIC_ADDRESS, expect, test, workbench } from './lab.js';
+import { CLASSIC_ADDRESS, expect, test, withAllOpen, workbench } from './lab.js';
 import { offersNext } from './explained.js';
 import { proofCaption, WORDING } from './wording.js';
 
@@ -8,15 +8,14 @@ test('two clicks from home break a real row, and show the proof', async ({ lab }
   await lab.at('lab-concurrency').getByTestId('play-classic').click();
   await lab.page.waitForURL(/\/labs\/concurrency\?.*run=/);
   await lab.isAwake();
-  // The run has the window. On a busy machine it may have ended before the page's scripts run.
-  await expect(lab.page.getByRole('heading', { level: 1 })).not.toBeInViewport();
+  // On a busy machine the run may have ended before the page's scripts run.
   await expect(lab.page.locator('#outcome')).toBeInViewport({ ratio: 1 });
-  await expect(lab.at('entry-5')).toBeVisible();
+  await expect(lab.at('timeline-step').first()).toBeVisible();
   const run = await lab.ends();
   expect(run.entries).toBeLessThanOrEqual(14);
   await lab.rules('no-lost-update', 'broken');
   await lab.rules('no-oversell', 'broken');
-  await lab.judgement('no-lost-update').getByTestId('show-me-no-lost-update').click();
+  await lab.at('show-first').click();
   await expect(lab.at('entries').locator('.is-lit')).not.toHaveCount(0);
 });
 
@@ -124,7 +123,7 @@ test('the cure of a seeded run repeats its order as a recorded one, and holds', 
 });
 
 test('whoever pressed Run with the pointer pauses with Space, and does not run it once more', async ({ lab }) => {
-  await lab.open(CLASSIC_ADDRESS.replace('pace=instant', 'pace=watch'));
+  await lab.open(withAllOpen(CLASSIC_ADDRESS.replace('pace=instant', 'pace=watch')));
   await lab.at('run').click();
   await expect(lab.at('entry-3')).toBeVisible();
   const run = lab.runId();
@@ -136,7 +135,7 @@ test('whoever pressed Run with the pointer pauses with Space, and does not run i
 });
 
 test('a run is stopped by its button, and nothing is decided about it', async ({ lab }) => {
-  await lab.open(CLASSIC_ADDRESS.replace('pace=instant', 'pace=watch'));
+  await lab.open(withAllOpen(CLASSIC_ADDRESS.replace('pace=instant', 'pace=watch')));
   await lab.at('run').click();
   await expect(lab.at('run')).toHaveAttribute('aria-disabled', 'true');
   await expect(lab.at('entry-3')).toBeVisible();

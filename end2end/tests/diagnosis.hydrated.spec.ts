@@ -6,7 +6,7 @@ import { ANSWERS, answerTo, HEALTHY } from './incident-answers.js';
 import { CASES, INCIDENTS } from './inventory.js';
 import { expect as expectSoon, test } from './lab.js';
 
-test.use({ detail: 'simple', contextOptions: { reducedMotion: 'reduce' } });
+test.use({ contextOptions: { reducedMotion: 'reduce' } });
 test.describe.configure({ timeout: 180_000 });
 /** The first learner waits for a shop's run. */
 const expect = expectSoon.configure({ timeout: 60_000 });

@@ -4,6 +4,8 @@ import { figures } from './figures.js';
 import { expect, test, workbench } from './lab.js';
 import { WORDING } from './wording.js';
 
+test.use({ detail: 'all' });
+
 /** A value as SQL writes it. */
 const literal = (value: unknown): string => (typeof value === 'string' ? `'${value}'` : String(value));
 

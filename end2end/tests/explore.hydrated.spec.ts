@@ -1,11 +1,10 @@
 // Every order of steps: each tried for real, each one a run to watch.
 import AxeBuilder from '@axe-core/playwright';
 import { expect, test } from './lab.js';
-import { WORDING } from './wording.js';
 
 test('four of six orders lose an update without protection, none under the cure, and each plays', async ({ lab }) => {
   await lab.open('/labs/concurrency?strategy=unprotected&seed=1&pace=instant');
-  await lab.page.locator('.matrix summary', { hasText: WORDING.allInterleavings }).click();
+  await lab.at('section-interleavings').click();
   await lab.at('try-orders').click();
   const sums = lab.at('order-sums').locator('li');
   await expect(sums).toHaveText([/^Unprotected.*SQLite\D+1\D+2\D+6\D*$/]);
@@ -29,7 +28,7 @@ test('of the orders of two events those in which the view goes back come first, 
   lab,
 }) => {
   await lab.open('/labs/messages?strategy=arrival-order&consumers=2&orders=1&steps=2&pace=instant');
-  await lab.page.locator('.matrix summary', { hasText: WORDING.allInterleavings }).click();
+  await lab.at('section-interleavings').click();
   await lab.at('try-orders').click();
   await expect(lab.at('order-sums').locator('li')).toContainText([/46\D+58/]);
   // No more than thirty are listed, and one line says that there are more.
@@ -40,7 +39,7 @@ test('of the orders of two events those in which the view goes back come first, 
 
 test('a line names knobs and retries that are not the usual ones', async ({ lab }) => {
   await lab.open('/labs/concurrency?strategy=optimistic&crashes=1&seed=7&retry.policy=none&pace=instant');
-  await lab.page.locator('.matrix summary', { hasText: WORDING.allInterleavings }).click();
+  await lab.at('section-interleavings').click();
   await lab.at('try-orders').click();
   await expect(lab.at('order-sums')).toContainText(/SQLite \(embedded\), Retries none, .*Crash rate 1, Seed 7: /);
 });

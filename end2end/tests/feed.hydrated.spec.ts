@@ -1,7 +1,7 @@
 // A connection that breaks: the page says so, comes back, and neither misses nor repeats an entry.
 import type { WebSocketRoute } from '@playwright/test';
 import { Api, type Entry } from './api.js';
-import { CLASSIC_ADDRESS, expect, test, workbench } from './lab.js';
+import { CLASSIC_ADDRESS, expect, test, withAllOpen, workbench } from './lab.js';
 import { Server } from './server.js';
 import { SERVER_GONE } from './watch.js';
 import { WORDING } from './wording.js';
@@ -81,7 +81,7 @@ for (const [what, frame] of [
 }
 
 test('a run that others watch is the same for them, from wherever they come in', async ({ lab, context }) => {
-  await lab.open(CLASSIC_ADDRESS.replace('pace=instant', 'pace=brisk'));
+  await lab.open(withAllOpen(CLASSIC_ADDRESS.replace('pace=instant', 'pace=brisk')));
   await lab.at('run').click();
   await expect(lab.at('entry-4')).toBeVisible();
   const other = await context.newPage();
@@ -99,7 +99,7 @@ test('a server that goes away and comes back: the page says so, and shows the ru
   lab.watch.allow(new RegExp(`foreign request: (http|ws)://${own.host}`));
   lab.watch.allow(SERVER_GONE);
   try {
-    await lab.open(own.url + CLASSIC_ADDRESS.replace('pace=instant', 'pace=watch'));
+    await lab.open(withAllOpen(own.url + CLASSIC_ADDRESS.replace('pace=instant', 'pace=watch')));
     await lab.at('run').click();
     await expect(lab.at('entry-4')).toBeVisible();
     again = await own.restart();
@@ -130,7 +130,7 @@ test('a run that was stopped stays so when its verdict comes later than that new
       send({ ...frame, entries: [last] }, seen);
     });
   });
-  await lab.open(CLASSIC_ADDRESS.replace('pace=instant', 'pace=watch'));
+  await lab.open(withAllOpen(CLASSIC_ADDRESS.replace('pace=instant', 'pace=watch')));
   await lab.at('run').click();
   await expect(lab.at('entry-4')).toBeVisible();
   await lab.at('stop').click();

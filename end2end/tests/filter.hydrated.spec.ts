@@ -1,6 +1,8 @@
 // Finding entries in a long list.
 import { expect, test, workbench } from './lab.js';
 
+test.use({ detail: 'all' });
+
 const BUSY = workbench({ strategy: 'optimistic', buyers: 6, purchases: 4, quantity: 50, schedule: 'seeded', seed: 1 });
 
 test('the list narrowed to an actor and an event has just those entries of the journal, and keys walk along them', async ({ lab }) => {

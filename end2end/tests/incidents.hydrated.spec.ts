@@ -4,7 +4,7 @@ import { AxeBuilder } from '@axe-core/playwright';
 
 import { expect, test } from './lab.js';
 
-test.use({ detail: 'simple', contextOptions: { reducedMotion: 'reduce' } });
+test.use({ contextOptions: { reducedMotion: 'reduce' } });
 
 test('a pasted error leads to its symptom, and on to the SQL', async ({ lab, page }) => {
   const q = 'ERROR: duplicate key value violates unique constraint "tags_name_key"';

@@ -23,11 +23,20 @@ export function workbench(query: Record<string, string | number> = {}): string {
   return `/labs/concurrency?${all.map(([key, value]) => `${key}=${encodeURIComponent(value)}`).join('&')}`;
 }
 
+/** A lab's address, with every tab and every group of settings open. */
+export function withAllOpen(address: string): string {
+  if (address.includes('detail=all')) return address;
+  return address.replace(/#|$/, (end) => `${address.includes('?') ? '&' : '?'}detail=all${end}`);
+}
+
+type Detail = 'all' | 'default';
+
 export class Lab {
   constructor(
     readonly page: Page,
     readonly api: Api,
     readonly watch: Watch,
+    private readonly detail: Detail = 'default',
   ) {}
 
   at(testid: string): Locator {
@@ -36,7 +45,8 @@ export class Lab {
 
   /** Opens a page of ours and waits until its scripts run. */
   async open(path: string): Promise<void> {
-    await this.page.goto(path);
+    const opensAll = this.detail === 'all' && path.includes('/labs/');
+    await this.page.goto(opensAll ? withAllOpen(path) : path);
     await this.isAwake();
   }
 
@@ -109,7 +119,7 @@ export class Lab {
   }
 }
 
-type Fixtures = { api: Api; lab: Lab; detail: 'all' | 'simple' };
+type Fixtures = { api: Api; lab: Lab; detail: Detail };
 
 export const test = base.extend<Fixtures, { server: Server }>({
   server: [
@@ -121,24 +131,16 @@ export const test = base.extend<Fixtures, { server: Server }>({
     { scope: 'worker' },
   ],
   baseURL: async ({ server }, use) => use(server.url),
-  // Tests see the complete page of a lab, unless they ask for the simple screen that a new visitor gets.
-  detail: ['all', { option: true }],
-  context: async ({ context, detail }, use) => {
-    if (detail === 'all') {
-      await context.addInitScript(() => {
-        if (location.protocol.startsWith('http')) localStorage.setItem('detail', 'all');
-      });
-    }
-    await use(context);
-  },
+  // With 'all', `lab.open` opens every tab and group of a lab.
+  detail: ['default', { option: true }],
   api: async ({ request }, use) => use(new Api(request)),
-  lab: async ({ page, api, server, javaScriptEnabled }, use) => {
+  lab: async ({ page, api, server, javaScriptEnabled, detail }, use) => {
     const watch = new Watch(page, server.host);
     // Without scripts a page does not use what it loads ahead for those who have them.
     if (!javaScriptEnabled) watch.allow(/was preloaded using link preload but not used/);
     if (process.env.INTERLEAVE_ROUGH) await roughen(page);
     const panics = server.panics.length;
-    await use(new Lab(page, api, watch));
+    await use(new Lab(page, api, watch, detail));
     watch.check();
     expect(server.panics.slice(panics), 'the server does not panic').toEqual([]);
   },

@@ -1,6 +1,6 @@
 // Every lab: its classic failure breaks on the page, and its cure holds on the same bad luck.
 import AxeBuilder from '@axe-core/playwright';
-import { expect, test, type Lab } from './lab.js';
+import { expect, test, withAllOpen, type Lab } from './lab.js';
 
 const LABS = [
   { name: 'messages', breaks: ['final-view-correct', 'view-never-goes-back'] },
@@ -73,7 +73,7 @@ test('after a run that held, the failure of its strategy is one press away', asy
 });
 
 test('a promise that breaks plays its witness', async ({ lab }) => {
-  await lab.open('/labs/duplicates?pace=instant');
+  await lab.open(withAllOpen('/labs/duplicates?pace=instant'));
   await lab.another(() => lab.at('see-no-double-charge-sqlite').first().click());
   await lab.rules('no-double-charge', 'broken');
 });
@@ -85,7 +85,7 @@ test('the table of anomalies opens with a level that the chosen engine has', asy
 });
 
 test('a crash that is typed strikes before its step', async ({ lab }) => {
-  await lab.open('/labs/duplicates?scenario=payments&strategy=inbox&schedule=seeded&pace=instant');
+  await lab.open(withAllOpen('/labs/duplicates?scenario=payments&strategy=inbox&schedule=seeded&pace=instant'));
   await lab.at('crash').fill('consumer-1/commit#1');
   await lab.at('crash').blur();
   await expect(lab.page).toHaveURL(/crash=consumer-1/);
@@ -96,7 +96,7 @@ test('a crash that is typed strikes before its step', async ({ lab }) => {
 });
 
 test('a crash that names no step is told at its field', async ({ lab }) => {
-  await lab.open('/labs/duplicates');
+  await lab.open(withAllOpen('/labs/duplicates'));
   await lab.at('crash').fill('consumer-1');
   await lab.at('crash').blur();
   await expect(lab.at('fault-crash')).toHaveText(/is "consumer-1".*actor\/step#occurrence/);

@@ -3,6 +3,8 @@ import { expect, test, workbench } from './lab.js';
 import { offersNext, showsSentence } from './explained.js';
 import { WORDING } from './wording.js';
 
+test.use({ detail: 'all' });
+
 const SLOW = workbench({ strategy: 'unprotected', schedule: 'seeded', pace: 'watch' });
 
 test('each entry is told as it comes, and the bar pauses the run itself and lets it go on', async ({ lab }) => {

@@ -5,7 +5,7 @@ import { WORDING } from './wording.js';
 
 test('the matrix says where each design loses, invents or doubles, and a cell plays its run', async ({ lab }) => {
   await lab.open('/labs/outbox?pace=instant');
-  await lab.page.locator('.matrix summary', { hasText: WORDING.allCrashPoints }).click();
+  await lab.at('section-crash-points').click();
   await lab.at('try-crashes').click();
   const sums = lab.at('matrix-sums').locator('li');
   await expect(sums).toHaveCount(4);
@@ -36,7 +36,7 @@ test('the matrix says where each design loses, invents or doubles, and a cell pl
 test('a form that is wrong is told about instead of a matrix', async ({ lab }) => {
   await lab.open('/labs/outbox?pace=instant');
   await lab.at('seed').fill('-1');
-  await lab.page.locator('.matrix summary', { hasText: WORDING.allCrashPoints }).click();
+  await lab.at('section-crash-points').click();
   await lab.at('try-crashes').click();
   await expect(lab.page.locator('.matrix').getByRole('alert')).toContainText('seed');
   await expect(lab.at('matrix')).toHaveCount(0);

@@ -1,6 +1,6 @@
 // Every kind of page, with what it takes to get there.
 import { CLASSIC } from './api.js';
-import { CLASSIC_ADDRESS, expect, workbench, type Lab } from './lab.js';
+import { CLASSIC_ADDRESS, expect, withAllOpen, workbench, type Lab } from './lab.js';
 import { begins, TRAY_ADDRESS } from './tray.js';
 
 type Stop = { name: string; go: (lab: Lab) => Promise<void> };
@@ -58,7 +58,7 @@ export const PAGES: Stop[] = [
   {
     name: 'the workbench after a broken run',
     go: async (lab) => {
-      await lab.open(CLASSIC_ADDRESS);
+      await lab.open(withAllOpen(CLASSIC_ADDRESS));
       await lab.run();
       await lab.judgement('no-lost-update').getByTestId('evidence').getByRole('button').last().click();
     },
@@ -76,6 +76,7 @@ export const PAGES: Stop[] = [
     name: 'a run with its list narrowed',
     go: async (lab) => {
       await runsWithAWait(lab);
+      await lab.at('section-steps').click();
       await lab.at('filter-actor').selectOption('buyer-2');
       await expect(lab.at('entries')).toContainText('buyer-2 waits');
     },

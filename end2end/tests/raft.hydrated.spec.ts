@@ -2,6 +2,8 @@
 import { expect, test, workbench } from './lab.js';
 import { WORDING } from './wording.js';
 
+test.use({ detail: 'all' });
+
 test('a holder whose node is cut off writes over the next one, and the page says what happened', async ({ lab }) => {
   await lab.open(workbench({ strategy: 'distributed-lock', schedule: 'recorded', choices: 'buyer-1/acquire#1' }));
   await expect(lab.at('cut-node-at')).toHaveCount(0);

@@ -27,6 +27,7 @@ test('one click on a symptom shows its failure, and another its fix', async ({ l
   await lab.open('/symptoms');
   await lab.another(() => symptom.getByTestId('symptom-fix').click());
   await lab.rules('no-double-charge', 'holds');
+  await lab.at('section-strategy').click();
   await lab.at('strategy-recipe').click();
   await expect(page).toHaveURL('/recipes/idempotency-keys');
 });

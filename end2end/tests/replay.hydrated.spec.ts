@@ -4,6 +4,8 @@ import { CLASSIC_ADDRESS, expect, test, workbench } from './lab.js';
 import { showsSentence } from './explained.js';
 import { WORDING } from './wording.js';
 
+test.use({ detail: 'all' });
+
 test('the scrubber and the steps go back and forth, and every panel follows', async ({ lab }) => {
   const { entries } = await lab.breaks();
   await lab.shows(entries, entries);

@@ -1,9 +1,7 @@
-// The simple screen of a lab: what a first-time user sees, and how the rest is reached.
+// The layout of a lab: what a first-time user sees, and how the rest is reached.
 import { AxeBuilder } from '@axe-core/playwright';
 import type { Page } from '@playwright/test';
 import { CLASSIC_ADDRESS, expect, test, type Lab } from './lab.js';
-
-test.use({ detail: 'simple' });
 
 const LABS = ['concurrency', 'messages', 'duplicates', 'outbox', 'whole'];
 const WORDS_IN_VIEW_MAX = 150;
@@ -74,6 +72,7 @@ for (const name of LABS) {
     await expect(lab.at('stage')).toBeVisible();
     await expect(lab.at('key-sql')).toContainText(/select|insert|update/);
     await expect(lab.at('try-next')).toContainText('Apply the fix');
+    await expect(lab.at('earlier-run')).toHaveCount(0);
 
     const counts = await count(lab.page);
     console.log(`${name}: ${JSON.stringify(counts)}`);
@@ -129,22 +128,54 @@ test('every section is one click away, and the inspector opens beside the diagra
   await expect(tested).toBeVisible();
 });
 
-test('Show everything is remembered, and the address can set it', async ({ lab }) => {
+test('detail=all opens every group and tab, also after Break it and a reload', async ({ lab, page }) => {
   await lab.breaks();
   await expect(lab.at('verdict'), 'a run from the form opens its checks').toBeVisible();
-  await expect(lab.at('price')).toBeHidden();
-  await lab.at('show-everything').click();
-  await expect(lab.at('price')).toBeVisible();
-  await lab.page.reload();
-  await expect(lab.at('show-everything')).toBeChecked();
-  await expect(lab.at('price')).toBeVisible();
+  for (const part of ['price', 'knob-think_ms']) await expect(lab.at(part), part).toBeHidden();
 
-  await lab.open(`${CLASSIC_ADDRESS}&detail=simple`);
-  await expect(lab.at('knob-think_ms')).toBeHidden();
-  await lab.open(`${CLASSIC_ADDRESS}&detail=all`);
-  await expect(lab.at('knob-think_ms')).toBeVisible();
+  await lab.open('/labs/concurrency?detail=all');
+  await lab.at('break-it').click();
+  await finish(lab);
+  await page.reload();
+  await lab.isAwake();
+  await expect(page.locator('.workbench :is(.group-toggle, .section-tab)[aria-expanded="false"]')).toHaveCount(0);
+  const parts = ['story', 'verdict', 'price', 'tables', 'try-crashes', 'try-orders', 'promises', 'entries', 'stage', 'knob-think_ms', 'crash'];
+  for (const part of parts) await expect(lab.at(part), part).toBeVisible();
   await expect(lab.at('fault-detail')).toHaveCount(0);
+  await lab.at('section-metrics').click();
+  await expect(lab.at('price')).toBeHidden();
+  await expect(lab.at('verdict')).toBeVisible();
 });
+
+test('a result is marked as the earlier one while the form has other settings', async ({ lab, page }) => {
+  await lab.breaks();
+  await expect(lab.at('earlier-run')).toHaveCount(0);
+  await lab.at('strategy').selectOption('optimistic');
+  await expect(page.locator('#outcome').getByTestId('earlier-run')).toBeVisible();
+  await lab.at('strategy').selectOption('unprotected');
+  await lab.at('pace').selectOption('brisk');
+  await expect(lab.at('earlier-run'), 'the pace changes no result').toHaveCount(0);
+  await lab.at('knob-buyers').fill('3');
+  await expect(lab.at('earlier-run')).toBeVisible();
+  await lab.run();
+  await expect(lab.at('earlier-run')).toHaveCount(0);
+});
+
+for (const name of ['duplicates', 'outbox']) {
+  test(`Apply the fix replays the manual steps of ${name}`, async ({ lab }) => {
+    await start(lab, `lab-${name}`, 'play-by-hand');
+    await lab.at('hand-resume').click();
+    await finish(lab);
+    const [first] = (await lab.api.journal(lab.runId())).filter((entry) => entry.step);
+    const manual = lab.runId();
+    await lab.at('try-next').click();
+    await expect.poll(() => lab.runId()).not.toBe(manual);
+    await expect(lab.at('schedule')).toHaveValue('recorded');
+    await expect(lab.at('choices')).toHaveValue(new RegExp(`^${first!.actor}/${first!.step}`));
+    await finish(lab);
+    await expect(lab.page.locator('#outcome')).toHaveAttribute('data-ruling', 'holds');
+  });
+}
 
 test('a group of settings opens on request, for the address, and for an error', async ({ lab }) => {
   await lab.open('/labs/concurrency?crashes=5');
@@ -219,7 +250,7 @@ test('the live outbox fills and drains, and the tiles agree with the totals', as
   }
 });
 
-test('axe finds nothing on the simple screen, closed and open, wide and narrow', async ({ lab }) => {
+test('axe finds nothing in a lab, closed and open, wide and narrow', async ({ lab }) => {
   await lab.page.emulateMedia({ reducedMotion: 'reduce' });
   await breakIt(lab, 'outbox');
   const audit = async (): Promise<void> => {
@@ -240,15 +271,18 @@ test('axe finds nothing on the simple screen, closed and open, wide and narrow',
   await audit();
 });
 
-test('a lab offers Crash points without scrolling, and its stored run leads with the timeline', async ({ lab, page }) => {
+test('Share and Step manually stand beside the result, and Crash points in the row of tabs', async ({ lab, page }) => {
   await page.setViewportSize({ width: 1366, height: 650 });
-  await lab.open('/labs/whole');
-  await expect(lab.at('section-crash-points')).toBeInViewport({ ratio: 1 });
   await lab.open('/labs/outbox');
   await lab.another(() => lab.at('break-it').click());
-  await expect(lab.at('section-crash-points')).toBeInViewport({ ratio: 1 });
+  for (const button of ['run-link', 'take-over']) await expect(lab.at(button), button).toBeInViewport({ ratio: 1 });
+  await page.reload();
+  await lab.isAwake();
+  for (const button of ['run-link', 'take-over']) await expect(lab.at(button), button).toBeInViewport({ ratio: 1 });
+  const top = async (tab: string) => (await lab.at(`section-${tab}`).boundingBox())!.y;
+  await expect.poll(async () => (await top('crash-points')) - (await top('checks'))).toBe(0);
   await lab.at('section-crash-points').click();
   await expect(page.getByRole('button', { name: 'Try every crash point' })).toBeInViewport();
-  await lab.open(`/runs/${lab.runId()}`);
+  await lab.at('run-link').click();
   await expect(lab.at('run-timeline')).toBeInViewport({ ratio: 0.9 });
 });

@@ -4,6 +4,8 @@ import { expect, test, workbench } from './lab.js';
 import { offersNext, showsGuarantee, showsSentence } from './explained.js';
 import { WORDING } from './wording.js';
 
+test.use({ detail: 'all' });
+
 test('the story of a lost update names both buyers, and its entries are picked', async ({ lab }) => {
   const run = await lab.breaks();
   const story = await lab.api.story(run.id);

@@ -30,7 +30,7 @@ async function follow(page: Page, name: string): Promise<void> {
   if (name === 'Scene') await isLive(page);
 }
 
-test.use({ viewport: { width: 1366, height: 650 }, detail: 'simple' });
+test.use({ viewport: { width: 1366, height: 650 } });
 test.afterEach(({ page }) => stopShop(page));
 
 test('every listed page has a strip, and every link of every strip has its way back', async ({ lab, page }) => {

@@ -2,6 +2,8 @@
 import { expect, test } from './lab.js';
 import { WORDING } from './wording.js';
 
+test.use({ detail: 'all' });
+
 test('the tables of any moment can be opened, and go along with the scrubber', async ({ lab }) => {
   await lab.open('/labs/duplicates?strategy=inbox&schedule=seeded&pace=instant');
   await expect(lab.at('tables')).toHaveCount(0);

@@ -1,5 +1,5 @@
 // A phone of 360 by 740: everything fits, is in reach, and is large enough for a thumb.
-import { CLASSIC_ADDRESS, expect, test } from './lab.js';
+import { CLASSIC_ADDRESS, expect, test, withAllOpen } from './lab.js';
 import { PAGES } from './pages.js';
 import { begins, cards, goesBack, TRAY_ADDRESS } from './tray.js';
 import { WORDING } from './wording.js';
@@ -59,7 +59,7 @@ test('the run button is in reach without scrolling, and a tap runs', async ({ la
 });
 
 test('after a tap on run the stage comes into view, and a tap on the proof picks its entry', async ({ lab }) => {
-  await lab.open(CLASSIC_ADDRESS);
+  await lab.open(withAllOpen(CLASSIC_ADDRESS));
   await lab.another(() => lab.at('run').tap());
   await expect(lab.at('stage')).toBeInViewport();
   const proof = lab.judgement('no-oversell').getByTestId('evidence').getByRole('button').first();
@@ -69,7 +69,7 @@ test('after a tap on run the stage comes into view, and a tap on the proof picks
 });
 
 test('what is tapped stays under the finger, though its SQL comes to stand at the picture above', async ({ lab }) => {
-  await lab.open(CLASSIC_ADDRESS);
+  await lab.open(withAllOpen(CLASSIC_ADDRESS));
   await lab.another(() => lab.at('run').tap());
   const proof = lab.judgement('no-oversell').getByTestId('evidence').getByRole('button').first();
   await proof.evaluate((element) => element.scrollIntoView({ block: 'center' }));

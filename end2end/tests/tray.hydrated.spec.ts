@@ -73,6 +73,7 @@ test('a crash is tried on the moves of the hand, and a move on the tray is no pl
   await begins(lab, TRAY_ADDRESS);
   await swap(lab, () => lab.at('tray-earlier-order-1.paid').click());
   await goesBack(lab);
+  await lab.at('section-crash-points').click();
   await lab.at('crash-points').locator('summary').click();
   await expect(lab.at('crash-points')).not.toContainText('network/');
   await lab.another(() => lab.at('crash-points-consumer-1/ack#2').click());

@@ -75,8 +75,6 @@ export const WORDING = {
   p95: /p95 latency/,
   runAll: 'Run all with this seed',
   compareLink: 'Compare strategies side by side',
-  allInterleavings: 'All interleavings',
-  allCrashPoints: 'Crash points',
   outboxAlwaysHolds: /^Outbox \+ inbox: holds at all \d+ points$/,
   triedWithSqlite: 'Tested with SQLite (embedded)',
   // Lessons, challenges and votes

@@ -1,6 +1,6 @@
 // The workbench without scripts: a form to read and to fill in, and everything about the strategies.
-import type { Card, Catalog, Knob } from './api.js';
-import { expect, test, workbench } from './lab.js';
+import { CLASSIC, type Card, type Catalog, type Knob } from './api.js';
+import { CLASSIC_ADDRESS, expect, test, workbench } from './lab.js';
 import { WORDING } from './wording.js';
 
 const CONTROLS = ['scenario', 'strategy', 'store', 'schedule', 'pace', 'seed'];
@@ -94,6 +94,15 @@ test.describe('workbench', () => {
     await lab.page.goto('/labs/concurrency');
     await expect(lab.page.getByText(WORDING.needsScripts)).toBeVisible();
     await expect(lab.page.locator('#about')).toBeVisible();
+  });
+
+  test('has every group and every section of a run open', async ({ lab }) => {
+    const run = await lab.api.finished(CLASSIC);
+    await lab.page.goto(`${CLASSIC_ADDRESS}&run=${run.id}`);
+    for (const part of ['run-timeline', 'story', 'verdict', 'price', 'entries', 'promises']) await expect(lab.at(part), part).toBeVisible();
+    await expect(lab.at('section-checks')).toBeHidden();
+    await lab.at('settings').click();
+    for (const field of ['knob-think_ms', 'crash', 'seed']) await expect(lab.at(field), field).toBeVisible();
   });
 
   test('keeps what was chosen when its form is sent', async ({ lab }) => {

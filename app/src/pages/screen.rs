@@ -30,7 +30,7 @@ use crate::parts::tables::TablesPanel;
 use crate::parts::verdict::VerdictPanel;
 use crate::parts::wait_graph::WaitGraph;
 use crate::platform::browser;
-use crate::platform::reactive::{Each, effect, piece, piece_when, soon};
+use crate::platform::reactive::{Each, Live, effect, piece, piece_when, soon};
 use crate::state::CatalogHandle;
 use crate::state::following;
 use crate::state::manual::ManualMode;
@@ -61,6 +61,9 @@ pub fn Screen(
     /// Shown in the diagram before the first run.
     #[prop(optional_no_strip)]
     invitation: Option<ViewFn>,
+    /// Whether the run belongs to earlier settings than the form's.
+    #[prop(optional)]
+    is_earlier: Option<Live<bool>>,
     /// Shown between the diagram and the verdict.
     #[prop(optional)]
     children: Option<Children>,
@@ -92,7 +95,7 @@ pub fn Screen(
     following::publish_changes(move || replay.seen());
     let has_run = replay.run.with_untracked(Option::is_some);
     view! {
-            <ConnectionState replay shelf />
+            <ConnectionState replay shelf is_earlier />
             {piece_when(move || hand.may_break(), move || view! { <OutagePanel hand /> })}
             // Above the diagram, which grows during a run: buttons must not move.
             {soon(has_run, move || view! { <ReplayBar hand take_over /> }.into_any())}

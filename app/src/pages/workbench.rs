@@ -15,7 +15,9 @@ use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, flag, piece, piece_when, press, text};
 use crate::state::CatalogHandle;
 use crate::state::address::{self, Pairs};
-use crate::state::draft::{DETAIL_KEY, Draft, PRESENT_KEY, RUN_KEY, SECTION_KEY, START_KEY, SUBJECT_KEY};
+use crate::state::draft::{
+    ALL_DETAIL, DETAIL_KEY, Draft, PRESENT_KEY, RUN_KEY, SECTION_KEY, START_KEY, SUBJECT_KEY,
+};
 use crate::state::form::Form;
 use crate::state::replay::{PICKED, Replay};
 use crate::testids;
@@ -34,7 +36,6 @@ mod strategy_table;
 
 use self::origin::Origin;
 pub use self::results::{played, tables};
-use self::sections::{DetailSwitch, Section};
 use self::settings::SettingsSwitch;
 pub use self::state::Workbench;
 
@@ -82,6 +83,12 @@ fn WorkbenchBody(
     workbench.keep_address(presenting);
     workbench.comes_to_life();
     let tables = lazy(LazyPart::Tables(Box::new(workbench), is_open), WHOLE);
+    let open_sections = move || {
+        workbench.sections.with(|open| Vec::from_iter(open.iter().map(|section| section.name())).join(" "))
+    };
+    // Needed if Run is pressed before hydration.
+    let detail =
+        workbench.opens_all.then(|| view! { <input type="hidden" name=DETAIL_KEY value=ALL_DETAIL /> });
     set_title(|| crate::words::titled(&title));
     view! {
         <div
@@ -91,12 +98,12 @@ fn WorkbenchBody(
             // the whole page.
             class:is-choosing=flag(move || workbench.hand.chooses())
             class:is-announcing=flag(move || presenting.get() && replay.state.get().is_none())
-            class:offers-classic=flag(move || workbench.classic().is_some())
+            class:offers-classic=flag(move || !workbench.opens_all && workbench.classic().is_some())
             class:has-matrix=flag(move || has_matrix(form))
             data-testid="workbench"
             data-run-state=text(move || run_state(replay))
             data-hand=attribute(move || workbench.hand.turn())
-            data-section=attribute(move || workbench.section.get().map(Section::name))
+            data-section=text(open_sections)
         >
             <Head workbench title=title.clone() />
             {tables}
@@ -116,13 +123,14 @@ fn WorkbenchBody(
                 <Controls form replay />
                 <Predict guess=workbench.guess replay />
                 <RunBar workbench />
+                {detail}
             </form>
             {lazy(LazyPart::Played(Box::new(workbench), presenting), "screen")}
         </div>
     }
 }
 
-/// The lab's title, the link to the comparison, and the level of detail.
+/// The lab's title, and the link to the comparison.
 #[component]
 fn Head(workbench: Workbench, title: String) -> impl IntoView {
     let shelf = workbench.form.shelf;
@@ -135,7 +143,6 @@ fn Head(workbench: Workbench, title: String) -> impl IntoView {
             {origin::strip(workbench)}
             <Origin workbench />
             <a class="button" data-testid=testids::COMPARE href=comparison>{words::SIDE_BY_SIDE}</a>
-            <DetailSwitch />
         </div>
     }
 }

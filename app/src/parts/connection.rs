@@ -9,11 +9,12 @@ use leptos::prelude::*;
 use super::story::Headline;
 use super::verdict::headline;
 use crate::platform::browser;
-use crate::platform::reactive::{effect, piece, press, text};
+use crate::platform::reactive::{Live, effect, piece, piece_when, press, text};
 use crate::state::CatalogHandle;
 use crate::state::following;
 use crate::state::replay::{Connection, Replay};
 use crate::testids;
+use crate::words::workbench::EARLIER_RUN;
 use crate::words::{connection as words, summary};
 
 /// The connection's state.
@@ -23,7 +24,14 @@ pub fn ConnectionState(
     replay: Replay,
     /// The catalog.
     shelf: CatalogHandle,
+    /// Whether the run belongs to earlier settings than the form's, on a page that has a form.
+    #[prop(optional_no_strip)]
+    is_earlier: Option<Live<bool>>,
 ) -> impl IntoView {
+    let earlier = piece_when(
+        move || is_earlier.as_ref().is_some_and(|is_earlier| is_earlier()),
+        || view! { <p class="earlier-run" data-testid=testids::EARLIER_RUN>{EARLIER_RUN}</p> },
+    );
     let state = text(move || match replay.connection.get() {
         Connection::Idle => "idle",
         Connection::Connecting => "connecting",
@@ -94,6 +102,7 @@ pub fn ConnectionState(
     view! {
         <div class="connection-row" id=browser::OUTCOME tabindex="-1" data-ruling=ruling>
             <div class="connection-words">
+                {earlier}
                 <p class="went-wrong">{went_wrong}</p>
                 <Headline replay />
                 <p class="connection" role="status" data-testid=testids::CONNECTION data-state=state>

@@ -13,7 +13,7 @@ use leptos::prelude::*;
 
 use self::faults::FaultFields;
 use self::field::{SelectField, SelectOption, TextField};
-use self::group::{Group, collapsible};
+use self::group::{Group, collapsible, open_if};
 use self::number::NumberField;
 use super::icon::{Icon, Sign};
 use crate::platform::browser;
@@ -34,13 +34,13 @@ pub fn Controls(
     replay: Replay,
 ) -> impl IntoView {
     let parameters = move |group: Group, name: &'static str, title: &'static str| {
-        let is_open = RwSignal::new(group.is_in_address(form));
+        let is_open = open_if(group.is_in_address(form));
         piece_when(
             move || group.is_used(form),
             move || collapsible(name, title, is_open, group.fields(form).into_any()),
         )
     };
-    let shows_retries = RwSignal::new(address::query().iter().any(|(key, _)| key.starts_with("retry.")));
+    let shows_retries = open_if(address::query().iter().any(|(key, _)| key.starts_with("retry.")));
     let retries = move || {
         collapsible("retries", words::RETRIES, shows_retries, view! { <RetryFields form /> }.into_any())
     };
@@ -53,7 +53,7 @@ pub fn Controls(
         <SeedField form />
     };
     // A page that opens without a run is for setting one up, so this group starts open.
-    let shows_execution = RwSignal::new(replay.run.with_untracked(Option::is_none));
+    let shows_execution = open_if(replay.run.with_untracked(Option::is_none));
     view! {
         <fieldset class="field-group main-fields">
             <legend>{words::HAPPENS}</legend>

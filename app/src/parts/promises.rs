@@ -6,7 +6,7 @@ use leptos::prelude::*;
 use super::icon::{Icon, Sign};
 use crate::parts::play::{Play, RunStarter};
 use crate::platform::reactive::{Each, flag, piece, press, text};
-use crate::state::CatalogHandle;
+use crate::state::{CatalogHandle, address};
 use crate::testids;
 use crate::words::promises as words;
 
@@ -49,7 +49,7 @@ pub fn Promises(
         rows.extend(merged(promises).into_iter().map(|merged| row(merged, shelf, starting)));
         view! { <tbody>{rows}</tbody> }
     });
-    let shows_tests = RwSignal::new(false);
+    let shows_tests = RwSignal::new(address::opens_all());
     view! {
         <div class:hides-tests=flag(move || !shows_tests.get()) data-testid=testids::PROMISES>
             <p class="fault" role="alert">{piece(move || starting.problem.get())}</p>

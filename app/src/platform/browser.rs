@@ -8,11 +8,9 @@ use leptos::prelude::*;
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlDialogElement, HtmlElement};
 
-mod detail;
 mod focus;
 mod storage;
 
-pub use detail::{is_simple, show_everything};
 pub use focus::{blur_button, focus, focused, is_typing, move_keyboard_focus};
 pub use storage::{StoredList, load_from_tab, load_list, remember, save_in_tab, save_list};
 pub(crate) use storage::{load_text, save_text};

@@ -9,7 +9,7 @@ use leptos::prelude::*;
 use crate::platform::browser;
 use crate::platform::reactive::effect;
 use crate::platform::static_site::StaticSite;
-use crate::state::draft::{PICKED_KEY, PICTURE_KEY, PRESENT_KEY, SHOWN_KEY, encode};
+use crate::state::draft::{ALL_DETAIL, DETAIL_KEY, PICKED_KEY, PICTURE_KEY, PRESENT_KEY, SHOWN_KEY, encode};
 
 /// The key-value pairs of a query, not percent-encoded.
 pub type Pairs = Vec<(String, String)>;
@@ -36,6 +36,11 @@ pub fn query() -> Pairs {
 /// Returns the value that a key had when the page was opened.
 pub fn initial_value(key: &str) -> Option<String> {
     value(&query(), key)
+}
+
+/// Whether the page was opened with `detail=all`, so that everything that can be collapsed starts open.
+pub fn opens_all() -> bool {
+    initial_value(DETAIL_KEY).as_deref() == Some(ALL_DETAIL)
 }
 
 /// Returns the items of a key's comma-separated value.

@@ -46,10 +46,12 @@ pub const CHALLENGE_KEY: &str = "challenge";
 pub(crate) const SYMPTOM_KEY: &str = "symptom";
 /// Names the subject whose strip a page shows. It is not part of a spec either.
 pub(crate) const SUBJECT_KEY: &str = "subject";
-/// Names the section of the simple screen that is open at first.
+/// Names the section of a lab that is open at first.
 pub const SECTION_KEY: &str = "section";
-/// `all` shows the complete page and `simple` the simple screen; `theme.js` reads it.
+/// With the value [`ALL_DETAIL`], a lab opens every group of settings and every section.
 pub const DETAIL_KEY: &str = "detail";
+/// The only value of [`DETAIL_KEY`] that has an effect.
+pub const ALL_DETAIL: &str = "all";
 
 /// The most rounds in which invalid values are removed from a query before all of it is discarded. Removing one value
 /// can make another invalid.

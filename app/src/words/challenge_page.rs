@@ -30,6 +30,7 @@ pub const UNDO: &str = "Undo";
 pub const RESTART: &str = "Restart";
 pub const FINISH: &str = "Run to the end";
 pub const STRATEGY: &str = "Your strategy";
+pub const EARLIER_CHOICE: &str = "With your earlier choice: ";
 pub const TRY: &str = "Replay with this choice";
 
 pub const PLAN: &str = "What each actor does";

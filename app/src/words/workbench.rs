@@ -31,8 +31,8 @@ pub const PLAY_IT: &str = "Replay";
 pub const APPLY_FIX: &str = "Apply the fix: ";
 /// Precedes the suggested run otherwise.
 pub const NEXT: &str = "Next: ";
-/// Switches to the complete page.
-pub const SHOW_EVERYTHING: &str = "Show everything";
+/// Stands above a run's result once the form has other settings.
+pub const EARLIER_RUN: &str = "This is the result of the earlier settings. Press Run to try the new ones.";
 /// The accessible name of the tabs.
 pub const SECTIONS: &str = "Details";
 /// The tab of the explanation.

@@ -148,8 +148,14 @@ impl Suggester<'_> {
         }
         let card = self.catalog.strategy(&self.spec.scenario, &self.scenario.cure)?;
         (requested == *classic && card.name != classic.strategy).then(|| {
-            let spec = Spec { strategy: card.name.clone(), ..self.spec.clone() };
-            self.step(self.titled(&card.title, same_schedule::Similarity::Schedule), card.idea.clone(), &spec)
+            // The steps of a manual run are only in its journal.
+            let (again, same) = if self.spec.schedule.is_by_hand() {
+                self.again()
+            } else {
+                (self.spec.clone(), same_schedule::Similarity::Schedule)
+            };
+            let spec = Spec { strategy: card.name.clone(), ..again };
+            self.step(self.titled(&card.title, same), card.idea.clone(), &spec)
         })
     }
 

@@ -10,7 +10,7 @@ use crate::parts::challenge::invariant_title;
 use crate::parts::timeline::Level;
 use crate::parts::widgets::Button;
 use crate::platform::browser;
-use crate::platform::reactive::{piece, text};
+use crate::platform::reactive::{piece, piece_when, text};
 use crate::testids;
 use crate::words::{challenge as challenge_words, challenge_page as words};
 
@@ -63,12 +63,16 @@ fn Outcome(game: Game, ending: Ending) -> impl IntoView {
     let back = (!ending.is_solved && game.is_given()).then(|| {
         Button::new("game-choose-again", challenge_words::OTHER_STAGES).on_press(|| browser::focus(OPTIONS))
     });
+    let earlier = piece_when(
+        move || game.has_other_choice(),
+        || view! { <span class="earlier-run" data-testid=testids::EARLIER_RUN>{words::EARLIER_CHOICE}</span> },
+    );
     let outcome = if ending.is_solved { "solved" } else { "not-yet" };
     // The buttons of the actors disappear.
     browser::move_keyboard_focus("game-undo");
     view! {
         <div class="game-result" data-testid=testids::CHALLENGE_OUTCOME data-outcome=outcome>
-            <p>{ending.sentence}</p>
+            <p>{earlier}<span>{ending.sentence}</span></p>
             {onward}
             {back}
         </div>

@@ -22,7 +22,7 @@ const CUSTOM: &str = "your-own";
 /// The fields, and the button that plays the given interleaving with their values.
 #[component]
 pub fn Options(game: Game) -> impl IntoView {
-    let chosen = RwSignal::new(game.challenge.with_value(Challenge::game_spec));
+    let chosen = game.chosen;
     let fields = match game.challenge.with_value(|challenge| challenge.means) {
         Means::Stages => {
             let stages = game.shelf.with_value(|catalog| stages(&chosen.get_untracked(), catalog));
@@ -34,7 +34,7 @@ pub fn Options(game: Game) -> impl IntoView {
     view! {
         <div class="game-options" id=OPTIONS tabindex="-1">
             {fields}
-            {play.on_press(move || game.try_spec(chosen.get_untracked()))}
+            {play.on_press(move || game.try_choice())}
         </div>
     }
 }

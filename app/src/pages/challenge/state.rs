@@ -40,6 +40,10 @@ pub struct Game {
     pub picture: Memo<RunPicture>,
     /// Why the last action failed.
     pub problem: RwSignal<Option<String>>,
+    /// The given run, with the protection that the player has selected.
+    pub chosen: RwSignal<Spec>,
+    /// The given run, with the protection that was played last.
+    tried: RwSignal<Spec>,
     replay: Replay,
     /// The run when it last waited for the player, or ended.
     latest: RwSignal<Board>,
@@ -78,6 +82,8 @@ impl Game {
             }
         });
         Self {
+            chosen: RwSignal::new(challenge.game_spec()),
+            tried: RwSignal::new(challenge.game_spec()),
             challenge: StoredValue::new(challenge),
             shelf,
             board,
@@ -103,6 +109,7 @@ impl Game {
             saved.and_then(|json| serde_json::from_str(&json).ok()).unwrap_or_default();
         let spec = history.pop().unwrap_or_else(|| self.challenge.with_value(Challenge::game_spec));
         self.history.set(history);
+        self.tried.set(spec.clone());
         self.play(spec);
         if !self.is_given() {
             let name = self.challenge.with_value(|challenge| challenge.name.clone());
@@ -285,10 +292,18 @@ impl Game {
     }
 
     /// Plays the given interleaving with the player's choice of protection, and shows all of it.
-    pub fn try_spec(self, spec: Spec) {
+    pub fn try_choice(self) {
+        let spec = self.chosen.get_untracked();
+        self.tried.set(spec.clone());
         self.revealed.set(None);
         self.refutation.set_value(None);
         self.play(spec);
+    }
+
+    /// Whether the player has selected another protection than the one that was played last (tracked).
+    pub fn has_other_choice(self) -> bool {
+        let (chosen, tried) = (self.chosen.get(), self.tried.get());
+        self.is_given() && (chosen.strategy != tried.strategy || chosen.workload != tried.workload)
     }
 
     /// Whether the challenge fixes the interleaving.

@@ -24,7 +24,7 @@ pub fn CrashMatrix(workbench: Workbench) -> impl IntoView {
     // The scenario, and whether it has the panel.
     let shown = Memo::new(move |before: Option<&(String, bool)>| {
         let scenario = form.value("scenario");
-        let is_asked = workbench.section.get() == Some(Section::CrashPoints)
+        let is_asked = workbench.sections.with(|open| open.contains(&Section::CrashPoints))
             || before.is_some_and(|(before, is_shown)| *is_shown && *before == scenario);
         let has_panel = |card: &ScenarioCard| !card.designs.is_empty() || is_asked && card.may_crash();
         let is_shown =
@@ -48,7 +48,7 @@ pub fn CrashMatrix(workbench: Workbench) -> impl IntoView {
             piece(move || search.columns.with(|columns| picture(columns, workbench, tried_with.get())))
                 .into_any();
         let words = [words::TITLE, words::ABOUT, words::TRY];
-        view! { <SearchPanel words testid=testids::TRY_CRASHES search on_try found section=Section::CrashPoints open=workbench.section /> }.into_any()
+        view! { <SearchPanel words testid=testids::TRY_CRASHES search on_try found section=Section::CrashPoints open=workbench.sections /> }.into_any()
     })
 }
 

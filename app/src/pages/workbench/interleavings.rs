@@ -25,7 +25,7 @@ pub fn InterleavingsPanel(workbench: Workbench) -> impl IntoView {
     let on_try = Callback::new(move |()| try_all(search, workbench));
     let found = piece(move || search.columns.with(|columns| found(columns, workbench))).into_any();
     let words = [words::TITLE, words::ABOUT, words::TRY];
-    view! { <SearchPanel words testid=testids::TRY_ORDERS search on_try found section=Section::Interleavings open=workbench.section /> }
+    view! { <SearchPanel words testid=testids::TRY_ORDERS search on_try found section=Section::Interleavings open=workbench.sections /> }
 }
 
 fn try_all(search: Search, workbench: Workbench) {

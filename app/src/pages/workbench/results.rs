@@ -16,7 +16,7 @@ use crate::pages::screen::Screen;
 use crate::parts::challenge::invariant_title;
 use crate::parts::keys::RunKeys;
 use crate::parts::predict::Answer;
-use crate::platform::reactive::{Each, effect, piece, press, text};
+use crate::platform::reactive::{Each, effect, flag, piece, press, text};
 use crate::state::form::Form;
 use crate::state::replay::Replay;
 use crate::testids;
@@ -43,6 +43,7 @@ pub fn played(workbench: Workbench, presenting: RwSignal<bool>) -> AnyView {
             presenting
             more=Some(every_order)
             invitation=Some(invitation)
+            is_earlier=flag(move || workbench.has_other_settings())
         >
             <PresentedWorkload form presenting />
             <PrintedSettings form replay />

@@ -101,10 +101,10 @@ pub fn SearchPanel(
     found: AnyView,
     /// The section that this panel is.
     section: Section,
-    /// The section that is open.
-    open: RwSignal<Option<Section>>,
+    /// The sections that are open.
+    open: RwSignal<Vec<Section>>,
 ) -> impl IntoView {
-    let is_open = Memo::new(move |_| open.get() == Some(section));
+    let is_open = Memo::new(move |_| open.with(|open| open.contains(&section)));
     let [title, about, label] = words;
     view! {
         <details class="matrix glance panel" id=section.name() open=flag(move || is_open.get())>

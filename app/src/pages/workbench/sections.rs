@@ -1,4 +1,4 @@
-//! Renders the tabs that open one section of the simple screen at a time, and the switch that shows all of them.
+//! Renders the tabs that open a lab's sections.
 //!
 //! Every section is always in the document. `style/pages/simple.css` hides those that are closed.
 
@@ -6,7 +6,6 @@ use lab::spec::catalog::ScenarioCard;
 use leptos::prelude::*;
 
 use super::state::Workbench;
-use crate::pages::lazy::once_alive;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, press, text};
 use crate::state::address;
@@ -17,7 +16,7 @@ use crate::words::workbench as words;
 /// The id of the row of tabs.
 const TABS: &str = "sections";
 
-/// A part of the page that the simple screen shows on request.
+/// A part of the page that is shown on request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Section {
     /// Why the run passed or failed.
@@ -51,8 +50,17 @@ impl Section {
         (Self::Interleavings, "interleavings", words::INTERLEAVINGS),
     ];
 
-    /// The section that the page's address opens.
-    pub fn in_address() -> Option<Self> {
+    /// The sections that are open at first.
+    pub fn open_at_first() -> Vec<Self> {
+        if address::opens_all() {
+            Self::ALL.map(|(section, ..)| section).to_vec()
+        } else {
+            Vec::from_iter(Self::in_address())
+        }
+    }
+
+    /// The section that the page's address names.
+    fn in_address() -> Option<Self> {
         let name = address::initial_value(SECTION_KEY)?;
         Self::ALL.into_iter().find_map(|(section, known, _)| (known == name).then_some(section))
     }
@@ -71,17 +79,13 @@ impl Section {
     }
 }
 
-/// The tabs. Pressing the open one closes it.
+/// The tabs. Pressing an open one closes it, and pressing another opens that one alone.
 #[component]
 pub fn Tabs(workbench: Workbench) -> impl IntoView {
-    let Workbench { form, replay, section: open, .. } = workbench;
-    let linked = Section::in_address();
-    effect(move || {
-        // The complete page has no tabs; there the section's own panel has the section's name as its id.
-        if let Some(section) = linked {
-            browser::scroll_soon(if browser::is_simple() { TABS } else { section.name() }, true);
-        }
-    });
+    let Workbench { form, replay, sections: open, .. } = workbench;
+    if Section::in_address().is_some() {
+        effect(|| browser::scroll_soon(TABS, true));
+    }
     let may_crash = move || {
         let (lab, scenario) = (form.lab(), form.value("scenario"));
         form.shelf
@@ -92,9 +96,12 @@ pub fn Tabs(workbench: Workbench) -> impl IntoView {
             section.needs_run() && replay.state.get().is_none()
                 || section == Section::CrashPoints && !may_crash()
         });
+        let is_open = move || open.with(|open| open.contains(&section));
         let toggle = press(move || {
-            open.update(|open| *open = (*open != Some(section)).then_some(section));
-            if open.get_untracked().is_some() {
+            if untrack(is_open) {
+                open.update(|open| open.retain(|other| *other != section));
+            } else {
+                open.set(vec![section]);
                 browser::scroll_soon(TABS, true);
             }
         });
@@ -104,7 +111,7 @@ pub fn Tabs(workbench: Workbench) -> impl IntoView {
                 class="section-tab"
                 class:is-absent=is_absent
                 data-testid=format!("{}-{name}", testids::SECTION)
-                aria-expanded=text(move || (open.get() == Some(section)).to_string())
+                aria-expanded=text(move || is_open().to_string())
                 on:click=toggle
             >
                 {label}
@@ -115,28 +122,5 @@ pub fn Tabs(workbench: Workbench) -> impl IntoView {
         <div class="section-tabs" id=TABS role="group" aria-label=words::SECTIONS>
             {Section::ALL.into_iter().map(tab).each()}
         </div>
-    }
-}
-
-/// Switches between the simple screen and the complete page.
-#[component]
-pub fn DetailSwitch() -> impl IntoView {
-    let shows_all = RwSignal::new(false);
-    once_alive(move || shows_all.set(!browser::is_simple()));
-    let toggle = press(move || {
-        shows_all.update(|shows_all| *shows_all = !*shows_all);
-        browser::show_everything(shows_all.get_untracked());
-    });
-    view! {
-        <button
-            type="button"
-            role="switch"
-            class="button quiet-button detail-switch"
-            data-testid=testids::SHOW_EVERYTHING
-            aria-checked=text(move || shows_all.get().to_string())
-            on:click=toggle
-        >
-            {words::SHOW_EVERYTHING}
-        </button>
     }
 }

@@ -1,10 +1,11 @@
-//! Collapses the form into one line on phones and on the simple screen, so that the run stays in view.
+//! Collapses the form into one line, so that the run stays in view.
 
 use leptos::prelude::*;
 use web_sys::HtmlInputElement;
 
 use crate::platform::browser;
 use crate::platform::reactive::text;
+use crate::state::address;
 use crate::state::form::Form;
 use crate::testids;
 use crate::words::workbench as words;
@@ -14,9 +15,9 @@ const SWITCH: &str = "shows-settings";
 /// From this window width on, the form stands beside the run (`workbench.css`).
 const BESIDE_PX: f64 = 992.0;
 
-/// Whether this is the simple screen in a window that has room for the form beside the run.
+/// Whether the window has room for the form beside the run.
 pub fn fits() -> bool {
-    browser::is_simple() && browser::width() >= BESIDE_PX
+    browser::width() >= BESIDE_PX
 }
 
 /// Shows or hides the fields.
@@ -40,7 +41,7 @@ pub fn SettingsSwitch(
     };
     view! {
         <label class="settings-switch" data-testid=testids::SETTINGS>
-            <input type="checkbox" id=SWITCH autocomplete="off" />
+            <input type="checkbox" id=SWITCH autocomplete="off" checked=address::opens_all() />
             <span>{words::SETTINGS}</span>
             <span class="quiet">{text(strategy)}</span>
         </label>

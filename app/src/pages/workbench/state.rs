@@ -10,7 +10,7 @@ use lab::journal::wire::RunState;
 use lab::search::what_if::with_live_crashes;
 use lab::spec::catalog::{GuaranteeValue, StrategyCard};
 use lab::spec::schedule::Schedule;
-use lab::spec::{Pace, Spec};
+use lab::spec::{Pace, Spec, query};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
@@ -25,7 +25,9 @@ use crate::parts::story;
 use crate::platform::browser;
 use crate::platform::reactive::effect;
 use crate::state::address;
-use crate::state::draft::{Draft, RUN_KEY, START_KEY, SUBJECT_KEY, SYMPTOM_KEY, encode};
+use crate::state::draft::{
+    ALL_DETAIL, DETAIL_KEY, Draft, RUN_KEY, START_KEY, SUBJECT_KEY, SYMPTOM_KEY, encode,
+};
 use crate::state::form::Form;
 use crate::state::manual::ManualMode;
 use crate::state::replay::{Replay, Restart};
@@ -57,8 +59,10 @@ pub struct Workbench {
     pub guess: RwSignal<Option<Guess>>,
     /// The prediction that was made for the displayed run.
     pub said: RwSignal<Option<Guess>>,
-    /// The section that is open on the simple screen.
-    pub section: RwSignal<Option<Section>>,
+    /// The sections that are open.
+    pub sections: RwSignal<Vec<Section>>,
+    /// Whether the page was opened with `detail=all`. It then closes nothing by itself.
+    pub opens_all: bool,
     is_starting: RwSignal<bool>,
     /// Whether Stop was pressed while a run was being started.
     is_stopped: StoredValue<bool>,
@@ -83,7 +87,8 @@ impl Workbench {
             problem: RwSignal::new(None),
             guess: RwSignal::new(None),
             said: RwSignal::new(None),
-            section: RwSignal::new(Section::in_address()),
+            sections: RwSignal::new(Section::open_at_first()),
+            opens_all: address::opens_all(),
             is_starting: RwSignal::new(false),
             is_stopped: StoredValue::new(false),
             queued_spec: StoredValue::new(None),
@@ -120,8 +125,10 @@ impl Workbench {
 
     /// Runs the classic failure on the screen that a link from the home page gets: without the form and the checks.
     pub(super) fn start_classic(&self, spec: Spec) {
-        settings::show(false);
-        self.section.set(None);
+        if !self.opens_all {
+            settings::show(false);
+            self.sections.set(Vec::new());
+        }
         self.start(spec);
     }
 
@@ -129,6 +136,15 @@ impl Workbench {
     pub fn is_busy(&self) -> bool {
         self.is_starting.get()
             || matches!(self.replay.state.get(), Some(RunState::Queued | RunState::Running))
+    }
+
+    /// Whether the form no longer has the settings of the finished run on the screen (tracked). The pace does not count.
+    pub fn has_other_settings(&self) -> bool {
+        let query = |spec: &Spec| self.form.shelf.with_value(|catalog| query::pairs(&unpaced(spec), catalog));
+        let Some(ran) = self.replay.run.with(|run| run.as_ref().map(|run| query(&run.spec))) else {
+            return false;
+        };
+        !self.is_busy() && self.form.spec.with(|spec| spec.as_ref().is_ok_and(|spec| query(spec) != ran))
     }
 
     /// Runs the form's spec.
@@ -392,7 +408,9 @@ impl Workbench {
             } else if settings::fits() {
                 // A user who sets up a run keeps the form, and sees the checks below the run.
                 settings::show(true);
-                workbench.section.update(|open| *open = open.or(Some(Section::Checks)));
+                if workbench.sections.with_untracked(Vec::is_empty) {
+                    workbench.sections.set(vec![Section::Checks]);
+                }
             }
         });
     }
@@ -405,6 +423,7 @@ impl Workbench {
             if let Some(id) = replay.run.with(|run| run.as_ref().map(|run| run.id.clone())) {
                 pairs.push((RUN_KEY.to_owned(), id));
             }
+            pairs.extend(workbench.opens_all.then(|| (DETAIL_KEY.to_owned(), ALL_DETAIL.to_owned())));
             pairs.extend(workbench.symptom().map(|(name, _)| (SYMPTOM_KEY.to_owned(), name.to_owned())));
             pairs.extend(
                 Subject::in_address().map(|subject| (SUBJECT_KEY.to_owned(), subject.name.to_owned())),

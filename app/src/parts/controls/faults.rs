@@ -5,7 +5,7 @@ use lab::spec::InjectedFault;
 use leptos::prelude::*;
 
 use super::field::TextField;
-use super::group::collapsible;
+use super::group::{collapsible, open_if};
 use crate::platform::browser;
 use crate::platform::reactive::{Each, flag, piece, piece_when, press, text};
 use crate::state::address;
@@ -42,8 +42,8 @@ const KINDS: [Kind; 14] = [
 /// The fields for injected faults. Renders nothing in a scenario that allows none.
 #[component]
 pub fn FaultFields(form: Form, replay: Replay) -> impl IntoView {
-    let is_open = RwSignal::new(KINDS.iter().any(|(kind, ..)| address::initial_value(kind).is_some()));
-    let is_typed = RwSignal::new(false);
+    let is_open = open_if(KINDS.iter().any(|(kind, ..)| address::initial_value(kind).is_some()));
+    let is_typed = open_if(false);
     let field = move |(kind, testid, [label, help]): Kind| {
         piece_when(
             move || form.may_meet(kind),

@@ -1,4 +1,4 @@
-//! Sorts a scenario's parameters into named groups, which the simple screen shows collapsed.
+//! Sorts a scenario's parameters into named groups, which can be collapsed.
 
 use leptos::prelude::*;
 
@@ -66,7 +66,12 @@ impl Group {
     }
 }
 
-/// Fields under a title. On the simple screen the title is a button that shows or hides them.
+/// Returns the state of a group that starts open if it is needed, or if the address opens everything.
+pub fn open_if(is_needed: bool) -> RwSignal<bool> {
+    RwSignal::new(is_needed || address::opens_all())
+}
+
+/// Fields under a title. With scripts, the title is a button that shows or hides them.
 pub fn collapsible(name: &str, title: &'static str, is_open: RwSignal<bool>, fields: AnyView) -> AnyView {
     view! {
         <fieldset class="field-group" class:is-closed=flag(move || !is_open.get())>

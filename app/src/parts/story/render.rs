@@ -206,7 +206,7 @@ fn with_buttons(text: &str) -> AnyView {
                 views.push(view! { <span class="cited">{cited(seq)}{end}</span> }.into_any());
             }
             Err(text) => {
-                // The simple screen hides a button together with the space before it.
+                // A lab hides a button together with the space before it.
                 let text = &text[std::mem::take(&mut taken)..];
                 let before = text.strip_suffix(' ').filter(|_| parts.peek().is_some_and(Result::is_ok));
                 views.push(before.unwrap_or(text).to_owned().into_any());

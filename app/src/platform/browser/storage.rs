@@ -11,8 +11,6 @@ pub enum StoredList {
     Lessons,
     /// The kinds of keyboard shortcuts that are switched off.
     KeysOff,
-    /// The level of detail of the labs, which `theme.js` reads.
-    Detail,
 }
 
 impl StoredList {
@@ -22,7 +20,6 @@ impl StoredList {
             Self::Solved => "solved",
             Self::Lessons => "lessons",
             Self::KeysOff => "keys-off",
-            Self::Detail => "detail",
         }
     }
 }

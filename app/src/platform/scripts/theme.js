@@ -10,19 +10,6 @@
     }
 })();
 
-// Sets the level of detail before anything is painted. `detail=all` or `detail=simple` in the address changes the stored choice.
-(function () {
-    var asked = new URLSearchParams(location.search).get("detail");
-    var level = asked === "all" || asked === "simple" ? asked : null;
-    try {
-        if (level) localStorage.setItem("detail", level);
-        else level = localStorage.getItem("detail");
-    } catch (_) {
-        // Storage may be forbidden; then only the address decides.
-    }
-    document.documentElement.setAttribute("data-detail", level === "all" ? "all" : "simple");
-})();
-
 // In a presentation pictures are as high as the window has room for: they are drawn anew, as for another theme.
 addEventListener("resize", function () {
     if (document.querySelector(".presenting")) {
