@@ -54,6 +54,7 @@ test('the chosen theme is kept from page to page', async ({ lab }) => {
 test('a finished run tells its verdict and its entries to those who cannot see it', async ({ lab }) => {
   await lab.breaks();
   await expect(lab.at('verdict')).toHaveAttribute('aria-live', 'polite');
+  await lab.at('section-steps').click();
   await expect(lab.at('stage')).toHaveAccessibleName(/2 actors.*1 row.*2 reads, 2 writes/);
   await expect(lab.at('stage-log')).toContainText(WORDING.notAllHold);
   await expect(lab.at('stage-log')).toHaveAttribute('role', 'log');

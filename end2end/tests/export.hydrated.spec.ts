@@ -35,6 +35,7 @@ test('a run is saved as steps for the shells of its own database', async ({ lab 
 test('the picture of a dark page is light on paper, and dark again afterwards', async ({ lab }) => {
   await lab.page.emulateMedia({ colorScheme: 'dark' });
   await lab.breaks();
+  await lab.at('section-steps').click();
   const canvas = lab.page.locator('.stage canvas');
   /** How bright its pixels are on average, from 0 to 255, as soon as the event has been answered. */
   const after = (event: string) =>

@@ -69,7 +69,7 @@ for (const name of LABS) {
   test(`after Break it, ${name} shows the result, the diagram, the SQL and a fix that works`, async ({ lab }) => {
     await breakIt(lab, name);
     for (const part of ['headline', 'run-timeline', 'key-sql', 'try-next']) await expect(lab.at(part), part).toBeInViewport();
-    await expect(lab.at('stage')).toBeVisible();
+    await expect(lab.at('stage')).toBeHidden();
     await expect(lab.at('key-sql')).toContainText(/select|insert|update/);
     await expect(lab.at('try-next')).toContainText('Apply the fix');
     await expect(lab.at('earlier-run')).toHaveCount(0);
@@ -88,13 +88,23 @@ for (const name of LABS) {
   });
 }
 
-test('beside the open form, a small run goes to the right, and its symbols are below the fold', async ({ lab, page }) => {
+test('a small run has one picture: the timeline, or the lanes where single entries matter', async ({ lab, page }) => {
+  const shows = async (picture: string, other: string): Promise<void> => {
+    await expect(lab.at(picture)).toBeVisible();
+    await expect(lab.at(other)).toBeHidden();
+  };
   await page.setViewportSize({ width: 1366, height: 650 });
   await lab.open('/labs/duplicates?pace=instant');
   await lab.run();
   await expect(lab.at('run-timeline').locator('.timeline-across')).toBeInViewport();
-  await expect(lab.at('stage')).toBeVisible();
-  await expect(lab.at('stage')).not.toBeInViewport();
+  await shows('run-timeline', 'stage');
+  await lab.at('section-steps').click();
+  await shows('stage', 'run-timeline');
+  await lab.at('entry-3').click();
+  await lab.at('section-steps').click();
+  await shows('stage', 'run-timeline');
+  await page.keyboard.press('Escape');
+  await shows('run-timeline', 'stage');
 });
 
 test('the headline counts the buyers who gave up, although every invariant holds', async ({ lab }) => {

@@ -1,4 +1,4 @@
-//! Shows a small run as a labelled timeline, above the lanes that have a mark for every entry.
+//! Shows a small run as a labelled timeline. In a lab it takes the place of the lanes (`simple.css`).
 
 use lab::journal::event::{Entry, Event};
 use leptos::prelude::*;
