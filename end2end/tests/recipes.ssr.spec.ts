@@ -28,7 +28,7 @@ test('an unknown recipe is not found', async ({ lab, page }) => {
 });
 
 test('a symptom opens the lab with its settings', async ({ lab, page }) => {
-  await page.goto('/symptoms');
+  await lab.page.goto('/symptoms');
   await page.locator('#negative-stock').getByTestId('symptom-run').click();
   await expect(page.locator('select[name="strategy"]')).toHaveValue('relative-update');
 });

@@ -289,7 +289,7 @@ test('Share and Step manually stand beside the result, and Crash points in the r
   await page.reload();
   await lab.isAwake();
   for (const button of ['run-link', 'take-over']) await expect(lab.at(button), button).toBeInViewport({ ratio: 1 });
-  const top = async (tab: string) => (await lab.at(`section-${tab}`).boundingBox())!.y;
+  const top = async (tab: string): Promise<number> => (await lab.at(`section-${tab}`).boundingBox())!.y;
   await expect.poll(async () => (await top('crash-points')) - (await top('checks'))).toBe(0);
   await lab.at('section-crash-points').click();
   await expect(page.getByRole('button', { name: 'Try every crash point' })).toBeInViewport();
