@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_interleave");
+const SAVE_AS_UTF8: &str = "save the file as UTF-8";
 const SPEC: &str = "// A café with two buyers.\r\n{ \"Strategy\": \"Optimistic\", /* a // b */ \"seed\": \"7\",\r\n\
                     \"schedule\": { \"kind\": \"seeded\", }, \"faults\": [], }\r\n";
 const SERVE: [&str; 4] = ["--listen", "127.0.0.1:0", "--data", "data"];
@@ -88,12 +89,15 @@ impl Drop for Server {
     }
 }
 
-/// The text as UTF-8 and UTF-16, with and without a byte order mark.
-fn encodings(text: &str) -> [Vec<u8>; 5] {
+/// The text as UTF-8, and with a byte order mark as UTF-8 and UTF-16.
+fn encodings(text: &str) -> [Vec<u8>; 4] {
     let marked = format!("\u{feff}{text}");
-    let little = |text: &str| -> Vec<u8> { text.encode_utf16().flat_map(u16::to_le_bytes).collect() };
     let big = marked.encode_utf16().flat_map(u16::to_be_bytes).collect();
-    [text.into(), little(text), little(&marked), big, marked.into()]
+    [text.into(), little_endian(&marked), big, marked.into()]
+}
+
+fn little_endian(text: &str) -> Vec<u8> {
+    text.encode_utf16().flat_map(u16::to_le_bytes).collect()
 }
 
 fn gzip(bytes: &[u8]) -> Vec<u8> {
@@ -116,9 +120,10 @@ fn specs_are_read_in_any_unicode_encoding() {
         let response = server.send("POST /api/v1/runs", &bytes);
         assert!(response.starts_with("HTTP/1.1 201"), "{response}");
     }
-    let latin1 = b"// caf\xe9\n{}";
-    assert!(folder.run(&["run", "input"], latin1, 2).contains("Latin-1"));
-    assert!(server.send("POST /api/v1/runs", latin1).contains("Latin-1"));
+    for other in [&b"// caf\xe9\n{}"[..], &little_endian(SPEC)] {
+        assert!(folder.run(&["run", "input"], other, 2).contains(SAVE_AS_UTF8));
+        assert!(server.send("POST /api/v1/runs", other).contains(SAVE_AS_UTF8));
+    }
 }
 
 #[test]
@@ -164,8 +169,9 @@ fn damaged_journal_never_holds() {
     let compressed = gzip(text.as_bytes());
     assert!(folder.run(&["judge", "-"], &compressed[..compressed.len() / 2], 2).contains("cannot be read"));
     assert!(folder.run(&["judge", "-"], &array[..array.len() / 2], 3).contains("undecided"));
-    assert!(folder.run(&["judge", "-"], b"\xff\xfe\0\0{\0\0\0", 2).contains("UTF-32"));
-    assert!(folder.run(&["judge", "-"], b"{\"caf\xe9\": 1}\n", 2).contains("UTF-8"));
+    for other in [&b"\xff\xfe\0\0{\0\0\0"[..], b"{\"caf\xe9\": 1}\n", &little_endian(&text)] {
+        assert!(folder.run(&["judge", "-"], other, 2).contains(SAVE_AS_UTF8));
+    }
     let first = lines(&entries[..1]);
     assert!(folder.run(&["judge", "-"], format!("{first}{{oops\n{text}"), 2).contains("line 2"));
 }

@@ -76,6 +76,19 @@ fn lab_imports_only_lower_layers() {
 }
 
 #[test]
+fn text_imports_no_crate_of_ours() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let manifest = |path: &str| fs::read_to_string(root.join(path)).expect("the manifest is readable");
+    let (workspace, text) = (manifest("Cargo.toml"), manifest("server/text/Cargo.toml"));
+    let ours: Vec<&str> =
+        workspace.lines().filter_map(|line| Some(line.split_once(" = { path")?.0)).collect();
+    assert!(ours.contains(&"lab"), "{ours:?}");
+    for key in text.lines().filter_map(|line| line.split([' ', '.']).next()) {
+        assert!(!ours.contains(&key), "`text` is the lowest crate, but imports `{key}`");
+    }
+}
+
+#[test]
 fn dashboard_imports_only_lower_layers() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../src/pages/dashboard");
     let mut errors = Vec::new();

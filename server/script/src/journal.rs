@@ -71,8 +71,7 @@ pub enum Replay {
 impl Journal {
     /// Whether a file that starts with these bytes is the journal of a script.
     pub fn is_header(start: &[u8]) -> bool {
-        // Without spaces, byte order marks and the zeros of UTF-16.
-        let letters = start.iter().copied().filter(u8::is_ascii_graphic);
+        let letters = start.iter().copied().filter(|byte| !byte.is_ascii_whitespace());
         letters.take(HEADER_START.len()).eq(HEADER_START.bytes())
     }
 

@@ -270,7 +270,7 @@ pub fn normalize(text: &str, bytes_max: usize) -> Result<String, ScriptError> {
         let place = Place::START.after(&text[..text.floor_char_boundary(bytes_max)]);
         return Err(place.error(format!("the script is larger than the limit of {limit}")));
     }
-    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
+    let text = text::normalize(text);
     match text.find('\0') {
         Some(at) => Err(Place::START.after(&text[..at]).error("the script contains a NUL character")),
         None => Ok(text),

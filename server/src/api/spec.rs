@@ -21,7 +21,7 @@ impl FromRequest<AppState> for SpecBody {
 
     async fn from_request(request: Request, state: &AppState) -> Result<Self, ApiError> {
         let bytes = body(request, BYTES_MAX).await?;
-        let text = text_file::decode(&bytes).map_err(|error| {
+        let text = text::decode(&bytes).map_err(|error| {
             let message = format!("The spec {error}.");
             ApiError::BadSpec(FieldErrors(vec![FieldError { field: String::new(), message }]))
         })?;

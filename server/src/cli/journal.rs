@@ -6,6 +6,7 @@ use std::path::Path;
 
 use lab::journal::event::{Entry, Event};
 use serde_json::Value;
+use text::EncodingError;
 
 use self::split::{OBJECT_BYTES_MAX, Objects};
 use super::exit::Failure;
@@ -50,7 +51,10 @@ pub(super) fn read(path: &Path, mut each: impl FnMut(Entry)) -> Result<(), Failu
                 ));
                 return Ok(());
             }
-            Err(error) => return Err(invalid(explain(&object, &error, newer.as_deref()))),
+            Err(_) if text::decode(&object).is_err() => {
+                return Err(Failure::usage(format!("{shown} {}.", EncodingError { line })));
+            }
+            Err(error) => return Err(invalid(explain(&error, newer.as_deref()))),
         };
         check_position(&entry, seq, has_verdict).map_err(invalid)?;
         has_verdict = matches!(entry.event, Event::Verdict(_));
@@ -87,10 +91,7 @@ fn check_version(header: &[u8]) -> Result<Option<String>, String> {
 }
 
 /// Explains why an object is not a journal entry.
-fn explain(object: &[u8], error: &serde_json::Error, newer: Option<&str>) -> String {
-    if std::str::from_utf8(object).is_err_and(|error| error.error_len().is_some()) {
-        return "the encoding is not UTF-8 or UTF-16. Save the journal as UTF-8; gzip and zstd are also accepted.".into();
-    }
+fn explain(error: &serde_json::Error, newer: Option<&str>) -> String {
     if let Some(newer) = newer.filter(|_| error.is_data()) {
         return format!("this entry is from {newer}. Upgrade to read it.");
     }

@@ -110,7 +110,7 @@ pub struct Request {
 
 /// Reads an exercise's sections.
 pub fn parse(name: &str, text: &str) -> Result<Exercise, ScriptError> {
-    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
+    let text = text::normalize(text);
     let (mut exercise, mut seen) = (Exercise::default(), Vec::new());
     exercise.about.name = name.to_owned();
     for (directive, block) in sections(&text)? {

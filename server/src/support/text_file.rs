@@ -1,21 +1,18 @@
-//! Reads a user's text file, however their editor or shell encoded it.
-//!
-//! UTF-8 and UTF-16 are accepted, with or without a byte order mark, and line ends become LF. Any other encoding is
-//! refused by name, since a wrong guess would silently change the user's data. gzip and zstd are decompressed.
+//! Reads a user's text file, or stdin for `-`, within a limit. gzip and zstd are decompressed.
 
 mod json;
-mod stream;
 
 use std::fs::File;
-use std::io::{self, Read};
+use std::io::{self, BufRead, BufReader, Cursor, Read};
 use std::path::Path;
 
-use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 pub use json::plain_json;
-pub use stream::{start_of, stream};
+use text::EncodingError;
 
-/// The first bytes that are searched for the pattern of UTF-16.
-const SAMPLE_BYTES: usize = 512;
+const GZIP_MAGIC: &[u8] = b"\x1f\x8b";
+const ZSTD_MAGIC: &[u8] = b"\x28\xb5\x2f\xfd";
+/// The first bytes of a file, which are enough to tell its format.
+const START_BYTES: u64 = 512;
 
 /// The reason why a file cannot be read as text. The message is meant to follow the file's name.
 #[derive(Debug, thiserror::Error)]
@@ -27,109 +24,72 @@ pub enum TextError {
     #[error("is larger than the limit of {} KiB", .0 / 1024)]
     TooLarge(usize),
     /// It is in another encoding.
-    #[error("is not UTF-8 or UTF-16: line {line} looks like {looks_like}; save it as UTF-8")]
-    Encoding {
-        /// The first line that cannot be decoded, from 1.
-        line: usize,
-        /// The likeliest encoding.
-        looks_like: &'static str,
-    },
+    #[error(transparent)]
+    Encoding(#[from] EncodingError),
 }
 
-/// Reads and decodes a file, or stdin for `-`. `bytes_max` limits the decoded text.
+/// Reads and decodes a file. `bytes_max` limits the decoded text.
 ///
 /// # Errors
 /// See [`TextError`].
 pub fn read(path: &Path, bytes_max: usize) -> Result<String, TextError> {
-    let source = stream::decompressed(open(path)?)?;
+    read_with(path, bytes_max, text::decode)
+}
+
+/// Reads a `.env` that is only scanned, whatever its encoding.
+///
+/// # Errors
+/// The file cannot be read, or is too large.
+pub fn read_lossy(path: &Path, bytes_max: usize) -> Result<String, TextError> {
+    read_with(path, bytes_max, |bytes| Ok(text::decode_lossy(bytes)))
+}
+
+fn read_with(
+    path: &Path,
+    bytes_max: usize,
+    decode: fn(&[u8]) -> Result<String, EncodingError>,
+) -> Result<String, TextError> {
     // In UTF-16 with CRLF, one byte of the text may take four.
     let raw_max = bytes_max.saturating_mul(4).saturating_add(4);
     let mut bytes = Vec::new();
-    source.take(raw_max as u64).read_to_end(&mut bytes)?;
+    open(path)?.take(raw_max as u64).read_to_end(&mut bytes)?;
     if bytes.len() == raw_max {
         return Err(TextError::TooLarge(bytes_max));
     }
     Some(decode(&bytes)?).filter(|text| text.len() <= bytes_max).ok_or(TextError::TooLarge(bytes_max))
 }
 
-/// Decodes the bytes of a text file.
+/// Opens a file that may be too large to hold in memory. The reader must validate UTF-8.
 ///
 /// # Errors
-/// [`TextError::Encoding`].
-pub fn decode(bytes: &[u8]) -> Result<String, TextError> {
-    let (encoding, mark) = detect(bytes)?;
-    let body = &bytes[mark..];
-    let line_after = |text: &str| text.matches('\n').count() + 1;
-    let Some(text) = encoding.decode_without_bom_handling_and_without_replacement(body) else {
-        let lossy = encoding.decode_without_bom_handling(body).0;
-        let line = line_after(lossy.split(char::REPLACEMENT_CHARACTER).next().unwrap_or_default());
-        let looks_like = match encoding {
-            _ if encoding != UTF_8 => "damaged UTF-16",
-            _ if body.contains(&0) => "binary data",
-            _ => "Windows-1252, Latin-1 or another legacy encoding",
-        };
-        return Err(TextError::Encoding { line, looks_like });
-    };
-    match text.split_once('\0') {
-        Some((before, _)) => {
-            Err(TextError::Encoding { line: line_after(before), looks_like: "UTF-32 or binary data" })
-        }
-        // Beside LF line ends, a single CR may be data, as in a string of a dump.
-        None if text.contains('\n') => Ok(text.replace("\r\n", "\n")),
-        None => Ok(text.replace('\r', "\n")),
-    }
+/// The file cannot be opened.
+pub fn stream(path: &Path) -> Result<impl BufRead + use<>, TextError> {
+    Ok(BufReader::new(text::decode_stream(open(path)?)))
+}
+
+/// The first bytes of a source as UTF-8; fewer or none if it cannot be read.
+pub fn start_of(source: impl Read + 'static) -> Vec<u8> {
+    let mut start = Vec::new();
+    // The source may be only the beginning of a compressed stream.
+    let _ = decompressed(source)
+        .and_then(|bytes| text::decode_stream(bytes).take(START_BYTES).read_to_end(&mut start));
+    start
 }
 
 fn open(path: &Path) -> io::Result<Box<dyn Read>> {
-    Ok(if path == Path::new("-") { Box::new(io::stdin()) } else { Box::new(File::open(path)?) })
+    if path == Path::new("-") { decompressed(io::stdin()) } else { decompressed(File::open(path)?) }
 }
 
-/// The encoding of a text that starts with these bytes, and the length of its byte order mark.
-fn detect(start: &[u8]) -> Result<(&'static Encoding, usize), TextError> {
-    if start.starts_with(b"\xff\xfe\0\0") || start.starts_with(b"\0\0\xfe\xff") {
-        return Err(TextError::Encoding { line: 1, looks_like: "UTF-32" });
-    }
-    Ok(Encoding::for_bom(start).unwrap_or_else(|| (unmarked(start), 0)))
-}
-
-/// In UTF-16, most characters of source code have a zero as their high byte.
-fn unmarked(bytes: &[u8]) -> &'static Encoding {
-    let sample = &bytes[..bytes.len().min(SAMPLE_BYTES)];
-    let zeros = |start: usize| sample.iter().skip(start).step_by(2).filter(|byte| **byte == 0).count();
-    match (zeros(0), zeros(1)) {
-        (even, odd) if odd > even && odd * 4 > sample.len() => UTF_16LE,
-        (even, odd) if even > odd && even * 4 > sample.len() => UTF_16BE,
-        _ => UTF_8,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn unicode_is_read_with_or_without_a_mark() {
-        for text in ["select 'é€';\r\nselect 2", "\u{feff}select 'é€';\r\nselect 2"] {
-            let little: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
-            let big: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
-            for bytes in [text.as_bytes(), &little, &big] {
-                assert_eq!(decode(bytes).unwrap(), "select 'é€';\nselect 2");
-            }
-        }
-    }
-
-    #[test]
-    fn cr_ends_a_line_in_a_file_without_lf() {
-        assert_eq!(decode(b"a\rb\r").unwrap(), "a\nb\n");
-        assert_eq!(decode(b"'a\rb'\n").unwrap(), "'a\rb'\n");
-    }
-
-    #[test]
-    fn other_encodings_are_named_with_their_line() {
-        let refusal = |bytes: &[u8]| decode(bytes).unwrap_err().to_string();
-        assert!(refusal(b"select 1;\nselect 'caf\xe9';").contains("line 2 looks like Windows-1252"));
-        assert!(refusal(b"\xff\xfe\0\0a\0\0\0").contains("UTF-32"));
-        assert!(refusal(b"\xff\xfea\0b").contains("damaged UTF-16"));
-        assert!(refusal(b"SQLite format 3\0\x10").contains("binary data"));
-    }
+/// Decompresses gzip and zstd, and passes anything else through.
+fn decompressed(mut source: impl Read + 'static) -> io::Result<Box<dyn Read>> {
+    let mut start = Vec::new();
+    source.by_ref().take(START_BYTES).read_to_end(&mut start)?;
+    let whole = Cursor::new(start.clone()).chain(source);
+    Ok(if start.starts_with(GZIP_MAGIC) {
+        Box::new(flate2::read::MultiGzDecoder::new(whole))
+    } else if start.starts_with(ZSTD_MAGIC) {
+        Box::new(zstd::Decoder::new(whole)?)
+    } else {
+        Box::new(whole)
+    })
 }

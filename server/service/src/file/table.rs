@@ -65,7 +65,7 @@ pub struct Value<'a> {
 impl Document {
     /// Creates a document, normalizing what TOML rejects: CR line endings and unquoted no-break spaces.
     pub fn new(text: &str, folder: PathBuf, base: Option<Base>) -> Self {
-        let text = text.replace("\r\n", "\n").replace('\r', "\n");
+        let text = text::normalize(text);
         let Ok(text) = plain_spaces_outside::<Infallible>(&text, |plain| {
             let tokens = toml_parser::Source::new(plain).lex();
             let strings = tokens.filter(|token| token.kind().encoding().is_some());

@@ -46,7 +46,7 @@ impl Token {
 
 /// The tokens, and the text with spaces in place of its comments.
 pub fn read(text: &str, database: Database) -> Result<(Vec<Token>, String), ScriptError> {
-    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
+    let text = text::normalize(text);
     if text.len() > SQL_BYTES_MAX {
         let line = text.bytes().take(SQL_BYTES_MAX).filter(|byte| *byte == b'\n').count() + 1;
         let message = format!("the SQL is larger than the limit of {} KiB", SQL_BYTES_MAX >> 10);

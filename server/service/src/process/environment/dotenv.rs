@@ -170,15 +170,7 @@ fn env_file_names(folder: &Path) -> Vec<String> {
 fn read(path: &Path) -> Option<String> {
     let mut bytes = Vec::new();
     File::open(path).ok()?.take(ENV_FILE_BYTES_MAX).read_to_end(&mut bytes).ok()?;
-    let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
-        String::from_utf16_lossy(&bytes.as_chunks().0.iter().copied().map(unit).collect::<Vec<_>>())
-    };
-    let text = match &bytes[..] {
-        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        other => String::from_utf8_lossy(other).into_owned(),
-    };
-    Some(text.replace(['\u{feff}', '\0'], "").replace("\r\n", "\n").replace('\r', "\n"))
+    Some(text::decode_lossy(&bytes))
 }
 
 fn is_name_letter(letter: char) -> bool {

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use super::files::{self, pattern};
+use crate::support::text_file;
 
 pub(super) type Env = BTreeMap<String, String>;
 
@@ -36,7 +37,8 @@ pub(super) fn read(path: &Path, known: &Env) -> Env {
     );
     let is_example = is_example(&found);
     let mut env = Env::new();
-    for parts in assignment.captures_iter(&files::read(&found)) {
+    let text = text_file::read_lossy(&found, files::BYTES_MAX).unwrap_or_default();
+    for parts in assignment.captures_iter(&text) {
         let filled = |text: &str| fill(text, &|name| env.get(name).or(known.get(name)).cloned());
         let value = match (parts.get(2), parts.get(3)) {
             (Some(literal), _) => literal.as_str().to_owned(),
@@ -172,6 +174,16 @@ pub(super) fn unset_in(value: &str) -> Option<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_file_in_a_legacy_encoding_is_read_and_its_values_are_hidden() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join(".env");
+        std::fs::write(&file, b"# caf\xe9\nDEBUG=true\nSHOP=caf\xe9\nAPI_KEY=caf\xe9\n").unwrap();
+        let env = read(&file, &Env::new());
+        assert_eq!((env["DEBUG"].as_str(), env["API_KEY"].as_str()), ("true", NO_SECRET));
+        assert!(is_hidden(&env["SHOP"]));
+    }
 
     #[test]
     fn variables_are_filled_as_compose_fills_them() {

@@ -105,8 +105,9 @@ pub(super) fn of(folder: &Path) -> BTreeMap<String, &'static str> {
     let files = entries.flatten().take(ENTRIES_MAX).filter(|entry| entry.file_type().is_file());
     // Laravel's own configuration mentions every server that it could use.
     for file in files.filter(|file| is_dotenv(file) || is_source(file) && !is_laravel).take(FILES_MAX) {
-        for line in read(file.path()).lines().map(str::trim).filter(|line| !line.starts_with(['#', '/', '*']))
-        {
+        let read = if is_dotenv(&file) { text_file::read_lossy } else { text_file::read };
+        let content = read(file.path(), FILE_BYTES_MAX).unwrap_or_default();
+        for line in content.lines().map(str::trim).filter(|line| !line.starts_with(['#', '/', '*'])) {
             let may_read = ["env", "ENV", "Env", "${", "config"].iter().any(|sign| line.contains(sign));
             let text = if is_dotenv(&file) { line.split('=').next() } else { may_read.then_some(line) };
             for name in text
