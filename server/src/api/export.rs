@@ -12,7 +12,7 @@ use lab::journal::wire::{RunState, RunSummary};
 use super::query::Pairs;
 use super::{RunId, runs};
 use crate::api::calls::{Call, Content, Limit, Parameter, ParameterType, SuccessResponse};
-use crate::class::plain::{escaped, page};
+use crate::class::plain::page;
 use crate::http::headers::PageNonce;
 use crate::http::problem::ApiError;
 use crate::state::AppState;
@@ -82,7 +82,7 @@ async fn export(
         Err(ApiError::NotExportable(why)) if accepts.is_some_and(|accepts| accepts.contains("text/html")) => {
             let body = format!(
                 "<p>{}</p><nav><a class=\"button\" href=\"/runs/{}\">Back to the run</a></nav>",
-                escaped(&why),
+                html_escape::encode_quoted_attribute(&why),
                 run.id
             );
             Ok((StatusCode::CONFLICT, page(&nonce, "Cannot export this run", None, &body)).into_response())

@@ -2,8 +2,6 @@
 //!
 //! Their style and scripts are inline, because a client that has not joined cannot load files.
 
-use std::fmt::Write;
-
 use app::pages::frame::{ClassScripts, Footer, Header, Location, MAIN, RoomScript, ThemeScript};
 pub(super) use app::parts::step_view::with_code;
 use axum::extract::FromRequestParts;
@@ -159,21 +157,6 @@ pub fn is_local_link(link: &str) -> bool {
     link.starts_with('/') && !link.starts_with("//") && !link.contains(misleads)
 }
 
-/// Escapes text for HTML.
-pub fn escaped(text: &str) -> String {
-    let mut safe = String::with_capacity(text.len());
-    for character in text.chars() {
-        match character {
-            '<' | '>' | '&' | '"' | '\'' => {
-                // Writing into a string cannot fail.
-                let _ = write!(safe, "&#{};", u32::from(character));
-            }
-            other => safe.push(other),
-        }
-    }
-    safe
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -186,10 +169,5 @@ mod tests {
         {
             assert!(!is_local_link(foreign), "{foreign:?}");
         }
-    }
-
-    #[test]
-    fn markup_is_escaped() {
-        assert_eq!(escaped("<a href=\"x\">&'"), "&#60;a href=&#34;x&#34;&#62;&#38;&#39;");
     }
 }

@@ -14,6 +14,7 @@ use super::{engines, lessons, progress, say, serve, shown_path, temporary, warn}
 use crate::class::Class;
 use crate::export::folder::{Folder, FolderError};
 use crate::export::{self, Files, links};
+use crate::http::share::http_origin;
 use crate::pages::site::Site;
 use crate::state::AppState;
 use crate::support::engines::Engines;
@@ -138,18 +139,10 @@ fn check_repository(address: &str) -> Result<(), Failure> {
     }
 }
 
-/// Returns the origin without a final slash. The result needs no escaping in HTML.
 fn parse_origin(given: &str) -> Result<String, Failure> {
-    let origin = given.strip_suffix('/').unwrap_or(given);
-    let is_plain = |character: char| character.is_ascii_alphanumeric() || "-.:".contains(character);
-    match origin.split_once("://") {
-        Some(("https" | "http", host)) if !host.is_empty() && host.chars().all(is_plain) => {
-            Ok(origin.to_owned())
-        }
-        _ => Err(Failure::usage(
-            "--origin must be https://HOST, without a login. A path belongs in --base-path.",
-        )),
-    }
+    http_origin(given).ok_or_else(|| {
+        Failure::usage("--origin must be https://HOST, without a login. A path belongs in --base-path.")
+    })
 }
 
 fn refusal(folder: &Path, error: &FolderError) -> Failure {

@@ -91,7 +91,7 @@ impl Page {
     /// and the picture must be absolute, so they need `root`, the site's origin with its base path.
     pub fn with_tags(&self, html: &str, root: Option<&str>) -> String {
         let title = TITLE.captures(html).map_or_else(|| words::NAME.to_owned(), |title| title[1].to_owned());
-        let description = self.description.replace('&', "&amp;").replace('<', "&lt;");
+        let description = html_escape::encode_text(&self.description);
         let mut tags = vec![
             meta("name", "description", &description),
             meta("property", "og:type", "website"),

@@ -10,9 +10,9 @@ use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use axum::http::uri::Authority;
 use axum::http::{HeaderMap, HeaderName};
 use serde::{Deserialize, Serialize};
+use url::Url;
 use uuid::Uuid;
 
 use crate::http::cookies::cookie;
@@ -183,15 +183,18 @@ fn new_code() -> String {
 /// # Errors
 /// A message, if the text is neither.
 pub fn origin(written: &str) -> Result<String, String> {
-    let (scheme, name) = written.split_once("://").unwrap_or(("http", written));
-    // Browsers add a slash to a copied address.
-    let name = name.strip_suffix('/').unwrap_or(name);
-    let name = without_default_port(scheme, name);
-    let is_name = name.parse::<Authority>().is_ok_and(|name| !name.as_str().contains('@'));
-    if is_name && ["http", "https"].contains(&scheme) {
-        return Ok(format!("{scheme}://{}", name.to_ascii_lowercase()));
-    }
-    Err("it must be a name with its port, such as lab.example:3000 or https://lab.example".into())
+    let scheme = if written.contains("://") { "" } else { "http://" };
+    http_origin(&format!("{scheme}{written}")).ok_or_else(|| {
+        "it must be a name with its port, such as lab.example:3000 or https://lab.example".into()
+    })
+}
+
+/// The origin of an HTTP address that has no login, path or query, as browsers send it. It needs no escaping in HTML.
+pub fn http_origin(address: &str) -> Option<String> {
+    let url = Url::parse(address).ok().filter(|url| matches!(url.scheme(), "http" | "https"))?;
+    let origin = url.origin().ascii_serialization();
+    let is_plain = origin.chars().all(|letter| letter.is_ascii_alphanumeric() || "-._:/[]".contains(letter));
+    (is_plain && url.as_str() == format!("{origin}/")).then_some(origin)
 }
 
 /// Removes the scheme's default port from a host name.
@@ -245,9 +248,16 @@ mod tests {
         for written in ["https://lab.example", "https://lab.example/", "https://lab.example:443"] {
             assert_eq!(origin(written).as_deref(), Ok("https://lab.example"));
         }
-        for wrong in
-            ["", "https://", "ftp://lab.example", "lab.example/path", "me@lab.example", "lab example"]
-        {
+        for wrong in [
+            "",
+            "https://",
+            "ftp://lab.example",
+            "lab.example/path",
+            "me@lab.example",
+            "lab example",
+            "a\"b",
+            "a:port",
+        ] {
             assert!(origin(wrong).is_err(), "{wrong:?}");
         }
     }

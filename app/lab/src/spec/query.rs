@@ -4,6 +4,7 @@
 //! prefix `retry.` and engines the prefix `engine.`. A recorded schedule is `schedule=recorded&choices=a/b#1,...`. Faults
 //! are listed by kind, `crash=a/b#1,...`, or together, `faults=crash:a/b#1,pause:c/d#1`.
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Map, Value, json};
 
 use crate::spec::catalog::{Catalog, ScenarioCard};
@@ -12,6 +13,16 @@ use crate::spec::parse::{clip, implied_scenario};
 use crate::spec::retry::Retry;
 use crate::spec::schedule::Schedule;
 use crate::spec::{Engines, FaultKind, FieldError, FieldErrors, InjectedFault, Pace, SEED_DEFAULT, Spec};
+
+/// The bytes that are percent-encoded. Slashes, commas and colons are allowed in a query, and keep choices readable.
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
+    .remove(b'-')
+    .remove(b'_')
+    .remove(b'.')
+    .remove(b'~')
+    .remove(b'/')
+    .remove(b',')
+    .remove(b':');
 
 /// A spec as key and value pairs, not yet percent-encoded. Defaults are left out, and so is the lab, which is in the
 /// path.
@@ -47,32 +58,16 @@ pub fn pairs(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     pairs
 }
 
-/// Pairs as a query string, percent-encoded. Slashes, commas and colons stay as they are: they are allowed in a
-/// query, and choices stay readable.
+/// Pairs as a query string, percent-encoded.
 pub fn encode(pairs: &[(String, String)]) -> String {
     let mut out = String::new();
     for (key, value) in pairs {
         out.push(if out.is_empty() { '?' } else { '&' });
-        escape(key, &mut out);
+        out.extend(utf8_percent_encode(key, ESCAPED));
         out.push('=');
-        escape(value, &mut out);
+        out.extend(utf8_percent_encode(value, ESCAPED));
     }
     out
-}
-
-fn escape(text: &str, out: &mut String) {
-    for byte in text.bytes() {
-        match byte {
-            b'A'..=b'Z' | b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_' | b'.' | b'~' | b'/' | b',' | b':' => {
-                out.push(char::from(byte));
-            }
-            _ => {
-                out.push('%');
-                out.push(char::from(b"0123456789ABCDEF"[usize::from(byte >> 4)]));
-                out.push(char::from(b"0123456789ABCDEF"[usize::from(byte & 15)]));
-            }
-        }
-    }
 }
 
 /// The address of the workbench that would run a spec. Opening it starts nothing.

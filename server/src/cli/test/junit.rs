@@ -4,7 +4,6 @@ use script::text::one_line;
 
 use super::outcome::Outcome;
 use super::text;
-use crate::class::plain::escaped;
 use crate::cli::sanitize;
 
 /// A broken file is a `failure`. One that is undecided or could not be tested is an `error`, so that it does not pass.
@@ -53,7 +52,8 @@ fn case(outcome: &Outcome) -> String {
 
 /// XML 1.0 has no way to write most control characters, U+FFFE or U+FFFF.
 fn xml(text: &str) -> String {
-    escaped(&sanitize(text).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}"))
+    html_escape::encode_quoted_attribute(&sanitize(text).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}"))
+        .into_owned()
 }
 
 #[cfg(test)]
