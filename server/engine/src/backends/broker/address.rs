@@ -1,4 +1,4 @@
-//! Parses the address of a Kafka or a RabbitMQ: its servers, its login and its TLS files.
+//! Parses the address of a broker: its servers, its login and its TLS files.
 //!
 //! No error and no `Debug` output contains the login.
 
@@ -6,6 +6,8 @@ use percent_encoding::percent_decode_str;
 
 /// The most servers in one address.
 const SERVERS_MAX: usize = 16;
+/// The parameters that name files, after the flags of the `nats` command.
+pub(super) const TLS_FILES: [&str; 3] = ["tlsca", "tlscert", "tlskey"];
 
 /// The parts of `[SCHEME://][USER:PASSWORD@]HOST[:PORT][,…][/PATH][?NAME=VALUE&…]`.
 #[derive(Clone, Default)]
@@ -26,7 +28,7 @@ pub(super) struct Schemes {
     pub tls: (&'static str, u16),
 }
 
-fn decoded(text: &str) -> String {
+pub(super) fn decoded(text: &str) -> String {
     percent_decode_str(text).decode_utf8_lossy().into_owned()
 }
 
@@ -45,43 +47,39 @@ impl Address {
         let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
         let (servers, path) = rest.split_once('/').unwrap_or((rest, ""));
         address.path = (!path.is_empty()).then(|| decoded(path));
-        address.servers = servers.split(',').map(|it| server(it.trim(), port)).collect::<Result<_, _>>()?;
-        if address.servers.len() > SERVERS_MAX {
-            return Err(format!("it names more than {SERVERS_MAX} servers"));
+        address.add_servers(servers, port)?;
+        for (name, value) in parameters(query) {
+            if name == "mechanism" {
+                address.mechanism = Some(value.to_ascii_uppercase());
+            } else if !TLS_FILES.contains(&name) {
+                return Err("its parameters must be tlsca, tlscert, tlskey or, for Kafka, mechanism".into());
+            }
         }
-        address.read_parameters(query)?;
+        address.read_tls_files(query)?;
         Ok(address)
     }
 
-    /// The file parameters are named as in a NATS URL.
-    fn read_parameters(&mut self, query: &str) -> Result<(), String> {
-        let (mut certificate, mut key) = (None, None);
-        for pair in query.split('&').filter(|pair| !pair.is_empty()) {
-            let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-            let value = decoded(value);
-            let file = match name {
-                "tlsca" => &mut self.ca,
-                "tlscert" => &mut certificate,
-                "tlskey" => &mut key,
-                "mechanism" => {
-                    self.mechanism = Some(value.to_ascii_uppercase());
-                    continue;
-                }
-                _ => {
-                    return Err(
-                        "its parameters must be tlsca, tlscert, tlskey or, for Kafka, mechanism".into()
-                    );
-                }
-            };
-            std::fs::File::open(&value)
-                .map_err(|error| format!("the file that {name} names cannot be read: {error}"))?;
-            *file = Some(value);
-            self.is_tls = true;
+    /// Adds a list of `HOST[:PORT]`.
+    pub fn add_servers(&mut self, list: &str, default_port: u16) -> Result<(), String> {
+        for text in list.split(',') {
+            self.servers.push(server(text.trim(), default_port)?);
         }
-        if certificate.is_some() != key.is_some() {
-            return Err("tlscert and tlskey must be given together".into());
+        if self.servers.len() > SERVERS_MAX {
+            return Err(format!("it names more than {SERVERS_MAX} servers"));
         }
-        self.identity = certificate.zip(key);
+        Ok(())
+    }
+
+    /// Takes the [`TLS_FILES`] from a query. Any of them switches TLS on.
+    pub fn read_tls_files(&mut self, query: &str) -> Result<(), String> {
+        let [ca, certificate, key] = TLS_FILES.map(|name| readable_file(query, name));
+        self.ca = ca?;
+        self.identity = match (certificate?, key?) {
+            (Some(certificate), Some(key)) => Some((certificate, key)),
+            (None, None) => None,
+            _ => return Err("tlscert and tlskey must be given together".into()),
+        };
+        self.is_tls |= self.ca.is_some() || self.identity.is_some();
         Ok(())
     }
 
@@ -93,6 +91,22 @@ impl Address {
         };
         self.servers.iter().map(shown).collect::<Vec<_>>().join(",")
     }
+}
+
+/// The names and decoded values of a query.
+pub(super) fn parameters(query: &str) -> impl Iterator<Item = (&str, String)> {
+    let pairs = query.split('&').filter(|pair| !pair.is_empty());
+    pairs.map(|pair| pair.split_once('=').unwrap_or((pair, ""))).map(|(name, value)| (name, decoded(value)))
+}
+
+/// The file that a parameter names, if the query has that parameter.
+fn readable_file(query: &str, name: &str) -> Result<Option<String>, String> {
+    let Some((_, file)) = parameters(query).filter(|(given, _)| *given == name).last() else {
+        return Ok(None);
+    };
+    std::fs::File::open(&file)
+        .map_err(|error| format!("the file that {name} names cannot be read: {error}"))?;
+    Ok(Some(file))
 }
 
 fn server(text: &str, default_port: u16) -> Result<(String, u16), String> {

@@ -231,8 +231,9 @@ async fn connect(address: Address, denials: Denials) -> Result<Client, ConnectEr
         })
         .name("interleave");
     // The client's own limit does not cover name resolution.
-    let limit = ANSWER_MAX * u32::try_from(address.servers.len()).unwrap_or(1);
-    let connected = tokio::time::timeout(limit, options.connect(address.servers)).await;
+    let servers = address.servers();
+    let limit = ANSWER_MAX * u32::try_from(servers.len()).unwrap_or(1);
+    let connected = tokio::time::timeout(limit, options.connect(servers)).await;
     connected.unwrap_or_else(|_| Err(ConnectErrorKind::TimedOut.into()))
 }
 

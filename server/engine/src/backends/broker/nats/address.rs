@@ -1,53 +1,45 @@
-//! Parses a NATS URL: its servers, its login and its TLS files.
+//! Parses what a NATS URL adds to a broker's address: a token as its login, and a scheme before each server.
 
-use std::path::PathBuf;
+use async_nats::ConnectOptions;
 
-use async_nats::{ConnectOptions, ServerAddr};
-use percent_encoding::percent_decode_str;
+use crate::backends::broker::address::{self, TLS_FILES, decoded, parameters};
 
 const PLAIN: &str = "nats://";
 const TLS: &str = "tls://";
-/// The most servers in one URL.
-const SERVERS_MAX: usize = 8;
+const DEFAULT_PORT: u16 = 4222;
 
 /// A URL such as `tls://user:password@a:4222,b:4222?tlsca=ca.pem`. Each server may repeat the scheme and the login.
 #[derive(Default)]
 pub(super) struct Address {
-    pub servers: Vec<ServerAddr>,
+    /// The servers and the TLS settings.
+    common: address::Address,
     /// `user:password` or a token, percent-encoded.
     login: Option<String>,
-    requires_tls: bool,
-    ca: Option<PathBuf>,
-    certificate: Option<PathBuf>,
-    key: Option<PathBuf>,
 }
 
 impl Address {
     /// An error never contains the login.
     pub fn parse(url: &str) -> Result<Self, String> {
-        let mut address = Self::default();
+        let (mut address, mut queries) = (Self::default(), Vec::new());
         for part in split_at_schemes(url) {
             let (part, query) = part.split_once('?').unwrap_or((part, ""));
             address.add_servers(part)?;
-            for pair in query.split('&').filter(|pair| !pair.is_empty()) {
-                let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-                address.set(name, &decoded(value))?;
+            queries.push(query);
+        }
+        let query = queries.join("&");
+        for (name, value) in parameters(&query) {
+            if matches!(name, "tls" | "ssl") {
+                address.common.is_tls |= value != "false" && value != "0";
+            } else if !TLS_FILES.contains(&name) {
+                tracing::warn!("a parameter of the NATS URL is ignored; it knows tlsca, tlscert and tlskey");
             }
         }
-        if address.servers.len() > SERVERS_MAX {
-            return Err(format!(
-                "it names {} servers, and the limit is {SERVERS_MAX}",
-                address.servers.len()
-            ));
-        }
-        if address.certificate.is_some() != address.key.is_some() {
-            return Err("tlscert and tlskey must be given together".into());
-        }
+        address.common.read_tls_files(&query)?;
         Ok(address)
     }
 
     fn add_servers(&mut self, part: &str) -> Result<(), String> {
-        self.requires_tls |= part.starts_with(TLS);
+        self.common.is_tls |= part.starts_with(TLS);
         let rest = part.strip_prefix(TLS).or(part.strip_prefix(PLAIN)).unwrap_or(part);
         if rest.contains("://") {
             return Err("only nats:// and tls:// are supported".into());
@@ -56,35 +48,7 @@ impl Address {
         if !login.is_empty() && self.login.get_or_insert_with(|| login.to_owned()) != login {
             return Err("its servers have different logins".into());
         }
-        for host in hosts.split(',') {
-            let server: Option<ServerAddr> = format!("{PLAIN}{}", host.trim()).parse().ok();
-            let server = server.filter(|server| !server.host().is_empty());
-            self.servers.push(server.ok_or("a server is not HOST or HOST:PORT")?);
-        }
-        Ok(())
-    }
-
-    /// The file parameters are named like the flags of the `nats` command.
-    fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
-        let file = match (name, value) {
-            ("tlsca", _) => &mut self.ca,
-            ("tlscert", _) => &mut self.certificate,
-            ("tlskey", _) => &mut self.key,
-            ("tls" | "ssl", "false" | "0") => return Ok(()),
-            ("tls" | "ssl", _) => {
-                self.requires_tls = true;
-                return Ok(());
-            }
-            _ => {
-                tracing::warn!("a parameter of the NATS URL is ignored; it knows tlsca, tlscert and tlskey");
-                return Ok(());
-            }
-        };
-        std::fs::File::open(value)
-            .map_err(|error| format!("the file that {name} names cannot be read: {error}"))?;
-        *file = Some(value.into());
-        self.requires_tls = true;
-        Ok(())
+        self.common.add_servers(hosts.trim_end_matches('/'), DEFAULT_PORT)
     }
 
     /// The client's options for the login and for TLS, which it does not take from a URL.
@@ -96,22 +60,23 @@ impl Address {
             Some((token, None)) => ConnectOptions::with_token(decoded(token)),
             None => ConnectOptions::new(),
         };
-        if let Some(ca) = &self.ca {
-            options = options.add_root_certificates(ca.clone());
+        if let Some(ca) = &self.common.ca {
+            options = options.add_root_certificates(ca.into());
         }
-        if let (Some(certificate), Some(key)) = (&self.certificate, &self.key) {
-            options = options.add_client_certificate(certificate.clone(), key.clone());
+        if let Some((certificate, key)) = &self.common.identity {
+            options = options.add_client_certificate(certificate.into(), key.into());
         }
-        options.require_tls(self.requires_tls)
+        options.require_tls(self.common.is_tls)
+    }
+
+    /// Each server as a URL without the login.
+    pub fn servers(&self) -> Vec<String> {
+        self.shown().split(',').map(|server| format!("{PLAIN}{server}")).collect()
     }
 
     /// Hosts and ports, without secrets.
     pub fn shown(&self) -> String {
-        let shown = |server: &ServerAddr| match server.host() {
-            host if host.contains(':') => format!("[{host}]:{}", server.port()),
-            host => format!("{host}:{}", server.port()),
-        };
-        self.servers.iter().map(shown).collect::<Vec<_>>().join(",")
+        self.common.shown()
     }
 }
 
@@ -128,20 +93,16 @@ fn split_at_schemes(url: &str) -> Vec<&str> {
     parts
 }
 
-fn decoded(text: &str) -> String {
-    percent_decode_str(text).decode_utf8_lossy().into_owned()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn a_list_may_repeat_scheme_and_login() {
-        for url in ["tls://u:p,w@a:1,[::1]", "nats://u:p,w@a:1,tls://u:p,w@[::1]:4222"] {
+        for url in ["tls://u:p,w@a:1,[::1]", "nats://u:p,w@a:1,tls://u:p,w@[::1]:4222/"] {
             let address = Address::parse(url).unwrap();
             assert_eq!(address.shown(), "a:1,[::1]:4222");
-            assert_eq!((address.login.as_deref(), address.requires_tls), (Some("u:p,w"), true));
+            assert_eq!((address.login.as_deref(), address.common.is_tls), (Some("u:p,w"), true));
         }
     }
 
