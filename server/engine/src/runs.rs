@@ -14,7 +14,7 @@ mod standing;
 mod validation;
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use lab::journal::event::Entry;
@@ -37,6 +37,7 @@ use crate::schedule::listener::UserWaitLimits;
 use crate::{Config, Error, OpenError, StartError};
 pub use admission::Priority;
 use admission::{ActiveRun, Admitted};
+use parking_lot::Mutex;
 pub use postgres::{PostgresStarter, PostgresState};
 pub use provisioning::LOCK_FILE;
 use provisioning::{ByHand, Provisioner, Reserved};

@@ -47,12 +47,13 @@ mod wiring;
 mod workers;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
 use lab::shop::{Engines, ORDERS_PER_S, Settings, Traffic};
 use lab::spec::FieldError;
+use parking_lot::{Mutex, MutexGuard};
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
@@ -272,7 +273,7 @@ impl Systems {
 
 impl Registry {
     fn places(&self) -> MutexGuard<'_, BTreeMap<String, Slot>> {
-        locked(&self.places)
+        self.places.lock()
     }
 
     /// Reserves a place. Returns the abandoned system that has lost it, which the caller must stop.
@@ -328,8 +329,4 @@ async fn detached<T: Send + 'static>(
     work: impl Future<Output = Result<T, SystemError>> + Send + 'static,
 ) -> Result<T, SystemError> {
     tokio::spawn(work).await.map_err(|error| StartError::Broken(error.to_string()))?
-}
-
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -7,9 +7,10 @@
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::PathBuf;
-use std::sync::{Arc, LazyLock, Mutex, PoisonError};
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpStream, UnixListener, UnixStream};
 use tokio::runtime::Runtime;
@@ -60,7 +61,7 @@ pub(crate) struct Tunnel {
 impl Tunnel {
     /// Returns the tunnel to this destination, and starts it on first use.
     pub fn to(destination: Destination) -> Result<Arc<Self>, sqlx::Error> {
-        let mut tunnels = TUNNELS.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut tunnels = TUNNELS.lock();
         if let Some(tunnel) = tunnels.iter().find(|tunnel| tunnel.destination == destination) {
             return Ok(tunnel.clone());
         }

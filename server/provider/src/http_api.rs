@@ -2,13 +2,13 @@
 
 use std::collections::HashMap;
 use std::io;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::{Bytes, Incoming};
 use hyper::header::CONTENT_TYPE;
 use hyper::{HeaderMap, Method, Request, Response, StatusCode};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 
 use crate::account::{Account, ChargeRequest, Reply, refusal};
@@ -76,7 +76,7 @@ impl Api {
             return refusal(status, "try again later");
         }
         let body: Value = serde_json::from_slice(body).unwrap_or_default();
-        let mut accounts = self.lock();
+        let mut accounts = self.accounts.lock();
         match (method, path) {
             (&Method::PUT, "/account") => open(&mut accounts, account, &body),
             (&Method::DELETE, "/account") => {
@@ -88,10 +88,6 @@ impl Api {
                 None => refusal(401, "there is no such account"),
             },
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, HashMap<String, Account>> {
-        self.accounts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -3,10 +3,11 @@
 //! A new database and its connections cost more than a small check. Each thread of a pool keeps its database, emptied,
 //! for the next script, and drops it once none comes.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
+use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::task::TaskTracker;
 
@@ -68,7 +69,7 @@ impl Pool {
     /// Waits until the scripts that run have ended, and all databases are dropped.
     pub async fn close(&self) {
         self.threads.close();
-        self.idle().clear();
+        self.idle.lock().clear();
         self.threads.wait().await;
     }
 
@@ -93,14 +94,14 @@ impl Pool {
         let jobs = self.start(job, url.as_deref())?;
         let result = worker::result(receiver, options.time_limit, cancel).await;
         if !self.threads.is_closed() {
-            self.idle().push(Idle { url, jobs });
+            self.idle.lock().push(Idle { url, jobs });
         }
         result
     }
 
     /// Gives a job to the thread that was busy last, or to a new one. Returns that thread's queue.
     fn start(&self, mut job: Job, url: Option<&str>) -> Result<mpsc::Sender<Job>, Failure> {
-        let mut idle = self.idle();
+        let mut idle = self.idle.lock();
         idle.retain(|thread| !thread.jobs.is_closed());
         while let Some(index) = idle.iter().rposition(|thread| thread.url.as_deref() == url) {
             let jobs = idle.remove(index).jobs;
@@ -115,10 +116,6 @@ impl Pool {
             drop(token);
         })?;
         Ok(jobs)
-    }
-
-    fn idle(&self) -> MutexGuard<'_, Vec<Idle>> {
-        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

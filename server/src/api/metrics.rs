@@ -8,7 +8,6 @@ mod systems;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 use axum::extract::{MatchedPath, Request, State};
 use axum::http::{HeaderMap, Method, StatusCode, header};
@@ -16,6 +15,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use lab::journal::wire::RunState;
+use parking_lot::Mutex;
 
 use crate::api::calls::{Call, Content, Limit, SuccessResponse};
 use crate::http::problem::ApiError;
@@ -78,13 +78,13 @@ impl Metrics {
 
     fn request_answered(&self, method: &'static str, template: String, status: StatusCode) {
         // Each update is complete in itself, so a poisoned lock is safe to use.
-        let mut requests = self.requests.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut requests = self.requests.lock();
         *requests.entry((method, template, status.as_u16())).or_default() += 1;
     }
 
     fn write_requests(&self, text: &mut Families) {
         text.family("interleave_requests_total", "counter", "Requests, by route template and status.");
-        let requests = self.requests.lock().unwrap_or_else(PoisonError::into_inner);
+        let requests = self.requests.lock();
         for ((method, route, status), count) in requests.iter() {
             let labels = format!("{{method=\"{method}\",route=\"{route}\",status=\"{status}\"}}");
             text.line("interleave_requests_total", &labels, *count);

@@ -4,9 +4,9 @@
 //! evades them, and then meets the limit of the engine's queue.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::{Mutex, MutexGuard};
 use uuid::Uuid;
 
 /// The number of runs that a session can start in one burst. A comparison page starts six, and six more with each
@@ -91,7 +91,7 @@ impl RateLimiter {
 
     /// Each update is complete in itself, so a poisoned lock is safe to use.
     fn lock(&self) -> MutexGuard<'_, HashMap<Uuid, Bucket>> {
-        self.sessions.lock().unwrap_or_else(PoisonError::into_inner)
+        self.sessions.lock()
     }
 }
 
@@ -155,6 +155,6 @@ mod tests {
         for session in 0..2 * SESSIONS_MAX as u128 {
             let _ = limiter.take(Uuid::from_u128(session), now);
         }
-        assert_eq!(limiter.sessions.lock().unwrap().len(), SESSIONS_MAX);
+        assert_eq!(limiter.sessions.lock().len(), SESSIONS_MAX);
     }
 }

@@ -1,12 +1,13 @@
 //! Stores the questions of a vote and each participant's answer.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use app::parts::predict::Guess;
 use lab::journal::wire::View;
 use lab::spec::Spec;
+use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
 use super::links::LessonQuestion;
@@ -119,7 +120,7 @@ impl Ballot {
 
     /// As [`Self::ask`], with a lesson's question in place of the scenario's.
     pub(super) fn ask_with(&self, spec: Spec, lesson: Option<LessonQuestion>, picture: View, anew: bool) {
-        let mut questions = self.questions();
+        let mut questions = self.questions.lock();
         let is_known =
             |known: &Question| is_same(&known.spec, &spec) && known.lesson.as_deref() == lesson.as_ref();
         let known = questions.iter().position(is_known);
@@ -146,12 +147,12 @@ impl Ballot {
 
     /// A copy of the current question.
     pub fn question(&self) -> Option<Question> {
-        self.questions().back().cloned()
+        self.questions.lock().back().cloned()
     }
 
     /// Returns the latest earlier question whose vote was closed by a run.
     pub fn before(&self) -> Option<Question> {
-        self.questions().iter().rev().skip(1).find(|question| !question.is_open()).cloned()
+        self.questions.lock().iter().rev().skip(1).find(|question| !question.is_open()).cloned()
     }
 
     /// Records a vote. A voter's later vote replaces the earlier one.
@@ -164,7 +165,7 @@ impl Ballot {
 
     /// As [`Self::vote`], with the index of an answer.
     pub(super) fn choose(&self, number: u64, voter: &str, choice: usize) -> Result<(), VoteRejection> {
-        let mut questions = self.questions();
+        let mut questions = self.questions.lock();
         let question = questions.back_mut().filter(|question| question.number == number);
         let question = question.ok_or(VoteRejection::Passed)?;
         if !question.is_open() {
@@ -179,7 +180,7 @@ impl Ballot {
 
     /// Records a run that the leader started, if it matches a question.
     pub fn started(&self, spec: &Spec, run: &str) {
-        let mut questions = self.questions();
+        let mut questions = self.questions.lock();
         let asked = questions.iter_mut().rev().find(|question| is_same(&question.spec, spec));
         if let Some(question) = asked.filter(|question| question.takes_runs()) {
             question.runs.push(run.to_owned());
@@ -188,7 +189,7 @@ impl Ballot {
 
     /// Marks this result as shown. Returns true if it is new and the current question has votes.
     pub fn tell(&self, answer: &str) -> bool {
-        let mut questions = self.questions();
+        let mut questions = self.questions.lock();
         let asked = questions.back_mut().filter(|question| question.votes() > 0);
         asked.is_some_and(|question| {
             question.shown_result.replace(answer.to_owned()).as_deref() != Some(answer)
@@ -197,11 +198,7 @@ impl Ballot {
 
     /// Deletes all questions.
     pub fn clear(&self) {
-        self.questions().clear();
-    }
-
-    fn questions(&self) -> MutexGuard<'_, VecDeque<Question>> {
-        self.questions.lock().unwrap_or_else(PoisonError::into_inner)
+        self.questions.lock().clear();
     }
 }
 

@@ -3,8 +3,6 @@
 //!
 //! On a shared server the teacher leads; otherwise every client does.
 
-use std::sync::{Mutex, PoisonError};
-
 use axum::Router;
 use axum::extract::State;
 use axum::http::HeaderMap;
@@ -13,6 +11,7 @@ use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use lab::journal::wire::{Followed, RunSummary, ViewState};
 use leptos::prelude::*;
+use parking_lot::Mutex;
 
 use super::links::DASHBOARD;
 use super::vote::VOTE;
@@ -40,17 +39,17 @@ pub struct Lead {
 
 impl Lead {
     fn get(&self) -> (Option<String>, ViewState) {
-        self.current.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.current.lock().clone()
     }
 
     /// Sets the page and its view state.
     pub(crate) fn set(&self, page: String, look: ViewState) {
-        *self.current.lock().unwrap_or_else(PoisonError::into_inner) = (Some(page), look);
+        *self.current.lock() = (Some(page), look);
     }
 
     /// Clears the page.
     pub(super) fn clear(&self) {
-        *self.current.lock().unwrap_or_else(PoisonError::into_inner) = Default::default();
+        *self.current.lock() = Default::default();
     }
 
     /// Sends following screens to the vote.

@@ -3,7 +3,6 @@
 //! The projector's page takes each step itself, so the two screens have no positions that could differ.
 
 use std::collections::VecDeque;
-use std::sync::PoisonError;
 use std::time::{Duration, Instant};
 
 use axum::extract::{DefaultBodyLimit, Form, State};
@@ -155,7 +154,7 @@ impl Drop for Presence<'_> {
 pub(crate) struct Remote {
     relay: watch::Sender<Relay>,
     moving: Mutex<()>,
-    question: std::sync::Mutex<Option<String>>,
+    question: parking_lot::Mutex<Option<String>>,
 }
 
 impl Remote {
@@ -165,11 +164,11 @@ impl Remote {
 
     /// The link of the question for which the teacher has left the current stop.
     pub fn question(&self) -> Option<String> {
-        self.question.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.question.lock().clone()
     }
 
     pub fn set_question(&self, link: Option<String>) {
-        *self.question.lock().unwrap_or_else(PoisonError::into_inner) = link;
+        *self.question.lock() = link;
     }
 
     pub fn has_projector(&self) -> bool {

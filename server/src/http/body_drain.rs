@@ -4,7 +4,7 @@
 //! a size and time limit, the response closes the connection instead.
 
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -14,6 +14,7 @@ use axum::http::{HeaderValue, header};
 use axum::middleware::Next;
 use axum::response::Response;
 use futures::StreamExt;
+use parking_lot::Mutex;
 use tokio::time::timeout;
 
 /// The maximum number of bytes to discard.
@@ -54,7 +55,7 @@ impl Drop for ReturnedOnDrop {
     fn drop(&mut self) {
         if !self.body.is_end_stream() {
             let body = std::mem::take(&mut self.body);
-            *self.unread.lock().unwrap_or_else(PoisonError::into_inner) = Some(body);
+            *self.unread.lock() = Some(body);
         }
     }
 }
@@ -68,7 +69,7 @@ pub async fn drain(request: Request, next: Next) -> Response {
     let unread = UnreadSlot::default();
     let slot = Arc::clone(&unread);
     let mut response = next.run(request.map(|body| Body::new(ReturnedOnDrop { body, unread: slot }))).await;
-    let body = unread.lock().unwrap_or_else(PoisonError::into_inner).take();
+    let body = unread.lock().take();
     // A client that sent `Expect: 100-continue` has not sent the body.
     if let Some(body) = body
         && (expects_continue || !timeout(TIME_MAX, discard(body)).await.unwrap_or_default())

@@ -8,9 +8,9 @@ mod public_address;
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use axum::http::{HeaderMap, HeaderName};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use url::Url;
 use uuid::Uuid;
@@ -87,12 +87,12 @@ impl Share {
 
     /// The join code.
     pub fn code(&self) -> &str {
-        *self.code.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.code.lock()
     }
 
     /// Replaces the join code, which shuts out all who have joined.
     pub(crate) fn renew_code(&self) {
-        *self.code.lock().unwrap_or_else(PoisonError::into_inner) = new_code().leak();
+        *self.code.lock() = new_code().leak();
     }
 
     /// The path of the teacher's link.
@@ -147,7 +147,7 @@ impl Share {
 
     /// Stores the token of a run's owner.
     pub fn remember(&self, run: &str, token: &str) {
-        let mut tokens = self.tokens();
+        let mut tokens = self.tokens.lock();
         if tokens.len() >= TOKENS_MAX {
             tokens.pop_front();
         }
@@ -158,15 +158,11 @@ impl Share {
     pub fn owns(&self, run: &str, headers: &HeaderMap) -> bool {
         let credential = credential(headers, TOKEN_HEADER.as_str());
         let has_token = |credential: &str| {
-            let tokens = self.tokens();
+            let tokens = self.tokens.lock();
             let token = tokens.iter().rev().find(|(id, _)| id == run);
             token.is_some_and(|(_, token)| constant_time_eq(token.as_bytes(), credential.as_bytes()))
         };
         self.guest(headers) == Role::Teacher || credential.is_some_and(has_token)
-    }
-
-    fn tokens(&self) -> MutexGuard<'_, VecDeque<(String, String)>> {
-        self.tokens.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,6 +1,6 @@
 //! Provides the servers that all tests of a process share.
 
-use std::sync::{Mutex, PoisonError};
+use parking_lot::Mutex;
 
 use crate::{HOW_TO_MARK, OwnServer, runs_ignored_tests};
 
@@ -53,7 +53,7 @@ impl SharedServer {
     /// Reads a variable that the server's script has set, as [`OwnServer::variable`] does.
     pub fn variable(&self, suffix: &str) -> String {
         if may_start_servers() {
-            let mut started = self.started.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut started = self.started.lock();
             return started.get_or_insert_with(|| OwnServer::start(self.engine, &[])).variable(suffix);
         }
         let name = self.url_variable() + suffix;

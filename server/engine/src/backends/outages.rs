@@ -5,11 +5,12 @@
 //! its run time, and stalls the database by releasing no statement. In a live run, the outage clock does that.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use lab::journal::event::{Event, OutageBegan, OutageEnded, OutageMode, OutageTarget};
 use lab::journal::hand::OutageMove;
 use lab::spec::{DATABASE_OUTAGE_SETTING, FaultKind, InjectedFault, RAFT, Spec};
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::backends::locks::{Links, LockService, raft};
@@ -126,7 +127,7 @@ impl Outages {
 
     /// Shifts the planned outages, so that their times count from the actors' start at `now_us`.
     pub fn begin_with(&self, now_us: u64) {
-        for window in &mut self.state().planned {
+        for window in &mut self.state.lock().planned {
             window.from_us += now_us;
             window.to_us += now_us;
         }
@@ -144,7 +145,7 @@ impl Outages {
 
     /// Returns this target's current outage, if there is one.
     pub fn down(&self, port: OutageTarget) -> Option<ActiveOutage> {
-        self.state().down.get(&port).copied()
+        self.state.lock().down.get(&port).copied()
     }
 
     /// Whether the user has injected this target's current outage.
@@ -165,7 +166,7 @@ impl Outages {
 
     /// Returns the targets and modes of all current outages.
     pub fn all_down(&self) -> Vec<(OutageTarget, OutageMode)> {
-        self.state().down.iter().map(|(port, down)| (*port, down.manner)).collect()
+        self.state.lock().down.iter().map(|(port, down)| (*port, down.manner)).collect()
     }
 
     /// Returns the run time until which the broker is unreachable, or `now_us` if it is reachable.
@@ -177,7 +178,7 @@ impl Outages {
 
     /// Returns the run time at which the next outage begins or ends.
     pub fn next_us(&self) -> Option<u64> {
-        let state = self.state();
+        let state = self.state.lock();
         let ends = state.down.values().map(|down| down.until_us);
         ends.chain(state.planned.first().map(|window| window.from_us)).min()
     }
@@ -193,7 +194,7 @@ impl Outages {
             return self.lift(port, false).await;
         }
         let planned = {
-            let mut state = self.state();
+            let mut state = self.state.lock();
             let is_due = state.planned.first().is_some_and(|window| window.from_us <= now_us);
             is_due.then(|| state.planned.remove(0))
         };
@@ -204,7 +205,7 @@ impl Outages {
     }
 
     fn ended(&self, now_us: u64) -> Option<OutageTarget> {
-        let state = self.state();
+        let state = self.state.lock();
         let next_begins = state.planned.first().map_or(u64::MAX, |window| window.from_us);
         let ended = state.down.iter().filter(|(_, down)| down.until_us <= now_us.min(next_begins));
         ended.min_by_key(|(_, down)| down.until_us).map(|(port, _)| *port)
@@ -231,7 +232,7 @@ impl Outages {
         by_hand: bool,
     ) -> Result<Option<Draft>, BackendError> {
         {
-            let mut state = self.state();
+            let mut state = self.state.lock();
             if let Some(down) = state.down.get_mut(&port) {
                 down.until_us = down.until_us.max(until_us);
                 down.by_hand |= by_hand;
@@ -244,7 +245,7 @@ impl Outages {
         {
             match manner {
                 // Actors that are cut off record it at once: see `cut_as_told`.
-                OutageMode::Cut if self.is_live => self.state().is_cut_due = true,
+                OutageMode::Cut if self.is_live => self.state.lock().is_cut_due = true,
                 OutageMode::Cut => cable.cut().await?,
                 // In a scheduled run, the scheduler releases no statement; a real stall would stop its clock.
                 OutageMode::Stall if self.is_live => cable.stall(),
@@ -266,7 +267,7 @@ impl Outages {
     /// # Errors
     /// As [`Outages::due`].
     pub async fn cut_as_told(&self) -> Result<(), BackendError> {
-        let is_due = std::mem::take(&mut self.state().is_cut_due);
+        let is_due = std::mem::take(&mut self.state.lock().is_cut_due);
         match &self.cable {
             Some(cable) if is_due => cable.cut().await,
             _ => Ok(()),
@@ -285,11 +286,11 @@ impl Outages {
     }
 
     fn restore(&self, port: OutageTarget, by_hand: bool) -> Option<Event> {
-        self.state().down.remove(&port)?;
+        self.state.lock().down.remove(&port)?;
         if port == OutageTarget::Database
             && let Some(cable) = &self.cable
         {
-            self.state().is_cut_due = false;
+            self.state.lock().is_cut_due = false;
             cable.lift();
         }
         if let Some((links, node)) = self.links().zip(port.node()) {
@@ -312,13 +313,9 @@ impl Outages {
 
     /// Ends all outages because the run is over, without waiting for recovery. No new one begins.
     pub fn lift_all(&self) -> Vec<Draft> {
-        self.state().planned.clear();
+        self.state.lock().planned.clear();
         let lifted = OutageTarget::ALL.into_iter().filter_map(|port| self.restore(port, false));
         lifted.map(|event| Draft::of_run(0, event)).collect()
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

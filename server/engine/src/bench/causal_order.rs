@@ -6,12 +6,13 @@
 //! answers keep their order: a snapshot read may be recorded after a commit that it does not see.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use hashbrown::{HashMap, HashSet};
 use lab::journal::event::{Effect, Event, Lock, RowRef, Text};
 use lab::spec::names::SETUP;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
@@ -105,7 +106,7 @@ impl State {
 
 impl CausalOrder {
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Returns the sequence number of a write's entry.

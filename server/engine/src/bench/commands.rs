@@ -2,11 +2,12 @@
 //!
 //! The reply goes directly to the buyer, together with the ack. No network fault is simulated there.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use hashbrown::HashMap;
 use lab::journal::event::{Counter, Message, Outcome, RowRef, Text, Value};
 use lab::spec::names::REPEAT_SEPARATOR;
+use parking_lot::Mutex;
 
 use super::{Delivery, Halt, Purchase, Tools, Written, fields};
 use crate::Error;
@@ -30,11 +31,11 @@ pub struct Replies(Arc<Mutex<HashMap<Text, Outcome>>>);
 
 impl Replies {
     fn insert(&self, command: &str, outcome: Outcome) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).entry(command.into()).or_insert(outcome);
+        self.0.lock().entry(command.into()).or_insert(outcome);
     }
 
     fn get(&self, command: &str) -> Option<Outcome> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(command).cloned()
+        self.0.lock().get(command).cloned()
     }
 }
 

@@ -5,12 +5,13 @@
 //! process, as behind a load balancer.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use hashbrown::HashMap;
 use lab::journal::event::{Event, Message, NoAnswer, Outcome, Reason, Request, RowRef, Text, Value};
 use lab::spec::FaultKind;
 use lab::spec::names::{ORDERS, REPEAT_SEPARATOR};
+use parking_lot::{Mutex, MutexGuard};
 use smol_str::format_smolstr;
 
 use super::calls::{LOSSES_MAX, LOST_KNOB};
@@ -84,7 +85,7 @@ struct InFlight {
 
 impl Requests {
     fn in_flight(&self) -> MutexGuard<'_, InFlight> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     fn send(&self, to: &str, asked: CustomerRequest) {

@@ -3,11 +3,12 @@
 //! The source is a model in memory. An order changes there when its event is first sent, and a fetch always returns
 //! the latest state.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use hashbrown::HashMap;
 use lab::journal::event::{Event, Message, RowRef, Text, Value};
 use lab::spec::names::{SOURCE, STEPS, VIEW};
+use parking_lot::{Mutex, MutexGuard};
 
 use super::records::{fields, integer};
 use super::{Halt, Tools};
@@ -30,7 +31,7 @@ impl Source {
     }
 
     fn lock(&self) -> MutexGuard<'_, HashMap<Text, Message>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

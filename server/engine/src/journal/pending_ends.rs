@@ -2,8 +2,10 @@
 //!
 //! They are reported as ended meanwhile, and are written as soon as the file accepts writes again.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use parking_lot::Mutex;
 
 use super::{FIRST_OPEN_MAX, RUNS_OPEN_MAX};
 
@@ -21,7 +23,7 @@ pub(super) struct PendingEnds {
 impl PendingEnds {
     /// Remembers a run.
     pub fn add(&self, run: &str) {
-        let mut runs = self.lock();
+        let mut runs = self.runs.lock();
         if runs.len() < RUNS_MAX && !runs.iter().any(|pending| pending == run) {
             runs.push(run.to_owned());
         }
@@ -39,20 +41,16 @@ impl PendingEnds {
 
     /// Returns one of the runs, if there are any.
     pub fn next(&self) -> Option<String> {
-        self.lock().last().cloned()
+        self.runs.lock().last().cloned()
     }
 
     /// Removes a run once the file has its end, or it was deleted.
     pub fn settle(&self, run: &str) {
-        self.lock().retain(|pending| pending != run);
+        self.runs.lock().retain(|pending| pending != run);
     }
 
     /// Whether a run's end is not written yet.
     pub fn holds(&self, run: &str) -> bool {
-        self.lock().iter().any(|pending| pending == run)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Vec<String>> {
-        self.runs.lock().unwrap_or_else(PoisonError::into_inner)
+        self.runs.lock().iter().any(|pending| pending == run)
     }
 }

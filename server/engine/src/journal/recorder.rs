@@ -1,10 +1,11 @@
 //! Gives each entry of a run its sequence number and queues it for the journal.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use lab::checks::Judge;
 use lab::journal::event::{ENTRIES_MAX, Entry, Event, Sql, Text};
+use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
 use crate::Error;
@@ -146,7 +147,7 @@ impl Recorder {
 
     fn send(&self, permit: mpsc::Permit<'_, Entry>, draft: Draft) -> Result<u64, Error> {
         // The lock is held until the entry is in the queue, so that queue order is seq order.
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         let ends_run = matches!(draft.event, Event::Verdict(_) | Event::Interrupted { .. });
         if state.is_cut_off && !ends_run {
             // An actor that was stopped in the middle of a step may get here a moment later.
@@ -171,7 +172,7 @@ impl Recorder {
 
     /// Returns the latest entry's sequence number, or 0 before the first.
     pub fn last_seq(&self) -> u64 {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner).seq
+        self.state.lock().seq
     }
 
     /// Writes the last entry: an empty verdict, which [`Entries`] fills in.

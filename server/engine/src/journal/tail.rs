@@ -1,8 +1,9 @@
 //! Keeps the latest chunks of an active run in memory for its feeds.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -66,7 +67,7 @@ impl Tail {
     /// Adds a committed chunk, and wakes the feeds.
     pub fn put(&self, chunk: Arc<Chunk>) {
         let last = chunk.last_seq;
-        let mut chunks = self.chunks.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut chunks = self.chunks.lock();
         chunks.push_back(chunk);
         while chunks.len() > 1
             && chunks.front().is_some_and(|oldest| last - oldest.last_seq >= ENTRIES_HELD_MAX)
@@ -84,7 +85,7 @@ impl Tail {
 
     /// Returns the chunk that holds the entry after this one, if the tail still has it.
     pub fn after(&self, seq: u64) -> Option<Arc<Chunk>> {
-        let chunks = self.chunks.lock().unwrap_or_else(PoisonError::into_inner);
+        let chunks = self.chunks.lock();
         let next = chunks.partition_point(|chunk| chunk.last_seq <= seq);
         chunks.get(next).filter(|chunk| chunk.first_seq <= seq + 1).cloned()
     }

@@ -1,7 +1,9 @@
 //! Maps each active run to its in-memory tail.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use super::tail::Tail;
 
@@ -14,12 +16,12 @@ pub(super) struct Tails {
 impl Tails {
     /// Adds a tail for a new run.
     pub fn add(&self, run: &str) {
-        self.lock().insert(run.to_owned(), Arc::new(Tail::new()));
+        self.by_run.lock().insert(run.to_owned(), Arc::new(Tail::new()));
     }
 
     /// Returns the tail of an active run.
     pub fn get(&self, run: &str) -> Option<Arc<Tail>> {
-        self.lock().get(run).cloned()
+        self.by_run.lock().get(run).cloned()
     }
 
     /// Whether a run is active, and all its entries so far were stored.
@@ -29,12 +31,8 @@ impl Tails {
 
     /// Closes and drops the tail of a run that is over; feeds that hold it read on to the end.
     pub fn close(&self, run: &str) {
-        if let Some(tail) = self.lock().remove(run) {
+        if let Some(tail) = self.by_run.lock().remove(run) {
             tail.close();
         }
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, HashMap<String, Arc<Tail>>> {
-        self.by_run.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -1,10 +1,10 @@
 //! Decides whether a run is started, queued or refused.
 
 use std::collections::HashMap;
-use std::sync::{MutexGuard, PoisonError};
 
 use lab::journal::wire::{RunState, RunSummary};
 use lab::spec::Spec;
+use parking_lot::MutexGuard;
 use tokio_util::sync::CancellationToken;
 
 use super::Lab;
@@ -119,12 +119,12 @@ impl Lab {
     pub(super) fn dismiss(&self, id: &str) {
         let open = self.lock_open().remove(id);
         if let Some(ActiveRun { hand, .. }) = open.filter(|open| open.hand.offer().is_some()) {
-            self.inner.over.lock().unwrap_or_else(PoisonError::into_inner).keep(id, hand);
+            self.inner.over.lock().keep(id, hand);
         }
     }
 
     pub(super) fn lock_open(&self) -> MutexGuard<'_, HashMap<String, ActiveRun>> {
-        self.inner.open.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.open.lock()
     }
 }
 

@@ -1,7 +1,6 @@
 //! Passes the available steps of an active run to the user, and the user's choices back.
 
 use std::collections::VecDeque;
-use std::sync::PoisonError;
 
 use lab::journal::hand::{ManualMove, Offer};
 use tokio::sync::watch;
@@ -41,7 +40,7 @@ impl Lab {
     /// # Errors
     /// When the run cannot be controlled, or the move is refused.
     pub async fn move_by_hand(&self, id: &str, asked: ManualMove) -> Result<Offer, MoveRefusal> {
-        let over = self.inner.over.lock().unwrap_or_else(PoisonError::into_inner).of(id);
+        let over = self.inner.over.lock().of(id);
         if let Some(hand) = over {
             return hand.make(asked).await;
         }

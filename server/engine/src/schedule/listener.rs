@@ -1,10 +1,11 @@
 //! Carries offers from the scheduler to the user, and the user's choices back.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use lab::journal::hand::{IDLE_S_MAX, ManualMove, Mover, Offer, PAUSED_S_MAX};
+use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot, watch};
 
 /// The most moves that may wait for the scheduler; further ones are refused. People make one at a time.
@@ -84,7 +85,7 @@ struct AnswerCache(Arc<Mutex<VecDeque<(ManualMove, MoveResult)>>>);
 
 impl AnswerCache {
     fn insert(&self, asked: ManualMove, answer: MoveResult) {
-        let mut answered = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut answered = self.0.lock();
         if answered.len() >= REMEMBERED_MAX {
             answered.pop_front();
         }
@@ -93,7 +94,7 @@ impl AnswerCache {
 
     /// Returns the cached answer to a move that is sent again, or `None` for a new move.
     fn get(&self, asked: &ManualMove) -> Option<MoveResult> {
-        let answered = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let answered = self.0.lock();
         let (made, answer) = answered.iter().find(|(made, _)| made.move_id == asked.move_id)?;
         Some(if made == asked { answer.clone() } else { Err(MoveRefusal::IdTaken(asked.move_id.clone())) })
     }

@@ -7,10 +7,11 @@ mod loads;
 mod outage;
 mod outage_expiry;
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use lab::journal::event::{Event, Lock, Text};
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::Error;
@@ -52,7 +53,7 @@ impl LockWaitSampler {
 
     /// Registers a statement that may wait for this lock. The draft names its actor and step.
     pub fn take_off(&self, actor: usize, draft: Draft, lock: Lock) {
-        if let Some(slot) = self.lock().get_mut(actor) {
+        if let Some(slot) = self.by_actor.lock().get_mut(actor) {
             *slot = Some(RunningStatement { draft, lock, since: Instant::now(), is_recorded: false });
         }
         self.registered.notify_one();
@@ -60,7 +61,7 @@ impl LockWaitSampler {
 
     /// Unregisters the actor's statement, which has returned and so is no longer reported as waiting.
     pub fn land(&self, actor: usize) {
-        if let Some(slot) = self.lock().get_mut(actor) {
+        if let Some(slot) = self.by_actor.lock().get_mut(actor) {
             *slot = None;
         }
     }
@@ -76,11 +77,12 @@ impl LockWaitSampler {
         recorder: &Recorder,
     ) -> Result<(), Error> {
         loop {
-            if self.lock().iter().all(Option::is_none) {
+            if self.by_actor.lock().iter().all(Option::is_none) {
                 self.registered.notified().await;
             }
             tokio::time::sleep(SAMPLE_INTERVAL).await;
             if self
+                .by_actor
                 .lock()
                 .iter()
                 .flatten()
@@ -96,7 +98,7 @@ impl LockWaitSampler {
     /// Records a wait once. The mutex is held while the entry is written, so that the statement's result comes after
     /// it.
     fn record_wait(&self, actors: &[Text], wait: &LockWait, recorder: &Recorder) {
-        let mut statements = self.lock();
+        let mut statements = self.by_actor.lock();
         let Some(Some(statement)) = statements.get_mut(wait.actor) else { return };
         if statement.is_recorded {
             return;
@@ -104,9 +106,5 @@ impl LockWaitSampler {
         let by = wait.by.iter().filter_map(|&holder| actors.get(holder).cloned()).collect();
         let event = Event::Blocked { lock: statement.lock.clone(), by };
         statement.is_recorded = recorder.write_now(Draft { event, ..statement.draft.clone() });
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, Vec<Option<RunningStatement>>> {
-        self.by_actor.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -1,8 +1,9 @@
 //! Detects when all actors of a live run are idle, so that those waiting for work can stop.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 /// The activity of an actor.
@@ -58,7 +59,7 @@ impl IdleDetector {
 
     /// Reports a change, and wakes the actors that wait for one.
     pub fn changed(&self) {
-        self.state().changes += 1;
+        self.inner.state.lock().changes += 1;
         self.inner.changed.notify_waiters();
     }
 
@@ -78,14 +79,14 @@ impl IdleDetector {
         let changed = self.inner.changed.notified();
         tokio::pin!(changed);
         changed.as_mut().enable();
-        let seen = self.state().changes;
+        let seen = self.inner.state.lock().changes;
         if has_work() {
             return false;
         }
         // An actor that will wake by itself keeps the others from finishing.
         self.set(actor, if at_most.is_some() { Activity::Busy } else { Activity::Waiting(seen) });
         if at_most.is_none() && self.is_alone(actor) {
-            self.state().activities[actor] = Activity::Busy;
+            self.inner.state.lock().activities[actor] = Activity::Busy;
             return true;
         }
         match at_most {
@@ -93,7 +94,7 @@ impl IdleDetector {
             None => changed.await,
         }
         let alone = at_most.is_none() && self.is_alone(actor);
-        self.state().activities[actor] = Activity::Busy;
+        self.inner.state.lock().activities[actor] = Activity::Busy;
         alone
     }
 
@@ -102,7 +103,7 @@ impl IdleDetector {
         self.set(actor, Activity::Polling);
         tokio::time::sleep(every).await;
         let alone = self.is_alone(actor);
-        self.state().activities[actor] = Activity::Busy;
+        self.inner.state.lock().activities[actor] = Activity::Busy;
         alone
     }
 
@@ -118,20 +119,20 @@ impl IdleDetector {
         let ended = tokio::time::timeout(every, early).await;
         let is_early = ended.is_ok();
         let alone = !is_early && self.is_alone(actor);
-        self.state().activities[actor] = Activity::Busy;
+        self.inner.state.lock().activities[actor] = Activity::Busy;
         ended.unwrap_or(Ok(())).map(|()| (alone, is_early))
     }
 
     /// Marks an actor whose wait was cancelled as busy. Returns false, because the others are not known to be idle.
     pub fn is_disturbed(&self, actor: usize) -> bool {
-        self.state().activities[actor] = Activity::Busy;
+        self.inner.state.lock().activities[actor] = Activity::Busy;
         false
     }
 
     /// Whether all other actors are idle. A poller may find work for waiting actors, so they do not count it as idle,
     /// though other pollers do. An actor that has missed the latest change is not alone either.
     fn is_alone(&self, actor: usize) -> bool {
-        let state = self.state();
+        let state = self.inner.state.lock();
         let polls = state.activities[actor] == Activity::Polling;
         let is_up_to_date = polls || state.is_idle(state.activities[actor]);
         let others = state.activities.iter().enumerate().filter(|(other, _)| *other != actor);
@@ -142,7 +143,7 @@ impl IdleDetector {
     }
 
     fn set(&self, actor: usize, activity: Activity) {
-        let mut state = self.state();
+        let mut state = self.inner.state.lock();
         state.activities[actor] = activity;
         // An actor that has missed the latest change wakes without this.
         let all_idle = state.activities.iter().all(|&activity| state.is_idle(activity));
@@ -151,10 +152,6 @@ impl IdleDetector {
         if all_idle {
             self.inner.changed.notify_waiters();
         }
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.inner.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

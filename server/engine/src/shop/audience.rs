@@ -1,9 +1,9 @@
 //! Tracks who uses a system: its visible pages, its other watchers, and the callers of its API.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use super::locked;
+use parking_lot::Mutex;
 
 /// The users of one system.
 pub(super) struct Audience(Mutex<State>);
@@ -33,39 +33,39 @@ impl Audience {
     }
 
     pub fn join(self: &Arc<Self>) -> Viewer {
-        let mut state = locked(&self.0);
+        let mut state = self.0.lock();
         state.viewers += 1;
         state.has_lost_watcher = false;
         Viewer(self.clone())
     }
 
     pub fn note_page(&self) {
-        locked(&self.0).has_had_page = true;
+        self.0.lock().has_had_page = true;
     }
 
     pub fn note_lost_watcher(&self) {
-        locked(&self.0).has_lost_watcher = true;
+        self.0.lock().has_lost_watcher = true;
     }
 
     pub fn has_lost_watcher(&self) -> bool {
-        locked(&self.0).has_lost_watcher
+        self.0.lock().has_lost_watcher
     }
 
     pub fn note_request(&self) {
-        locked(&self.0).last_seen = Instant::now();
+        self.0.lock().last_seen = Instant::now();
     }
 
     /// Whether the system has had no viewer and no request for this long. A system that never had a page belongs to a
     /// program, which may be waiting for the traffic's effect.
     pub fn has_left_for(&self, duration: Duration) -> bool {
-        let state = locked(&self.0);
+        let state = self.0.lock();
         state.has_had_page && state.viewers == 0 && state.last_seen.elapsed() >= duration
     }
 }
 
 impl Drop for Viewer {
     fn drop(&mut self) {
-        let mut state = locked(&self.0.0);
+        let mut state = self.0.0.lock();
         state.viewers -= 1;
         state.last_seen = Instant::now();
     }

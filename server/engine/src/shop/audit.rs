@@ -9,9 +9,10 @@ mod rounds;
 mod stock;
 
 use std::ops::Deref;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use lab::shop::{Anomalies, AuditSummary, Evidence, Fix, Gauges, Protection};
+use parking_lot::Mutex;
 
 use self::ledger::Ledger;
 use self::pages::Pages;
@@ -19,7 +20,6 @@ use self::stock::StockAudit;
 use super::progress::{Order, OrderFindings};
 use super::{
     Feed, Health, Inspector, Journal, Limits, Products, Progress, Results, ShopNetwork, SystemError, Wiring,
-    locked,
 };
 
 pub(super) use reopening::Reopened;
@@ -106,16 +106,16 @@ impl Audit {
     }
 
     pub fn findings(&self) -> impl Deref<Target = Findings> {
-        locked(&self.findings)
+        self.findings.lock()
     }
 
     pub fn summary(&self) -> AuditSummary {
-        locked(&self.ledger).summary()
+        self.ledger.lock().summary()
     }
 
     /// The damage that repairs and replays have removed.
     pub fn repaired(&self) -> Anomalies {
-        locked(&self.ledger).repaired
+        self.ledger.lock().repaired
     }
 
     pub fn pages(&self) -> Pages<'_> {
@@ -167,6 +167,6 @@ impl Audit {
         let last_order = self.progress.last_id();
         let mut stock = self.stock.lock().await;
         let fix = Fix { protections, orders_before: stock.split(self).await };
-        locked(&self.ledger).split(fix, last_order);
+        self.ledger.lock().split(fix, last_order);
     }
 }

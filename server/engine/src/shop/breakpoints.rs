@@ -1,11 +1,9 @@
 //! Lets a trigger stop an actor at a point of one order, so that a race has the same outcome on a busy machine.
 
 use std::collections::HashMap;
-use std::sync::Mutex;
 
+use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
-
-use super::locked;
 
 /// A place at which an actor asks for a breakpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -48,18 +46,18 @@ pub(super) struct Breakpoint<'a> {
 impl Breakpoints {
     pub fn set(&self, order: u64, point: Point) -> Breakpoint<'_> {
         let stop = Stop::default();
-        locked(&self.0).insert((order, point), stop.clone());
+        self.0.lock().insert((order, point), stop.clone());
         Breakpoint { all: self, order, point, stop }
     }
 
     /// Whether an order has a breakpoint ahead.
     pub fn is_set_for(&self, order: u64) -> bool {
-        locked(&self.0).keys().any(|(other, _)| *other == order)
+        self.0.lock().keys().any(|(other, _)| *other == order)
     }
 
     /// Removes a breakpoint, so that it stops an actor only once.
     pub fn take(&self, order: u64, point: Point) -> Option<Stop> {
-        locked(&self.0).remove(&(order, point))
+        self.0.lock().remove(&(order, point))
     }
 
     /// Waits here if a trigger has set a breakpoint.

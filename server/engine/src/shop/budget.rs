@@ -3,14 +3,14 @@
 //! The budget is a number of orders. It shrinks while the runtime's workers are busier than a target, and grows while
 //! they are not. The teacher's shops are served first, and all others get equal shares of the rest.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use lab::shop::Traffic;
 use lab::shop::load::Throttle;
+use parking_lot::Mutex;
 use tokio::runtime::Handle;
 
-use super::locked;
 use crate::runs::Priority;
 
 /// The default rate.
@@ -44,33 +44,33 @@ pub(super) struct Claim {
 
 impl Budget {
     pub fn claim(self: &Arc<Self>, rank: Priority) -> Claim {
-        *locked(&self.shares).shops_of(rank) += 1;
+        *self.shares.lock().shops_of(rank) += 1;
         Claim { budget: self.clone(), rank }
     }
 
     /// Adapts the budget to the load, if a measurement is due. Every running shop calls this with each sample.
     pub fn update(&self) {
-        if let Some(busy_percent) = locked(&self.load).measure() {
-            locked(&self.shares).adapt(busy_percent);
+        if let Some(busy_percent) = self.load.lock().measure() {
+            self.shares.lock().adapt(busy_percent);
         }
     }
 
     pub fn is_overloaded(&self) -> bool {
-        locked(&self.load).busy_percent >= BUSY_PERCENT_OVERLOADED
+        self.load.lock().busy_percent >= BUSY_PERCENT_OVERLOADED
     }
 }
 
 impl Claim {
     /// The shop's share, if that is less than the default rate.
     pub fn throttle(&self) -> Option<Throttle> {
-        let orders_per_min = locked(&self.budget.shares).share_of(self.rank);
+        let orders_per_min = self.budget.shares.lock().share_of(self.rank);
         (orders_per_min < FULL_PER_MIN).then_some(Throttle::Busy { orders_per_min })
     }
 }
 
 impl Drop for Claim {
     fn drop(&mut self) {
-        *locked(&self.budget.shares).shops_of(self.rank) -= 1;
+        *self.budget.shares.lock().shops_of(self.rank) -= 1;
     }
 }
 
@@ -172,7 +172,7 @@ mod tests {
     fn a_shop_that_is_left_alone_gets_its_full_rate_under_any_load() {
         let budget = Arc::<Budget>::default();
         let [staying, leaving] = [Priority::InTurn; 2].map(|rank| budget.claim(rank));
-        settled(&mut locked(&budget.shares), |_| 100);
+        settled(&mut budget.shares.lock(), |_| 100);
         assert_eq!(staying.throttle(), Some(Throttle::Busy { orders_per_min: FULL_PER_MIN / 4 }));
         drop(leaving);
         assert_eq!(staying.throttle(), None);

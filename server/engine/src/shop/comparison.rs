@@ -5,17 +5,18 @@ mod tally;
 mod workload;
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use lab::shop::comparison::{Comparison, KEPT};
 use lab::shop::{Engines, WRITERS};
+use parking_lot::Mutex;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use self::workload::ScratchShop;
 use super::state::SERVICE_CONNECTIONS;
-use super::{Registry, SystemError, locked};
+use super::{Registry, SystemError};
 use crate::runs::Priority;
 
 pub(super) use self::admission::Admission;
@@ -37,7 +38,7 @@ pub struct RunningComparison(Arc<Mutex<Comparison>>);
 impl RunningComparison {
     /// The comparison, as far as it has come.
     pub fn report(&self) -> Comparison {
-        locked(&self.0).clone()
+        self.0.lock().clone()
     }
 }
 
@@ -52,12 +53,12 @@ pub(super) struct Plan {
 
 impl Comparisons {
     pub fn get(&self, id: u64) -> Option<Comparison> {
-        locked(&self.0).iter().map(RunningComparison::report).find(|kept| kept.id == id)
+        self.0.lock().iter().map(RunningComparison::report).find(|kept| kept.id == id)
     }
 
     /// Starts a comparison in the background, and keeps it.
     pub fn start(&self, plan: Plan) -> Result<Comparison, SystemError> {
-        let mut kept = locked(&self.0);
+        let mut kept = self.0.lock();
         let running = plan.start(kept.back().map_or(0, |newest| newest.report().id) + 1)?;
         if kept.len() >= KEPT {
             kept.pop_front();
@@ -83,7 +84,7 @@ impl Plan {
         let running = RunningComparison(shared.clone());
         tokio::spawn(async move {
             let outcome = self.run(&shared, &ended).await;
-            locked(&shared).finish(outcome.err().map(|error| error.to_string()));
+            shared.lock().finish(outcome.err().map(|error| error.to_string()));
         });
         Ok(running)
     }

@@ -1,18 +1,19 @@
 //! Keeps a system's recent samples, notices and evidence, and sends them to its watchers.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Instant;
 
 use lab::shop::{
     AuditSummary, Evidence, FlowFrame, Frame, FrameDetails, Notice, NoticeKind, Sample, Status, TraceFrame,
 };
+use parking_lot::Mutex;
 use serde::Serialize;
 use tokio::sync::Notify;
 use tokio::sync::broadcast::{self, error::RecvError};
 
+use super::System;
 use super::audience::Viewer;
-use super::{System, locked};
 
 /// How far back samples reach.
 const HISTORY_MS: u64 = 5 * 60 * 1_000;
@@ -144,7 +145,7 @@ impl Feed {
     }
 
     pub fn has_watchers(&self) -> bool {
-        locked(&self.history).frames.as_ref().is_some_and(|frames| frames.receiver_count() > 0)
+        self.history.lock().frames.as_ref().is_some_and(|frames| frames.receiver_count() > 0)
     }
 
     pub fn has_trace_watchers(&self) -> bool {
@@ -157,7 +158,7 @@ impl Feed {
 
     pub fn send_flow(&self, frame: &FlowFrame) {
         let message = Message { json: json(frame), channel: Channel::Flow };
-        locked(&self.history).broadcast(|| message);
+        self.history.lock().broadcast(|| message);
     }
 
     /// Sends steps to the watchers of traces. They are not kept, so a watcher who joins later gets no backlog.
@@ -165,14 +166,14 @@ impl Feed {
         if self.has_trace_watchers() {
             for frame in frames {
                 let message = Message { json: json(frame), channel: Channel::Traces };
-                locked(&self.history).broadcast(|| message);
+                self.history.lock().broadcast(|| message);
             }
         }
     }
 
     /// Publishes the current status. It is read under the feed's lock, so that samples never go back.
     pub fn sample(&self, status: impl FnOnce() -> (Status, FrameDetails)) {
-        let mut history = locked(&self.history);
+        let mut history = self.history.lock();
         let (status, mut details) = status();
         if details.audit == history.audit {
             details.audit = None;
@@ -193,12 +194,12 @@ impl Feed {
 
     /// The same for a caller that needs the notice's id.
     pub fn notice_with_id(&self, kind: NoticeKind, name: &str, text: String) -> u64 {
-        locked(&self.history).notice(self.now_ms(), kind, name, text)
+        self.history.lock().notice(self.now_ms(), kind, name, text)
     }
 
     /// Announces an anomaly, and keeps its evidence under the notice's id, which it returns.
     pub fn anomaly(&self, mut evidence: Evidence) -> u64 {
-        let mut history = locked(&self.history);
+        let mut history = self.history.lock();
         let id =
             history.notice(self.now_ms(), NoticeKind::Anomaly, evidence.kind.name(), evidence.text.clone());
         evidence.id = id;
@@ -207,17 +208,17 @@ impl Feed {
     }
 
     pub fn evidence(&self, id: u64) -> Option<Evidence> {
-        locked(&self.history).evidence.iter().find(|evidence| evidence.id == id).cloned()
+        self.history.lock().evidence.iter().find(|evidence| evidence.id == id).cloned()
     }
 
     /// The id of the oldest evidence that is still kept.
     pub fn oldest_evidence(&self) -> Option<u64> {
-        locked(&self.history).evidence.front().map(|evidence| evidence.id)
+        self.history.lock().evidence.front().map(|evidence| evidence.id)
     }
 
     /// Clears the history, after a reset.
     pub fn restart(&self, status: impl FnOnce() -> (Status, FrameDetails)) {
-        let mut history = locked(&self.history);
+        let mut history = self.history.lock();
         history.samples.clear();
         history.notices.clear();
         history.evidence.clear();
@@ -227,7 +228,7 @@ impl Feed {
 
     /// Sends the last frame.
     pub fn end(&self, reason: &str) {
-        let mut history = locked(&self.history);
+        let mut history = self.history.lock();
         let frame = Frame::Stopped { reason: reason.to_owned() };
         history.last_frame = Some(json(&frame));
         history.send(|| frame);
@@ -239,7 +240,7 @@ impl Feed {
         &self,
         status: impl FnOnce() -> (Status, FrameDetails),
     ) -> (Arc<str>, Option<broadcast::Receiver<Message>>) {
-        let mut history = locked(&self.history);
+        let mut history = self.history.lock();
         // The snapshot may have a summary that no sample had, so the next sample must send its own.
         history.audit = None;
         if let Some(last_frame) = &history.last_frame {
@@ -319,7 +320,7 @@ mod tests {
         for kind in markers.into_iter().chain(flood) {
             feed.notice(kind, "name", String::new());
         }
-        let snapshot = locked(&feed.history).snapshot((Status::new(String::new()), FrameDetails::default()));
+        let snapshot = feed.history.lock().snapshot((Status::new(String::new()), FrameDetails::default()));
         let Frame::Snapshot { events, .. } = snapshot else { panic!("no snapshot") };
         assert_eq!(events.iter().take(3).map(|notice| notice.kind).collect::<Vec<_>>(), markers);
     }

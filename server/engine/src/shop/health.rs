@@ -1,12 +1,13 @@
 //! Tracks which links, engines and processes of a shop are down.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use lab::shop::{Down, Link, NoticeKind, Process};
+use parking_lot::Mutex;
 
-use super::{Feed, SystemError, locked};
+use super::{Feed, SystemError};
 
 /// The name of the lock service among the engines that do not answer.
 pub(super) const LOCKS: &str = "locks";
@@ -26,21 +27,21 @@ impl Health {
     }
 
     pub fn down(&self) -> Down {
-        locked(&self.down).clone()
+        self.down.lock().clone()
     }
 
     /// The parts that are down, and whether the broker's cut among them is a random fault.
     pub fn down_and_random_cut(&self) -> (Down, bool) {
-        let down = locked(&self.down);
+        let down = self.down.lock();
         (down.clone(), self.is_cut_random.load(Ordering::Relaxed))
     }
 
     pub fn is_cut(&self, link: Link) -> bool {
-        locked(&self.down).cut.contains(&link)
+        self.down.lock().cut.contains(&link)
     }
 
     pub fn set_cut(&self, link: Link, is_cut: bool) {
-        let mut down = locked(&self.down);
+        let mut down = self.down.lock();
         down.cut.retain(|other| *other != link);
         down.cut.extend(is_cut.then_some(link));
         if link == Link::Broker {
@@ -50,14 +51,14 @@ impl Health {
 
     /// Shows the link to the broker, which was up, as cut by a random fault.
     pub fn cut_broker_at_random(&self) {
-        let mut down = locked(&self.down);
+        let mut down = self.down.lock();
         down.cut.push(Link::Broker);
         self.is_cut_random.store(true, Ordering::Relaxed);
     }
 
     /// Refuses work that needs the database while that is known to be down.
     pub fn check_database(&self) -> Result<(), SystemError> {
-        let down = locked(&self.down);
+        let down = self.down.lock();
         if down.cut.contains(&Link::Database) {
             return Err(SystemError::Unavailable(
                 "The link to the database is cut; restore it first.".into(),
@@ -79,7 +80,7 @@ impl Health {
 
     /// Records whether an engine answered, and announces a change.
     pub fn report(&self, engine: &str, error: Option<String>) {
-        let mut down = locked(&self.down);
+        let mut down = self.down.lock();
         let shown = engine_in_words(engine);
         let change = match error {
             Some(error) => {
@@ -96,15 +97,15 @@ impl Health {
 
     /// Stops reporting an engine that is no longer in use.
     pub fn forget(&self, engine: &str) {
-        locked(&self.down).unreachable.remove(engine);
+        self.down.lock().unreachable.remove(engine);
     }
 
     /// Shows a process as crashed, and returns when it has restarted.
     pub async fn restart(&self, process: Process, text: String) {
-        locked(&self.down).crashed.push(process);
+        self.down.lock().crashed.push(process);
         self.feed.notice(NoticeKind::Fault, "crash", text);
         tokio::time::sleep(RESTART).await;
-        let mut down = locked(&self.down);
+        let mut down = self.down.lock();
         if let Some(index) = down.crashed.iter().position(|other| *other == process) {
             down.crashed.remove(index);
         }
@@ -113,9 +114,9 @@ impl Health {
     /// Announces that a consumer stalls, and shows it as stalled until `pause` ends.
     pub async fn stall(&self, consumer: u64, trigger: &str, text: String, pause: impl Future) {
         self.feed.notice(NoticeKind::Fault, trigger, text);
-        locked(&self.down).stalled.push(consumer);
+        self.down.lock().stalled.push(consumer);
         pause.await;
-        locked(&self.down).stalled.retain(|other| *other != consumer);
+        self.down.lock().stalled.retain(|other| *other != consumer);
     }
 }
 

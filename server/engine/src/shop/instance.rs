@@ -1,7 +1,7 @@
 //! Provides the handle of one running system: its status, settings, triggers, orders and end.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use lab::shop::comparison::Comparison;
@@ -12,6 +12,7 @@ use lab::shop::{
     Evidence, FrameDetails, Held, MarkedRows, OrderPlaced, OrderRequest, OrderView, Patch, PlayState,
     Protections, RowFilter, Rows, ScenePlay, SceneRequest, Settings, State, Status, Trace, Traffic,
 };
+use parking_lot::Mutex;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
@@ -21,7 +22,7 @@ use super::comparison::{Comparisons, Plan};
 use super::feed::{Wanted, Watcher};
 use super::scenes::{Plays, SCENE_LEASE_MS};
 use super::state::{CONNECTIONS, Resources, Shop};
-use super::{Feed, Limits, Registry, Switches, SystemError, Tempo, detached, locked, validation};
+use super::{Feed, Limits, Registry, Switches, SystemError, Tempo, detached, validation};
 use crate::StartError;
 use crate::runs::Priority;
 
@@ -474,7 +475,7 @@ impl System {
     }
 
     pub(super) fn shop(&self) -> Arc<Shop> {
-        locked(&self.0.shop).clone()
+        self.0.shop.lock().clone()
     }
 
     /// The shop, after any reset in progress.
@@ -529,7 +530,7 @@ impl System {
         }
         match Shop::open(resources).await {
             Ok(shop) => {
-                *locked(&self.0.shop) = shop.clone();
+                *self.0.shop.lock() = shop.clone();
                 Ok(shop.announce_reset(|| self.snapshot()))
             }
             Err(error) => {

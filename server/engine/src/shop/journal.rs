@@ -1,10 +1,11 @@
 //! Writes a shop's journal, and reads it into the counters, flow, traces and evidence that the feed shows.
 
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
 use lab::journal::event::{Entry, Event, RowRef, Sql};
 use lab::shop::{Action, Counters, Latency, NoticeKind};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, watch};
 use tokio::time::sleep;
 
@@ -14,7 +15,7 @@ use super::meter::{Meter, NoticeDraft};
 use super::orders::actor;
 use super::schema::order_name;
 use super::tracer::Tracer;
-use super::{Feed, Mark, Results, locked};
+use super::{Feed, Mark, Results};
 use crate::journal::recorder::{Draft, QUEUE_MAX, Recorder};
 
 /// Entries are read in batches this far apart: waking for each would cost more than reading it.
@@ -76,7 +77,7 @@ impl Journal {
 
     /// Counts an order that was refused before it could write an entry.
     pub fn count_refusal(&self) {
-        locked(&self.meter).counters.refused += 1;
+        self.meter.lock().counters.refused += 1;
         self.results.count_failure();
     }
 
@@ -84,7 +85,7 @@ impl Journal {
     pub fn begin_trigger(&self, action: &Action, announcement: String) -> u64 {
         let number = self.feed.notice_with_id(NoticeKind::Trigger, action.kind(), announcement);
         self.results.begin(number, action);
-        let mut tracer = locked(&self.tracer);
+        let mut tracer = self.tracer.lock();
         tracer.begin(number, action, self.recorder.last_seq());
         tracer.prune(|action| self.results.is_ongoing(action));
         self.feed.wake();
@@ -92,24 +93,24 @@ impl Journal {
     }
 
     pub fn counters(&self) -> Counters {
-        locked(&self.meter).counters
+        self.meter.lock().counters
     }
 
     pub fn latency(&self) -> Latency {
-        locked(&self.meter).latency(self.now_us())
+        self.meter.lock().latency(self.now_us())
     }
 
     pub fn evidence(&self) -> MutexGuard<'_, EvidenceLog> {
-        locked(&self.evidence)
+        self.evidence.lock()
     }
 
     pub fn flow(&self) -> MutexGuard<'_, Flow> {
-        locked(&self.flow)
+        self.flow.lock()
     }
 
     /// The tracer, after it has learned of the orders that joined a trigger.
     pub fn tracer(&self) -> MutexGuard<'_, Tracer> {
-        let mut tracer = locked(&self.tracer);
+        let mut tracer = self.tracer.lock();
         for (action, order) in self.results.take_joined() {
             tracer.follow(action, order, self.evidence().entries(order));
         }
@@ -124,7 +125,7 @@ impl Journal {
 
     /// Adds entries to the counters and the flow, and returns the notices that they deserve.
     fn count(&self, entries: &[Entry]) -> Vec<NoticeDraft> {
-        let (mut flow, mut meter) = (self.flow(), locked(&self.meter));
+        let (mut flow, mut meter) = (self.flow(), self.meter.lock());
         let mut notices = Vec::new();
         for entry in entries {
             let before = meter.counters;

@@ -1,10 +1,11 @@
 //! Passes an order's events to the broker, and holds those that the user delivers manually.
 
-use std::sync::{Arc, MutexGuard};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use lab::journal::event::Message;
 use lab::shop::{Action, HELD_ORDERS_MAX, NoticeKind, Publishing};
+use parking_lot::MutexGuard;
 use tokio::sync::oneshot;
 use tokio::time::sleep;
 
@@ -12,7 +13,7 @@ use super::held::{HeldEvents, Taken, UNATTENDED_MAX};
 use super::orders::actor;
 use super::protections::outbox::Outbox;
 use super::schema::order_of;
-use super::{Feed, Journal, Results, ShopNetwork, SystemError, Wiring, locked};
+use super::{Feed, Journal, Results, ShopNetwork, SystemError, Wiring};
 use crate::backends::broker::Broker;
 use crate::backends::store::BackendError;
 use crate::bench::{Bench, Halt};
@@ -94,7 +95,7 @@ impl Messaging {
 
     /// The events that wait for the user.
     pub fn held(&self) -> MutexGuard<'_, HeldEvents> {
-        locked(&self.network.held)
+        self.network.held.lock()
     }
 
     /// Sends a held event to its consumer, and returns the number of its hold.

@@ -4,21 +4,22 @@
 
 use std::collections::{BTreeSet, HashMap};
 use std::pin::pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use futures::future::{BoxFuture, ready};
 use lab::journal::event::{Event, InFlightAction, Message, Value};
 use lab::journal::hand::{InFlightActionKind, NETWORK};
+use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
 use tokio::time::sleep;
 
+use super::PARTITIONS;
 use super::held::HeldEvents;
 use super::progress::{Progress, TargetedFault};
 use super::schema::{LAST_VERSION, order_of};
 use super::workers::{IDLE_POLL_EVERY, RECONNECT_EVERY};
-use super::{PARTITIONS, locked};
 use crate::backends::broker::standing::{Ack, DELIVERIES_MAX, Topic};
 use crate::backends::broker::{
     Availability, Broker, DeadLetter, Delivery, MessagePosition, PollResult, PublishError, Topology,
@@ -137,12 +138,12 @@ impl ShopNetwork {
     }
 
     pub fn dead_letter_count(&self) -> u64 {
-        locked(&self.state).dead_letters.len() as u64
+        self.state.lock().dead_letters.len() as u64
     }
 
     /// Takes note of the broker's new dead letters. RabbitMQ also makes one of a message that crashes have requeued too often.
     pub fn adopt_dead_letters(&self) {
-        let mut state = locked(&self.state);
+        let mut state = self.state.lock();
         for letter in self.topic.dead_letters().unwrap_or_default() {
             if state.dead_letters.iter().all(|known| known.place != letter.place) {
                 self.park(&mut state, letter);
@@ -160,7 +161,7 @@ impl ShopNetwork {
 
     /// Why the latest publish failed, if it did so lately.
     pub fn publish_error(&self) -> Option<String> {
-        let error = locked(&self.state).publish_error.clone();
+        let error = self.state.lock().publish_error.clone();
         error.filter(|(at, _)| at.elapsed() < PUBLISH_ERROR_SHOWN).map(|(_, error)| error)
     }
 
@@ -194,11 +195,11 @@ impl ShopNetwork {
     /// Gives the deliveries that were set aside back to the broker, once they have been overtaken.
     pub async fn requeue_overtaken(self: Arc<Self>) {
         loop {
-            if locked(&self.state).set_aside.is_empty() {
+            if self.state.lock().set_aside.is_empty() {
                 self.delivery_set_aside.notified().await;
             }
             sleep(POLL_EVERY).await;
-            let due: Vec<_> = locked(&self.state).set_aside.extract_if(.., |it| self.is_due(it)).collect();
+            let due: Vec<_> = self.state.lock().set_aside.extract_if(.., |it| self.is_due(it)).collect();
             for ExtraDelivery { delivery, .. } in due {
                 self.requeue(&delivery, None).await;
             }
@@ -226,7 +227,7 @@ impl ShopNetwork {
 
     /// After a failed ack: why the broker refused it, if it did. The consumer must then [give up](Self::give_up).
     pub fn take_refusal(&self, delivery: &Delivery) -> Option<String> {
-        locked(&self.state).refusals.remove(&identity(delivery))
+        self.state.lock().refusals.remove(&identity(delivery))
     }
 
     /// Ends a handled delivery whose ack was refused.
@@ -243,7 +244,7 @@ impl ShopNetwork {
         self.progress.stored(id, message.version, 1);
         let appended = self.topic.append(message, partition).await;
         let error = appended.as_ref().err().map(|error| (Instant::now(), error.clone().into_sentence()));
-        locked(&self.state).publish_error = error;
+        self.state.lock().publish_error = error;
         match appended {
             Ok(_) => self.progress.reached(id, message.version),
             Err(_) => {
@@ -255,7 +256,7 @@ impl ShopNetwork {
     }
 
     fn add_doubt(&self, id: u64) {
-        let mut state = locked(&self.state);
+        let mut state = self.state.lock();
         if state.in_doubt.insert(id) {
             self.progress.in_doubt(id, 1);
             self.doubt_added.notify_one();
@@ -267,7 +268,7 @@ impl ShopNetwork {
     pub async fn resolve_doubts(self: Arc<Self>) {
         loop {
             self.doubt_added.notified().await;
-            let orders = std::mem::take(&mut locked(&self.state).in_doubt);
+            let orders = std::mem::take(&mut self.state.lock().in_doubt);
             while self.topic.wait_until_consumed().await.is_err() {
                 sleep(RECONNECT_EVERY).await;
             }
@@ -280,7 +281,7 @@ impl ShopNetwork {
             return None;
         }
         let mut delivery = {
-            let mut state = locked(&self.state);
+            let mut state = self.state.lock();
             if let Some(due) = self.due_extra(&state, consumer) {
                 return Some(state.extras.remove(due).delivery);
             }
@@ -299,7 +300,7 @@ impl ShopNetwork {
             delivery.seq =
                 wait_for_send_entry(|| self.publication(delivery.place)).await.unwrap_or(UNKNOWN_SEQ);
         }
-        let is_wanted = locked(&self.held).wants(id, version);
+        let is_wanted = self.held.lock().wants(id, version);
         if is_wanted || self.has_manual_delivery(id) {
             return self.hold(delivery).await;
         }
@@ -323,7 +324,7 @@ impl ShopNetwork {
     async fn delay(&self, delivery: Delivery) -> Option<Delivery> {
         if self.topic.abilities().reorders {
             self.record(&delivery, InFlightActionKind::Hold);
-            locked(&self.state).set_aside.push(ExtraDelivery { delivery, until: Instant::now() + DELAY_MAX });
+            self.state.lock().set_aside.push(ExtraDelivery { delivery, until: Instant::now() + DELAY_MAX });
             self.delivery_set_aside.notify_one();
             return None;
         }
@@ -342,7 +343,7 @@ impl ShopNetwork {
     fn has_manual_delivery(&self, id: u64) -> bool {
         let is_meant =
             |extra: &ExtraDelivery| extra.delivery.card > EXTRA_CARD && order(&extra.delivery.message) == id;
-        locked(&self.state).extras.iter().any(is_meant)
+        self.state.lock().extras.iter().any(is_meant)
     }
 
     /// Takes an event out of the broker and keeps it for the user. Returns it if it must be delivered after all.
@@ -355,11 +356,11 @@ impl ShopNetwork {
             }
             Err(_) => return Some(delivery),
         }
-        let (id, mut held) = (order(&delivery.message), locked(&self.held));
+        let (id, mut held) = (order(&delivery.message), self.held.lock());
         if !held.wants(id, delivery.message.version) || !held.hold(id, &delivery) {
             // Its order was released meanwhile, and it must not overtake the events that were held before it.
             let delivery = Delivery { card: EXTRA_CARD, ..delivery };
-            locked(&self.state).extras.push(ExtraDelivery { delivery, until: Instant::now() });
+            self.state.lock().extras.push(ExtraDelivery { delivery, until: Instant::now() });
             return None;
         }
         self.record(&delivery, InFlightActionKind::Hold);
@@ -378,7 +379,7 @@ impl ShopNetwork {
             self.progress.park(id, -1);
         }
         let (handled, signal) = oneshot::channel();
-        let mut state = locked(&self.state);
+        let mut state = self.state.lock();
         state.manual_deliveries += 1;
         let card = EXTRA_CARD + state.manual_deliveries;
         state.awaited.insert(card, handled);
@@ -410,7 +411,7 @@ impl ShopNetwork {
             delivery: Delivery { card: EXTRA_CARD, seq: delivery.seq.max(UNKNOWN_SEQ), ..delivery },
             until: Instant::now() + DELAY_MAX,
         };
-        locked(&self.state).extras.push(extra);
+        self.state.lock().extras.push(extra);
     }
 
     /// Acknowledges a delivery in the broker, unless only the network has it.
@@ -420,7 +421,7 @@ impl ShopNetwork {
         }
         let ack = self.topic.acknowledge(delivery).await?;
         if ack == Ack::Accepted {
-            locked(&self.state).publications.remove(&delivery.place);
+            self.state.lock().publications.remove(&delivery.place);
             self.progress.stored(order(&delivery.message), delivery.message.version, -1);
         }
         Ok(ack)
@@ -451,16 +452,16 @@ impl Broker for ShopNetwork {
     }
 
     fn published_as(&self, place: MessagePosition, seq: u64) {
-        locked(&self.state).publications.insert(place, seq);
+        self.state.lock().publications.insert(place, seq);
     }
 
     fn publication(&self, place: MessagePosition) -> Option<u64> {
-        locked(&self.state).publications.get(&place).copied()
+        self.state.lock().publications.get(&place).copied()
     }
 
     fn prospect(&self, consumer: u64, _: u64) -> Availability {
         let is_ready = !self.is_cut.load(Ordering::SeqCst)
-            && (self.topic.is_ready(consumer) || self.due_extra(&locked(&self.state), consumer).is_some());
+            && (self.topic.is_ready(consumer) || self.due_extra(&self.state.lock(), consumer).is_some());
         if is_ready { Availability::Ready } else { Availability::Nothing }
     }
 
@@ -499,12 +500,12 @@ impl Broker for ShopNetwork {
         Box::pin(async move {
             for delivery in deliveries {
                 if let Ack::Refused(why) = self.remove(delivery).await? {
-                    locked(&self.state).refusals.insert(identity(delivery), why.clone());
+                    self.state.lock().refusals.insert(identity(delivery), why.clone());
                     return Err(BackendError::Lost(why));
                 }
                 self.progress.closed(order(&delivery.message), Some(delivery.message.version));
                 if delivery.card > EXTRA_CARD
-                    && let Some(handled) = locked(&self.state).awaited.remove(&delivery.card)
+                    && let Some(handled) = self.state.lock().awaited.remove(&delivery.card)
                 {
                     // It fails only if the caller has stopped waiting.
                     let _ = handled.send(());
@@ -535,7 +536,7 @@ impl Broker for ShopNetwork {
                 DeadLetter { message, place, deliveries: number, reason: reason.into(), redriven: false };
             // A letter that the broker keeps counts once it has been seen there.
             if self.topic.dead_letters().is_none() {
-                self.park(&mut locked(&self.state), letter.clone());
+                self.park(&mut self.state.lock(), letter.clone());
             }
             self.progress.closed(id, None);
             Ok(Some(letter))
@@ -543,7 +544,7 @@ impl Broker for ShopNetwork {
     }
 
     fn dead_letters(&self) -> BoxFuture<'_, Result<Vec<DeadLetter>, BackendError>> {
-        Box::pin(ready(Ok(locked(&self.state).dead_letters.clone())))
+        Box::pin(ready(Ok(self.state.lock().dead_letters.clone())))
     }
 
     fn redrive<'a>(
@@ -557,7 +558,7 @@ impl Broker for ShopNetwork {
             let place = self.append(&message, letter.place.partition).await?;
             self.published_as(place, UNKNOWN_SEQ);
             self.topic.remove_dead_letter(letter.place).await?;
-            locked(&self.state).dead_letters.retain(|other| other.place != letter.place);
+            self.state.lock().dead_letters.retain(|other| other.place != letter.place);
             self.progress.park(order(&message), -1);
             Ok(place)
         })

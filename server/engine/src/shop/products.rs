@@ -1,19 +1,20 @@
 //! Keeps the shop's products: adding, restocking, and the flash sale.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use lab::journal::event::{RowRef, Text};
 use lab::shop::{Sale, Stock};
 use lab::spec::names::STOCK;
+use parking_lot::Mutex;
 use tokio::sync::RwLock;
 
 use super::protections::mutex::Mutexes;
 use super::schema::{query, row, text};
 use super::tables::unavailable;
-use super::{Audit, Feed, Inspector, Switches, SystemError, Wiring, locked, validation};
+use super::{Audit, Feed, Inspector, Switches, SystemError, Wiring, validation};
 use crate::bench::integer;
 
 pub(super) use lab::shop::REGULAR_PRODUCTS as REGULAR;
@@ -51,20 +52,20 @@ pub(super) struct Products {
 
 impl Products {
     pub fn get(&self, name: &str) -> Option<Arc<Product>> {
-        locked(&self.by_name).get(name).cloned()
+        self.by_name.lock().get(name).cloned()
     }
 
     pub fn sale(&self) -> Option<Sale> {
-        locked(&self.sale).clone()
+        self.sale.lock().clone()
     }
 
     pub fn end_sale(&self) {
-        *locked(&self.sale) = None;
+        *self.sale.lock() = None;
     }
 
     /// Shows who has bought a ticket, unless its sale has ended.
     pub fn list_holders(&self, ticket: &str, sold: u64, holders: Vec<String>) {
-        if let Some(sale) = locked(&self.sale).as_mut().filter(|sale| sale.product == ticket) {
+        if let Some(sale) = self.sale.lock().as_mut().filter(|sale| sale.product == ticket) {
             (sale.sold, sale.holders) = (sold, holders);
         }
     }
@@ -85,7 +86,7 @@ impl Products {
     }
 
     pub fn all(&self) -> Vec<Arc<Product>> {
-        locked(&self.by_name).values().cloned().collect()
+        self.by_name.lock().values().cloned().collect()
     }
 
     /// The first free name of the form `stem-N`.
@@ -126,7 +127,7 @@ impl Inventory {
         units: u64,
         is_ticket: bool,
     ) -> Result<Arc<Product>, SystemError> {
-        if locked(&self.products.by_name).len() >= PRODUCTS_MAX {
+        if self.products.by_name.lock().len() >= PRODUCTS_MAX {
             return Err(SystemError::NotNow(format!(
                 "The shop has {PRODUCTS_MAX} products, the most that it may; reset it."
             )));
@@ -142,7 +143,7 @@ impl Inventory {
             mutexes: Mutexes::default(),
             is_ticket,
         };
-        Ok(locked(&self.products.by_name).entry(name.into()).or_insert(Arc::new(product)).clone())
+        Ok(self.products.by_name.lock().entry(name.into()).or_insert(Arc::new(product)).clone())
     }
 
     /// Adds units once the product's orders in flight have ended, so that no stale write replaces them.
@@ -211,7 +212,7 @@ impl Inventory {
     pub fn open_sale(&self, product: String, tickets: u64, countdown_s: u64, payment_check_ms: u64) {
         let opens_at_ms = self.feed.now_ms() + countdown_s * 1_000;
         let sale = Sale { product, tickets, opens_at_ms, payment_check_ms, sold: 0, holders: Vec::new() };
-        *locked(&self.products.sale) = Some(sale);
+        *self.products.sale.lock() = Some(sale);
     }
 
     /// One of the regular products, restocked if it runs low.
@@ -228,7 +229,7 @@ impl Inventory {
         if !product.is_ticket {
             return Ok(Duration::from_millis(self.switches.traffic().payment_check_ms));
         }
-        match locked(&self.products.sale).as_ref().filter(|sale| sale.product == product.row.key) {
+        match self.products.sale.lock().as_ref().filter(|sale| sale.product == product.row.key) {
             None => Err("That flash sale is over."),
             Some(sale) if self.feed.now_ms() < sale.opens_at_ms => Err("The flash sale has not opened yet."),
             Some(sale) => Ok(Duration::from_millis(sale.payment_check_ms)),

@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use lab::shop::{AnomalyKind, COMPENSATIONS};
 use lab::spec::names::{ORDERS, SHIPMENTS, VIEW};
+use parking_lot::Mutex;
 
-use super::locked;
 use super::schema::STATUSES;
 
 /// The most ids that are skipped in search of one that a trigger can use.
@@ -186,7 +186,7 @@ impl Drop for Work {
 
 impl Progress {
     fn change<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
-        let mut state = locked(&self.0);
+        let mut state = self.0.lock();
         state.revision += 1;
         change(&mut state)
     }
@@ -221,7 +221,7 @@ impl Progress {
 
     /// Removes the random faults that have not struck yet.
     pub fn withdraw_random_faults(&self) {
-        for order in locked(&self.0).orders.values_mut().filter(|order| order.has_random_fault) {
+        for order in self.0.lock().orders.values_mut().filter(|order| order.has_random_fault) {
             if order.aim.take().is_some() {
                 order.has_random_fault = false;
             }
@@ -229,7 +229,7 @@ impl Progress {
     }
 
     pub fn has_random_fault(&self, id: u64) -> bool {
-        locked(&self.0).orders.get(&id).is_some_and(|order| order.has_random_fault)
+        self.0.lock().orders.get(&id).is_some_and(|order| order.has_random_fault)
     }
 
     /// Allots the next id that a trigger can use, and skips those before it.
@@ -273,7 +273,7 @@ impl Progress {
     }
 
     pub fn queued_ms(&self, id: u64, version: u64) -> Option<u64> {
-        (*locked(&self.0).orders.get(&id)?.queued_ms.get(index(version))?).map(u64::from)
+        (*self.0.lock().orders.get(&id)?.queued_ms.get(index(version))?).map(u64::from)
     }
 
     /// The broker has one message with this event more, or one less. A broker that has lost an ack delivers a message
@@ -314,28 +314,28 @@ impl Progress {
     }
 
     pub fn has_saga(&self, id: u64) -> bool {
-        locked(&self.0).orders.get(&id).is_some_and(|order| order.has_saga)
+        self.0.lock().orders.get(&id).is_some_and(|order| order.has_saga)
     }
 
     /// Whether the broker has stored this event.
     pub fn has_reached(&self, id: u64, version: u64) -> bool {
-        locked(&self.0).orders.get(&id).is_some_and(|order| order.reached.get(index(version)) == Some(&true))
+        self.0.lock().orders.get(&id).is_some_and(|order| order.reached.get(index(version)) == Some(&true))
     }
 
     /// Whether the service has finished an order, and its event "shipped" is neither in the outbox nor in the broker.
     pub fn has_lost_last_event(&self, id: u64) -> bool {
         let is_lost =
             |order: &Order| order.is_done && order.reached.last() == Some(&false) && !order.awaits_relay();
-        locked(&self.0).orders.get(&id).is_some_and(is_lost)
+        self.0.lock().orders.get(&id).is_some_and(is_lost)
     }
 
     pub fn is_in_doubt(&self, id: u64) -> bool {
-        locked(&self.0).orders.get(&id).is_some_and(|order| order.in_doubt > 0)
+        self.0.lock().orders.get(&id).is_some_and(|order| order.in_doubt > 0)
     }
 
     /// Whether the service took this order. Pruned orders are forgotten.
     pub fn is_placed(&self, id: u64) -> bool {
-        locked(&self.0).orders.contains_key(&id)
+        self.0.lock().orders.contains_key(&id)
     }
 
     /// The order has one dead letter or held event more, or one less.
@@ -344,36 +344,36 @@ impl Progress {
     }
 
     pub fn handled(&self, id: u64) -> u64 {
-        locked(&self.0).orders.get(&id).map_or(0, |order| order.handled.into())
+        self.0.lock().orders.get(&id).map_or(0, |order| order.handled.into())
     }
 
     /// Whether this fault is aimed at the order. It is then removed, so it happens once.
     pub fn take_fault(&self, id: u64, aim: TargetedFault) -> bool {
-        locked(&self.0).orders.get_mut(&id).is_some_and(|order| order.aim.take_if(|it| *it == aim).is_some())
+        self.0.lock().orders.get_mut(&id).is_some_and(|order| order.aim.take_if(|it| *it == aim).is_some())
     }
 
     /// Notes that an order repeats the request key of an earlier one.
     pub fn mark_duplicate(&self, id: u64) {
-        if let Some(order) = locked(&self.0).orders.get_mut(&id) {
+        if let Some(order) = self.0.lock().orders.get_mut(&id) {
             order.is_duplicate = true;
         }
     }
 
     /// The anomaly that an order's rows in a table are part of.
     pub fn anomaly_in(&self, table: &str, id: u64) -> Option<AnomalyKind> {
-        locked(&self.0).orders.get(&id)?.anomaly_in(table)
+        self.0.lock().orders.get(&id)?.anomaly_in(table)
     }
 
     /// The newest orders among `ids` that have wrong rows in a table.
     pub fn wrong_orders(&self, table: &str, ids: RangeInclusive<u64>, limit: usize) -> Vec<u64> {
-        let state = locked(&self.0);
+        let state = self.0.lock();
         let wrong = state.orders.range(ids).rev().filter(|(_, order)| order.anomaly_in(table).is_some());
         wrong.map(|(id, _)| *id).take(limit).collect()
     }
 
     /// Updates the states of some orders. One that was pruned stays as it was.
     pub fn update_states(&self, orders: &mut BTreeMap<u64, OrderState>) {
-        let state = locked(&self.0);
+        let state = self.0.lock();
         for (id, known) in orders {
             *known = match state.orders.get(id) {
                 None if known.is_placed() => *known,
@@ -390,50 +390,50 @@ impl Progress {
 
     /// The orders on which the service, the relay or a consumer still has work to do.
     pub fn in_flight(&self) -> Vec<u64> {
-        let state = locked(&self.0);
+        let state = self.0.lock();
         let is_busy = |id: &u64| state.orders.get(id).is_some_and(|it| !it.is_at_rest() || it.awaits_relay());
         state.unsettled.iter().copied().filter(is_busy).collect()
     }
 
     /// The same for one order.
     pub fn is_in_flight(&self, id: u64) -> bool {
-        locked(&self.0).orders.get(&id).is_some_and(|it| !it.is_at_rest() || it.awaits_relay())
+        self.0.lock().orders.get(&id).is_some_and(|it| !it.is_at_rest() || it.awaits_relay())
     }
 
     /// Whether the audit has found more shipments of an order than when it was `seen`.
     pub fn has_more_shipments(&self, id: u64, seen: &Order) -> bool {
-        let state = locked(&self.0);
+        let state = self.0.lock();
         state.orders.get(&id).is_some_and(|it| it.found.surplus_shipments > seen.found.surplus_shipments)
     }
 
     pub fn last_id(&self) -> u64 {
-        locked(&self.0).last_id
+        self.0.lock().last_id
     }
 
     pub fn unfinished(&self) -> usize {
-        locked(&self.0).unfinished
+        self.0.lock().unfinished
     }
 
     pub fn revision(&self) -> u64 {
-        locked(&self.0).revision
+        self.0.lock().revision
     }
 
     /// Whether every order has settled, and no other work is in progress.
     pub fn is_settled(&self) -> bool {
-        let state = locked(&self.0);
+        let state = self.0.lock();
         state.work == 0 && state.unsettled.is_empty()
     }
 
     /// Every order up to this id is either in the table or refused.
     pub fn placed_up_to(&self) -> u64 {
-        let state = locked(&self.0);
+        let state = self.0.lock();
         state.placing.first().map_or(state.last_id, |first| first - 1)
     }
 
     /// At most `limit` orders that seem to have settled. Those that wait for the relay are left out while the
     /// outbox has a backlog.
     pub fn settling(&self, has_backlog: bool, limit: usize) -> Vec<(u64, Order)> {
-        let state = locked(&self.0);
+        let state = self.0.lock();
         let orders = state.unsettled.iter().filter_map(|id| Some((*id, *state.orders.get(id)?)));
         let waits = |order: &Order| order.parked > 0 || has_backlog && order.awaits_relay();
         orders.filter(|(_, order)| order.is_at_rest() && !waits(order)).take(limit).collect()
@@ -441,7 +441,7 @@ impl Progress {
 
     /// Stores what the audit found; false if the order has changed since `seen`.
     pub fn settle(&self, id: u64, seen: &Order, found: OrderFindings) -> bool {
-        let mut state = locked(&self.0);
+        let mut state = self.0.lock();
         let Some(order) = state.orders.get_mut(&id).filter(|order| order.changes == seen.changes) else {
             return false;
         };
@@ -453,14 +453,14 @@ impl Progress {
 
     /// Whether nothing has changed since `revision`, and only parked orders are unsettled.
     pub fn is_quiet_since(&self, revision: u64) -> bool {
-        let state = locked(&self.0);
+        let state = self.0.lock();
         let is_parked = |id: &u64| state.orders.get(id).is_some_and(|it| it.is_at_rest() && it.parked > 0);
         state.revision == revision && state.work == 0 && state.unsettled.iter().all(is_parked)
     }
 
     /// The oldest unbroken range of settled orders beyond the newest `kept`: at most `limit`, none above `up_to`.
     pub fn surplus(&self, kept: usize, up_to: u64, limit: usize) -> Option<RangeInclusive<u64>> {
-        let state = locked(&self.0);
+        let state = self.0.lock();
         let surplus = (state.orders.len() - state.unsettled.len()).saturating_sub(kept);
         let ids = state.orders.range(..=up_to).map(|(id, _)| *id);
         let is_settled = |id: &u64| !state.unsettled.contains(id);
@@ -471,7 +471,7 @@ impl Progress {
 
     /// Forgets orders whose rows are gone, and returns them.
     pub fn forget(&self, ids: RangeInclusive<u64>) -> Vec<Order> {
-        let mut state = locked(&self.0);
+        let mut state = self.0.lock();
         let forget = |id| {
             state.unsettled.remove(&id);
             state.orders.remove(&id)

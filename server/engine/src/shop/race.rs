@@ -4,15 +4,15 @@ mod buyers;
 mod runner;
 mod upkeep;
 
-use std::sync::Mutex;
 use std::time::Duration;
 
 use lab::shop::{BuyerStep, Race, Stock, writer_of};
+use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::timeout;
 
 pub(super) use self::runner::Runner;
-use super::{SystemError, locked, validation};
+use super::{SystemError, validation};
 
 /// The most commands that wait for the runner.
 const COMMANDS_MAX: usize = 16;
@@ -83,7 +83,7 @@ impl Races {
 
     /// Waits until the buyers of this trigger have stopped; false if the trigger fails first, or takes too long.
     pub async fn has_begun(&self, action: u64) -> bool {
-        let Some(commands) = locked(&self.commands).clone() else { return false };
+        let Some(commands) = self.commands.lock().clone() else { return false };
         let mut reports = self.report.subscribe();
         let is_own = |report: &Option<Race>| report.as_ref().is_some_and(|race| race.action == action);
         let begun = async { reports.wait_for(is_own).await.is_ok() };
@@ -115,7 +115,7 @@ impl Races {
 
     /// The runner's answer; `None` if no race takes commands.
     async fn ask(&self, command: Command) -> Option<Result<u64, SystemError>> {
-        let commands = locked(&self.commands).clone()?;
+        let commands = self.commands.lock().clone()?;
         let (reply, answer) = oneshot::channel();
         let asked = async {
             commands.send((command, reply)).await.ok()?;
@@ -131,7 +131,7 @@ impl Races {
 
     /// Opens the channel of a new race, unless one is running.
     fn open(&self) -> Result<mpsc::Receiver<(Command, Reply)>, SystemError> {
-        let mut commands = locked(&self.commands);
+        let mut commands = self.commands.lock();
         if commands.as_ref().is_some_and(|commands| !commands.is_closed()) {
             return Err(SystemError::NotNow(
                 "Writes are held already; step the buyers to their end, or release them.".into(),

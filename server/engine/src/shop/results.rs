@@ -4,14 +4,15 @@ mod reading;
 mod record;
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use lab::journal::event::Entry;
 use lab::shop::{Action, ActionResult, Evidence, Link, Protection, Protections, RESULTS_KEPT};
+use parking_lot::Mutex;
 
 use self::record::Record;
 use super::schema::order_of;
-use super::{Progress, Switches, locked};
+use super::{Progress, Switches};
 
 /// A feed's snapshot has this many results.
 const SNAPSHOT_RESULTS_MAX: usize = 24;
@@ -35,7 +36,7 @@ impl Results {
     }
 
     fn change_newest(&self, is_meant: impl Fn(&Record) -> bool, change: impl FnOnce(&mut Record)) {
-        if let Some(record) = locked(&self.records).iter_mut().rev().find(|record| is_meant(record)) {
+        if let Some(record) = self.records.lock().iter_mut().rev().find(|record| is_meant(record)) {
             change(record);
             record.is_unsent = true;
         }
@@ -44,7 +45,7 @@ impl Results {
     /// Starts the result of a trigger that was accepted.
     pub fn begin(&self, action: u64, trigger: &Action) {
         let (protections, replicas) = (self.switches.protections(), self.switches.traffic().replicas);
-        let mut records = locked(&self.records);
+        let mut records = self.records.lock();
         let mut record = Record::new(ActionResult::new(action, trigger.clone(), protections));
         record.result.replicas = replicas;
         // A second cut of a link, or a second sale, takes over from the first.
@@ -86,7 +87,7 @@ impl Results {
 
     /// Adds old orders to the result of a replay or a repair. Results that have settled keep what they found in them.
     pub fn hand_over(&self, action: u64, orders: &[u64]) {
-        for record in locked(&self.records).iter_mut().filter(|record| !record.result.is_open()) {
+        for record in self.records.lock().iter_mut().filter(|record| !record.result.is_open()) {
             record.handed_over.extend(orders.iter().filter(|order| record.orders.contains_key(order)));
         }
         self.add(action, orders.iter().copied());
@@ -167,7 +168,7 @@ impl Results {
     /// An order's rows have changed without a delivery, so its ongoing results must settle again.
     pub fn read_again(&self, order: u64) {
         for record in
-            locked(&self.records).iter_mut().filter(|record| record.result.ongoing && record.has(order))
+            self.records.lock().iter_mut().filter(|record| record.result.ongoing && record.has(order))
         {
             (record.result.settled, record.is_unsent) = (false, true);
             record.resumptions += 1;
@@ -176,27 +177,27 @@ impl Results {
 
     /// Whether any trigger but a reset has a result.
     pub fn has_trigger(&self) -> bool {
-        locked(&self.records).iter().any(|record| record.result.trigger != Action::Reset {})
+        self.records.lock().iter().any(|record| record.result.trigger != Action::Reset {})
     }
 
     /// Whether a result that can still change meets a condition.
     pub fn has_open(&self, is_meant: impl Fn(&ActionResult) -> bool) -> bool {
-        locked(&self.records).iter().any(|record| record.result.is_open() && is_meant(&record.result))
+        self.records.lock().iter().any(|record| record.result.is_open() && is_meant(&record.result))
     }
 
     /// Whether random faults are on, and no trigger follows this order.
     pub fn is_left_to_random_faults(&self, order: u64) -> bool {
-        self.switches.traffic().random_faults && !locked(&self.records).iter().any(|record| record.has(order))
+        self.switches.traffic().random_faults && !self.records.lock().iter().any(|record| record.has(order))
     }
 
     pub fn is_ongoing(&self, action: u64) -> bool {
-        locked(&self.records).iter().any(|record| record.result.action == action && record.result.ongoing)
+        self.records.lock().iter().any(|record| record.result.action == action && record.result.ongoing)
     }
 
     /// The orders that have joined a result since the last call, each after the number of its trigger.
     pub fn take_joined(&self) -> Vec<(u64, u64)> {
         let mut joined = Vec::new();
-        for record in locked(&self.records).iter_mut() {
+        for record in self.records.lock().iter_mut() {
             joined.extend(record.joined.drain(..).map(|order| (record.result.action, order)));
         }
         joined
@@ -204,14 +205,14 @@ impl Results {
 
     /// Notes a switch in the results that have not settled.
     pub fn switch(&self, now: Protections, replicas: u64, changed: &[Protection]) {
-        for record in locked(&self.records).iter_mut().filter(|record| record.result.is_open()) {
+        for record in self.records.lock().iter_mut().filter(|record| record.result.is_open()) {
             record.switch(now, replicas, changed);
         }
     }
 
     /// Counts journal entries for the results of their orders.
     pub fn count(&self, entries: &[Entry]) {
-        for record in locked(&self.records).iter_mut().filter(|record| record.result.is_open()) {
+        for record in self.records.lock().iter_mut().filter(|record| record.result.is_open()) {
             for entry in entries {
                 if let Some(order) = entry.operation.as_deref().and_then(order_of)
                     && record.has(order)
@@ -224,7 +225,7 @@ impl Results {
 
     /// Gives an anomaly's evidence to the open results of its orders. The evidence then lasts as long as they do.
     pub fn keep_evidence(&self, evidence: &Evidence) {
-        for record in locked(&self.records).iter_mut().filter(|record| record.result.is_open()) {
+        for record in self.records.lock().iter_mut().filter(|record| record.result.is_open()) {
             let is_first = record.evidence.iter().all(|kept| kept.kind != evidence.kind);
             if is_first && evidence.orders.iter().any(|order| record.has(*order)) {
                 record.evidence.push(evidence.clone());
@@ -234,7 +235,8 @@ impl Results {
     }
 
     pub fn evidence(&self, id: u64) -> Option<Evidence> {
-        locked(&self.records)
+        self.records
+            .lock()
             .iter()
             .flat_map(|record| &record.evidence)
             .find(|evidence| evidence.id == id)
@@ -243,7 +245,7 @@ impl Results {
 
     /// The complete result of one trigger.
     pub fn get(&self, action: u64) -> Option<ActionResult> {
-        let mut records = locked(&self.records);
+        let mut records = self.records.lock();
         let record = records.iter_mut().find(|record| record.result.action == action)?;
         record.follow(&self.progress);
         Some(record.result.clone())
@@ -251,13 +253,13 @@ impl Results {
 
     /// The short form of the newest results, for a snapshot.
     pub fn newest(&self) -> Vec<ActionResult> {
-        let records = locked(&self.records);
+        let records = self.records.lock();
         records.iter().skip(records.len().saturating_sub(SNAPSHOT_RESULTS_MAX)).map(Record::brief).collect()
     }
 
     /// The short form of the results that have changed since the last call, for a sample.
     pub fn take_unsent(&self) -> Vec<ActionResult> {
-        let mut records = locked(&self.records);
+        let mut records = self.records.lock();
         let take = |record: &mut Record| {
             record.follow(&self.progress);
             std::mem::take(&mut record.is_unsent).then(|| record.brief())

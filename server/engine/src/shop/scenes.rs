@@ -3,17 +3,17 @@
 mod code;
 mod player;
 
-use std::sync::Mutex;
 use std::time::Duration;
 
 use lab::shop::scenes::SceneSpec;
 use lab::shop::{PlayState, ScenePlay};
+use parking_lot::Mutex;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 pub(super) use self::code::by_hand::latest_attempt;
 pub(super) use self::player::SideRunner;
-use super::{System, SystemError, locked};
+use super::{System, SystemError};
 
 /// The lease in a scene whose viewer waits for a lease to expire.
 pub(super) const SCENE_LEASE_MS: u64 = 800;
@@ -46,12 +46,12 @@ struct Signals {
 
 impl Plays {
     pub fn current(&self) -> Option<ScenePlay> {
-        locked(&self.current).as_ref().map(|current| current.play.clone())
+        self.current.lock().as_ref().map(|current| current.play.clone())
     }
 
     /// The current play, if it has changed since the last call.
     pub fn take_unsent(&self) -> Option<ScenePlay> {
-        let mut current = locked(&self.current);
+        let mut current = self.current.lock();
         let current = current.as_mut()?;
         std::mem::take(&mut current.is_unsent).then(|| current.play.clone())
     }
@@ -64,7 +64,7 @@ impl Plays {
         side: usize,
         state: PlayState,
     ) -> ScenePlay {
-        let mut current = locked(&self.current);
+        let mut current = self.current.lock();
         let earlier = current.take().inspect(|earlier| earlier.signals.cancelled.cancel());
         let number = earlier.map_or(0, |earlier| earlier.play.number) + 1;
         let (play, signals) = (ScenePlay::new(number, scene.name, side, state), Signals::default());
@@ -76,7 +76,7 @@ impl Plays {
     /// Fails a play in progress, because a caller is about to change its shop. Returns once the shop is prepared.
     pub async fn interrupt(&self, change: &str) {
         let prepared = {
-            let mut current = locked(&self.current);
+            let mut current = self.current.lock();
             let Some(Current { play, signals, is_unsent }) = current.as_mut() else { return };
             if play.state == PlayState::Playing {
                 signals.cancelled.cancel();
@@ -90,7 +90,7 @@ impl Plays {
 
     /// Stores the progress of a play, unless it was cancelled. Returns whether anything has changed.
     fn report(&self, play: &ScenePlay, signals: &Signals) -> bool {
-        match locked(&self.current).as_mut() {
+        match self.current.lock().as_mut() {
             Some(current) if !signals.cancelled.is_cancelled() && current.play != *play => {
                 (current.play, current.is_unsent) = (play.clone(), true);
                 true

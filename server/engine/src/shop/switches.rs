@@ -1,14 +1,15 @@
 //! Holds a system's protections and traffic settings, and changes a protection only between operations.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use lab::shop::load::Throttle;
 use lab::shop::{Ordering, Protection, Protections, Routing, Traffic};
+use parking_lot::Mutex;
 use tokio::sync::{Notify, OwnedRwLockReadGuard, RwLock, watch};
 use tokio::time::timeout;
 
-use super::{SystemError, locked};
+use super::SystemError;
 use crate::backends::broker::standing::Topic;
 
 /// How long a switch waits for the operations in flight. Under one lock, the service's connections may each have to
@@ -48,24 +49,24 @@ impl Switches {
     }
 
     pub fn protections(&self) -> Protections {
-        locked(&self.settings).0
+        self.settings.lock().0
     }
 
     pub fn traffic(&self) -> Traffic {
-        locked(&self.settings).1
+        self.settings.lock().1
     }
 
     /// The server's limit on the background traffic, if that applies to the current settings.
     pub fn throttle(&self) -> Option<Throttle> {
         let traffic = self.traffic();
-        locked(&self.throttle).filter(|throttle| match throttle {
+        self.throttle.lock().filter(|throttle| match throttle {
             Throttle::Unwatched => traffic.orders_per_s > 0,
             _ => traffic.automatic,
         })
     }
 
     pub fn set_throttle(&self, throttle: Option<Throttle>) {
-        if std::mem::replace(&mut *locked(&self.throttle), throttle) != throttle {
+        if std::mem::replace(&mut *self.throttle.lock(), throttle) != throttle {
             self.rate_changed.notify_one();
         }
     }
@@ -81,7 +82,7 @@ impl Switches {
 
     /// Replaces the settings between two shops, when no operation is in flight.
     pub fn replace(&self, protections: Protections, traffic: Traffic) {
-        *locked(&self.settings) = (protections, traffic);
+        *self.settings.lock() = (protections, traffic);
     }
 
     pub async fn pin_service(&self) -> Pinned {
@@ -99,7 +100,7 @@ impl Switches {
 
     async fn pin(&self, stage: &Arc<RwLock<()>>) -> Pinned {
         let stage = stage.clone().read_owned().await;
-        let (protections, traffic) = *locked(&self.settings);
+        let (protections, traffic) = *self.settings.lock();
         Pinned { protections, replicas: traffic.replicas, _stage: stage }
     }
 
@@ -136,7 +137,7 @@ impl Switches {
             let shared = topic.share(new.routing == Routing::SharedQueue).await;
             shared.map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
         }
-        *locked(&self.settings) = (new, traffic);
+        *self.settings.lock() = (new, traffic);
         self.rate_changed.notify_one();
         Ok(changed)
     }

@@ -1,12 +1,13 @@
 //! Decides how often a system samples, audits and relays: at once for a press, and in batches for background traffic.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use lab::shop::Traffic;
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-use super::{Switches, locked};
+use super::Switches;
 
 /// The time between two samples.
 const SAMPLE_EVERY: Duration = Duration::from_millis(200);
@@ -29,13 +30,13 @@ impl Tempo {
 
     /// Notes a trigger, a switch or a caller's order.
     pub fn hurry(&self) {
-        *locked(&self.hurried_until) = Instant::now() + AWAITED_FOR;
+        *self.hurried_until.lock() = Instant::now() + AWAITED_FOR;
     }
 
     /// Whether the shop only has light background traffic, for which no caller waits.
     pub fn is_relaxed(&self) -> bool {
         (1..=Traffic::DEFAULT.orders_per_s).contains(&self.switches.traffic().orders_per_s)
-            && Instant::now() >= *locked(&self.hurried_until)
+            && Instant::now() >= *self.hurried_until.lock()
     }
 
     pub fn sample_every(&self) -> Duration {

@@ -1,13 +1,13 @@
 //! Pools the order service's connections, and replaces a connection that has failed.
 
 use std::ops::{Deref, DerefMut};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::sleep;
 
-use super::locked;
 use crate::bench::{Bench, Halt};
 
 /// The wait between two tries to reach an engine. An actor tries for as long as its system runs.
@@ -45,7 +45,7 @@ impl Pool {
 
     pub async fn borrow(&self) -> Worker {
         let permit = self.free.clone().acquire_owned().await.ok();
-        let bench = locked(&self.idle).pop();
+        let bench = self.idle.lock().pop();
         if bench.is_none() {
             // The pool is closed, and the caller's task is being cancelled.
             std::future::pending::<()>().await;
@@ -55,7 +55,7 @@ impl Pool {
 
     /// Closes the connections.
     pub fn close(&self) {
-        locked(&self.idle).clear();
+        self.idle.lock().clear();
     }
 }
 
@@ -75,7 +75,7 @@ impl DerefMut for Worker {
 
 impl Drop for Worker {
     fn drop(&mut self) {
-        locked(&self.idle).extend(self.bench.take());
+        self.idle.lock().extend(self.bench.take());
     }
 }
 

@@ -9,7 +9,7 @@ mod snapshot;
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use rusqlite::config::DbConfig;
@@ -29,6 +29,7 @@ use crate::value::{Value, identifier};
 use crate::{Failure, Options};
 use folder::Folder;
 use guard::Guard;
+use parking_lot::{Mutex, MutexGuard};
 use snapshot::Writes;
 
 /// Virtual machine instructions between two looks at the clock.
@@ -167,12 +168,11 @@ impl Scratch {
             false
         }))?;
         let (timeout, cancel) = (self.timeout, self.cancel.clone());
-        let is_over =
-            move || cancel.is_cancelled() || started.lock().is_ok_and(|started| started.elapsed() > timeout);
+        let is_over = move || cancel.is_cancelled() || started.lock().elapsed() > timeout;
         connection.progress_handler(INSTRUCTIONS_PER_LOOK, Some(is_over))?;
         let writes = Arc::clone(&self.writes);
         connection.authorizer(Some(move |context: AuthContext<'_>| {
-            locked(&writes).record(&context);
+            writes.lock().record(&context);
             authorize(context)
         }))?;
         Ok(connection)
@@ -186,10 +186,6 @@ impl Scratch {
         let holder = Vec::from_iter(self.lock.holder.get());
         self.lock.waiters.borrow().iter().map(|waiter| (*waiter, holder.clone())).collect()
     }
-}
-
-fn locked<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn unusable(error: rusqlite::Error) -> Failure {
@@ -239,13 +235,13 @@ impl Connection {
     }
 
     fn writes(&self) -> MutexGuard<'_, Writes> {
-        locked(&self.writes)
+        self.writes.lock()
     }
 
     /// Runs several of our own statements, which must succeed.
     pub fn run_batch(&self, sql: &str) -> Result<(), Failure> {
-        *locked(&self.started) = Instant::now();
-        locked(&self.inner).execute_batch(sql).map_err(unusable)
+        *self.started.lock() = Instant::now();
+        self.inner.lock().execute_batch(sql).map_err(unusable)
     }
 
     /// Makes the authorizer see each statement again.
@@ -272,11 +268,11 @@ impl Connection {
         work: impl FnOnce(&rusqlite::Connection) -> T + Send + 'static,
     ) -> Option<T> {
         let started = Instant::now();
-        *locked(&self.started) = started;
-        let Some(guard) = &self.guard else { return Some(work(&locked(&self.inner))) };
+        *self.started.lock() = started;
+        let Some(guard) = &self.guard else { return Some(work(&self.inner.lock())) };
         let inner = Arc::clone(&self.inner);
         guard.run(
-            move || work(&locked(&inner)),
+            move || work(&inner.lock()),
             || self.cancel.is_cancelled() || started.elapsed() > self.timeout,
         )
     }

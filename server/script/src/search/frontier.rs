@@ -5,7 +5,9 @@
 //! an *optional* branch. A complete search never runs these; one that cannot finish runs them in their turn.
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 /// Required branches that wait for their turn, and also optional ones.
 const BRANCHES_MAX: usize = 1_000_000;
@@ -106,7 +108,7 @@ pub struct Visited(Mutex<Taken>);
 
 impl Visited {
     fn taken(&self) -> MutexGuard<'_, Taken> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// What is left to do of a move: all of it, its optional part, or nothing.

@@ -1,8 +1,9 @@
 //! Runs upcoming branches ahead of their turn, each job on a thread and a scratch database of its own.
 
 use std::collections::{HashMap, HashSet, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{Notify, mpsc};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -47,7 +48,7 @@ struct Shared {
 
 impl Shared {
     fn offered(&self) -> MutexGuard<'_, VecDeque<Branch>> {
-        self.offered.lock().unwrap_or_else(PoisonError::into_inner)
+        self.offered.lock()
     }
 
     async fn run(&self, harness: &mut Harness<'_>, branch: &Branch) -> Result<Descent, Failure> {

@@ -11,7 +11,7 @@ mod tests;
 mod writes;
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Instant, SystemTime};
 
 use super::{Database, Result};
@@ -19,6 +19,7 @@ use crate::limits::{CACHED_SETUP_MIN, DUMP_BYTES_MAX, SETUP_TIMEOUT};
 use dump::Dump;
 use folder::Folder;
 pub use key::SetupKey;
+use parking_lot::Mutex;
 
 /// A query for the server's part of the cache key: its version, encoding, locale, and the login's settings.
 const SERVER: &str = "
@@ -82,7 +83,7 @@ impl SetupCache {
             Err(cause) => Some(cause),
         };
         if problem.is_some() {
-            self.dumps().remove(&name);
+            self.dumps.lock().remove(&name);
             if let Some(folder) = &self.folder {
                 folder.remove(&name);
             }
@@ -124,7 +125,7 @@ impl SetupCache {
             );
         }
         let name = key.entry_name(&before.server);
-        let mut dumps = self.dumps();
+        let mut dumps = self.dumps.lock();
         if dumps.values().chain([&dump]).map(|dump| dump.sql.len()).sum::<usize>() > DUMP_BYTES_MAX {
             dumps.clear();
         }
@@ -154,15 +155,11 @@ impl SetupCache {
     }
 
     fn find(&self, key: &SetupKey, name: &str) -> Result<Option<Arc<Dump>>, String> {
-        let known = self.dumps().get(name).cloned();
+        let known = self.dumps.lock().get(name).cloned();
         match &self.folder {
             Some(folder) if known.is_none() && key.outlives_command() => Ok(folder.read(name)?.map(Arc::new)),
             _ => Ok(known),
         }
-    }
-
-    fn dumps(&self) -> MutexGuard<'_, HashMap<String, Arc<Dump>>> {
-        self.dumps.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,8 +1,9 @@
 //! Remembers recent grades, so that equal answers are graded once.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::{Mutex, MutexGuard};
 use script::Verdict;
 use script_report::exercise::Grade;
 
@@ -55,6 +56,6 @@ impl Grades {
     }
 
     fn all(&self) -> MutexGuard<'_, VecDeque<(Answer, Grade)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }

@@ -3,9 +3,10 @@
 //! Only a guest's first request has a place; the others wait behind it, and go to the end of the queue in their turn. So a
 //! guest who sends many delays another guest by one attempt at most. Equal attempts share a place, and never run at once.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use script_report::exercise::QueuePlace;
 use tokio::sync::Notify;
 use uuid::Uuid;
@@ -143,7 +144,7 @@ impl FairQueue {
     }
 
     fn line(&self) -> MutexGuard<'_, Line> {
-        self.line.lock().unwrap_or_else(PoisonError::into_inner)
+        self.line.lock()
     }
 }
 

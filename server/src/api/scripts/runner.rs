@@ -1,12 +1,13 @@
 //! Runs scripts for HTTP callers: who may use which database, how many run at once, and for how long.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use engine::Lab;
 use engine::runs::PostgresState;
 use lab::spec::FieldError;
+use parking_lot::{Mutex, MutexGuard};
 use script::{Database, Failure, Options, Pool, Progress};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::time::timeout;
@@ -224,7 +225,7 @@ impl Runner {
     }
 
     fn admitted(&self) -> MutexGuard<'_, HashMap<String, Admitted>> {
-        self.admitted.lock().unwrap_or_else(PoisonError::into_inner)
+        self.admitted.lock()
     }
 
     async fn place(&self, caller: Caller) -> Option<(OwnedSemaphorePermit, Option<OwnedSemaphorePermit>)> {

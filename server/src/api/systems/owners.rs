@@ -1,9 +1,10 @@
 //! Records who started each system, and keeps the guests of a shared server from crowding out each other or the teacher.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use axum::http::HeaderMap;
 use engine::shop::{System, Systems};
+use parking_lot::{Mutex, MutexGuard};
 use uuid::Uuid;
 
 use crate::api::token::Session;
@@ -204,6 +205,6 @@ impl Owners {
 
     /// The lists are consistent after every statement, so a panic elsewhere does not matter.
     fn lock(&self) -> MutexGuard<'_, Lists> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }

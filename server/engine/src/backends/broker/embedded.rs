@@ -3,11 +3,10 @@
 //! The log is not in the run's database. In SQLite, each publish would compete with the strategy for the single write lock,
 //! and an open transaction in manual mode would stop the broker.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
 use futures::future::BoxFuture;
 use lab::journal::event::Message;
 use lab::journal::hand::{InFlightMessage, InFlightMove};
+use parking_lot::Mutex;
 
 use super::group::{Commit, ConsumerGroup};
 use super::ledger::Ledger;
@@ -29,10 +28,6 @@ impl Embedded {
         Self { ledger: Mutex::new(Ledger::new(terms)) }
     }
 
-    fn ledger(&self) -> MutexGuard<'_, Ledger> {
-        self.ledger.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn store(
         &self,
         message: &Message,
@@ -40,7 +35,7 @@ impl Embedded {
         now_us: u64,
         from_us: u64,
     ) -> Result<MessagePosition, PublishError> {
-        let mut ledger = self.ledger();
+        let mut ledger = self.ledger.lock();
         if ledger.knows(&message.id, now_us) {
             return Err(PublishError::Known);
         }
@@ -50,7 +45,7 @@ impl Embedded {
     }
 
     fn redrive_now(&self, letter: &DeadLetter, now_us: u64) -> Result<MessagePosition, BackendError> {
-        let mut ledger = self.ledger();
+        let mut ledger = self.ledger.lock();
         let full = || BackendError::Broken("the broker is full".into());
         let place = ledger.next_place(letter.place.partition).ok_or_else(full)?;
         ledger.redrive(letter, place, now_us);
@@ -74,19 +69,19 @@ impl Broker for Embedded {
     }
 
     fn published_as(&self, place: MessagePosition, seq: u64) {
-        self.ledger().published_as(place, seq);
+        self.ledger.lock().published_as(place, seq);
     }
 
     fn publication(&self, place: MessagePosition) -> Option<u64> {
-        self.ledger().publication(place)
+        self.ledger.lock().publication(place)
     }
 
     fn prospect(&self, consumer: u64, now_us: u64) -> Availability {
-        self.ledger().prospect(consumer, now_us)
+        self.ledger.lock().prospect(consumer, now_us)
     }
 
     fn take(&self, consumer: u64, now_us: u64) -> BoxFuture<'_, Result<Option<PollResult>, BackendError>> {
-        Box::pin(async move { Ok(self.ledger().take(consumer, now_us)) })
+        Box::pin(async move { Ok(self.ledger.lock().take(consumer, now_us)) })
     }
 
     fn take_behind<'a>(
@@ -95,27 +90,27 @@ impl Broker for Embedded {
         now_us: u64,
         at_most: u64,
     ) -> BoxFuture<'a, Result<Vec<Delivery>, BackendError>> {
-        Box::pin(async move { Ok(self.ledger().take_behind(first.place, now_us, at_most)) })
+        Box::pin(async move { Ok(self.ledger.lock().take_behind(first.place, now_us, at_most)) })
     }
 
     fn release<'a>(&'a self, delivery: &'a Delivery, now_us: u64) -> BoxFuture<'a, Result<(), BackendError>> {
         Box::pin(async move {
-            self.ledger().release(delivery, now_us);
+            self.ledger.lock().release(delivery, now_us);
             Ok(())
         })
     }
 
     fn lose(&self, delivery: &Delivery) -> u64 {
-        self.ledger().lose_delivery(delivery.place)
+        self.ledger.lock().lose_delivery(delivery.place)
     }
 
     fn double(&self, delivery: &Delivery, now_us: u64) {
-        self.ledger().double_delivery(delivery.place, now_us);
+        self.ledger.lock().double_delivery(delivery.place, now_us);
     }
 
     fn ack<'a>(&'a self, deliveries: &'a [Delivery]) -> BoxFuture<'a, Result<(), BackendError>> {
         Box::pin(async move {
-            let mut ledger = self.ledger();
+            let mut ledger = self.ledger.lock();
             deliveries.iter().for_each(|delivery| ledger.ack(delivery.place));
             Ok(())
         })
@@ -127,7 +122,7 @@ impl Broker for Embedded {
         again_us: u64,
         reason: &'a str,
     ) -> BoxFuture<'a, Result<Option<DeadLetter>, BackendError>> {
-        Box::pin(async move { Ok(self.ledger().nack(delivery.place, again_us, reason)) })
+        Box::pin(async move { Ok(self.ledger.lock().nack(delivery.place, again_us, reason)) })
     }
 
     fn extend<'a>(
@@ -135,7 +130,7 @@ impl Broker for Embedded {
         delivery: &'a Delivery,
         now_us: u64,
     ) -> BoxFuture<'a, Result<Option<u64>, BackendError>> {
-        Box::pin(async move { Ok(self.ledger().extend(delivery, now_us)) })
+        Box::pin(async move { Ok(self.ledger.lock().extend(delivery, now_us)) })
     }
 
     fn group(&self) -> Option<&dyn ConsumerGroup> {
@@ -143,7 +138,7 @@ impl Broker for Embedded {
     }
 
     fn dead_letters(&self) -> BoxFuture<'_, Result<Vec<DeadLetter>, BackendError>> {
-        Box::pin(async move { Ok(self.ledger().dead_letters()) })
+        Box::pin(async move { Ok(self.ledger.lock().dead_letters()) })
     }
 
     fn redrive<'a>(
@@ -169,29 +164,29 @@ impl Broker for Embedded {
 
 impl ConsumerGroup for Embedded {
     fn commit(&self, delivery: &Delivery) -> Commit {
-        self.ledger().commit(delivery)
+        self.ledger.lock().commit(delivery)
     }
 
     fn read_on(&self, delivery: &Delivery, is_processed: bool) {
-        self.ledger().read_on(delivery, is_processed);
+        self.ledger.lock().read_on(delivery, is_processed);
     }
 
     fn is_current(&self, delivery: &Delivery) -> bool {
-        self.ledger().is_current(delivery)
+        self.ledger.lock().is_current(delivery)
     }
 
     fn restart(&self, consumer: u64, now_us: u64) {
-        self.ledger().restart(consumer, now_us);
+        self.ledger.lock().restart(consumer, now_us);
     }
 }
 
 impl InFlightMessages for Embedded {
     fn cards(&self, now_us: u64) -> Vec<InFlightMessage> {
-        self.ledger().cards(now_us)
+        self.ledger.lock().cards(now_us)
     }
 
     fn holds(&self) -> bool {
-        self.ledger().holds()
+        self.ledger.lock().holds()
     }
 
     fn interfere(
@@ -199,14 +194,14 @@ impl InFlightMessages for Embedded {
         asked: &InFlightMove,
         now_us: u64,
     ) -> Result<MessageActionDone, MessageActionRefused> {
-        self.ledger().interfere(asked, now_us)
+        self.ledger.lock().interfere(asked, now_us)
     }
 
     fn letter_on(&self, card: &str) -> Result<DeadLetter, MessageActionRefused> {
-        self.ledger().letter_on(card)
+        self.ledger.lock().letter_on(card)
     }
 
     fn loses_ack(&self, delivery: &Delivery) -> bool {
-        self.ledger().loses_ack(delivery)
+        self.ledger.lock().loses_ack(delivery)
     }
 }

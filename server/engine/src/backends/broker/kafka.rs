@@ -13,16 +13,17 @@ mod topic;
 mod trust;
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use futures::future::BoxFuture;
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use self::client::Cluster;
 use self::topic::KafkaTopic;
 use super::address::{Address, Schemes};
 use super::shop_brokers::TopicServer;
-use super::standing::{Topic, locked};
+use super::standing::Topic;
 use crate::backends::store::BackendError;
 
 const SCHEMES: Schemes = Schemes { plain: ("kafka", 9092), tls: ("kafkas", 9093) };
@@ -44,7 +45,7 @@ struct InUse {
 
 impl Drop for InUse {
     fn drop(&mut self) {
-        locked(&self.all).remove(&self.name);
+        self.all.lock().remove(&self.name);
     }
 }
 
@@ -54,7 +55,7 @@ impl Kafka {
     }
 
     fn reserve(&self, name: &str) -> Result<InUse, BackendError> {
-        let mut in_use = locked(&self.in_use);
+        let mut in_use = self.in_use.lock();
         if in_use.len() >= SYSTEMS_MAX {
             return Err(BackendError::Lost(format!(
                 "At most {SYSTEMS_MAX} systems run on Kafka; delete one first."
@@ -93,6 +94,6 @@ impl TopicServer for Kafka {
     }
 
     fn remove_leftovers(&self) -> BoxFuture<'_, ()> {
-        Box::pin(leftovers::keep_removing(&self.cluster, |name| locked(&self.in_use).contains(name)))
+        Box::pin(leftovers::keep_removing(&self.cluster, |name| self.in_use.lock().contains(name)))
     }
 }

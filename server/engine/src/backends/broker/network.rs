@@ -5,13 +5,14 @@
 //! A message may be delayed on its way to the consumer, duplicated or lost, an acknowledgement may be lost, and the
 //! broker may be unreachable for a while. A spec may also name the message that a fault affects.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use hashbrown::HashMap;
 use lab::journal::event::{InFlightAction as MessageFault, Message, Text};
 use lab::journal::hand::InFlightActionKind;
 use lab::spec::FaultKind;
 use lab::spec::dice::NamedRng;
+use parking_lot::Mutex;
 
 use super::named::MessageFaults;
 use super::tray::InFlightMessages;
@@ -250,7 +251,7 @@ impl Network {
 
     /// Notes that an actor starts to wait for a message as this consumer, or with `None` that it has stopped.
     pub(crate) fn note_receiver(&self, actor: usize, consumer: Option<u64>) {
-        let mut receivers = self.receivers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut receivers = self.receivers.lock();
         match consumer {
             Some(consumer) => receivers.insert(actor, consumer),
             None => receivers.remove(&actor),
@@ -259,7 +260,7 @@ impl Network {
 
     /// Returns the actors that are waiting for a message and would find none now.
     pub(crate) fn idle_receivers(&self, now_us: u64) -> Vec<usize> {
-        let receivers = self.receivers.lock().unwrap_or_else(PoisonError::into_inner);
+        let receivers = self.receivers.lock();
         let idle =
             receivers.iter().filter(|(_, consumer)| self.prospect(**consumer, now_us) != Availability::Ready);
         idle.map(|(actor, _)| *actor).collect()
@@ -424,7 +425,7 @@ impl Network {
     }
 
     fn count(&self, id: &str) -> u64 {
-        let mut published = self.published.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut published = self.published.lock();
         let times = published.entry(id.into()).or_default();
         *times += 1;
         *times

@@ -3,7 +3,6 @@
 mod memory;
 mod owners;
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -173,8 +172,4 @@ pub(super) fn delivery(message: Message, place: MessagePosition, number: u64) ->
 pub(super) fn dead_letter(message: Message, place: MessagePosition) -> DeadLetter {
     let reason = "the delivery limit was reached".into();
     DeadLetter { message, place, deliveries: DELIVERIES_MAX, reason, redriven: false }
-}
-
-pub(super) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

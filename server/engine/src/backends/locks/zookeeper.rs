@@ -10,10 +10,11 @@ mod leftovers;
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use zookeeper_client::{Client, Error as ClientError};
@@ -87,7 +88,7 @@ impl ZooKeeper {
     }
 
     fn open_folders(&self) -> MutexGuard<'_, HashMap<String, Weak<leftovers::Owner>>> {
-        self.open_folders.lock().unwrap_or_else(PoisonError::into_inner)
+        self.open_folders.lock()
     }
 
     /// Opens a session with any server. A machine that is off never answers, so each gets only a part of the time.

@@ -4,8 +4,8 @@ use super::Findings;
 use super::newest_rows::NewestRows;
 use crate::backends::store::BackendError;
 use crate::bench::integer;
+use crate::shop::Audit;
 use crate::shop::schema::query;
-use crate::shop::{Audit, locked};
 
 /// The most orders that one audit prunes.
 const PRUNED_MAX: usize = 500;
@@ -43,7 +43,7 @@ pub async fn prune(
     let range = [integer(*ids.start()), integer(*ids.end())];
     audit.inspector.transaction(statements.map(|sql| query(sql, range.clone())).collect()).await?;
     rows.unlist_pruned(&ids);
-    locked(&audit.ledger).missing_events.retain(|order| !ids.contains(order));
+    audit.ledger.lock().missing_events.retain(|order| !ids.contains(order));
     audit.progress.forget(ids).iter().for_each(|order| findings.count_pruned(order));
     Ok(())
 }

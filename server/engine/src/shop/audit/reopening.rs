@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 use crate::shop::progress::OrderState;
-use crate::shop::{Audit, Progress, locked};
+use crate::shop::{Audit, Progress};
 
 const LOOK_EVERY: Duration = Duration::from_millis(40);
 
@@ -31,7 +31,7 @@ impl Audit {
         states.retain(|_, state| matches!(state, OrderState::Settled(_)));
         let orders: BTreeSet<u64> = states.into_keys().collect();
         orders.iter().for_each(|order| self.progress.opened(*order));
-        locked(&self.ledger).expect_repair(&orders);
+        self.ledger.lock().expect_repair(&orders);
         Reopened { orders, progress: self.progress.clone() }
     }
 

@@ -17,7 +17,7 @@ use crate::bench::integer;
 use crate::shop::evidence::EvidenceLog;
 use crate::shop::progress::{Order, OrderFindings};
 use crate::shop::schema::{CANCELLED, LAST_VERSION, count, order_of, query, status};
-use crate::shop::{Audit, PARTITIONS, Tempo, locked};
+use crate::shop::{Audit, PARTITIONS, Tempo};
 
 /// The wait between two audits.
 const AUDIT_EVERY: Duration = Duration::from_millis(80);
@@ -79,7 +79,7 @@ impl Rounds<'_> {
         let is_idle = is_drained && !is_stock_pending && audit.progress.is_quiet_since(revision);
         self.findings.idle_at = is_idle.then_some(revision);
         self.measure_rate();
-        *locked(&audit.findings) = self.findings.clone();
+        *audit.findings.lock() = self.findings.clone();
     }
 
     async fn read_broker(&mut self) -> bool {
@@ -113,7 +113,7 @@ impl Rounds<'_> {
         }
         self.settle_orders().await?;
         // First, so that the totals are never behind a result that has settled.
-        *locked(&audit.findings) = self.findings.clone();
+        *audit.findings.lock() = self.findings.clone();
         audit
             .results
             .complete(audit, &audit.journal, &audit.feed, counted_up_to)
@@ -172,7 +172,7 @@ impl Rounds<'_> {
             }
             if (1..id).contains(&first) {
                 self.findings.anomalies.duplicate_orders += 1;
-                locked(&self.audit.ledger).totals_of(id).duplicate_orders += 1;
+                self.audit.ledger.lock().totals_of(id).duplicate_orders += 1;
                 self.audit.progress.mark_duplicate(id);
                 self.rows.list(AnomalyKind::DuplicateOrders, id);
                 self.audit.journal.flow().add_damage(AnomalyKind::DuplicateOrders, 1, Some(id), None);
@@ -234,13 +234,13 @@ impl Rounds<'_> {
             return;
         }
         // A late redelivery has an order audited again, so its earlier findings are replaced.
-        for totals in [&mut self.findings.anomalies, locked(&self.audit.ledger).totals_of(id)] {
+        for totals in [&mut self.findings.anomalies, self.audit.ledger.lock().totals_of(id)] {
             for ((kind, old), (_, new)) in before.counts().into_iter().zip(found.counts()) {
                 *totals.of_mut(kind) = totals.of(kind) + new - old;
             }
         }
         self.findings.recount_lost_events(before, found);
-        locked(&self.audit.ledger).count_repaired(id, before, found);
+        self.audit.ledger.lock().count_repaired(id, before, found);
         if found != before {
             self.list_wrong_rows(row, before, found);
         }
@@ -253,7 +253,7 @@ impl Rounds<'_> {
             self.announce(|trails| trails.of_lost_events(id, &lost, text));
         }
         if found.lost_events > 0 {
-            locked(&self.audit.ledger).set_lost_events_harmless(id, !found.misses_events);
+            self.audit.ledger.lock().set_lost_events_harmless(id, !found.misses_events);
         }
         if found.surplus_shipments > before.surplus_shipments {
             let times = if shipments == 2 { "twice".to_owned() } else { format!("{shipments} times") };
@@ -292,9 +292,9 @@ impl Rounds<'_> {
     fn list_wrong_rows(&mut self, record: &Record, before: OrderFindings, found: OrderFindings) {
         let id = count(record, "id");
         if found.misses_events {
-            locked(&self.audit.ledger).missing_events.insert(id);
+            self.audit.ledger.lock().missing_events.insert(id);
         } else {
-            locked(&self.audit.ledger).missing_events.remove(&id);
+            self.audit.ledger.lock().missing_events.remove(&id);
         }
         for ((kind, old), (_, new)) in before.open_counts().into_iter().zip(found.open_counts()) {
             if new == 0 {
@@ -318,7 +318,7 @@ impl Rounds<'_> {
             let (kind, text, order) = (evidence.kind, evidence.text.clone(), evidence.orders.last().copied());
             let id = self.audit.publish_anomaly(evidence);
             self.rows.set_evidence(kind, order.unwrap_or(0), id);
-            let mut ledger = locked(&self.audit.ledger);
+            let mut ledger = self.audit.ledger.lock();
             let is_new = ledger.is_new(order.unwrap_or(0));
             ledger.list_for_order(Finding::new(id, kind, text, is_new), order.unwrap_or(0));
         }

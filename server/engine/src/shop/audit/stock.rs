@@ -11,7 +11,7 @@ use crate::bench::integer;
 use crate::shop::products::LOW_UNITS;
 use crate::shop::schema::{count, query, text};
 use crate::shop::tables::unavailable;
-use crate::shop::{Audit, Inspector, Products, SystemError, locked};
+use crate::shop::{Audit, Inspector, Products, SystemError};
 
 /// A finding waits for this many audits at most until the product has no order in flight.
 const POSTPONED_MAX: u32 = 10;
@@ -224,7 +224,7 @@ impl StockAudit {
     fn split_totals(&self, audit: &Audit, totals: &Anomalies) {
         let lost = self.products.values().map(|it| it.totals.0.min(it.before_fix.0)).sum();
         let oversold = self.products.values().map(|it| it.totals.1.min(it.before_fix.1)).sum();
-        let mut ledger = locked(&audit.ledger);
+        let mut ledger = audit.ledger.lock();
         (ledger.earlier.lost_updates, ledger.earlier.oversold) = (lost, oversold);
         (ledger.new.lost_updates, ledger.new.oversold) =
             (totals.lost_updates - lost, totals.oversold - oversold);
@@ -257,7 +257,7 @@ impl Account {
             let text = format!("{product} is recounted, and oversold by {oversold}.");
             Finding::new(id, AnomalyKind::Oversold, text, oversold > self.before_fix.1)
         });
-        let mut ledger = locked(&audit.ledger);
+        let mut ledger = audit.ledger.lock();
         ledger.repaired.lost_updates += std::mem::take(&mut self.recounted);
         ledger.list_for_product(finding, product);
     }
@@ -294,7 +294,9 @@ impl Account {
         if let Some(id) = of_lost.or(of_oversold) {
             let text = if oversold > 0 { format!("{lost_text} Oversold: {oversold}.") } else { lost_text };
             let is_new = lost > self.before_fix.0 || oversold > self.before_fix.1;
-            locked(&audit.ledger)
+            audit
+                .ledger
+                .lock()
                 .list_for_product(Some(Finding::new(id, AnomalyKind::LostUpdates, text, is_new)), product);
         }
         self.announced = (self.announced.0.max(lost), self.announced.1.max(oversold));

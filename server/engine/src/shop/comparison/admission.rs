@@ -1,11 +1,10 @@
 //! Admits one comparison at a time on a server, because two would slow each other. The teacher's ends a guest's.
 
-use std::sync::Mutex;
-
+use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use crate::runs::Priority;
-use crate::shop::{SystemError, locked};
+use crate::shop::SystemError;
 
 #[derive(Default)]
 pub(in crate::shop) struct Admission {
@@ -22,7 +21,7 @@ struct Admitted {
 impl Admission {
     /// Admits a comparison, which keeps its place until `ended` is cancelled: by itself, or for the teacher.
     pub(super) fn admit(&self, rank: Priority, ended: CancellationToken) -> Result<(), SystemError> {
-        let mut newest = locked(&self.newest);
+        let mut newest = self.newest.lock();
         if let Some(running) = newest.as_ref().filter(|it| !it.ended.is_cancelled()) {
             if rank != Priority::First || running.rank == Priority::First {
                 return Err(SystemError::Busy(

@@ -3,14 +3,15 @@
 //! The scratch shop has no relay and no consumers. Their work is the same under every protection, and would make the
 //! fast rows measure the processor.
 
+use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::future::try_join_all;
 use lab::journal::event::Entry;
 use lab::shop::comparison::{CHECK_MS, CLIENTS, Comparison, Measurement, STOCKS, WORKLOADS};
 use lab::shop::{Engines, OrderRequest, Protections, Traffic};
+use parking_lot::Mutex;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 use uuid::Uuid;
@@ -24,7 +25,7 @@ use crate::shop::state::{Resources, SERVICE_CONNECTIONS, Shop};
 use crate::shop::tables::unavailable;
 use crate::shop::{
     Feed, Inspector, Inventory, Journal, OrderService, Registry, ShopNetwork, Switches, SystemError, Tasks,
-    Tempo, Wiring, locked,
+    Tempo, Wiring,
 };
 
 /// The order service's connections, and one that fills and checks the tables.
@@ -123,17 +124,17 @@ impl Workload {
         }
         for products in WORKLOADS {
             for stock in STOCKS {
-                let index = locked(comparison).rows.len();
+                let index = comparison.lock().rows.len();
                 let show = |row| {
-                    let rows = &mut locked(comparison).rows;
+                    let rows = &mut comparison.lock().rows;
                     rows.truncate(index);
                     rows.push(row);
                 };
                 let tally = self.measure(Measurement::new(stock, products), row_time, show).await?;
-                locked(comparison).overloaded |= tally.has_stalled();
+                comparison.lock().overloaded |= tally.has_stalled();
             }
         }
-        let orders = locked(comparison).rows.iter().map(|row| row.orders).sum();
+        let orders = comparison.lock().rows.iter().map(|row| row.orders).sum();
         self.check_units_taken(orders).await
     }
 

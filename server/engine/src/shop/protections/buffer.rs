@@ -3,16 +3,14 @@
 //! Each consumer looks for due events after its commit and before its ack. Of two consumers that race, the later one
 //! therefore sees both commits, and a crash leads to a redelivery and another look.
 
-use std::sync::Mutex;
-
 use lab::journal::event::{Effect, Message, Record};
 use lab::shop::BUFFER;
 use lab::shop::load::BUFFER_DEPTH_MAX;
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::backends::store::Custom;
 use crate::bench::{Bench, Halt, integer};
-use crate::shop::locked;
 use crate::shop::progress::Work;
 use crate::shop::schema::{locking, looked, order_name, query, row, stored, text};
 use crate::shop::workers::recover;
@@ -85,13 +83,13 @@ pub struct Flush {
 
 impl Flush {
     pub fn request(&self, work: Work) {
-        *locked(&self.work) = Some(work);
+        *self.work.lock() = Some(work);
         self.wake.notify_one();
     }
 
     /// Waits for a request, which one consumer gets. The shop is not idle while that consumer keeps the result.
     pub async fn requested(&self) -> Option<Work> {
         self.wake.notified().await;
-        locked(&self.work).take()
+        self.work.lock().take()
     }
 }

@@ -1,13 +1,14 @@
 //! Cuts the link to the broker for a few seconds, about twice a minute.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use lab::shop::{Down, Gauges, Link, NoticeKind, RANDOM_CUT, RANDOM_RESTORE};
+use parking_lot::Mutex;
 
 use super::random_below;
 use crate::shop::schema::LAST_VERSION;
-use crate::shop::{Audit, Feed, Health, Progress, Results, ShopNetwork, Switches, Wiring, locked};
+use crate::shop::{Audit, Feed, Health, Progress, Results, ShopNetwork, Switches, Wiring};
 
 /// The time from the start of random faults to their first cut.
 const FIRST_AFTER: Duration = Duration::from_secs(4);
@@ -52,7 +53,7 @@ impl Cuts {
 
     /// Begins or ends a cut if its time has come.
     pub fn advance(&self) {
-        let (mut schedule, now) = (locked(&self.schedule), Instant::now());
+        let (mut schedule, now) = (self.schedule.lock(), Instant::now());
         let is_due = now >= schedule.next.max(schedule.suspended_until);
         match schedule.ends {
             Some(ends) if now >= ends => self.end(&mut schedule),
@@ -63,21 +64,21 @@ impl Cuts {
 
     /// Ends the cut in progress, and makes the next one a first cut.
     pub fn restart(&self) {
-        let mut schedule = locked(&self.schedule);
+        let mut schedule = self.schedule.lock();
         self.end(&mut schedule);
         schedule.next = Instant::now() + FIRST_AFTER;
     }
 
     /// Ends the cut in progress, and begins none for a while.
     pub fn suspend_for(&self, calm: Duration) {
-        let mut schedule = locked(&self.schedule);
+        let mut schedule = self.schedule.lock();
         self.end(&mut schedule);
         schedule.suspended_until = schedule.suspended_until.max(Instant::now() + calm);
     }
 
     /// Makes the cut in progress the user's own, which lasts until the user restores the link.
     pub fn hand_over(&self) {
-        let mut schedule = locked(&self.schedule);
+        let mut schedule = self.schedule.lock();
         if schedule.ends.take().is_some() {
             self.health.set_cut(Link::Broker, true);
         }
@@ -85,7 +86,7 @@ impl Cuts {
 
     /// Makes the next cut due now, unless one is in progress.
     pub fn bring_forward(&self) {
-        let mut schedule = locked(&self.schedule);
+        let mut schedule = self.schedule.lock();
         if schedule.ends.is_none() {
             schedule.next = Instant::now();
         }

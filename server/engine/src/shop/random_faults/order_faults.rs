@@ -1,13 +1,15 @@
 //! Draws at most one fault for each background order, and places the order with it.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
+
+use parking_lot::Mutex;
 
 use super::random_below;
 use crate::shop::orders::placement::Overlap;
 use crate::shop::triggers::lose_response;
-use crate::shop::{Journal, OrderService, Progress, Request, SystemError, TargetedFault, Wiring, locked};
+use crate::shop::{Journal, OrderService, Progress, Request, SystemError, TargetedFault, Wiring};
 
 /// The cards of the deck from which faults are drawn, with their numbers. Unlike dice, a deck leaves no long gap between
 /// two faults of one kind. It lasts for 20 orders, which is a second of the default traffic.
@@ -59,7 +61,7 @@ impl OrderFaults {
     }
 
     pub fn draw(&self) -> Option<OrderFault> {
-        let mut deck = locked(&self.deck);
+        let mut deck = self.deck.lock();
         if deck.is_empty() {
             deck.extend(DECK.into_iter().flat_map(|(card, count)| std::iter::repeat_n(card, count)));
         }
@@ -97,7 +99,7 @@ impl OrderFaults {
 
     /// Spares the order while another reordering is open. On RabbitMQ each delayed event occupies a prefetch slot.
     fn aim_reordering(&self, request: Request) -> Request {
-        let mut reordered = locked(&self.reordered);
+        let mut reordered = self.reordered.lock();
         if reordered.is_some_and(|order| self.progress.is_in_flight(order)) {
             return request;
         }

@@ -9,7 +9,7 @@ use super::record::Record;
 use crate::shop::audit::Level;
 use crate::shop::meter::Meter;
 use crate::shop::progress::OrderState;
-use crate::shop::{Audit, Feed, Journal, Results, SystemError, locked};
+use crate::shop::{Audit, Feed, Journal, Results, SystemError};
 
 /// A result has the rows of this many orders: all those of the largest burst.
 const ORDERS_READ_MAX: usize = 64;
@@ -76,7 +76,7 @@ impl Results {
             record.follow(&self.progress);
             record.due(counted_up_to)
         };
-        let due: Vec<Due> = locked(&self.records).iter_mut().filter_map(due).collect();
+        let due: Vec<Due> = self.records.lock().iter_mut().filter_map(due).collect();
         for Due { action, examples, ticket, shown_product, settled_as } in due {
             if let Some(ticket) = &ticket {
                 self.record_stock(audit, action, Some(ticket), Some(Level::default())).await?;

@@ -4,7 +4,8 @@
 //! migration. It stops mistakes; SQL that is written to hide from it can do so.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 use super::reach::{self, Effect, Name};
 use super::roles::Roles;
@@ -73,7 +74,7 @@ impl Guard {
         let statements = reach::of(sql);
         let effects = || statements.iter().flat_map(|reach| &reach.effects);
         let strangers = self.strangers(effects().flat_map(named_roles).collect()).await?;
-        let mut routines = self.routines.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut routines = self.routines.lock();
         for reach in &statements {
             let direct = reach.effects.iter().find_map(|effect| self.objection(effect, login, &strangers));
             match (&reach.defines, direct) {

@@ -1,7 +1,9 @@
 //! The roles that a script or a migration created. They live outside its database, so they are dropped one by one.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use super::reach::{self, Effect, Name};
 
@@ -19,7 +21,7 @@ struct Names {
 
 impl Roles {
     fn names(&self) -> MutexGuard<'_, Names> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Notes absent roles that a later statement may create.

@@ -1,9 +1,10 @@
 //! Configures librdkafka's clients, and finds the cause of their errors.
 
 use std::ops::Deref;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use rdkafka::config::{FromClientConfigAndContext, RDKafkaLogLevel};
 use rdkafka::consumer::{BaseConsumer, Consumer, ConsumerContext};
 use rdkafka::error::{KafkaError, RDKafkaErrorCode};
@@ -13,7 +14,6 @@ use rdkafka::{ClientConfig, ClientContext};
 use super::trust;
 use crate::backends::broker::address::Address;
 use crate::backends::broker::shop_brokers::PREFIX;
-use crate::backends::broker::standing::locked;
 use crate::backends::store::BackendError;
 
 /// How long Kafka may take to answer a request.
@@ -55,7 +55,7 @@ impl ClientContext for Causes {
             Some(RDKafkaErrorCode::Authentication | RDKafkaErrorCode::SSL) => Weight::Login,
             _ => Weight::Connection,
         };
-        let mut cause = locked(&self.0);
+        let mut cause = self.0.lock();
         if cause.as_ref().is_none_or(|(known, _)| *known <= weight) {
             *cause = Some((weight, reason.to_owned()));
         }
@@ -179,7 +179,7 @@ impl Cluster {
     /// Words a failed request, with the connection's error if there is one.
     pub fn failure(&self, client: &BaseConsumer<Causes>, error: &KafkaError) -> BackendError {
         read_errors(client);
-        match locked(&client.context().0).as_ref() {
+        match client.context().0.lock().as_ref() {
             Some((_, cause)) => self.error(&format!("cannot be used: {cause}")),
             None => self.error(&format!("does not answer: {error}")),
         }
@@ -199,7 +199,7 @@ fn read_errors(client: &BaseConsumer<Causes>) -> bool {
 /// Forgets the errors of a client whose connection works again.
 pub(super) fn forget_errors(client: &BaseConsumer<Causes>) {
     read_errors(client);
-    locked(&client.context().0).take();
+    client.context().0.lock().take();
 }
 
 /// The number of a topic's partitions; 0 if the metadata lacks the topic.

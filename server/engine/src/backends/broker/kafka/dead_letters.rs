@@ -3,9 +3,9 @@
 //! The reader stays in its group also in a cut, and its commits carry a heartbeat. Both keep other servers' cleanup away.
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer};
 use rdkafka::error::KafkaResult;
 use rdkafka::message::{BorrowedMessage, Header, Headers, OwnedHeaders};
@@ -14,7 +14,7 @@ use rdkafka::{Message, Offset, TopicPartitionList};
 use super::admin::dead_letters_name;
 use super::client::{Causes, Cluster};
 use super::group::Group;
-use crate::backends::broker::standing::{dead_letter, locked};
+use crate::backends::broker::standing::dead_letter;
 use crate::backends::broker::{DeadLetter, MessagePosition};
 use crate::backends::heartbeat::Heartbeat;
 use crate::backends::store::BackendError;
@@ -75,11 +75,11 @@ fn commit_with_heartbeat(client: &BaseConsumer<Causes>, topic: &str, offset: i64
 
 impl DeadLetters {
     pub fn list(&self) -> Vec<DeadLetter> {
-        locked(&self.0).waiting.values().cloned().collect()
+        self.0.lock().waiting.values().cloned().collect()
     }
 
     pub fn remove(&self, place: MessagePosition) {
-        locked(&self.0).waiting.retain(|_, letter| letter.place != place);
+        self.0.lock().waiting.retain(|_, letter| letter.place != place);
     }
 
     /// Reads and commits until the system's group closes.
@@ -103,7 +103,7 @@ impl DeadLetters {
 
     /// A rebalance repeats records, and a lost commit has one record dead-lettered twice.
     fn add(&self, record: &BorrowedMessage) {
-        let mut state = locked(&self.0);
+        let mut state = self.0.lock();
         if record.offset() < state.unread {
             return;
         }
@@ -116,7 +116,7 @@ impl DeadLetters {
     }
 
     fn oldest_offset(&self) -> i64 {
-        let state = locked(&self.0);
+        let state = self.0.lock();
         state.waiting.keys().next().copied().unwrap_or(state.unread)
     }
 }

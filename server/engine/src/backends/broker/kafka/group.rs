@@ -1,12 +1,13 @@
 //! Passes records from the consumers' threads to the shop and its answers back, and tracks who owns each partition.
 
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use lab::journal::event::Message;
+use parking_lot::{Condvar, Mutex, MutexGuard};
 use tokio::sync::{Notify, oneshot};
 
-use crate::backends::broker::standing::{Ack, PARTITIONS_MAX, delivery, locked};
+use crate::backends::broker::standing::{Ack, PARTITIONS_MAX, delivery};
 use crate::backends::broker::{Delivery, MessagePosition};
 
 /// The session of a consumer, if the broker allows one this short. A crash costs this long.
@@ -112,12 +113,8 @@ impl Group {
         Self { name, session, poll_interval_max, state: Mutex::new(state), changed, arrivals }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        locked(&self.state)
-    }
-
     fn change(&self, change: impl FnOnce(&mut State)) {
-        change(&mut self.state());
+        change(&mut self.state.lock());
         self.changed.iter().for_each(Condvar::notify_all);
     }
 
@@ -130,41 +127,41 @@ impl Group {
     }
 
     pub fn is_closed(&self) -> bool {
-        self.state().is_closed
+        self.state.lock().is_closed
     }
 
     pub fn must_leave(&self) -> bool {
-        let state = self.state();
+        let state = self.state.lock();
         state.is_cut || state.is_closed
     }
 
     pub fn partitions(&self) -> Vec<Partition> {
-        self.state().partitions.clone()
+        self.state.lock().partitions.clone()
     }
 
     pub fn partition_count(&self) -> usize {
-        self.state().partitions.len()
+        self.state.lock().partitions.len()
     }
 
     /// Tells the members that the topic has this many partitions.
     pub fn grow(&self, partitions: usize) {
-        self.state().grow(partitions);
+        self.state.lock().grow(partitions);
     }
 
     pub fn refusal(&self) -> Option<String> {
-        self.state().refusal.clone()
+        self.state.lock().refusal.clone()
     }
 
     pub fn set_refusal(&self, refusal: String) {
-        self.state().refusal = Some(refusal);
+        self.state.lock().refusal = Some(refusal);
     }
 
     pub fn is_ready(&self, consumer: u64) -> bool {
-        matches!(self.state().slots.get(index(consumer)), Some(Slot::Offered(..)))
+        matches!(self.state.lock().slots.get(index(consumer)), Some(Slot::Offered(..)))
     }
 
     pub fn take(&self, consumer: u64) -> Option<Delivery> {
-        let state = &mut *self.state();
+        let state = &mut *self.state.lock();
         let slot = state.slots.get_mut(index(consumer))?;
         let Slot::Offered(message, place) = slot else { return None };
         let number = state.partitions.get_mut(index(place.partition))?.count_delivery(place.offset);
@@ -181,7 +178,7 @@ impl Group {
         generation: Option<u64>,
         outcome: Outcome,
     ) -> oneshot::Receiver<Ack> {
-        let ((reply, receiver), mut state) = (oneshot::channel(), self.state());
+        let ((reply, receiver), mut state) = (oneshot::channel(), self.state.lock());
         let is_meant = |slot: &Slot| matches!(slot, Slot::Taken(number, at) if *at == place && generation.is_none_or(|it| it == *number));
         if let Some(consumer) = state.slots.iter().position(is_meant) {
             state.slots[consumer] = Slot::Answered(outcome, reply);
@@ -192,13 +189,13 @@ impl Group {
 
     /// Starts the countdown on a consumer's partitions.
     pub fn expect_reassignment(&self, consumer: u64, after: Duration) {
-        for partition in self.state().partitions.iter_mut().filter(|it| it.owner == Some(consumer)) {
+        for partition in self.state.lock().partitions.iter_mut().filter(|it| it.owner == Some(consumer)) {
             partition.reassigned_at = Some(Instant::now() + after);
         }
     }
 
     pub fn assign(&self, consumer: u64, partitions: impl Iterator<Item = u64>) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.refusal = None;
         for number in partitions {
             // A rebalance for another reason can assign a new partition before its addition has returned.
@@ -210,13 +207,13 @@ impl Group {
     }
 
     pub fn revoke(&self, consumer: u64) {
-        for partition in &mut self.state().partitions {
+        for partition in &mut self.state.lock().partitions {
             partition.owner.take_if(|owner| *owner == consumer);
         }
     }
 
     pub fn offer(&self, consumer: u64, message: Message, place: MessagePosition) {
-        self.state().slots[index(consumer)] = Slot::Offered(message, place);
+        self.state.lock().slots[index(consumer)] = Slot::Offered(message, place);
         self.arrivals.notify_waiters();
     }
 
@@ -248,8 +245,8 @@ impl Group {
         wait_max: Duration,
         has_ended: impl Fn(&State) -> bool,
     ) -> MutexGuard<'_, State> {
-        let waited =
-            self.changed[index(consumer)].wait_timeout_while(self.state(), wait_max, |it| !has_ended(it));
-        waited.unwrap_or_else(PoisonError::into_inner).0
+        let mut state = self.state.lock();
+        self.changed[index(consumer)].wait_while_for(&mut state, |state| !has_ended(state), wait_max);
+        state
     }
 }

@@ -4,9 +4,10 @@
 //! Members are static (`group.instance.id`): such a member closes without leaving, which is how a crash looks to Kafka.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use rdkafka::config::RDKafkaLogLevel;
 use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer, ConsumerContext, Rebalance};
 use rdkafka::error::{KafkaError, KafkaResult, RDKafkaErrorCode};
@@ -17,7 +18,7 @@ use super::client::{ANSWER_MAX, Cluster, partitions_in};
 use super::group::{Answer, Group, Outcome};
 use crate::backends::broker::MessagePosition;
 use crate::backends::broker::shop_brokers::PREFIX;
-use crate::backends::broker::standing::{Ack, locked};
+use crate::backends::broker::standing::Ack;
 use crate::backends::store::BackendError;
 
 /// How long one poll waits, and a member that may not join sleeps.
@@ -175,14 +176,14 @@ impl Member {
     }
 
     fn mark_handled(&self, partition: i32, offset: i64) {
-        let mut uncommitted = locked(&self.uncommitted);
+        let mut uncommitted = self.uncommitted.lock();
         uncommitted.offsets.insert(partition, offset + 1);
         uncommitted.due.get_or_insert_with(|| Instant::now() + COMMIT_AFTER);
     }
 
     /// Returns how long the member may wait before it must call this again.
     fn commit_if_due(&self, client: &BaseConsumer<Self>) -> Duration {
-        let Some(due) = locked(&self.uncommitted).due else { return POLL_MAX };
+        let Some(due) = self.uncommitted.lock().due else { return POLL_MAX };
         due.checked_duration_since(Instant::now()).unwrap_or_else(|| {
             let _ = self.commit(client);
             POLL_MAX
@@ -191,7 +192,7 @@ impl Member {
 
     /// Commits the handled records. A failed commit is repeated later, unless the member has lost its partitions.
     fn commit(&self, client: &BaseConsumer<Self>) -> KafkaResult<()> {
-        let Uncommitted { offsets, .. } = std::mem::take(&mut *locked(&self.uncommitted));
+        let Uncommitted { offsets, .. } = std::mem::take(&mut *self.uncommitted.lock());
         if offsets.is_empty() {
             return Ok(());
         }
@@ -202,7 +203,7 @@ impl Member {
         client.commit(&list, CommitMode::Sync).inspect_err(|error| {
             tracing::debug!(%error, "a commit failed");
             if refusal(error).is_none() {
-                *locked(&self.uncommitted) = Uncommitted { offsets, due: Some(Instant::now() + POLL_MAX) };
+                *self.uncommitted.lock() = Uncommitted { offsets, due: Some(Instant::now() + POLL_MAX) };
             }
         })
     }
@@ -255,7 +256,7 @@ impl ConsumerContext for Member {
         }
         // If this fails, the next owner handles those records again.
         let _ = self.commit(client);
-        *locked(&self.uncommitted) = Uncommitted::default();
+        *self.uncommitted.lock() = Uncommitted::default();
         self.group.revoke(self.number);
     }
 }

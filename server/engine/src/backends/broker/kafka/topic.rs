@@ -1,12 +1,13 @@
 //! Implements the shop's topic on Kafka: produces records, starts the group's members, and reads the offsets.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use futures::future::{BoxFuture, ready};
 use lab::journal::event::Message;
 use lab::shop::{BrokerState, Lane};
+use parking_lot::Mutex;
 use rdkafka::consumer::{BaseConsumer, Consumer};
 use rdkafka::error::{KafkaError, KafkaResult, RDKafkaErrorCode};
 use rdkafka::producer::{FutureProducer, FutureRecord, Producer};
@@ -21,7 +22,7 @@ use super::dead_letters::{self, DeadLetters};
 use super::group::{Group, Outcome};
 use super::{InUse, member};
 use crate::backends::broker::shop_brokers::PREFIX;
-use crate::backends::broker::standing::{Abilities, Ack, Topic, locked, one_more};
+use crate::backends::broker::standing::{Abilities, Ack, Topic, one_more};
 use crate::backends::broker::{DeadLetter, Delivery, MESSAGES_MAX, MessagePosition};
 use crate::backends::store::BackendError;
 
@@ -189,7 +190,7 @@ impl KafkaTopic {
     }
 
     fn producer(&self) -> Result<Arc<Sender>, BackendError> {
-        let mut slot = locked(&self.producer);
+        let mut slot = self.producer.lock();
         if let Some(producer) = &*slot {
             return Ok(producer.clone());
         }
@@ -204,7 +205,7 @@ impl KafkaTopic {
         let producer = self.producer()?;
         let sent = producer.send(record, Duration::ZERO).await;
         sent.map(|stored| stored.offset.unsigned_abs()).map_err(|(error, _)| {
-            locked(&self.producer).take_if(|current| Arc::ptr_eq(current, &producer));
+            self.producer.lock().take_if(|current| Arc::ptr_eq(current, &producer));
             match error.rdkafka_error_code() {
                 Some(RDKafkaErrorCode::TopicAuthorizationFailed) => self.cluster.error(&format!(
                     "refuses a record: this user needs the right Write for the prefix {PREFIX}"
@@ -224,8 +225,8 @@ impl KafkaTopic {
             Err(error) => Err(explain(&cluster, &monitor, &error)),
         });
         let read = read.await;
-        *locked(&self.outage) = read.as_ref().err().map(|error| error.clone().into_sentence());
-        read.inspect(|offsets| locked(&self.offsets).clone_from(offsets))
+        *self.outage.lock() = read.as_ref().err().map(|error| error.clone().into_sentence());
+        read.inspect(|offsets| self.offsets.lock().clone_from(offsets))
     }
 
     /// Passes on an outcome that needs no reply.
@@ -297,7 +298,7 @@ impl Topic for KafkaTopic {
         partition: u64,
     ) -> BoxFuture<'a, Result<MessagePosition, BackendError>> {
         Box::pin(async move {
-            let offsets = locked(&self.offsets).clone();
+            let offsets = self.offsets.lock().clone();
             if offsets.iter().map(|it| it.lag()).sum::<u64>() >= MESSAGES_MAX as u64 {
                 return Err(self
                     .cluster
@@ -382,7 +383,7 @@ impl Topic for KafkaTopic {
 
     fn set_cut(&self, is_cut: bool) {
         self.group.set_cut(is_cut);
-        locked(&self.producer).take_if(|_| is_cut);
+        self.producer.lock().take_if(|_| is_cut);
     }
 
     fn share(&self, is_shared: bool) -> BoxFuture<'_, Result<(), BackendError>> {
@@ -412,7 +413,7 @@ impl Topic for KafkaTopic {
     }
 
     fn broker_state(&self) -> BrokerState {
-        let offsets = locked(&self.offsets).clone();
+        let offsets = self.offsets.lock().clone();
         let mut state = BrokerState { name: Some(self.group.name.clone()), ..BrokerState::default() };
         // A new partition is empty until its offsets have been read.
         let offsets = offsets.into_iter().chain(std::iter::repeat(Offsets::default()));
@@ -432,7 +433,7 @@ impl Topic for KafkaTopic {
     }
 
     fn check_connected(&self) -> Result<(), BackendError> {
-        locked(&self.outage).clone().map_or(Ok(()), |cause| Err(BackendError::Lost(cause)))
+        self.outage.lock().clone().map_or(Ok(()), |cause| Err(BackendError::Lost(cause)))
     }
 
     fn wait_until_consumed(&self) -> BoxFuture<'_, Result<(), BackendError>> {
@@ -462,10 +463,10 @@ impl Topic for KafkaTopic {
     /// A group that cannot be deleted in time loses its offsets with the topic, and Kafka then expires it.
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>> {
         Box::pin(async move {
-            let _in_use = locked(&self.in_use).take();
+            let _in_use = self.in_use.lock().take();
             self.group.close();
             self.threads.close();
-            locked(&self.producer).take();
+            self.producer.lock().take();
             let admin = Admin::new(&self.cluster)?;
             let groups = async {
                 self.threads.wait().await;

@@ -5,7 +5,6 @@
 //! ack timeout may expire while the run's clock is stopped.
 
 use std::future::Future;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_nats::jetstream::message::PublishMessage;
@@ -13,6 +12,7 @@ use async_nats::jetstream::publish::PublishAck;
 use async_nats::jetstream::stream::{Config, ConsumerErrorKind, Stream};
 use async_nats::jetstream::{AckKind, Message as NatsMessage};
 use lab::journal::event::Message;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Mutex as AsyncMutex;
 use tokio::time::Instant;
 
@@ -91,7 +91,7 @@ impl NatsRun {
     }
 
     pub(super) fn tracker(&self) -> MutexGuard<'_, Tracker> {
-        self.tracker.lock().unwrap_or_else(PoisonError::into_inner)
+        self.tracker.lock()
     }
 
     /// Repeats a request until it succeeds, or until [`OUTAGE_MAX`] has passed.

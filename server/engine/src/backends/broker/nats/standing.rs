@@ -4,8 +4,8 @@
 //! message ahead, and every message that this process holds is kept by in-progress acknowledgements.
 
 use std::collections::HashMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_nats::Subject;
@@ -20,13 +20,12 @@ use futures::StreamExt;
 use futures::future::{BoxFuture, join, join_all};
 use lab::journal::event::Message;
 use lab::shop::BrokerState;
+use parking_lot::Mutex;
 use tokio::sync::{Notify, SetOnce};
 use tokio::time::{sleep, timeout};
 
 use super::{Nats, PREFIX};
-use crate::backends::broker::standing::{
-    Abilities, Ack, Owners, PARTITIONS_MAX, Topic, delivery, locked, one_more,
-};
+use crate::backends::broker::standing::{Abilities, Ack, Owners, PARTITIONS_MAX, Topic, delivery, one_more};
 use crate::backends::broker::{Delivery, MESSAGES_MAX, MessagePosition};
 use crate::backends::store::BackendError;
 
@@ -141,9 +140,9 @@ impl NatsTopic {
     /// The partition that holds the consumer's next message.
     fn next_for(&self, consumer: u64) -> Option<&Partition> {
         let is_shared = self.is_shared.load(Ordering::Relaxed);
-        let is_mine = |number: u64| is_shared || locked(&self.owners).owner(number) == Some(consumer);
+        let is_mine = |number: u64| is_shared || self.owners.lock().owner(number) == Some(consumer);
         let mine = self.opened().into_iter().zip(0..).filter(|(_, number)| is_mine(*number));
-        let waiting = mine.filter_map(|(it, _)| Some((locked(&it.next).as_ref()?.place.offset, it)));
+        let waiting = mine.filter_map(|(it, _)| Some((it.next.lock().as_ref()?.place.offset, it)));
         waiting.min_by_key(|(offset, _)| *offset).map(|(_, partition)| partition)
     }
 
@@ -152,7 +151,7 @@ impl NatsTopic {
         loop {
             match timeout(2 * PULL_MAX, self.pull(partition, number)).await {
                 Ok(Ok(Some(pulled))) => {
-                    *locked(&partition.next) = Some(pulled);
+                    *partition.next.lock() = Some(pulled);
                     self.arrivals.notify_waiters();
                     partition.taken.notified().await;
                 }
@@ -173,7 +172,7 @@ impl NatsTopic {
         let (place, times) =
             (MessagePosition { partition: number, offset: info.stream_sequence }, info.delivered);
         let message: Message = serde_json::from_slice(&pulled.payload)?;
-        locked(&self.in_progress).insert(place, pulled.reply.clone().ok_or("NATS named no reply subject")?);
+        self.in_progress.lock().insert(place, pulled.reply.clone().ok_or("NATS named no reply subject")?);
         Ok(Some(delivery(message, place, times.unsigned_abs())))
     }
 
@@ -193,7 +192,7 @@ impl NatsTopic {
     async fn send_heartbeats(&self) {
         loop {
             sleep(HEARTBEAT).await;
-            let replies: Vec<Subject> = locked(&self.in_progress).values().cloned().collect();
+            let replies: Vec<Subject> = self.in_progress.lock().values().cloned().collect();
             for reply in replies.into_iter().filter(|_| self.check_connected().is_ok()) {
                 // A lost heartbeat leads to a redelivery at worst.
                 let _ = self.nats.client().publish(reply, AckKind::Progress.into()).await;
@@ -204,10 +203,10 @@ impl NatsTopic {
     async fn answer(&self, place: MessagePosition, kind: AckKind) -> Result<(), BackendError> {
         self.check_connected()?;
         // Out of the map first: the redelivery that follows a nack is stored under the same place.
-        let Some(reply) = locked(&self.in_progress).remove(&place) else { return Ok(()) };
+        let Some(reply) = self.in_progress.lock().remove(&place) else { return Ok(()) };
         let answered = self.nats.client().request(reply.clone(), kind.into()).await;
         answered.map(drop).map_err(|error| {
-            locked(&self.in_progress).entry(place).or_insert(reply);
+            self.in_progress.lock().entry(place).or_insert(reply);
             self.nats.lost(error)
         })
     }
@@ -239,7 +238,7 @@ impl Topic for NatsTopic {
 
     fn take(&self, consumer: u64) -> Option<Delivery> {
         let partition = self.next_for(consumer)?;
-        let taken = locked(&partition.next).take()?;
+        let taken = partition.next.lock().take()?;
         partition.taken.notify_one();
         Some(taken)
     }
@@ -253,7 +252,7 @@ impl Topic for NatsTopic {
     }
 
     fn abandon(&self, place: MessagePosition) {
-        locked(&self.in_progress).remove(&place);
+        self.in_progress.lock().remove(&place);
     }
 
     fn share(&self, is_shared: bool) -> BoxFuture<'_, Result<(), BackendError>> {
@@ -322,7 +321,7 @@ impl Topic for NatsTopic {
 
     fn acknowledge<'a>(&'a self, delivery: &'a Delivery) -> BoxFuture<'a, Result<Ack, BackendError>> {
         Box::pin(async move {
-            let refusal = locked(&self.owners).refusal(delivery);
+            let refusal = self.owners.lock().refusal(delivery);
             match refusal {
                 Some(refusal) => Ok(refusal),
                 None => self.ack(delivery.place).await.map(|()| Ack::Accepted),
@@ -331,12 +330,12 @@ impl Topic for NatsTopic {
     }
 
     fn stall(&self, consumer: u64, delivery: &Delivery) {
-        locked(&self.owners).stall(consumer, delivery, ACK_WAIT);
+        self.owners.lock().stall(consumer, delivery, ACK_WAIT);
         self.abandon(delivery.place);
     }
 
     fn rejoin(&self, consumer: u64) {
-        locked(&self.owners).rejoin(consumer);
+        self.owners.lock().rejoin(consumer);
     }
 
     fn abilities(&self) -> Abilities {
@@ -357,7 +356,7 @@ impl Topic for NatsTopic {
     }
 
     fn broker_state(&self) -> BrokerState {
-        locked(&self.owners).state(self.partitions())
+        self.owners.lock().state(self.partitions())
     }
 
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>> {

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 use std::pin::pin;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::stream::{BoxStream, SelectAll};
@@ -13,13 +13,14 @@ use futures::{StreamExt, stream};
 use lapin::Acker;
 use lapin::options::{BasicAckOptions, BasicCancelOptions, BasicConsumeOptions, BasicQosOptions};
 use lapin::types::FieldTable;
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::sleep;
 
 use super::link::{Link, Server};
 use super::topology::{Queue, Topology, decode, header};
 use crate::backends::broker::Delivery;
-use crate::backends::broker::standing::{Owners, delivery, locked};
+use crate::backends::broker::standing::{Owners, delivery};
 use crate::backends::store::BackendError;
 
 /// The unacknowledged messages of a partition's queue. More than one lets a later event overtake a requeued one.
@@ -107,19 +108,15 @@ impl Consumers {
         Self { server, topology, state: Mutex::new(state), changed: Notify::new(), arrivals }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        locked(&self.state)
-    }
-
     /// Runs all consumers, and never returns.
     pub async fn run_all(&self) {
-        let consumers = self.state().sessions.len() as u64;
+        let consumers = self.state.lock().sessions.len() as u64;
         futures::future::join_all((0..consumers).map(|consumer| self.run(consumer))).await;
     }
 
     async fn run(&self, consumer: u64) {
         loop {
-            if self.state().may_connect(consumer)
+            if self.state.lock().may_connect(consumer)
                 && let Err(error) = self.connect_and_receive(consumer).await
             {
                 tracing::debug!(%error, consumer, "a consumer lost RabbitMQ");
@@ -132,14 +129,14 @@ impl Consumers {
     async fn connect_and_receive(&self, consumer: u64) -> Result<(), BackendError> {
         let name = format!("{} consumer-{}", self.topology.exchange, consumer + 1);
         let link = Arc::new(self.server.connect(&name).await?);
-        self.state().session(consumer).link = Some(link.clone());
+        self.state.lock().session(consumer).link = Some(link.clone());
         let (mut arrivals, mut subscribed) = (SelectAll::new(), BTreeSet::new());
         arrivals.push(self.subscribe(&link, Queue::Shared).await?);
         loop {
             let mut changed = pin!(self.changed.notified());
             changed.as_mut().enable();
             let (claimed, given_up) = {
-                let mut state = self.state();
+                let mut state = self.state.lock();
                 if state.session(consumer).link.is_none() {
                     return Ok(());
                 }
@@ -164,7 +161,7 @@ impl Consumers {
                 arrival = arrivals.next() => match arrival {
                     Some((queue, Some(message))) => self.receive(consumer, queue, message).await?,
                     Some((Queue::Partition(partition), None)) if !subscribed.contains(&partition) => {
-                        self.state().session(consumer).partitions.remove(&partition);
+                        self.state.lock().session(consumer).partitions.remove(&partition);
                     }
                     _ => return Err(self.server.error("has cancelled a subscription")),
                 },
@@ -202,7 +199,7 @@ impl Consumers {
             return self.server.call(received.acker.ack(BasicAckOptions::default())).await.map(drop);
         };
         let earlier = header(&received, "x-delivery-count").unwrap_or(0).max(received.redelivered.into());
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.received += 1;
         let delivery = Delivery { generation: state.received, ..delivery(message, place, earlier + 1) };
         let session = state.session(consumer);
@@ -215,7 +212,7 @@ impl Consumers {
 
     /// Drops a consumer's connection. RabbitMQ requeues what it had.
     fn disconnect(&self, consumer: u64, away_until: Option<Instant>) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let away_until = away_until.or(state.session(consumer).away_until);
         let session =
             std::mem::replace(state.session(consumer), Session { away_until, ..Session::default() });
@@ -224,11 +221,11 @@ impl Consumers {
     }
 
     pub fn is_ready(&self, consumer: u64) -> bool {
-        !self.state().session(consumer).prefetched.is_empty()
+        !self.state.lock().session(consumer).prefetched.is_empty()
     }
 
     pub fn take(&self, consumer: u64) -> Option<Delivery> {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let session = state.session(consumer);
         let next = session.prefetched.pop_front()?;
         let delivery = next.delivery.clone();
@@ -238,14 +235,14 @@ impl Consumers {
 
     /// The consumer's handle for settling a delivery; `None` if its connection has ended.
     pub fn acker(&self, is_meant: impl Fn(&Delivery) -> bool) -> Option<Acker> {
-        let state = self.state();
+        let state = self.state.lock();
         let mut taken = state.sessions.iter().flat_map(|session| &session.taken);
         taken.find(|it| is_meant(&it.delivery)).map(|it| it.acker.clone())
     }
 
     /// Forgets a delivery that was settled.
     pub fn forget(&self, is_meant: impl Fn(&Delivery) -> bool) {
-        for session in &mut self.state().sessions {
+        for session in &mut self.state.lock().sessions {
             session.taken.retain(|it| !is_meant(&it.delivery));
         }
     }
@@ -253,44 +250,44 @@ impl Consumers {
     /// Kills the consumer that has a delivery.
     pub fn crash(&self, is_meant: impl Fn(&Delivery) -> bool) {
         let has_it = |session: &Session| session.taken.iter().any(|it| is_meant(&it.delivery));
-        let consumer = self.state().sessions.iter().position(has_it);
+        let consumer = self.state.lock().sessions.iter().position(has_it);
         if let Some(consumer) = consumer {
             self.disconnect(consumer as u64, Some(Instant::now() + RESTART));
         }
     }
 
     pub fn stall(&self, consumer: u64, delivery: &Delivery) {
-        self.state().owners.stall(consumer, delivery, Duration::ZERO);
+        self.state.lock().owners.stall(consumer, delivery, Duration::ZERO);
         self.disconnect(consumer, None);
     }
 
     pub fn rejoin(&self, consumer: u64) {
-        self.state().owners.rejoin(consumer);
+        self.state.lock().owners.rejoin(consumer);
         self.changed.notify_waiters();
     }
 
     pub fn set_cut(&self, is_cut: bool) {
-        self.state().is_cut = is_cut;
+        self.state.lock().is_cut = is_cut;
         self.changed.notify_waiters();
     }
 
     pub fn is_cut(&self) -> bool {
-        self.state().is_cut
+        self.state.lock().is_cut
     }
 
     pub fn unacknowledged(&self, queue: Queue) -> u64 {
-        self.state().sessions.iter().map(|session| session.holds(queue) as u64).sum()
+        self.state.lock().sessions.iter().map(|session| session.holds(queue) as u64).sum()
     }
 
     /// The consumer that subscribes to a partition's queue.
     pub fn subscriber(&self, partition: u64) -> Option<usize> {
-        self.state().sessions.iter().position(|session| session.partitions.contains(&partition))
+        self.state.lock().sessions.iter().position(|session| session.partitions.contains(&partition))
     }
 
     /// Closes all connections, once the loops have ended.
     pub async fn close(&self) {
         let links: Vec<_> =
-            self.state().sessions.iter_mut().filter_map(|it| std::mem::take(it).link).collect();
+            self.state.lock().sessions.iter_mut().filter_map(|it| std::mem::take(it).link).collect();
         futures::future::join_all(links.iter().map(|link| link.close())).await;
     }
 }

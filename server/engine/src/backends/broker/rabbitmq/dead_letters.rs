@@ -1,12 +1,11 @@
 //! Reads a system's queue of dead letters. A letter stays in the queue, ready, until it is redriven.
 
-use std::sync::Mutex;
-
 use lapin::Channel;
 use lapin::options::{BasicAckOptions, BasicGetOptions, BasicNackOptions};
+use parking_lot::Mutex;
 
 use super::topology::{Queue, Topology, decode};
-use crate::backends::broker::standing::{dead_letter, locked};
+use crate::backends::broker::standing::dead_letter;
 use crate::backends::broker::{DeadLetter, MessagePosition};
 
 /// The most dead letters that are read at once. The others appear after a redrive.
@@ -21,7 +20,7 @@ pub(super) struct DeadLetters {
 
 impl DeadLetters {
     pub fn list(&self) -> Vec<DeadLetter> {
-        locked(&self.seen).clone()
+        self.seen.lock().clone()
     }
 
     /// Reads the queue, if its length has changed.
@@ -41,7 +40,7 @@ impl DeadLetters {
             last = Some(delivery);
         }
         put_back(last).await?;
-        (*locked(&self.seen), *known) = (letters, length);
+        (*self.seen.lock(), *known) = (letters, length);
         Ok(())
     }
 
@@ -63,7 +62,7 @@ impl DeadLetters {
             }
             last = Some(delivery);
         }
-        locked(&self.seen).retain(|letter| letter.place != place);
+        self.seen.lock().retain(|letter| letter.place != place);
         put_back(last).await
     }
 }

@@ -2,18 +2,18 @@
 
 use std::io;
 use std::net::{Shutdown, TcpStream};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use lapin::options::ConfirmSelectOptions;
 use lapin::uri::{AMQPUri, AMQPUserInfo};
 use lapin::{AsyncTcpStream, Channel, Connection, ConnectionProperties, ErrorKind};
+use parking_lot::Mutex;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 
 use super::socket;
 use crate::backends::broker::address::Address;
-use crate::backends::broker::standing::locked;
 use crate::backends::store::BackendError;
 
 /// How long RabbitMQ may take to answer. A quorum queue writes to disk before it does.
@@ -82,7 +82,7 @@ impl Server {
         let stream = Mutex::new(Some(stream));
         let take = move |_, _| {
             let stream =
-                locked(&stream).take().ok_or_else(|| io::Error::from(io::ErrorKind::NotConnected).into());
+                stream.lock().take().ok_or_else(|| io::Error::from(io::ErrorKind::NotConnected).into());
             std::future::ready(stream.map(AsyncTcpStream::Plain))
         };
         let properties = ConnectionProperties::default().with_connection_name(name.into());
@@ -156,12 +156,12 @@ impl LazyLink {
         if let Some(link) = slot.take().filter(|link| link.is_open()) {
             return Ok(slot.insert(link).clone());
         }
-        if let Some((_, error)) = locked(&self.failure).clone().filter(|(ended, _)| *ended > asked) {
+        if let Some((_, error)) = self.failure.lock().clone().filter(|(ended, _)| *ended > asked) {
             return Err(error);
         }
         let connected = self.server.connect(&self.name).await;
         let link =
-            connected.inspect_err(|error| *locked(&self.failure) = Some((Instant::now(), error.clone())))?;
+            connected.inspect_err(|error| *self.failure.lock() = Some((Instant::now(), error.clone())))?;
         Ok(slot.insert(Arc::new(link)).clone())
     }
 

@@ -4,12 +4,11 @@
 //! publishes beside it have their confirms too.
 
 use std::collections::HashSet;
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use parking_lot::Mutex;
 use tokio::sync::RwLock;
 
-use crate::backends::broker::standing::locked;
 use crate::backends::store::BackendError;
 
 /// A publisher confirm, as lapin reports it.
@@ -50,14 +49,14 @@ impl Returns {
         let lost_before = self.lost_confirms.load(Ordering::SeqCst);
         let confirm = publish.await;
         if let Ok(confirm) = &confirm {
-            locked(&self.numbers).extend(confirm.returned);
+            self.numbers.lock().extend(confirm.returned);
         } else {
             self.lost_confirms.fetch_add(1, Ordering::SeqCst);
         }
         drop(in_flight);
 
         let _all_recorded = self.in_flight.write().await;
-        let is_returned = locked(&self.numbers).remove(&number);
+        let is_returned = self.numbers.lock().remove(&number);
         Ok(match confirm?.is_ack {
             false => Fate::Refused,
             true if is_returned => Fate::Unroutable,

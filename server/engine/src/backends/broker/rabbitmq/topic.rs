@@ -1,14 +1,15 @@
 //! Implements the shop's topic on RabbitMQ: publishes with confirms, settles deliveries, and reads the queues' lengths.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use futures::future::{BoxFuture, join, ready};
 use lab::journal::event::Message;
 use lab::shop::{BrokerState, Lane};
 use lapin::options::{BasicAckOptions, BasicNackOptions, BasicPublishOptions, BasicRejectOptions};
+use parking_lot::Mutex;
 use tokio::sync::{Notify, OwnedSemaphorePermit};
 use tokio::time::{sleep, timeout};
 
@@ -17,7 +18,7 @@ use super::dead_letters::DeadLetters;
 use super::link::{LazyLink, Server};
 use super::returns::{Confirm, Fate, Returns};
 use super::topology::{Queue, Topology, decode, properties};
-use crate::backends::broker::standing::{Abilities, Ack, Topic, locked, one_more};
+use crate::backends::broker::standing::{Abilities, Ack, Topic, one_more};
 use crate::backends::broker::{DeadLetter, Delivery, MessagePosition};
 use crate::backends::store::BackendError;
 
@@ -176,9 +177,9 @@ impl RabbitTopic {
             self.server.call(reading).await.inspect_err(|_| link.break_off()).map(|()| ready)
         };
         let read: Result<Lengths, BackendError> = read.await;
-        *locked(&self.outage) = read.as_ref().err().map(|error| error.clone().into_sentence());
+        *self.outage.lock() = read.as_ref().err().map(|error| error.clone().into_sentence());
         let ready = read?;
-        locked(&self.ready).clone_from(&ready);
+        self.ready.lock().clone_from(&ready);
         Ok(ready
             .into_iter()
             .map(|(queue, ready)| (queue, ready + self.consumers.unacknowledged(queue)))
@@ -346,7 +347,7 @@ impl Topic for RabbitTopic {
     fn broker_state(&self) -> BrokerState {
         let mut state = BrokerState { name: Some(self.topology.exchange.clone()), ..BrokerState::default() };
         for queue in self.topology.work_queues() {
-            let ready = locked(&self.ready).get(&queue).copied().unwrap_or(0);
+            let ready = self.ready.lock().get(&queue).copied().unwrap_or(0);
             let mut lane = Lane {
                 ready: Some(ready),
                 unacknowledged: Some(self.consumers.unacknowledged(queue)),
@@ -362,7 +363,7 @@ impl Topic for RabbitTopic {
     }
 
     fn check_connected(&self) -> Result<(), BackendError> {
-        locked(&self.outage).clone().map_or(Ok(()), |cause| Err(BackendError::Lost(cause)))
+        self.outage.lock().clone().map_or(Ok(()), |cause| Err(BackendError::Lost(cause)))
     }
 
     /// RabbitMQ has no offsets, so this waits until each queue has been seen empty. It does so twice, because a
@@ -392,7 +393,7 @@ impl Topic for RabbitTopic {
 
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>> {
         Box::pin(async move {
-            locked(&self.place).take();
+            self.place.lock().take();
             // A request that was cancelled with the shop may have left the old connection waiting.
             join(self.consumers.close(), join(self.publisher.close(), self.monitor.close())).await;
             let link = self.monitor.get().await?;

@@ -1,12 +1,13 @@
 //! Keeps a standing topic in this process's memory.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::future::{BoxFuture, ready};
 use lab::journal::event::Message;
 use lab::shop::BrokerState;
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::{Abilities, Ack, Owners, Topic, delivery, one_more};
@@ -46,12 +47,8 @@ impl MemoryTopic {
         Self { state: Mutex::new(State { partitions, next_offset: 0, is_shared: false, owners }), arrivals }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn redeliver(&self, place: MessagePosition, delay: Duration) {
-        if let Some((partition, index)) = self.state().locate(place) {
+        if let Some((partition, index)) = self.state.lock().locate(place) {
             partition[index].due = Some(Instant::now() + delay);
         }
     }
@@ -115,17 +112,17 @@ impl Topic for MemoryTopic {
         message: &'a Message,
         partition: u64,
     ) -> BoxFuture<'a, Result<MessagePosition, BackendError>> {
-        let appended = self.state().append(message, partition);
+        let appended = self.state.lock().append(message, partition);
         self.arrivals.notify_waiters();
         Box::pin(ready(appended))
     }
 
     fn is_ready(&self, consumer: u64) -> bool {
-        self.state().next(consumer).is_some()
+        self.state.lock().next(consumer).is_some()
     }
 
     fn take(&self, consumer: u64) -> Option<Delivery> {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let (partition, index) = state.next(consumer)?;
         let stored = &mut state.partitions[partition][index];
         stored.deliveries += 1;
@@ -135,7 +132,7 @@ impl Topic for MemoryTopic {
     }
 
     fn ack(&self, place: MessagePosition) -> BoxFuture<'_, Result<(), BackendError>> {
-        if let Some((partition, index)) = self.state().locate(place) {
+        if let Some((partition, index)) = self.state.lock().locate(place) {
             partition.remove(index);
         }
         self.done()
@@ -151,17 +148,17 @@ impl Topic for MemoryTopic {
     }
 
     fn share(&self, is_shared: bool) -> BoxFuture<'_, Result<(), BackendError>> {
-        self.state().is_shared = is_shared;
+        self.state.lock().is_shared = is_shared;
         self.done()
     }
 
     fn lag(&self) -> BoxFuture<'_, Result<Vec<u64>, BackendError>> {
-        Box::pin(ready(Ok(self.state().partitions.iter().map(|stored| stored.len() as u64).collect())))
+        Box::pin(ready(Ok(self.state.lock().partitions.iter().map(|stored| stored.len() as u64).collect())))
     }
 
     fn acknowledge<'a>(&'a self, delivery: &'a Delivery) -> BoxFuture<'a, Result<Ack, BackendError>> {
         Box::pin(async move {
-            let refusal = self.state().owners.refusal(delivery);
+            let refusal = self.state.lock().owners.refusal(delivery);
             match refusal {
                 Some(refusal) => Ok(refusal),
                 None => self.ack(delivery.place).await.map(|()| Ack::Accepted),
@@ -170,12 +167,12 @@ impl Topic for MemoryTopic {
     }
 
     fn stall(&self, consumer: u64, delivery: &Delivery) {
-        self.state().owners.stall(consumer, delivery, ACK_TIMEOUT);
+        self.state.lock().owners.stall(consumer, delivery, ACK_TIMEOUT);
         self.abandon(delivery.place);
     }
 
     fn rejoin(&self, consumer: u64) {
-        self.state().owners.rejoin(consumer);
+        self.state.lock().owners.rejoin(consumer);
     }
 
     fn abilities(&self) -> Abilities {
@@ -183,24 +180,24 @@ impl Topic for MemoryTopic {
     }
 
     fn partitions(&self) -> u64 {
-        self.state().partitions.len() as u64
+        self.state.lock().partitions.len() as u64
     }
 
     fn add_partition(&self) -> BoxFuture<'_, Result<u64, BackendError>> {
         Box::pin(async move {
             let partitions = one_more(self.partitions())?;
-            self.state().partitions.push(VecDeque::new());
+            self.state.lock().partitions.push(VecDeque::new());
             Ok(partitions)
         })
     }
 
     fn broker_state(&self) -> BrokerState {
-        let state = self.state();
+        let state = self.state.lock();
         state.owners.state(state.partitions.len() as u64)
     }
 
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>> {
-        self.state().partitions.iter_mut().for_each(VecDeque::clear);
+        self.state.lock().partitions.iter_mut().for_each(VecDeque::clear);
         self.done()
     }
 }

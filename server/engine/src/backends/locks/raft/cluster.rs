@@ -1,12 +1,13 @@
 //! Starts and stops a run's three nodes, and routes commands to the leader.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use openraft::error::{CheckIsLeaderError, RaftError};
 use openraft::{Config, EmptyNode, SnapshotPolicy};
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::log::{Log, Machine};
@@ -122,17 +123,17 @@ impl Cluster {
 
     /// Notes that a client is gone.
     pub(super) fn forget(&self, client: &str) {
-        self.clients.lock().unwrap_or_else(PoisonError::into_inner).remove(client);
+        self.clients.lock().remove(client);
     }
 
     /// Stores a client's state.
     pub(super) fn note(&self, client: &str, presence: ClientState) {
-        self.clients.lock().unwrap_or_else(PoisonError::into_inner).insert(client.to_owned(), presence);
+        self.clients.lock().insert(client.to_owned(), presence);
     }
 
     /// Whether this client's heartbeats reach the connected nodes.
     fn is_heard(&self, client: &str) -> bool {
-        let clients = self.clients.lock().unwrap_or_else(PoisonError::into_inner);
+        let clients = self.clients.lock();
         let presence = clients.get(client);
         presence.is_some_and(|it| it.wants_lock && it.is_running && self.wires.connected().contains(&it.node))
     }

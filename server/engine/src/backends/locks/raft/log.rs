@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::io::Cursor;
 use std::ops::RangeBounds;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use openraft::storage::{LogFlushed, LogState, RaftLogStorage, RaftStateMachine, Snapshot};
 use openraft::{
     AnyError, Entry, EntryPayload, LogId, RaftLogReader, RaftSnapshotBuilder, SnapshotMeta, StorageError,
     StorageIOError, StoredMembership, Vote,
 };
+use parking_lot::{Mutex, MutexGuard};
 
 use super::Types;
 use super::table::{OpResult, Table};
@@ -32,7 +33,7 @@ struct LogData {
 
 impl Log {
     fn data(&self) -> MutexGuard<'_, LogData> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 
@@ -104,7 +105,7 @@ struct Applied {
 
 impl Machine {
     fn applied(&self) -> MutexGuard<'_, Applied> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

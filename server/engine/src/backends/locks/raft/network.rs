@@ -1,7 +1,7 @@
 //! Links the nodes of one run by function calls that fail during a partition.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::EmptyNode;
@@ -11,6 +11,7 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest, InstallSnapshotResponse,
     VoteRequest, VoteResponse,
 };
+use parking_lot::Mutex;
 
 use super::{Node, Types};
 
@@ -32,25 +33,25 @@ pub(super) struct Cut;
 impl SimulatedNetwork {
     /// Connects the nodes, given in the order of their numbers from 1.
     pub(super) fn join(&self, nodes: Vec<Node>) {
-        *self.nodes.lock().unwrap_or_else(PoisonError::into_inner) = nodes;
+        *self.nodes.lock() = nodes;
     }
 
     pub(super) fn cut(&self, node: u64) {
-        self.cut_off.lock().unwrap_or_else(PoisonError::into_inner).insert(node);
+        self.cut_off.lock().insert(node);
     }
 
     pub(super) fn heal(&self, node: u64) {
-        self.cut_off.lock().unwrap_or_else(PoisonError::into_inner).remove(&node);
+        self.cut_off.lock().remove(&node);
     }
 
     /// Returns the nodes that are not cut off.
     pub(super) fn connected(&self) -> Vec<u64> {
-        let cut_off = self.cut_off.lock().unwrap_or_else(PoisonError::into_inner);
+        let cut_off = self.cut_off.lock();
         super::NODES.into_iter().filter(|node| !cut_off.contains(node)).collect()
     }
 
     pub(super) fn is_up(&self, from: u64, to: u64) -> bool {
-        let cut_off = self.cut_off.lock().unwrap_or_else(PoisonError::into_inner);
+        let cut_off = self.cut_off.lock();
         !cut_off.contains(&from) && !cut_off.contains(&to)
     }
 
@@ -62,7 +63,7 @@ impl SimulatedNetwork {
     /// Returns the node with this number.
     pub(super) fn node(&self, node: u64) -> Option<Node> {
         let index = usize::try_from(node.checked_sub(1)?).ok()?;
-        self.nodes.lock().unwrap_or_else(PoisonError::into_inner).get(index).cloned()
+        self.nodes.lock().get(index).cloned()
     }
 
     /// Calls one node from another. If the link is cut meanwhile, the response is lost.

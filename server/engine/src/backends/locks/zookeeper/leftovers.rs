@@ -4,9 +4,10 @@
 //! marked only after that node exists, so a marked folder without it is a leftover, unless its heartbeat says that the
 //! process may be asleep. A run that outlives its session creates the node again in a new one.
 
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use parking_lot::Mutex;
 use uuid::Uuid;
 use zookeeper_client::{Acls, Client, CreateMode, Error as ClientError};
 
@@ -45,7 +46,7 @@ impl Owner {
 
     /// Returns the current session.
     pub fn session(&self) -> Client {
-        self.session.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.session.lock().clone()
     }
 
     /// Stops restoring the node, and returns the session with which to remove the folder.
@@ -63,7 +64,7 @@ impl Owner {
         let mut session = self.session();
         if session.state().is_terminated() {
             session = service.connect(OBSERVER_SESSION).await?;
-            *self.session.lock().unwrap_or_else(PoisonError::into_inner) = session.clone();
+            *self.session.lock() = session.clone();
         }
         if session.check_stat(&format!("{}/{OWNER}", self.folder)).await.map_err(lost)?.is_none() {
             create_folder(&session, &self.folder).await.map_err(lost)?;

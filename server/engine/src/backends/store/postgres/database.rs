@@ -66,7 +66,7 @@ pub struct Database {
     owners: Arc<Owners>,
     /// The schemas that this process's systems have tried to drop. No sweep takes them while the process lives. The set
     /// stays small, because no system starts while the server is down.
-    undropped: Arc<std::sync::Mutex<BTreeSet<String>>>,
+    undropped: Arc<parking_lot::Mutex<BTreeSet<String>>>,
     /// The findings of the last sweep. It is locked during a sweep.
     unlocked: Arc<Mutex<Unlocked>>,
     /// The replication slots for runs, or the reason why there are none.
@@ -168,8 +168,8 @@ impl Database {
         in_time(&self.options, connection.close()).await
     }
 
-    pub(super) fn undropped(&self) -> std::sync::MutexGuard<'_, BTreeSet<String>> {
-        self.undropped.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+    pub(super) fn undropped(&self) -> parking_lot::MutexGuard<'_, BTreeSet<String>> {
+        self.undropped.lock()
     }
 
     pub(super) fn owners(&self) -> &Owners {

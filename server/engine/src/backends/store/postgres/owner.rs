@@ -4,7 +4,7 @@
 //! server restarts, so it is taken again. This process does not rely on the lock: it keeps a list of its own schemas.
 
 use std::collections::HashMap;
-use std::sync::{Arc, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use sqlx::{Connection, PgConnection};
@@ -31,7 +31,7 @@ pub(super) enum Tenant {
 
 /// The owners of the schemas that this process is using, by the schema's name.
 #[derive(Debug, Default)]
-pub(super) struct Owners(std::sync::Mutex<HashMap<String, Weak<Owner>>>);
+pub(super) struct Owners(parking_lot::Mutex<HashMap<String, Weak<Owner>>>);
 
 impl Owners {
     pub fn contains(&self, schema: &str) -> bool {
@@ -58,8 +58,8 @@ impl Owners {
         self.by_schema().values().filter_map(Weak::upgrade).collect()
     }
 
-    fn by_schema(&self) -> std::sync::MutexGuard<'_, HashMap<String, Weak<Owner>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    fn by_schema(&self) -> parking_lot::MutexGuard<'_, HashMap<String, Weak<Owner>>> {
+        self.0.lock()
     }
 }
 

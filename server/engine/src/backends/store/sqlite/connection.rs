@@ -5,11 +5,12 @@
 //! (<https://sqlite.org/c3ref/busy_timeout.html>), while the lock may long be free.
 
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use lab::journal::event::{Sql, Text, Value};
+use parking_lot::Mutex;
 use rusqlite::config::DbConfig;
 use rusqlite::types::{ToSqlOutput, ValueRef};
 use rusqlite::{Connection, Error, OpenFlags, Result, ffi};
@@ -114,7 +115,7 @@ impl FileConnection {
     }
 
     fn try_fetch(&self, sql: &Sql) -> Result<Vec<Row>> {
-        let connection = self.connection.lock().unwrap_or_else(PoisonError::into_inner);
+        let connection = self.connection.lock();
         let found = rows(&connection, sql);
         // A connection that only waited has nothing to release.
         if connection.is_autocommit() && !found.as_ref().is_err_and(is_busy) {
@@ -134,7 +135,7 @@ impl FileConnection {
 /// Releases the connection's locks: SQLite rolls back an open transaction (<https://sqlite.org/c3ref/close.html>).
 impl Drop for FileConnection {
     fn drop(&mut self) {
-        let connection = self.connection.get_mut().unwrap_or_else(PoisonError::into_inner);
+        let connection = self.connection.get_mut();
         if !connection.is_autocommit() {
             let _ = connection.execute_batch("rollback");
             self.owner.write_lock.leave(self.owner.actor);
