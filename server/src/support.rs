@@ -8,5 +8,6 @@ pub(crate) mod open_files;
 pub mod story;
 pub(crate) mod strict_json;
 pub(crate) mod temp_folder;
-pub mod text;
 pub mod text_file;
+
+pub(crate) use text;

@@ -204,11 +204,6 @@ fn add(sum: &mut i64, amount: i64) {
     *sum = sum.saturating_add(amount);
 }
 
-/// Formats a count with its noun: `1 event`, `2 events`.
-fn counted(count: usize, one: &str) -> String {
-    if count == 1 { format!("1 {one}") } else { format!("{count} {one}s") }
-}
-
 /// The `expected` text of a check that is undecided because the journal ends early.
 const FINAL_READ: &str = "a journal that includes the final read";
 

@@ -22,8 +22,8 @@ use crate::spec::schedule::Schedule;
 pub use injected_faults::{
     DURATION_MS_MAX, DURATION_SEPARATOR, EVENT, FaultKind, INJECTED_FAULTS_MAX, InjectedFault, Selector,
 };
+pub(crate) use parse::echo;
 pub(crate) use parse::hints::did_you_mean;
-pub(crate) use parse::{clip, echo};
 
 /// The spec format that this program reads and writes.
 pub const VERSION: u64 = 1;

@@ -1,8 +1,8 @@
 //! The reasons for the verdict on a search or on one interleaving.
 
 use serde::{Deserialize, Serialize};
+use text::{clip_to, one_line};
 
-use crate::text::{clip_to, one_line};
 use crate::{Cause, Database, Ending, Interleaving, Step, Table, Verdict};
 
 /// Characters of an error's message in a headline.

@@ -1,7 +1,7 @@
 //! Why a script could not be read or run.
 
 pub use script_report::ScriptError;
-pub use script_report::text::clip;
+pub use text::clip;
 
 /// Why there is no report.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -12,9 +12,9 @@ pub mod takeovers;
 pub mod verdict;
 mod work;
 
-use script::text::clip;
 use script::{Ending, Failure};
 use serial::Serial;
+use text::clip;
 
 use crate::analysis::access::Meeting;
 use crate::file::failure_at;

@@ -189,8 +189,8 @@ fn without_middle(line: &str) -> String {
     // Cut at a space, because masking would miss a secret that is cut in two.
     let mut gaps = line.match_indices(' ').map(|(index, _)| index);
     match gaps.find(|gap| line.len() - gap <= LINE_END_BYTES).map(|gap| line.split_at(gap)) {
-        Some((start, end)) => script::text::clip_to(start, LINE_CHARACTERS_MAX) + end,
-        None => script::text::clip_to(line, LINE_CHARACTERS_MAX),
+        Some((start, end)) => text::clip_to(start, LINE_CHARACTERS_MAX) + end,
+        None => text::clip_to(line, LINE_CHARACTERS_MAX),
     }
 }
 

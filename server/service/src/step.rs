@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use script::StepError;
 use script::external::Role;
-use script::text::{clip_to, one_line};
+use text::{clip_to, one_line};
 use typed_index_collections::{TiSlice, TiVec};
 use xxhash_rust::xxh3::Xxh3Default;
 

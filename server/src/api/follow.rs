@@ -6,6 +6,7 @@ use axum::http::{HeaderMap, Method};
 use axum::routing::{get, put};
 use lab::journal::event::ENTRIES_MAX;
 use lab::journal::wire::{Followed, View, ViewState};
+use text::clip;
 
 use super::calls::{Call, Content, Parameter, ParameterType, SuccessResponse};
 use super::query::Pairs;
@@ -14,7 +15,6 @@ use crate::class::links::DASHBOARD;
 use crate::class::plain::is_local_link;
 use crate::http::problem::ApiError;
 use crate::state::AppState;
-use crate::support::text::clip;
 
 /// The maximum length of the leader's address, in bytes.
 pub(crate) const PAGE_MAX: usize = 8_000;

@@ -7,9 +7,9 @@ use axum::http::request::Parts;
 use axum::middleware::Next;
 use axum::response::Response;
 use lab::spec::{FieldError, FieldErrors};
+use text::clip;
 
 use crate::http::problem::ApiError;
-use crate::support::text::clip;
 
 /// The parameters of a query that were not read yet, and the errors found so far.
 pub struct Pairs {

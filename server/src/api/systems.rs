@@ -21,6 +21,7 @@ use lab::shop::{
     Action, ActionResult, BrokerState, Evidence, Held, MarkedRows, OrderRequest, Patch, RESULTS_KEPT,
     RowFilter, Settings, Status, TABLE_ROWS_MAX, TRACED_TRIGGERS, Trace, Traffic,
 };
+use text::clip;
 
 use self::owners::Owner;
 use super::query::Pairs;
@@ -29,7 +30,6 @@ use crate::class::activity::Activity;
 use crate::class::follow;
 use crate::http::problem::{ApiError, SystemProblem};
 use crate::state::AppState;
-use crate::support::text::clip;
 
 pub use self::calls::{ACT, CHANGE, CREATE, EVIDENCE, FEED, ORDER, RESULT, SHOW, STOP, TABLE};
 pub(super) use self::calls::{BROKER, HELD, TRACE};

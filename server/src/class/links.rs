@@ -12,9 +12,9 @@ use lab::spec::catalog::{Catalog, EngineCard};
 use lab::spec::query::workbench_address;
 use lab::teaching::lesson::LessonPart;
 use lab::teaching::lesson_file::{Lessons, check_name};
+use text::clip;
 
 use super::activity::INCIDENTS;
-use crate::support::text::clip;
 
 /// The path prefix of the labs' pages.
 pub(super) const LABS: &str = "/labs/";

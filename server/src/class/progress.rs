@@ -13,6 +13,7 @@ use lab::teaching::challenge::{ChallengeResult, struck};
 use leptos::prelude::*;
 use script::Table;
 use serde::Deserialize;
+use text::clip;
 
 use super::activity::{Activity, CHALLENGES, EXERCISES, INCIDENTS};
 use super::follow::FOLLOWS;
@@ -24,7 +25,6 @@ use super::roster::{Attempt, GuestStatus, Mark, Progress, guest_id};
 use super::{clock, talk};
 use crate::http::problem::ApiError;
 use crate::state::AppState;
-use crate::support::text::clip;
 
 /// The page for the projector.
 pub(super) const PROJECTOR: &str = "/room/progress";

@@ -1,12 +1,12 @@
 //! Parses `--engine NAME=URL`.
 
 use lab::shop::{KAFKA, RABBITMQ};
+use text::clip;
 
 use super::exit::Failure;
 use crate::support::engines::{
     Engines, MYSQL_SCHEMES, NATS_SCHEMES, PASSWORD, POSTGRES_SCHEMES, masked, password, servers,
 };
-use crate::support::text::clip;
 
 /// The engines that a flag may name.
 const KNOWN: [&str; 6] = ["postgres", "nats", "zookeeper", "mysql", KAFKA, RABBITMQ];

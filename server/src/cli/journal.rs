@@ -7,12 +7,12 @@ use std::path::Path;
 use lab::journal::event::{Entry, Event};
 use serde_json::Value;
 use text::EncodingError;
+use text::clip;
 
 use self::split::{OBJECT_BYTES_MAX, Objects};
 use super::exit::Failure;
 use super::shown;
 use super::single_line::warn;
-use crate::support::text::clip;
 use crate::support::text_file;
 
 /// The maximum number of characters shown of a parser's error, which may list every event type or repeat a long value.

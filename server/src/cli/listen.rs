@@ -3,10 +3,10 @@
 use std::io::ErrorKind;
 use std::net::SocketAddr;
 
+use text::clip;
 use tokio::net::TcpListener;
 
 use super::exit::Failure;
-use crate::support::text::clip;
 
 /// Parses `--listen`. Without `--share`, only loopback addresses are allowed.
 pub(super) fn address(listen: &str, share: bool) -> Result<SocketAddr, Failure> {

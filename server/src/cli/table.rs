@@ -6,6 +6,7 @@ use lab::journal::price::Metrics;
 use lab::journal::verdict::{Judgement, Ruling, Verdict};
 use lab::story::{GuaranteeCheck, GuaranteeOutcome, Story};
 use serde_json::json;
+use text::{counted, counted_as};
 
 use super::arguments::VerdictArguments;
 use super::exit::{Exit, Failure};
@@ -162,7 +163,7 @@ fn totals(header: &Header, price: &Metrics) -> String {
     let refused = if moves_money { "declined for insufficient funds" } else { "sold out" };
     let mut lines = Vec::new();
     if price.operations > 0 {
-        let operations = counted(price.operations, "operation", "operations");
+        let operations = counted(price.operations, "operation");
         let rare = listed(&[
             (price.replayed, "answered with a stored response"),
             (price.sold_out, refused),
@@ -171,10 +172,8 @@ fn totals(header: &Header, price: &Metrics) -> String {
         lines.push(format!("{operations}: {} done{rare}", price.done));
     }
     if price.published > 0 {
-        let (published, deliveries) = (
-            counted(price.published, "message", "messages"),
-            counted(price.deliveries, "delivery", "deliveries"),
-        );
+        let (published, deliveries) =
+            (counted(price.published, "message"), counted_as(price.deliveries, "delivery", "deliveries"));
         let rare = listed(&[(price.redeliveries, "redelivered")]);
         lines.push(format!("{published} published, {deliveries}{rare}"));
     }
@@ -197,10 +196,6 @@ fn metrics(price: &Metrics, is_scheduled: bool) -> String {
         ms(price.p99_us),
     ));
     lines.into_iter().map(|line| format!("  {line}\n")).collect()
-}
-
-fn counted(count: u64, one: &str, many: &str) -> String {
-    format!("{count} {}", if count == 1 { one } else { many })
 }
 
 /// Lists the counts that are not zero.

@@ -2,9 +2,9 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use script::text::one_line;
 use script::{Database, Failure, Format, Script, ScriptError, Step, Table};
 use script_report::exercise::{self, CRASH, State, TitledSql};
+use text::one_line;
 
 use super::file::{Block, Request, StartingState};
 use super::{Exercise, Handler, Rules};

@@ -1,9 +1,9 @@
 //! Parses an exercise's file.
 
 use script::limits::{RETRIES_MAX, SESSIONS_MAX};
-use script::text::clip;
 use script::{Database, ScriptError};
 use script_report::exercise::TitledSql;
+use text::clip;
 
 use super::compose::{Draws, REQUEST_TABLE, SNAPSHOT_PREFIX};
 use super::{Exercise, Rules};

@@ -10,8 +10,8 @@ mod tokens;
 
 use std::ops::Range;
 
-use script::text::clip;
 use script::{Database, ScriptError};
+use text::clip;
 
 use self::single_writer::Reliance;
 use self::tokens::{Kind, Token};

@@ -10,6 +10,7 @@ use axum::extract::Request;
 use axum::http::{HeaderMap, Method, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use text::clip_to;
 
 use crate::http::cookies;
 use crate::http::problem::ApiError;
@@ -135,7 +136,7 @@ fn text(headers: &HeaderMap, name: &header::HeaderName) -> Option<String> {
 }
 
 fn for_message(text: &str) -> String {
-    if text.is_empty() { "(empty)".into() } else { text.chars().take(ECHO_MAX).collect() }
+    if text.is_empty() { "(empty)".into() } else { clip_to(text, ECHO_MAX) }
 }
 
 #[cfg(test)]

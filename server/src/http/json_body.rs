@@ -4,9 +4,9 @@ use axum::body::{Body, Bytes};
 use axum::extract::Request;
 use axum::http::header;
 use futures::StreamExt;
+use text::clip;
 
 use super::problem::ApiError;
-use crate::support::text::clip;
 
 /// Reads a JSON body of at most `bytes_max` bytes.
 pub(crate) async fn body(request: Request, bytes_max: usize) -> Result<Bytes, ApiError> {

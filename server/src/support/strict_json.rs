@@ -9,8 +9,7 @@ use lab::journal::hand::ManualMove;
 use lab::spec::catalog::Catalog;
 use lab::spec::{FieldError, FieldErrors, Spec};
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
-
-use crate::support::text::clip;
+use text::clip;
 
 /// Reads a spec.
 ///

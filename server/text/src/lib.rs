@@ -1,9 +1,13 @@
 //! Decodes users' text files, and shapes text for messages.
 
+mod clip;
 #[cfg(feature = "decode")]
 mod decode;
 mod lines;
+mod plural;
 
+pub use clip::{clip, clip_middle, clip_to};
 #[cfg(feature = "decode")]
 pub use decode::{EncodingError, decode, decode_lossy, decode_stream};
-pub use lines::normalize;
+pub use lines::{normalize, one_line};
+pub use plural::{counted, counted_as};

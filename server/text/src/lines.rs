@@ -7,6 +7,11 @@ pub fn normalize(text: &str) -> String {
     text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n")
 }
 
+/// A text without line breaks and tabs.
+pub fn one_line(text: &str) -> String {
+    text.lines().map(str::trim).collect::<Vec<_>>().join(" ").replace('\t', " ")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

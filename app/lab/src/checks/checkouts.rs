@@ -1,10 +1,11 @@
 //! Collects what each service did for an order, and how the order ended.
 
 use hashbrown::HashMap;
+use text::counted;
 
+use super::Finding;
 use super::history::{History, Operation};
 use super::mail::{ObservedFault, RecordWrite};
-use super::{Finding, counted};
 use crate::journal::event::{Effect, Fields, Record, Value};
 use crate::journal::verdict::{EVIDENCE_MAX, Evidence};
 use crate::spec::names::{CANCELLED, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, RESERVATIONS, TAKEN};

@@ -3,10 +3,11 @@
 //! The check applies only once all actors are idle, because until then an event may just be late.
 
 use hashbrown::HashSet;
+use text::counted;
 
 use super::history::History;
 use super::mail::{Delivery, MessageHistory, ObservedFault, Published};
-use super::{Check, Finding, counted};
+use super::{Check, Finding};
 use crate::journal::event::Effect;
 use crate::journal::verdict::Evidence;
 use crate::spec::names::{DEAD_LETTERS, EVENT, PROGRESS, SHIPMENTS};

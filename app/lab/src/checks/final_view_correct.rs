@@ -1,10 +1,11 @@
 //! Checks that the view ends with the source's latest state.
 
 use hashbrown::HashMap;
+use text::counted;
 
 use super::history::History;
 use super::mail::{Delivery, MessageHistory, ObservedFault, Published, RecordWrite};
-use super::{Check, Finding, counted};
+use super::{Check, Finding};
 use crate::journal::event::{Effect, Message, Record};
 use crate::journal::verdict::Evidence;
 use crate::spec::names::VIEW;
@@ -60,7 +61,7 @@ fn judge(history: &History) -> Finding {
             source.last.message.key,
             source.last.message.text("status"),
             source.last.message.source_version(),
-            counted(usize::try_from(source.events).unwrap_or(usize::MAX), "event")
+            counted(source.events, "event")
         ),
     };
     Finding {

@@ -5,10 +5,11 @@
 //! break the rule: the balances may then be below zero for a while although the postings never were.
 
 use hashbrown::{HashMap, HashSet};
+use text::counted;
 
 use super::accounts::{Account, by_person, evidence, evidence_of};
 use super::history::{History, Write};
-use super::{Check, Finding, counted, total};
+use super::{Check, Finding, total};
 use crate::journal::event::RowRef;
 use crate::journal::verdict::Evidence;
 

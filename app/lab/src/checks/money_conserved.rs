@@ -5,10 +5,12 @@
 
 use std::collections::BTreeMap;
 
+use text::counted;
+
 use super::accounts::{Account, by_person, evidence, evidence_of};
 use super::history::History;
 use super::mail::ObservedFault;
-use super::{Check, Finding, counted};
+use super::{Check, Finding};
 use crate::journal::verdict::Evidence;
 
 /// The check of this invariant.

@@ -4,10 +4,11 @@
 //! looks correct although more was withdrawn than it held.
 
 use hashbrown::HashSet;
+use text::counted;
 
 use super::accounts::{Account, by_person, evidence};
 use super::history::History;
-use super::{Check, Finding, counted};
+use super::{Check, Finding};
 use crate::journal::event::RowRef;
 
 /// The check of this invariant.

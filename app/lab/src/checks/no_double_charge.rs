@@ -1,9 +1,11 @@
 //! Checks that no order is charged twice, however often it is delivered.
 
+use text::counted;
+
 use super::charges::{Charge, Payment, asked_for, payments};
 use super::history::History;
 use super::mail::{MessageHistory, ObservedFault, RepeatEvidence};
-use super::{Check, EVIDENCE_MAX, Finding, counted};
+use super::{Check, EVIDENCE_MAX, Finding};
 use crate::journal::verdict::Evidence;
 use crate::spec::names::INBOX;
 

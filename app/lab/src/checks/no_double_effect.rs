@@ -1,11 +1,12 @@
 //! Checks that an event takes effect only once, even if it is delivered twice.
 
 use hashbrown::HashMap;
+use text::counted;
 
 use super::history::History;
 use super::mail::{Published, RecordWrite};
 use super::shipments::shipment_writes;
-use super::{Check, Finding, counted};
+use super::{Check, Finding};
 use crate::journal::event::Effect;
 use crate::journal::verdict::Evidence;
 use crate::spec::names::{EVENT, SHIPMENTS};
@@ -38,7 +39,7 @@ fn judge(history: &History) -> Finding {
         None => format!(
             "{}, published {} and delivered {}, none processed more than once",
             counted(mail.published.len(), "event"),
-            counted(usize::try_from(sent).unwrap_or(usize::MAX), "time"),
+            counted(sent, "time"),
             counted(mail.deliveries.len(), "time")
         ),
         Some((published, shipments)) => format!("{} was shipped {shipments} times", published.message.id),

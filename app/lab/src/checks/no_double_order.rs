@@ -1,10 +1,11 @@
 //! Checks that a customer's request is carried out at most once, however often it is retried.
 
 use hashbrown::{HashMap, HashSet};
+use text::counted;
 
 use super::history::History;
 use super::mail::{Call, MessageHistory, ObservedFault, OrderChange, RecordWrite};
-use super::{Check, Finding, counted};
+use super::{Check, Finding};
 use crate::journal::event::{Text, Value};
 use crate::journal::verdict::Evidence;
 use crate::spec::names::{ORDERS, REPEAT_SEPARATOR};

@@ -7,10 +7,11 @@
 //! The check applies only once all actors are idle, because until then an event may just be late.
 
 use hashbrown::{HashMap, HashSet};
+use text::counted;
 
 use super::history::History;
 use super::mail::{Delivery, MessageHistory, ObservedFault, OrderChange, Published, RecordWrite};
-use super::{Check, Finding, counted};
+use super::{Check, Finding};
 use crate::journal::event::{Effect, Message, Outcome, Reason};
 use crate::journal::verdict::Evidence;
 use crate::spec::names::{BUFFER, DEAD_LETTERS, EVENT, ORDERS, STAMP, VIEW};

@@ -3,8 +3,10 @@
 //! Every write stamps its operation id on the row, and the database returns the stamp that it replaced. If
 //! the writer had read a different stamp, an update was lost.
 
+use text::counted;
+
 use super::history::{History, Write};
-use super::{Check, Finding, counted};
+use super::{Check, Finding};
 use crate::journal::event::Counter;
 use crate::journal::verdict::Evidence;
 use crate::spec::names::{SETUP, STOCK};

@@ -5,9 +5,10 @@
 //! order is unknown, so it uses the final stock.
 
 use hashbrown::HashMap;
+use text::counted;
 
 use super::history::{History, Operation};
-use super::{Check, Finding, counted};
+use super::{Check, Finding};
 use crate::journal::event::{Outcome, Reason, RowRef};
 use crate::journal::verdict::Evidence;
 

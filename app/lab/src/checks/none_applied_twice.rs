@@ -1,8 +1,10 @@
 //! Checks that no event changes the view twice.
 
+use text::counted;
+
 use super::history::History;
 use super::mail::{Published, RecordWrite};
-use super::{Check, Finding, counted};
+use super::{Check, Finding};
 use crate::journal::verdict::{EVIDENCE_MAX, Evidence};
 use crate::spec::names::VIEW;
 

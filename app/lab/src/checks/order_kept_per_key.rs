@@ -5,11 +5,12 @@
 //! whatever the sender assumed.
 
 use hashbrown::HashMap;
+use text::counted;
 
 use super::history::History;
 use super::mail::{MessageHistory, ObservedFault, RecordWrite};
 use super::shipments::shipment_writes;
-use super::{Check, Finding, counted};
+use super::{Check, Finding};
 use crate::journal::verdict::Evidence;
 use crate::spec::names::EVENT;
 

@@ -5,10 +5,11 @@
 
 use hashbrown::HashMap;
 use hashbrown::hash_map::Entry;
+use text::counted;
 
 use super::history::History;
 use super::mail::{Delivery, MessageHistory, Published, RecordWrite};
-use super::{Check, EVIDENCE_MAX, Finding, counted};
+use super::{Check, EVIDENCE_MAX, Finding};
 use crate::journal::event::{Effect, RowRef};
 use crate::journal::verdict::Evidence;
 use crate::spec::names::VIEW;

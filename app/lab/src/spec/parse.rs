@@ -10,6 +10,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
+use text::clip;
 
 use super::{Engines, FieldError, FieldErrors, OPERATIONS_MAX, Pace, SEED_DEFAULT, Spec, VERSION};
 use crate::spec::catalog::{Catalog, ScenarioCard, Setting, StrategyCard};
@@ -455,14 +456,6 @@ fn join(path: &str, key: &str) -> String {
 /// A wrong value as an error shows it.
 pub(crate) fn echo(value: &Value) -> String {
     clip(&value.to_string())
-}
-
-/// The start of a text, short enough for an error.
-pub(crate) fn clip(text: &str) -> String {
-    match text.char_indices().nth(ECHO_MAX) {
-        Some((end, _)) => format!("{}...", &text[..end]),
-        None => text.to_owned(),
-    }
 }
 
 /// A whole number, which may be written as `2`, `2.0` or `"2"`.

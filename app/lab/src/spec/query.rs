@@ -6,10 +6,11 @@
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Map, Value, json};
+use text::clip;
 
 use crate::spec::catalog::{Catalog, ScenarioCard};
 use crate::spec::parse::hints::did_you_mean;
-use crate::spec::parse::{clip, implied_scenario};
+use crate::spec::parse::implied_scenario;
 use crate::spec::retry::Retry;
 use crate::spec::schedule::Schedule;
 use crate::spec::{Engines, FaultKind, FieldError, FieldErrors, InjectedFault, Pace, SEED_DEFAULT, Spec};

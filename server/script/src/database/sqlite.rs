@@ -24,13 +24,13 @@ use tokio_util::sync::CancellationToken;
 use super::words::Words;
 use super::{Answer, Cause, Keep, SqlError, Waits, name};
 use crate::limits::{RESULT_BYTES_MAX, SQLITE_BYTES_MAX, SQLITE_HEAP_BYTES_MAX, TABLES_BYTES_MAX};
-use crate::text::clip_to;
 use crate::value::{Value, identifier};
 use crate::{Failure, Options};
 use folder::Folder;
 use guard::Guard;
 use parking_lot::{Mutex, MutexGuard};
 use snapshot::Writes;
+use text::clip_to;
 
 /// Virtual machine instructions between two looks at the clock.
 const INSTRUCTIONS_PER_LOOK: i32 = 500;

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
+use text::{clip, one_line};
+
 use super::observed::{Finished, Uncaught, statement_of};
 use crate::database::catalog::Relation;
 use crate::failure::Place;
@@ -9,7 +11,6 @@ use crate::harness::Harness;
 use crate::search::point::{Action, Shape, equality};
 use crate::syntax::program::Program;
 use crate::syntax::statement::{Kind, Statement};
-use crate::text::{clip, one_line};
 use crate::{Database, ScriptError};
 
 /// What the sessions have achieved in all runs so far.

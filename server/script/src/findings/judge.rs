@@ -1,5 +1,7 @@
 //! Gives one run its verdict, and explains it.
 
+use text::one_line;
+
 use super::activity::target;
 use super::cause::{self, Suspect};
 use super::errors::SerialErrors;
@@ -7,7 +9,6 @@ use super::observed::{Finished, Observed, Uncaught, Wanted, statement_of};
 use crate::harness::{Harness, glance, shorten};
 use crate::serial::Serial;
 use crate::syntax::statement::Kind;
-use crate::text::one_line;
 use crate::{
     Cause, ERROR_INVARIANT, Ending, Explanation, Failure, InvariantResult, InvariantValue, SerialOrders,
     Table, Verdict,

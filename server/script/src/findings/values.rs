@@ -1,11 +1,13 @@
 //! Finds the values behind a false invariant, by selecting the two sides of its comparison.
 
+use text::{clip, clip_to, one_line};
+
 use crate::database::{Answer, Hints, Keep};
 use crate::failure::Place;
 use crate::harness::Harness;
 use crate::syntax::statement::Kind;
 use crate::syntax::tokens::{Class, Token, tokenize};
-use crate::text::{clip, clip_to, one_line, row, value};
+use crate::text::{row, value};
 use crate::{Database, Failure, InvariantResult, InvariantValue};
 
 /// Conditions of one invariant that are looked into.

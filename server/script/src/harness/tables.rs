@@ -2,13 +2,14 @@
 
 use std::collections::HashMap;
 
+use text::clip_to;
+
 use super::{Harness, connected};
 use crate::database::words::Words;
 use crate::database::{Answer, Cause, Hints, Keep, SqlError};
 use crate::failure::{Place, clip};
 use crate::limits::{GLANCE_CHARACTERS_MAX, GLANCE_ROWS_MAX, GLANCE_TABLES_MAX, ROWS_MAX, TABLES_BYTES_MAX};
 use crate::syntax::statement::Kind;
-use crate::text::clip_to;
 use crate::{Database, Failure, Table};
 
 #[derive(Default)]

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use postgres_protocol::escape::escape_literal;
 use script::Failure;
 use script::external::ExternalDatabase;
-use script::text::clip;
+use text::clip;
 
 use super::{Result, number, unexpected};
 use crate::file::{Cdc, failure_at};

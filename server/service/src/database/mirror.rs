@@ -6,9 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use postgres_protocol::escape::{escape_identifier, escape_literal};
-use script::text::clip;
 use sqlparser::dialect::PostgreSqlDialect;
 use sqlparser::tokenizer::{Token, Tokenizer};
+use text::clip;
 use typed_index_collections::TiSlice;
 
 use super::{Database, Result, log, unexpected};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use script::ErrorCount;
-use script::text::{clip_to, one_line};
+use text::{clip_to, one_line};
 
 use crate::file::{Assumption, FaultKind};
 use crate::judge::takeovers::Takeovers;

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use script::Failure;
-use script::text::clip;
 use serde::{Deserialize, Serialize};
+use text::clip;
 
 use super::Explorer;
 use super::breakers::keeps_refusing;

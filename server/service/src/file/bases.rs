@@ -3,7 +3,7 @@
 use std::path::{Component, Path, PathBuf};
 
 use script::ScriptError;
-use script::text::clip;
+use text::clip;
 use toml::de::DeTable;
 
 use super::table::{Base, Document, TOP_KEYS, Table, Value};

@@ -2,8 +2,8 @@
 
 use regex::RegexBuilder;
 use script::ScriptError;
-use script::text::clip;
 use serde_json::Value as Json;
+use text::clip;
 
 use super::table::Value;
 use super::template::{self, REQUEST_NAMES};

@@ -2,7 +2,7 @@
 
 use postgres_protocol::escape::escape_identifier;
 use script::ScriptError;
-use script::text::clip;
+use text::clip;
 
 use super::bases::Top;
 use super::programs::Declared;

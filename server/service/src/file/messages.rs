@@ -2,7 +2,7 @@
 
 use broker::limits::{MESSAGES_MAX, PARTITIONS_MAX};
 use script::ScriptError;
-use script::text::clip;
+use text::clip;
 
 use super::table::{Table, Value};
 use super::{Parts, error_at, template};

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use bytes::Bytes;
 use script::ScriptError;
-use script::text::clip;
+use text::clip;
 
 use super::table::{Table, Value};
 use crate::limits::BODY_BYTES_MAX;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use script::ScriptError;
-use script::text::clip;
+use text::clip;
 use typed_index_collections::{TiSlice, TiVec};
 
 use super::bases::Top;

@@ -5,8 +5,8 @@ use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use hyper::Method;
 use hyper::header::HeaderName;
 use script::ScriptError;
-use script::text::clip;
 use serde_json::Value as Json;
+use text::clip;
 
 use super::capture::{Capture, Source};
 use super::multipart::{self, Part};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use script::ScriptError;
 use script::external::plain_spaces;
-use script::text::clip;
+use text::clip;
 
 use super::bases::{self, Top};
 use super::messages::{self, BROKER_KEYS, DESTINATION_KEYS, Message};

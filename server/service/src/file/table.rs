@@ -5,8 +5,9 @@ use std::ops::{Range, RangeInclusive};
 use std::path::{Path, PathBuf};
 
 use script::ScriptError;
-use script::text::{clip, plain_spaces_outside};
+use script::text::plain_spaces_outside;
 use serde_json::Value as Json;
+use text::clip;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use script::ScriptError;
-use script::text::clip;
 use serde_json::Value as Json;
+use text::clip;
 
 use super::table::{Value, suggest};
 

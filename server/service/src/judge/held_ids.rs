@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use script::text::clip;
+use text::clip;
 
 use crate::analysis::access::{NamedColumn, literals};
 use crate::run::record::Record;

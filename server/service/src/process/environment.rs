@@ -10,7 +10,7 @@ mod split;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use script::text::{clip, one_line};
+use text::{clip, one_line};
 
 use self::dotenv::{Origin, Setting};
 pub use self::others::OtherServers;

@@ -5,7 +5,7 @@ use std::fmt;
 use std::time::Duration;
 
 use bytes::Bytes;
-use script::text::{clip_to, one_line};
+use text::{clip_to, one_line};
 
 use super::{Step, StepBody, Steps};
 use crate::step::ids::{ChannelId, StepId};

@@ -9,6 +9,7 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::time::{Duration, SystemTime};
 
+use ::text::{clip_to, one_line};
 use bytes::Bytes;
 pub use caller::{Caller, Watch};
 pub use cookies::Jar;
@@ -17,8 +18,7 @@ use hyper::HeaderMap;
 use hyper::header::{self, HeaderValue};
 use hyper_util::rt::TokioIo;
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_encode};
-use script::text::{clip_to, one_line};
-use script::{Failure, text};
+use script::Failure;
 use serde_json::Value as Json;
 use tokio::net::TcpStream;
 
@@ -70,10 +70,9 @@ impl Outgoing {
         let invalid =
             |cause: String| failure_at(request.line, format!("{} cannot be sent: {cause}", request.title()));
         // A captured Location may name a host. Only its path is used.
-        let uri: hyper::Uri =
-            target.parse().map_err(|_| invalid(format!("{} is no path", text::clip(&target))))?;
+        let uri: hyper::Uri = target.parse().map_err(|_| invalid(format!("{} is no path", clip(&target))))?;
         let path = uri.path_and_query().map(|path| path.as_str()).filter(|path| path.starts_with('/'));
-        let path = path.ok_or_else(|| invalid(format!("{} is no path", text::clip(&target))))?;
+        let path = path.ok_or_else(|| invalid(format!("{} is no path", clip(&target))))?;
         let mut builder = hyper::Request::builder().method(&request.method).uri(path);
         for (name, value) in &request.headers {
             builder = builder.header(name, fill(value, variables).into_bytes());
@@ -221,7 +220,7 @@ impl Response {
         // Cut the query off by hand, because `Uri` cannot parse a relative address like `login?next=/`.
         let address = location.to_str().ok()?.split(['?', '#']).next()?;
         let uri = address.parse::<hyper::Uri>().ok().filter(|uri| uri.scheme().is_some());
-        Some(text::clip(uri.as_ref().map_or(address, hyper::Uri::path)))
+        Some(clip(uri.as_ref().map_or(address, hyper::Uri::path)))
     }
 
     /// The pause that the header `Retry-After` asks for, in seconds or up to a date.

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use broker::{Address, Broker, Debt, Delivery, Draft, Protocol};
-use script::text::clip;
+use text::clip;
 use typed_index_collections::TiVec;
 
 use crate::file::cast::Cast;

@@ -3,8 +3,8 @@
 //! A capture reads its value from the response, the database or the last call to `{{outside}}`.
 
 use script::Failure;
-use script::text::clip_to;
 use serde_json::Value as Json;
+use text::clip_to;
 
 use super::Rig;
 use crate::file::template::{Variables, fill_sql};

@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use script::text::clip;
 use script::{Failure, InvariantResult, InvariantValue};
+use text::clip;
 use tokio::sync::mpsc::Receiver;
 use tokio::time::Instant;
 use tracing::{debug, info};

@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime};
 
 use broker::Broker;
 use script::Failure;
-use script::text::{clip_to, one_line};
+use text::{clip_to, one_line};
 
 use super::{Phase, Rig};
 use crate::Options;

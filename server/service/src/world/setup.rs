@@ -7,7 +7,7 @@ use std::collections::HashSet;
 
 use broker::Broker;
 use script::Failure;
-use script::text::clip_to;
+use text::clip_to;
 use tokio::time::Instant;
 use tracing::info;
 

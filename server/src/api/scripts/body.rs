@@ -5,10 +5,10 @@ use script::limits::SCRIPT_BYTES_MAX;
 use script::{Database, Script};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
+use text::clip;
 
 use crate::http::json_body;
 use crate::http::problem::{ApiError, ScriptProblem, SystemProblem};
-use crate::support::text::clip;
 
 /// Room for the largest script with JSON's escapes.
 pub(in crate::api) const BYTES_MAX: usize = 4 * SCRIPT_BYTES_MAX;

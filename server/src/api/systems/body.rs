@@ -11,12 +11,12 @@ use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
+use text::clip;
 
 use crate::api::BODY_BYTES_MAX;
 use crate::http::json_body;
 use crate::http::problem::{ApiError, SystemProblem};
 use crate::support::strict_json;
-use crate::support::text::clip;
 
 /// The most faults that one response lists.
 const FAULTS_MAX: usize = 20;

@@ -8,6 +8,7 @@ use axum::routing::{get, post};
 use engine::Priority;
 use engine::shop::COMPARISON_ROW_TIME;
 use lab::shop::comparison::{Comparison, KEPT};
+use text::clip;
 
 use super::calls::{json, ok};
 use super::{Found, Owned, SYSTEMS, body};
@@ -15,7 +16,6 @@ use crate::api::calls::{Call, Limit, Parameter, ParameterType, SuccessResponse};
 use crate::api::query::Pairs;
 use crate::http::problem::ApiError;
 use crate::state::AppState;
-use crate::support::text::clip;
 
 /// The values of `store`; the first is the default.
 const STORES: &[&str] = &["own", "postgres"];

@@ -5,13 +5,13 @@ use axum::extract::Path;
 use axum::http::Method;
 use axum::routing::get;
 use lab::shop::{AnomalyKind, Check, OrderView, READ_WAIT_MS_MAX, READS_MAX, TABLE_ROWS_MAX};
+use text::clip;
 
 use super::calls::{json, ok};
 use super::{Found, ROW_NUMBER_MAX, SYSTEMS};
 use crate::api::calls::{Call, Limit, Parameter, ParameterType};
 use crate::api::query::Pairs;
 use crate::http::problem::ApiError;
-use crate::support::text::clip;
 
 const FOUND: &str = r#"{
   "sql": "select order_id, count(*) as parcels\nfrom shipments\ngroup by order_id having count(*) > 1",

@@ -5,6 +5,7 @@ use app::words::step_view::expected;
 use script::{Cause, Report, Step, StepError, Table, Verdict};
 use script_report::exercise::Grade;
 use serde::{Deserialize, Serialize};
+use text::clip_to;
 
 /// The most characters of an attempt's SQL, and of any other text of it.
 const SQL_CHARS_MAX: usize = 4_000;
@@ -30,7 +31,7 @@ pub(crate) struct Attempt {
 
 impl Attempt {
     pub(super) fn new(number: u64, page: String, sql: &str, graded: Graded) -> Self {
-        Self { number, page, sql: clipped(sql.trim(), SQL_CHARS_MAX), graded }
+        Self { number, page, sql: clip_to(sql.trim(), SQL_CHARS_MAX), graded }
     }
 }
 
@@ -87,12 +88,12 @@ impl Graded {
             }
         };
         let counterexample = (mark == Mark::Wrong).then(|| Counterexample::of(report));
-        Self { mark, summary: clipped(&summary, TEXT_CHARS_MAX), counterexample }
+        Self { mark, summary: clip_to(&summary, TEXT_CHARS_MAX), counterexample }
     }
 
     /// The result of SQL that could not be checked, with the cause.
     pub fn refused(message: impl AsRef<str>) -> Self {
-        Self { mark: Mark::Wrong, summary: clipped(message.as_ref(), TEXT_CHARS_MAX), counterexample: None }
+        Self { mark: Mark::Wrong, summary: clip_to(message.as_ref(), TEXT_CHARS_MAX), counterexample: None }
     }
 }
 
@@ -105,10 +106,10 @@ impl Counterexample {
         let value = plain_wrong_value(&report.broken_invariants, &explanation);
         let mut cause = explanation.cause.clone();
         if let Some(cause) = &mut cause {
-            cause.sentence = clipped(&cause.sentence, TEXT_CHARS_MAX);
+            cause.sentence = clip_to(&cause.sentence, TEXT_CHARS_MAX);
         }
         Self {
-            wrong_value: value.map(|value| clipped(&value, TEXT_CHARS_MAX)),
+            wrong_value: value.map(|value| clip_to(&value, TEXT_CHARS_MAX)),
             sessions: report.sessions.clone(),
             steps: report.counterexample.iter().take(STEPS_MAX).map(small_step).collect(),
             steps_left_out: report.counterexample.len().saturating_sub(STEPS_MAX),
@@ -122,10 +123,10 @@ impl Counterexample {
 fn small_step(step: &Step) -> Step {
     let error = step.error.as_ref().map(|error| StepError {
         code: error.code.clone(),
-        message: clipped(&error.message, TEXT_CHARS_MAX),
+        message: clip_to(&error.message, TEXT_CHARS_MAX),
     });
     Step {
-        sql: clipped(&step.sql, TEXT_CHARS_MAX),
+        sql: clip_to(&step.sql, TEXT_CHARS_MAX),
         columns: small_columns(&step.columns),
         rows: small_rows(&step.rows, 1),
         error,
@@ -143,17 +144,10 @@ fn small_table(table: &Table) -> Table {
 }
 
 fn small_columns(columns: &[String]) -> Vec<String> {
-    columns.iter().take(COLUMNS_MAX).map(|name| clipped(name, VALUE_CHARS_MAX)).collect()
+    columns.iter().take(COLUMNS_MAX).map(|name| clip_to(name, VALUE_CHARS_MAX)).collect()
 }
 
 fn small_rows(rows: &[Vec<Option<String>>], rows_max: usize) -> Vec<Vec<Option<String>>> {
-    let cell = |cell: &Option<String>| cell.as_ref().map(|text| clipped(text, VALUE_CHARS_MAX));
+    let cell = |cell: &Option<String>| cell.as_ref().map(|text| clip_to(text, VALUE_CHARS_MAX));
     rows.iter().take(rows_max).map(|row| row.iter().take(COLUMNS_MAX).map(cell).collect()).collect()
-}
-
-fn clipped(text: &str, chars_max: usize) -> String {
-    match text.char_indices().nth(chars_max) {
-        Some((end, _)) => format!("{}\u{2026}", &text[..end]),
-        None => text.to_owned(),
-    }
 }

@@ -1,9 +1,10 @@
 //! The text that `check` and `judge` print about a script.
 
-use script::text::{one_line, row};
+use script::text::row;
 use script::{
     Cause, ERROR_INVARIANT, Ending, ErrorExample, Explanation, Journal, Report, Step, Table, Verdict,
 };
+use text::{counted, one_line};
 
 use super::transcript;
 
@@ -149,8 +150,4 @@ pub(in crate::cli) fn tables(tables: Vec<&Table>) -> String {
         text += &format!("  empty: {}\n", names.join(", "));
     }
     text
-}
-
-pub(in crate::cli) fn counted(count: u64, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }

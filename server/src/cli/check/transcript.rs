@@ -1,9 +1,8 @@
 //! An interleaving as a table with one column for each session.
 
-use script::text::{clip_to, one_line, row};
+use script::text::row;
 use script::{Step, is_folded};
-
-use super::summary::counted;
+use text::{clip_to, counted, one_line};
 
 /// The width that the columns share, unless `COLUMNS` gives another.
 const WIDTH: usize = 120;

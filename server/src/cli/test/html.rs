@@ -4,6 +4,7 @@ pub(super) mod lanes;
 pub(super) mod summary;
 pub(super) mod timeline;
 
+use ::text::counted;
 use app::parts::step_view::{Headline, Rows, StepView, Trace, with_code, wrong_value};
 use app::parts::timeline::{Timeline, TimelineView};
 use app::words::{playground as words, step_view};
@@ -14,7 +15,6 @@ use service::{Output, Tested};
 
 use super::outcome::Outcome;
 use super::text;
-use crate::cli::check::summary::counted;
 use crate::cli::exit::Failure;
 use crate::cli::sanitize;
 
@@ -223,7 +223,7 @@ pub(super) fn details(tested: &Tested) -> AnyView {
 
 /// Every step and the ending, folded.
 pub(super) fn all_steps(lanes: &lanes::Lanes<'_>, ending: Option<Rows>) -> AnyView {
-    let title = format!("All {}, and the final rows", counted(lanes.steps.len() as u64, "step"));
+    let title = format!("All {}, and the final rows", counted(lanes.steps.len(), "step"));
     folded(title, steps(lanes.trace(), "test-all-steps", ending))
 }
 

@@ -35,8 +35,8 @@ use std::fs::{self, File};
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
-use script::text::one_line;
 use serde_json::Value;
+use text::one_line;
 
 use self::compose::{Compose, Problem};
 use self::package::Package;

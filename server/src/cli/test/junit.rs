@@ -1,6 +1,6 @@
 //! `--junit`: the results as JUnit XML, with one test case for each file.
 
-use script::text::one_line;
+use ::text::one_line;
 
 use super::outcome::Outcome;
 use super::text;

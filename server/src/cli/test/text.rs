@@ -6,14 +6,13 @@ mod short;
 #[cfg(test)]
 pub(super) mod tests;
 
-use script::text::{clip_to, one_line};
 use script::{Progress, SERIAL_INVARIANT, Verdict};
 use service::{
     EXIT_INVARIANT, Method, Replayed, STATUS_INVARIANT, STATUSES_INVARIANT, STUCK_INVARIANT, Summary, Tested,
 };
+use text::{clip_middle, clip_to, counted, one_line};
 
 use super::outcome::Outcome;
-use crate::cli::check::summary::counted;
 
 const CHANGED_TABLES: &str = "Final rows of the tables that changed";
 pub(super) const NO_CAUSE: &str = "No single cause was established.";
@@ -190,7 +189,7 @@ fn finding(name: &str) -> &str {
 /// How far a replay or a search without a violation came.
 pub(super) fn coverage(tested: &Tested) -> Vec<String> {
     if let Some(Replayed { followed, choices, .. }) = tested.replay {
-        let saved = counted(choices as u64, "saved choice");
+        let saved = counted(choices, "saved choice");
         return vec![match followed < choices {
             true => format!("The replay followed {followed} of {saved}; the service then took other steps."),
             false => format!("The replay followed all {saved}."),
@@ -277,16 +276,13 @@ pub(super) fn totals(outcomes: &[Outcome]) -> String {
         let count = outcomes.iter().filter(|outcome| outcome.word() == word).count();
         (count > 0).then(|| format!("{count} {label}"))
     });
-    format!("{}: {}.", counted(outcomes.len() as u64, "file"), counts.collect::<Vec<_>>().join(", "))
+    format!("{}: {}.", counted(outcomes.len(), "file"), counts.collect::<Vec<_>>().join(", "))
 }
 
 /// A step's text on one line, without the middle if it is long.
 pub(super) fn shortened(text: &str) -> String {
-    let (characters, (head, tail)): (Vec<char>, _) = (one_line(text).chars().collect(), STEP_ENDS);
-    if characters.len() <= head + tail {
-        return characters.iter().collect();
-    }
-    characters[..head].iter().chain(&[' ', '…', ' ']).chain(&characters[characters.len() - tail..]).collect()
+    let (head, tail) = STEP_ENDS;
+    clip_middle(&one_line(text), head, tail)
 }
 
 /// Removes a terminal's colour codes and carriage returns from a program's output.

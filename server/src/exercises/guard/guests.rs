@@ -4,7 +4,7 @@
 //! fill its table of locks. All of that takes a function, or a type whose input is looked up in a catalog.
 
 use script::ScriptError;
-use script::text::clip;
+use text::clip;
 
 use super::tokens::{Kind, Token};
 

@@ -1,13 +1,14 @@
 //! Parses a move field by field and reports each error in a sentence.
 
 use serde_json::{Map, Value};
+use text::clip;
 
 use super::{
     InFlightActionKind, InFlightMove, LOAD_FULL, LOAD_MIN, MOVE_ID_BYTES_MAX, ManualMove, MoveAction,
 };
 use crate::journal::event::{OutageMode, OutageTarget};
 use crate::spec::dice::SEED_MAX;
-use crate::spec::{FieldError, FieldErrors, Pace, clip, echo};
+use crate::spec::{FieldError, FieldErrors, Pace, echo};
 
 /// The largest number of an offer or an entry: the largest integer that JavaScript keeps exactly.
 const NUMBER_MAX: u64 = SEED_MAX;

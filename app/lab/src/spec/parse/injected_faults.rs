@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
+use text::clip;
 
-use super::{Reader, clip, echo, field_of, join};
+use super::{Reader, echo, field_of, join};
 use crate::spec::catalog::ScenarioCard;
 use crate::spec::names::request_of;
 use crate::spec::schedule::Choice;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use script::text::one_line;
+use text::one_line;
 
 use super::Ended;
 use super::renaming::{Renamed, RenamedRow};

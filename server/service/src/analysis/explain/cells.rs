@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use script::text::{clip_to, one_line};
+use text::{clip_to, one_line};
 
 use super::Mask;
 use super::relevance::{FinalRow, Relevance, cell, is_time};

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use script::text::one_line;
+use text::one_line;
 
 use super::relevance::{Relevance, changed_columns};
 use super::sql::Sql;

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use broker::Act;
 use script::external::{Role, fill_parameters};
+use text::{clip_middle, counted};
 
 use super::cells::{short, value};
 use super::history::History;
@@ -300,10 +301,10 @@ impl<'h, 'a> Lines<'h, 'a> {
         let history = self.history;
         if steps.iter().all(|step| self.is_further_try(*step)) {
             let jobs: BTreeSet<_> = steps.iter().map(|step| history.task(*step)).collect();
-            return format!("… the same job and results, {}", counted(jobs.len() as u64, "more time"));
+            return format!("… the same job and results, {}", counted(jobs.len(), "more time"));
         }
         let are_statements = steps.iter().all(|step| history.statement(*step).is_some());
-        let all = counted(steps.len() as u64, if are_statements { "statement" } else { "step" });
+        let all = counted(steps.len(), if are_statements { "statement" } else { "step" });
         match steps.iter().filter(|step| is_surprise(history, **step)).count() {
             0 => format!("… {all}"),
             count => format!("… {all}, {count} of them refused or without effect"),
@@ -343,7 +344,7 @@ impl<'h, 'a> Lines<'h, 'a> {
         let mut text = whole_text(statement);
         (self.mask)(&mut text);
         let folded = Sql::new(&text).folded(&self.columns_that_matter(step));
-        line.text = without_middle(&short(&folded, usize::MAX, self.mask));
+        line.text = clip_middle(&short(&folded, usize::MAX, self.mask), STATEMENT_HEAD, STATEMENT_TAIL);
         line.outcome = self.outcome(step, statement);
         line.origin =
             self.history.sql(step).origin().map(|origin| short(&origin, TEXT_CHARACTERS_MAX, self.mask));
@@ -445,17 +446,4 @@ fn whole_text(statement: &Statement) -> String {
         Some(text) => format!("'{}'", text.replace('\'', "''")),
     };
     fill_parameters(&statement.source, &statement.parameters.iter().map(literal).collect::<Vec<_>>())
-}
-
-fn without_middle(text: &str) -> String {
-    let (head, tail) = (STATEMENT_HEAD, STATEMENT_TAIL);
-    let characters: Vec<char> = text.chars().collect();
-    if characters.len() <= head + tail {
-        return text.to_owned();
-    }
-    characters[..head].iter().chain(&[' ', '…', ' ']).chain(&characters[characters.len() - tail..]).collect()
-}
-
-pub fn counted(count: u64, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }

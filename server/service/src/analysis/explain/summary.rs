@@ -2,12 +2,12 @@
 
 use std::cmp::Reverse;
 
-use script::text::clip_to;
 use script::{Cause, CauseKind, InvariantResult};
+use text::{clip_to, counted};
 
 use super::cells::{final_row, short};
 use super::history::History;
-use super::lines::{Lines, counted};
+use super::lines::Lines;
 use super::marks::Marks;
 use super::order::has_overlap;
 use super::relevance::{FinalRow, Growth};
@@ -60,7 +60,7 @@ pub fn summarize(evidence: &Evidence, cause: Option<&Cause>, mask: &dyn Fn(&mut 
         [(hidden, "marked step"), (other_rows, "other changed row"), (lines.other_actors, "other actor")]
             .into_iter()
             .filter(|(count, _)| *count > 0)
-            .map(|(count, noun)| counted(count as u64, noun))
+            .map(|(count, noun)| counted(count, noun))
             .collect();
     if !left_out.is_empty() {
         notes.push(format!("Not shown: {}.", left_out.join(" and ")));
@@ -111,8 +111,8 @@ fn growths(history: &History) -> Vec<String> {
     growths.sort_by_key(|growth| Reverse(history.relevance.of_name(&growth.table.name)));
     let change = |rows: isize| match rows {
         0 => "as many rows as before".to_owned(),
-        1.. => counted(rows.unsigned_abs() as u64, "new row"),
-        _ => format!("{} fewer", counted(rows.unsigned_abs() as u64, "row")),
+        1.. => counted(rows.unsigned_abs(), "new row"),
+        _ => format!("{} fewer", counted(rows.unsigned_abs(), "row")),
     };
     let sentence = |growth: &Growth| {
         format!(

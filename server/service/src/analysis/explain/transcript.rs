@@ -1,7 +1,7 @@
 //! Converts steps to the public report format, in which every kind of step has its text in `sql`.
 
 use broker::Act;
-use script::text::{clip_to, one_line};
+use text::{clip_to, one_line};
 use typed_index_collections::TiSlice;
 
 use crate::report::StepKind;

@@ -4,7 +4,7 @@ use std::env;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-use script::text::clip_to;
+use text::clip_to;
 use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::process::Command;
 

@@ -5,8 +5,8 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use glob::Pattern;
-use script::text::clip;
 use sha2::{Digest, Sha256};
+use text::clip;
 
 use crate::limits::CACHE_KEY_FILES_MAX;
 

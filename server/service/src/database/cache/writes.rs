@@ -4,7 +4,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use script::text::{clip, one_line};
+use text::{clip, one_line};
 use walkdir::{DirEntry, WalkDir};
 
 use crate::limits::PROJECT_FILES_MAX;

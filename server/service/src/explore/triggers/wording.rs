@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use broker::Act;
-use script::text::clip_to;
+use text::clip_to;
 
 use crate::step::{Http, Step, StepBody, Steps};
 

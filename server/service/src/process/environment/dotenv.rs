@@ -7,7 +7,7 @@ use std::fs::{self, File};
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use script::text::{clip, one_line};
+use text::{clip, one_line};
 
 use crate::limits::{ENV_FILE_BYTES_MAX, ENV_FILES_MAX, ENV_SETTINGS_MAX, ENV_VALUE_BYTES_MAX};
 

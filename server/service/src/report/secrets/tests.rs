@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
+use ::text::clip_to;
 use proptest::prelude::*;
-use script::text::clip_to;
 
 use super::*;
 use crate::file::TestFile;

@@ -12,7 +12,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use script::Failure;
-use script::text::clip;
+use text::clip;
 use tokio::time::Instant;
 use typed_index_collections::ti_vec;
 

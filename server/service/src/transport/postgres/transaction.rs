@@ -1,7 +1,7 @@
 //! Follows a connection's transaction from its statements and the server's status.
 
 use script::external::Role;
-use script::text::clip_to;
+use text::clip_to;
 
 use super::replies::{Outcome, Status};
 use super::unit::{Kind, Unit};

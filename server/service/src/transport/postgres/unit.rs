@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::rc::Rc;
 
 use script::external::{Analyzer, Role, StatementFacts, fill_parameters};
-use script::text::clip_to;
+use text::clip_to;
 
 use super::draws;
 use super::wire::{Bind, ClientMessage, Column, Fields, Frame, is_binary, values};

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use script::text::{clip_to, one_line};
+use text::{clip_to, one_line};
 use tokio::sync::mpsc::Sender;
 
 use super::keyspace::survey;

@@ -4,7 +4,7 @@ use std::io;
 use std::time::Duration;
 
 use bytes::Bytes;
-use script::text::{clip_to, one_line};
+use text::{clip_to, one_line};
 
 use super::keyspace::CENTURY;
 use super::wire::{Value, Words, number, shown};

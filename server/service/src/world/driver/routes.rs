@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use script::external::{Connector, ExternalDatabase};
-use script::text::clip;
+use text::clip;
 use typed_index_collections::TiVec;
 
 use crate::file::Launch;

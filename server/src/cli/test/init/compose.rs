@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::path::{Path, PathBuf};
 
-use script::text::{clip, one_line};
+use text::{clip, one_line};
 
 use super::container::Container;
 use super::dockerfile;

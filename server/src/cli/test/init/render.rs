@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use script::text::one_line;
+use text::one_line;
 
 use super::MIGRATION_WARNING;
 use super::commands::BINARIES;

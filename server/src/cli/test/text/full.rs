@@ -1,11 +1,11 @@
 //! The report without folding: that of `--verbose`, and that of a test without a violation.
 
-use script::text::one_line;
 use script::{Ending, Explanation, Step, Table};
 use service::{Output, Tested};
+use text::{counted, one_line};
 
 use super::{CHANGED_TABLES, coverage, doubts, notes, remarks, shortened, without_colours};
-use crate::cli::check::summary::{counted, steps, tables};
+use crate::cli::check::summary::{steps, tables};
 
 /// The last lines of each process's output that are printed. `--json` has more.
 const OUTPUT_LINES_SHOWN: usize = 30;
@@ -66,7 +66,7 @@ fn output(output: &Output) -> String {
     let skipped = lines.len().saturating_sub(OUTPUT_LINES_SHOWN);
     let mut text = format!("\nOutput of the service ({}):\n", output.process);
     if skipped > 0 {
-        text += &format!("  ({} left out)\n", counted(skipped as u64, "earlier line"));
+        text += &format!("  ({} left out)\n", counted(skipped, "earlier line"));
     }
     text.extend(lines[skipped..].iter().map(|line| format!("  {line}\n")));
     text

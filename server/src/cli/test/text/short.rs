@@ -1,10 +1,9 @@
 //! The short report of a violation, which fits on one screen whatever the application does.
 
-use script::text::{clip_to, one_line};
 use service::{ChangedRow, EXIT_INVARIANT, STATUS_INVARIANT, StepKind, Summary, Tested};
+use text::{clip_to, counted, one_line};
 
 use super::{coverage, doubts, effort, lanes, leading_doubt, remarks, without_colours};
-use crate::cli::check::summary::counted;
 
 /// Lines of the whole report.
 pub(super) const LINES_MAX: usize = 60;
@@ -48,7 +47,7 @@ fn limits(tested: &Tested) -> Vec<String> {
     let mut lines: Vec<String> =
         all.iter().take(REMARKS_MAX).map(|text| clip_to(&one_line(text), REMARK_CHARACTERS_MAX)).collect();
     if all.len() > REMARKS_MAX {
-        lines.push(format!("… {}", counted((all.len() - REMARKS_MAX) as u64, "more note")));
+        lines.push(format!("… {}", counted(all.len() - REMARKS_MAX, "more note")));
     }
     lines
 }

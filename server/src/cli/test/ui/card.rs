@@ -5,8 +5,8 @@ use app::parts::step_view::wrong_value;
 use app::words::step_view;
 use script::Verdict;
 use service::{FlowChange, Summary, Watched};
+use text::counted;
 
-use crate::cli::check::summary::counted;
 use crate::cli::exit::Failure;
 
 /// Changed rows that a side lists.
@@ -127,7 +127,7 @@ impl Side {
             run.flow.events.iter().filter(|event| event.change == FlowChange::DroppedDuplicate).count();
         let verdict = match dropped {
             0 => "No violation in this run".to_owned(),
-            _ => format!("No violation in this run; {} dropped", counted(dropped as u64, "duplicate")),
+            _ => format!("No violation in this run; {} dropped", counted(dropped, "duplicate")),
         };
         Self::new(Outcome::Intact, verdict, Vec::new())
     }

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use fallible_iterator::FallibleIterator;
 use postgres_protocol::types::{self, Range, RangeBound};
-use script::text::clip_to;
+use text::clip_to;
 use time::{Duration, OffsetDateTime};
 
 use super::Fields;

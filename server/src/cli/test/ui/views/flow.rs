@@ -6,12 +6,12 @@ use std::collections::VecDeque;
 use std::ops::Range;
 use std::sync::Arc;
 
+use ::text::counted;
 use app::parts::system_flow::{self, Trouble, figure};
 use app::platform::reactive::{Live, text};
 use leptos::prelude::*;
 use service::{Flow, FlowChange, FlowNode, NodeKind, Watched};
 
-use crate::cli::check::summary::counted;
 use crate::cli::test::ui::screen::{Focus, Screen};
 
 /// The backlog at which a gauge is drawn half full.

@@ -1,11 +1,10 @@
 //! Renders the search: its progress, its verdict, and what the watch for edits has passed over.
 
+use ::text::{clip_to, counted};
 use app::words::playground as words;
 use leptos::prelude::*;
-use script::text::clip_to;
 
 use super::button;
-use crate::cli::check::summary::counted;
 use crate::cli::test::html::{self, banner, paragraph};
 use crate::cli::test::text;
 use crate::cli::test::ui::screen::{Command, Focus, Screen, Search};

@@ -3,9 +3,9 @@
 use app::parts::timeline::Timeline;
 use leptos::prelude::*;
 use service::{NodeKind, Stepped, Watched};
+use text::counted;
 
 use super::button;
-use crate::cli::check::summary::counted;
 use crate::cli::test::html::lanes::Lanes;
 use crate::cli::test::html::{self, summary, timeline};
 use crate::cli::test::ui::screen::{Command, Focus, Playback, Screen};
@@ -28,7 +28,7 @@ pub(super) fn picture(screen: &Screen) -> AnyView {
             match playback.ended() {
                 Some(_) => (
                     "run",
-                    format!("A run of {}", counted(playback.steps() as u64, "step")),
+                    format!("A run of {}", counted(playback.steps(), "step")),
                     Some(rewind()),
                     timeline,
                 ),
