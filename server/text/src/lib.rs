@@ -9,5 +9,5 @@ mod plural;
 pub use clip::{clip, clip_middle, clip_to};
 #[cfg(feature = "decode")]
 pub use decode::{EncodingError, decode, decode_lossy, decode_stream};
-pub use lines::{normalize, one_line};
+pub use lines::{normalize, one_line, split_line};
 pub use plural::{counted, counted_as};

@@ -2,7 +2,7 @@
 
 use script::text::row;
 use script::{Step, is_folded};
-use text::{clip_to, counted, one_line};
+use text::{clip_to, counted, one_line, split_line};
 
 /// The width that the columns share, unless `COLUMNS` gives another.
 const WIDTH: usize = 120;
@@ -109,16 +109,12 @@ fn outcome(step: &Step) -> Vec<String> {
 
 /// Breaks at spaces where it can, and indents the lines after the first.
 fn wrap(text: &str, width: usize) -> Vec<String> {
-    let (mut lines, mut rest, mut indent) = (Vec::new(), text, "");
-    while let Some((end, _)) = rest.char_indices().nth(width.saturating_sub(indent.len()).max(1)) {
-        let end = if rest[end..].starts_with(' ') {
-            end
-        } else {
-            rest[..end].rfind(' ').filter(|at| *at > 0).unwrap_or(end)
-        };
-        lines.push(format!("{indent}{}", &rest[..end]));
-        (rest, indent) = (rest[end..].trim_start(), "  ");
+    let (first, mut rest) = split_line(text, width);
+    let mut lines = vec![first.to_owned()];
+    while !rest.is_empty() {
+        let line;
+        (line, rest) = split_line(rest, width.saturating_sub(2));
+        lines.push(format!("  {line}"));
     }
-    lines.push(format!("{indent}{rest}"));
     lines
 }

@@ -1,6 +1,7 @@
 //! Lays out a short transcript. Each actor's steps are indented to its lane, and may run on into the lanes to the right.
 
 use service::{StepKind, Summary, SummaryLine};
+use text::{clip_to, split_line};
 
 pub(super) const WIDTH: usize = 110;
 const MARK: &str = " ▶  ";
@@ -105,11 +106,9 @@ fn wrapped(parts: &[&str], room: usize) -> Vec<String> {
         }
         let mut rest = *part;
         while !rest.is_empty() {
-            let limit = rest.char_indices().nth(room).map(|(end, _)| end);
-            let end =
-                limit.map_or(rest.len(), |end| rest[..end].rfind(' ').filter(|at| *at > 0).unwrap_or(end));
-            rows.push(format!("{}{}", if rows.is_empty() { "" } else { CONTINUATION }, &rest[..end]));
-            rest = rest[end..].trim_start();
+            let row;
+            (row, rest) = split_line(rest, room);
+            rows.push(format!("{}{row}", if rows.is_empty() { "" } else { CONTINUATION }));
         }
     }
     rows
@@ -119,7 +118,7 @@ fn without_end(text: &str, width: usize) -> String {
     if text.chars().count() <= width {
         return text.to_owned();
     }
-    text.chars().take(width.saturating_sub(1)).chain(['…']).collect()
+    clip_to(text, width.saturating_sub(1))
 }
 
 fn without_middle(text: &str, width: usize) -> String {
