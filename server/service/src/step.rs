@@ -6,6 +6,7 @@ pub mod ids;
 pub mod queues;
 pub mod rows;
 pub mod times;
+pub mod tokens;
 
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;

@@ -3,7 +3,7 @@
 //! If two adjacent steps are not reported, swapping them gives the same results, waits and final rows, up to a renaming of
 //! generated values. Whatever is not understood conflicts by table, or with everything.
 //!
-//! The modules, from the bottom: `tokens`, `filter` (which rows a condition may match), `effects` (what tokens show),
+//! The modules, from the bottom: `filter` (which rows a condition may match), `effects` (what tokens show),
 //! `schema`, `query` (what a parsed statement shows), `statement` (both together), `run` (the reads and locks of each
 //! step), `conflicts` and `order` (the pairs), `exclusion` (those that a lock keeps apart), `lookups` (how ids are used),
 //! `meetings` (whose writes a statement saw), and `routines` (code inside which we cannot switch).
@@ -24,7 +24,6 @@ mod schema;
 mod statement;
 #[cfg(test)]
 mod tests;
-mod tokens;
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -37,7 +36,6 @@ use routines::History;
 use run::Run;
 pub use schema::Schema;
 use statement::{Access, Command, Statements};
-pub use tokens::{literals, names_the_clock, words};
 
 use crate::step::ids::{ChannelId, ColumnId, DatabaseId, StepId};
 use crate::step::rows::RowChange;

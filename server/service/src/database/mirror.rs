@@ -6,8 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use postgres_protocol::escape::{escape_identifier, escape_literal};
-use sqlparser::dialect::PostgreSqlDialect;
-use sqlparser::tokenizer::{Token, Tokenizer};
 use text::clip;
 use typed_index_collections::TiSlice;
 
@@ -15,6 +13,7 @@ use super::{Database, Result, log, unexpected};
 use crate::file::{Invariant, Parts, failure_at};
 use crate::step::hash;
 use crate::step::ids::{ColumnId, DatabaseId, InvariantId, LineNumber};
+use crate::step::tokens::{self, Token};
 
 /// A table or view that a cross-database invariant reads, and its copy in the mirror database.
 struct Relation {
@@ -240,13 +239,8 @@ async fn find(database: &mut Database, schema: Option<&str>, name: &str) -> Resu
 
 /// The identifiers in a query, as (qualifier, name): `a.b` gives `(Some("a"), "b")`.
 fn names_in(sql: &str) -> BTreeSet<(Option<String>, String)> {
-    let mut tokens = Tokenizer::new(&PostgreSqlDialect {}, sql).tokenize().unwrap_or_default();
-    tokens.retain(|token| !matches!(token, Token::Whitespace(_)));
-    let name = |index: usize| match &tokens[index] {
-        Token::Word(word) if word.quote_style.is_some() => Some(word.value.clone()),
-        Token::Word(word) => Some(word.value.to_lowercase()),
-        _ => None,
-    };
+    let tokens = tokens::normalized(tokens::as_written(sql).unwrap_or_default());
+    let name = |index: usize| tokens::name(&tokens[index]).map(str::to_owned);
     let qualifier =
         |index: usize| index.checked_sub(2).filter(|_| tokens[index - 1] == Token::Period).and_then(name);
     let names = (0..tokens.len()).filter(|index| tokens.get(index + 1) != Some(&Token::Period));

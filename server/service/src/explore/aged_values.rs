@@ -10,12 +10,12 @@ use std::rc::Rc;
 
 use super::evaluator::RunEvaluator;
 use super::schedule::Schedule;
-use crate::analysis::access::{names_the_clock, words};
 use crate::report::doubt::{Doubt, Reason};
 use crate::run::Halt;
 use crate::run::record::Record;
 use crate::step::rows::{TableColumn, TableInfo};
 use crate::step::times::{self, Found};
+use crate::step::tokens::{names_the_clock, words};
 use crate::step::{Fault, Statement, Step, StepBody, outline_of};
 
 /// The most timestamp columns to test, one rerun each, for whether backdating them caused a violation.

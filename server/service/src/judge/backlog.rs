@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use crate::analysis::access::words;
 use crate::file::Invariant;
 use crate::report::doubt::{Doubt, Reason};
 use crate::run::record::Record;
 use crate::step::queues::is_library_table;
 use crate::step::rows::{RowChange, TableInfo};
 use crate::step::times;
+use crate::step::tokens::words;
 use crate::world::World;
 
 /// Parts of a table name that suggest a queue with a poller.

@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use crate::analysis::access::words;
 use crate::file::Parts;
 use crate::limits::CACHED_MAX;
 use crate::report::doubt::{Doubt, Reason};
@@ -14,6 +13,7 @@ use crate::run::record::Record;
 use crate::step::ids::{ColumnId, LineNumber};
 use crate::step::queues::is_library_table;
 use crate::step::rows::{RowChange, TableInfo};
+use crate::step::tokens::words;
 use crate::step::{StepBody, hash};
 
 /// A value up to this length is assumed to come from a small set, like a seat number, and not to be an id.

@@ -7,10 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use text::clip;
 
-use crate::analysis::access::{NamedColumn, literals};
+use crate::analysis::access::NamedColumn;
 use crate::run::record::Record;
 use crate::step::ids::{ColumnId, ProcessId};
 use crate::step::rows::{RowChange, TableInfo};
+use crate::step::tokens::literals;
 use crate::world::World;
 
 struct WrittenInteger {

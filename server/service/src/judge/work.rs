@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::analysis::access::words;
 use crate::step::rows::{RowChange, TableInfo};
+use crate::step::tokens::words;
 use crate::step::{Step, StepBody, Steps, TransactionEnd};
 use crate::world::World;
 

@@ -5,9 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::RunState;
-use crate::analysis::access::{Analysis, words};
+use crate::analysis::access::Analysis;
 use crate::step::ids::{ActorId, ColumnId};
 use crate::step::rows::RowChange;
+use crate::step::tokens::words;
 use crate::step::{Statement, Step, TransactionEnd};
 use crate::transport::Probe;
 

@@ -12,11 +12,11 @@ use tokio::time::Instant;
 
 use super::RunState;
 use super::waiting::Watch;
-use crate::analysis::access::words;
 use crate::file::Assumption;
 use crate::limits::waits::{EXECUTE_PREPARED, LOCK_LOOK, LOCK_LOOK_MAX};
 use crate::report::doubt::{Reason, Stall};
 use crate::step::ids::{ActorId, ChannelId, ProcessId, StepId};
+use crate::step::tokens::words;
 use crate::step::{StepBody, TransactionEnd, hash};
 use crate::transport::{Effect, Finished, Operation, OperationKind, Stage};
 use crate::world::Rig;

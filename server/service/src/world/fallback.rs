@@ -11,12 +11,12 @@ use tracing::info;
 
 use super::router::{Router, Surprise};
 use super::{Phase, Rig};
-use crate::analysis::access::words;
 use crate::file::cast::Cast;
 use crate::limits::waits::{self, Moment, sampling};
 use crate::report::doubt::{Doubt, Reason};
 use crate::step::ids::ProcessId;
 use crate::step::queues::is_of_sampled_library;
+use crate::step::tokens::words;
 
 /// While a process is busy, the idle timeout runs this many times slower, so that it still expires.
 const AWAKE_DIVISOR: u32 = 5;

@@ -9,10 +9,10 @@ use std::time::Duration;
 use script::external::Role;
 use tokio::time::Instant;
 
-use crate::analysis::access::{names_the_clock, words};
 use crate::limits::CACHED_MAX;
 use crate::limits::waits::{self, TIMER};
 use crate::step::ids::ProcessId;
+use crate::step::tokens::{names_the_clock, words};
 use crate::step::{Statement, times};
 use crate::transport::Probe;
 

@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use typed_index_collections::TiVec;
 
-use crate::analysis::access::words;
 use crate::step::ids::{ColumnId, ProcessId};
+use crate::step::tokens::words;
 use crate::step::{Statement, StepBody};
 use crate::transport::Operation;
 

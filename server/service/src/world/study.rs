@@ -20,11 +20,11 @@ use super::background::{IdleAnswer, Round};
 use super::heartbeats::is_beat;
 use super::registrations::Values;
 use super::router::{Mode, Owner};
-use crate::analysis::access::{names_the_clock, words};
 use crate::limits::{STEPS_MAX, TRIES_MAX, waits};
 use crate::step::edits::Edit;
 use crate::step::ids::{ChannelId, ProcessId, RoundId};
 use crate::step::rows::{Row, RowChange, TableInfo};
+use crate::step::tokens::{names_the_clock, words};
 use crate::step::{Statement, StepBody, hash, times};
 use crate::transport::{Finished, Operation, OperationKind, Probe, Stage};
 

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use super::filter::{Constant, Filter, Kind};
 use super::query;
 use super::schema::{Relation, Schema};
-use super::tokens::{self, Token, has, word, word_at};
 use crate::step::ids::{BodyId, ColumnId, TableId};
+use crate::step::tokens::{self, Token, has, word, word_at};
 
 /// Built-in functions and catalogs whose dependencies the SQL does not show. They read a query or table given
 /// as a value, inspect or stop other sessions, or expose all sequences or large objects.

@@ -23,9 +23,9 @@ use typed_index_collections::TiVec;
 use super::effects::{Effects, Event, Mode};
 use super::filter::{Condition, Constant};
 use super::schema::{Relation, Schema};
-use super::tokens::{Token, has, word, word_at};
 use crate::limits::{PARSED_NESTING_MAX, PARSED_TOKENS_MAX};
 use crate::step::ids::{ColumnId, SourceId, TableId};
+use crate::step::tokens::{Token, has, word, word_at};
 
 #[derive(Debug, Clone)]
 pub struct Scan {

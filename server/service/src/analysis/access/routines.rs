@@ -7,9 +7,9 @@ use super::effects::{self, AdvisoryAction, Effects, Event, Mode};
 use super::run::Run;
 use super::schema::{Relation, Schema};
 use super::statement::{Command, Part};
-use super::tokens::{self, Token, has, word, word_at};
 use crate::step::ids::{ActorId, BodyId, StepId, TableId, TransactionId};
 use crate::step::queues::is_library_function;
+use crate::step::tokens::{self, Token, has, word, word_at};
 use crate::step::{Statement, TransactionEnd};
 
 /// First keywords of dynamic SQL that is assumed to read no table.

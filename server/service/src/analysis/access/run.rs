@@ -13,8 +13,8 @@ use super::filter::{Cell, Filter, hash};
 use super::query::LockedRows;
 use super::schema::{Schema, Written};
 use super::statement::{Command, Part, Statements};
-use super::tokens;
 use crate::step::ids::{ColumnId, DatabaseId, StepId, TableId, TransactionIndex};
+use crate::step::tokens;
 use crate::step::{Fault, Statement, Step, StepBody, Steps, TransactionEnd};
 
 pub struct Run<'a> {

@@ -9,9 +9,9 @@ use typed_index_collections::{TiVec, ti_vec};
 
 use super::effects::{Effects, Event};
 use super::filter::{Cell, Filter, Kind, may_hold_a_reading};
-use super::tokens::{self, Token};
 use crate::step::ids::{BodyId, ColumnId, DatabaseId, TableId};
 use crate::step::rows::{Row, RowChange, TableInfo};
+use crate::step::tokens::{self, Token};
 
 /// Extensions whose compiled functions touch no table.
 const PURE_EXTENSIONS: [&str; 14] = [

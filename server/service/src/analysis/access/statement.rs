@@ -7,9 +7,9 @@ use super::effects::{self, Effects, Mode};
 use super::filter::{Condition, Constant, Origin};
 use super::query::{self, Insertion, LockedRows, Ordering, Parsed, RowLock, Scan};
 use super::schema::Schema;
-use super::tokens::{self, Token, word, word_at};
 use crate::limits::{ANALYSED_BYTES_MAX, CACHED_MAX};
 use crate::step::ids::{BodyId, ChannelId, DatabaseId, TableId};
+use crate::step::tokens::{self, Token, word, word_at};
 
 /// Statements that by themselves touch no row.
 const CONTROL: [&str; 16] = [

@@ -2,11 +2,9 @@
 //!
 //! Such a secret is masked only where it stands as a value.
 
-use sqlparser::dialect::PostgreSqlDialect;
-use sqlparser::tokenizer::{Token, Tokenizer};
-
 use super::{Mask, Secrets, UNNAMED_BYTES_MIN, names};
 use crate::file::Parts;
+use crate::step::tokens;
 use crate::step::{StepBody, Steps};
 
 /// Last words of environment variables, as in `DB_USER`, whose value is a name and so should stay readable.
@@ -85,10 +83,8 @@ impl Secrets {
     }
 
     fn learn_identifiers(&mut self, sql: &str) {
-        for token in Tokenizer::new(&PostgreSqlDialect {}, sql).tokenize().unwrap_or_default() {
-            if let Token::Word(word) = token {
-                self.learn_name(&word.value);
-            }
+        for name in tokens::as_written(sql).iter().flatten().filter_map(tokens::name) {
+            self.learn_name(name);
         }
     }
 

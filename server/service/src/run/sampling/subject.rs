@@ -3,10 +3,10 @@
 use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
 
-use crate::analysis::access::words;
 use crate::limits::CACHED_MAX;
 use crate::step::StepBody;
 use crate::step::ids::DatabaseId;
+use crate::step::tokens::words;
 use crate::world::Rig;
 
 #[derive(Clone, Default)]

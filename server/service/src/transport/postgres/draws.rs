@@ -1,30 +1,19 @@
 //! Recognises a statement that only calls `nextval` on a sequence.
 
-use sqlparser::dialect::PostgreSqlDialect;
-use sqlparser::tokenizer::{Token, Tokenizer};
+use crate::step::tokens::{self, Token, tokenize};
 
 /// The sequence of `select nextval('name')`, without its schema.
 pub fn sequence_of(sql: &str) -> Option<String> {
-    let all = tokens(sql)?;
+    let all = tokenize(sql)?;
     let [select, nextval, Token::LParen, Token::SingleQuotedString(name), cast @ .., Token::RParen] =
         &all[..]
     else {
         return None;
     };
-    let is = |token: &Token, word: &str| name_of(token).is_some_and(|name| name == word);
+    let is = |token: &Token, word: &str| tokens::name(token) == Some(word);
     let is_plain = cast.is_empty() || matches!(cast, [Token::DoubleColon, class] if is(class, "regclass"));
-    (is(select, "select") && is(nextval, "nextval") && is_plain).then(|| name_of(tokens(name)?.last()?))?
-}
-
-fn tokens(sql: &str) -> Option<Vec<Token>> {
-    let mut tokens = Tokenizer::new(&PostgreSqlDialect {}, sql).tokenize().ok()?;
-    tokens.retain(|token| !matches!(token, Token::Whitespace(_) | Token::EOF));
-    Some(tokens)
-}
-
-fn name_of(token: &Token) -> Option<String> {
-    let Token::Word(word) = token else { return None };
-    Some(if word.quote_style.is_some() { word.value.clone() } else { word.value.to_ascii_lowercase() })
+    (is(select, "select") && is(nextval, "nextval") && is_plain)
+        .then(|| tokens::name(tokenize(name)?.last()?).map(str::to_owned))?
 }
 
 #[cfg(test)]

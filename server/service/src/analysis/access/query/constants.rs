@@ -9,9 +9,9 @@ use sqlparser::parser::Parser;
 use super::{item_expression, last_name};
 use crate::analysis::access::filter::{Constant, Kind, Origin};
 use crate::analysis::access::schema::Table;
-use crate::analysis::access::tokens::Token;
 use crate::limits::PARSED_NESTING_MAX;
 use crate::step::ids::ColumnId;
+use crate::step::tokens::Token;
 
 pub fn constant_of_tokens(tokens: &[Token]) -> Option<Constant> {
     if tokens.len() > PARSED_NESTING_MAX {

@@ -4,8 +4,8 @@ use sqlparser::ast::{BinaryOperator, Expr, OrderByExpr};
 
 use super::Walker;
 use crate::analysis::access::schema::{Key, KeyPart};
-use crate::analysis::access::tokens::has;
 use crate::step::ids::SourceId;
+use crate::step::tokens::has;
 
 /// Keywords of clauses that number or pick rows before ORDER BY sorts them.
 const BEFORE_SORTING: [&str; 3] = ["over", "distinct", "group"];

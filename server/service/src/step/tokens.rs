@@ -9,10 +9,18 @@ const NAME_BYTES_MAX: usize = 63;
 
 /// The tokens without white space and comments. None if a quote is not closed, or a name has Unicode escapes.
 pub fn tokenize(sql: &str) -> Option<Vec<Token>> {
-    let mut tokens = Tokenizer::new(&PostgreSqlDialect {}, sql).tokenize().ok()?;
-    if tokens.windows(2).any(|pair| word(&pair[0]) == "u" && pair[1] == Token::Ampersand) {
-        return None;
-    }
+    let tokens = as_written(sql)?;
+    let is_escape = |pair: &[Token]| word(&pair[0]) == "u" && pair[1] == Token::Ampersand;
+    (!tokens.windows(2).any(is_escape)).then(|| normalized(tokens))
+}
+
+/// All tokens, with white space and comments. None if a quote is not closed.
+pub fn as_written(sql: &str) -> Option<Vec<Token>> {
+    Tokenizer::new(&PostgreSqlDialect {}, sql).tokenize().ok()
+}
+
+/// Drops white space and comments, and folds and truncates names as PostgreSQL does.
+pub fn normalized(mut tokens: Vec<Token>) -> Vec<Token> {
     tokens.retain(|token| !matches!(token, Token::Whitespace(_) | Token::EOF));
     for token in &mut tokens {
         if let Token::Word(word) = token {
@@ -22,7 +30,7 @@ pub fn tokenize(sql: &str) -> Option<Vec<Token>> {
             word.value.truncate(word.value.floor_char_boundary(NAME_BYTES_MAX));
         }
     }
-    Some(tokens)
+    tokens
 }
 
 /// The identifiers and keywords of a statement, and its string literals with their quotes.
