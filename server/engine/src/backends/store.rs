@@ -5,6 +5,7 @@
 
 pub mod cable;
 mod comma_list;
+mod common_statements;
 mod counter_sql;
 mod layout;
 mod locking;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use lab::journal::event::{Counter, CounterRow, Effect, Record, Refusal, RowRef, Sale, Sql, Text, Value};
+use lab::journal::event::{Counter, CounterRow, Fields, Record, Refusal, RowRef, Sale, Sql, Text, Value};
 use sqlx::postgres::{PgArguments, PgColumn, PgRow};
 use sqlx::query::Query;
 use sqlx::{Arguments, AssertSqlSafe, Column, ColumnIndex, Connection, PgConnection, Postgres, Row, Type};
@@ -12,12 +12,13 @@ use super::counter_sql::CounterSql;
 use super::errors::{lost, refused};
 use super::pool::PooledConnection;
 use super::{required_lock, slot, sql, xmin};
+use crate::backends::store::common_statements::{CommonStatements, DriverRow};
 use crate::backends::store::counters::STOCK;
 use crate::backends::store::record_writes::RecordWrites;
-use crate::backends::store::table::{KEY, Put, Table, XID};
+use crate::backends::store::table::{KEY, XID};
 use crate::backends::store::{
-    BackendError, Contents, Counters, Custom, Isolation, Layout, LockNeed, Locking, Session, SlotOp,
-    Statement, StatementResult, counter_sql, record_sql,
+    BackendError, Contents, Counters, Isolation, Layout, LockNeed, Locking, Session, SlotOp, Statement,
+    StatementResult, counter_sql, record_sql,
 };
 
 /// The space reserved for each bound value, in bytes. Most values fit.
@@ -56,9 +57,9 @@ impl PostgresSession {
                 let found = rows.first().map(unit_row).transpose()?;
                 Ok(StatementResult::of_find(sql, found))
             }
-            Statement::Notify => self.execute(counter_sql::plain(sql::NOTIFY)).await,
+            Statement::Notify => self.without_rows(counter_sql::plain(sql::NOTIFY)).await,
             Statement::Slot(command) => self.use_slot(command).await,
-            Statement::TakeLock { name } => self.execute(sql::advisory_lock(name)).await,
+            Statement::TakeLock { name } => self.without_rows(sql::advisory_lock(name)).await,
             Statement::Write { row, amount, guard, sale } => {
                 let update = self.counter_sql_cache.write(row, *amount, *guard, sale);
                 self.write(update, row).await
@@ -70,49 +71,32 @@ impl PostgresSession {
                 let update = self.counter_sql_cache.take(row, *guarded, sale);
                 self.write(update, row).await
             }
-            Statement::Select { table, multiple_of } => {
-                let counters = Counters::of(table);
-                let sql = vec![counter_sql::select(counters, *multiple_of)];
-                let rows = self.fetch(&sql).await?;
-                let rows = rows.iter().map(|row| grouped(counters, row)).collect::<Result<_, _>>()?;
-                Ok(StatementResult { sql, rows, ..StatementResult::default() })
-            }
+            Statement::Select { table, multiple_of } => self.select(table, *multiple_of).await,
             Statement::Insert { row, amount, operation } => {
                 self.insert(counter_sql::insert(row, *amount, operation)).await
             }
-            Statement::Put(put) => self.put(put).await,
+            Statement::Put(put) => {
+                let sql = self.record_sql_cache.put(put);
+                self.put(sql, put).await
+            }
             Statement::Custom(custom) => self.custom(custom).await,
             Statement::Prune { table, column, before } => {
-                let sql = vec![record_sql::prune(table, column, *before)];
-                let rows = self.fetch(&sql).await?;
-                let records = rows.iter().map(|row| record(table, row)).collect::<Result<_, _>>()?;
-                Ok(StatementResult {
-                    sql,
-                    records: record_sql::in_order(records),
-                    ..StatementResult::default()
-                })
+                self.prune(table, record_sql::prune(table, column, *before)).await
             }
             Statement::Remove { row } => self.remove(row).await,
-            Statement::Mark(mark) => {
-                let sql = vec![record_sql::mark(mark)];
-                self.fetch(&sql).await?;
-                Ok(StatementResult { sql, ..StatementResult::default() })
-            }
-            Statement::Look { row } => {
-                let sql = vec![record_sql::look(row)];
-                let rows = self.fetch(&sql).await?;
-                let records = rows.iter().map(|found| record(&row.table, found)).collect::<Result<_, _>>()?;
-                Ok(StatementResult { sql, records, ..StatementResult::default() })
-            }
+            Statement::Mark(mark) => self.without_rows(record_sql::mark(mark)).await,
+            Statement::Look { row } => self.read_records(&row.table, record_sql::look(row)).await,
             Statement::Waiting { table, which, limit, locking } => {
-                let sql = vec![record_sql::waiting(table, which, *limit, sql::row_lock(*locking))];
-                self.records(table, sql).await
+                let sql = record_sql::waiting(table, which, *limit, sql::row_lock(*locking));
+                self.read_records(table.name, sql).await
             }
-            Statement::BelowXmin { table, after, limit } => self.below_xmin(table, after, *limit).await,
+            Statement::BelowXmin { table, after, limit } => {
+                xmin::wait_for_other_sessions(&mut self.connection, table).await?;
+                self.records(table.name, xmin::read(table, after.as_ref(), *limit)).await
+            }
             Statement::Claim { table, which, limit, claim } => {
                 let lock = sql::row_lock(Locking::SkipLocked);
-                let sql = vec![record_sql::claim(table, which, *limit, claim, lock)];
-                self.records(table, sql).await
+                self.read_records(table.name, record_sql::claim(table, which, *limit, claim, lock)).await
             }
         }
     }
@@ -142,15 +126,6 @@ impl PostgresSession {
         self.read(vec![read]).await
     }
 
-    async fn read(&mut self, statements: Vec<Sql>) -> Result<StatementResult, BackendError> {
-        let rows = self.fetch(&statements).await?;
-        Ok(StatementResult {
-            row: rows.first().map(|row| counter(row, 0)).transpose()?,
-            sql: statements,
-            ..StatementResult::default()
-        })
-    }
-
     /// PostgreSQL has one SQLSTATE for NOWAIT and for a lock timeout. Here it means the timeout.
     async fn read_within(&mut self, row: &RowRef, ms: u64) -> Result<StatementResult, BackendError> {
         let mut statements = vec![sql::lock_timeout(ms)];
@@ -170,7 +145,7 @@ impl PostgresSession {
         if let Some(written) = rows.first() {
             let overwrote = Some(text(written, "previous_op")?);
             return Ok(StatementResult {
-                row: Some(counter(written, 0)?),
+                row: Some(written.counter(0)?),
                 overwrote,
                 sql: statements,
                 ..StatementResult::default()
@@ -178,81 +153,6 @@ impl PostgresSession {
         }
         statements.push(self.counter_sql_cache.read(row, Locking::None));
         self.read(statements).await
-    }
-
-    async fn records(&mut self, table: &Table, sql: Vec<Sql>) -> Result<StatementResult, BackendError> {
-        let rows = self.fetch(&sql).await?;
-        let records = rows.iter().map(|row| record(table.name, row)).collect::<Result<_, _>>()?;
-        Ok(StatementResult { sql, records: record_sql::in_order(records), ..StatementResult::default() })
-    }
-
-    async fn below_xmin(
-        &mut self,
-        table: &Table,
-        after: &Option<Text>,
-        limit: u64,
-    ) -> Result<StatementResult, BackendError> {
-        xmin::wait_for_other_sessions(&mut self.connection, table).await?;
-        let sql = vec![xmin::read(table, after.as_ref(), limit)];
-        let rows = self.fetch(&sql).await?;
-        let records = rows.iter().map(|row| record(table.name, row)).collect::<Result<_, _>>()?;
-        Ok(StatementResult { sql, records, ..StatementResult::default() })
-    }
-
-    async fn insert(&mut self, insert: Sql) -> Result<StatementResult, BackendError> {
-        let sql = vec![insert];
-        let rows = self.fetch(&sql).await?;
-        let row = rows.first().map(|row| counter(row, 0)).transpose()?;
-        // An insert overwrites nothing.
-        Ok(StatementResult { sql, row, overwrote: Some(Text::default()), ..StatementResult::default() })
-    }
-
-    async fn remove(&mut self, row: &RowRef) -> Result<StatementResult, BackendError> {
-        let sql = vec![record_sql::remove(row)];
-        let rows = self.fetch(&sql).await?;
-        let records: Vec<Record> =
-            rows.iter().map(|found| record(&row.table, found)).collect::<Result<_, _>>()?;
-        let effect = Some(if records.is_empty() { Effect::Unchanged } else { Effect::Removed });
-        Ok(StatementResult { sql, records, effect, ..StatementResult::default() })
-    }
-
-    async fn execute(&mut self, sql: Sql) -> Result<StatementResult, BackendError> {
-        let sql = vec![sql];
-        self.fetch(&sql).await?;
-        Ok(StatementResult { sql, ..StatementResult::default() })
-    }
-
-    async fn custom(&mut self, custom: &Custom) -> Result<StatementResult, BackendError> {
-        let mut statements = vec![custom.sql.clone()];
-        let mut rows = self.fetch(&statements).await?;
-        if let Some(otherwise) = custom.otherwise.as_ref().filter(|_| rows.is_empty()) {
-            statements.push(otherwise.clone());
-            rows = self.fetch(&statements).await?;
-        }
-        let fields =
-            |row: &PgRow| row.columns().iter().map(|it| Ok((it.name().into(), value(row, it)?))).collect();
-        Ok(Custom::answer(statements, rows.iter().map(fields).collect::<Result<_, BackendError>>()?))
-    }
-
-    async fn put(&mut self, put: &Put) -> Result<StatementResult, BackendError> {
-        let sql = vec![self.record_sql_cache.put(put)];
-        let rows = self.fetch(&sql).await?;
-        let records: Vec<Record> =
-            rows.iter().map(|row| record(&put.row.table, row)).collect::<Result<_, _>>()?;
-        let effect = Some(record_sql::effect(put, records.first()));
-        Ok(StatementResult { sql, records, effect, ..StatementResult::default() })
-    }
-
-    /// Runs the last statement of `statements`, and waits until the server is ready again: only then are its locks
-    /// final.
-    async fn fetch(&mut self, statements: &[Sql]) -> Result<Vec<PgRow>, BackendError> {
-        let Some(last) = statements.last() else {
-            return Ok(Vec::new());
-        };
-        match query(last).fetch_all(&mut *self.connection).await {
-            Ok(rows) => Ok(rows),
-            Err(error) => Err(self.when_ready(refused(error, statements)).await),
-        }
     }
 
     /// Waits until the server is ready after an error. It reports the error before it releases the transaction's locks.
@@ -263,6 +163,21 @@ impl PostgresSession {
         match self.connection.ping().await {
             Ok(()) => error,
             Err(broken) => lost(broken),
+        }
+    }
+}
+
+impl CommonStatements for PostgresSession {
+    type Row = PgRow;
+
+    /// Also waits until the server is ready again: only then are the locks final.
+    async fn fetch(&mut self, statements: &[Sql]) -> Result<Vec<PgRow>, BackendError> {
+        let Some(last) = statements.last() else {
+            return Ok(Vec::new());
+        };
+        match query(last).fetch_all(&mut *self.connection).await {
+            Ok(rows) => Ok(rows),
+            Err(error) => Err(self.when_ready(refused(error, statements)).await),
         }
     }
 }
@@ -318,7 +233,7 @@ pub(super) async fn contents(
     for table in &layout.tables {
         let sql = counter_sql::plain(&format!("select * from {} order by {KEY} collate \"C\"", table.name));
         for row in query(&sql).fetch_all(&mut *connection).await.map_err(lost)? {
-            contents.records.push(record(table.name, &row)?);
+            contents.records.push(row.into_record(table.name)?);
         }
         contents.sql.push(sql);
     }
@@ -331,7 +246,7 @@ async fn counter_contents(
 ) -> Result<Contents, BackendError> {
     let mut sql = vec![sql::all_rows(counters)];
     let rows = query(&sql[0]).fetch_all(&mut *connection).await.map_err(lost)?;
-    let rows = rows.iter().map(|row| grouped(counters, row)).collect::<Result<_, _>>()?;
+    let rows = rows.iter().map(|row| row.grouped(counters)).collect::<Result<_, _>>()?;
     if !counters.has_records() {
         return Ok(Contents { rows, sql, ..Contents::default() });
     }
@@ -349,14 +264,6 @@ async fn counter_contents(
     })
 }
 
-/// Reads a counter row and the group that it belongs to.
-fn grouped(counters: &Counters, row: &PgRow) -> Result<CounterRow, BackendError> {
-    let of_table = |key| RowRef { table: counters.table.into(), key };
-    let found = of_table(text(row, 0)?);
-    let group = of_table(text(row, 1)?);
-    Ok(CounterRow { unit_of: (group != found).then_some(group), row: found, counter: counter(row, 2)? })
-}
-
 /// Returns the query with its values bound.
 pub(super) fn query(sql: &Sql) -> Query<'static, Postgres, PgArguments> {
     let mut arguments = PgArguments::default();
@@ -369,27 +276,9 @@ pub(super) fn query(sql: &Sql) -> Query<'static, Postgres, PgArguments> {
     })
 }
 
-/// Reads a counter from the three columns that start at `from`.
-fn counter(row: &PgRow, from: usize) -> Result<Counter, BackendError> {
-    Ok(Counter {
-        amount: row.try_get(from).map_err(lost)?,
-        version: row.try_get(from + 1).map_err(lost)?,
-        last_op: text(row, from + 2)?,
-    })
-}
-
 fn unit_row(row: &PgRow) -> Result<(RowRef, Counter), BackendError> {
     let key = text(row, 0)?;
-    Ok((RowRef { table: STOCK.table.into(), key }, counter(row, 1)?))
-}
-
-/// Reads a row of any table, without its transaction ID.
-fn record(table: &str, row: &PgRow) -> Result<Record, BackendError> {
-    let key = text(row, KEY)?;
-    let columns = row.columns().iter().filter(|column| ![KEY, XID].contains(&column.name()));
-    let fields = columns.map(|column| Ok((column.name().into(), value(row, column)?)));
-    let fields = fields.collect::<Result<_, BackendError>>()?;
-    Ok(Record { row: RowRef { table: table.into(), key }, fields })
+    Ok((RowRef { table: STOCK.table.into(), key }, row.counter(1)?))
 }
 
 /// Reads an integer or a text. The column's type is checked first, because the driver formats an error message for each
@@ -406,4 +295,34 @@ fn value(row: &PgRow, column: &PgColumn) -> Result<Value, BackendError> {
 
 fn text(row: &PgRow, column: impl ColumnIndex<PgRow>) -> Result<Text, BackendError> {
     row.try_get::<&str, _>(column).map(Text::from).map_err(lost)
+}
+
+impl DriverRow for PgRow {
+    fn counter(&self, from: usize) -> Result<Counter, BackendError> {
+        Ok(Counter {
+            amount: self.try_get(from).map_err(lost)?,
+            version: self.try_get(from + 1).map_err(lost)?,
+            last_op: text(self, from + 2)?,
+        })
+    }
+
+    fn grouped(&self, counters: &Counters) -> Result<CounterRow, BackendError> {
+        let of_table = |key| RowRef { table: counters.table.into(), key };
+        let found = of_table(text(self, 0)?);
+        let group = of_table(text(self, 1)?);
+        Ok(CounterRow { unit_of: (group != found).then_some(group), row: found, counter: self.counter(2)? })
+    }
+
+    /// Leaves out the transaction ID.
+    fn into_record(self, table: &str) -> Result<Record, BackendError> {
+        let key = text(&self, KEY)?;
+        let columns = self.columns().iter().filter(|column| ![KEY, XID].contains(&column.name()));
+        let fields = columns.map(|column| Ok((column.name().into(), value(&self, column)?)));
+        let fields = fields.collect::<Result<_, BackendError>>()?;
+        Ok(Record { row: RowRef { table: table.into(), key }, fields })
+    }
+
+    fn into_fields(self) -> Result<Fields, BackendError> {
+        self.columns().iter().map(|column| Ok((column.name().into(), value(&self, column)?))).collect()
+    }
 }

@@ -3,8 +3,9 @@
 use lab::journal::event::Sale;
 
 use super::connection::{FileConnection, Row};
-use super::session::{grouped, internal_error, record};
+use super::session::internal_error;
 use super::sql;
+use crate::backends::store::common_statements::DriverRow;
 use crate::backends::store::table::KEY;
 use crate::backends::store::{BackendError, Contents, Counters, Layout, counter_sql};
 
@@ -17,7 +18,7 @@ pub(super) async fn contents(link: &FileConnection, layout: &Layout) -> Result<C
     for table in &layout.tables {
         let sql = counter_sql::plain(&format!("select * from {} order by {KEY}", table.name));
         for row in link.fetch(&sql, true).await.map_err(|error| internal_error(&error))? {
-            contents.records.push(record(table.name, row)?);
+            contents.records.push(row.into_record(table.name)?);
         }
         contents.sql.push(sql);
     }
@@ -27,7 +28,7 @@ pub(super) async fn contents(link: &FileConnection, layout: &Layout) -> Result<C
 async fn counter_contents(link: &FileConnection, counters: &Counters) -> Result<Contents, BackendError> {
     let mut sql = vec![sql::all_rows(counters)];
     let rows = link.fetch(&sql[0], true).await.map_err(|error| internal_error(&error))?;
-    let rows = rows.iter().map(|row| grouped(counters, row)).collect::<Result<_, _>>()?;
+    let rows = rows.iter().map(|row| row.grouped(counters)).collect::<Result<_, _>>()?;
     if !counters.has_records() {
         return Ok(Contents { rows, sql, ..Contents::default() });
     }

@@ -1,19 +1,18 @@
 //! Runs one actor's statements on SQLite, and interprets its error codes.
 
 use futures::future::BoxFuture;
-use lab::journal::event::{
-    Counter, CounterRow, Effect, Lock, Record, Refusal, RowRef, Sale, Sql, Text, Value,
-};
+use lab::journal::event::{Counter, CounterRow, Fields, Lock, Record, Refusal, RowRef, Sale, Sql, Value};
 use rusqlite::ffi;
 
 use super::connection::{FileConnection, Row};
 use super::sql;
+use crate::backends::store::common_statements::{CommonStatements, DriverRow};
 use crate::backends::store::counters::STOCK;
 use crate::backends::store::record_writes::RecordWrites;
-use crate::backends::store::table::{KEY, Put, Table};
+use crate::backends::store::table::KEY;
 use crate::backends::store::{
-    BackendError, Counters, Custom, Isolation, LockNeed, Locking, Session, Statement, StatementResult,
-    counter_sql, record_sql,
+    BackendError, Counters, Isolation, LockNeed, Locking, Session, Statement, StatementResult, counter_sql,
+    record_sql,
 };
 
 /// The error codes of a duplicate key.
@@ -42,7 +41,7 @@ impl SqliteSession {
             Statement::Rollback => self.end(sql::ROLLBACK).await,
             // SQLite has no row locks: a writer has already locked the whole database.
             Statement::Read { row, locking: Locking::None | Locking::Wait } => {
-                self.read(sql::read(row)).await
+                self.read(vec![sql::read(row)]).await
             }
             Statement::Find { product, after, locking: Locking::None } => {
                 self.find(sql::find(&product.key, after.as_deref())).await
@@ -57,48 +56,31 @@ impl SqliteSession {
                 self.write(update, row, sale).await
             }
             Statement::RaiseFence { row, token, or_equal } => {
-                self.read(counter_sql::raise_fence(row, *token, *or_equal)).await
+                self.read(vec![counter_sql::raise_fence(row, *token, *or_equal)]).await
             }
             Statement::Take { row, guarded, sale } => {
                 self.write(sql::take(row, *guarded, sale), row, sale).await
             }
-            Statement::Select { table, multiple_of } => self.select(Counters::of(table), *multiple_of).await,
+            Statement::Select { table, multiple_of } => self.select(table, *multiple_of).await,
             Statement::Insert { row, amount, operation } => {
                 self.insert(counter_sql::insert(row, *amount, operation)).await
             }
-            Statement::Put(put) => self.put(put).await,
+            Statement::Put(put) => {
+                let sql = self.record_writes.put(put);
+                self.put(sql, put).await
+            }
             Statement::Custom(custom) => self.custom(custom).await,
             Statement::Prune { table, column, before } => {
-                let sql = vec![record_sql::prune(table, column, *before)];
-                let rows = self.fetch(&sql).await?;
-                let records = rows.into_iter().map(|row| record(table, row)).collect::<Result<_, _>>()?;
-                Ok(StatementResult {
-                    sql,
-                    records: record_sql::in_order(records),
-                    ..StatementResult::default()
-                })
+                self.prune(table, record_sql::prune(table, column, *before)).await
             }
             Statement::Remove { row } => self.remove(row).await,
-            Statement::Mark(mark) => {
-                let sql = vec![record_sql::mark(mark)];
-                self.fetch(&sql).await?;
-                Ok(StatementResult { sql, ..StatementResult::default() })
-            }
-            Statement::Look { row } => {
-                let sql = vec![record_sql::look(row)];
-                let rows = self.fetch(&sql).await?;
-                self.has_read = true;
-                let records =
-                    rows.into_iter().map(|found| record(&row.table, found)).collect::<Result<_, _>>()?;
-                Ok(StatementResult { sql, records, ..StatementResult::default() })
-            }
+            Statement::Mark(mark) => self.without_rows(record_sql::mark(mark)).await,
+            Statement::Look { row } => self.read_records(&row.table, record_sql::look(row)).await,
             Statement::Waiting { table, which, limit, locking: Locking::None } => {
-                let sql = vec![record_sql::waiting(table, which, *limit, "")];
-                self.records(table, sql).await
+                self.read_records(table.name, record_sql::waiting(table, which, *limit, "")).await
             }
             Statement::Claim { table, which, limit, claim } => {
-                let sql = vec![record_sql::claim(table, which, *limit, claim, "")];
-                self.records(table, sql).await
+                self.read_records(table.name, record_sql::claim(table, which, *limit, claim, "")).await
             }
             Statement::Read { .. }
             | Statement::Find { .. }
@@ -107,18 +89,6 @@ impl SqliteSession {
                 Err(BackendError::Broken("SQLite has no row locks, only that of the whole database".into()))
             }
         }
-    }
-
-    async fn select(
-        &mut self,
-        counters: &Counters,
-        multiple_of: Option<i64>,
-    ) -> Result<StatementResult, BackendError> {
-        let sql = vec![counter_sql::select(counters, multiple_of)];
-        let rows = self.fetch(&sql).await?;
-        self.has_read = true;
-        let rows = rows.iter().map(|row| grouped(counters, row)).collect::<Result<_, _>>()?;
-        Ok(StatementResult { sql, rows, ..StatementResult::default() })
     }
 
     async fn find(&mut self, sql: Sql) -> Result<StatementResult, BackendError> {
@@ -147,17 +117,6 @@ impl SqliteSession {
         self.execute(&sql).await?;
         self.open = false;
         Ok(StatementResult { sql, ..StatementResult::default() })
-    }
-
-    async fn read(&mut self, sql: Sql) -> Result<StatementResult, BackendError> {
-        let sql = vec![sql];
-        let rows = self.fetch(&sql).await?;
-        self.has_read = true;
-        Ok(StatementResult {
-            row: rows.first().map(|row| counter(row, 0)).transpose()?,
-            sql,
-            ..StatementResult::default()
-        })
     }
 
     /// Runs a write and records its sale. Outside a transaction it begins one with the write lock, so that any wait
@@ -200,7 +159,7 @@ impl SqliteSession {
             // `previous_op` follows the counter columns.
             let overwrote = written.text(COUNTER_COLUMNS)?;
             let counters = Counters::of(&row.table);
-            let row = Some(counter(written, 0)?);
+            let row = Some(written.counter(0)?);
             if counters.has_records() {
                 ran.push(sql::insert_sale(counters, sale));
                 self.execute(&ran).await?;
@@ -213,58 +172,7 @@ impl SqliteSession {
             });
         }
         ran.push(sql::read(row));
-        let found = self.fetch(&ran).await?;
-        self.has_read = true;
-        Ok(StatementResult {
-            row: found.first().map(|row| counter(row, 0)).transpose()?,
-            sql: ran,
-            ..StatementResult::default()
-        })
-    }
-
-    async fn insert(&mut self, insert: Sql) -> Result<StatementResult, BackendError> {
-        let sql = vec![insert];
-        let rows = self.fetch(&sql).await?;
-        let row = rows.first().map(|row| counter(row, 0)).transpose()?;
-        // An insert replaces no earlier write.
-        Ok(StatementResult { sql, row, overwrote: Some(Text::default()), ..StatementResult::default() })
-    }
-
-    async fn remove(&mut self, row: &RowRef) -> Result<StatementResult, BackendError> {
-        let sql = vec![record_sql::remove(row)];
-        let rows = self.fetch(&sql).await?;
-        let records: Vec<Record> =
-            rows.into_iter().map(|found| record(&row.table, found)).collect::<Result<_, _>>()?;
-        let effect = Some(if records.is_empty() { Effect::Unchanged } else { Effect::Removed });
-        Ok(StatementResult { sql, records, effect, ..StatementResult::default() })
-    }
-
-    async fn records(&mut self, table: &Table, sql: Vec<Sql>) -> Result<StatementResult, BackendError> {
-        let rows = self.fetch(&sql).await?;
-        self.has_read = true;
-        let records = rows.into_iter().map(|row| record(table.name, row)).collect::<Result<_, _>>()?;
-        Ok(StatementResult { sql, records: record_sql::in_order(records), ..StatementResult::default() })
-    }
-
-    async fn custom(&mut self, custom: &Custom) -> Result<StatementResult, BackendError> {
-        let mut ran = vec![custom.sql.clone()];
-        let mut rows = self.fetch(&ran).await?;
-        if let Some(otherwise) = custom.otherwise.as_ref().filter(|_| rows.is_empty()) {
-            ran.push(otherwise.clone());
-            rows = self.fetch(&ran).await?;
-        }
-        self.has_read = true;
-        let rows = rows.into_iter().map(|row| row.columns.iter().cloned().zip(row.values).collect());
-        Ok(Custom::answer(ran, rows.collect()))
-    }
-
-    async fn put(&mut self, put: &Put) -> Result<StatementResult, BackendError> {
-        let sql = vec![self.record_writes.put(put)];
-        let rows = self.fetch(&sql).await?;
-        let records: Vec<Record> =
-            rows.into_iter().map(|row| record(&put.row.table, row)).collect::<Result<_, _>>()?;
-        let effect = Some(record_sql::effect(put, records.first()));
-        Ok(StatementResult { sql, records, effect, ..StatementResult::default() })
+        self.read(ran).await
     }
 
     /// A transaction that has read holds a snapshot, and fails instead of waiting. With a shared cache there are no
@@ -276,14 +184,21 @@ impl SqliteSession {
     async fn execute(&mut self, ran: &[Sql]) -> Result<(), BackendError> {
         self.fetch(ran).await.map(drop)
     }
+}
 
-    /// Runs the last statement of `ran`. The others are there for the journal, in case it is refused.
+impl CommonStatements for SqliteSession {
+    type Row = Row;
+
     async fn fetch(&mut self, ran: &[Sql]) -> Result<Vec<Row>, BackendError> {
         let Some(last) = ran.last() else {
             return Ok(Vec::new());
         };
         let may_wait = self.may_wait();
         self.link.fetch(last, may_wait).await.map_err(|error| refused(&error, may_wait, ran))
+    }
+
+    fn note_read(&mut self) {
+        self.has_read = true;
     }
 }
 
@@ -342,13 +257,6 @@ fn begin(isolation: Isolation) -> &'static str {
     if isolation == Isolation::ToWrite { sql::BEGIN_IMMEDIATE } else { sql::BEGIN_DEFERRED }
 }
 
-/// Reads a counter row with its group, such as a unit with its product.
-pub(super) fn grouped(counters: &Counters, row: &Row) -> Result<CounterRow, BackendError> {
-    let of_table = |key| RowRef { table: counters.table.into(), key };
-    let (found, group) = (of_table(row.text(0)?), of_table(row.text(1)?));
-    Ok(CounterRow { unit_of: (group != found).then_some(group), row: found, counter: counter(row, 2)? })
-}
-
 /// Converts an error that is not a refusal into an internal error.
 pub(super) fn internal_error(error: &rusqlite::Error) -> BackendError {
     BackendError::Broken(format!("SQLite: {error}"))
@@ -379,29 +287,43 @@ fn refused(error: &rusqlite::Error, may_wait: bool, ran: &[Sql]) -> BackendError
 /// The number of counter columns that statements return.
 const COUNTER_COLUMNS: usize = 3;
 
-/// Reads a counter from the columns that start at `from`.
-fn counter(row: &Row, from: usize) -> Result<Counter, BackendError> {
-    Ok(Counter { amount: row.integer(from)?, version: row.integer(from + 1)?, last_op: row.text(from + 2)? })
-}
-
 fn unit_row(row: &Row) -> Result<(RowRef, Counter), BackendError> {
-    Ok((RowRef { table: STOCK.table.into(), key: row.text(0)? }, counter(row, 1)?))
+    Ok((RowRef { table: STOCK.table.into(), key: row.text(0)? }, row.counter(1)?))
 }
 
-/// Converts a row of any table into a record.
-pub(super) fn record(table: &str, row: Row) -> Result<Record, BackendError> {
-    let mut key = None;
-    let columns = row.columns.iter().zip(row.values);
-    let fields = columns.filter_map(|(name, value)| {
-        if name != KEY {
-            return Some((name.clone(), value));
-        }
-        key = Some(value);
-        None
-    });
-    let fields = fields.collect();
-    let Some(Value::Text(key)) = key else {
-        return Err(BackendError::Broken(format!("SQLite: a row of {table} without a key")));
-    };
-    Ok(Record { row: RowRef { table: table.into(), key }, fields })
+impl DriverRow for Row {
+    fn counter(&self, from: usize) -> Result<Counter, BackendError> {
+        Ok(Counter {
+            amount: self.integer(from)?,
+            version: self.integer(from + 1)?,
+            last_op: self.text(from + 2)?,
+        })
+    }
+
+    fn grouped(&self, counters: &Counters) -> Result<CounterRow, BackendError> {
+        let of_table = |key| RowRef { table: counters.table.into(), key };
+        let (found, group) = (of_table(self.text(0)?), of_table(self.text(1)?));
+        Ok(CounterRow { unit_of: (group != found).then_some(group), row: found, counter: self.counter(2)? })
+    }
+
+    fn into_record(self, table: &str) -> Result<Record, BackendError> {
+        let mut key = None;
+        let columns = self.columns.iter().zip(self.values);
+        let fields = columns.filter_map(|(name, value)| {
+            if name != KEY {
+                return Some((name.clone(), value));
+            }
+            key = Some(value);
+            None
+        });
+        let fields = fields.collect();
+        let Some(Value::Text(key)) = key else {
+            return Err(BackendError::Broken(format!("SQLite: a row of {table} without a key")));
+        };
+        Ok(Record { row: RowRef { table: table.into(), key }, fields })
+    }
+
+    fn into_fields(self) -> Result<Fields, BackendError> {
+        Ok(self.columns.iter().cloned().zip(self.values).collect())
+    }
 }
