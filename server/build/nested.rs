@@ -20,7 +20,7 @@ const SHARED_PREFIXES: [&str; 5] =
 /// Builds the site of the repository at `root` below `out`, and returns its folder.
 ///
 /// The outer cargo has locked its target folder, so each nested build gets its own.
-pub fn build_site(root: &Path, out: &Path) -> Result<PathBuf, String> {
+pub(crate) fn build_site(root: &Path, out: &Path) -> Result<PathBuf, String> {
     println!("cargo::rerun-if-env-changed=INTERLEAVE_WASM");
     let (wasm, host, site) = (out.join("wasm"), out.join("host"), out.join("site"));
 

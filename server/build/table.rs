@@ -11,7 +11,7 @@ const HASH_FILE: &str = "hash.txt";
 ///
 /// Leptos reads hashes only from a file, which an installed program does not have. So the three hashed files are renamed to
 /// `interleave.VERSION.KIND`, where `VERSION` changes whenever one of them does.
-pub fn source(site: Option<&Path>) -> Result<String, String> {
+pub(crate) fn source(site: Option<&Path>) -> Result<String, String> {
     let (version, rows) = match site {
         Some(site) => version_and_rows(site).map_err(|error| {
             format!("Cannot embed the site {}: {error}. Build it with `./dev build`.", site.display())

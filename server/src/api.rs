@@ -1,33 +1,33 @@
 //! Routes and shared types of the HTTP API under `/api/v1`.
 
-pub mod calls;
-pub mod catalog;
-pub mod docs;
+mod calls;
+mod catalog;
+mod docs;
 mod examples;
-pub mod exercises;
-pub mod explore;
-pub mod export;
-pub mod feed;
-pub mod follow;
-pub mod hand;
-pub mod health;
-pub mod journal;
-pub mod journal_schema;
-pub mod many_runs;
-pub mod matrix;
-pub mod metrics;
-pub mod openapi;
+mod exercises;
+mod explore;
+mod export;
+mod feed;
+mod follow;
+mod hand;
+mod health;
+mod journal;
+mod journal_schema;
+pub(crate) mod many_runs;
+mod matrix;
+pub(crate) mod metrics;
+mod openapi;
 mod postgres;
-pub mod query;
-pub mod rate_limit;
+mod query;
+pub(crate) mod rate_limit;
 mod room;
-pub mod runs;
+mod runs;
 pub mod scripts;
-pub mod spec;
-pub mod story;
-pub mod sweep;
+mod spec;
+mod story;
+mod sweep;
 pub mod systems;
-pub mod token;
+mod token;
 
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, FromRequestParts, OriginalUri, Path};
@@ -45,10 +45,10 @@ const RUN_ID_MAX: usize = 64;
 /// The maximum size of a request body, unless the call has its own limit.
 const BODY_BYTES_MAX: usize = 64 * 1024;
 /// The path prefix of the API.
-pub const API: &str = "/api";
+pub(crate) const API: &str = "/api";
 
 /// Returns the API's router, to be nested under `/api`. Every error is problem+json, including the router's own.
-pub fn router(state: AppState) -> Router {
+pub(crate) fn router(state: AppState) -> Router {
     // Responses must not be cached, because they change.
     let no_store =
         SetResponseHeaderLayer::if_not_present(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
@@ -68,7 +68,7 @@ pub fn at_root(state: AppState) -> Router {
 }
 
 /// Handles an unknown path under `/api`.
-pub async fn no_such_path(OriginalUri(uri): OriginalUri) -> ApiError {
+pub(crate) async fn no_such_path(OriginalUri(uri): OriginalUri) -> ApiError {
     ApiError::NoSuchPath(uri.path().to_owned())
 }
 

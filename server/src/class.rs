@@ -1,7 +1,7 @@
 //! Classroom features: the teacher's page, talks, votes and screens that follow the teacher.
 //!
-//! - [`login`] admits other machines; [`room`] is the teacher's page with the join code and the guests.
-//! - [`welcome`] is the guests' page. It shows or opens the `activity` that the teacher has set.
+//! - `login` admits other machines; `room` is the teacher's page with the join code and the guests.
+//! - `welcome` is the guests' page. It shows or opens the `activity` that the teacher has set.
 //! - `roster` keeps the guests and their work; `progress` assigns that work and shows it on the projector.
 //! - `file` keeps the class across a restart.
 //! - `buy` invites the audience to order from the teacher's system; `shop` keeps that the one on the projector.
@@ -9,31 +9,31 @@
 //! - `remote` links the desk to the projector; `scripts` run on both, and report a lost server on every page.
 //! - `slides` are a talk's syntax, break and ending; `clock` keeps its time.
 //! - `links` finds the spec behind a talk's stop or a vote's question.
-//! - [`vote`] lets participants predict a run's outcome; [`ballot`] counts the votes.
+//! - `vote` lets participants predict a run's outcome; `ballot` counts the votes.
 //! - `judged` reads the journal that grades a vote or a challenge.
-//! - [`follow`] sends following screens to the run or the dashboard that the teacher is on.
+//! - `follow` sends following screens to the run or the dashboard that the teacher is on.
 //! - [`plain`] puts these pages in the app's frame.
 
 pub(crate) mod activity;
-pub mod ballot;
+pub(crate) mod ballot;
 mod buy;
 mod clock;
 pub(crate) mod file;
-pub mod follow;
+pub(crate) mod follow;
 mod judged;
 pub(crate) mod links;
-pub mod login;
+pub(crate) mod login;
 pub mod plain;
 mod progress;
 pub(crate) mod remote;
-pub mod room;
+pub(crate) mod room;
 pub(crate) mod roster;
 pub(crate) mod scripts;
 pub(crate) mod shop;
 mod slides;
 pub mod talk;
-pub mod vote;
-pub mod welcome;
+mod vote;
+mod welcome;
 
 use app::pages::frame::Location;
 use axum::Router;

@@ -1,8 +1,8 @@
 //! Implements the commands of the `interleave` program.
 
-pub mod arguments;
-pub mod engines;
-pub mod exit;
+mod arguments;
+mod engines;
+mod exit;
 
 mod cargo_run;
 mod catalog;

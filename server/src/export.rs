@@ -4,8 +4,8 @@
 //! hold a stored run or a join code.
 
 mod contents;
-pub mod folder;
-pub mod links;
+pub(crate) mod folder;
+pub(crate) mod links;
 mod recordings;
 mod scenes;
 mod wasm_paths;
@@ -29,10 +29,10 @@ use crate::state::AppState;
 const RESPONSE_BYTES_MAX: usize = 32 << 20;
 
 /// The content of each file, by its path from the site's root. A path begins with a slash.
-pub type Files = BTreeMap<String, Vec<u8>>;
+pub(crate) type Files = BTreeMap<String, Vec<u8>>;
 
 /// Describes the site that this catalog gives.
-pub fn describe(catalog: &Catalog, base: String, repository: Option<String>) -> StaticSite {
+pub(crate) fn describe(catalog: &Catalog, base: String, repository: Option<String>) -> StaticSite {
     let mut site = StaticSite {
         base,
         repository,
@@ -49,7 +49,7 @@ pub fn describe(catalog: &Catalog, base: String, repository: Option<String>) -> 
 }
 
 /// Returns all files of the site, or a sentence that says what failed. The caller closes the state's systems.
-pub async fn build(
+pub(crate) async fn build(
     state: &AppState,
     site: &StaticSite,
     origin: Option<&str>,

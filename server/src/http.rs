@@ -3,9 +3,9 @@
 pub(crate) mod body_drain;
 pub(crate) mod connections;
 pub(crate) mod cookies;
-pub mod guard;
+pub(crate) mod guard;
 pub(crate) mod guest_quota;
-pub mod headers;
+pub(crate) mod headers;
 pub(crate) mod json_body;
-pub mod problem;
+pub(crate) mod problem;
 pub mod share;

@@ -4,11 +4,11 @@
 //!
 //! - [`cli`] implements the commands.
 //! - `export` builds a static site from the pages.
-//! - [`serve()`] runs one server; [`router()`] holds all of its routes.
+//! - [`serve()`] runs one server; `router` holds all of its routes.
 //! - [`api`] declares and handles the calls under `/api/v1`.
 //! - [`class`] has the classroom's pages: joining, votes, talks and following screens.
 //! - [`pages`] renders the pages of the `app` crate and serves their files.
-//! - [`state`] is shared by all handlers. It alone imports from above: the types of its fields.
+//! - `state` is shared by all handlers. It alone imports from above: the types of its fields.
 //! - [`exercises`] loads exercises and grades attempts.
 //! - [`http`] has connections, access control, headers and errors.
 //! - [`support`] has engine addresses, users' text files and shared limits.
@@ -27,8 +27,7 @@ pub mod http;
 pub mod pages;
 mod router;
 mod serve;
-pub mod state;
+mod state;
 pub mod support;
 
-pub use router::router;
 pub use serve::{ServerConfig, serve};

@@ -27,7 +27,7 @@ thread_local! {
 
 /// Starts collection rounds for ever. Each thread has its own heap, so the workers are woken and collect when they park
 /// again.
-pub async fn rounds() -> ! {
+pub(crate) async fn rounds() -> ! {
     let runtime = Handle::current();
     loop {
         tokio::time::sleep(ROUND_EVERY).await;
@@ -40,7 +40,7 @@ pub async fn rounds() -> ! {
 
 /// Returns the free memory of this thread's heap to the system, once per round.
 #[expect(unsafe_code, reason = "mimalloc offers this in C alone")]
-pub fn give_back() {
+pub(crate) fn give_back() {
     let round = ROUND.load(Ordering::Relaxed);
     if DONE.replace(round) != round {
         // SAFETY: it takes no pointer, touches only free memory, and may be called from any thread.

@@ -25,7 +25,7 @@ use crate::state::AppState;
 
 /// Returns the router of the whole server. Layers are listed from the outermost: even the response to a panic gets the
 /// security headers, and no handler runs for an unauthorised request.
-pub fn router(state: AppState) -> Router {
+pub(crate) fn router(state: AppState) -> Router {
     let layers = ServiceBuilder::new()
         .layer(from_fn(headers::protect))
         .layer(TraceLayer::new_for_http().make_span_with(span))
@@ -47,7 +47,7 @@ pub fn router(state: AppState) -> Router {
 }
 
 /// Checks Host and Origin, and marks cookies as `Secure` if the request came through TLS.
-pub async fn check_host(State(state): State<AppState>, request: Request, next: Next) -> Response {
+pub(crate) async fn check_host(State(state): State<AppState>, request: Request, next: Next) -> Response {
     guard::enforce(&state.hosts, request, next).await
 }
 

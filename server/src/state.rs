@@ -108,7 +108,7 @@ impl AppState {
     }
 
     /// Whether the server is shared and the request comes from the teacher.
-    pub fn is_teacher(&self, headers: &HeaderMap) -> bool {
+    pub(crate) fn is_teacher(&self, headers: &HeaderMap) -> bool {
         self.share.as_ref().is_some_and(|share| share.guest(headers) == Role::Teacher)
     }
 }

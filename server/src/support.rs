@@ -5,9 +5,9 @@ pub mod engines;
 pub(crate) mod limited_read;
 pub mod limits;
 pub(crate) mod open_files;
-pub mod story;
+pub(crate) mod story;
 pub(crate) mod strict_json;
 pub(crate) mod temp_folder;
-pub mod text_file;
+pub(crate) mod text_file;
 
 pub(crate) use text;

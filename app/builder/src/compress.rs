@@ -18,7 +18,7 @@ const EXTENSIONS: [&str; 4] = [".js", ".wasm", ".css", ".svg"];
 
 /// The compression level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Level {
+pub(crate) enum Level {
     /// For `./dev` and the tests: a tenth of the time, for files that are somewhat larger.
     Fast,
     /// For releases: the site is compressed once and downloaded many times.
@@ -36,19 +36,19 @@ impl Level {
 }
 
 /// Whether a file of this name gains from compression.
-pub fn is_compressible(path: &str) -> bool {
+pub(crate) fn is_compressible(path: &str) -> bool {
     EXTENSIONS.iter().any(|extension| path.ends_with(extension))
 }
 
 /// Compresses `content` with brotli.
-pub fn brotli(content: &[u8], level: Level) -> Result<Vec<u8>> {
+pub(crate) fn brotli(content: &[u8], level: Level) -> Result<Vec<u8>> {
     let mut out = CompressorWriter::new(Vec::new(), BUFFER_BYTES, level.quality(), BROTLI_WINDOW_BITS);
     out.write_all(content)?;
     Ok(out.into_inner())
 }
 
 /// Compresses `content` with gzip.
-pub fn gzip(content: &[u8], level: Level) -> Result<Vec<u8>> {
+pub(crate) fn gzip(content: &[u8], level: Level) -> Result<Vec<u8>> {
     let compression = match level {
         Level::Fast => Compression::default(),
         Level::Best => Compression::best(),

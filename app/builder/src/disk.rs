@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 
 /// Returns the sorted, relative paths of all files below `folder`; empty if the folder does not exist.
-pub fn files_below(folder: &Path) -> Result<Vec<String>> {
+pub(crate) fn files_below(folder: &Path) -> Result<Vec<String>> {
     let mut found = Vec::new();
     if folder.is_dir() {
         collect(folder, "", &mut found)?;
@@ -33,7 +33,7 @@ fn collect(folder: &Path, prefix: &str, found: &mut Vec<String>) -> Result<()> {
 /// Writes a file unless it already holds `content`, and returns whether it wrote.
 ///
 /// The write is atomic, so a running server sees the old file or the new one.
-pub fn write_if_changed(path: &Path, content: &[u8]) -> Result<bool> {
+pub(crate) fn write_if_changed(path: &Path, content: &[u8]) -> Result<bool> {
     if fs::read(path).is_ok_and(|present| present == content) {
         return Ok(false);
     }
@@ -48,7 +48,7 @@ pub fn write_if_changed(path: &Path, content: &[u8]) -> Result<bool> {
 }
 
 /// Removes all files below `folder` whose paths are not `wanted`.
-pub fn remove_unwanted(folder: &Path, wanted: &BTreeSet<String>) -> Result<()> {
+pub(crate) fn remove_unwanted(folder: &Path, wanted: &BTreeSet<String>) -> Result<()> {
     for path in files_below(folder)?.iter().filter(|path| !wanted.contains(*path)) {
         fs::remove_file(folder.join(path)).with_context(|| format!("removing {path}"))?;
     }

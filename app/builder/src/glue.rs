@@ -23,7 +23,7 @@ const PARTS: &str = "parts";
 const SPLIT_FAILURE: &str = "split-failure.txt";
 
 /// The files that make up the page's program.
-pub struct Glue {
+pub(crate) struct Glue {
     /// The JavaScript module that loads the wasm and gives it the browser's functions.
     pub js: Vec<u8>,
     /// The main wasm module.
@@ -40,7 +40,7 @@ pub struct Glue {
 ///
 /// The result is cached in a folder beside the input and reused as long as the input's bytes are the same,
 /// because generating takes about a second and most builds do not change the page.
-pub fn generate(input: &Path, name: &str) -> Result<Glue> {
+pub(crate) fn generate(input: &Path, name: &str) -> Result<Glue> {
     let bytes = fs::read(input)
         .with_context(|| format!("reading {}: was the page compiled for wasm before?", input.display()))?;
     let key = format!("{SETTINGS}, {name}, {:016x}", xxh3_64(&bytes));

@@ -27,7 +27,7 @@ const PART: &str = "-later.wasm";
 
 /// The three files whose names carry a hash.
 #[derive(Clone, Copy)]
-pub enum HashedFile {
+pub(crate) enum HashedFile {
     /// The glue that loads the page's program.
     Js,
     /// The program.
@@ -48,7 +48,7 @@ impl HashedFile {
 }
 
 /// All files of the site, by path. Paths use `/` on every system.
-pub struct Site {
+pub(crate) struct Site {
     files: BTreeMap<String, Vec<u8>>,
     hashes: String,
     compression: Option<Level>,
@@ -56,12 +56,12 @@ pub struct Site {
 
 impl Site {
     /// Creates an empty site. With a `compression` level, each file that gains from it gets a `.br` and a `.gz` copy.
-    pub fn new(compression: Option<Level>) -> Self {
+    pub(crate) fn new(compression: Option<Level>) -> Self {
         Site { files: BTreeMap::new(), hashes: String::new(), compression }
     }
 
     /// Adds a file that is named by its content hash.
-    pub fn add_hashed(&mut self, kind: HashedFile, content: Vec<u8>) {
+    pub(crate) fn add_hashed(&mut self, kind: HashedFile, content: Vec<u8>) {
         let extension = kind.extension();
         let hash = format!("{:016x}", xxh3_64(&content));
         self.hashes.push_str(&format!("{extension}: {hash}\n"));
@@ -69,14 +69,14 @@ impl Site {
     }
 
     /// Adds a lazily loaded module, and returns its name.
-    pub fn add_part(&mut self, content: Vec<u8>) -> String {
+    pub(crate) fn add_part(&mut self, content: Vec<u8>) -> String {
         let name = format!("{OUTPUT_NAME}.{:016x}{PART}", xxh3_64(&content));
         self.add(&format!("pkg/{name}"), content);
         name
     }
 
     /// Adds a file with a fixed name.
-    pub fn add(&mut self, path: &str, content: Vec<u8>) {
+    pub(crate) fn add(&mut self, path: &str, content: Vec<u8>) {
         self.files.insert(path.to_owned(), content);
     }
 
@@ -85,7 +85,7 @@ impl Site {
     ///
     /// The order keeps a running server working: new files first, then the hashes that name them, then the removal of
     /// old files.
-    pub fn write(&self, folder: &Path) -> Result<(String, Download)> {
+    pub(crate) fn write(&self, folder: &Path) -> Result<(String, Download)> {
         claim(folder)?;
         let mut report = String::new();
         let mut download = Download::default();

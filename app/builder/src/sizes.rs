@@ -5,7 +5,7 @@ const FIRST_AIM_BYTES: usize = 400_000;
 
 /// The brotli-compressed bytes that a browser downloads.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Download {
+pub(crate) struct Download {
     /// Before the page is interactive: the main wasm module, its JavaScript glue and the stylesheet.
     pub first: usize,
     /// After that: the lazy wasm module.
@@ -14,7 +14,7 @@ pub struct Download {
 
 impl Download {
     /// One line that compares the sizes with the aim.
-    pub fn report(self) -> String {
+    pub(crate) fn report(self) -> String {
         let aim = kilobytes(FIRST_AIM_BYTES);
         let comparison = if self.first > FIRST_AIM_BYTES { "over" } else { "within" };
         format!(
@@ -26,7 +26,7 @@ impl Download {
 }
 
 /// Formats a size in kilobytes.
-pub fn kilobytes(bytes: usize) -> String {
+pub(crate) fn kilobytes(bytes: usize) -> String {
     format!("{:.1} kB", bytes as f64 / 1000.0)
 }
 

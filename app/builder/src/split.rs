@@ -14,7 +14,7 @@ use walrus::ModuleConfig;
 const LOADER: &str = "./parts.js";
 
 /// A lazily loaded wasm module.
-pub struct LazyModule {
+pub(crate) struct LazyModule {
     /// The file name by which the glue loads it, from the same folder.
     pub name: String,
     /// The module's bytes.
@@ -22,14 +22,14 @@ pub struct LazyModule {
 }
 
 /// The split wasm modules.
-pub struct SplitModules {
+pub(crate) struct SplitModules {
     folder: PathBuf,
     parts: Vec<PathBuf>,
 }
 
 impl SplitModules {
     /// Splits the linker's output, and writes the modules to `folder`.
-    pub fn cut(wasm: &[u8], folder: &Path) -> Result<Self> {
+    pub(crate) fn cut(wasm: &[u8], folder: &Path) -> Result<Self> {
         let main = main_file(folder);
         let mut options = wasm_split_cli_support::Options::new(wasm);
         options.output_dir = folder;
@@ -44,12 +44,12 @@ impl SplitModules {
     }
 
     /// The main module, for wasm-bindgen.
-    pub fn main(&self) -> Result<Vec<u8>> {
+    pub(crate) fn main(&self) -> Result<Vec<u8>> {
         Ok(fs::read(main_file(&self.folder))?)
     }
 
     /// The lazily loaded modules.
-    pub fn parts(&self) -> Result<Vec<LazyModule>> {
+    pub(crate) fn parts(&self) -> Result<Vec<LazyModule>> {
         let part = |path: &PathBuf| {
             let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
             Ok(LazyModule { name, wasm: stripped(&fs::read(path)?)? })
@@ -59,7 +59,7 @@ impl SplitModules {
 
     /// The glue with the loader inlined. As separate files they would import each other, so neither could be named by
     /// its content hash.
-    pub fn with_loader(&self, glue: &str) -> Result<String> {
+    pub(crate) fn with_loader(&self, glue: &str) -> Result<String> {
         let loader = fs::read_to_string(self.folder.join(LOADER))?;
         Ok(with_loader(glue, &loader))
     }

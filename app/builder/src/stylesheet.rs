@@ -16,7 +16,7 @@ const IMPORT_DEPTH_MAX: usize = 8;
 /// Reads the stylesheet at `path` and everything it imports.
 ///
 /// Fails when a part is missing or has unmatched braces, or when an import has a form that is not one of the two above.
-pub fn bundle(path: &Path) -> Result<String> {
+pub(crate) fn bundle(path: &Path) -> Result<String> {
     let mut out = String::new();
     append(&mut out, path, 0)?;
     let light = light_fallback(&out);

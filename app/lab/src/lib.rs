@@ -37,6 +37,8 @@
 //! # Ok::<(), serde_json::Error>(())
 //! ```
 
+#![allow(unreachable_pub, reason = "this crate's modules are still public")]
+
 pub mod checks;
 pub mod journal;
 pub mod search;

@@ -1,7 +1,7 @@
 //! AMQP 0-9-1: frames, the handshake, channels, publishes, deliveries and acks.
 
 mod declarations;
-pub mod properties;
+pub(crate) mod properties;
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -38,7 +38,7 @@ const CAPABILITIES: [&str; 6] = [
 ];
 
 #[derive(Default)]
-pub struct Amqp {
+pub(crate) struct Amqp {
     is_greeted: bool,
     /// Half of the timeout that the client has asked for, and when the next heartbeat is due.
     heartbeat: Option<(Duration, Instant)>,

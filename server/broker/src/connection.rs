@@ -12,12 +12,12 @@ use crate::{ConnectionId, Draft, Process, Protocol, PublishError, Step, sqs};
 const TLS_HELLO: [u8; 1] = [0x16];
 
 /// Why a request cannot be served, and what to do about it.
-pub type Refusal = String;
+pub(crate) type Refusal = String;
 /// Encodes the answer to a step.
-pub type Answer = Box<dyn FnOnce(&Outcome) -> Result<Bytes, Refusal>>;
+pub(crate) type Answer = Box<dyn FnOnce(&Outcome) -> Result<Bytes, Refusal>>;
 
 /// What a codec works with.
-pub struct Wire<'a> {
+pub(crate) struct Wire<'a> {
     pub id: ConnectionId,
     pub process: Process,
     pub input: &'a mut BytesMut,
@@ -26,7 +26,7 @@ pub struct Wire<'a> {
 }
 
 /// What became of the input.
-pub enum Progress {
+pub(crate) enum Progress {
     /// The next request is incomplete, or must wait.
     Waiting,
     Served,
@@ -38,7 +38,7 @@ pub enum Progress {
 }
 
 /// A wire protocol.
-pub trait Codec {
+pub(crate) trait Codec {
     /// Handles the next request.
     fn next(&mut self, wire: &mut Wire<'_>) -> Result<Progress, Refusal>;
 
@@ -69,7 +69,7 @@ enum State {
     Closed,
 }
 
-pub struct Connection {
+pub(crate) struct Connection {
     id: ConnectionId,
     pub process: Process,
     pub protocol: Protocol,
@@ -82,12 +82,12 @@ pub struct Connection {
 }
 
 impl Connection {
-    pub fn new(id: ConnectionId, process: Process, protocol: Protocol, codec: Box<dyn Codec>) -> Self {
+    pub(crate) fn new(id: ConnectionId, process: Process, protocol: Protocol, codec: Box<dyn Codec>) -> Self {
         let (input, output) = (BytesMut::new(), BytesMut::new());
         Self { id, process, protocol, codec, input, output, state: State::Open, has_spoken: false, steps: 0 }
     }
 
-    pub fn receive(&mut self, bytes: &[u8], model: &mut Model) {
+    pub(crate) fn receive(&mut self, bytes: &[u8], model: &mut Model) {
         if self.is_closed() {
             return;
         }
@@ -146,19 +146,19 @@ impl Connection {
         self.input.clear();
     }
 
-    pub fn take_output(&mut self) -> Bytes {
+    pub(crate) fn take_output(&mut self) -> Bytes {
         self.output.split().freeze()
     }
 
-    pub fn is_closed(&self) -> bool {
+    pub(crate) fn is_closed(&self) -> bool {
         matches!(self.state, State::Closed)
     }
 
-    pub fn held_number(&self) -> Option<u64> {
+    pub(crate) fn held_number(&self) -> Option<u64> {
         matches!(self.state, State::Held(..) | State::Applied(..)).then_some(self.steps)
     }
 
-    pub fn held(&self, model: &Model) -> Option<Step> {
+    pub(crate) fn held(&self, model: &Model) -> Option<Step> {
         match &self.state {
             State::Held(command, ..) => Some(model.describe(command)),
             State::Applied(step, _) => Some(step.clone()),
@@ -166,7 +166,7 @@ impl Connection {
         }
     }
 
-    pub fn apply(&mut self, model: &mut Model) {
+    pub(crate) fn apply(&mut self, model: &mut Model) {
         match std::mem::replace(&mut self.state, State::Open) {
             State::Held(command, answer, _) => {
                 let step = model.describe(&command);
@@ -180,7 +180,7 @@ impl Connection {
     }
 
     /// Fails the held publish as a broker that is down does. If `stays_reachable`, Kafka only loses its leader.
-    pub fn go_down(&mut self, stays_reachable: bool, model: &mut Model) -> Option<PublishError> {
+    pub(crate) fn go_down(&mut self, stays_reachable: bool, model: &mut Model) -> Option<PublishError> {
         let State::Held(.., Some(error)) = self.state else { return None };
         if !error.is_reported() {
             return self.fail_publish(false, model);
@@ -198,7 +198,7 @@ impl Connection {
         Some(PublishError::Down(self.protocol))
     }
 
-    pub fn fail_publish(&mut self, is_retriable: bool, model: &mut Model) -> Option<PublishError> {
+    pub(crate) fn fail_publish(&mut self, is_retriable: bool, model: &mut Model) -> Option<PublishError> {
         let (answer, error) = match std::mem::replace(&mut self.state, State::Open) {
             State::Held(_, answer, Some(error)) => (answer, error),
             other => {
@@ -215,7 +215,7 @@ impl Connection {
         Some(error)
     }
 
-    pub fn answer(&mut self, model: &mut Model) {
+    pub(crate) fn answer(&mut self, model: &mut Model) {
         if let State::Applied(_, bytes) = &self.state {
             self.output.extend_from_slice(bytes);
             self.state = State::Open;
@@ -223,31 +223,31 @@ impl Connection {
         }
     }
 
-    pub fn can_deliver(&self, delivery: &Delivery, model: &Model) -> bool {
+    pub(crate) fn can_deliver(&self, delivery: &Delivery, model: &Model) -> bool {
         !self.is_closed() && self.codec.can_deliver(self.id, delivery, model)
     }
 
-    pub fn deliver(&mut self, batch: &[Delivery], model: &mut Model) -> Vec<Step> {
+    pub(crate) fn deliver(&mut self, batch: &[Delivery], model: &mut Model) -> Vec<Step> {
         let steps = self.with_wire(model, |codec, wire| codec.deliver(batch, wire));
         self.serve(model);
         steps.unwrap_or_default()
     }
 
-    pub fn dismiss_poll(&mut self, model: &mut Model) {
+    pub(crate) fn dismiss_poll(&mut self, model: &mut Model) {
         self.with_wire(model, |codec, wire| codec.dismiss_poll(wire));
         self.serve(model);
     }
 
-    pub fn tick(&mut self, now: Instant, model: &mut Model) {
+    pub(crate) fn tick(&mut self, now: Instant, model: &mut Model) {
         self.with_wire(model, |codec, wire| codec.tick(now, wire));
         self.serve(model);
     }
 
-    pub fn poll_due(&self) -> Option<Instant> {
+    pub(crate) fn poll_due(&self) -> Option<Instant> {
         self.codec.poll_due()
     }
 
-    pub fn is_polling_a_queue(&self) -> bool {
+    pub(crate) fn is_polling_a_queue(&self) -> bool {
         self.codec.is_polling_a_queue()
     }
 }

@@ -55,7 +55,7 @@ const HEADER_BYTES_MIN: usize = 8;
 const FETCH_WAIT_MIN: Duration = Duration::from_millis(20);
 const FETCH_WAIT_MAX: Duration = Duration::from_secs(30);
 
-pub struct Kafka {
+pub(crate) struct Kafka {
     address: SocketAddr,
     parked: Option<Fetch>,
     heartbeat: Option<Heartbeat>,
@@ -350,7 +350,7 @@ impl Fetch {
 }
 
 impl Kafka {
-    pub fn new(address: SocketAddr) -> Self {
+    pub(crate) fn new(address: SocketAddr) -> Self {
         Self {
             address,
             parked: None,

@@ -116,7 +116,7 @@ impl Draft {
 }
 
 impl Message {
-    pub fn label(&self) -> String {
+    pub(crate) fn label(&self) -> String {
         self.draft.label(self.number)
     }
 }

@@ -10,12 +10,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-pub use exchanges::{Binding, ExchangeKind, Exchanges, Target};
-pub use groups::{CommitKind, Extent, Join, Offsets, Standing};
-pub use logs::{Logs, PartitionId};
-pub use lookups::{Lookups, Resource};
+pub(crate) use exchanges::{Binding, ExchangeKind, Exchanges, Target};
+pub(crate) use groups::{CommitKind, Extent, Join, Offsets, Standing};
+pub(crate) use logs::{Logs, PartitionId};
+pub(crate) use lookups::{Lookups, Resource};
 use queues::DeadLetter;
-pub use queues::{Consumer, DeadLetters, Deadline, Fate, Order, QueueId, Queues, Receipt, Settings, Taken};
+pub use queues::Deadline;
+pub(crate) use queues::{Consumer, DeadLetters, Fate, Order, QueueId, Queues, Receipt, Settings, Taken};
 use tracing::debug;
 
 use crate::amqp::properties::{dead_letter, is_in_a_cycle};
@@ -24,7 +25,7 @@ use crate::message::{Envelope, Message};
 use crate::{Act, Address, ConnectionId, Draft, Process, Protocol, Published, Step};
 
 /// A step that a client asks for.
-pub enum Command {
+pub(crate) enum Command {
     Publish(Vec<Draft>),
     Settle(Vec<Receipt>, Fate),
     Commit { member: String, offsets: Offsets },
@@ -32,7 +33,7 @@ pub enum Command {
 
 /// What the client is told of its step.
 #[derive(Default)]
-pub struct Outcome {
+pub(crate) struct Outcome {
     /// For each message that it published.
     pub placements: Vec<Placement>,
     /// The group no longer knows the member that committed.
@@ -44,7 +45,7 @@ pub struct Outcome {
 }
 
 #[derive(Clone, Copy)]
-pub struct Placement {
+pub(crate) struct Placement {
     pub number: usize,
     pub offset: i64,
     pub is_routed: bool,
@@ -94,7 +95,7 @@ pub enum Debt {
 }
 
 #[derive(Default)]
-pub struct Model {
+pub(crate) struct Model {
     pub queues: Queues,
     pub exchanges: Exchanges,
     pub logs: Logs,
@@ -118,24 +119,24 @@ pub struct Model {
 }
 
 impl Model {
-    pub fn refuse(&mut self, process: Process, cause: String) {
+    pub(crate) fn refuse(&mut self, process: Process, cause: String) {
         debug!(process, cause, "request refused");
         self.refusal.get_or_insert((process, cause));
     }
 
-    pub fn doubt(&mut self, cause: String) {
+    pub(crate) fn doubt(&mut self, cause: String) {
         if self.doubts.len() < DOUBTS_MAX {
             self.doubts.insert(cause);
         }
     }
 
-    pub fn note(&mut self, sentence: String) {
+    pub(crate) fn note(&mut self, sentence: String) {
         if self.notes.len() < DOUBTS_MAX {
             self.notes.insert(sentence);
         }
     }
 
-    pub fn describe(&self, command: &Command) -> Step {
+    pub(crate) fn describe(&self, command: &Command) -> Step {
         match command {
             Command::Publish(drafts) => self.describe_publish(drafts),
             Command::Settle(receipts, fate) => self.queues.describe_settling(receipts, *fate),
@@ -161,7 +162,7 @@ impl Model {
         }
     }
 
-    pub fn apply(&mut self, command: Command) -> Result<Outcome, String> {
+    pub(crate) fn apply(&mut self, command: Command) -> Result<Outcome, String> {
         let mut outcome = Outcome::default();
         match command {
             Command::Publish(drafts) if self.count + drafts.len() > MESSAGES_MAX => {
@@ -225,7 +226,7 @@ impl Model {
     }
 
     /// Moves on the messages that were rejected, have failed too often or have expired. Returns a step for each expiry.
-    pub fn route_dead_letters(&mut self) -> Vec<Step> {
+    pub(crate) fn route_dead_letters(&mut self) -> Vec<Step> {
         for dead in self.queues.take_dead_letters() {
             self.route_dead_letter(dead);
         }
@@ -279,7 +280,7 @@ impl Model {
     }
 
     /// Goes from deadline to deadline, so that messages arrive in the order in which they are due.
-    pub fn age(&mut self, by: Duration) -> Vec<Step> {
+    pub(crate) fn age(&mut self, by: Duration) -> Vec<Step> {
         let end = self.queues.now().saturating_add(by);
         let mut steps = Vec::new();
         for _ in 0..DEADLINES_MAX {
@@ -293,7 +294,7 @@ impl Model {
         steps
     }
 
-    pub fn deliveries(&self, process: Process) -> Vec<Delivery> {
+    pub(crate) fn deliveries(&self, process: Process) -> Vec<Delivery> {
         let mut deliveries = self.queues.deliveries(process);
         deliveries.extend(self.logs.deliveries(process));
         deliveries.sort_by_key(|delivery| (delivery.delay, delivery.step.messages.first().copied()));
@@ -302,7 +303,7 @@ impl Model {
         deliveries
     }
 
-    pub fn successor(&self, delivery: &Delivery) -> Option<Delivery> {
+    pub(crate) fn successor(&self, delivery: &Delivery) -> Option<Delivery> {
         let next = match &delivery.source {
             Source::Queue(queue, number) => self.queues.next_of_group(queue, *number, delivery.process),
             Source::Log { member, partition, index } => self.logs.delivery(member, partition, index + 1),
@@ -311,7 +312,7 @@ impl Model {
             .map(|next| Delivery { is_successor: true, ..next })
     }
 
-    pub fn can_share_a_batch(&self, one: &Delivery, other: &Delivery) -> bool {
+    pub(crate) fn can_share_a_batch(&self, one: &Delivery, other: &Delivery) -> bool {
         match (&one.source, &other.source) {
             _ if !one.step.is_delivery() || !other.step.is_delivery() => false,
             (Source::Log { member: one, .. }, Source::Log { member: other, .. }) => one == other,
@@ -322,22 +323,22 @@ impl Model {
         }
     }
 
-    pub fn debt(&self, process: Process, has_parked_poll: bool) -> Option<Debt> {
+    pub(crate) fn debt(&self, process: Process, has_parked_poll: bool) -> Option<Debt> {
         self.queues.debt(process, has_parked_poll).or_else(|| self.logs.debt(process))
     }
 
-    pub fn end_job(&mut self, process: Process) {
+    pub(crate) fn end_job(&mut self, process: Process) {
         self.queues.release(|lease| lease.process == process && lease.queue.protocol == Protocol::Sqs, true);
         self.logs.end_job(process);
         self.route_dead_letters();
     }
 
-    pub fn note_effect(&mut self, consumer: Option<Process>) {
+    pub(crate) fn note_effect(&mut self, consumer: Option<Process>) {
         self.queues.revive(consumer);
         self.logs.note_effect(consumer);
     }
 
-    pub fn expire(&mut self, process: Process) -> Option<Step> {
+    pub(crate) fn expire(&mut self, process: Process) -> Option<Step> {
         let mut step = Step::new(Act::Lose, String::new());
         let mut lost = self.queues.expire(process, &mut step);
         lost.extend(self.logs.expire(process, &mut step));
@@ -346,48 +347,48 @@ impl Model {
         (!lost.is_empty()).then_some(step)
     }
 
-    pub fn disconnect(&mut self, id: ConnectionId) {
+    pub(crate) fn disconnect(&mut self, id: ConnectionId) {
         self.close_channels(id, None);
         self.queues.remove_exclusive(id).iter().for_each(|name| self.exchanges.unbind_queue(name));
         self.logs.disconnect(id);
     }
 
     /// Closes one channel of AMQP, or all, against the will of its process. A consumer among them must consume again.
-    pub fn cut_off(&mut self, process: Process, id: ConnectionId, channel: Option<u16>) {
+    pub(crate) fn cut_off(&mut self, process: Process, id: ConnectionId, channel: Option<u16>) {
         self.queues.note_failure(process, |of| of.0 == id && channel.is_none_or(|channel| of.1 == channel));
         self.close_channels(id, channel);
     }
 
     /// Ends the consumers and leases of one channel of AMQP, or of all.
-    pub fn close_channels(&mut self, id: ConnectionId, channel: Option<u16>) {
+    pub(crate) fn close_channels(&mut self, id: ConnectionId, channel: Option<u16>) {
         let is_closed = |of: (ConnectionId, u16)| of.0 == id && channel.is_none_or(|channel| of.1 == channel);
         self.queues.release(|lease| lease.channel.is_some_and(is_closed), false);
         self.cancel(|consumer| is_closed(consumer.channel));
         self.route_dead_letters();
     }
 
-    pub fn cancel(&mut self, is_cancelled: impl Fn(&Consumer) -> bool) {
+    pub(crate) fn cancel(&mut self, is_cancelled: impl Fn(&Consumer) -> bool) {
         self.queues.cancel(is_cancelled).iter().for_each(|name| self.exchanges.unbind_queue(name));
     }
 
-    pub fn end_process(&mut self, process: Process) {
+    pub(crate) fn end_process(&mut self, process: Process) {
         self.queues.end_process(process);
         self.logs.end_process(process);
         self.route_dead_letters();
     }
 
-    pub fn subscriptions(&self, process: Process, has_parked_poll: bool) -> usize {
+    pub(crate) fn subscriptions(&self, process: Process, has_parked_poll: bool) -> usize {
         self.queues.subscriptions(process, has_parked_poll) + self.logs.subscriptions(process)
     }
 
-    pub fn is_consumed(&self, address: &Address) -> bool {
+    pub(crate) fn is_consumed(&self, address: &Address) -> bool {
         match address {
             Address::Topic { name, .. } => self.logs.is_consumed(name),
             address => self.queues_for(address).iter().any(|queue| self.queues.may_be_consumed(queue)),
         }
     }
 
-    pub fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         self.saved_count = 0;
         self.saved_bytes = 0;
         self.queues.forget_saved();
@@ -395,14 +396,14 @@ impl Model {
         self.restore();
     }
 
-    pub fn save(&mut self) {
+    pub(crate) fn save(&mut self) {
         self.saved_count = self.count;
         self.saved_bytes = self.bytes;
         self.queues.save();
         self.logs.save();
     }
 
-    pub fn restore(&mut self) {
+    pub(crate) fn restore(&mut self) {
         self.count = self.saved_count;
         self.bytes = self.saved_bytes;
         self.is_running = false;
@@ -411,7 +412,7 @@ impl Model {
         self.logs.restore();
     }
 
-    pub fn begin_run(&mut self, messages: impl IntoIterator<Item = Draft>) {
+    pub(crate) fn begin_run(&mut self, messages: impl IntoIterator<Item = Draft>) {
         self.restore();
         self.is_running = true;
         self.logs.begin_run();

@@ -12,7 +12,7 @@ use checks::Error;
 use serde_json::{Value as Json, json};
 use tracing::debug;
 
-pub use self::http::unavailable;
+pub(crate) use self::http::unavailable;
 use crate::connection::{Codec, Progress, Refusal, Wire};
 use crate::limits::DECLARATIONS_MAX;
 use crate::model::{Command, DeadLetters, Delivery, Fate, Model, Order, Outcome, QueueId, Resource, Source};
@@ -32,7 +32,7 @@ const KEPT_ATTRIBUTES: [&str; 7] = [
 /// A parked receive is answered after this long, which is less than a long poll may take.
 const POLL_TIMEOUT: Duration = Duration::from_secs(15);
 
-pub struct Sqs {
+pub(crate) struct Sqs {
     address: SocketAddr,
     parked: Option<Receive>,
 }
@@ -189,7 +189,7 @@ fn attributes(request: &Json, model: &mut Model) -> Result<Json, Refusal> {
 }
 
 impl Sqs {
-    pub fn new(address: SocketAddr) -> Self {
+    pub(crate) fn new(address: SocketAddr) -> Self {
         Self { address, parked: None }
     }
 

@@ -78,7 +78,7 @@ pub enum Durability {
 }
 
 /// The reason for ending a run whose entries could not be stored.
-pub const NOT_STORED: &str = "the journal could not keep this run's entries";
+pub(crate) const NOT_STORED: &str = "the journal could not keep this run's entries";
 
 /// The journal of all runs.
 #[derive(Debug, Clone)]
@@ -153,7 +153,7 @@ impl Journal {
     }
 
     /// Returns a token that is cancelled when entries of an active run could not be stored.
-    pub fn torn(&self, run: &str) -> CancellationToken {
+    pub(crate) fn torn(&self, run: &str) -> CancellationToken {
         self.tails.get(run).map(|tail| tail.torn()).unwrap_or_default()
     }
 
@@ -188,7 +188,7 @@ impl Journal {
     ///
     /// # Errors
     /// When the journal cannot be written; then the log stays, and nothing is lost.
-    pub async fn checkpoint(&self) -> Result<(), Error> {
+    pub(crate) async fn checkpoint(&self) -> Result<(), Error> {
         self.request(|done| WriteRequest::Checkpoint { done }).await
     }
 

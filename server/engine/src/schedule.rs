@@ -1,17 +1,17 @@
 //! Decides which actor moves next.
 //!
-//! In a scheduled run, every actor parks at a yield point before each step. The scheduler ([`director`]) picks one,
+//! In a scheduled run, every actor parks at a yield point before each step. The scheduler (`director`) picks one,
 //! lets it take its step, waits until the database has settled, records the answers in a fixed order, and picks again.
-//! Time is virtual: a move costs [`director::MOVE_US`], and the clock jumps when all actors sleep.
+//! Time is virtual: a move costs `director::MOVE_US`, and the clock jumps when all actors sleep.
 
 mod actor_state;
-pub mod chooser;
-pub mod director;
-pub mod listener;
+pub(crate) mod chooser;
+pub(crate) mod director;
+pub(crate) mod listener;
 pub mod live;
 pub(crate) mod lock_holders;
 mod manual;
-pub mod message;
+pub(crate) mod message;
 mod message_moves;
 mod outage;
 mod pacing;

@@ -1,5 +1,5 @@
 //! Answers one question with many runs: all interleavings, all crash points, or rising contention.
 
-pub mod explore;
+mod explore;
 pub mod matrix;
-pub mod sweep;
+mod sweep;

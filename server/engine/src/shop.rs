@@ -88,7 +88,7 @@ pub const ORDERS_IN_FLIGHT_MAX: usize = 192;
 /// Beyond this many unsent outbox rows, orders are refused.
 pub const OUTBOX_DEPTH_MAX: u64 = 100_000;
 /// Settled orders beyond this many are pruned.
-pub const ORDERS_KEPT: usize = 50_000;
+pub(crate) const ORDERS_KEPT: usize = 50_000;
 /// The number of consumers, and of partitions until one is added.
 pub const PARTITIONS: u64 = 4;
 /// A system without a watcher or a request for this long is stopped.
@@ -103,7 +103,7 @@ pub struct Limits {
     pub orders_in_flight: usize,
     /// See [`OUTBOX_DEPTH_MAX`].
     pub outbox_depth: u64,
-    /// See [`ORDERS_KEPT`].
+    /// See `ORDERS_KEPT`.
     pub orders_kept: usize,
     /// See [`UNWATCHED_MAX`].
     pub unwatched: Duration,

@@ -125,14 +125,14 @@ pub type Place = for<'a> fn(&'a mut Bench, &'a Message) -> BoxFuture<'a, Result<
 /// Publishes outbox rows.
 pub type Relay = for<'a> fn(&'a mut Bench) -> BoxFuture<'a, Result<(), Halt>>;
 
-pub mod anomalies;
-pub mod checkout;
-pub mod order_placed;
-pub mod order_status;
-pub mod payments;
-pub mod shop;
-pub mod stock;
-pub mod transfer;
+mod anomalies;
+mod checkout;
+mod order_placed;
+mod order_status;
+mod payments;
+mod shop;
+mod stock;
+mod transfer;
 
 /// The registries, in the order of the labs.
 const REGISTRIES: [&[Strategy]; 8] = [
@@ -172,11 +172,11 @@ pub fn outsider(of: &Strategy) -> Option<&'static Strategy> {
 
 /// The most units in a run with a row for each unit. Each unit is a lane in the diagram, and products have
 /// the same limit.
-pub const UNITS_MAX: u64 = 100;
+pub(crate) const UNITS_MAX: u64 = 100;
 
 impl Strategy {
     /// Whether each unit is a row of its own.
-    pub fn has_unit_rows(&self) -> bool {
+    pub(crate) fn has_unit_rows(&self) -> bool {
         matches!(self.play, Play::BuyUnits(_))
     }
 
@@ -198,22 +198,22 @@ impl Strategy {
     }
 
     /// Whether the broker deduplicates publishes within a window.
-    pub fn has_broker_window(&self) -> bool {
+    pub(crate) fn has_broker_window(&self) -> bool {
         matches!(self.play, Play::HandleWindowed(_))
     }
 
     /// Whether messages are partitioned by key.
-    pub fn has_partitions(&self) -> bool {
+    pub(crate) fn has_partitions(&self) -> bool {
         self.about.by_key
     }
 
     /// Whether an early event waits, in a buffer or by requeueing.
-    pub fn waits_in_order(&self) -> bool {
+    pub(crate) fn waits_in_order(&self) -> bool {
         self.about.gives_back || self.about.buffers
     }
 
     /// Whether it may acknowledge a message before handling it. An acknowledged message cannot be requeued.
-    pub fn may_ack_first(&self) -> bool {
+    pub(crate) fn may_ack_first(&self) -> bool {
         !self.waits_in_order() && !self.about.commits_offsets
     }
 
@@ -233,7 +233,7 @@ impl Strategy {
     }
 
     /// Whether it can resume open orders.
-    pub fn recovers(&self) -> bool {
+    pub(crate) fn recovers(&self) -> bool {
         matches!(self.play, Play::CheckOut { recover: Some(_), .. })
     }
 
@@ -243,17 +243,17 @@ impl Strategy {
     }
 
     /// Whether the spec chooses the parts of a purchase.
-    pub fn is_put_together(&self) -> bool {
+    pub(crate) fn is_put_together(&self) -> bool {
         matches!(self.play, Play::Buy(_)) && !self.settings.is_empty()
     }
 
     /// Whether it uses a relay with this spec.
-    pub fn leaves_to_relay(&self, spec: &Spec) -> bool {
+    pub(crate) fn leaves_to_relay(&self, spec: &Spec) -> bool {
         self.has_relay() && (!self.is_chosen() || spec.knob(HANDED_ON_KNOB) == HandsOn::Outbox as u64)
     }
 
     /// Whether messages are partitioned by key with this spec.
-    pub fn is_partitioned(&self, spec: &Spec) -> bool {
+    pub(crate) fn is_partitioned(&self, spec: &Spec) -> bool {
         self.about.by_key && (!self.is_chosen() || spec.knob(QUEUE_KNOB) > 0)
     }
 

@@ -52,10 +52,10 @@ pub(crate) struct CertificateCheck {
 
 impl Protection {
     /// No TLS. PostgreSQL has none on a Unix socket, and psql ignores `sslmode` there.
-    pub const NONE: Self = Self { mode: PgSslMode::Disable, check: None, identity: None };
+    pub(crate) const NONE: Self = Self { mode: PgSslMode::Disable, check: None, identity: None };
 
     /// Reads the parameters about protection. `home` is the folder that may contain `.postgresql/root.crt`.
-    pub fn read(parameters: &Parameters, home: Option<&Path>) -> Result<Self, String> {
+    pub(crate) fn read(parameters: &Parameters, home: Option<&Path>) -> Result<Self, String> {
         refuse_unsupported(parameters)?;
         let given = |name: &str| parameters.get(name).map(String::as_str).filter(|value| !value.is_empty());
         let uses_system_roots = given("sslrootcert") == Some("system");
@@ -107,7 +107,7 @@ impl Protection {
     }
 
     /// Sets the mode and the client's certificate in the driver's options.
-    pub fn apply(&self, options: PgConnectOptions) -> PgConnectOptions {
+    pub(crate) fn apply(&self, options: PgConnectOptions) -> PgConnectOptions {
         let options = options.ssl_mode(self.mode);
         match &self.identity {
             Some((certificate, key)) => {

@@ -60,7 +60,7 @@ pub(crate) struct Tunnel {
 
 impl Tunnel {
     /// Returns the tunnel to this destination, and starts it on first use.
-    pub fn to(destination: Destination) -> Result<Arc<Self>, sqlx::Error> {
+    pub(crate) fn to(destination: Destination) -> Result<Arc<Self>, sqlx::Error> {
         let mut tunnels = TUNNELS.lock();
         if let Some(tunnel) = tunnels.iter().find(|tunnel| tunnel.destination == destination) {
             return Ok(tunnel.clone());
@@ -83,7 +83,7 @@ impl Tunnel {
     }
 
     /// Connects to the server and checks its certificate. Nothing else is sent before that.
-    pub async fn handshake(&self) -> Result<TlsStream<TcpStream>, sqlx::Error> {
+    pub(crate) async fn handshake(&self) -> Result<TlsStream<TcpStream>, sqlx::Error> {
         let Destination { address, port, name, .. } = &self.destination;
         let name = ServerName::try_from(name.clone()).map_err(|error| sqlx::Error::Tls(error.into()))?;
         let mut stream = TcpStream::connect((address.as_str(), *port)).await?;

@@ -8,7 +8,7 @@ mod logs;
 use std::collections::HashMap;
 use std::ops::BitOr;
 
-pub use self::logs::ORDER_WORDS;
+pub(crate) use self::logs::ORDER_WORDS;
 use super::Database;
 use super::database::catalog::{Catalog, Relation};
 use super::failure::{Place, clip};
@@ -71,14 +71,14 @@ impl Footprint {
     }
 
     /// Whether the order of the two steps makes no difference.
-    pub fn commutes_with(self, other: Self) -> bool {
+    pub(crate) fn commutes_with(self, other: Self) -> bool {
         self.locks & other.locks == 0
             && self.publishes & other.reads == 0
             && other.publishes & self.reads == 0
     }
 
     /// Everything that it touches, as a read.
-    pub fn as_reads(self) -> Self {
+    pub(crate) fn as_reads(self) -> Self {
         Self::new(self.reads | self.locks, 0)
     }
 
@@ -106,7 +106,7 @@ impl BitOr for Footprint {
 }
 
 #[derive(Debug, Default)]
-pub struct Conflicts {
+pub(crate) struct Conflicts {
     /// Why nothing is known to commute. The footprints mean nothing then.
     pub opaque: Option<String>,
     /// By program and operation.
@@ -121,11 +121,11 @@ pub struct Conflicts {
 
 impl Conflicts {
     /// Whether a query may do more than read and lock rows.
-    pub fn queries_have_effects(&self) -> bool {
+    pub(crate) fn queries_have_effects(&self) -> bool {
         self.opaque.is_some() || self.programs.iter().any(|program| program.locks & ADVISORY_BIT != 0)
     }
 
-    pub fn analyze(script: &Parts, catalog: &Catalog) -> Self {
+    pub(crate) fn analyze(script: &Parts, catalog: &Catalog) -> Self {
         let has_identity = script.mentions(&IDENTITY);
         let is_symmetric =
             script.programs.iter().map(|program| !program.uses_client_id && !has_identity).collect();
@@ -150,7 +150,7 @@ impl Conflicts {
 }
 
 /// The footprint of a statement on PostgreSQL at READ COMMITTED; none if it may do more than it names.
-pub fn of_statement(catalog: &Catalog, statement: &Statement) -> Option<Footprint> {
+pub(crate) fn of_statement(catalog: &Catalog, statement: &Statement) -> Option<Footprint> {
     let footprint = Analysis::of_catalog(Database::Postgres, catalog).statement(statement).ok();
     footprint.filter(|_| !catalog.hides_code)
 }

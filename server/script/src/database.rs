@@ -1,13 +1,13 @@
 //! Scratch databases and their connections, with one interface for SQLite, PostgreSQL and MySQL.
 
-pub mod catalog;
-pub mod mysql;
-pub mod postgres;
-pub mod snapshot;
-pub mod words;
+pub(crate) mod catalog;
+pub(crate) mod mysql;
+pub(crate) mod postgres;
+pub(crate) mod snapshot;
+pub(crate) mod words;
 
 mod name;
-pub mod sqlite;
+pub(crate) mod sqlite;
 
 use std::future::Future;
 use std::time::Duration;
@@ -21,11 +21,11 @@ use super::{Database, Failure, Options};
 const ADMIN_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// For each waiting session, the sessions that it waits for; sorted.
-pub type Waits = Vec<(usize, Vec<usize>)>;
+pub(crate) type Waits = Vec<(usize, Vec<usize>)>;
 
 /// How much of a result is kept. More is an error, except with [`Keep::Nothing`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Keep {
+pub(crate) enum Keep {
     Nothing,
     Result,
     Table,
@@ -33,7 +33,7 @@ pub enum Keep {
 
 /// What an error means for the script.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Cause {
+pub(crate) enum Cause {
     /// A serialization failure, a deadlock or SQLITE_BUSY: the session may retry.
     Conflict,
     /// A constraint, a bad value, a raised exception: the session ends.
@@ -45,7 +45,7 @@ pub enum Cause {
 }
 
 #[derive(Debug, Clone)]
-pub struct SqlError {
+pub(crate) struct SqlError {
     pub code: String,
     /// The SQLSTATE. SQLite has none.
     pub state: String,
@@ -56,11 +56,11 @@ pub struct SqlError {
 }
 
 impl SqlError {
-    pub fn limit(message: String) -> Self {
+    pub(crate) fn limit(message: String) -> Self {
         Self { code: String::new(), state: String::new(), message, cause: Cause::Script, offset: None }
     }
 
-    pub fn timeout(limit: Duration) -> Self {
+    pub(crate) fn timeout(limit: Duration) -> Self {
         let seconds = limit.as_secs_f64();
         Self::limit(format!("the statement did not end within the limit of {seconds} s a statement"))
     }
@@ -82,7 +82,7 @@ impl std::fmt::Display for SqlError {
 
 /// The outcome of a query string: its last result, or its error.
 #[derive(Debug, Default)]
-pub struct Answer {
+pub(crate) struct Answer {
     pub columns: Vec<String>,
     pub rows: Vec<Vec<Value>>,
     /// Rows returned or written.
@@ -92,7 +92,7 @@ pub struct Answer {
 }
 
 impl Answer {
-    pub fn failed(error: SqlError) -> Self {
+    pub(crate) fn failed(error: SqlError) -> Self {
         Self { error: Some(error), ..Self::default() }
     }
 
@@ -117,7 +117,7 @@ impl Answer {
         Ok(())
     }
 
-    pub fn text_rows(&self) -> Vec<Vec<Option<String>>> {
+    pub(crate) fn text_rows(&self) -> Vec<Vec<Option<String>>> {
         self.rows.iter().map(|row| row.iter().map(Value::text).collect()).collect()
     }
 
@@ -132,7 +132,7 @@ impl Answer {
 
 /// What a driver needs to know about a statement.
 #[derive(Debug, Clone, Copy)]
-pub struct Hints {
+pub(crate) struct Hints {
     pub keep: Keep,
     /// Its columns are needed even if it returns no row.
     pub needs_columns: bool,
@@ -141,16 +141,16 @@ pub struct Hints {
 
 impl Hints {
     /// For one of our own statements.
-    pub fn own(kind: Kind, keep: Keep) -> Self {
+    pub(crate) fn own(kind: Kind, keep: Keep) -> Self {
         Self { keep, needs_columns: false, effect: mysql::Effect::of_kind(kind) }
     }
 
-    pub fn of(statement: &Statement, keep: Keep) -> Self {
+    pub(crate) fn of(statement: &Statement, keep: Keep) -> Self {
         Self { keep, needs_columns: statement.gset.is_some(), effect: mysql::Effect::of(statement) }
     }
 }
 
-pub enum Connection {
+pub(crate) enum Connection {
     Sqlite(Box<sqlite::Connection>),
     Postgres(Box<postgres::Connection>),
     Mysql(Box<mysql::Connection>),
@@ -158,7 +158,7 @@ pub enum Connection {
 
 impl Connection {
     /// Runs a query string. After an error of [`Cause::Script`] the connection must not be used again.
-    pub async fn execute(&mut self, sql: &str, hints: Hints) -> Result<Answer, Failure> {
+    pub(crate) async fn execute(&mut self, sql: &str, hints: Hints) -> Result<Answer, Failure> {
         match self {
             Self::Sqlite(connection) => connection.execute(sql, hints.keep).await,
             Self::Postgres(connection) => connection.execute(sql, hints.keep).await,
@@ -167,12 +167,12 @@ impl Connection {
     }
 
     /// Runs one of our own queries, which must succeed.
-    pub async fn query(&mut self, sql: &str) -> Result<Vec<Vec<String>>, Failure> {
+    pub(crate) async fn query(&mut self, sql: &str) -> Result<Vec<Vec<String>>, Failure> {
         patiently(self.execute(sql, Hints::own(Kind::Read, Keep::Table))).await?.strings()
     }
 
     /// Makes this idle connection's writes known to a [`snapshot::Snapshot`], or its later ones on SQLite.
-    pub async fn report_writes(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn report_writes(&mut self) -> Result<(), Failure> {
         match self {
             Self::Sqlite(connection) => connection.forget_statements(),
             Self::Postgres(connection) => connection.report_writes().await?,
@@ -181,13 +181,13 @@ impl Connection {
         Ok(())
     }
 
-    pub async fn close(self) {
+    pub(crate) async fn close(self) {
         if let Self::Mysql(connection) = self {
             connection.close().await;
         }
     }
 
-    pub fn in_transaction(&self) -> bool {
+    pub(crate) fn in_transaction(&self) -> bool {
         match self {
             Self::Sqlite(connection) => connection.in_transaction(),
             Self::Postgres(connection) => connection.in_transaction(),
@@ -196,20 +196,20 @@ impl Connection {
     }
 
     /// Whether the next statement would commit by itself.
-    pub fn autocommits(&self) -> bool {
+    pub(crate) fn autocommits(&self) -> bool {
         !self.in_transaction() && !matches!(self, Self::Mysql(connection) if !connection.autocommit())
     }
 }
 
 /// A database that exists for one check, and the administrator's view of it.
-pub enum Scratch {
+pub(crate) enum Scratch {
     Sqlite(sqlite::Scratch),
     Postgres(Box<postgres::Scratch>),
     Mysql(Box<mysql::Scratch>),
 }
 
 impl Scratch {
-    pub async fn create(database: Database, options: &Options) -> Result<Self, Failure> {
+    pub(crate) async fn create(database: Database, options: &Options) -> Result<Self, Failure> {
         let url = |url: &Option<String>| {
             url.clone().ok_or_else(|| {
                 let title = database.title();
@@ -233,7 +233,7 @@ impl Scratch {
         })
     }
 
-    pub fn version(&self) -> String {
+    pub(crate) fn version(&self) -> String {
         match self {
             Self::Sqlite(_) => sqlite::version(),
             Self::Postgres(scratch) => scratch.version.clone(),
@@ -242,7 +242,7 @@ impl Scratch {
     }
 
     /// Opens a connection. The lock watch knows it as `session`.
-    pub async fn connect(&mut self, session: Option<usize>) -> Result<Connection, Failure> {
+    pub(crate) async fn connect(&mut self, session: Option<usize>) -> Result<Connection, Failure> {
         Ok(match self {
             Self::Sqlite(scratch) => Connection::Sqlite(Box::new(scratch.connect(session)?)),
             Self::Postgres(scratch) => {
@@ -253,7 +253,7 @@ impl Scratch {
     }
 
     /// Opens the connection for invariants and restores. On PostgreSQL, row security gives it an error rather than fewer rows.
-    pub async fn connect_keeper(&mut self) -> Result<Connection, Failure> {
+    pub(crate) async fn connect_keeper(&mut self) -> Result<Connection, Failure> {
         match self {
             Self::Postgres(scratch) => {
                 Ok(Connection::Postgres(Box::new(patiently(scratch.connect_keeper()).await?)))
@@ -263,7 +263,7 @@ impl Scratch {
     }
 
     /// Makes an idle connection as good as new: no settings, temporary tables or session locks.
-    pub async fn reset(
+    pub(crate) async fn reset(
         &mut self,
         connection: &mut Connection,
         session: Option<usize>,
@@ -283,7 +283,7 @@ impl Scratch {
     }
 
     /// The lock watch.
-    pub async fn waits(&mut self) -> Result<Waits, Failure> {
+    pub(crate) async fn waits(&mut self) -> Result<Waits, Failure> {
         let mut waits = match self {
             Self::Sqlite(scratch) => scratch.waits(),
             Self::Postgres(scratch) => patiently(scratch.waits()).await?,
@@ -298,7 +298,7 @@ impl Scratch {
     }
 
     /// The session that is known to hold SQLite's write lock.
-    pub fn write_lock_holder(&self) -> Option<usize> {
+    pub(crate) fn write_lock_holder(&self) -> Option<usize> {
         match self {
             Self::Sqlite(scratch) => scratch.holder(),
             _ => None,
@@ -306,7 +306,7 @@ impl Scratch {
     }
 
     /// Interrupts a session's statement. SQLite needs none: only an open transaction makes a statement wait there.
-    pub async fn cancel(&mut self, session: usize) -> Result<(), Failure> {
+    pub(crate) async fn cancel(&mut self, session: usize) -> Result<(), Failure> {
         match self {
             Self::Sqlite(_) => Ok(()),
             Self::Postgres(scratch) => patiently(scratch.cancel(session)).await,
@@ -315,7 +315,7 @@ impl Scratch {
     }
 
     /// Empties the database. It runs on the script's own connection, because dropping may run the script's code.
-    pub async fn wipe(&mut self, connection: &mut Connection) -> Result<(), Failure> {
+    pub(crate) async fn wipe(&mut self, connection: &mut Connection) -> Result<(), Failure> {
         match self {
             Self::Sqlite(_) => sqlite::wipe(connection).await,
             Self::Postgres(scratch) => scratch.wipe(connection).await,
@@ -324,7 +324,7 @@ impl Scratch {
     }
 
     /// Ends all connections, and drops the database and its login.
-    pub async fn remove(self) -> Result<(), Failure> {
+    pub(crate) async fn remove(self) -> Result<(), Failure> {
         match self {
             Self::Sqlite(_) => Ok(()),
             Self::Postgres(scratch) => scratch.remove().await,
@@ -333,7 +333,7 @@ impl Scratch {
     }
 }
 
-pub async fn patiently<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+pub(crate) async fn patiently<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
     tokio::time::timeout(ADMIN_TIMEOUT, work).await.unwrap_or_else(|_| {
         Err(Failure::Engine(format!("The database did not answer within {} s.", ADMIN_TIMEOUT.as_secs())))
     })

@@ -15,6 +15,5 @@ pub use crate::conflicts::Footprint;
 pub use crate::database::postgres::{Refusal, Upstream, refusal};
 pub use crate::scheduler::has_cycle;
 pub use crate::serial::next_permutation;
-pub use crate::serial::rows::RowComparison;
 pub use crate::syntax::tokens::plain_spaces;
 pub use crate::worker::run as run_on_thread;

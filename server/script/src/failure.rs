@@ -1,7 +1,7 @@
 //! Why a script could not be read or run.
 
 pub use script_report::ScriptError;
-pub use text::clip;
+pub(crate) use text::clip;
 
 /// Why there is no report.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -22,20 +22,20 @@ pub enum Failure {
 
 /// A place in a script.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub struct Place {
+pub(crate) struct Place {
     pub line: usize,
     pub column: usize,
 }
 
 impl Place {
-    pub const START: Self = Self { line: 1, column: 1 };
+    pub(crate) const START: Self = Self { line: 1, column: 1 };
 
-    pub fn error(self, message: impl Into<String>) -> ScriptError {
+    pub(crate) fn error(self, message: impl Into<String>) -> ScriptError {
         ScriptError { line: self.line, column: self.column, message: message.into() }
     }
 
     /// The place behind `text`, which starts here.
-    pub fn after(self, text: &str) -> Self {
+    pub(crate) fn after(self, text: &str) -> Self {
         match text.rsplit_once('\n') {
             Some((before, last)) => {
                 Self { line: self.line + before.matches('\n').count() + 1, column: last.chars().count() + 1 }

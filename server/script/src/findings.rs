@@ -7,14 +7,14 @@ mod judge;
 mod lock_order;
 mod observed;
 mod report;
-pub mod values;
+pub(crate) mod values;
 
 use std::collections::BTreeSet;
 
 use self::activity::Activity;
-pub use self::errors::{DEADLOCKS, run_sessions};
+pub(crate) use self::errors::{DEADLOCKS, run_sessions};
 use self::judge::{DEADLOCK_INVARIANT, Judge, Judged};
-pub use self::observed::{Finished, Observed, Wanted, statement_of};
+pub(crate) use self::observed::{Finished, Observed, Wanted, statement_of};
 use super::failure::clip;
 use super::harness::Harness;
 use super::{
@@ -30,7 +30,7 @@ const ERROR_CODES_MAX: usize = 100;
 
 /// Why a run was made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Origin {
+pub(crate) enum Origin {
     Search,
     /// It took an unusual course, and its branch runs again. It counts only as a counterexample, so that the number of
     /// runs does not depend on chance.
@@ -38,7 +38,7 @@ pub enum Origin {
     Stress,
 }
 
-pub struct Findings {
+pub(crate) struct Findings {
     pub runs: u64,
     pub stress_runs: u64,
     broken_runs: u64,
@@ -64,7 +64,7 @@ pub struct Findings {
 
 impl Findings {
     /// Call it before the first run.
-    pub async fn new(harness: &mut Harness<'_>, fails_on_error: bool) -> Result<Self, Failure> {
+    pub(crate) async fn new(harness: &mut Harness<'_>, fails_on_error: bool) -> Result<Self, Failure> {
         Ok(Self {
             has_been_true: harness.invariants().await?.iter().map(|invariant| invariant.holds()).collect(),
             judge: Judge::new(harness, fails_on_error || harness.script.fails_on_error).await?,
@@ -85,24 +85,24 @@ impl Findings {
         })
     }
 
-    pub fn fail_on_deadlock(&mut self, fails: bool) {
+    pub(crate) fn fail_on_deadlock(&mut self, fails: bool) {
         self.judge.fails_on_deadlock = fails;
     }
 
-    pub fn allow_unmatched_updates(&mut self, allows: bool) {
+    pub(crate) fn allow_unmatched_updates(&mut self, allows: bool) {
         self.activity.allows_unmatched_updates = allows;
     }
 
-    pub fn wanted(&self) -> Wanted {
+    pub(crate) fn wanted(&self) -> Wanted {
         self.judge.wanted()
     }
 
     /// Marks the search as incomplete. The first reason stays.
-    pub fn give_up(&mut self, reason: String) {
+    pub(crate) fn give_up(&mut self, reason: String) {
         self.incomplete.get_or_insert(reason);
     }
 
-    pub fn interrupt(&mut self) {
+    pub(crate) fn interrupt(&mut self) {
         self.give_up("the search was interrupted".into());
         if !self.is_proved() {
             self.has_unjudged |= self.shortest.take().is_some();
@@ -110,7 +110,7 @@ impl Findings {
     }
 
     /// Whether the counterexample breaks an invariant that can hold.
-    pub fn is_proved(&self) -> bool {
+    pub(crate) fn is_proved(&self) -> bool {
         self.shortest.as_ref().is_some_and(|shortest| self.proves(&shortest.ending))
     }
 
@@ -124,7 +124,7 @@ impl Findings {
             || invariants.any(|(invariant, has_been_true)| *has_been_true && !invariant.holds())
     }
 
-    pub fn reason_to_stop(&self, options: &Options) -> Option<String> {
+    pub(crate) fn reason_to_stop(&self, options: &Options) -> Option<String> {
         let since_found = self.found_at.filter(|_| !options.exhaustive).map(|found_at| self.runs - found_at);
         if self.runs >= options.max_runs {
             Some(format!("the search reached its limit of {} runs", options.max_runs))
@@ -136,7 +136,7 @@ impl Findings {
     }
 
     /// Takes in a run. `harness` need not be the one that it ran on.
-    pub async fn add(
+    pub(crate) async fn add(
         &mut self,
         mut observed: Observed,
         harness: &mut Harness<'_>,
@@ -215,7 +215,7 @@ impl Findings {
     }
 
     /// An invariant that is never true shows no race.
-    pub fn check_invariants(&self, harness: &Harness<'_>) -> Result<(), Failure> {
+    pub(crate) fn check_invariants(&self, harness: &Harness<'_>) -> Result<(), Failure> {
         let mut invariants = harness.script.invariants.iter().zip(&self.has_been_true);
         match invariants.find(|(_, has_been_true)| !**has_been_true).filter(|_| !self.is_proved()) {
             None => Ok(()),
@@ -233,7 +233,7 @@ impl Findings {
     }
 
     /// The result of a single run, after which `next` can move.
-    pub async fn played(
+    pub(crate) async fn played(
         mut self,
         harness: &mut Harness<'_>,
         run: Finished,

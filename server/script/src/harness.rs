@@ -22,10 +22,11 @@ use super::syntax::statement::{Kind, Statement};
 use super::syntax::{COMPARE_NUMBER, Invariant, Parts};
 use super::value::Value;
 use super::{Database, Failure, InvariantResult, Options, Script, ScriptError};
-pub use spare::Spare;
-pub use tables::{glance, shorten, sorted_table};
+pub(crate) use spare::Spare;
+pub(crate) use tables::shorten;
+pub(crate) use tables::{glance, sorted_table};
 
-pub struct Harness<'a> {
+pub(crate) struct Harness<'a> {
     pub script: &'a Parts,
     pub options: &'a Options,
     pub scheduler: Scheduler,
@@ -64,7 +65,7 @@ pub struct Harness<'a> {
 
 impl<'a> Harness<'a> {
     /// Calls `work` with the script set up in a new scratch database, and drops the database afterwards.
-    pub async fn with<T>(
+    pub(crate) async fn with<T>(
         script: &'a Script,
         options: &'a Options,
         work: impl AsyncFnOnce(&mut Self) -> Result<T, Failure>,
@@ -75,7 +76,7 @@ impl<'a> Harness<'a> {
     }
 
     /// As [`Self::with`]. The result comes with a sentence for each thing that could not be dropped.
-    pub async fn with_warnings<T>(
+    pub(crate) async fn with_warnings<T>(
         script: &'a Script,
         options: &'a Options,
         work: impl AsyncFnOnce(&mut Self) -> Result<T, Failure>,
@@ -84,7 +85,7 @@ impl<'a> Harness<'a> {
     }
 
     /// As [`Self::with`], in the spare database if there is one. The database is the spare afterwards, if it can be.
-    pub async fn with_spare<T>(
+    pub(crate) async fn with_spare<T>(
         script: &'a Script,
         options: &'a Options,
         spare: &mut Spare,
@@ -198,25 +199,25 @@ impl<'a> Harness<'a> {
     }
 
     /// Runs SQL that may call the script's code, within the statement timeout.
-    pub async fn execute(&mut self, sql: &str, hints: Hints) -> Result<Answer, Failure> {
+    pub(crate) async fn execute(&mut self, sql: &str, hints: Hints) -> Result<Answer, Failure> {
         execute(&mut self.keeper, self.options, sql, hints).await
     }
 
     /// Why a search that finds no violation proves nothing.
-    pub fn doubts(&self) -> Vec<ScriptError> {
+    pub(crate) fn doubts(&self) -> Vec<ScriptError> {
         let doubts = self.model.doubts().iter().chain(&self.row_security_doubt);
         doubts.map(|doubt| self.script.locate(doubt.clone())).collect()
     }
 
     /// Whether a session may have created, changed or dropped tables.
-    pub fn changes_schema(&self) -> bool {
+    pub(crate) fn changes_schema(&self) -> bool {
         const DDL: [&str; 6] = ["create", "alter", "drop", "rename", "grant", "revoke"];
         self.script
             .statements()
             .any(|statement| statement.kind == Kind::Other && DDL.iter().any(|word| statement.has(word)))
     }
 
-    pub async fn invariants(&mut self) -> Result<Vec<InvariantResult>, Failure> {
+    pub(crate) async fn invariants(&mut self) -> Result<Vec<InvariantResult>, Failure> {
         let mut results = Vec::new();
         self.prepare_invariants().await?;
         for (index, Invariant { name, query }) in self.script.invariants.iter().enumerate() {
@@ -248,7 +249,7 @@ impl<'a> Harness<'a> {
 }
 
 /// Whether two scratch databases of this script would disturb each other: roles belong to the whole server.
-pub fn needs_one_job(script: &Script) -> bool {
+pub(crate) fn needs_one_job(script: &Script) -> bool {
     creates_roles(&script.0)
 }
 
@@ -274,7 +275,7 @@ fn connected(connection: &mut Option<Connection>) -> Result<&mut Connection, Fai
 }
 
 /// The error of a statement that was sent as `sql`, at the place that the server names.
-pub fn fault(statement: &Statement, sql: &str, prefix: &str, error: &SqlError) -> ScriptError {
+pub(crate) fn fault(statement: &Statement, sql: &str, prefix: &str, error: &SqlError) -> ScriptError {
     let before: String = sql.chars().take(error.offset.unwrap_or(0)).collect();
     let place = statement.place.after(&before);
     // Behind a variable the columns of what was sent are not those of the script.
@@ -302,7 +303,7 @@ fn confine(statement: &Statement, database: Database) -> Result<(), ScriptError>
 }
 
 /// What an invariant's rows amount to. All of them must be true.
-pub fn truth(answer: &Answer, database: Database) -> Result<&'static str, String> {
+pub(crate) fn truth(answer: &Answer, database: Database) -> Result<&'static str, String> {
     if answer.columns.len() > 1 || answer.columns.is_empty() && database != Database::Mysql {
         return Err(format!("{} columns", answer.columns.len()));
     }

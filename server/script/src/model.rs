@@ -3,9 +3,9 @@
 //! "Holds" needs every statement to be of a kind that is known to run faithfully. Each exception is a *doubt*, and a search
 //! with a doubt ends as "broken" or "undecided".
 
-pub mod chance;
-pub mod external_tables;
-pub mod late_locks;
+pub(crate) mod chance;
+pub(crate) mod external_tables;
+pub(crate) mod late_locks;
 
 mod code;
 mod comparison;
@@ -41,7 +41,7 @@ const TRY_LOCKS: [&str; 5] = [
 ];
 
 #[derive(Debug, Default)]
-pub struct Model {
+pub(crate) struct Model {
     /// The statements that take two steps outside a transaction: the statement, and its commit.
     divided: HashSet<Place>,
     /// The statements that are no plain writes, but may change rows.
@@ -63,7 +63,7 @@ pub struct Model {
 
 impl Model {
     /// `connection` is in the database as the setup left it.
-    pub async fn new(
+    pub(crate) async fn new(
         script: &Parts,
         catalog: &Catalog,
         connection: &mut Connection,
@@ -162,17 +162,17 @@ impl Model {
         }
     }
 
-    pub fn has_late_locks(&self) -> bool {
+    pub(crate) fn has_late_locks(&self) -> bool {
         !self.late_locks.is_empty()
     }
 
     /// Whether another session can commit between this statement's snapshot and its try for a lock.
-    pub fn has_late_lock(&self, statement: &Statement) -> bool {
+    pub(crate) fn has_late_lock(&self, statement: &Statement) -> bool {
         self.late_locks.contains(&statement.place)
     }
 
     /// Records a doubt that the script may take on itself, and says how.
-    pub fn doubt_unless(&mut self, script: &Parts, assumption: Assumption, mut doubt: ScriptError) {
+    pub(crate) fn doubt_unless(&mut self, script: &Parts, assumption: Assumption, mut doubt: ScriptError) {
         if !script.assumptions.contains(&assumption) {
             doubt.message += &assumption.offer();
             self.doubt(doubt);
@@ -256,22 +256,22 @@ impl Model {
     }
 
     /// Whether a statement outside a transaction takes two steps, itself and its commit.
-    pub fn is_divided(&self, statement: &Statement) -> bool {
+    pub(crate) fn is_divided(&self, statement: &Statement) -> bool {
         self.divided.contains(&statement.place)
     }
 
     /// Whether an operation lies between a read of a table and the session's later write of what was read.
-    pub fn is_tied(&self, program: usize, operation: usize) -> bool {
+    pub(crate) fn is_tied(&self, program: usize, operation: usize) -> bool {
         self.ties.get(program).and_then(|ties| ties.get(operation)) == Some(&true)
     }
 
     /// Whether a statement may change rows although its kind does not say so.
-    pub fn hides_write(&self, statement: &Statement) -> bool {
+    pub(crate) fn hides_write(&self, statement: &Statement) -> bool {
         self.hidden_writes.contains(&statement.place)
     }
 
     /// Whether an error about an unknown name mentions something that a session creates, changes or drops.
-    pub fn is_about_altered_name(&self, message: &str) -> bool {
+    pub(crate) fn is_about_altered_name(&self, message: &str) -> bool {
         let message = message.to_lowercase();
         message
             .split(|letter: char| !letter.is_alphanumeric() && letter != '_')
@@ -279,13 +279,13 @@ impl Model {
     }
 
     /// Records why a search that finds nothing proves nothing.
-    pub fn doubt(&mut self, doubt: ScriptError) {
+    pub(crate) fn doubt(&mut self, doubt: ScriptError) {
         if self.doubts.len() < DOUBTS_MAX && !self.doubts.contains(&doubt) {
             self.doubts.push(doubt);
         }
     }
 
-    pub fn doubts(&self) -> &[ScriptError] {
+    pub(crate) fn doubts(&self) -> &[ScriptError] {
         &self.doubts
     }
 }

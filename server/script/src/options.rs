@@ -36,7 +36,7 @@ pub struct Options {
     pub fail_on_error: bool,
     /// If a statement hides several steps and [`Self::stress`] is 0, a short stress follows the search. It is on by default.
     pub stress_hidden_steps: bool,
-    /// A search that needs more than [`Self::RUNS_UNBOUNDED`] runs leaves out the interleavings with more preemptions than
+    /// A search that needs more than `Self::RUNS_UNBOUNDED` runs leaves out the interleavings with more preemptions than
     /// this. It is then undecided, and says how many it has covered.
     pub preemptions: Option<usize>,
     /// The search ends once slow statements have taken this long together. Waits for locks do not count.
@@ -53,7 +53,7 @@ impl Options {
     /// Each job has a thread, a scratch database and a connection for each session.
     pub const JOBS_MAX: usize = 16;
     /// A search of this size is cheap enough to complete, whatever its preemptions.
-    pub const RUNS_UNBOUNDED: u64 = 40;
+    pub(crate) const RUNS_UNBOUNDED: u64 = 40;
 }
 
 impl Default for Options {

@@ -32,7 +32,7 @@ struct Idle {
 ///
 /// Between two scripts a database loses its schemas, and its connections are reset. Anything else that a login can leave
 /// there stays, such as a large object, so use a pool only for scripts that cannot. A script ends with an error once its
-/// database is larger than [`crate::limits::POOLED_BYTES_MAX`].
+/// database is larger than `crate::limits::POOLED_BYTES_MAX`.
 #[derive(Clone, Default)]
 pub struct Pool {
     idle: Arc<Mutex<Vec<Idle>>>,

@@ -23,10 +23,10 @@ use super::syntax::statement::Kind;
 use super::syntax::volatility::calls;
 use super::{Database, Failure, Step, StepError};
 
-pub use victims::session_of;
+pub(crate) use victims::session_of;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Mode {
+pub(crate) enum Mode {
     /// One step at a time; a write outside a transaction is two steps.
     Scheduled,
     /// All sessions at once.
@@ -35,7 +35,7 @@ pub enum Mode {
     Serial,
 }
 
-pub struct Run<'h, 'a> {
+pub(crate) struct Run<'h, 'a> {
     pub harness: &'h mut Harness<'a>,
     pub sessions: Vec<Session<'a>>,
     pub steps: Vec<Step>,
@@ -59,7 +59,7 @@ pub struct Run<'h, 'a> {
 }
 
 impl<'h, 'a> Run<'h, 'a> {
-    pub async fn begin(harness: &'h mut Harness<'a>, mode: Mode) -> Result<Self, Failure> {
+    pub(crate) async fn begin(harness: &'h mut Harness<'a>, mode: Mode) -> Result<Self, Failure> {
         harness.begin_run().await?;
         let script = harness.script;
         let mut run = Self {
@@ -112,12 +112,12 @@ impl<'h, 'a> Run<'h, 'a> {
     }
 
     /// The sessions that can take a step.
-    pub fn movable(&self) -> Vec<usize> {
+    pub(crate) fn movable(&self) -> Vec<usize> {
         self.sessions.iter().filter(|session| session.can_move()).map(|session| session.index).collect()
     }
 
     /// For each session that has not ended: the line of the statement that it runs next, or waits in.
-    pub fn next_lines(&self) -> Vec<Option<usize>> {
+    pub(crate) fn next_lines(&self) -> Vec<Option<usize>> {
         self.sessions
             .iter()
             .map(|session| (!session.has_ended()).then(|| self.place(session.index).line))
@@ -125,7 +125,7 @@ impl<'h, 'a> Run<'h, 'a> {
     }
 
     /// Where each session is. Values are left out, since clocks and random values differ between runs.
-    pub fn fingerprint(&self) -> u64 {
+    pub(crate) fn fingerprint(&self) -> u64 {
         let mut hasher = DefaultHasher::new();
         for session in &self.sessions {
             (session.counter, session.attempt, session.running, std::mem::discriminant(&session.next))
@@ -135,7 +135,7 @@ impl<'h, 'a> Run<'h, 'a> {
     }
 
     /// What a session's next step may touch; none if that is not known.
-    pub fn footprint(&self, index: usize) -> Option<Footprint> {
+    pub(crate) fn footprint(&self, index: usize) -> Option<Footprint> {
         let (session, conflicts) = (&self.sessions[index], &self.harness.conflicts);
         let program = self.harness.script.sessions[index].program;
         let steps = conflicts.steps.get(program)?;
@@ -152,13 +152,13 @@ impl<'h, 'a> Run<'h, 'a> {
     }
 
     /// Whether a session's next step is a setting that no other session can notice, so that its moment is no choice.
-    pub fn is_local(&self, index: usize) -> bool {
+    pub(crate) fn is_local(&self, index: usize) -> bool {
         matches!(self.sessions[index].next, Next::Statement(statement) if is_local_set(&statement.tokens))
     }
 
     /// Whether a session's next step is certain to wait for SQLite's write lock, or at a guard. It would do nothing until
     /// the lock is free, which is the same as starting then.
-    pub fn would_only_wait(&self, index: usize) -> bool {
+    pub(crate) fn would_only_wait(&self, index: usize) -> bool {
         let Next::Statement(statement) = self.sessions[index].next else { return false };
         if self.would_wait_at_guard(index) {
             return true;
@@ -183,7 +183,7 @@ impl<'h, 'a> Run<'h, 'a> {
     }
 
     /// Runs all sessions to their ends without waiting for one another. `round` varies who starts first.
-    pub async fn race(&mut self, round: u64) -> Result<(), Failure> {
+    pub(crate) async fn race(&mut self, round: u64) -> Result<(), Failure> {
         while self.sessions.iter().any(|session| !session.has_ended()) {
             let mut movable = self.movable();
             let first = round as usize % movable.len().max(1);
@@ -196,7 +196,7 @@ impl<'h, 'a> Run<'h, 'a> {
     }
 
     /// Runs one unit alone. Tells whether that is possible: a session may hold a lock between its transactions.
-    pub async fn unit(&mut self, unit: Unit) -> Result<bool, Failure> {
+    pub(crate) async fn unit(&mut self, unit: Unit) -> Result<bool, Failure> {
         let index = unit.session;
         self.sessions[index].jump(unit.start)?;
         self.advance(index)?;
@@ -218,7 +218,7 @@ impl<'h, 'a> Run<'h, 'a> {
     }
 
     /// Releases the locks of a session that has run its last unit.
-    pub async fn release(&mut self, index: usize) -> Result<(), Failure> {
+    pub(crate) async fn release(&mut self, index: usize) -> Result<(), Failure> {
         if self.in_transaction(index) {
             self.harness.scheduler.roll_back(index).await?;
         }
@@ -226,7 +226,7 @@ impl<'h, 'a> Run<'h, 'a> {
     }
 
     /// Ends a serial run: rolls back what is open, and resets the connections.
-    pub async fn end_serial(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn end_serial(&mut self) -> Result<(), Failure> {
         for index in 0..self.sessions.len() {
             self.release(index).await?;
         }

@@ -15,14 +15,14 @@ use super::syntax::statement::Kind;
 use super::{Failure, Options};
 
 /// How long a statement gets before the lock watch is asked about it.
-pub const FIRST_PAUSE: Duration = Duration::from_millis(1);
+pub(crate) const FIRST_PAUSE: Duration = Duration::from_millis(1);
 /// The pause between two looks doubles up to this.
-pub const PAUSE_MAX: Duration = Duration::from_millis(10);
+pub(crate) const PAUSE_MAX: Duration = Duration::from_millis(10);
 /// A statement is slow from here on.
 const SLOW_AFTER: Duration = Duration::from_millis(100);
 
 /// A query string for one session.
-pub struct Job {
+pub(crate) struct Job {
     pub sql: String,
     pub hints: Hints,
     /// Send BEGIN first.
@@ -33,7 +33,7 @@ pub struct Job {
 
 impl Job {
     /// A bare COMMIT or ROLLBACK.
-    pub fn ending(kind: Kind) -> Self {
+    pub(crate) fn ending(kind: Kind) -> Self {
         let sql = if kind == Kind::Commit { "commit" } else { "rollback" };
         Self { sql: sql.into(), hints: Hints::own(kind, Keep::Nothing), begins: false, rolls_back: true }
     }
@@ -53,7 +53,7 @@ impl Job {
 
 type Flight = LocalBoxFuture<'static, (usize, Connection, Result<Answer, Failure>)>;
 
-pub struct Scheduler {
+pub(crate) struct Scheduler {
     /// Each session's connection, unless a job has it.
     idle: Vec<Option<Connection>>,
     /// By session: whether a job has run since the connection was new or reset.
@@ -71,7 +71,7 @@ pub struct Scheduler {
 }
 
 impl Scheduler {
-    pub fn new(scratch: Scratch, options: &Options) -> Self {
+    pub(crate) fn new(scratch: Scratch, options: &Options) -> Self {
         Self {
             idle: Vec::new(),
             is_used: Vec::new(),
@@ -86,7 +86,7 @@ impl Scheduler {
     }
 
     /// Connects one more session.
-    pub async fn add_session(&mut self) -> Result<&mut Connection, Failure> {
+    pub(crate) async fn add_session(&mut self) -> Result<&mut Connection, Failure> {
         let session = self.idle.len();
         let connection = self.scratch.connect(Some(session)).await?;
         self.idle.push(None);
@@ -95,16 +95,16 @@ impl Scheduler {
     }
 
     /// The session's connection, unless a job is running on it.
-    pub fn connection(&self, session: usize) -> Option<&Connection> {
+    pub(crate) fn connection(&self, session: usize) -> Option<&Connection> {
         self.idle[session].as_ref()
     }
 
-    pub fn running(&self) -> impl Iterator<Item = usize> {
+    pub(crate) fn running(&self) -> impl Iterator<Item = usize> {
         (0..self.idle.len()).filter(|session| self.idle[*session].is_none())
     }
 
     /// Does to an idle session's connection what disconnecting would.
-    pub async fn reset(&mut self, session: usize) -> Result<(), Failure> {
+    pub(crate) async fn reset(&mut self, session: usize) -> Result<(), Failure> {
         let Some(connection) = self.idle[session].as_mut().filter(|_| self.is_used[session]) else {
             return Ok(());
         };
@@ -115,7 +115,7 @@ impl Scheduler {
         self.scratch.reset(connection, Some(session)).await
     }
 
-    pub async fn reset_all(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn reset_all(&mut self) -> Result<(), Failure> {
         for session in 0..self.idle.len() {
             self.reset(session).await?;
         }
@@ -123,7 +123,7 @@ impl Scheduler {
     }
 
     /// Gives the idle sessions new connections, which have the database's present settings.
-    pub async fn reconnect(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn reconnect(&mut self) -> Result<(), Failure> {
         self.reset_all().await?;
         for (session, idle) in self.idle.iter_mut().enumerate() {
             if let Some(connection) = idle {
@@ -134,7 +134,7 @@ impl Scheduler {
     }
 
     /// Rolls back an idle session's transaction at once.
-    pub async fn roll_back(&mut self, session: usize) -> Result<(), Failure> {
+    pub(crate) async fn roll_back(&mut self, session: usize) -> Result<(), Failure> {
         match &mut self.idle[session] {
             Some(connection) => Job::ending(Kind::Rollback).run(connection).await.map(drop),
             None => Ok(()),
@@ -142,7 +142,7 @@ impl Scheduler {
     }
 
     /// Rolls back the open transactions of the idle sessions.
-    pub async fn roll_back_all(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn roll_back_all(&mut self) -> Result<(), Failure> {
         for connection in self.idle.iter_mut().flatten().filter(|connection| connection.in_transaction()) {
             Job::ending(Kind::Rollback).run(connection).await?;
         }
@@ -150,7 +150,7 @@ impl Scheduler {
     }
 
     /// Starts a job on an idle session. It makes progress in [`Self::wait`].
-    pub fn start(&mut self, session: usize, job: Job) -> Result<(), Failure> {
+    pub(crate) fn start(&mut self, session: usize, job: Job) -> Result<(), Failure> {
         let busy = || Failure::Choice(format!("Session {session} is still running a statement."));
         let mut connection = self.idle[session].take().ok_or_else(busy)?;
         (self.is_fresh, self.is_used[session]) = (true, true);
@@ -162,7 +162,7 @@ impl Scheduler {
     }
 
     /// Waits at most `pause` for a job to end, and tells whether one did.
-    pub async fn wait(&mut self, pause: Duration) -> Result<bool, Failure> {
+    pub(crate) async fn wait(&mut self, pause: Duration) -> Result<bool, Failure> {
         if self.cancel.is_cancelled() {
             return Err(Failure::Cancelled);
         }
@@ -177,7 +177,7 @@ impl Scheduler {
     }
 
     /// Asks the lock watch about the running jobs.
-    pub async fn look(&mut self) -> Result<Waits, Failure> {
+    pub(crate) async fn look(&mut self) -> Result<Waits, Failure> {
         let mut waits = self.scratch.waits().await?;
         waits.retain(|(session, _)| self.idle[*session].is_none());
         Ok(waits)
@@ -188,7 +188,7 @@ impl Scheduler {
     ///
     /// Time counts only as the pauses between two looks. A busy machine answers the looks late too, so it gives a
     /// statement longer, and a machine that stalls uses up one pause.
-    pub async fn settle(&mut self) -> Result<Result<Waits, usize>, Failure> {
+    pub(crate) async fn settle(&mut self) -> Result<Result<Waits, usize>, Failure> {
         let (started, mut worked) = (Instant::now(), Duration::ZERO);
         let settled = self.watch(&mut worked).await;
         // SQLite works on this thread, without pauses.
@@ -240,12 +240,12 @@ impl Scheduler {
     }
 
     /// Takes the connections of the idle sessions away. No job can start afterwards.
-    pub fn take_idle(&mut self) -> Vec<Connection> {
+    pub(crate) fn take_idle(&mut self) -> Vec<Connection> {
         self.idle.drain(..).flatten().collect()
     }
 
     /// Closes the connections and drops the scratch database.
-    pub async fn close(self) -> Result<(), Failure> {
+    pub(crate) async fn close(self) -> Result<(), Failure> {
         drop((self.flights, self.idle));
         self.scratch.remove().await
     }

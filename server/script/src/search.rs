@@ -15,8 +15,8 @@
 //! A run depends only on its branch, and [`frontier`] takes the results in a fixed order. That is why [`jobs`] can run
 //! branches ahead on other databases without changing the report.
 
-pub mod given;
-pub mod point;
+pub(crate) mod given;
+pub(crate) mod point;
 
 mod descent;
 mod frontier;
@@ -42,7 +42,7 @@ const REPLAYS_MAX: u8 = 3;
 /// The same if it diverged where the database's timing decides: which waiter wakes first, or which one finds a deadlock.
 const TIMING_REPLAYS_MAX: u8 = 200;
 
-pub async fn search(
+pub(crate) async fn search(
     script: &Script,
     harness: &mut Harness<'_>,
     progress: &mut dyn FnMut(Progress),

@@ -2,7 +2,7 @@
 
 mod columns;
 mod merged;
-pub mod rows;
+pub(crate) mod rows;
 mod whole_sessions;
 
 use std::collections::{BTreeSet, HashMap};
@@ -23,7 +23,7 @@ use super::{Database, Failure, SerialOrders, Table};
 const CLOCK_TICK: Duration = Duration::from_millis(1_050);
 /// Serial orders whose result is remembered.
 const CACHED_MAX: usize = 100_000;
-pub const ADVANCE_SEQUENCES: &str =
+pub(crate) const ADVANCE_SEQUENCES: &str =
     "select nextval(seqrelid) from pg_sequence, generate_series(1, 100) where seqmax > 30000";
 /// The step of MySQL's generated keys on one connection: a large one for the probe, and the usual one.
 const KEY_STEPS: [&str; 2] = [
@@ -32,7 +32,7 @@ const KEY_STEPS: [&str; 2] = [
 ];
 
 #[derive(Default)]
-pub struct Serial {
+pub(crate) struct Serial {
     rows: RowComparison,
     /// The state after each order; none if the order cannot run.
     states: HashMap<Vec<Unit>, Option<String>>,
@@ -44,7 +44,7 @@ pub struct Serial {
 
 impl Serial {
     /// Call it before the first run.
-    pub async fn new(harness: &mut Harness<'_>) -> Result<Self, Failure> {
+    pub(crate) async fn new(harness: &mut Harness<'_>) -> Result<Self, Failure> {
         let (script, mut ignored) = (harness.script, BTreeSet::new());
         for relation in harness.catalog.relations.iter().filter(|relation| relation.has_rows) {
             let is_unassigned = |column: &&String| !columns::is_written(script, relation, column);
@@ -58,10 +58,8 @@ impl Serial {
         let counts_distinct_numbers =
             !statements.any(|one| calls(&one.tokens, &["random", "rand"])) && !harness.model.has_random_code;
         let initial = harness.tables(true).await?;
-        let serial = Self {
-            rows: RowComparison { ignored, initial, counts_distinct_numbers, ..RowComparison::default() },
-            ..Self::default()
-        };
+        let serial =
+            Self { rows: RowComparison { ignored, initial, counts_distinct_numbers }, ..Self::default() };
         serial.doubt_ignored(harness);
         Ok(serial)
     }
@@ -78,12 +76,12 @@ impl Serial {
         }
     }
 
-    pub fn ignored_columns(&self) -> Vec<String> {
+    pub(crate) fn ignored_columns(&self) -> Vec<String> {
         self.rows.ignored_columns()
     }
 
     /// Looks for a serial order of `units` that gives `tables`. It uses the database.
-    pub async fn compare(
+    pub(crate) async fn compare(
         &mut self,
         harness: &mut Harness<'_>,
         units: &[Unit],
@@ -182,7 +180,7 @@ impl Serial {
     }
 
     /// See [`RowComparison::state`].
-    pub fn state(&self, tables: &[Table]) -> String {
+    pub(crate) fn state(&self, tables: &[Table]) -> String {
         self.rows.state(tables)
     }
 }

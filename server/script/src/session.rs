@@ -15,7 +15,7 @@ use super::{ScriptError, StepError};
 
 /// What a session does when it is next chosen.
 #[derive(Debug, Clone, Copy)]
-pub enum Next<'a> {
+pub(crate) enum Next<'a> {
     Statement(&'a Statement),
     /// The commit of this write, which was outside a transaction.
     Commit(&'a Statement),
@@ -27,7 +27,7 @@ pub enum Next<'a> {
 
 /// A part of a program that serial orders keep together: a transaction, with any that use what it read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Unit {
+pub(crate) struct Unit {
     pub session: usize,
     /// Its first operation.
     pub start: usize,
@@ -37,7 +37,7 @@ pub struct Unit {
 
 /// What is known of the unit that is running.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Tally {
+pub(crate) struct Tally {
     pub start: usize,
     /// Transactions that have ended.
     pub ended: usize,
@@ -48,7 +48,7 @@ pub struct Tally {
     has_aborted: bool,
 }
 
-pub struct Session<'a> {
+pub(crate) struct Session<'a> {
     pub index: usize,
     pub program: &'a Program,
     /// The operation of the next or running step.
@@ -87,7 +87,7 @@ pub struct Session<'a> {
 }
 
 impl<'a> Session<'a> {
-    pub fn new(index: usize, program: &'a Program) -> Self {
+    pub(crate) fn new(index: usize, program: &'a Program) -> Self {
         Self {
             index,
             program,
@@ -114,15 +114,15 @@ impl<'a> Session<'a> {
         }
     }
 
-    pub fn has_ended(&self) -> bool {
+    pub(crate) fn has_ended(&self) -> bool {
         self.running.is_none() && matches!(self.next, Next::Nothing)
     }
 
-    pub fn can_move(&self) -> bool {
+    pub(crate) fn can_move(&self) -> bool {
         self.running.is_none() && !self.has_ended()
     }
 
-    pub fn variable(&self, name: &str) -> Option<Value> {
+    pub(crate) fn variable(&self, name: &str) -> Option<Value> {
         match name {
             CLIENT_ID => Some(Value::Number(self.index.to_string())),
             ROW_COUNT => Some(Value::Number(self.row_count.to_string())),
@@ -137,18 +137,18 @@ impl<'a> Session<'a> {
     }
 
     /// Takes in an error that the next line tests for.
-    pub fn catch(&mut self, error: &SqlError) {
+    pub(crate) fn catch(&mut self, error: &SqlError) {
         (self.row_count, self.affected_rows) = (0, -1);
         self.error = Some((sqlstate(error).to_owned(), error.code.clone()));
     }
 
     /// Makes serial orders include the running unit, whatever its statements are.
-    pub fn count_as_write(&mut self) {
+    pub(crate) fn count_as_write(&mut self) {
         (self.tally.may_write, self.tally.has_uncommitted_change) = (true, true);
     }
 
     /// Takes in a statement's result. As in psql, `\gset` fails on more than one row.
-    pub fn store(&mut self, statement: &Statement, answer: &Answer) -> Result<(), StepError> {
+    pub(crate) fn store(&mut self, statement: &Statement, answer: &Answer) -> Result<(), StepError> {
         let has_result = !answer.columns.is_empty() || statement.kind == Kind::Read && !statement.has("into");
         (self.error, self.affected_rows) =
             (None, if has_result { -1 } else { answer.row_count.cast_signed() });
@@ -173,7 +173,7 @@ impl<'a> Session<'a> {
         Ok(())
     }
 
-    pub fn end_transaction(&mut self, has_committed: bool) {
+    pub(crate) fn end_transaction(&mut self, has_committed: bool) {
         (self.opened, self.held, self.is_aborted) = (None, Footprint::default(), false);
         self.tally.ended += 1;
         self.tally.has_aborted |= !has_committed;
@@ -183,7 +183,7 @@ impl<'a> Session<'a> {
     }
 
     /// Ends the running unit, and returns it if serial orders must include it. With `reads_may_write` a query counts too.
-    pub fn end_unit(&mut self, is_cut_short: bool, reads_may_write: bool) -> Option<Unit> {
+    pub(crate) fn end_unit(&mut self, is_cut_short: bool, reads_may_write: bool) -> Option<Unit> {
         let tally = std::mem::replace(&mut self.tally, Tally { start: self.counter, ..Tally::default() });
         if tally.ended > 0 && !is_cut_short {
             self.unit_starts.push(tally.start);
@@ -194,7 +194,7 @@ impl<'a> Session<'a> {
     }
 
     /// The line at which its second unit starts, if it has run several.
-    pub fn second_unit_line(&self) -> Option<usize> {
+    pub(crate) fn second_unit_line(&self) -> Option<usize> {
         self.program.operations[*self.unit_starts.get(1)?..].iter().find_map(|operation| match operation {
             Operation::Statement(statement) => Some(statement.place.line),
             _ => None,
@@ -202,13 +202,13 @@ impl<'a> Session<'a> {
     }
 
     /// Whether the session is between two units.
-    pub fn is_at_boundary(&self) -> bool {
+    pub(crate) fn is_at_boundary(&self) -> bool {
         (self.opened.is_none() || self.is_chained)
             && !self.program.is_tied.get(self.counter).is_some_and(|is_tied| *is_tied)
     }
 
     /// Goes to `counter` with no variables but the constants.
-    pub fn jump(&mut self, counter: usize) -> Result<(), ScriptError> {
+    pub(crate) fn jump(&mut self, counter: usize) -> Result<(), ScriptError> {
         (self.counter, self.row_count, self.error) = (counter, 0, None);
         self.tally = Tally { start: counter, ..Tally::default() };
         self.variables.clear();
@@ -229,7 +229,7 @@ impl<'a> Session<'a> {
     }
 
     /// Evaluates the operation at the counter if it is a branch or a `\set`, and tells whether it was one.
-    pub fn branch(&mut self) -> Result<bool, ScriptError> {
+    pub(crate) fn branch(&mut self) -> Result<bool, ScriptError> {
         self.counter = match self.program.operations.get(self.counter) {
             Some(Operation::If { condition, otherwise }) => {
                 let mut budget = self.budget;

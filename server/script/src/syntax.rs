@@ -1,23 +1,23 @@
 //! A parsed script: its setup, the program of each session, and its invariants.
 
-pub mod assumptions;
-pub mod budget;
-pub mod dump;
-pub mod dumped_database;
-pub mod expression;
-pub mod pg_dump;
-pub mod program;
-pub mod settings;
-pub mod statement;
-pub mod tokens;
-pub mod volatility;
+pub(crate) mod assumptions;
+pub(crate) mod budget;
+pub(crate) mod dump;
+pub(crate) mod dumped_database;
+mod expression;
+pub(crate) mod pg_dump;
+pub(crate) mod program;
+pub(crate) mod settings;
+pub(crate) mod statement;
+pub(crate) mod tokens;
+pub(crate) mod volatility;
 
 mod directives;
 mod includes;
 mod mistakes;
 mod numbers;
 mod sections;
-pub mod spec;
+pub(crate) mod spec;
 mod spec_script;
 
 use std::collections::BTreeSet;
@@ -36,7 +36,7 @@ use statement::Statement;
 const SPLICED_BYTES_MAX: usize = 2 * FILE_BYTES_MAX;
 
 /// The advice for an invariant that returns a number.
-pub const COMPARE_NUMBER: &str = "compare it, as in `count(*) = 0`";
+pub(crate) const COMPARE_NUMBER: &str = "compare it, as in `count(*) = 0`";
 
 /// Where a script's text comes from.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -78,7 +78,7 @@ impl Format {
 pub struct Script(pub(super) Arc<Parts>);
 
 #[derive(Debug)]
-pub struct Parts {
+pub(crate) struct Parts {
     pub text: String,
     pub format: Format,
     pub database: Database,
@@ -109,7 +109,7 @@ impl Default for Parts {
 
 /// A table that stands for another system, such as a broker.
 #[derive(Debug)]
-pub struct ExternalTable {
+pub(crate) struct ExternalTable {
     pub name: String,
     /// The place of its `-- @external-table`.
     pub place: Place,
@@ -117,14 +117,14 @@ pub struct ExternalTable {
 
 /// One connection.
 #[derive(Debug)]
-pub struct Session {
+pub(crate) struct Session {
     pub name: String,
     /// An index into [`Parts::programs`]. Copies share it.
     pub program: usize,
 }
 
 #[derive(Debug)]
-pub struct Invariant {
+pub(crate) struct Invariant {
     pub name: String,
     pub query: Statement,
 }
@@ -195,11 +195,6 @@ impl Script {
         self.0.format
     }
 
-    /// Whether it has `-- @fail-on-error`.
-    pub fn fails_on_error(&self) -> bool {
-        self.0.fails_on_error
-    }
-
     /// Its text, with LF line ends, followed by the files that it includes.
     pub fn text(&self) -> &str {
         &self.0.text
@@ -237,21 +232,21 @@ impl Parts {
     }
 
     /// Moves an error in an included file to the line that includes it, and names the file and its line.
-    pub fn locate(&self, error: ScriptError) -> ScriptError {
+    pub(crate) fn locate(&self, error: ScriptError) -> ScriptError {
         includes::locate(&self.files, error)
     }
 
-    pub fn program(&self, session: usize) -> &Program {
+    pub(crate) fn program(&self, session: usize) -> &Program {
         &self.programs[self.sessions[session].program]
     }
 
     /// The statements of all sessions.
-    pub fn statements(&self) -> impl Iterator<Item = &Statement> {
+    pub(crate) fn statements(&self) -> impl Iterator<Item = &Statement> {
         self.programs.iter().flat_map(Program::statements)
     }
 
     /// Whether the text contains one of these lower-case pieces anywhere, also in strings and function bodies.
-    pub fn mentions(&self, pieces: &[&str]) -> bool {
+    pub(crate) fn mentions(&self, pieces: &[&str]) -> bool {
         self.setup.iter().chain(self.statements()).any(|statement| {
             let sql = statement.sql.to_lowercase();
             pieces.iter().any(|piece| sql.contains(piece))
@@ -260,7 +255,7 @@ impl Parts {
 }
 
 /// Checks the size, and removes a byte order mark and carriage returns.
-pub fn normalize(text: &str, bytes_max: usize) -> Result<String, ScriptError> {
+pub(crate) fn normalize(text: &str, bytes_max: usize) -> Result<String, ScriptError> {
     if text.len() > bytes_max {
         let limit = if bytes_max < FILE_BYTES_MAX {
             format!("{} KiB", bytes_max >> 10)

@@ -3,7 +3,7 @@
 use super::Database;
 
 #[derive(Debug, Clone, PartialEq)]
-pub enum Value {
+pub(crate) enum Value {
     Null,
     Bool(bool),
     /// Decimal digits, with an optional sign, point and exponent.
@@ -16,13 +16,13 @@ pub enum Value {
 
 impl Value {
     /// A number if the server's text is one. `NaN` and `Infinity` stay text.
-    pub fn number(text: String) -> Self {
+    pub(crate) fn number(text: String) -> Self {
         let is_plain = text.bytes().all(|byte| byte.is_ascii_digit() || b"+-.eE".contains(&byte));
         if is_plain && text.parse::<f64>().is_ok() { Self::Number(text) } else { Self::Text(text) }
     }
 
     /// The text that a transcript shows.
-    pub fn text(&self) -> Option<String> {
+    pub(crate) fn text(&self) -> Option<String> {
         match self {
             Self::Null => None,
             Self::Bool(value) => Some(value.to_string()),
@@ -32,7 +32,7 @@ impl Value {
     }
 
     /// The text of a name in a catalog, which MySQL may send as bytes.
-    pub fn lossy(&self) -> String {
+    pub(crate) fn lossy(&self) -> String {
         match self {
             Self::Bytes(bytes) => String::from_utf8_lossy(bytes).into_owned(),
             _ => self.text().unwrap_or_default(),
@@ -40,7 +40,7 @@ impl Value {
     }
 
     /// Roughly the memory that it takes.
-    pub fn size(&self) -> usize {
+    pub(crate) fn size(&self) -> usize {
         16 + match self {
             Self::Null | Self::Bool(_) => 0,
             Self::Number(text) | Self::Text(text) | Self::Typed(text, _) => text.len(),
@@ -49,7 +49,7 @@ impl Value {
     }
 
     /// A literal that means this value whatever the session's quoting settings are.
-    pub fn literal(&self, database: Database) -> String {
+    pub(crate) fn literal(&self, database: Database) -> String {
         match self {
             Self::Null => "NULL".into(),
             Self::Bool(value) => value.to_string(),
@@ -64,7 +64,7 @@ impl Value {
 }
 
 /// A string literal.
-pub fn quote(text: &str, database: Database) -> String {
+pub(crate) fn quote(text: &str, database: Database) -> String {
     let doubled = text.replace('\'', "''");
     match database {
         Database::Postgres if text.contains('\\') => format!("E'{}'", doubled.replace('\\', "\\\\")),
@@ -75,7 +75,7 @@ pub fn quote(text: &str, database: Database) -> String {
 }
 
 /// A quoted identifier for PostgreSQL and SQLite.
-pub fn identifier(name: &str) -> String {
+pub(crate) fn identifier(name: &str) -> String {
     format!("\"{}\"", name.replace('"', "\"\""))
 }
 

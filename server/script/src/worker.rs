@@ -26,7 +26,7 @@ pub async fn run<T: Send + 'static>(
 }
 
 /// Starts a thread with a runtime of its own.
-pub fn spawn(work: impl AsyncFnOnce() + Send + 'static) -> Result<(), Failure> {
+pub(crate) fn spawn(work: impl AsyncFnOnce() + Send + 'static) -> Result<(), Failure> {
     let thread = std::thread::Builder::new().name("script".into()).stack_size(STACK_BYTES);
     let started =
         thread.spawn(move || match tokio::runtime::Builder::new_current_thread().enable_all().build() {
@@ -39,7 +39,7 @@ pub fn spawn(work: impl AsyncFnOnce() + Send + 'static) -> Result<(), Failure> {
 }
 
 /// Waits for a thread's result. It cancels the work when the time limit passes, and when this future is dropped.
-pub async fn result<T>(
+pub(crate) async fn result<T>(
     mut receiver: oneshot::Receiver<Result<T, Failure>>,
     time_limit: Option<Duration>,
     cancel: CancellationToken,

@@ -6,7 +6,7 @@ use crate::point::{Choice, Key, Point};
 
 /// The learned conflict relation. It only grows.
 #[derive(Debug, Clone, Default)]
-pub struct Conflicts {
+pub(crate) struct Conflicts {
     between_steps: HashMap<Key, BTreeSet<Key>>,
     pairs: usize,
     with_crashes: HashSet<Key>,
@@ -18,46 +18,46 @@ pub struct Conflicts {
 
 impl Conflicts {
     /// A number that grows whenever something is learned.
-    pub fn size(&self) -> usize {
+    pub(crate) fn size(&self) -> usize {
         let with_faults = self.with_crashes.len() + self.with_expiries.len();
         self.pairs + with_faults + self.actors.len() + usize::from(self.has_faults)
     }
 
-    pub fn has_faults(&self) -> bool {
+    pub(crate) fn has_faults(&self) -> bool {
         self.has_faults
     }
 
     /// The steps of other actors that conflict with a step.
-    pub fn of(&self, key: Key) -> impl Iterator<Item = Key> {
+    pub(crate) fn of(&self, key: Key) -> impl Iterator<Item = Key> {
         self.between_steps.get(&key).into_iter().flatten().copied()
     }
 
-    pub fn conflicts_with_fault(&self, key: Key) -> bool {
+    pub(crate) fn conflicts_with_fault(&self, key: Key) -> bool {
         self.with_crashes.contains(&key) || self.with_expiries.contains(&key)
     }
 
     /// Whether a step may as well come later, whatever happens in between. A crash undoes one that is not durable.
-    pub fn can_wait(&self, step: &Choice, can_fault: bool) -> bool {
+    pub(crate) fn can_wait(&self, step: &Choice, can_fault: bool) -> bool {
         let survives_a_crash = step.offered.is_durable && self.with_crashes.contains(&step.key);
         let meets_a_fault = survives_a_crash || self.with_expiries.contains(&step.key);
         !(self.between_steps.contains_key(&step.key) || can_fault && meets_a_fault)
     }
 
     /// Whether a cache may add or save this step without changing the run.
-    pub fn is_harmless_read(&self, choice: &Choice) -> bool {
+    pub(crate) fn is_harmless_read(&self, choice: &Choice) -> bool {
         choice.is_step() && choice.offered.is_read && !self.has_any(choice.key)
     }
 
-    pub fn has_any(&self, key: Key) -> bool {
+    pub(crate) fn has_any(&self, key: Key) -> bool {
         self.between_steps.contains_key(&key) || self.conflicts_with_fault(key)
     }
 
-    pub fn actors_of(&self, class: usize) -> impl Iterator<Item = usize> {
+    pub(crate) fn actors_of(&self, class: usize) -> impl Iterator<Item = usize> {
         self.actors.range((class, 0)..=(class, usize::MAX)).map(|(_, actor)| *actor)
     }
 
     /// Adds what a run has shown. `pairs` must be indexes into `points`.
-    pub fn learn(&mut self, points: &[Point], pairs: &[(usize, usize)]) {
+    pub(crate) fn learn(&mut self, points: &[Point], pairs: &[(usize, usize)]) {
         for choice in points.iter().flat_map(|point| &point.choices) {
             self.actors.insert((choice.key.class, choice.actor()));
             self.has_faults |= !choice.is_step();

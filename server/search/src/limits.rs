@@ -3,25 +3,25 @@
 use std::ops::Add;
 
 /// How often a branch is tried if its runs diverge or are disturbed.
-pub const TRIES_MAX: u8 = 4;
+pub(crate) const TRIES_MAX: u8 = 4;
 /// The same where the database chose among waiters.
-pub const CONTENDED_TRIES_MAX: u8 = 20;
+pub(crate) const CONTENDED_TRIES_MAX: u8 = 20;
 /// How often a branch is repeated to avoid a path that is rarely taken.
-pub const UNUSUAL_RETRIES_MAX: u8 = 3;
+pub(crate) const UNUSUAL_RETRIES_MAX: u8 = 3;
 /// How often a branch is repeated after a stall. A busy machine may cause one.
-pub const STALL_RETRIES_MAX: u8 = 1;
+pub(crate) const STALL_RETRIES_MAX: u8 = 1;
 /// The search stops when it has lost this many branches.
-pub const LOST_MAX: usize = 3;
+pub(crate) const LOST_MAX: usize = 3;
 /// The reads that a cache may add to or save from the replayed part of one run.
-pub const CACHED_READS_MAX: usize = 200;
+pub(crate) const CACHED_READS_MAX: usize = 200;
 /// The default of [`Limits::branches`].
 const BRANCHES_MAX: usize = 1_000_000;
 /// The moves of all runs that are kept, at 8 bytes each.
-pub const KEPT_MOVES_MAX: usize = 30_000_000;
+pub(crate) const KEPT_MOVES_MAX: usize = 30_000_000;
 /// The distinct points among them, at some hundred bytes each.
-pub const KEPT_POINTS_MAX: usize = 1_000_000;
+pub(crate) const KEPT_POINTS_MAX: usize = 1_000_000;
 /// The pairs of steps that are known to conflict.
-pub const CONFLICTS_MAX: usize = 2_000_000;
+pub(crate) const CONFLICTS_MAX: usize = 2_000_000;
 
 /// How far a search goes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -54,15 +54,15 @@ impl Limits {
 
 /// What a move or a run uses of the bound.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
-pub struct Cost {
+pub(crate) struct Cost {
     pub preemptions: usize,
     pub faults: usize,
 }
 
 impl Cost {
-    pub const FAULT: Self = Self { preemptions: 0, faults: 1 };
+    pub(crate) const FAULT: Self = Self { preemptions: 0, faults: 1 };
 
-    pub fn total(self) -> usize {
+    pub(crate) fn total(self) -> usize {
         self.preemptions + self.faults
     }
 }

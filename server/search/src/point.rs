@@ -7,18 +7,18 @@ use crate::offer::{Kind, Move, Name};
 
 /// Identifies a move across runs, and across the actors of a class.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct Key {
+pub(crate) struct Key {
     pub class: usize,
     pub shape: u64,
     pub occurrence: u32,
 }
 
 /// How many moves each actor has taken of each shape.
-pub type Occurrences = HashMap<(usize, u64), u32>;
+pub(crate) type Occurrences = HashMap<(usize, u64), u32>;
 
 /// One move of a point.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub struct Choice {
+pub(crate) struct Choice {
     pub offered: Move,
     pub name: Name,
     pub key: Key,
@@ -28,21 +28,21 @@ pub struct Choice {
 }
 
 impl Choice {
-    pub fn actor(&self) -> usize {
+    pub(crate) fn actor(&self) -> usize {
         self.offered.actor
     }
 
-    pub fn is_step(&self) -> bool {
+    pub(crate) fn is_step(&self) -> bool {
         self.offered.kind == Kind::Step
     }
 
-    pub fn is_crash(&self) -> bool {
+    pub(crate) fn is_crash(&self) -> bool {
         self.offered.kind == Kind::Fault { frees_switch: false }
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct Point {
+pub(crate) struct Point {
     pub choices: Vec<Choice>,
     /// The actor whose step is free while all others cost a preemption.
     pub current: Option<usize>,
@@ -52,7 +52,7 @@ pub struct Point {
 }
 
 impl Point {
-    pub fn new(moves: &[Move], current: Option<usize>, occurrences: &Occurrences) -> Self {
+    pub(crate) fn new(moves: &[Move], current: Option<usize>, occurrences: &Occurrences) -> Self {
         let is_step_of = |offered: &Move, actor| offered.kind == Kind::Step && offered.actor == actor;
         let forced = moves.iter().position(|offered| offered.kind == Kind::Step && offered.is_forced);
         let current = current.filter(|actor| moves.iter().any(|offered| is_step_of(offered, *actor)));
@@ -78,12 +78,12 @@ impl Point {
         Self { choices: moves.iter().enumerate().map(choice).collect(), current, forced, taken: 0 }
     }
 
-    pub fn taken(&self) -> &Choice {
+    pub(crate) fn taken(&self) -> &Choice {
         &self.choices[self.taken]
     }
 
     /// The indexes of the moves that a search may take here.
-    pub fn options(&self) -> impl Iterator<Item = usize> {
+    pub(crate) fn options(&self) -> impl Iterator<Item = usize> {
         (0..self.choices.len()).filter(|index| {
             let choice = &self.choices[*index];
             self.forced.is_none_or(|forced| {
@@ -93,19 +93,19 @@ impl Point {
     }
 
     /// The index of an actor's default step.
-    pub fn default_of(&self, actor: usize) -> Option<usize> {
+    pub(crate) fn default_of(&self, actor: usize) -> Option<usize> {
         self.choices.iter().position(|choice| choice.is_default && choice.actor() == actor)
     }
 
-    pub fn steps_of(&self, actor: usize) -> impl Iterator<Item = &Choice> {
+    pub(crate) fn steps_of(&self, actor: usize) -> impl Iterator<Item = &Choice> {
         self.choices.iter().filter(move |choice| choice.is_step() && choice.actor() == actor)
     }
 
-    pub fn has_parallel_steps(&self, actor: usize) -> bool {
+    pub(crate) fn has_parallel_steps(&self, actor: usize) -> bool {
         self.steps_of(actor).count() > 1
     }
 
-    pub fn faults(&self) -> impl Iterator<Item = &Choice> {
+    pub(crate) fn faults(&self) -> impl Iterator<Item = &Choice> {
         self.choices.iter().filter(|choice| !choice.is_step())
     }
 }

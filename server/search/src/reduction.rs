@@ -23,7 +23,7 @@ use crate::tree::{Fork, Tree};
 
 /// Branches run in the order of these fields.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Priority {
+pub(crate) struct Priority {
     /// False for the first run, and for the faults in it if those go first.
     is_other_order: bool,
     pub cost: usize,
@@ -32,7 +32,7 @@ pub struct Priority {
 }
 
 /// Walks along one run.
-pub struct Walk<'a> {
+pub(crate) struct Walk<'a> {
     tree: &'a Tree,
     conflicts: &'a Conflicts,
     limits: Limits,
@@ -49,7 +49,7 @@ pub struct Walk<'a> {
 }
 
 impl<'a> Walk<'a> {
-    pub fn new(tree: &'a Tree, conflicts: &'a Conflicts, limits: Limits, run: usize) -> Self {
+    pub(crate) fn new(tree: &'a Tree, conflicts: &'a Conflicts, limits: Limits, run: usize) -> Self {
         Self {
             tree,
             conflicts,
@@ -66,7 +66,7 @@ impl<'a> Walk<'a> {
     }
 
     /// The branches that are needed at the run's own points.
-    pub fn branches(mut self) -> Vec<(Fork, Priority)> {
+    pub(crate) fn branches(mut self) -> Vec<(Fork, Priority)> {
         let run = &self.tree.runs[self.run];
         let mut branches = Vec::new();
         while let Some(point) = run.points.get(self.depth) {
@@ -84,7 +84,7 @@ impl<'a> Walk<'a> {
     }
 
     /// Who sleeps at the start of a branch. None if it is not needed.
-    pub fn enter(mut self, fork: Fork) -> Option<SleepSet> {
+    pub(crate) fn enter(mut self, fork: Fork) -> Option<SleepSet> {
         while self.depth < fork.depth {
             self.advance()?;
         }

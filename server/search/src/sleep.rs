@@ -7,7 +7,7 @@ use crate::conflicts::Conflicts;
 use crate::point::{Choice, Key};
 
 /// The moves that each actor has taken so far in a run.
-pub type Executed = HashSet<(usize, Key)>;
+pub(crate) type Executed = HashSet<(usize, Key)>;
 
 #[derive(Debug, Clone)]
 struct Sleeper {
@@ -19,23 +19,23 @@ struct Sleeper {
 }
 
 #[derive(Debug, Clone, Default)]
-pub struct SleepSet {
+pub(crate) struct SleepSet {
     sleepers: Vec<Sleeper>,
 }
 
 impl SleepSet {
-    pub fn contains(&self, actor: usize) -> bool {
+    pub(crate) fn contains(&self, actor: usize) -> bool {
         self.sleepers.iter().any(|sleeper| sleeper.actor == actor)
     }
 
     /// Lets an actor sleep until something conflicts with one of `steps`.
-    pub fn add(&mut self, actor: usize, steps: &[Key], awaits_fault: bool, conflicts: &Conflicts) {
+    pub(crate) fn add(&mut self, actor: usize, steps: &[Key], awaits_fault: bool, conflicts: &Conflicts) {
         let wakers = Arc::new(steps.iter().flat_map(|step| conflicts.of(*step)).collect());
         self.sleepers.push(Sleeper { actor, wakers, awaits_fault });
     }
 
     /// Wakes those that a move conflicts with. A fault wakes all.
-    pub fn wake(&mut self, taken: &Choice) {
+    pub(crate) fn wake(&mut self, taken: &Choice) {
         self.sleepers.retain(|sleeper| {
             taken.is_step() && sleeper.actor != taken.actor() && !sleeper.wakers.contains(&taken.key)
         });
@@ -43,13 +43,13 @@ impl SleepSet {
 
     /// Wakes those for which the actor of `last` may now be waiting. Had they gone first, it would not have stopped, and
     /// leaving it would cost a preemption.
-    pub fn wake_blockers_of(&mut self, last: &Choice, executed: &Executed) {
+    pub(crate) fn wake_blockers_of(&mut self, last: &Choice, executed: &Executed) {
         let is_ahead = |key: &Key| key.class == last.key.class && !executed.contains(&(last.actor(), *key));
         self.sleepers.retain(|sleeper| !sleeper.wakers.iter().any(is_ahead));
     }
 
     /// Whether each sleeper may still be woken, by an actor that is awake or may be woken before it.
-    pub fn can_all_wake(&self, executed: &Executed, can_fault: bool, conflicts: &Conflicts) -> bool {
+    pub(crate) fn can_all_wake(&self, executed: &Executed, can_fault: bool, conflicts: &Conflicts) -> bool {
         let mut rest = self.clone();
         loop {
             let is_ahead = |key: &Key| {

@@ -8,14 +8,14 @@ use crate::point::Point;
 
 /// A move that a run could have taken.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub struct Fork {
+pub(crate) struct Fork {
     pub run: usize,
     pub depth: usize,
     pub option: usize,
 }
 
 #[derive(Debug)]
-pub struct Run {
+pub(crate) struct Run {
     pub points: Vec<Arc<Point>>,
     /// None for the first run, and for a path that was adopted after a divergence.
     pub parent: Option<Fork>,
@@ -26,7 +26,7 @@ pub struct Run {
 }
 
 #[derive(Debug, Default)]
-pub struct Tree {
+pub(crate) struct Tree {
     pub runs: Vec<Run>,
     children: HashMap<Fork, usize>,
     /// Runs pass through the same few points, so each is stored once.
@@ -35,19 +35,19 @@ pub struct Tree {
 }
 
 impl Tree {
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         self.moves > KEPT_MOVES_MAX || self.points.len() > KEPT_POINTS_MAX
     }
 
     /// The points that lead to a fork, and the fork itself.
-    pub fn prefix(&self, fork: Fork) -> Vec<Arc<Point>> {
+    pub(crate) fn prefix(&self, fork: Fork) -> Vec<Arc<Point>> {
         let points = &self.runs[fork.run].points;
         let last = Point { taken: fork.option, ..Point::clone(&points[fork.depth]) };
         points[..fork.depth].iter().cloned().chain([Arc::new(last)]).collect()
     }
 
     /// Adds a run that followed the prefix of `parent` and then passed `rest`. Returns its index.
-    pub fn add(&mut self, parent: Option<Fork>, rest: Vec<Point>, was_contended: bool) -> usize {
+    pub(crate) fn add(&mut self, parent: Option<Fork>, rest: Vec<Point>, was_contended: bool) -> usize {
         let mut points = parent.map(|fork| self.prefix(fork)).unwrap_or_default();
         let first_own = points.len();
         points.reserve_exact(rest.len());
@@ -60,7 +60,7 @@ impl Tree {
     }
 
     /// Adds a run that diverged at `depth`, unless one has gone that way before. Returns its index.
-    pub fn adopt(&mut self, points: Vec<Point>, depth: usize) -> Option<usize> {
+    pub(crate) fn adopt(&mut self, points: Vec<Point>, depth: usize) -> Option<usize> {
         let offered = &points.get(depth)?.choices;
         let has_same_way = |run: &Run| {
             run.points.get(depth).is_some_and(|point| point.choices == *offered)
@@ -75,7 +75,7 @@ impl Tree {
     }
 
     /// The run that first reached the point at `depth` of `run`. From there on it has neither preemptions nor faults.
-    pub fn owner(&self, mut run: usize, depth: usize) -> usize {
+    pub(crate) fn owner(&self, mut run: usize, depth: usize) -> usize {
         while let Some(parent) = self.runs[run].parent.filter(|parent| depth <= parent.depth) {
             run = parent.run;
         }
@@ -83,7 +83,7 @@ impl Tree {
     }
 
     /// The run that first took a move, if one has. `fork.run` must be the point's owner.
-    pub fn run_through(&self, fork: Fork) -> Option<&Run> {
+    pub(crate) fn run_through(&self, fork: Fork) -> Option<&Run> {
         let owner = &self.runs[fork.run];
         if owner.points[fork.depth].taken == fork.option {
             return Some(owner);

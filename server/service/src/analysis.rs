@@ -1,8 +1,8 @@
 //! Draws conclusions from finished runs, without I/O: which steps conflict, which final rows are equal, why a run broke,
 //! and what passed between the parts of a system.
 
-pub mod access;
-pub mod compare;
-pub mod deadlock;
-pub mod explain;
-pub mod flow;
+pub(crate) mod access;
+pub(crate) mod compare;
+pub(crate) mod deadlock;
+pub(crate) mod explain;
+pub(crate) mod flow;

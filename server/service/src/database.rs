@@ -28,14 +28,14 @@ use serde_json::Value as Json;
 use crate::file::Cdc;
 use crate::step::ids::{CdcId, DatabaseId};
 use crate::step::rows::{Row, TableDifference, TableInfo};
-pub use cache::{Loaded, SetupCache, SetupKey, Traces};
+pub(crate) use cache::{Loaded, SetupCache, SetupKey, Traces};
 use changes::Changes;
-pub use changes::Inserted;
+pub(crate) use changes::Inserted;
 use id_blocks::IdBlocks;
 use lists::Lists;
-pub use mirror::Mirror;
+pub(crate) use mirror::Mirror;
 use reset::Reset;
-pub use tables::Tables;
+pub(crate) use tables::Tables;
 
 type Result<T, E = Failure> = std::result::Result<T, E>;
 
@@ -43,7 +43,7 @@ type Result<T, E = Failure> = std::result::Result<T, E>;
 const SCHEMA: &str = "_interleave";
 
 /// A scratch database that can be saved and reset. Always drop it on the server, via [`Self::into_external`].
-pub struct Database {
+pub(crate) struct Database {
     external: ExternalDatabase,
     /// The database's index in the test file, and its `[[database]]` name if it has one.
     place: (DatabaseId, Option<String>),
@@ -60,7 +60,7 @@ pub struct Database {
 }
 
 impl Database {
-    pub async fn create(url: &str) -> Result<Self> {
+    pub(crate) async fn create(url: &str) -> Result<Self> {
         Ok(Self {
             external: ExternalDatabase::create(url).await?,
             place: (DatabaseId::FIRST, None),
@@ -75,25 +75,25 @@ impl Database {
     }
 
     /// Sets the index and name under which the test file declares this database.
-    pub fn declared_as(self, index: DatabaseId, name: Option<String>) -> Self {
+    pub(crate) fn declared_as(self, index: DatabaseId, name: Option<String>) -> Self {
         Self { place: (index, name), ..self }
     }
 
-    pub fn external(&mut self) -> &mut ExternalDatabase {
+    pub(crate) fn external(&mut self) -> &mut ExternalDatabase {
         &mut self.external
     }
 
-    pub fn into_external(self) -> ExternalDatabase {
+    pub(crate) fn into_external(self) -> ExternalDatabase {
         self.external
     }
 
     /// Runs SQL of the setup, which may be the output of `pg_dump`.
-    pub async fn set_up(&mut self, sql: &str) -> Result<Option<SetupError>> {
+    pub(crate) async fn set_up(&mut self, sql: &str) -> Result<Option<SetupError>> {
         self.external.set_up(sql).await
     }
 
     /// Saves the state, and installs the triggers and views. Call it once, while no transaction is open.
-    pub async fn save(&mut self) -> Result<Analyzer> {
+    pub(crate) async fn save(&mut self) -> Result<Analyzer> {
         // Read the catalog and copy the tables while none of our objects exist, to keep those out.
         self.changes.uninstall(&mut self.external).await?;
         let analyzer = self.external.analyze().await?;
@@ -115,17 +115,17 @@ impl Database {
     }
 
     /// The user's tables. Empty until the state is saved.
-    pub fn tables(&self) -> Tables {
+    pub(crate) fn tables(&self) -> Tables {
         self.tables.clone()
     }
 
     /// Counts a row change for the next reset. Rolled-back ones matter too: dead tuples affect row order.
-    pub fn note_written(&mut self, table_oid: u32) {
+    pub(crate) fn note_written(&mut self, table_oid: u32) {
         *self.write_counts.entry(table_oid).or_default() += 1;
     }
 
     /// Marks every table as possibly written, because row change notices may have been missed.
-    pub fn suspect_all(&mut self) {
+    pub(crate) fn suspect_all(&mut self) {
         for table in self.tables.all() {
             self.write_counts.entry(table.oid).or_insert(1);
         }
@@ -133,7 +133,7 @@ impl Database {
 
     /// Restores the saved state. No transaction may be open. Returns false if that is impossible, because a
     /// table was created, altered or dropped, or a large one was truncated.
-    pub async fn restore(&mut self) -> Result<bool> {
+    pub(crate) async fn restore(&mut self) -> Result<bool> {
         let reset = self.reset.as_mut().ok_or_else(not_saved)?;
         self.changes.clear(&mut self.external).await?;
         let keeping = self.id_blocks.keeping_sql(&mut self.external).await?;
@@ -145,34 +145,39 @@ impl Database {
     }
 
     /// Starts to capture the existing and new rows of a `[[cdc]]` table. Call it before [`Self::save`].
-    pub async fn watch_inserts(&mut self, index: CdcId, cdc: &Cdc) -> Result<()> {
+    pub(crate) async fn watch_inserts(&mut self, index: CdcId, cdc: &Cdc) -> Result<()> {
         self.changes.install(&mut self.external, index, cdc).await
     }
 
     /// The rows committed to the `[[cdc]]` outbox tables since the last call, in commit order.
-    pub async fn take_inserted(&mut self) -> Result<Vec<Inserted>> {
+    pub(crate) async fn take_inserted(&mut self) -> Result<Vec<Inserted>> {
         self.changes.take(&mut self.external).await
     }
 
     /// How the committed rows differ from the saved ones, for each table where they do.
-    pub async fn differences(&mut self) -> Result<Vec<TableDifference>> {
+    pub(crate) async fn differences(&mut self) -> Result<Vec<TableDifference>> {
         let reset = self.reset.as_ref().ok_or_else(not_saved)?;
         differences::read(&mut self.external, &self.tables, |oid| reset.is_copied(oid)).await
     }
 
     /// Reads a table's current rows for the report, up to the display limit.
-    pub async fn rows_of(&mut self, table: &TableInfo) -> Result<Table> {
+    pub(crate) async fn rows_of(&mut self, table: &TableInfo) -> Result<Table> {
         let columns = table.columns.iter().map(|column| column.name.clone()).collect();
         Ok(Table { columns, ..self.external.table(&table.name, &table.sql).await? })
     }
 
     /// Sets the rows of the views `interleave.responses`, `interleave.calls` and `interleave.published`.
-    pub async fn set_lists(&mut self, responses: &[Json], calls: &[Json], published: &[Json]) -> Result<()> {
+    pub(crate) async fn set_lists(
+        &mut self,
+        responses: &[Json],
+        calls: &[Json],
+        published: &[Json],
+    ) -> Result<()> {
         lists::set(&mut self.external, [responses, calls, published]).await
     }
 
     /// Runs an invariant's query. If the result is false, also returns the values that it compared.
-    pub async fn invariant(
+    pub(crate) async fn invariant(
         &mut self,
         name: &str,
         sql: &str,
@@ -181,7 +186,7 @@ impl Database {
     }
 
     /// Advances each sequence by a different amount, so that a run reveals which columns hold its values.
-    pub async fn advance_sequences(&mut self) -> Result<()> {
+    pub(crate) async fn advance_sequences(&mut self) -> Result<()> {
         let advance = "select count(nextval(seqrelid)) from (
                 select seqrelid, row_number() over (order by seqrelid) as place from pg_catalog.pg_sequence
                 join pg_catalog.pg_class c on c.oid = seqrelid where seqmax > 30000 and relpersistence <> 't'
@@ -190,7 +195,7 @@ impl Database {
     }
 
     /// Runs a query that sees every committed row, and waits only briefly for a lock.
-    pub async fn query(&mut self, sql: &str) -> Result<Result<Vec<Row>, SetupError>> {
+    pub(crate) async fn query(&mut self, sql: &str) -> Result<Result<Vec<Row>, SetupError>> {
         let answer = self.external.query(sql).await?;
         Ok(answer.map(|rows| rows.into_iter().map(Row::from).collect()))
     }

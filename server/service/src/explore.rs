@@ -21,7 +21,7 @@ mod evidence;
 mod fault_trials;
 mod findings;
 mod listeners;
-pub mod live;
+pub(crate) mod live;
 mod long_leases;
 mod metrics;
 mod moved_faults;
@@ -30,13 +30,13 @@ mod observations;
 mod report;
 mod requeues;
 mod sampling;
-pub mod saved;
+pub(crate) mod saved;
 mod schedule;
 mod shown;
-pub mod stepper;
+pub(crate) mod stepper;
 #[cfg(test)]
 mod tests;
-pub mod triggers;
+pub(crate) mod triggers;
 
 use std::sync::Arc;
 
@@ -77,7 +77,7 @@ use crate::world::World;
 const RESTARTS_MAX: usize = 40;
 
 /// Drives a test: the search, stress runs, sampled runs, replays and interactive runs.
-pub struct Explorer<'w> {
+pub(crate) struct Explorer<'w> {
     evaluator: RunEvaluator<'w>,
     options: &'w Options,
     budget: Budget,
@@ -195,7 +195,7 @@ impl Attempt {
 
 /// Sets up the system under test on a dedicated thread, calls `work`, and tears the system down. Returns the
 /// result and any warnings. `work` gets the setup's start time, and must honour cancellation.
-pub async fn with_world<T: Send + 'static>(
+pub(crate) async fn with_world<T: Send + 'static>(
     file: &TestFile,
     options: &Options,
     work: impl AsyncFnOnce(&mut World, &Options, Instant) -> Result<T, Failure> + Send + 'static,
@@ -222,7 +222,7 @@ pub async fn with_world<T: Send + 'static>(
 }
 
 /// Searches until done, out of time or cancelled, and returns the report. `started` is when setup began.
-pub async fn explore(
+pub(crate) async fn explore(
     world: &mut World,
     options: &Options,
     started: Instant,

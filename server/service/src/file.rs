@@ -2,7 +2,7 @@
 
 mod bases;
 mod capture;
-pub mod cast;
+pub(crate) mod cast;
 mod cdc;
 mod fingerprint;
 mod messages;
@@ -11,17 +11,17 @@ mod programs;
 mod request;
 mod sections;
 mod table;
-pub mod template;
+pub(crate) mod template;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use capture::{Capture, Source};
-pub use cdc::{Cdc, Converter};
-pub use messages::{Destination, Message, Topic};
-pub use multipart::{Content, Part};
-pub use request::{Body, Request, Scheme, Sign};
+pub(crate) use capture::{Capture, Source};
+pub(crate) use cdc::{Cdc, Converter};
+pub(crate) use messages::{Destination, Message, Topic};
+pub(crate) use multipart::{Content, Part};
+pub(crate) use request::{Body, Request, Scheme, Sign};
 use script::{Failure, ScriptError};
 use typed_index_collections::TiVec;
 
@@ -53,7 +53,7 @@ impl TestFile {
 }
 
 #[derive(Clone)]
-pub struct Parts {
+pub(crate) struct Parts {
     /// The folder of the test file itself. Files that it extends may be elsewhere.
     pub folder: PathBuf,
     /// The line of the `extends` key, where errors in inherited values are reported.
@@ -98,57 +98,57 @@ pub struct Parts {
 }
 
 impl Parts {
-    pub fn program(&self, session: ActorId) -> &Program {
+    pub(crate) fn program(&self, session: ActorId) -> &Program {
         &self.programs[self.sessions[session].program]
     }
 
-    pub fn horizon(&self) -> Duration {
+    pub(crate) fn horizon(&self) -> Duration {
         self.horizon.unwrap_or(Duration::from_secs(crate::limits::HORIZON_SECONDS as u64))
     }
 
     /// How far from now a timestamp may be and still be shifted when simulated time passes.
-    pub fn reach(&self) -> Duration {
+    pub(crate) fn reach(&self) -> Duration {
         crate::step::times::NEAR + self.horizon()
     }
 
-    pub fn has_faults(&self) -> bool {
+    pub(crate) fn has_faults(&self) -> bool {
         !self.faults.is_empty()
     }
 
-    pub fn requests(&self) -> impl Iterator<Item = &Request> {
+    pub(crate) fn requests(&self) -> impl Iterator<Item = &Request> {
         let of_sessions = self.programs.iter().flat_map(|program| &program.requests);
         self.setup.requests.iter().chain(of_sessions).chain(&self.after)
     }
 
     /// Returns the launch settings of all services, followed by those of all workers.
-    pub fn launches(&self) -> impl Iterator<Item = &Launch> {
+    pub(crate) fn launches(&self) -> impl Iterator<Item = &Launch> {
         let of_workers = self.workers.iter().map(|worker| &worker.launch);
         self.services.iter().map(|service| &service.launch).chain(of_workers)
     }
 
     /// Returns each `[[database]]` setup and then `[setup]`, with the target database.
-    pub fn setups(&self) -> impl Iterator<Item = (DatabaseId, &Setup)> {
+    pub(crate) fn setups(&self) -> impl Iterator<Item = (DatabaseId, &Setup)> {
         let declared = self.databases.iter_enumerated().map(|(id, database)| (id, &database.setup));
         declared.chain([(DatabaseId::FIRST, &self.setup)])
     }
 
     /// Returns the shell commands of all services, workers and setups.
-    pub fn commands(&self) -> impl Iterator<Item = &Located> {
+    pub(crate) fn commands(&self) -> impl Iterator<Item = &Located> {
         let of_setups = self.setups().filter_map(|(_, setup)| setup.command.as_ref());
         self.launches().map(|launch| &launch.command).chain(of_setups)
     }
 
-    pub fn database_names(&self) -> TiVec<DatabaseId, String> {
+    pub(crate) fn database_names(&self) -> TiVec<DatabaseId, String> {
         self.databases.iter().map(|database| database.name.clone()).collect()
     }
 
     /// Whether any command or environment variable contains a placeholder for this service's address.
-    pub fn is_called(&self, service: ServiceId) -> bool {
+    pub(crate) fn is_called(&self, service: ServiceId) -> bool {
         template::addresses_of(&self.services[service].name).iter().any(|placeholder| self.names(placeholder))
     }
 
     /// Whether a command or an `env` uses a placeholder, such as `redis_url`.
-    pub fn names(&self, placeholder: &str) -> bool {
+    pub(crate) fn names(&self, placeholder: &str) -> bool {
         let commands = self.commands();
         let values = self.launches().flat_map(|launch| &launch.env).map(|(_, value)| value);
         let texts = commands.map(|command| &command.text).chain(values);
@@ -156,28 +156,28 @@ impl Parts {
     }
 
     /// Whether the file uses a broker's address placeholder, such as `amqp_url`, or its port placeholder.
-    pub fn names_broker(&self, placeholder: &str) -> bool {
+    pub(crate) fn names_broker(&self, placeholder: &str) -> bool {
         self.names(placeholder) || self.names(&template::host_and_port_of(placeholder)[1])
     }
 
     /// Whether a session keeps cookies. The requests of the setup and of `[[after]]` then do so too.
-    pub fn keeps_cookies(&self) -> bool {
+    pub(crate) fn keeps_cookies(&self) -> bool {
         self.programs.iter().any(|program| program.keeps_cookies)
     }
 
     /// Maps a line offset within a multi-line value to a line of the test file.
-    pub fn line_within(&self, text: &Located, lines_before: usize) -> LineNumber {
+    pub(crate) fn line_within(&self, text: &Located, lines_before: usize) -> LineNumber {
         if self.extends_line == Some(text.line) { text.line } else { LineNumber(text.line.0 + lines_before) }
     }
 
     /// The sessions that send a request to a service.
-    pub fn clients_of(&self, service: ServiceId) -> impl Iterator<Item = ActorId> {
+    pub(crate) fn clients_of(&self, service: ServiceId) -> impl Iterator<Item = ActorId> {
         let sends = move |request: &Request| request.service == service;
         self.sessions.keys().filter(move |session| self.program(*session).requests.iter().any(sends))
     }
 
     /// Whether a process serves several sessions, which may then share its memory.
-    pub fn shares_processes(&self) -> bool {
+    pub(crate) fn shares_processes(&self) -> bool {
         let mut services = self.services.iter_enumerated();
         services.any(|(index, service)| service.processes < self.clients_of(index).count())
     }
@@ -185,14 +185,14 @@ impl Parts {
 
 /// A string value from the test file, with the line on which it starts.
 #[derive(Debug, Clone, Default)]
-pub struct Located {
+pub(crate) struct Located {
     pub text: String,
     pub line: LineNumber,
 }
 
 /// A fault that the search may inject.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum FaultKind {
+pub(crate) enum FaultKind {
     Crash,
     LostResponse,
     LostCall,
@@ -201,10 +201,11 @@ pub enum FaultKind {
 }
 
 impl FaultKind {
-    pub const ALL: [Self; 5] = [Self::Crash, Self::LostResponse, Self::LostCall, Self::Expire, Self::Outage];
+    pub(crate) const ALL: [Self; 5] =
+        [Self::Crash, Self::LostResponse, Self::LostCall, Self::Expire, Self::Outage];
 
     /// The fault's name in the test file's `faults` list.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Crash => "crash",
             Self::LostResponse => "lost-response",
@@ -217,7 +218,7 @@ impl FaultKind {
 
 /// A property that the user vouches for in `assume`, so that it cannot leave the verdict undecided.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Assumption {
+pub(crate) enum Assumption {
     NoTimeouts,
     AtomicRoutines,
     OtherConnections,
@@ -226,7 +227,7 @@ pub enum Assumption {
 }
 
 impl Assumption {
-    pub const ALL: [Self; 5] = [
+    pub(crate) const ALL: [Self; 5] = [
         Self::NoTimeouts,
         Self::AtomicRoutines,
         Self::OtherConnections,
@@ -235,7 +236,7 @@ impl Assumption {
     ];
 
     /// The assumption's name in the test file's `assume` list.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::NoTimeouts => "no-timeouts",
             Self::AtomicRoutines => "atomic-routines",
@@ -247,7 +248,7 @@ impl Assumption {
 }
 
 #[derive(Debug, Clone)]
-pub struct Launch {
+pub(crate) struct Launch {
     pub command: Located,
     pub env: Vec<(String, String)>,
     pub folder: PathBuf,
@@ -268,20 +269,20 @@ pub struct Launch {
 
 impl Launch {
     /// Returns the placeholder names used in the command and its environment variables.
-    pub fn placeholders(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn placeholders(&self) -> impl Iterator<Item = String> {
         let texts = self.env.iter().map(|(_, value)| value).chain([&self.command.text]);
         texts.flat_map(|text| template::names(text))
     }
 
     /// Whether its own port is the only address that the test file gives it.
-    pub fn reaches_no_other_server(&self) -> bool {
+    pub(crate) fn reaches_no_other_server(&self) -> bool {
         self.placeholders().all(|name| name == "port")
     }
 }
 
 /// A `[[database]]` table of the test file.
 #[derive(Clone)]
-pub struct DeclaredDatabase {
+pub(crate) struct DeclaredDatabase {
     pub name: String,
     /// The command and SQL that initialize the database. `requests` is always empty.
     pub setup: Setup,
@@ -289,7 +290,7 @@ pub struct DeclaredDatabase {
 
 /// An HTTP service under test, declared by `[service]` or `[[service]]`.
 #[derive(Clone)]
-pub struct Service {
+pub(crate) struct Service {
     pub name: String,
     pub launch: Launch,
     pub ready: Option<String>,
@@ -301,7 +302,7 @@ pub struct Service {
 
 /// A background process under test, declared by `[[worker]]`.
 #[derive(Clone)]
-pub struct Worker {
+pub(crate) struct Worker {
     pub name: String,
     pub launch: Launch,
     pub copies: usize,
@@ -309,7 +310,7 @@ pub struct Worker {
 
 impl Worker {
     /// The display name of the worker instance with the zero-based index `copy`.
-    pub fn name_of(&self, copy: usize) -> String {
+    pub(crate) fn name_of(&self, copy: usize) -> String {
         name_of_copy(&self.name, copy, self.copies)
     }
 }
@@ -319,7 +320,7 @@ fn name_of_copy(name: &str, copy: usize, copies: usize) -> String {
 }
 
 #[derive(Clone, Default)]
-pub struct Setup {
+pub(crate) struct Setup {
     /// The command's working directory, and the base folder of the `cache` patterns.
     pub folder: PathBuf,
     /// Glob patterns for the files that make up the setup's cache key.
@@ -333,7 +334,7 @@ pub struct Setup {
 
 /// The request sequence of a `[[session]]`, or of a `[[message]]` delivered over HTTP.
 #[derive(Clone)]
-pub struct Program {
+pub(crate) struct Program {
     pub requests: Vec<Request>,
     pub is_message: bool,
     /// Whether all copies send identical requests, which makes them interchangeable.
@@ -343,7 +344,7 @@ pub struct Program {
 
 /// One copy of a `[[session]]`, or one delivery of a `[[message]]`.
 #[derive(Clone)]
-pub struct Session {
+pub(crate) struct Session {
     pub name: String,
     pub program: usize,
     pub client_id: ClientId,
@@ -351,7 +352,7 @@ pub struct Session {
 
 /// A canned response of `{{outside}}`, the stub server that replaces external APIs.
 #[derive(Clone)]
-pub struct Stub {
+pub(crate) struct Stub {
     pub path: String,
     pub method: Option<String>,
     pub status: u16,
@@ -359,7 +360,7 @@ pub struct Stub {
 }
 
 #[derive(Clone)]
-pub struct Invariant {
+pub(crate) struct Invariant {
     pub name: String,
     pub sql: Located,
     /// The database in which the query's unqualified table names are resolved.
@@ -368,18 +369,18 @@ pub struct Invariant {
 
 impl Invariant {
     /// Whether the query has the name of this table, with or without its schema.
-    pub fn mentions(&self, table: &str) -> bool {
+    pub(crate) fn mentions(&self, table: &str) -> bool {
         let name = table.rsplit('.').next().unwrap_or(table).trim_matches('"');
         self.sql.text.to_lowercase().contains(&name.to_lowercase())
     }
 }
 
 /// Creates a user-facing error that points at a line of the test file.
-pub fn error_at(line: LineNumber, message: impl Into<String>) -> ScriptError {
+pub(crate) fn error_at(line: LineNumber, message: impl Into<String>) -> ScriptError {
     ScriptError { line: line.0.max(1), column: 1, message: message.into() }
 }
 
-pub fn failure_at(line: LineNumber, message: impl Into<String>) -> Failure {
+pub(crate) fn failure_at(line: LineNumber, message: impl Into<String>) -> Failure {
     error_at(line, message).into()
 }
 

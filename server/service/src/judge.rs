@@ -1,15 +1,15 @@
 //! Judges a finished run by its invariants, or else by the serial orders.
 
-pub mod activity;
+pub(crate) mod activity;
 mod backlog;
-pub mod baseline;
+pub(crate) mod baseline;
 mod calls;
 mod chance;
 mod held_ids;
 mod horizon;
-pub mod serial;
-pub mod takeovers;
-pub mod verdict;
+pub(crate) mod serial;
+pub(crate) mod takeovers;
+pub(crate) mod verdict;
 mod work;
 
 use script::{Ending, Failure};
@@ -22,12 +22,12 @@ use crate::run::record::Record;
 use crate::run::{Halt, Reading, Runner};
 use crate::world::World;
 
-pub struct Judge {
+pub(crate) struct Judge {
     /// The comparison with serial runs, which is used only if the test file has no invariants.
     pub serial: Option<Serial>,
 }
 
-pub struct Judged {
+pub(crate) struct Judged {
     pub record: Record,
     pub ending: Ending,
     /// Sentences on how the final rows differ from the nearest serial order. Empty if there are invariants.
@@ -37,19 +37,23 @@ pub struct Judged {
 }
 
 impl Judge {
-    pub async fn new(runner: &mut Runner<'_>) -> Result<Self, Halt> {
+    pub(crate) async fn new(runner: &mut Runner<'_>) -> Result<Self, Halt> {
         check_ignored(runner.world)?;
         let has_invariants = !runner.world.file.invariants.is_empty();
         Ok(Self { serial: if has_invariants { None } else { Some(Serial::new(runner).await?) } })
     }
 
     /// How much final state to read after a run: the invariants, or the changed rows if there are none.
-    pub fn reading(&self) -> Reading {
+    pub(crate) fn reading(&self) -> Reading {
         if self.serial.is_some() { Reading::Changes } else { Reading::Invariants }
     }
 
     /// Judges a finished run. Without invariants, this may execute serial orders to compare it with.
-    pub async fn judge(&mut self, runner: &mut Runner<'_>, mut record: Record) -> Result<Judged, Halt> {
+    pub(crate) async fn judge(
+        &mut self,
+        runner: &mut Runner<'_>,
+        mut record: Record,
+    ) -> Result<Judged, Halt> {
         let (serial, cells) = match self.serial.as_mut().filter(|_| !record.is_aborted()) {
             Some(serial) => {
                 serial.compare(runner, &mut record).await.map(|(orders, cells)| (Some(orders), cells))?
@@ -66,13 +70,13 @@ impl Judge {
 
 impl Judged {
     /// Judges a run without comparing it to the serial orders.
-    pub fn by_invariants(mut record: Record) -> Self {
+    pub(crate) fn by_invariants(mut record: Record) -> Self {
         let ending =
             Ending { invariants: record.invariants().to_vec(), tables: record.take_tables(), serial: None };
         Self { record, ending, cells: Vec::new(), meetings: Vec::new() }
     }
 
-    pub fn breaks_any(&self, names: &[String]) -> bool {
+    pub(crate) fn breaks_any(&self, names: &[String]) -> bool {
         self.ending.broken().iter().any(|name| names.contains(name))
     }
 }

@@ -1,131 +1,131 @@
 //! The limits of test files, of the proxy and of the search.
 
-pub mod waits;
+pub(crate) mod waits;
 
 use std::time::Duration;
 
 /// The maximum number of session copies, HTTP message deliveries and worker copies in a test, combined.
-pub const SESSIONS_MAX: usize = 12;
+pub(crate) const SESSIONS_MAX: usize = 12;
 /// The maximum number of `[[database]]` tables in a test file.
-pub const DATABASES_MAX: usize = 8;
-pub const SERVICES_MAX: usize = 8;
-pub const CAPTURED_TABLES_MAX: usize = 8;
+pub(crate) const DATABASES_MAX: usize = 8;
+pub(crate) const SERVICES_MAX: usize = 8;
+pub(crate) const CAPTURED_TABLES_MAX: usize = 8;
 /// The maximum number of processes across all services.
-pub const SERVICE_PROCESSES_MAX: usize = 24;
+pub(crate) const SERVICE_PROCESSES_MAX: usize = 24;
 /// How many calls one request or job may have open before services calling in a cycle fail the test.
-pub const CYCLIC_CALLS_MAX: usize = 12;
+pub(crate) const CYCLIC_CALLS_MAX: usize = 12;
 /// The maximum number of schema versions in the schema registry, across all subjects.
-pub const SCHEMAS_MAX: usize = 1_000;
+pub(crate) const SCHEMAS_MAX: usize = 1_000;
 /// The maximum number of steps in one run.
-pub const STEPS_MAX: usize = 50_000;
+pub(crate) const STEPS_MAX: usize = 50_000;
 /// The maximum number of jobs that one worker may start in one run.
-pub const JOBS_MAX: u32 = 40;
+pub(crate) const JOBS_MAX: u32 = 40;
 /// How often in a row a job without effect is tried, to see whether its worker gives up. Below `JOBS_MAX`.
-pub const TRIES_MAX: u32 = 32;
+pub(crate) const TRIES_MAX: u32 = 32;
 /// The most lengths that a pause may have at one point of a run, one for each deadline of a poll.
-pub const PAUSES_MAX: usize = 4;
+pub(crate) const PAUSES_MAX: usize = 4;
 /// In a run that exceeds `JOBS_MAX`, a message with more deliveries than this is taken for the reason.
-pub const REDELIVERIES_MAX: usize = 10;
+pub(crate) const REDELIVERIES_MAX: usize = 10;
 /// The maximum number of message pairs tried as a consumer's next batch. Ten messages form 45 pairs.
-pub const BATCH_PAIRS_MAX: usize = 45;
+pub(crate) const BATCH_PAIRS_MAX: usize = 45;
 /// The default limit on simulated time per run. A full day would exceed most retention periods.
-pub const HORIZON_SECONDS: usize = 5 * 60 * 60;
-pub const HORIZON_SECONDS_MAX: usize = 366 * 24 * 60 * 60;
+pub(crate) const HORIZON_SECONDS: usize = 5 * 60 * 60;
+pub(crate) const HORIZON_SECONDS_MAX: usize = 366 * 24 * 60 * 60;
 /// The maximum number of attempts to deliver an HTTP message that the service rejects.
-pub const ATTEMPTS_MAX: u32 = 8;
+pub(crate) const ATTEMPTS_MAX: u32 = 8;
 /// The maximum size of one PostgreSQL protocol message.
-pub const FRAME_BYTES_MAX: usize = 256 * 1024 * 1024;
+pub(crate) const FRAME_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// The maximum bytes that the proxy buffers per side of a connection before it stops reading or holding.
-pub const BACKLOG_BYTES_MAX: usize = 4 * 1024 * 1024;
+pub(crate) const BACKLOG_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// The maximum number of connections, counted separately for each proxy and for redirected connections.
-pub const CONNECTIONS_MAX: usize = 500;
+pub(crate) const CONNECTIONS_MAX: usize = 500;
 /// The maximum number of prepared statements, and of portals, that the proxy tracks per connection.
-pub const PREPARED_MAX: usize = 10_000;
+pub(crate) const PREPARED_MAX: usize = 10_000;
 /// The maximum number of entries in each in-memory cache.
-pub const CACHED_MAX: usize = 200_000;
+pub(crate) const CACHED_MAX: usize = 200_000;
 /// The capacity of the scheduler's event queue.
-pub const EVENTS_MAX: usize = 256;
+pub(crate) const EVENTS_MAX: usize = 256;
 /// The maximum size of an HTTP body that the tester reads, and of a file in a multipart request.
-pub const BODY_BYTES_MAX: usize = 4 * 1024 * 1024;
+pub(crate) const BODY_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// The maximum number of `{{outside}}` calls, and of background steps, recorded per run.
-pub const CALLS_MAX: usize = 1_000;
+pub(crate) const CALLS_MAX: usize = 1_000;
 /// The maximum number of bind parameters recorded per statement.
-pub const PARAMETERS_KEPT: usize = 2_000;
+pub(crate) const PARAMETERS_KEPT: usize = 2_000;
 /// The maximum number of result rows recorded per statement.
-pub const ROWS_KEPT: usize = 20;
+pub(crate) const ROWS_KEPT: usize = 20;
 /// The length to which a transcript truncates a statement, a body or a value.
-pub const TEXT_CHARACTERS_MAX: usize = 2_000;
+pub(crate) const TEXT_CHARACTERS_MAX: usize = 2_000;
 /// How many trailing bytes of a process's output are kept.
-pub const OUTPUT_BYTES_MAX: usize = 16 * 1024;
+pub(crate) const OUTPUT_BYTES_MAX: usize = 16 * 1024;
 /// The longest that `setup.command` or `setup.sql` may take.
-pub const SETUP_TIMEOUT: Duration = Duration::from_secs(600);
+pub(crate) const SETUP_TIMEOUT: Duration = Duration::from_secs(600);
 /// The maximum length of a test file's `extends` chain.
-pub const BASES_MAX: usize = 8;
+pub(crate) const BASES_MAX: usize = 8;
 /// The maximum compiled size of a capture's regular expression.
-pub const REGEX_BYTES_MAX: usize = 8 * 1024 * 1024;
+pub(crate) const REGEX_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// The maximum number of cookies stored per session.
-pub const COOKIES_MAX: usize = 200;
+pub(crate) const COOKIES_MAX: usize = 200;
 /// How many threads per command keep their `/proc` files open. The others reopen them for each sample.
-pub const THREADS_KEPT_OPEN: usize = 32;
+pub(crate) const THREADS_KEPT_OPEN: usize = 32;
 /// The maximum number of new PIDs to inspect one by one. Beyond that, listing all processes is faster.
-pub const NEW_IDS_MAX: i32 = 2_000;
+pub(crate) const NEW_IDS_MAX: i32 = 2_000;
 /// The maximum number of `.env*` files to read.
-pub const ENV_FILES_MAX: usize = 100;
+pub(crate) const ENV_FILES_MAX: usize = 100;
 /// How many bytes are read from the start of each `.env*` file.
-pub const ENV_FILE_BYTES_MAX: u64 = 1024 * 1024;
+pub(crate) const ENV_FILE_BYTES_MAX: u64 = 1024 * 1024;
 /// The maximum number of variables read from one `.env*` file.
-pub const ENV_SETTINGS_MAX: usize = 5_000;
+pub(crate) const ENV_SETTINGS_MAX: usize = 5_000;
 /// The maximum size of one value in a `.env*` file.
-pub const ENV_VALUE_BYTES_MAX: usize = 16 * 1024;
+pub(crate) const ENV_VALUE_BYTES_MAX: usize = 16 * 1024;
 /// The maximum number of row changes reported per transaction. Beyond that, only their tables are reported.
-pub const TRANSACTION_CHANGES_MAX: usize = 1_000;
+pub(crate) const TRANSACTION_CHANGES_MAX: usize = 1_000;
 /// The maximum length of a captured column value. A longer value is replaced by a prefix and a hash.
-pub const CELL_CHARACTERS_MAX: usize = 8_000;
+pub(crate) const CELL_CHARACTERS_MAX: usize = 8_000;
 /// The length of the prefix kept from a value that exceeds [`CELL_CHARACTERS_MAX`].
-pub const CELL_CHARACTERS_KEPT: usize = 200;
+pub(crate) const CELL_CHARACTERS_KEPT: usize = 200;
 /// The maximum number of rows per table in a diff against the database state saved after setup.
-pub const DIFFERENCE_ROWS_MAX: usize = 20_000;
+pub(crate) const DIFFERENCE_ROWS_MAX: usize = 20_000;
 /// The maximum size of a diff against the database state saved after setup, across all tables.
-pub const DIFFERENCE_BYTES_MAX: usize = 12 * 1024 * 1024;
+pub(crate) const DIFFERENCE_BYTES_MAX: usize = 12 * 1024 * 1024;
 /// The largest table that a reset restores from a copy. In larger tables, each change is undone instead.
-pub const COPIED_TABLE_BYTES_MAX: usize = 128 * 1024;
+pub(crate) const COPIED_TABLE_BYTES_MAX: usize = 128 * 1024;
 /// The maximum TOAST (out-of-line value) size of a table that a reset restores from a copy.
-pub const COPIED_TOAST_BYTES_MAX: usize = 1024 * 1024;
+pub(crate) const COPIED_TOAST_BYTES_MAX: usize = 1024 * 1024;
 /// The size of the log of row changes at which a reset frees its dead rows.
-pub const LOG_BYTES_MAX: usize = 128 * 1024;
+pub(crate) const LOG_BYTES_MAX: usize = 128 * 1024;
 /// Setups faster than this are not cached, because restoring a dump would save no time.
-pub const CACHED_SETUP_MIN: Duration = Duration::from_millis(300);
+pub(crate) const CACHED_SETUP_MIN: Duration = Duration::from_millis(300);
 /// The maximum size of one cached setup dump, of all such dumps in memory, and of a Redis snapshot.
-pub const DUMP_BYTES_MAX: usize = 256 * 1024 * 1024;
+pub(crate) const DUMP_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// The maximum size of the setup cache on disk. Least recently used dumps are evicted beyond it.
-pub const CACHE_FOLDER_BYTES_MAX: u64 = 1024 * 1024 * 1024;
+pub(crate) const CACHE_FOLDER_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 /// The maximum number of paths that the `[setup] cache` patterns may match.
-pub const CACHE_KEY_FILES_MAX: usize = 100_000;
+pub(crate) const CACHE_KEY_FILES_MAX: usize = 100_000;
 /// The maximum number of project paths scanned to detect files that the setup wrote.
-pub const PROJECT_FILES_MAX: usize = 1_000_000;
+pub(crate) const PROJECT_FILES_MAX: usize = 1_000_000;
 /// The longest statement to parse, in tokens. A longer one is assumed to read every row of its tables.
-pub const PARSED_TOKENS_MAX: usize = 20_000;
+pub(crate) const PARSED_TOKENS_MAX: usize = 20_000;
 /// The maximum nesting depth of parentheses and subqueries when parsing SQL.
-pub const PARSED_NESTING_MAX: usize = 40;
+pub(crate) const PARSED_NESTING_MAX: usize = 40;
 /// The maximum depth of a SQL expression tree that is analysed.
-pub const EXPRESSION_DEPTH_MAX: usize = 200;
+pub(crate) const EXPRESSION_DEPTH_MAX: usize = 200;
 /// The maximum number of join equalities followed to infer a column's possible values.
-pub const JOIN_STEPS_MAX: usize = 200;
+pub(crate) const JOIN_STEPS_MAX: usize = 200;
 /// The maximum total size of the statements whose analysis is cached.
-pub const ANALYSED_BYTES_MAX: usize = 32 * 1024 * 1024;
+pub(crate) const ANALYSED_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// The maximum number of timestamps remembered for matching final rows across runs.
-pub const TIMES_KEPT_MAX: usize = 1_000_000;
+pub(crate) const TIMES_KEPT_MAX: usize = 1_000_000;
 /// The longest chain of references between new rows that is followed when comparing two runs.
-pub const REFERENCE_DEPTH_MAX: usize = 64;
+pub(crate) const REFERENCE_DEPTH_MAX: usize = 64;
 /// The maximum number of rows per table that are matched between two runs to show a diff.
-pub const PAIRED_ROWS_MAX: usize = 200;
+pub(crate) const PAIRED_ROWS_MAX: usize = 200;
 /// The maximum number of secrets learned from rows and bodies. Others are masked by format or name only.
-pub const SECRETS_LEARNED_MAX: usize = 20_000;
+pub(crate) const SECRETS_LEARNED_MAX: usize = 20_000;
 /// The maximum size of one Redis command or reply.
-pub const REDIS_VALUE_BYTES_MAX: usize = 64 * 1024 * 1024;
+pub(crate) const REDIS_VALUE_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// The maximum nesting depth of arrays in a Redis command or reply.
-pub const REDIS_NESTING_MAX: usize = 64;
+pub(crate) const REDIS_NESTING_MAX: usize = 64;
 /// The maximum number of commands, replies or messages queued on one Redis connection.
-pub const REDIS_BACKLOG_MAX: usize = 100_000;
+pub(crate) const REDIS_BACKLOG_MAX: usize = 100_000;
 /// The maximum number of keys in one Redis database.
-pub const REDIS_KEYS_MAX: usize = 20_000;
+pub(crate) const REDIS_KEYS_MAX: usize = 20_000;

@@ -1,8 +1,8 @@
 //! Runs a command in its own process group, keeps the tail of its output, monitors it, and kills the group.
 
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
-pub mod connects;
-pub mod environment;
+pub(crate) mod connects;
+pub(crate) mod environment;
 mod family;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod seccomp;
@@ -24,10 +24,10 @@ use tokio::process::{ChildStdin, Command};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-pub use self::family::Activity;
+pub(crate) use self::family::Activity;
 use self::family::Family;
 use self::sockets::Sockets;
-pub use self::sockets::{Peer, can_watch_sockets, is_of_our_user, is_redis_at};
+pub(crate) use self::sockets::{Peer, can_watch_sockets, is_of_our_user, is_redis_at};
 use crate::limits::OUTPUT_BYTES_MAX;
 
 /// A shell script that runs `$0` beside a watchdog, which kills the process group when our pipe closes, even
@@ -60,7 +60,7 @@ pub mod connects {
 }
 
 /// Decides whether each outgoing connection of a command is allowed, refused or redirected.
-pub trait Policy {
+pub(crate) trait Policy {
     /// Called when a command starts. Once the returned token is cancelled, all its `connect` calls fail.
     fn begin(&self) -> CancellationToken;
 
@@ -81,7 +81,7 @@ pub trait Policy {
 
 /// A way in which intercepting `connect` has changed the behaviour that a client sees.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum SideEffect {
+pub(crate) enum SideEffect {
     /// A signal interrupted a `connect` while it waited for our decision, so no connection was started.
     InterruptedCall,
     /// A socket was replaced after the client had registered it with epoll.
@@ -89,7 +89,7 @@ pub enum SideEffect {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Decision {
+pub(crate) enum Decision {
     Allow,
     Refuse,
     /// Connect the socket to this loopback port instead of its destination.
@@ -98,7 +98,7 @@ pub enum Decision {
 
 /// A weak handle to the OS processes of a running command. Empty once its [`Process`] is dropped.
 #[derive(Default)]
-pub struct Members(Weak<RefCell<Family>>);
+pub(crate) struct Members(Weak<RefCell<Family>>);
 
 impl Members {
     fn ids(&self) -> BTreeSet<i32> {
@@ -106,12 +106,12 @@ impl Members {
     }
 
     /// Whether one of the processes has the Unix socket at `path`, which is abstract or has no symbolic links.
-    pub fn have_socket(&self, path: &Path) -> bool {
+    pub(crate) fn have_socket(&self, path: &Path) -> bool {
         sockets::is_bound_by(self.ids().into_iter(), path)
     }
 
     /// The TCP ports on which the processes listen.
-    pub fn ports(&self) -> BTreeSet<u16> {
+    pub(crate) fn ports(&self) -> BTreeSet<u16> {
         let mut sockets = Sockets::default();
         sockets.refresh(&self.ids());
         sockets.listeners().map(|address| address.port()).collect()
@@ -120,7 +120,7 @@ impl Members {
 
 /// The tail of a process's stdout and stderr, kept across its restarts.
 #[derive(Clone, Default)]
-pub struct Log(Rc<RefCell<Tail>>);
+pub(crate) struct Log(Rc<RefCell<Tail>>);
 
 #[derive(Default)]
 struct Tail {
@@ -141,7 +141,7 @@ impl Log {
     }
 
     /// Empties the log for a new run, but keeps an excerpt for error messages.
-    pub fn clear(&self) {
+    pub(crate) fn clear(&self) {
         if !self.0.borrow().kept.is_empty() {
             let earlier = Some(self.last_output());
             self.0.replace(Tail { earlier, ..Tail::default() });
@@ -149,7 +149,7 @@ impl Log {
     }
 
     /// The retained output, without ANSI escape sequences.
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         let Tail { kept, dropped, .. } = &mut *self.0.borrow_mut();
         let raw = String::from_utf8_lossy(kept.make_contiguous()).replace("\r\n", "\n");
         let text = anstream::adapter::strip_str(&raw).to_string();
@@ -162,7 +162,7 @@ impl Log {
     }
 
     /// Quotes the last lines of output, as text to append to an error message about the process.
-    pub fn last_output(&self) -> String {
+    pub(crate) fn last_output(&self) -> String {
         let text = self.text();
         let lines: Vec<_> = text.lines().filter(|line| !line.trim().is_empty()).collect();
         let is_frame =
@@ -195,7 +195,7 @@ fn without_middle(line: &str) -> String {
 }
 
 /// A running shell command and its process group. Dropping it kills the group.
-pub struct Process {
+pub(crate) struct Process {
     group: Option<Pid>,
     status: watch::Receiver<Option<ExitStatus>>,
     family: Option<Rc<RefCell<Family>>>,
@@ -207,7 +207,7 @@ impl Process {
     /// Runs `command` in a shell, with our environment minus `removed` and plus `env`.
     ///
     /// `on_exit` is awaited when the command has ended, for whatever reason.
-    pub fn start(
+    pub(crate) fn start(
         command: &str,
         folder: &Path,
         env: &[(String, String)],
@@ -256,28 +256,28 @@ impl Process {
     }
 
     /// The command's exit status. `None` while it is running.
-    pub fn status(&self) -> Option<ExitStatus> {
+    pub(crate) fn status(&self) -> Option<ExitStatus> {
         *self.status.borrow()
     }
 
     /// Samples the threads of the process group and its descendants. `None` if `/proc` is unavailable.
-    pub fn activity(&mut self) -> Option<Activity> {
+    pub(crate) fn activity(&mut self) -> Option<Activity> {
         self.family.as_ref()?.borrow_mut().activity().ok()
     }
 
-    pub fn members(&self) -> Members {
+    pub(crate) fn members(&self) -> Members {
         Members(self.family.as_ref().map(Rc::downgrade).unwrap_or_default())
     }
 
     /// The external peers that the process group and its descendants are connected to. A Unix socket is
     /// listed only if its peer has a name and has accepted. Empty if `/proc` is unavailable.
-    pub fn connections(&self) -> Vec<Peer> {
+    pub(crate) fn connections(&self) -> Vec<Peer> {
         self.sockets().map(|sockets| sockets.peers()).unwrap_or_default()
     }
 
     /// Whether the command's own processes listen on `port`. If another program does, as with `docker run`,
     /// [`Self::activity`] and [`Self::connections`] cannot see the service.
-    pub fn listens_on(&self, port: u16) -> bool {
+    pub(crate) fn listens_on(&self, port: u16) -> bool {
         self.sockets().is_some_and(|sockets| sockets.listens_on(port))
     }
 
@@ -293,17 +293,17 @@ impl Process {
     }
 
     /// Sends SIGTERM to the group, so that a wrapper such as `docker run` can stop what it started.
-    pub fn terminate(&self) {
+    pub(crate) fn terminate(&self) {
         self.signal(Signal::TERM);
     }
 
     /// Waits briefly for the command to exit, and then kills the rest of its process group.
-    pub async fn end(mut self) {
+    pub(crate) async fn end(mut self) {
         drop(tokio::time::timeout(GRACE, self.status.wait_for(Option::is_some)).await);
         self.kill().await;
     }
 
-    pub async fn kill(mut self) {
+    pub(crate) async fn kill(mut self) {
         self.signal(Signal::KILL);
         self.group = None;
         drop(tokio::time::timeout(10 * GRACE, self.status.wait_for(Option::is_some)).await);

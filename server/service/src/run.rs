@@ -27,7 +27,7 @@ mod burst;
 mod cdc;
 mod choice;
 mod clients;
-pub mod clock;
+pub(crate) mod clock;
 mod counters;
 mod deadlines;
 mod deadlocks;
@@ -50,13 +50,13 @@ mod outages;
 mod pauses;
 mod probes;
 mod reapers;
-pub mod record;
+pub(crate) mod record;
 mod recovery;
 mod repeated_calls;
 mod repeated_jobs;
 mod rest;
 mod retries;
-pub mod sampling;
+pub(crate) mod sampling;
 mod state;
 mod statements;
 mod steps;
@@ -71,21 +71,21 @@ use std::time::Duration;
 use backoff::Backoff;
 use broker::Broker;
 use cdc::Connector;
-pub use choice::{Action, Choice};
+pub(crate) use choice::{Action, Choice};
 use clients::Clients;
 use clock::{Clock, Deadline, Horizon, SHORT_DELAY};
 use deadlines::Deadlines;
 use deadlocks::Deadlocks;
 use delays::Delay;
 use deliveries::Deliveries;
-pub use ending::Reading;
+pub(crate) use ending::Reading;
 use inbox::Inbox;
 use keys::KeyLeases;
-pub use leases::Claim;
+pub(crate) use leases::Claim;
 use leases::{Aging, Holder, Leases};
 use moves::Moves;
 use outages::Downtime;
-pub use outages::OutageTrial;
+pub(crate) use outages::OutageTrial;
 use record::Record;
 use repeated_calls::RepeatedCalls;
 use retries::Loops;
@@ -93,7 +93,7 @@ use script::Failure;
 use search::Offer;
 use state::RunState;
 use statements::Statements;
-pub use timing::Timing;
+pub(crate) use timing::Timing;
 use tokio::time::Instant;
 use tracing::trace;
 use waiting::Waiter;
@@ -110,7 +110,7 @@ use crate::world::{Phase, Renewal, Rig, World};
 
 /// One of the requests of a session, or of `[[after]]`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct RequestId {
+pub(crate) struct RequestId {
     pub actor: ActorId,
     /// How many requests the actor has before this one.
     pub position: usize,
@@ -118,7 +118,7 @@ pub struct RequestId {
 
 /// Why a run was not completed.
 #[derive(Debug)]
-pub enum Halt {
+pub(crate) enum Halt {
     Failed(Failure),
     /// An unexpected operation arrived, usually from a timer. Call [`Runner::recover`].
     Surprised(Surprise),
@@ -133,7 +133,7 @@ impl From<Failure> for Halt {
 }
 
 /// Starts runs against the system under test, and keeps what is learned across runs.
-pub struct Runner<'w> {
+pub(crate) struct Runner<'w> {
     pub world: &'w mut World,
     pub timing: Timing,
     pub horizon: Horizon,
@@ -145,7 +145,7 @@ pub struct Runner<'w> {
 
 /// Per-run overrides of the behaviour that the test file specifies.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
-pub struct Variation {
+pub(crate) struct Variation {
     /// The requests that this run does not send.
     pub skipped: BTreeSet<RequestId>,
     /// Whether all sessions use the first process of each service.
@@ -169,12 +169,12 @@ pub struct Variation {
 
 /// A failing message, by its number, that is not deferred until it has had so many attempts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
-pub struct QuickRetries {
+pub(crate) struct QuickRetries {
     pub message: usize,
     pub attempts: usize,
 }
 
-pub struct Run<'r> {
+pub(crate) struct Run<'r> {
     state: RunState<'r>,
     clients: Clients,
     workers: Workers,
@@ -201,7 +201,7 @@ pub struct Run<'r> {
 }
 
 impl<'w> Runner<'w> {
-    pub fn new(world: &'w mut World) -> Self {
+    pub(crate) fn new(world: &'w mut World) -> Self {
         let horizon = Horizon::of(&world.file);
         Self {
             world,
@@ -213,12 +213,12 @@ impl<'w> Runner<'w> {
     }
 
     /// Stops logging in again (resending the setup's requests) before each run, and restarts the search.
-    pub async fn give_up_renewal(&mut self) -> Halt {
+    pub(crate) async fn give_up_renewal(&mut self) -> Halt {
         self.timing.is_warm = false;
         self.world.give_up_renewal().await.map_or_else(Halt::from, |()| Halt::Learned)
     }
 
-    pub async fn begin(&mut self, variation: &Variation) -> Result<Run<'_>, Halt> {
+    pub(crate) async fn begin(&mut self, variation: &Variation) -> Result<Run<'_>, Halt> {
         if self.timing.is_outdated {
             let is_warm = self.timing.is_warm;
             self.timing.forget();
@@ -272,7 +272,7 @@ impl<'w> Runner<'w> {
 
 impl<'r> Run<'r> {
     /// Makes the moves that `choose` picks, until it picks none or none is left.
-    pub async fn follow(
+    pub(crate) async fn follow(
         &mut self,
         mut choose: impl FnMut(&[Choice], &Offer) -> Option<usize>,
     ) -> Result<(), Halt> {
@@ -290,7 +290,7 @@ impl<'r> Run<'r> {
     }
 
     /// Executes one step or fault, then waits until every actor is paused, blocked on a lock or finished.
-    pub async fn take(&mut self, choice: Choice) -> Result<(), Halt> {
+    pub(crate) async fn take(&mut self, choice: Choice) -> Result<(), Halt> {
         if self.workers.learn_endless_jobs(&mut self.state) {
             return Err(Halt::Learned);
         }
@@ -370,7 +370,7 @@ impl<'r> Run<'r> {
     }
 
     /// The moves that are possible now. There are none once the run has ended.
-    pub async fn offer(&mut self) -> Result<(Vec<Choice>, Offer), Halt> {
+    pub(crate) async fn offer(&mut self) -> Result<(Vec<Choice>, Offer), Halt> {
         let (mut choices, state) = (self.await_choices().await?, &self.state);
         for choice in choices.iter_mut() {
             choice.offered.class = state.class_of(choice.actor()).get();
@@ -459,13 +459,13 @@ impl<'r> Run<'r> {
     }
 
     /// Runs on to the end without a preemption or a fault.
-    pub async fn complete(&mut self) -> Result<(), Halt> {
+    pub(crate) async fn complete(&mut self) -> Result<(), Halt> {
         let mut plan = search::Plan::serial();
         self.follow(|_, offer| plan.choose(offer)).await
     }
 
     /// Completes the run serially, then evaluates the invariants and returns the record.
-    pub async fn finish(mut self, reading: Reading) -> Result<Record, Halt> {
+    pub(crate) async fn finish(mut self, reading: Reading) -> Result<Record, Halt> {
         self.complete().await?;
         let is_starting =
             |rig: &Rig| rig.cast.processes().any(|id| rig.router().phase(id) == Phase::Starting);
@@ -515,21 +515,21 @@ impl<'r> Run<'r> {
         Ok(())
     }
 
-    pub fn record(&self) -> &Record {
+    pub(crate) fn record(&self) -> &Record {
         &self.state.record
     }
 
-    pub fn read_output(&mut self) {
+    pub(crate) fn read_output(&mut self) {
         self.state.record.note_output(self.state.rig.fleet.output());
     }
 
     /// Forces a real Kafka rebalance on each partition takeover, so that rebalance listeners run.
-    pub fn rebalance_at_takeovers(&mut self) {
+    pub(crate) fn rebalance_at_takeovers(&mut self) {
         self.state.rig.brokers.change(Broker::rebalance_at_takeovers);
     }
 
     /// Returns the step that an action would record, without executing it, for manual stepping.
-    pub fn preview(&self, actor: ActorId, action: Action) -> Option<StepBody> {
+    pub(crate) fn preview(&self, actor: ActorId, action: Action) -> Option<StepBody> {
         match action {
             Action::Send => self.clients.next_request(&self.state, actor).ok().map(|(_, step)| step),
             Action::Respond => clients::reply_to(&self.state, actor).map(StepBody::Response),
@@ -539,7 +539,7 @@ impl<'r> Run<'r> {
     }
 
     /// Returns the text of a polling query with secrets masked, for manual stepping.
-    pub fn poll_text(&self, round: RoundId) -> String {
+    pub(crate) fn poll_text(&self, round: RoundId) -> String {
         let mut text = self.state.round(round).text.clone();
         self.state.record.secrets().mask(&mut text);
         text

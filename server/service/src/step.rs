@@ -1,12 +1,12 @@
 //! The actors of a run and their steps.
 
-pub mod commands;
-pub mod edits;
-pub mod ids;
-pub mod queues;
-pub mod rows;
-pub mod times;
-pub mod tokens;
+pub(crate) mod commands;
+pub(crate) mod edits;
+pub(crate) mod ids;
+pub(crate) mod queues;
+pub(crate) mod rows;
+pub(crate) mod times;
+pub(crate) mod tokens;
 
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
@@ -27,12 +27,12 @@ use crate::step::rows::{Row, RowChange};
 const TITLE_CHARACTERS_MAX: usize = 120;
 
 /// The name of the actor that sends the `[[after]]` requests. The test file does not declare it.
-pub const AFTER: &str = "after";
-pub const BACKGROUND: &str = "background";
+pub(crate) const AFTER: &str = "after";
+pub(crate) const BACKGROUND: &str = "background";
 
 /// One concurrent participant of a run, such as a client or a worker. Each has a lane in the transcript.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Actor {
+pub(crate) struct Actor {
     pub name: String,
     pub kind: ActorKind,
     /// The process that does the actor's work.
@@ -40,7 +40,7 @@ pub struct Actor {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ActorKind {
+pub(crate) enum ActorKind {
     /// A copy of a `[[session]]`.
     Client,
     /// A delivery of a `[[message]]`.
@@ -52,11 +52,11 @@ pub enum ActorKind {
 }
 
 /// The steps of a run, in the order of their start.
-pub type Steps = TiSlice<StepId, Step>;
+pub(crate) type Steps = TiSlice<StepId, Step>;
 
 /// One action of an actor, such as a request or a statement.
 #[derive(Debug, Clone)]
-pub struct Step {
+pub(crate) struct Step {
     pub actor: ActorId,
     /// The line of the request or the worker in the test file.
     pub line: LineNumber,
@@ -68,7 +68,7 @@ pub struct Step {
 }
 
 #[derive(Debug, Clone)]
-pub enum StepBody {
+pub(crate) enum StepBody {
     /// The tester sent an HTTP request to the service.
     Request(Http),
     Statement(Box<Statement>),
@@ -93,7 +93,7 @@ pub enum StepBody {
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Http {
+pub(crate) struct Http {
     /// The name of the target service, if the test has several.
     pub service: Option<String>,
     pub method: String,
@@ -108,7 +108,7 @@ pub struct Http {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Reply {
+pub(crate) enum Reply {
     /// An HTTP response arrived. Its body is truncated and joined into one line.
     Answered { status: u16, body: String },
     /// The connection closed without a response. The string gives the reason.
@@ -118,7 +118,7 @@ pub enum Reply {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Fault {
+pub(crate) enum Fault {
     /// The process is killed and started again. Its open transactions end without a step of their own.
     Crash {
         was_answered: bool,
@@ -140,7 +140,7 @@ pub enum Fault {
 
 /// The operation that an outage has struck, and how it failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Outage {
+pub(crate) enum Outage {
     /// A call to `{{outside}}` or to another service, and the number of its tries.
     Call(Http, CallError, u32),
     Publish(broker::Step, broker::PublishError),
@@ -148,7 +148,7 @@ pub enum Outage {
 
 /// How a call fails in an outage. Code that handles one of these may still miss the other.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum CallError {
+pub(crate) enum CallError {
     /// The answer is 503, as from a load balancer.
     Unavailable,
     /// The connection closes without an answer.
@@ -157,7 +157,7 @@ pub enum CallError {
 
 /// An SQL statement, a commit or a rollback, with its result. BEGIN and settings do not count as steps.
 #[derive(Debug, Clone)]
-pub struct Statement {
+pub(crate) struct Statement {
     /// The SQL text as the process sent it, with placeholders such as `$1` and with comments.
     pub source: Rc<str>,
     /// The bind parameters in PostgreSQL's text format, except that booleans read `true` and `false`. A long
@@ -192,17 +192,17 @@ pub struct Statement {
 }
 
 /// PostgreSQL's error code after `NOWAIT` or a `lock_timeout`.
-pub const LOCK_NOT_AVAILABLE: &str = "55P03";
+pub(crate) const LOCK_NOT_AVAILABLE: &str = "55P03";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum TransactionEnd {
+pub(crate) enum TransactionEnd {
     Committed,
     RolledBack,
 }
 
 impl Statement {
     /// PostgreSQL's error message if the SQL itself is wrong, as with a bad name, syntax or type.
-    pub fn coding_error(&self) -> Option<&str> {
+    pub(crate) fn coding_error(&self) -> Option<&str> {
         const CODES: [&str; 10] =
             ["3F000", "42501", "42601", "42702", "42703", "42803", "42804", "42883", "42P01", "42P10"];
         self.error.as_ref().filter(|error| CODES.contains(&error.code.as_str())).map(|error| &*error.message)
@@ -210,14 +210,14 @@ impl Statement {
 }
 
 impl Fault {
-    pub fn is_injected(&self) -> bool {
+    pub(crate) fn is_injected(&self) -> bool {
         !matches!(self, Self::TimePasses(..))
     }
 }
 
 impl Outage {
     /// The step that the failed call or publish would have been without the outage.
-    pub fn attempt(&self) -> StepBody {
+    pub(crate) fn attempt(&self) -> StepBody {
         match self {
             Self::Call(call, ..) if call.service.is_some() => StepBody::ServiceCall(call.clone()),
             Self::Call(call, ..) => StepBody::Call(call.clone()),
@@ -239,12 +239,12 @@ impl From<Fault> for StepBody {
 }
 
 impl StepBody {
-    pub fn statement(&self) -> Option<&Statement> {
+    pub(crate) fn statement(&self) -> Option<&Statement> {
         if let Self::Statement(statement) = self { Some(statement) } else { None }
     }
 
     /// Whether the step has an effect outside the database: a call to `{{outside}}` or a publish.
-    pub fn is_outgoing(&self) -> bool {
+    pub(crate) fn is_outgoing(&self) -> bool {
         match self {
             Self::Call(_) | Self::Fault(Fault::LostCall(_)) => true,
             Self::Broker(step) => step.act == broker::Act::Publish,
@@ -253,7 +253,7 @@ impl StepBody {
     }
 
     /// Describes the step for a message or a log, leaving out values, which may be secrets.
-    pub fn outline(&self) -> String {
+    pub(crate) fn outline(&self) -> String {
         match self {
             Self::Statement(statement) => outline_of(&statement.source),
             Self::Request(http) | Self::Call(http) | Self::ServiceCall(http) => {
@@ -265,7 +265,7 @@ impl StepBody {
     }
 
     /// Describes the step in one short line that includes its values.
-    pub fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         let text = match self {
             Self::Statement(statement) => one_line(&statement.sql),
             Self::Command(command) => command.text.clone(),
@@ -282,18 +282,18 @@ impl StepBody {
 }
 
 impl Step {
-    pub fn broker(&self) -> Option<&broker::Step> {
+    pub(crate) fn broker(&self) -> Option<&broker::Step> {
         match &self.body {
             StepBody::Broker(step) => Some(step),
             _ => None,
         }
     }
 
-    pub fn statement(&self) -> Option<&Statement> {
+    pub(crate) fn statement(&self) -> Option<&Statement> {
         self.body.statement()
     }
 
-    pub fn outage(&self) -> Option<&Outage> {
+    pub(crate) fn outage(&self) -> Option<&Outage> {
         match &self.body {
             StepBody::Fault(Fault::Outage(outage)) => Some(outage),
             _ => None,
@@ -302,13 +302,13 @@ impl Step {
 }
 
 /// Shortens SQL to one line, and replaces its string literals with an ellipsis.
-pub fn outline_of(sql: &str) -> String {
+pub(crate) fn outline_of(sql: &str) -> String {
     let outside_quotes: Vec<_> = sql.split('\'').step_by(2).collect();
     clip_to(&one_line(&outside_quotes.join("'…'")), TITLE_CHARACTERS_MAX)
 }
 
 /// Hashes a value identically in every release and on every machine: saved runs identify steps by hash.
-pub fn hash(value: impl Hash) -> u64 {
+pub(crate) fn hash(value: impl Hash) -> u64 {
     let mut hasher = Xxh3Default::new();
     value.hash(&mut hasher);
     hasher.finish()

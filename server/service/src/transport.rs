@@ -3,15 +3,15 @@
 //! Each process has its own ports, which identify the sender. Each connection or call is a [`Channel`].
 //! Handshakes and settings are forwarded at once; a *step* is held until the scheduler releases it.
 
-pub mod brokers;
-pub mod calls;
-pub mod http;
-pub mod outside;
-pub mod postgres;
-pub mod queue;
-pub mod redis;
-pub mod registry;
-pub mod sniff;
+pub(crate) mod brokers;
+pub(crate) mod calls;
+pub(crate) mod http;
+pub(crate) mod outside;
+pub(crate) mod postgres;
+pub(crate) mod queue;
+pub(crate) mod redis;
+pub(crate) mod registry;
+pub(crate) mod sniff;
 
 use std::cell::{Cell, RefCell};
 use std::io;
@@ -30,10 +30,10 @@ use crate::step::{CallError, Outage, StepBody, outline_of};
 /// The pause before retrying a failed `accept`, as when file descriptors run out.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
-pub type SharedChannel = Rc<RefCell<dyn Channel>>;
+pub(crate) type SharedChannel = Rc<RefCell<dyn Channel>>;
 
 /// A connection or HTTP call as the scheduler controls it. A channel carries one operation at a time.
-pub trait Channel {
+pub(crate) trait Channel {
     fn stage(&self) -> Stage;
 
     /// Whether an operation is waiting for the scheduler, even while the proxy runs a query of its own.
@@ -117,7 +117,7 @@ pub trait Channel {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Stage {
+pub(crate) enum Stage {
     Idle,
     /// The channel is forwarding traffic that is not scheduled, such as a SET or a ping.
     Busy,
@@ -129,7 +129,7 @@ pub enum Stage {
 
 /// A statement, command or call as the scheduler sees it before it runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Operation {
+pub(crate) struct Operation {
     /// The operation's sequence number within its channel.
     pub number: u64,
     pub kind: OperationKind,
@@ -141,7 +141,7 @@ pub struct Operation {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum OperationKind {
+pub(crate) enum OperationKind {
     Statement,
     /// Several statements that cannot be sent one at a time.
     Batch,
@@ -159,7 +159,7 @@ pub enum OperationKind {
 
 /// The strongest effect that an operation can have on shared state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Effect {
+pub(crate) enum Effect {
     Reads,
     /// The operation writes or locks without committing, so a crash would undo it.
     Tentative,
@@ -169,7 +169,7 @@ pub enum Effect {
     Durable,
 }
 
-pub struct Finished {
+pub(crate) struct Finished {
     pub step: StepBody,
     /// A hash of the reply that the process received, for comparing results.
     pub answer: u64,
@@ -180,11 +180,11 @@ pub struct Finished {
 
 /// The bytes with which a server answered an operation.
 #[derive(Debug, Clone, Default)]
-pub struct Recording(pub Vec<Bytes>);
+pub(crate) struct Recording(pub Vec<Bytes>);
 
 /// A copy of a process's query that we can dry-run, to see whether it would find work.
 #[derive(Clone)]
-pub enum Probe {
+pub(crate) enum Probe {
     Sql(Rc<postgres::SqlProbe>),
 }
 
@@ -197,7 +197,7 @@ impl std::fmt::Debug for Probe {
 
 impl Probe {
     /// Whether two polls differ in SQL or parameters. False if this one contains the current time.
-    pub fn has_other_values(&self, other: &Self) -> bool {
+    pub(crate) fn has_other_values(&self, other: &Self) -> bool {
         let (Self::Sql(one), Self::Sql(other)) = (self, other);
         one.has_other_values(other)
     }
@@ -205,7 +205,7 @@ impl Probe {
 
 /// The state of a connection to PostgreSQL.
 #[derive(Debug, Clone, Copy)]
-pub struct Backend {
+pub(crate) struct Backend {
     pub pid: i32,
     /// The connection has sent BEGIN, which has fixed the value of `now()`.
     pub has_begun: bool,
@@ -221,13 +221,13 @@ pub struct Backend {
 
 /// The sender of an event: a process and its restart count, so that stale events can be dropped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Origin {
+pub(crate) struct Origin {
     pub process: ProcessId,
     pub start: u64,
 }
 
 /// A message from a proxy or stub to the scheduler's event loop.
-pub enum Event {
+pub(crate) enum Event {
     /// A connection has begun to log in. `Connected` follows.
     Connecting,
     /// A login has finished. `refusal` is the message for the user if it failed for a reason worth reporting.
@@ -244,19 +244,19 @@ pub enum Event {
 
 /// Sends events to the scheduler, tagged with the process instance that caused them.
 #[derive(Clone)]
-pub struct Reporter {
+pub(crate) struct Reporter {
     origin: Origin,
     events: Sender<(Origin, Event)>,
     channels: Rc<Cell<ChannelId>>,
 }
 
 impl Reporter {
-    pub async fn send(&self, event: Event) {
+    pub(crate) async fn send(&self, event: Event) {
         // The receiver is gone only when the test has ended.
         drop(self.events.send((self.origin, event)).await);
     }
 
-    pub fn new_channel(&self) -> ChannelId {
+    pub(crate) fn new_channel(&self) -> ChannelId {
         self.channels.update(|count| count + 1);
         self.channels.get()
     }
@@ -264,7 +264,7 @@ impl Reporter {
 
 /// Opens the ports that one process connects to, and attributes their connections to that process.
 #[derive(Clone)]
-pub struct Ports {
+pub(crate) struct Ports {
     origin: Rc<Cell<Origin>>,
     events: Sender<(Origin, Event)>,
     channels: Rc<Cell<ChannelId>>,
@@ -272,24 +272,31 @@ pub struct Ports {
 
 impl Ports {
     /// Creates the listener factory for `process`. `channels` is the id counter shared by all processes.
-    pub fn new(process: ProcessId, events: Sender<(Origin, Event)>, channels: Rc<Cell<ChannelId>>) -> Self {
+    pub(crate) fn new(
+        process: ProcessId,
+        events: Sender<(Origin, Event)>,
+        channels: Rc<Cell<ChannelId>>,
+    ) -> Self {
         Self { origin: Rc::new(Cell::new(Origin { process, start: 0 })), events, channels }
     }
 
-    pub fn origin(&self) -> Origin {
+    pub(crate) fn origin(&self) -> Origin {
         self.origin.get()
     }
 
-    pub fn next_start(&self) {
+    pub(crate) fn next_start(&self) {
         self.origin.update(|origin| Origin { start: origin.start + 1, ..origin });
     }
 
-    pub fn reporter(&self) -> Reporter {
+    pub(crate) fn reporter(&self) -> Reporter {
         Reporter { origin: self.origin(), events: self.events.clone(), channels: Rc::clone(&self.channels) }
     }
 
     /// Listens on a new loopback port, spawning `serve` for each connection. Returns the port number.
-    pub async fn listen<F>(&self, serve: impl Fn(TcpStream, Reporter) -> F + 'static) -> io::Result<u16>
+    pub(crate) async fn listen<F>(
+        &self,
+        serve: impl Fn(TcpStream, Reporter) -> F + 'static,
+    ) -> io::Result<u16>
     where
         F: Future<Output = ()> + 'static,
     {
@@ -298,7 +305,7 @@ impl Ports {
 
     /// Like [`Self::listen`], but closes the port during an outage, so that connections are refused.
     /// `await_outage` returns once one has begun (`true`) or ended (`false`).
-    pub async fn listen_between_outages<F>(
+    pub(crate) async fn listen_between_outages<F>(
         &self,
         serve: impl Fn(TcpStream, Reporter) -> F + 'static,
         await_outage: impl AsyncFn(bool) + 'static,
@@ -343,14 +350,14 @@ async fn reopen(address: SocketAddr) -> TcpListener {
 }
 
 /// Whether a value is likely to be the same in every poll, unlike a timestamp, an id or a cursor.
-pub fn is_steady(value: &str) -> bool {
+pub(crate) fn is_steady(value: &str) -> bool {
     const DIGITS_MAX: usize = 2;
     let digits = value.bytes().filter(u8::is_ascii_digit).count();
     digits == 0 || digits <= DIGITS_MAX && value.contains(char::is_alphabetic)
 }
 
 /// Normalizes an address for comparing servers: all addresses of `localhost` get the host `None`.
-pub fn server_at(address: SocketAddr) -> (Option<IpAddr>, u16) {
+pub(crate) fn server_at(address: SocketAddr) -> (Option<IpAddr>, u16) {
     let host = Some(address.ip().to_canonical()).filter(|ip| !ip.is_loopback() && !ip.is_unspecified());
     (host, address.port())
 }

@@ -3,27 +3,27 @@
 //! [`World::set_up`] creates the saved state, and [`World::reset`] restores it before each run. A run itself
 //! uses only the [`Rig`]. All I/O goes through `driver`.
 
-pub mod background;
+pub(crate) mod background;
 mod brokers;
-pub mod calls;
+pub(crate) mod calls;
 mod captures;
-pub mod cdc;
+pub(crate) mod cdc;
 mod debezium;
-pub mod driver;
-pub mod fallback;
+pub(crate) mod driver;
+pub(crate) mod fallback;
 #[cfg(test)]
-pub mod fixture;
+pub(crate) mod fixture;
 mod fleet;
 mod grace;
 mod heartbeats;
-pub mod metrics;
+pub(crate) mod metrics;
 mod readiness;
 mod registrations;
 mod renewal;
 mod reset;
 mod restarts;
 mod rig;
-pub mod router;
+pub(crate) mod router;
 mod saved;
 mod seeding;
 mod setup;
@@ -33,19 +33,19 @@ mod study;
 use std::rc::Rc;
 use std::sync::Arc;
 
-pub use brokers::{StandIns, start as start_brokers};
-pub use captures::Client;
+pub(crate) use brokers::{StandIns, start as start_brokers};
+pub(crate) use captures::Client;
 use driver::{Driver, Guard, Links};
 use fallback::{Fallback, Patience};
-pub use fleet::{Fleet, Pending};
-pub use readiness::Readiness;
-pub use renewal::Renewal;
-pub use rig::{Judgement, Rig};
-pub use router::Phase;
+pub(crate) use fleet::{Fleet, Pending};
+pub(crate) use readiness::Readiness;
+pub(crate) use renewal::Renewal;
+pub(crate) use rig::{Judgement, Rig};
+pub(crate) use router::Phase;
 use saved::{QueuedWork, TimedRows};
 use script::{Failure, ScriptError};
 use seeding::Remarks;
-pub use study::Study;
+pub(crate) use study::Study;
 use tokio::time::Instant;
 
 use crate::Options;
@@ -56,7 +56,7 @@ use crate::report::secrets::Secrets;
 use crate::step::commands::Key;
 use crate::step::ids::{LineNumber, ProcessId};
 
-pub struct World {
+pub(crate) struct World {
     pub file: Arc<Parts>,
     pub cast: Cast,
     pub rig: Rig,
@@ -86,7 +86,7 @@ pub struct World {
 
 impl World {
     /// Creates the scratch databases and opens the proxies' ports. Always call [`Self::close`] afterwards.
-    pub async fn open(file: Arc<Parts>, options: &Options) -> Result<Self, Failure> {
+    pub(crate) async fn open(file: Arc<Parts>, options: &Options) -> Result<Self, Failure> {
         let cast = Cast::of(&file);
         let links = Links::new(&cast, start_brokers(&file));
         let driver = Driver::open(&file, options, &cast, &links).await?;
@@ -96,7 +96,7 @@ impl World {
         Ok(Self::new(file, options, links, driver))
     }
 
-    pub fn new(file: Arc<Parts>, options: &Options, links: Links, driver: Driver) -> Self {
+    pub(crate) fn new(file: Arc<Parts>, options: &Options, links: Links, driver: Driver) -> Self {
         let (cast, mut secrets) = (Cast::of(&file), Secrets::of(&file));
         for password in &driver.passwords {
             secrets.add(password);
@@ -131,7 +131,7 @@ impl World {
     }
 
     /// Stops the processes and drops the scratch databases. Returns all warnings, such as a failed drop.
-    pub async fn close(mut self) -> Vec<String> {
+    pub(crate) async fn close(mut self) -> Vec<String> {
         self.rig.fleet.close().await;
         for process in self.cast.processes_with_setup() {
             self.rig.router.close(process);
@@ -141,36 +141,36 @@ impl World {
     }
 
     /// The line of the test file that has this process's command.
-    pub fn line_of(&self, process: ProcessId) -> LineNumber {
+    pub(crate) fn line_of(&self, process: ProcessId) -> LineNumber {
         self.cast.line_of(process)
     }
 
-    pub fn has_brokers(&self) -> bool {
+    pub(crate) fn has_brokers(&self) -> bool {
         self.rig.brokers.are_used()
     }
 
     /// Requests a restart before the next run, unless setup requests may have left state in memory.
-    pub fn prefer_restart(&mut self) {
+    pub(crate) fn prefer_restart(&mut self) {
         if self.file.setup.requests.is_empty() {
             self.rig.restarts.request();
         }
     }
 
     /// The report's notes about the connection guard, the setup and the simulated brokers.
-    pub fn notes(&self) -> Vec<String> {
+    pub(crate) fn notes(&self) -> Vec<String> {
         [self.guard.notes(self.has_failed_by_refusal), self.remarks.notes.clone(), self.rig.brokers.notes()]
             .concat()
     }
 
     /// The report's notes that change data capture and the schema registry were simulated, if they were used.
-    pub fn system_notes(&self) -> Vec<String> {
+    pub(crate) fn system_notes(&self) -> Vec<String> {
         let cdc = "Change data capture was a stand-in for Debezium's outbox event router. It published each row as it was committed.";
         let registry = "The schema registry was a stand-in, which accepts every schema.";
         let notes = [(!self.file.cdc.is_empty(), cdc), (self.file.names("schema_registry"), registry)];
         notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned()).collect()
     }
 
-    pub fn mask(&self, mut failure: Failure) -> Failure {
+    pub(crate) fn mask(&self, mut failure: Failure) -> Failure {
         if let Failure::Script(ScriptError { message, .. }) = &mut failure {
             self.secrets_of_messages().mask(message);
         }
@@ -178,7 +178,7 @@ impl World {
     }
 
     /// The secrets to mask in errors, doubts and notes, which must be able to name a refused address.
-    pub fn secrets_of_messages(&self) -> Secrets {
+    pub(crate) fn secrets_of_messages(&self) -> Secrets {
         let mut secrets = self.secrets.clone();
         for address in self.guard.refused_addresses() {
             secrets.forget(&address);
@@ -187,7 +187,7 @@ impl World {
     }
 
     /// Shows the user the first SQL error of their service right away, without waiting for the report.
-    pub fn announce_sql_error(&self) {
+    pub(crate) fn announce_sql_error(&self) {
         if let Some((notify, (_, error))) = self.options.on_notice.as_ref().zip(self.rig.fleet.sql_error()) {
             let mut text = error.to_string();
             self.secrets.mask(&mut text);

@@ -14,7 +14,7 @@ use super::{
 use crate::state::AppState;
 
 /// All calls, in the order in which the documentation shows them.
-pub const ALL: &[&Call] = &[
+pub(super) const ALL: &[&Call] = &[
     &catalog::CATALOG,
     &runs::CREATE,
     &matrix::MATRIX,
@@ -167,13 +167,13 @@ pub struct Limit {
 
 impl Call {
     /// Whether the Origin header is checked, which it is for calls that change state or open a websocket.
-    pub fn minds_origin(&self) -> bool {
+    pub(crate) fn minds_origin(&self) -> bool {
         self.method != Method::GET || self.answers.iter().any(|answer| answer.status == 101)
     }
 }
 
 /// Returns the routes of the calls whose path starts with `prefix`, without that prefix.
-pub fn below(prefix: &str) -> Router<AppState> {
+pub(super) fn below(prefix: &str) -> Router<AppState> {
     let calls = ALL.iter().filter_map(|&call| Some((call, call.path.strip_prefix(prefix)?)));
     calls.fold(Router::new(), |router, (call, path)| {
         let handler = (call.handler)();
@@ -184,6 +184,6 @@ pub fn below(prefix: &str) -> Router<AppState> {
 }
 
 /// Returns the routes that are also served at the root: the health checks and the metrics.
-pub fn at_root() -> Router<AppState> {
+pub(super) fn at_root() -> Router<AppState> {
     AT_ROOT.iter().fold(Router::new(), |router, (path, call)| router.route(path, (call.handler)()))
 }

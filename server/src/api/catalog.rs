@@ -10,7 +10,7 @@ use crate::api::calls::{Call, Content, SuccessResponse};
 use crate::state::AppState;
 
 /// `GET /catalog`.
-pub const CATALOG: Call = Call {
+pub(crate) const CATALOG: Call = Call {
     id: "getCatalog",
     method: Method::GET,
     path: "/api/v1/catalog",
@@ -32,6 +32,6 @@ pub const CATALOG: Call = Call {
 };
 
 /// Returns the catalog.
-pub async fn catalog(State(state): State<AppState>) -> Json<Catalog> {
+pub(super) async fn catalog(State(state): State<AppState>) -> Json<Catalog> {
     Json(Catalog::clone(&state.lab.catalog()))
 }

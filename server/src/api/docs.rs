@@ -16,7 +16,7 @@ use crate::http::problem::{self, ApiError, PROBLEMS};
 const STYLE: &str = include_str!("docs.css");
 
 /// `GET /api/docs`.
-pub const DOCS: Call = Call {
+pub(crate) const DOCS: Call = Call {
     id: "getDocs",
     method: Method::GET,
     path: "/api/docs",
@@ -36,7 +36,7 @@ pub const DOCS: Call = Call {
 };
 
 /// `GET /problems/{name}`: redirects an error's type URI to its documentation.
-pub async fn named(Path(name): Path<String>) -> Result<Redirect, ApiError> {
+pub(super) async fn named(Path(name): Path<String>) -> Result<Redirect, ApiError> {
     let is_known = problem::examples().iter().any(|error| error.name() == name);
     let known = is_known.then(|| Redirect::to(&format!("{}#{name}", DOCS.path)));
     known.ok_or_else(|| ApiError::NoSuchPath(format!("{PROBLEMS}{name}")))

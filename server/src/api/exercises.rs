@@ -16,7 +16,7 @@ use script_report::exercise::{About, Grade, QueuePlace};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-pub use self::calls::{ATTEMPT, LIST, PLAY, SHOW};
+pub(super) use self::calls::{ATTEMPT, LIST, PLAY, SHOW};
 pub(super) use self::calls::{QUEUE, schemas};
 use self::grades::Answer;
 use self::queue::{Lane, WAIT_MAX};

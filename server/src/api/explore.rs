@@ -20,7 +20,7 @@ const INTERLEAVINGS_MAX: usize = 250;
 const REDUCE: [&str; 2] = ["false", "true"];
 
 /// `POST /explore`.
-pub const EXPLORE: Call = Call {
+pub(crate) const EXPLORE: Call = Call {
     id: "exploreOrders",
     method: Method::POST,
     path: "/api/v1/explore",

@@ -22,7 +22,7 @@ use crate::support::story;
 const FORMATS: [&str; 3] = ["html", "psql", "sqlite3"];
 
 /// `GET /runs/{id}/export`.
-pub const EXPORT: Call = Call {
+pub(crate) const EXPORT: Call = Call {
     id: "exportRun",
     method: Method::GET,
     path: "/api/v1/runs/{id}/export",

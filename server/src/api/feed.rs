@@ -55,7 +55,7 @@ const OFFERS: &[&str] = &["scheduled", ALL];
 const ALL: &str = "all";
 
 /// `GET /runs/{id}/feed`.
-pub const FEED: Call = Call {
+pub(super) const FEED: Call = Call {
     id: "openFeed",
     method: Method::GET,
     path: "/api/v1/runs/{id}/feed",
@@ -132,7 +132,7 @@ pub const FEED: Call = Call {
 };
 
 /// Opens the feed, starting after `after`.
-pub async fn open(
+pub(super) async fn open(
     State(state): State<AppState>,
     RunId(id): RunId,
     mut query: Pairs,

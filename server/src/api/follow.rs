@@ -24,7 +24,7 @@ pub(crate) const LIT_MAX: usize = 100;
 pub(crate) const SHOWN_US_MAX: u64 = 86_400_000_000;
 
 /// `GET /follow`.
-pub const FOLLOW: Call = Call {
+pub(crate) const FOLLOW: Call = Call {
     id: "getFollowed",
     method: Method::GET,
     path: "/api/v1/follow",
@@ -46,7 +46,7 @@ pub const FOLLOW: Call = Call {
 };
 
 /// `PUT /follow`.
-pub const LEAD: Call = Call {
+pub(crate) const LEAD: Call = Call {
     id: "lead",
     method: Method::PUT,
     path: "/api/v1/follow",

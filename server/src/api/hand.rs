@@ -20,7 +20,7 @@ use crate::support::strict_json;
 const BYTES_MAX: usize = 4 * 1024;
 
 /// `GET /runs/{id}/hand`.
-pub const OFFER: Call = Call {
+pub(crate) const OFFER: Call = Call {
     id: "getOffer",
     method: Method::GET,
     path: "/api/v1/runs/{id}/hand",
@@ -38,7 +38,7 @@ pub const OFFER: Call = Call {
 };
 
 /// `POST /runs/{id}/hand`.
-pub const MOVE: Call = Call {
+pub(crate) const MOVE: Call = Call {
     id: "moveByHand",
     method: Method::POST,
     path: "/api/v1/runs/{id}/hand",

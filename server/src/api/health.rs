@@ -10,7 +10,7 @@ use crate::state::AppState;
 use crate::support::temp_folder;
 
 /// `GET /api/v1/healthz`.
-pub const ALIVE: Call = Call {
+pub(crate) const ALIVE: Call = Call {
     id: "isAlive",
     method: Method::GET,
     path: "/api/v1/healthz",
@@ -30,7 +30,7 @@ pub const ALIVE: Call = Call {
 };
 
 /// `GET /api/v1/readyz`.
-pub const READY: Call = Call {
+pub(crate) const READY: Call = Call {
     id: "isReady",
     method: Method::GET,
     path: "/api/v1/readyz",

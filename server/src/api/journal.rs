@@ -27,7 +27,7 @@ const PAGE: usize = 1_000;
 pub(super) const SEQ_MAX: u64 = SEED_MAX;
 
 /// `GET /runs/{id}/journal`.
-pub const JOURNAL: Call = Call {
+pub(crate) const JOURNAL: Call = Call {
     id: "getJournal",
     method: Method::GET,
     path: "/api/v1/runs/{id}/journal",
@@ -60,7 +60,7 @@ pub(super) const AFTER: Parameter = Parameter {
 };
 
 /// Streams the entries after `after`, up to the journal's current end.
-pub async fn journal(
+pub(super) async fn journal(
     State(state): State<AppState>,
     RunId(id): RunId,
     mut query: Pairs,

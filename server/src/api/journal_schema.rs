@@ -14,7 +14,7 @@ use crate::api::calls::{Call, Content, SuccessResponse};
 const SCHEMA_JSON: &str = "application/schema+json";
 
 /// `GET /journal.schema.json`.
-pub const JOURNAL_SCHEMA: Call = Call {
+pub(crate) const JOURNAL_SCHEMA: Call = Call {
     id: "getJournalSchema",
     method: Method::GET,
     path: "/api/v1/journal.schema.json",
@@ -35,7 +35,7 @@ pub const JOURNAL_SCHEMA: Call = Call {
 };
 
 /// Returns the schema of one entry, extended with the rule of each invariant.
-pub fn schema() -> Schema {
+pub(super) fn schema() -> Schema {
     let mut schema = schemars::schema_for!(Entry);
     let rules = checks::cards().into_iter().map(|card| (card.name, card.rule.into()));
     schema.insert(RULES.into(), serde_json::Value::Object(rules.collect()));

@@ -18,7 +18,7 @@ use crate::state::AppState;
 const POINTS_MAX: usize = 200;
 
 /// `POST /matrix`.
-pub const MATRIX: Call = Call {
+pub(crate) const MATRIX: Call = Call {
     id: "tryCrashPoints",
     method: Method::POST,
     path: "/api/v1/matrix",

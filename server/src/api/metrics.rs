@@ -33,7 +33,7 @@ const PAGE: usize = 200;
 const NO_ROUTE: &str = "other";
 
 /// `GET /api/v1/metrics`.
-pub const METRICS: Call = Call {
+pub(crate) const METRICS: Call = Call {
     id: "getMetrics",
     method: Method::GET,
     path: "/api/v1/metrics",
@@ -71,7 +71,7 @@ pub struct Metrics {
 
 impl Metrics {
     /// Counts a frame that was sent to a feed.
-    pub fn frame_sent(&self, bytes: usize) {
+    pub(crate) fn frame_sent(&self, bytes: usize) {
         self.feed_frames.fetch_add(1, Ordering::Relaxed);
         self.feed_bytes.fetch_add(bytes as u64, Ordering::Relaxed);
     }
@@ -93,7 +93,7 @@ impl Metrics {
 }
 
 /// Middleware that counts each request by its route and status.
-pub async fn count(State(state): State<AppState>, request: Request, next: Next) -> Response {
+pub(crate) async fn count(State(state): State<AppState>, request: Request, next: Next) -> Response {
     let method = method_label(request.method());
     let route = request.extensions().get::<MatchedPath>().map(|path| path.as_str().to_owned());
     // A wildcard route means that the fallback of the nested `/api` router responded.

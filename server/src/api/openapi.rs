@@ -44,7 +44,7 @@ const NOT_YOURS: &str = "not-yours";
 const ORIGIN_REFUSAL: &str = "foreign-origin";
 
 /// `GET /openapi.json`.
-pub const OPENAPI: Call = Call {
+pub(crate) const OPENAPI: Call = Call {
     id: "getOpenapi",
     method: Method::GET,
     path: "/api/v1/openapi.json",
@@ -64,7 +64,7 @@ pub const OPENAPI: Call = Call {
 };
 
 /// Builds the OpenAPI document.
-pub fn document() -> Value {
+pub(super) fn document() -> Value {
     json!({
         "openapi": OPENAPI_VERSION,
         "info": {
@@ -119,7 +119,7 @@ fn operation(call: &Call) -> Value {
 }
 
 /// Describes a limit in a sentence.
-pub fn limit_sentence(limit: &Limit) -> String {
+pub(crate) fn limit_sentence(limit: &Limit) -> String {
     format!("At most {} {}. {}", limit.max, limit.name, limit.text)
 }
 
@@ -256,7 +256,7 @@ fn content(content: &Content) -> Value {
 }
 
 /// Returns every error that a call can return: the common ones and its own.
-pub fn refusals(call: &Call) -> Vec<lab::journal::wire::Problem> {
+pub(crate) fn refusals(call: &Call) -> Vec<lab::journal::wire::Problem> {
     let origin = call.minds_origin().then_some(ORIGIN_REFUSAL);
     let joined = (!login::OPEN.contains(&call.path)).then_some(JOIN_REFUSAL);
     let named = |name: &str| {

@@ -12,7 +12,7 @@ use text::clip;
 use crate::http::problem::ApiError;
 
 /// The parameters of a query that were not read yet, and the errors found so far.
-pub struct Pairs {
+pub(super) struct Pairs {
     pairs: Vec<(String, String)>,
     faults: Vec<FieldError>,
 }
@@ -33,7 +33,7 @@ impl<S: Send + Sync> FromRequestParts<S> for Pairs {
 
 impl Pairs {
     /// Removes a parameter and returns its text. A repeated key is an error.
-    pub fn text(&mut self, key: &str) -> Option<String> {
+    pub(super) fn text(&mut self, key: &str) -> Option<String> {
         let (mut found, rest): (Vec<_>, Vec<_>) =
             std::mem::take(&mut self.pairs).into_iter().partition(|(name, _)| name == key);
         self.pairs = rest;
@@ -44,7 +44,7 @@ impl Pairs {
     }
 
     /// Removes a parameter that holds a run's id.
-    pub fn run_id(&mut self, key: &str) -> Option<String> {
+    pub(crate) fn run_id(&mut self, key: &str) -> Option<String> {
         let text = self.text(key)?;
         let id = uuid::Uuid::parse_str(&text);
         if id.is_err() {
@@ -55,7 +55,7 @@ impl Pairs {
     }
 
     /// Removes a parameter that holds a whole number in `range`.
-    pub fn number(&mut self, key: &str, range: RangeInclusive<u64>, default: u64) -> u64 {
+    pub(super) fn number(&mut self, key: &str, range: RangeInclusive<u64>, default: u64) -> u64 {
         let Some(text) = self.text(key) else {
             return default;
         };
@@ -71,13 +71,13 @@ impl Pairs {
     }
 
     /// Removes an optional parameter that holds a whole number in `range`.
-    pub fn number_if_there(&mut self, key: &str, range: RangeInclusive<u64>) -> Option<u64> {
+    pub(crate) fn number_if_there(&mut self, key: &str, range: RangeInclusive<u64>) -> Option<u64> {
         let is_there = self.pairs.iter().any(|(name, _)| name == key);
         is_there.then(|| self.number(key, range, 0))
     }
 
     /// Removes a comma-separated list of whole numbers. A missing key gives an empty list.
-    pub fn numbers(&mut self, key: &str, at_most: usize) -> Vec<u64> {
+    pub(super) fn numbers(&mut self, key: &str, at_most: usize) -> Vec<u64> {
         let text = self.text(key).unwrap_or_default();
         let parts = text.split(',').filter(|part| !part.is_empty());
         let numbers: Result<Vec<u64>, _> = parts.map(str::parse).collect();
@@ -92,7 +92,7 @@ impl Pairs {
     }
 
     /// Removes a parameter that holds one of the `known` names. The first is the default.
-    pub fn name(&mut self, key: &str, known: &[&'static str]) -> &'static str {
+    pub(super) fn name(&mut self, key: &str, known: &[&'static str]) -> &'static str {
         let default = known.first().copied().unwrap_or_default();
         let Some(text) = self.text(key) else {
             return default;
@@ -107,7 +107,7 @@ impl Pairs {
     ///
     /// # Errors
     /// If any parameter was invalid or unknown.
-    pub fn end(mut self) -> Result<(), ApiError> {
+    pub(super) fn end(mut self) -> Result<(), ApiError> {
         for (key, _) in std::mem::take(&mut self.pairs) {
             let key = clip(&key);
             self.fault(&key, format!("{key} is not a known key of this query."));
@@ -116,7 +116,7 @@ impl Pairs {
     }
 
     /// Records an invalid value.
-    pub fn fault(&mut self, field: &str, message: String) {
+    pub(super) fn fault(&mut self, field: &str, message: String) {
         self.faults.push(FieldError { field: field.to_owned(), message });
     }
 }
@@ -125,7 +125,7 @@ impl Pairs {
 ///
 /// # Errors
 /// If the query has any parameter.
-pub async fn takes_none(query: Pairs, request: Request, next: Next) -> Result<Response, ApiError> {
+pub(crate) async fn takes_none(query: Pairs, request: Request, next: Next) -> Result<Response, ApiError> {
     query.end()?;
     Ok(next.run(request).await)
 }

@@ -11,11 +11,11 @@ use uuid::Uuid;
 
 /// The number of runs that a session can start in one burst. A comparison page starts six, and six more with each
 /// change.
-pub const BURST: u32 = 60;
+pub(crate) const BURST: u32 = 60;
 /// The time until a session's bucket gains one token.
-pub const REFILL: Duration = Duration::from_secs(1);
+pub(crate) const REFILL: Duration = Duration::from_secs(1);
 /// The maximum number of running or queued runs of one session. A comparison page has six; a benchmark has more.
-pub const OPEN_MAX: usize = 48;
+pub(crate) const OPEN_MAX: usize = 48;
 /// The maximum number of stored sessions. The one that was idle longest is evicted first.
 const SESSIONS_MAX: usize = 1_024;
 
@@ -46,7 +46,7 @@ pub struct RunSlot<'a> {
 
 impl RunSlot<'_> {
     /// Assigns the slot to a started run, which keeps it until it ends.
-    pub fn taken_by(mut self, run: &str) {
+    pub(crate) fn taken_by(mut self, run: &str) {
         self.run = Some(run.to_owned());
     }
 }

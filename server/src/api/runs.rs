@@ -21,12 +21,12 @@ use crate::class::follow;
 use crate::http::problem::ApiError;
 use crate::state::AppState;
 
-pub use self::calls::{CANCEL, CREATE, FORGET, LIST, PIN, SHOW, UNPIN};
+pub(super) use self::calls::{CANCEL, CREATE, FORGET, LIST, PIN, SHOW, UNPIN};
 
 /// The maximum page size of the list of runs.
-pub const PAGE_MAX: u64 = 100;
+pub(crate) const PAGE_MAX: u64 = 100;
 /// The maximum of `wait`, in seconds.
-pub const WAIT_S_MAX: u64 = 60;
+pub(crate) const WAIT_S_MAX: u64 = 60;
 /// The polling interval of `wait`.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The default page size.
@@ -35,7 +35,7 @@ const PAGE_DEFAULT: u64 = 20;
 /// One page of the list of runs, newest first.
 #[derive(Debug, Serialize, schemars::JsonSchema)]
 #[schemars(rename = "RunsPage")]
-pub struct Page {
+pub(super) struct Page {
     /// The runs.
     pub runs: Vec<RunSummary>,
     /// The value of `before` for the next page; null on the last page.
@@ -43,7 +43,7 @@ pub struct Page {
 }
 
 /// `POST /runs`: responds with 201 if the run has started, and with 202 if it is queued.
-pub async fn create(
+pub(super) async fn create(
     State(state): State<AppState>,
     session: Session,
     request_headers: HeaderMap,
@@ -71,7 +71,7 @@ pub async fn create(
 }
 
 /// `GET /runs?before=ID&limit=N`: lists runs, newest first.
-pub async fn list(State(state): State<AppState>, mut query: Pairs) -> Result<Json<Page>, ApiError> {
+pub(super) async fn list(State(state): State<AppState>, mut query: Pairs) -> Result<Json<Page>, ApiError> {
     let before = query.run_id("before");
     let limit = query.number("limit", 1..=PAGE_MAX, PAGE_DEFAULT);
     query.end()?;
@@ -84,7 +84,7 @@ pub async fn list(State(state): State<AppState>, mut query: Pairs) -> Result<Jso
 }
 
 /// `GET /runs/{id}?wait=N`: returns a run, after waiting up to N seconds for it to end.
-pub async fn show(
+pub(super) async fn show(
     State(state): State<AppState>,
     RunId(id): RunId,
     mut query: Pairs,
@@ -105,7 +105,7 @@ pub async fn show(
 }
 
 /// `POST /runs/{id}/cancel`: returns the run's state after the cancellation was accepted.
-pub async fn cancel(
+pub(super) async fn cancel(
     State(state): State<AppState>,
     RunId(id): RunId,
     headers: HeaderMap,
@@ -120,7 +120,7 @@ pub async fn cancel(
 }
 
 /// `DELETE /runs/{id}`: deletes a finished run.
-pub async fn forget(
+pub(super) async fn forget(
     State(state): State<AppState>,
     RunId(id): RunId,
     headers: HeaderMap,
@@ -135,7 +135,7 @@ pub async fn forget(
 }
 
 /// `PUT /runs/{id}/pin`.
-pub async fn pin(
+pub(super) async fn pin(
     state: State<AppState>,
     id: RunId,
     headers: HeaderMap,
@@ -144,7 +144,7 @@ pub async fn pin(
 }
 
 /// `DELETE /runs/{id}/pin`.
-pub async fn unpin(
+pub(super) async fn unpin(
     state: State<AppState>,
     id: RunId,
     headers: HeaderMap,

@@ -22,7 +22,7 @@ pub use self::body::schemas;
 pub use self::calls::{CANCEL, CHECK, DATABASES, EXAMPLES, PLAY, PROGRESS};
 
 /// The path of all calls on scripts.
-pub const SCRIPTS: &str = "/api/v1/scripts";
+pub(crate) const SCRIPTS: &str = "/api/v1/scripts";
 /// Rows of one result, or of one final table, in a response.
 pub const ROWS_SENT_MAX: usize = 100;
 

@@ -11,10 +11,10 @@ use crate::support::strict_json;
 use crate::support::text_file;
 
 /// The maximum size of a spec, in bytes. The longest recorded schedule fits, at about forty bytes a choice.
-pub const BYTES_MAX: usize = SPEC_BYTES_MAX;
+pub(crate) const BYTES_MAX: usize = SPEC_BYTES_MAX;
 
 /// A validated spec from a request body.
-pub struct SpecBody(pub Spec);
+pub(super) struct SpecBody(pub Spec);
 
 impl FromRequest<AppState> for SpecBody {
     type Rejection = ApiError;

@@ -19,7 +19,7 @@ use crate::support::story;
 const FORMATS: [&str; 2] = ["json", "html"];
 
 /// `GET /runs/{id}/story`.
-pub const STORY: Call = Call {
+pub(crate) const STORY: Call = Call {
     id: "getStory",
     method: Method::GET,
     path: "/api/v1/runs/{id}/story",

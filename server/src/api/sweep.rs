@@ -15,7 +15,7 @@ use crate::http::problem::ApiError;
 use crate::state::AppState;
 
 /// `POST /sweep`.
-pub const SWEEP: Call = Call {
+pub(crate) const SWEEP: Call = Call {
     id: "sweepContention",
     method: Method::POST,
     path: "/api/v1/sweep",

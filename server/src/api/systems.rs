@@ -38,11 +38,11 @@ pub(super) use self::reads::{CHECK, READ_ORDER};
 pub(super) use self::scenes::{OPEN_SCENE, SCENE};
 
 /// The path of all calls on systems.
-pub const SYSTEMS: &str = "/api/v1/systems";
+pub(crate) const SYSTEMS: &str = "/api/v1/systems";
 /// In place of an id, this names the teacher's system that was last created, triggered or played on.
-pub const TEACHERS: &str = "teacher";
+pub(crate) const TEACHERS: &str = "teacher";
 /// The request header that makes an order safe to repeat.
-pub const IDEMPOTENCY_KEY: &str = "Idempotency-Key";
+pub(crate) const IDEMPOTENCY_KEY: &str = "Idempotency-Key";
 /// The response header that marks a stored response.
 const REPLAYED: &str = "idempotent-replayed";
 /// The response header that says whether the caller may change the system.

@@ -21,12 +21,12 @@ const SESSION_COOKIE: &str = "interleave-session";
 const SESSION_PATH: &str = "/api/v1";
 
 /// Issues and returns a new run's token. It is sent as a header, and as a cookie for that run's path only.
-pub fn give(headers: &mut HeaderMap, run: &str) -> String {
+pub(crate) fn give(headers: &mut HeaderMap, run: &str) -> String {
     give_for(headers, &format!("/api/v1/runs/{run}"))
 }
 
 /// As [`give`], for the run or the system at `path`.
-pub fn give_for(headers: &mut HeaderMap, path: &str) -> String {
+pub(crate) fn give_for(headers: &mut HeaderMap, path: &str) -> String {
     let token = random_token();
     cookies::set(headers, TOKEN_HEADER.as_str(), &token, path);
     if let Ok(value) = HeaderValue::from_str(&token) {
@@ -36,7 +36,7 @@ pub fn give_for(headers: &mut HeaderMap, path: &str) -> String {
 }
 
 /// The client's session. Extracting it from a request takes one token from the session's rate limit.
-pub struct Session {
+pub(super) struct Session {
     id: Uuid,
     /// The ID to issue if the client sent none.
     new: Option<Uuid>,
@@ -67,12 +67,12 @@ impl FromRequestParts<AppState> for Session {
 
 impl Session {
     /// Returns the session's id. On a shared server, programs without cookies all have the nil id.
-    pub fn id(&self) -> Uuid {
+    pub(super) fn id(&self) -> Uuid {
         self.id
     }
 
     /// Reserves a slot for one more run of this session.
-    pub fn place<'a>(&self, state: &'a AppState) -> Result<RunSlot<'a>, ApiError> {
+    pub(super) fn place<'a>(&self, state: &'a AppState) -> Result<RunSlot<'a>, ApiError> {
         state.rate_limiter.place(self.id, |run| state.lab.is_open(run)).ok_or_else(|| {
             ApiError::QueueFull(format!(
                 "This session has reached its limit of {OPEN_MAX} running or queued runs; try again when \
@@ -82,7 +82,7 @@ impl Session {
     }
 
     /// Sets the session cookie if the client has none.
-    pub fn give(&self, headers: &mut HeaderMap) {
+    pub(crate) fn give(&self, headers: &mut HeaderMap) {
         if let Some(new) = self.new {
             cookies::set(headers, SESSION_COOKIE, &new.simple().to_string(), SESSION_PATH);
         }

@@ -74,21 +74,21 @@ impl Activity {
         }
     }
 
-    pub fn watch(title: &str) -> Self {
+    pub(crate) fn watch(title: &str) -> Self {
         Self::new(Kind::Watch, title, WELCOME, format!("The class is now at: {title}"))
     }
 
     /// A vote has no title, because its stop's title may give the answer away.
-    pub fn vote() -> Self {
+    pub(crate) fn vote() -> Self {
         Self::new(Kind::Vote, "", WELCOME, "The teacher has asked a question.".to_owned())
     }
 
-    pub fn buy() -> Self {
+    pub(crate) fn buy() -> Self {
         Self::new(Kind::Buy, "", BUY, "The teacher's shop is open.".to_owned())
     }
 
     /// The activity of a talk's stop that holds no vote.
-    pub fn of_stop(state: &AppState, title: &str, link: &str) -> Self {
+    pub(crate) fn of_stop(state: &AppState, title: &str, link: &str) -> Self {
         let path = path_of(link);
         let awaits_sale = path == DASHBOARD && query_value(link, SALE_KEY).is_some();
         if awaits_sale || path == INVITATION {
@@ -104,17 +104,17 @@ impl Activity {
     }
 
     /// The page without its query, under which the guests' work is kept.
-    pub fn path(&self) -> &str {
+    pub(crate) fn path(&self) -> &str {
         path_of(&self.page)
     }
 
     /// The task at this path, if guests can do it.
-    pub fn task(state: &AppState, path: &str) -> Option<Self> {
+    pub(crate) fn task(state: &AppState, path: &str) -> Option<Self> {
         Self::tasks(state).into_iter().find(|task| task.page == path)
     }
 
     /// All exercises, challenges and incidents that can be assigned.
-    pub fn tasks(state: &AppState) -> Vec<Self> {
+    pub(crate) fn tasks(state: &AppState) -> Vec<Self> {
         let task = |kind, prefix: &str, name: &str, title: &str| {
             Self::new(kind, title, &format!("{prefix}{name}"), format!("The class is working on: {title}"))
         };
@@ -129,7 +129,7 @@ impl Activity {
     }
 
     /// Whether this is an exercise, a challenge or an incident.
-    pub fn is_task(&self) -> bool {
+    pub(crate) fn is_task(&self) -> bool {
         matches!(self.kind, Kind::Exercise | Kind::Challenge | Kind::Incident)
     }
 }

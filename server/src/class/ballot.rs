@@ -13,7 +13,7 @@ use tokio::sync::OnceCell;
 use super::links::LessonQuestion;
 
 /// The maximum number of voters for one question.
-pub const VOTES_MAX: usize = 2_000;
+pub(crate) const VOTES_MAX: usize = 2_000;
 /// The maximum number of stored questions.
 const QUESTIONS_MAX: usize = 50;
 /// The maximum number of runs for one question; the first with a result answers it.
@@ -72,7 +72,7 @@ impl Question {
     }
 
     /// Whether another run can be recorded for this question.
-    pub fn takes_runs(&self) -> bool {
+    pub(crate) fn takes_runs(&self) -> bool {
         self.runs.len() < RUNS_MAX
     }
 
@@ -87,7 +87,7 @@ impl Question {
     }
 
     /// Whether the question still accepts votes.
-    pub fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         self.runs.is_empty()
     }
 }
@@ -188,7 +188,7 @@ impl Ballot {
     }
 
     /// Marks this result as shown. Returns true if it is new and the current question has votes.
-    pub fn tell(&self, answer: &str) -> bool {
+    pub(crate) fn tell(&self, answer: &str) -> bool {
         let mut questions = self.questions.lock();
         let asked = questions.back_mut().filter(|question| question.votes() > 0);
         asked.is_some_and(|question| {

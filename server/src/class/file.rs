@@ -74,7 +74,7 @@ impl ClassFile {
         Ok(Self { path, earlier })
     }
 
-    pub fn is_continued(&self) -> bool {
+    pub(crate) fn is_continued(&self) -> bool {
         self.earlier.is_some()
     }
 
@@ -120,7 +120,7 @@ impl ClassFile {
     }
 
     /// Writes the class now, after each change, and once more when `served` is cancelled.
-    pub async fn keep_current(self, state: AppState, served: CancellationToken) {
+    pub(crate) async fn keep_current(self, state: AppState, served: CancellationToken) {
         let (mut changes, mut has_failed) = (state.room.changes(), false);
         loop {
             let is_last = served.is_cancelled();

@@ -21,7 +21,7 @@ use crate::http::share::Role;
 use crate::state::AppState;
 
 /// The query parameter that marks a following screen.
-pub const FOLLOWS: &str = "follow=1";
+pub(crate) const FOLLOWS: &str = "follow=1";
 /// The path prefix of a run's page.
 pub(crate) const RUNS: &str = "/runs/";
 /// The start of a comparison's address.
@@ -64,7 +64,7 @@ impl Lead {
 }
 
 /// Sends following screens to a run that the leader started, and matches it to a question.
-pub fn lead(state: &AppState, headers: &HeaderMap, RunSummary { id, spec, .. }: &RunSummary) {
+pub(crate) fn lead(state: &AppState, headers: &HeaderMap, RunSummary { id, spec, .. }: &RunSummary) {
     if leads(state, headers) {
         // A comparison page reports its own address.
         let from = headers.get(REFERER).and_then(|from| from.to_str().ok()).unwrap_or_default();
@@ -80,7 +80,7 @@ pub fn lead(state: &AppState, headers: &HeaderMap, RunSummary { id, spec, .. }: 
 }
 
 /// If the caller is the leader, sends following screens to the dashboard of the system that it started or changed.
-pub fn lead_to_system(state: &AppState, headers: &HeaderMap, system: &str) {
+pub(crate) fn lead_to_system(state: &AppState, headers: &HeaderMap, system: &str) {
     if leads(state, headers) && state.lead.get().0.as_deref().and_then(system_of) != Some(system) {
         state.lead.set(format!("{DASHBOARD}?{SYSTEM}{system}"), ViewState::default());
     }

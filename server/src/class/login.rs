@@ -26,7 +26,7 @@ use crate::http::share::{JOIN, Role, Share, TEACHER};
 use crate::state::AppState;
 
 /// Paths that need no join code: the join page, its assets and the health checks.
-pub const OPEN: [&str; 7] = [
+pub(crate) const OPEN: [&str; 7] = [
     "/join",
     "/favicon.svg",
     "/fonts/atkinson-hyperlegible-next.woff2",
@@ -54,7 +54,7 @@ struct JoinForm {
 }
 
 /// The login routes; empty unless the server is shared.
-pub fn routes(share: Option<&Arc<Share>>) -> Router {
+pub(crate) fn routes(share: Option<&Arc<Share>>) -> Router {
     let Some(share) = share else { return Router::new() };
     Router::new()
         .route("/join", get(show_join_page).post(join))
@@ -63,7 +63,7 @@ pub fn routes(share: Option<&Arc<Share>>) -> Router {
 }
 
 /// Admits requests with a key. Without one, browsers are redirected to the join page and other clients get 401.
-pub async fn check(State(state): State<AppState>, request: Request, next: Next) -> Response {
+pub(crate) async fn check(State(state): State<AppState>, request: Request, next: Next) -> Response {
     let Some(share) = &state.share else { return next.run(request).await };
     let path = request.uri().path();
     let is_open = OPEN.contains(&path)
@@ -135,7 +135,7 @@ async fn open_teachers_link(
 }
 
 /// The path to log, without the teacher's key or the query, which may hold the join code.
-pub fn logged(uri: &Uri) -> &str {
+pub(crate) fn logged(uri: &Uri) -> &str {
     if uri.path().starts_with(TEACH) { TEACH } else { uri.path() }
 }
 

@@ -57,17 +57,17 @@ impl FromRequestParts<AppState> for Layout {
 
 impl Layout {
     /// Renders a page.
-    pub fn page(&self, title: &str, body: impl IntoView) -> Html<String> {
+    pub(crate) fn page(&self, title: &str, body: impl IntoView) -> Html<String> {
         self.document(title, None, body.to_html())
     }
 
     /// Renders a page that the browser keeps current: at this interval, and at once when the room changes.
-    pub fn polled(&self, title: &str, seconds: u32, body: impl IntoView) -> Html<String> {
+    pub(crate) fn polled(&self, title: &str, seconds: u32, body: impl IntoView) -> Html<String> {
         self.document(title, Some(seconds), body.to_html())
     }
 
     /// Renders an inline script.
-    pub fn script(&self, source: &'static str) -> AnyView {
+    pub(crate) fn script(&self, source: &'static str) -> AnyView {
         view! { <script nonce=self.nonce.to_string() inner_html=source></script> }.into_any()
     }
 
@@ -152,7 +152,7 @@ pub(super) fn Count(text: String) -> impl IntoView {
 
 /// Whether a link leads to a page of this server. A second slash would lead to another host, and browsers remove
 /// control characters before they look for one (<https://url.spec.whatwg.org/#concept-basic-url-parser>).
-pub fn is_local_link(link: &str) -> bool {
+pub(crate) fn is_local_link(link: &str) -> bool {
     let misleads = |character: char| character == '\\' || character.is_control();
     link.starts_with('/') && !link.starts_with("//") && !link.contains(misleads)
 }

@@ -136,7 +136,7 @@ pub(crate) struct Presence<'a> {
 }
 
 impl<'a> Presence<'a> {
-    pub fn new(room: &'a Roster, window: String) -> Self {
+    pub(crate) fn new(room: &'a Roster, window: String) -> Self {
         room.remote.relay.send_modify(|relay| relay.open_windows.push(window.clone()));
         Self { room, window, moves: room.projector_moves() }
     }
@@ -158,30 +158,30 @@ pub(crate) struct Remote {
 }
 
 impl Remote {
-    pub fn changes(&self) -> watch::Receiver<Relay> {
+    pub(crate) fn changes(&self) -> watch::Receiver<Relay> {
         self.relay.subscribe()
     }
 
     /// The link of the question for which the teacher has left the current stop.
-    pub fn question(&self) -> Option<String> {
+    pub(crate) fn question(&self) -> Option<String> {
         self.question.lock().clone()
     }
 
-    pub fn set_question(&self, link: Option<String>) {
+    pub(crate) fn set_question(&self, link: Option<String>) {
         *self.question.lock() = link;
     }
 
-    pub fn has_projector(&self) -> bool {
+    pub(crate) fn has_projector(&self) -> bool {
         self.relay.borrow().projector(Instant::now()).is_some()
     }
 
-    pub fn frame(&self) -> RemoteFrame {
+    pub(crate) fn frame(&self) -> RemoteFrame {
         let relay = self.relay.borrow();
         RemoteFrame { projector: relay.projector(Instant::now()).cloned(), presses: relay.presses.clone() }
     }
 
     /// Serializes the talk's moves. Two at once could leave the projector and the guests at different stops.
-    pub async fn begin_move(&self) -> MutexGuard<'_, ()> {
+    pub(crate) async fn begin_move(&self) -> MutexGuard<'_, ()> {
         self.moving.lock().await
     }
 }

@@ -43,7 +43,7 @@ const VOTER_COOKIE: &str = "interleave-voter";
 /// The maximum length of a voter's id. A longer one is replaced.
 const VOTER_MAX: usize = 36;
 /// The voting page.
-pub const VOTE: &str = "/vote";
+pub(crate) const VOTE: &str = "/vote";
 /// The query of a vote that is cast on the guests' page.
 pub(super) const FROM_WELCOME: &str = "from=class";
 /// The page on which the teacher asks a question.

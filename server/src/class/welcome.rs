@@ -1,5 +1,7 @@
 //! Renders the guests' page, which shows or opens whatever the teacher currently asks for.
 
+#![expect(unreachable_pub, reason = "`#[component]` generates `pub` items")]
+
 use axum::Router;
 use axum::extract::{Form, State};
 use axum::http::{HeaderMap, StatusCode};
@@ -23,7 +25,7 @@ use crate::state::AppState;
 /// The polling interval, in seconds.
 const POLL_INTERVAL_S: u32 = 3;
 /// The page's address.
-pub const WELCOME: &str = "/class";
+pub(crate) const WELCOME: &str = "/class";
 /// The script of a page with a [`NicknameField`].
 pub(super) const NICKNAME_SCRIPT: &str = include_str!("nickname.js");
 

@@ -6,12 +6,12 @@ use std::time::Duration;
 use clap::Args;
 use clap::builder::BoolishValueParser;
 
-pub use super::check::arguments::CheckArguments;
+pub(crate) use super::check::arguments::CheckArguments;
 use crate::http::share::origin;
 
 /// The flags of `serve` and `doctor`.
 #[derive(Debug, Args)]
-pub struct ServeArguments {
+pub(super) struct ServeArguments {
     /// The address to listen on. Port 0 picks a free port.
     #[arg(long, value_name = "ADDRESS", env = "INTERLEAVE_LISTEN", default_value = "127.0.0.1:3000")]
     pub listen: String,
@@ -59,7 +59,7 @@ pub struct ServeArguments {
 
 /// The external engines.
 #[derive(Debug, Args)]
-pub struct EngineArguments {
+pub(super) struct EngineArguments {
     /// An external engine, such as postgres=postgres://user:password@host/database. The names are postgres, nats,
     /// zookeeper, mysql for SQL scripts, and kafka and rabbitmq for the dashboard. postgres=temporary starts a throw-away
     /// server, as do kafka=temporary and rabbitmq=temporary. May be repeated; the environment variable takes a
@@ -70,7 +70,7 @@ pub struct EngineArguments {
 
 /// The expected verdict and the output format.
 #[derive(Debug, Args)]
-pub struct VerdictArguments {
+pub(super) struct VerdictArguments {
     /// Print the verdict as JSON.
     #[arg(long)]
     pub json: bool,
@@ -84,7 +84,7 @@ pub struct VerdictArguments {
 
 /// The flags of `run`.
 #[derive(Debug, Args)]
-pub struct RunArguments {
+pub(super) struct RunArguments {
     /// The spec file, or - for stdin. Unless it sets a pace, it runs at full speed.
     pub spec: PathBuf,
     /// Write the journal to this file, as JSON Lines.
@@ -100,7 +100,7 @@ pub struct RunArguments {
 
 /// The flags of `isolation`.
 #[derive(Debug, Args)]
-pub struct IsolationArguments {
+pub(super) struct IsolationArguments {
     /// The spec file, or - for stdin.
     pub spec: PathBuf,
     /// The limit of a statement.
@@ -113,7 +113,7 @@ pub struct IsolationArguments {
 
 /// How long a statement of a script may run.
 #[derive(Debug, Args)]
-pub struct StatementArguments {
+pub(super) struct StatementArguments {
     /// The longest that one statement of a script may run.
     #[arg(long, value_name = "SECONDS", default_value = "5", value_parser = seconds)]
     pub statement_timeout: Duration,
@@ -126,7 +126,7 @@ pub(super) fn seconds(text: &str) -> Result<Duration, String> {
 
 /// The flags of `judge`.
 #[derive(Debug, Args)]
-pub struct JudgeArguments {
+pub(super) struct JudgeArguments {
     /// The journal file, or - for stdin: JSON Lines or a JSON array, plain, gzip or zstd.
     pub journal: PathBuf,
     /// The verdict's flags.
@@ -136,7 +136,7 @@ pub struct JudgeArguments {
 
 /// The flags of `replay`.
 #[derive(Debug, Args)]
-pub struct ReplayArguments {
+pub(super) struct ReplayArguments {
     /// The journal file, or - for stdin: JSON Lines or a JSON array, plain, gzip or zstd.
     pub journal: PathBuf,
     /// Run the SQL in a script's journal under the login of --engine, and not under a new one without privileges.
@@ -152,7 +152,7 @@ pub struct ReplayArguments {
 
 /// The flags of `matrix`.
 #[derive(Debug, Args)]
-pub struct MatrixArguments {
+pub(super) struct MatrixArguments {
     /// The spec file, or - for stdin.
     pub spec: PathBuf,
     /// Crash only this actor [default: every actor].
@@ -171,7 +171,7 @@ pub struct MatrixArguments {
 
 /// The flags of `explore`.
 #[derive(Debug, Args)]
-pub struct ExploreArguments {
+pub(super) struct ExploreArguments {
     /// The spec file, or - for stdin.
     pub spec: PathBuf,
     /// Stop after this many interleavings.
@@ -193,7 +193,7 @@ pub struct ExploreArguments {
 
 /// The flags of `prove`.
 #[derive(Debug, Args)]
-pub struct ProveArguments {
+pub(super) struct ProveArguments {
     /// The guarantees to test, as STRATEGY/INVARIANT/ENGINE; parts may be left out [default: all].
     #[arg(value_name = "CELL")]
     pub cells: Vec<String>,
@@ -213,7 +213,7 @@ pub struct ProveArguments {
 
 /// The flags of `catalog`.
 #[derive(Debug, Args)]
-pub struct CatalogArguments {
+pub(super) struct CatalogArguments {
     /// Print the whole catalog as JSON.
     #[arg(long)]
     pub json: bool,

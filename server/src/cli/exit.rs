@@ -47,12 +47,12 @@ pub struct Failure {
 
 impl Failure {
     /// The command line, a spec or a file is wrong.
-    pub fn usage(sentence: impl Into<String>) -> Self {
+    pub(crate) fn usage(sentence: impl Into<String>) -> Self {
         Self { exit: Exit::BadSpec, sentence: sentence.into() }
     }
 
     /// A local problem, such as a port in use or a full disk.
-    pub fn machine(sentence: impl Into<String>) -> Self {
+    pub(crate) fn machine(sentence: impl Into<String>) -> Self {
         Self { exit: Exit::Not, sentence: sentence.into() }
     }
 }

@@ -10,7 +10,7 @@ use super::exit::Exit;
 use super::say_to_programs;
 
 /// Prints the scenes, the incidents, and the fixes of `interleave test`.
-pub fn inventory() -> Exit {
+pub(super) fn inventory() -> Exit {
     let scenes: Vec<&str> = SceneSpec::all().map(|scene| scene.name).collect();
     let incidents: Vec<Value> = INCIDENTS
         .iter()

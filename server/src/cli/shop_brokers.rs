@@ -66,7 +66,7 @@ pub(super) fn cards(flags: &[String]) -> Vec<EngineCard> {
 
 impl Brokers {
     /// Starts the temporary brokers that the flags ask for, and connects to all.
-    pub async fn connect(flags: &[String]) -> Result<Self, Failure> {
+    pub(super) async fn connect(flags: &[String]) -> Result<Self, Failure> {
         Self::connect_to(read(flags)?).await
     }
 
@@ -85,12 +85,12 @@ impl Brokers {
     }
 
     /// A line for each broker.
-    pub fn startup_text(&self) -> String {
+    pub(crate) fn startup_text(&self) -> String {
         self.connected.shown().iter().map(|shown| format!("  {shown}\n")).collect()
     }
 
     /// Stops the temporary brokers, and waits until their files are gone.
-    pub async fn remove(self) {
+    pub(super) async fn remove(self) {
         join_all(self.servers.into_iter().map(Server::remove)).await;
     }
 }

@@ -20,7 +20,7 @@ pub(super) struct Soundness {
 
 impl Soundness {
     /// Updates the state with the next entry.
-    pub fn see(&mut self, entry: &Entry) {
+    pub(super) fn see(&mut self, entry: &Entry) {
         self.operations.extend(entry.operation.clone());
         match &entry.event {
             Event::Setup { rows } => {

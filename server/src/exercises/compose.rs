@@ -10,15 +10,15 @@ use super::file::{Block, Request, StartingState};
 use super::{Exercise, Handler, Rules};
 
 /// The table with a row for each request, for the invariants.
-pub const REQUEST_TABLE: &str = "request";
+pub(crate) const REQUEST_TABLE: &str = "request";
 /// Followed by a table's name, it names a copy of that table's first rows.
-pub const SNAPSHOT_PREFIX: &str = "initial_";
+pub(crate) const SNAPSHOT_PREFIX: &str = "initial_";
 /// The variables that every session has.
 const BUILT_IN_VARIABLES: [&str; 5] = ["client_id", "row_count", "error", "sqlstate", "error_code"];
 
 /// The random numbers of one attempt, each with its placeholder. All its states share them.
 #[derive(Default)]
-pub struct Draws(Vec<(String, String)>);
+pub(super) struct Draws(Vec<(String, String)>);
 
 impl Draws {
     fn fill(&self, text: &str) -> String {
@@ -34,7 +34,7 @@ enum Origin {
 }
 
 /// A script's text, with the origin of each line.
-pub struct Composed {
+pub(super) struct Composed {
     database: Database,
     text: String,
     origins: Vec<Origin>,
@@ -53,7 +53,7 @@ impl Request {
 }
 
 impl StartingState {
-    pub fn shown(&self, draws: &Draws) -> State {
+    pub(super) fn shown(&self, draws: &Draws) -> State {
         let mut requests = Vec::new();
         for request in &self.requests {
             let inputs: Vec<String> =
@@ -222,12 +222,12 @@ impl Composed {
     }
 
     /// The script. An error has its line in the handler, or in the file if the handler is the exercise's own.
-    pub fn parse(&self) -> Result<Script, ScriptError> {
+    pub(super) fn parse(&self) -> Result<Script, ScriptError> {
         self.parse_text(&self.text)
     }
 
     /// The same script with one invariant that always holds.
-    pub fn parse_without_invariants(&self) -> Result<Script, ScriptError> {
+    pub(crate) fn parse_without_invariants(&self) -> Result<Script, ScriptError> {
         let kept: String = self.text.split_inclusive('\n').take(self.invariants_start).collect();
         self.parse_text(&format!("{kept}-- @invariant none\nselect 1 = 1;"))
     }
@@ -236,7 +236,7 @@ impl Composed {
         Script::parse_as(text, Format::Sql, Some(self.database)).map_err(|error| self.locate(error))
     }
 
-    pub fn is_in_invariant(&self, error: &ScriptError) -> bool {
+    pub(crate) fn is_in_invariant(&self, error: &ScriptError) -> bool {
         error.line > self.invariants_start
     }
 
@@ -245,14 +245,14 @@ impl Composed {
     }
 
     /// The line in the handler, or 0 for fixed SQL.
-    pub fn handler_line(&self, line: usize) -> usize {
+    pub(crate) fn handler_line(&self, line: usize) -> usize {
         match self.origin(line) {
             Origin::Handler(line) => line,
             Origin::File(_) => 0,
         }
     }
 
-    pub fn relocate_steps(&self, steps: &mut [Step]) {
+    pub(crate) fn relocate_steps(&self, steps: &mut [Step]) {
         for step in steps {
             step.line = self.handler_line(step.line);
         }
@@ -275,7 +275,7 @@ impl Composed {
         }
     }
 
-    pub fn locate_failure(&self, failure: Failure) -> Failure {
+    pub(crate) fn locate_failure(&self, failure: Failure) -> Failure {
         match failure {
             Failure::Script(error) => Failure::Script(self.locate(error)),
             other => other,

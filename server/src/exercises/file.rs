@@ -42,7 +42,7 @@ const REPEATED: [&str; 10] = [
 
 /// A directive's argument, and the SQL below it.
 #[derive(Debug, Clone, Default)]
-pub struct Block {
+pub(super) struct Block {
     pub title: String,
     /// The line of the directive.
     pub line: usize,
@@ -52,16 +52,16 @@ pub struct Block {
 }
 
 impl Block {
-    pub fn titled(&self) -> TitledSql {
+    pub(crate) fn titled(&self) -> TitledSql {
         TitledSql { title: self.title.clone(), sql: self.sql.clone() }
     }
 
-    pub fn error(&self, message: impl Into<String>) -> ScriptError {
+    pub(super) fn error(&self, message: impl Into<String>) -> ScriptError {
         ScriptError { line: self.line, column: 1, message: message.into() }
     }
 
     /// Whether its SQL has this word, in any letter case.
-    pub fn has_word(&self, word: &str) -> bool {
+    pub(crate) fn has_word(&self, word: &str) -> bool {
         self.sql.split(|letter| !is_word(letter)).any(|own| own.eq_ignore_ascii_case(word))
     }
 
@@ -92,7 +92,7 @@ impl Block {
 
 /// A `@state`, with the sessions that follow it.
 #[derive(Debug, Clone)]
-pub struct StartingState {
+pub(super) struct StartingState {
     pub rows: Block,
     pub requests: Vec<Request>,
     pub others: Vec<Block>,
@@ -100,7 +100,7 @@ pub struct StartingState {
 
 /// A `@request`.
 #[derive(Debug, Clone)]
-pub struct Request {
+pub(super) struct Request {
     pub line: usize,
     pub session: String,
     pub copies: usize,
@@ -109,7 +109,7 @@ pub struct Request {
 }
 
 /// Reads an exercise's sections.
-pub fn parse(name: &str, text: &str) -> Result<Exercise, ScriptError> {
+pub(super) fn parse(name: &str, text: &str) -> Result<Exercise, ScriptError> {
     let text = text::normalize(text);
     let (mut exercise, mut seen) = (Exercise::default(), Vec::new());
     exercise.about.name = name.to_owned();
@@ -139,7 +139,7 @@ pub fn parse(name: &str, text: &str) -> Result<Exercise, ScriptError> {
 }
 
 /// Parses the script of each handler on each starting state. The SQL itself is checked when it runs.
-pub fn check_scripts(exercise: Exercise) -> Result<Exercise, ScriptError> {
+pub(super) fn check_scripts(exercise: Exercise) -> Result<Exercise, ScriptError> {
     for block in [&exercise.starter].into_iter().chain(&exercise.answers).chain(&exercise.wrong) {
         let handler = exercise.own_handler(block)?;
         for state in exercise.states.iter().filter(|_| handler.needs_postgres.is_none()) {

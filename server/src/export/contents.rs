@@ -83,13 +83,13 @@ impl Page {
     }
 
     /// The page that most static hosts show for an unknown address.
-    pub fn not_found() -> Self {
+    pub(crate) fn not_found() -> Self {
         Self::new("/404.html", MISSING)
     }
 
     /// Replaces the server's general description with the page's own, and adds Open Graph tags. Those for the address
     /// and the picture must be absolute, so they need `root`, the site's origin with its base path.
-    pub fn with_tags(&self, html: &str, root: Option<&str>) -> String {
+    pub(crate) fn with_tags(&self, html: &str, root: Option<&str>) -> String {
         let title = TITLE.captures(html).map_or_else(|| words::NAME.to_owned(), |title| title[1].to_owned());
         let description = html_escape::encode_text(&self.description);
         let mut tags = vec![

@@ -21,7 +21,7 @@ type Manifest = BTreeMap<PathBuf, u32>;
 
 /// The reason why a folder was left as it is.
 #[derive(Debug, thiserror::Error)]
-pub enum FolderError {
+pub(crate) enum FolderError {
     #[error("it is not a folder")]
     NoFolder,
     #[error("it holds {}, which no export wrote. Move that away, or name an empty folder", .0.display())]
@@ -35,7 +35,7 @@ pub enum FolderError {
 }
 
 /// A folder that is empty or holds an earlier export, locked against other exports.
-pub struct Folder {
+pub(crate) struct Folder {
     path: PathBuf,
     is_new: bool,
     _lock: File,
@@ -43,7 +43,7 @@ pub struct Folder {
 
 impl Folder {
     /// Creates the folder, or checks that its content may be replaced.
-    pub fn claim(path: &Path) -> Result<Self, FolderError> {
+    pub(crate) fn claim(path: &Path) -> Result<Self, FolderError> {
         let is_new = !path.exists();
         if !is_new && !path.is_dir() {
             return Err(FolderError::NoFolder);
@@ -64,7 +64,7 @@ impl Folder {
     }
 
     /// Puts these files in the place of the earlier export.
-    pub fn replace(self, files: &Files) -> Result<(), FolderError> {
+    pub(crate) fn replace(self, files: &Files) -> Result<(), FolderError> {
         let (new, old) = (self.path.join(WORK).join("new"), self.path.join(WORK).join("old"));
         write_site(&new, files)?;
         fs::create_dir(&old)?;

@@ -16,7 +16,7 @@ static LINK: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// Parses `--base-path`, and returns it without a final slash. The result needs no escaping in HTML, CSS or scripts.
-pub fn base_path(given: &str) -> Result<String, String> {
+pub(crate) fn base_path(given: &str) -> Result<String, String> {
     let base = given.strip_suffix('/').unwrap_or(given);
     let is_allowed = |character: &char| character.is_ascii_alphanumeric() || "/-_.~".contains(*character);
     if !base.is_empty() && !base.starts_with('/') {
@@ -45,16 +45,16 @@ pub(super) struct Links<'a> {
 }
 
 impl<'a> Links<'a> {
-    pub fn new(site: &'a StaticSite, assets: BTreeSet<String>) -> Self {
+    pub(super) fn new(site: &'a StaticSite, assets: BTreeSet<String>) -> Self {
         Self { site, assets }
     }
 
-    pub fn in_page(&self, html: &str) -> String {
+    pub(crate) fn in_page(&self, html: &str) -> String {
         LINK.replace_all(html, |link: &Captures<'_>| format!("{}{}", &link[1], self.target(&link[2])))
             .into_owned()
     }
 
-    pub fn in_style(&self, css: &str) -> String {
+    pub(crate) fn in_style(&self, css: &str) -> String {
         let base = &self.site.base;
         css.replace("url(/", &format!("url({base}/")).replace("url(\"/", &format!("url(\"{base}/"))
     }

@@ -61,7 +61,7 @@ impl Drop for ReturnedOnDrop {
 }
 
 /// Runs the handler and drains the rest of the request body.
-pub async fn drain(request: Request, next: Next) -> Response {
+pub(crate) async fn drain(request: Request, next: Next) -> Response {
     if request.body().is_end_stream() {
         return next.run(request).await;
     }

@@ -30,7 +30,7 @@ use metered_stream::{MeteredStream, WriteProgress};
 use timed_body::TimedBody;
 
 /// The default of [`ConnectionLimits::connections`].
-pub const CONNECTIONS_MAX: usize = 256;
+pub(crate) const CONNECTIONS_MAX: usize = 256;
 /// How long a new connection waits for a slot before idle connections are closed; this repeats.
 const SLOT_WAIT: Duration = Duration::from_millis(50);
 /// The minimum age of a connection to close: a new one is about to send a request.
@@ -49,7 +49,7 @@ const ACCEPT_RETRY: Duration = Duration::from_secs(1);
 
 /// Limits on connections.
 #[derive(Debug, Clone, Copy)]
-pub struct ConnectionLimits {
+pub(crate) struct ConnectionLimits {
     /// The maximum number of open connections. Websockets are counted separately.
     pub connections: usize,
     /// The timeout for a request's headers. It also applies to the next request on the same connection.
@@ -67,7 +67,7 @@ impl Default for ConnectionLimits {
 
 /// Serves until `stop` is cancelled and the last response is sent. When all slots are taken, new connections wait and idle
 /// ones are closed.
-pub async fn accept_loop(
+pub(crate) async fn accept_loop(
     listener: TcpListener,
     router: Router,
     limits: ConnectionLimits,

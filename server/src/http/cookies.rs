@@ -6,14 +6,14 @@ use axum::http::{HeaderMap, HeaderValue, header};
 const MAX_AGE_S: u64 = 86_400;
 
 /// Returns the first cookie with this name.
-pub fn cookie<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+pub(crate) fn cookie<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
     let lines = headers.get_all(header::COOKIE).iter().filter_map(|value| value.to_str().ok());
     let mut pairs = lines.flat_map(|line| line.split(';')).filter_map(|pair| pair.trim().split_once('='));
     pairs.find_map(|(found, value)| (found == name).then_some(value))
 }
 
 /// Sets a cookie for a path. Scripts cannot read it, and other sites' pages cannot send it.
-pub fn set(headers: &mut HeaderMap, name: &str, value: &str, path: &str) {
+pub(crate) fn set(headers: &mut HeaderMap, name: &str, value: &str, path: &str) {
     let cookie = format!("{name}={value}; Path={path}; Max-Age={MAX_AGE_S}; HttpOnly; SameSite=Lax");
     if let Ok(value) = HeaderValue::from_str(&cookie) {
         headers.append(header::SET_COOKIE, value);
@@ -21,7 +21,7 @@ pub fn set(headers: &mut HeaderMap, name: &str, value: &str, path: &str) {
 }
 
 /// Marks a response's cookies as `Secure`, so that browsers send them only over TLS.
-pub fn secure(headers: &mut HeaderMap) {
+pub(crate) fn secure(headers: &mut HeaderMap) {
     for (_, cookie) in headers.iter_mut().filter(|(name, _)| *name == header::SET_COOKIE) {
         if let Ok(secured) = HeaderValue::from_bytes(&[cookie.as_bytes(), b"; Secure"].concat()) {
             *cookie = secured;

@@ -53,12 +53,12 @@ impl Hosts {
     }
 
     /// Whether a Host header names this server.
-    pub fn knows(&self, host: &str) -> bool {
+    pub(crate) fn knows(&self, host: &str) -> bool {
         self.origin_at(host).is_some()
     }
 
     /// Returns the origin of a browser that sends this Host header, or `None` if the host is not accepted.
-    pub fn origin_at(&self, host: &str) -> Option<String> {
+    pub(crate) fn origin_at(&self, host: &str) -> Option<String> {
         let share = self.share.as_deref();
         if let Some(origin) = share.and_then(|share| share.origin_at(host)) {
             return Some(origin.to_owned());
@@ -70,7 +70,7 @@ impl Hosts {
 
     /// Whether an Origin header belongs to a page of this server, for a request to `host`. On a shared server any other
     /// address, even loopback, may be another machine's.
-    pub fn is_home(&self, origin: &str, host: &str) -> bool {
+    pub(crate) fn is_home(&self, origin: &str, host: &str) -> bool {
         let Some((_, name)) = origin.split_once("://") else { return false };
         let is_allowed =
             |share: &Arc<Share>| name.eq_ignore_ascii_case(host) || share.origin_at(name).is_some();

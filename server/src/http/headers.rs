@@ -16,10 +16,10 @@ const FIXED: [(HeaderName, &str); 4] = [
 
 /// The nonce of this request's page. The policy header and the page's inline scripts must have the same one.
 #[derive(Clone)]
-pub struct PageNonce(pub Nonce);
+pub(crate) struct PageNonce(pub Nonce);
 
 /// Generates the request's nonce and adds the headers to the response.
-pub async fn protect(mut request: Request, next: Next) -> Response {
+pub(crate) async fn protect(mut request: Request, next: Next) -> Response {
     let nonce = Nonce::new();
     request.extensions_mut().insert(PageNonce(nonce.clone()));
     let mut response = next.run(request).await;

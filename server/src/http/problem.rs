@@ -10,14 +10,14 @@ use lab::journal::wire::Problem;
 use lab::spec::{FieldError, FieldErrors};
 use serde::Serialize;
 
-pub use self::script::ScriptProblem;
-pub use self::system::SystemProblem;
+pub(crate) use self::script::ScriptProblem;
+pub(crate) use self::system::SystemProblem;
 use crate::support::limits::{FEEDS_MAX, SPEC_BYTES_MAX};
 
 /// The content type of every error.
-pub const PROBLEM_JSON: &str = "application/problem+json";
+pub(crate) const PROBLEM_JSON: &str = "application/problem+json";
 /// The prefix of an error's type URI. Followed by the error's name, it redirects to the documentation.
-pub const PROBLEMS: &str = "/problems/";
+pub(crate) const PROBLEMS: &str = "/problems/";
 /// The Retry-After value when the queue is full, in seconds.
 const QUEUE_RETRY_S: u64 = 5;
 
@@ -27,7 +27,6 @@ const JOIN_CHALLENGE: &str = "interleave-join realm=\"shared lab\"";
 
 /// An API error. The client reads its message, except for [`ApiError::Broken`], which is only logged.
 #[derive(Debug, thiserror::Error)]
-#[expect(missing_docs, reason = "the sentences say what each refusal means, and `kind` names it")]
 pub enum ApiError {
     #[error("{0}")]
     BadSpec(FieldErrors),
@@ -234,7 +233,7 @@ impl IntoResponse for ApiError {
 }
 
 /// Returns one error of each kind, for the documentation.
-pub fn examples() -> Vec<ApiError> {
+pub(crate) fn examples() -> Vec<ApiError> {
     let id = || "01997d3e-8f00-7000-8000-000000000001".to_owned();
     let fault = |field: &str, message: &str| {
         FieldErrors(vec![FieldError { field: field.into(), message: message.into() }])

@@ -16,14 +16,14 @@ use url::Url;
 use uuid::Uuid;
 
 use crate::http::cookies::cookie;
-pub use public_address::reached_at;
+pub(crate) use public_address::reached_at;
 
 /// The cookie and the header that carry the join code.
 pub const JOIN: &str = "interleave-join";
 /// The cookie and the header that carry the teacher's key.
 pub const TEACHER: &str = "interleave-teacher";
 /// The header that carries a new run's token, for programs.
-pub const TOKEN_HEADER: HeaderName = HeaderName::from_static("interleave-run-token");
+pub(crate) const TOKEN_HEADER: HeaderName = HeaderName::from_static("interleave-run-token");
 /// The characters of a join code. They are easy to tell apart on a projector.
 const LETTERS: &[u8; 28] = b"ABCDEFGHJKLMNPQRTUVWXY346789";
 /// The length of a join code. There are 28^8 codes, and each class gets a new one. At ten thousand guesses a second,
@@ -42,7 +42,7 @@ pub(crate) struct Keys {
 
 impl Keys {
     /// Whether both have the form of generated ones.
-    pub fn are_valid(&self) -> bool {
+    pub(crate) fn are_valid(&self) -> bool {
         let is_code =
             self.code.len() == CODE_LENGTH && self.code.bytes().all(|letter| LETTERS.contains(&letter));
         is_code && Uuid::try_parse(&self.teacher).is_ok_and(|key| key.simple().to_string() == self.teacher)
@@ -100,18 +100,13 @@ impl Share {
         format!("/teach/{}", self.teacher)
     }
 
-    /// The origins besides the server's addresses.
-    pub fn origins(&self) -> &[String] {
-        &self.origins
-    }
-
     /// Returns the origin that participants open, for a server that listens on `bound`.
-    pub fn others_come_to(&self, bound: SocketAddr) -> String {
+    pub(crate) fn others_come_to(&self, bound: SocketAddr) -> String {
         self.origins.first().cloned().unwrap_or_else(|| format!("http://{}", reached_at(bound)))
     }
 
     /// Returns the allowed origin that matches a Host header, if any.
-    pub fn origin_at(&self, host: &str) -> Option<&str> {
+    pub(crate) fn origin_at(&self, host: &str) -> Option<&str> {
         let matches_host = |origin: &&String| {
             origin
                 .split_once("://")
@@ -135,18 +130,18 @@ impl Share {
     }
 
     /// Whether this is the teacher's key.
-    pub fn is_teacher(&self, key: &str) -> bool {
+    pub(crate) fn is_teacher(&self, key: &str) -> bool {
         constant_time_eq(key.as_bytes(), self.teacher.as_bytes())
     }
 
     /// Whether this is the join code, ignoring case and spaces.
-    pub fn is_code(&self, typed: &str) -> bool {
+    pub(crate) fn is_code(&self, typed: &str) -> bool {
         let typed: String = typed.chars().filter(|letter| !letter.is_whitespace()).collect();
         constant_time_eq(typed.to_ascii_uppercase().as_bytes(), self.code().as_bytes())
     }
 
     /// Stores the token of a run's owner.
-    pub fn remember(&self, run: &str, token: &str) {
+    pub(crate) fn remember(&self, run: &str, token: &str) {
         let mut tokens = self.tokens.lock();
         if tokens.len() >= TOKENS_MAX {
             tokens.pop_front();
@@ -155,7 +150,7 @@ impl Share {
     }
 
     /// Whether the client may change or delete a run.
-    pub fn owns(&self, run: &str, headers: &HeaderMap) -> bool {
+    pub(crate) fn owns(&self, run: &str, headers: &HeaderMap) -> bool {
         let credential = credential(headers, TOKEN_HEADER.as_str());
         let has_token = |credential: &str| {
             let tokens = self.tokens.lock();
@@ -186,7 +181,7 @@ pub fn origin(written: &str) -> Result<String, String> {
 }
 
 /// The origin of an HTTP address that has no login, path or query, as browsers send it. It needs no escaping in HTML.
-pub fn http_origin(address: &str) -> Option<String> {
+pub(crate) fn http_origin(address: &str) -> Option<String> {
     let url = Url::parse(address).ok().filter(|url| matches!(url.scheme(), "http" | "https"))?;
     let origin = url.origin().ascii_serialization();
     let is_plain = origin.chars().all(|letter| letter.is_ascii_alphanumeric() || "-._:/[]".contains(letter));

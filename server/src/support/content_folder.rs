@@ -9,7 +9,7 @@ const NAME_BYTES_MAX: usize = 64;
 
 /// The files with this extension, by name. Hidden files, such as those of editors, are skipped. `kind` is the word for
 /// one file's content.
-pub fn files(folder: &Path, extension: &str, kind: &str) -> Result<Vec<PathBuf>, String> {
+pub(crate) fn files(folder: &Path, extension: &str, kind: &str) -> Result<Vec<PathBuf>, String> {
     let shown = folder.display();
     let unreadable =
         |error: std::io::Error| format!("The folder of {kind}s {shown} cannot be read: {error}.");
@@ -32,7 +32,7 @@ pub fn files(folder: &Path, extension: &str, kind: &str) -> Result<Vec<PathBuf>,
 }
 
 /// The name that a file's content has in an address.
-pub fn name_of(path: &Path) -> Result<String, String> {
+pub(crate) fn name_of(path: &Path) -> Result<String, String> {
     let name = path.file_stem().unwrap_or_default().to_string_lossy().to_lowercase();
     if name.len() > NAME_BYTES_MAX
         || !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))

@@ -24,7 +24,7 @@ pub struct Engines {
 
 impl Engines {
     /// The options of a SQL script that may use these engines.
-    pub fn script_options(&self) -> script::Options {
+    pub(crate) fn script_options(&self) -> script::Options {
         script::Options { postgres: self.postgres.clone(), mysql: self.mysql.clone(), ..Default::default() }
     }
 
@@ -38,7 +38,7 @@ impl Engines {
     }
 
     /// Masks the passwords in a message from a driver.
-    pub fn mask(&self, sentence: &str) -> String {
+    pub(crate) fn mask(&self, sentence: &str) -> String {
         let urls = self.postgres.iter().chain(&self.nats).chain(&self.mysql).flat_map(|url| servers(url));
         urls.fold(sentence.to_owned(), |sentence, url| {
             let sentence = sentence.replace(url, &masked(url));

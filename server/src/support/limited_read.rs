@@ -6,7 +6,7 @@ use std::io::{self, ErrorKind, Read};
 ///
 /// # Errors
 /// If it is longer, is not UTF-8, or cannot be read.
-pub fn text(source: impl Read, bytes_max: u64) -> io::Result<String> {
+pub(crate) fn text(source: impl Read, bytes_max: u64) -> io::Result<String> {
     let mut bytes = Vec::new();
     source.take(bytes_max + 1).read_to_end(&mut bytes)?;
     if bytes.len() as u64 > bytes_max {

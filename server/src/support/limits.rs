@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 /// The maximum number of open websockets. Each holds a task and a buffer.
-pub const FEEDS_MAX: usize = 512;
+pub(crate) const FEEDS_MAX: usize = 512;
 /// The number of extra websockets reserved for the teacher: twice the number of runs in a comparison.
-pub const TEACHERS_FEEDS_MAX: usize = 12;
+pub(crate) const TEACHERS_FEEDS_MAX: usize = 12;
 /// The maximum number of requests that wait for a run to end. Each holds a connection, and most connections must stay
 /// free for other requests.
 pub const WAITING_MAX: usize = 64;

@@ -9,7 +9,7 @@ const NEEDED: u64 = 3_000;
 const WANTED: u64 = 10_240;
 
 /// Raises the limit as far as the hard limit allows, and warns if that is too low. It never lowers it.
-pub fn raise_limit() {
+pub(crate) fn raise_limit() {
     let Rlimit { current: Some(current), maximum } = getrlimit(Resource::Nofile) else { return };
     let wanted = maximum.map_or(WANTED, |maximum| maximum.min(WANTED));
     let is_raised =

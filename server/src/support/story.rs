@@ -17,7 +17,7 @@ const RUNS_SEARCHED: usize = 20;
 ///
 /// # Errors
 /// When the journal cannot be read.
-pub async fn of(lab: &Lab, run: &RunSummary) -> Result<Option<Story>, Error> {
+pub(crate) async fn of(lab: &Lab, run: &RunSummary) -> Result<Option<Story>, Error> {
     let Some(verdict) = verdict(lab, run).await? else { return Ok(None) };
     let catalog = lab.catalog();
     let mut teller = Explainer::new(&run.spec, &verdict, &catalog);

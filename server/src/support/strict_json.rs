@@ -15,7 +15,7 @@ use text::clip;
 ///
 /// # Errors
 /// As [`Spec::parse`], and when a field is given twice.
-pub fn spec(text: &str, catalog: &Catalog) -> Result<Spec, FieldErrors> {
+pub(crate) fn spec(text: &str, catalog: &Catalog) -> Result<Spec, FieldErrors> {
     read(text, |text| Spec::parse(text, catalog))
 }
 
@@ -23,7 +23,7 @@ pub fn spec(text: &str, catalog: &Catalog) -> Result<Spec, FieldErrors> {
 ///
 /// # Errors
 /// As [`ManualMove::parse`], and when a field is given twice.
-pub fn hand_move(text: &str) -> Result<ManualMove, FieldErrors> {
+pub(crate) fn hand_move(text: &str) -> Result<ManualMove, FieldErrors> {
     read(text, ManualMove::parse)
 }
 
@@ -31,7 +31,7 @@ pub fn hand_move(text: &str) -> Result<ManualMove, FieldErrors> {
 ///
 /// # Errors
 /// As `parse`, and when a field is given twice.
-pub fn read<T>(text: &str, parse: impl Fn(&str) -> Result<T, FieldErrors>) -> Result<T, FieldErrors> {
+pub(crate) fn read<T>(text: &str, parse: impl Fn(&str) -> Result<T, FieldErrors>) -> Result<T, FieldErrors> {
     if let Some(field) = find_duplicate(text) {
         let field = clip(&field);
         let message = format!("{field} is given twice; it must be given once.");

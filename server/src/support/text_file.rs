@@ -6,7 +6,7 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Cursor, Read};
 use std::path::Path;
 
-pub use json::plain_json;
+pub(crate) use json::plain_json;
 use text::EncodingError;
 
 const GZIP_MAGIC: &[u8] = b"\x1f\x8b";
@@ -16,7 +16,7 @@ const START_BYTES: u64 = 512;
 
 /// The reason why a file cannot be read as text. The message is meant to follow the file's name.
 #[derive(Debug, thiserror::Error)]
-pub enum TextError {
+pub(crate) enum TextError {
     /// The file cannot be opened or read.
     #[error("cannot be read: {0}")]
     Unreadable(#[from] io::Error),
@@ -32,7 +32,7 @@ pub enum TextError {
 ///
 /// # Errors
 /// See [`TextError`].
-pub fn read(path: &Path, bytes_max: usize) -> Result<String, TextError> {
+pub(crate) fn read(path: &Path, bytes_max: usize) -> Result<String, TextError> {
     read_with(path, bytes_max, text::decode)
 }
 
@@ -40,7 +40,7 @@ pub fn read(path: &Path, bytes_max: usize) -> Result<String, TextError> {
 ///
 /// # Errors
 /// The file cannot be read, or is too large.
-pub fn read_lossy(path: &Path, bytes_max: usize) -> Result<String, TextError> {
+pub(crate) fn read_lossy(path: &Path, bytes_max: usize) -> Result<String, TextError> {
     read_with(path, bytes_max, |bytes| Ok(text::decode_lossy(bytes)))
 }
 
@@ -63,12 +63,12 @@ fn read_with(
 ///
 /// # Errors
 /// The file cannot be opened.
-pub fn stream(path: &Path) -> Result<impl BufRead + use<>, TextError> {
+pub(crate) fn stream(path: &Path) -> Result<impl BufRead + use<>, TextError> {
     Ok(BufReader::new(text::decode_stream(open(path)?)))
 }
 
 /// The first bytes of a source as UTF-8; fewer or none if it cannot be read.
-pub fn start_of(source: impl Read + 'static) -> Vec<u8> {
+pub(crate) fn start_of(source: impl Read + 'static) -> Vec<u8> {
     let mut start = Vec::new();
     // The source may be only the beginning of a compressed stream.
     let _ = decompressed(source)

@@ -24,27 +24,30 @@ use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 use tokio_util::sync::CancellationToken;
 
 /// The timeout of every wait. It is long enough for a busy machine.
-pub const PATIENCE: Duration = Duration::from_secs(60);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 /// A request may wait behind a full queue of others, on a busy machine.
 const ANSWER_PATIENCE: Duration = Duration::from_secs(600);
 
 /// A run that finishes at once, with a few hundred entries.
-pub const QUICK: &str = r#"{"strategy":"optimistic","pace":"instant",
+pub(crate) const QUICK: &str = r#"{"strategy":"optimistic","pace":"instant",
     "workload":{"buyers":8,"purchases":5,"quantity":40,"think_ms":1},"retry":{"attempts_max":50}}"#;
 /// A run that outlasts any test.
-pub const SLOW: &str =
+pub(crate) const SLOW: &str =
     r#"{"strategy":"optimistic","pace":"watch","workload":{"buyers":2,"purchases":200,"quantity":1000}}"#;
 
 /// A temporary folder, which is deleted on drop.
-pub struct Folder(pub PathBuf, #[expect(dead_code, reason = "dropping it deletes the folder")] TempDir);
+pub(crate) struct Folder(
+    pub PathBuf,
+    #[expect(dead_code, reason = "dropping it deletes the folder")] TempDir,
+);
 
 impl Folder {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let folder = TempDir::with_prefix("interleave-test-").unwrap();
         Self(folder.path().to_owned(), folder)
     }
 
-    pub fn file(&self, name: &str, content: &str) -> PathBuf {
+    pub(crate) fn file(&self, name: &str, content: &str) -> PathBuf {
         let path = self.0.join(name);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(&path, content).unwrap();
@@ -53,7 +56,7 @@ impl Folder {
 }
 
 /// A running server, which is stopped on drop.
-pub struct Server {
+pub(crate) struct Server {
     pub address: SocketAddr,
     pub stop: CancellationToken,
     pub served: JoinHandle<std::io::Result<()>>,
@@ -61,26 +64,26 @@ pub struct Server {
 }
 
 impl Server {
-    pub async fn start() -> Self {
+    pub(crate) async fn start() -> Self {
         Self::with(Site::none()).await
     }
 
-    pub async fn with(site: Site) -> Self {
+    pub(crate) async fn with(site: Site) -> Self {
         Self::open(site, Class::default(), None).await
     }
 
     /// Starts a server that can use the PostgreSQL database at `url`.
-    pub async fn on_postgres(url: String) -> Self {
+    pub(crate) async fn on_postgres(url: String) -> Self {
         Self::open(Site::none(), Class::default(), Some(url)).await
     }
 
     /// Starts a shared server with these credentials.
-    pub async fn shared(share: Share) -> Self {
+    pub(crate) async fn shared(share: Share) -> Self {
         Self::of_class(Class { share: Some(share), talk: None }).await
     }
 
     /// Starts a server with these classroom options.
-    pub async fn of_class(class: Class) -> Self {
+    pub(crate) async fn of_class(class: Class) -> Self {
         Self::open(Site::none(), class, None).await
     }
 
@@ -95,7 +98,7 @@ impl Server {
     }
 
     /// Returns a client for a server that runs in another process.
-    pub fn at(address: SocketAddr) -> Self {
+    pub(crate) fn at(address: SocketAddr) -> Self {
         Self {
             address,
             stop: CancellationToken::new(),
@@ -105,7 +108,7 @@ impl Server {
     }
 
     /// Sends a raw request. Adds `Connection`, and `Host` unless `headers` has one.
-    pub async fn send(&self, line: &str, headers: &[(&str, &str)], body: &[u8]) -> TestResponse {
+    pub(crate) async fn send(&self, line: &str, headers: &[(&str, &str)], body: &[u8]) -> TestResponse {
         let mut text = format!("{line} HTTP/1.1\r\nConnection: close\r\n");
         if !headers.iter().any(|(name, _)| name.eq_ignore_ascii_case("host")) {
             text += &format!("Host: {}\r\n", self.address);
@@ -130,33 +133,33 @@ impl Server {
         TestResponse::read(&bytes)
     }
 
-    pub async fn get(&self, path: &str) -> TestResponse {
+    pub(crate) async fn get(&self, path: &str) -> TestResponse {
         self.send(&format!("GET {path}"), &[], b"").await
     }
 
-    pub async fn post_spec(&self, spec: &str) -> TestResponse {
+    pub(crate) async fn post_spec(&self, spec: &str) -> TestResponse {
         self.send("POST /api/v1/runs", &[("Content-Type", "application/json")], spec.as_bytes()).await
     }
 
     /// Starts a run and returns its id.
-    pub async fn run(&self, spec: &str) -> String {
+    pub(crate) async fn run(&self, spec: &str) -> String {
         let answer = self.post_spec(spec).await;
         assert!([201, 202].contains(&answer.status), "{answer:?}");
         answer.json::<RunSummary>().id
     }
 
-    pub async fn journal(&self, id: &str, after: u64) -> Vec<Entry> {
+    pub(crate) async fn journal(&self, id: &str, after: u64) -> Vec<Entry> {
         let answer = self.get(&format!("/api/v1/runs/{id}/journal?after={after}")).await;
         assert_eq!(answer.status, 200, "{answer:?}");
         answer.body.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
 
-    pub async fn feed(&self, id: &str, after: u64) -> Feed {
+    pub(crate) async fn feed(&self, id: &str, after: u64) -> Feed {
         self.feed_as(id, after, None).await.unwrap()
     }
 
     /// Opens a feed with an extra header, such as an origin or a key.
-    pub async fn feed_as(
+    pub(crate) async fn feed_as(
         &self,
         id: &str,
         after: u64,
@@ -170,17 +173,17 @@ impl Server {
     }
 
     /// Opens a feed that also sends the offers of a live run.
-    pub async fn feed_with_offers(&self, id: &str) -> Feed {
+    pub(crate) async fn feed_with_offers(&self, id: &str) -> Feed {
         Feed(connect_async(self.feed_address(id, "offers=all")).await.unwrap().0)
     }
 
     /// Opens a feed of binary messages.
-    pub async fn binary_feed(&self, id: &str) -> Feed {
+    pub(crate) async fn binary_feed(&self, id: &str) -> Feed {
         Feed(connect_async(self.feed_address(id, "format=binary")).await.unwrap().0)
     }
 
     /// Opens a feed with flow control: each frame of entries must be requested.
-    pub async fn asked_feed(&self, id: &str) -> Feed {
+    pub(crate) async fn asked_feed(&self, id: &str) -> Feed {
         Feed(connect_async(self.feed_address(id, "turns=asked")).await.unwrap().0)
     }
 
@@ -196,11 +199,11 @@ impl Drop for Server {
 }
 
 /// The client's end of a feed.
-pub struct Feed(WebSocketStream<MaybeTlsStream<TcpStream>>);
+pub(crate) struct Feed(WebSocketStream<MaybeTlsStream<TcpStream>>);
 
 impl Feed {
     /// Returns the next frame, or `None` if the server has closed the connection.
-    pub async fn next(&mut self) -> Option<Frame> {
+    pub(crate) async fn next(&mut self) -> Option<Frame> {
         loop {
             match tokio::time::timeout(PATIENCE, self.0.next()).await.expect("a frame")? {
                 Ok(Message::Text(text)) => return Some(serde_json::from_str(&text).unwrap()),
@@ -214,19 +217,19 @@ impl Feed {
     }
 
     /// Sends a close frame. Returns the server's close code, or `None` if it sends none.
-    pub async fn close(&mut self) -> Option<u16> {
+    pub(crate) async fn close(&mut self) -> Option<u16> {
         let frame = CloseFrame { code: CloseCode::Normal, reason: Default::default() };
         self.0.close(Some(frame)).await.unwrap();
         self.close_code().await
     }
 
     /// Sends any message.
-    pub async fn send(&mut self, message: Message) {
+    pub(crate) async fn send(&mut self, message: Message) {
         self.0.send(message).await.unwrap();
     }
 
     /// Skips to the server's close frame and returns its code; `None` if the connection ends without one.
-    pub async fn close_code(&mut self) -> Option<u16> {
+    pub(crate) async fn close_code(&mut self) -> Option<u16> {
         loop {
             match tokio::time::timeout(PATIENCE, self.0.next()).await.expect("an answer")? {
                 Ok(Message::Close(answer)) => return answer.map(|answer| answer.code.into()),
@@ -237,12 +240,12 @@ impl Feed {
     }
 
     /// Requests the next frame of entries.
-    pub async fn ask(&mut self) {
+    pub(crate) async fn ask(&mut self) {
         self.0.send(Message::Text("next".into())).await.unwrap();
     }
 
     /// Returns all entries up to the `bye` frame.
-    pub async fn entries(&mut self) -> Vec<Entry> {
+    pub(crate) async fn entries(&mut self) -> Vec<Entry> {
         let mut all = Vec::new();
         loop {
             match self.next().await.expect("bye comes before the end") {
@@ -259,7 +262,7 @@ impl Feed {
 
 /// An HTTP response.
 #[derive(Debug)]
-pub struct TestResponse {
+pub(crate) struct TestResponse {
     pub status: u16,
     pub headers: Vec<(String, String)>,
     pub body: String,
@@ -282,16 +285,16 @@ impl TestResponse {
     }
 
     /// Returns a header's first value, or an empty string.
-    pub fn header(&self, name: &str) -> &str {
+    pub(crate) fn header(&self, name: &str) -> &str {
         self.headers.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value)
     }
 
-    pub fn json<T: serde::de::DeserializeOwned>(&self) -> T {
+    pub(crate) fn json<T: serde::de::DeserializeOwned>(&self) -> T {
         serde_json::from_str(&self.body).unwrap_or_else(|error| panic!("{error}: {self:?}"))
     }
 
     /// Parses the body as a problem, and asserts that it is well formed and has the response's status.
-    pub fn problem(&self) -> Problem {
+    pub(crate) fn problem(&self) -> Problem {
         assert_eq!(self.header("content-type"), "application/problem+json", "{self:?}");
         let problem: Problem = self.json();
         assert_eq!(problem.status, self.status);
@@ -304,7 +307,7 @@ impl TestResponse {
 }
 
 /// For a snapshot: the text of a page's `main` element, a line for each piece between tags.
-pub fn main_text(html: &str) -> String {
+pub(crate) fn main_text(html: &str) -> String {
     let main = html.split_once("<main").and_then(|(_, rest)| rest.split_once("</main>")).expect("a page").0;
     let pieces = main
         .split('<')

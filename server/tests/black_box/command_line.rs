@@ -6,7 +6,7 @@ use std::process::{Command, Output, Stdio};
 
 use super::client::{Folder, SLOW};
 
-pub const SPEC: &str = r#"{"strategy":"optimistic","pace":"instant","workload":{"buyers":4,"quantity":4},
+pub(crate) const SPEC: &str = r#"{"strategy":"optimistic","pace":"instant","workload":{"buyers":4,"quantity":4},
     "retry":{"attempts_max":50}}"#;
 
 fn interleave(arguments: &[&str]) -> Command {
@@ -23,7 +23,7 @@ fn text(bytes: &[u8]) -> String {
 }
 
 /// Runs the program, and checks its exit code and that stdout or stderr contains each of `words`.
-pub fn check(arguments: &[&str], code: i32, words: &[&str]) -> Output {
+pub(crate) fn check(arguments: &[&str], code: i32, words: &[&str]) -> Output {
     let output = interleave(arguments).output().unwrap();
     let printed = text(&output.stdout) + &text(&output.stderr);
     assert_eq!(output.status.code(), Some(code), "{arguments:?}: {printed}");
@@ -34,32 +34,32 @@ pub fn check(arguments: &[&str], code: i32, words: &[&str]) -> Output {
 }
 
 /// The output of a test's commands, for one snapshot of their wording.
-pub struct Transcript {
+pub(crate) struct Transcript {
     folder: String,
     text: String,
 }
 
 impl Transcript {
     /// In the snapshot, `DIR` stands for this folder.
-    pub fn new(folder: &Folder) -> Self {
+    pub(crate) fn new(folder: &Folder) -> Self {
         Self { folder: show(&folder.0).to_owned(), text: String::new() }
     }
 
     /// Runs [`check`] and records the command with its stderr.
-    pub fn check(&mut self, arguments: &[&str], code: i32, facts: &[&str]) -> Output {
+    pub(crate) fn check(&mut self, arguments: &[&str], code: i32, facts: &[&str]) -> Output {
         let output = check(arguments, code, facts);
         self.text += &format!("$ interleave {}\n{}", arguments.join(" "), text(&output.stderr));
         output
     }
 
     /// Also records stdout, for a command whose output is the same each time.
-    pub fn check_all(&mut self, arguments: &[&str], code: i32, facts: &[&str]) {
+    pub(crate) fn check_all(&mut self, arguments: &[&str], code: i32, facts: &[&str]) {
         let output = self.check(arguments, code, facts);
         self.text += &text(&output.stdout);
     }
 
     /// Records the lines of stdout that name a fact, for a command whose other lines differ between runs or machines.
-    pub fn check_lines(&mut self, arguments: &[&str], code: i32, facts: &[&str]) {
+    pub(crate) fn check_lines(&mut self, arguments: &[&str], code: i32, facts: &[&str]) {
         let stdout = text(&self.check(arguments, code, facts).stdout);
         let lines = stdout.lines().filter(|line| facts.iter().any(|fact| line.contains(fact)));
         self.text.extend(lines.map(|line| format!("{line}\n")));
@@ -72,7 +72,7 @@ impl std::fmt::Display for Transcript {
     }
 }
 
-pub fn show(path: &Path) -> &str {
+pub(crate) fn show(path: &Path) -> &str {
     path.to_str().unwrap()
 }
 

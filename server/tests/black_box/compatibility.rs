@@ -16,7 +16,7 @@ use super::command_line::{check, show};
 
 /// The fixtures of one release, named by its commit.
 #[derive(Clone, Copy)]
-pub struct Release(&'static str);
+pub(crate) struct Release(&'static str);
 
 const FIRST: Release = Release("6c3b9e5f");
 const SECOND: Release = Release("43903271");
@@ -26,7 +26,7 @@ const FIFTH: Release = Release("b9bbb5d8");
 const SIXTH: Release = Release("ca81a025");
 const SEVENTH: Release = Release("bfc03a96");
 const EIGHTH: Release = Release("92b10db9");
-pub const NEWEST: Release = EIGHTH;
+pub(crate) const NEWEST: Release = EIGHTH;
 const RELEASES: [Release; 8] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH];
 /// The releases that have SQL scripts.
 const SINCE_SECOND: [Release; 7] = [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH];
@@ -42,7 +42,7 @@ impl Release {
         zstd::decode_all(std::fs::File::open(self.path(&format!("{file}.zst"))).unwrap()).unwrap()
     }
 
-    pub fn json(self, file: &str) -> Value {
+    pub(crate) fn json(self, file: &str) -> Value {
         serde_json::from_slice(&self.unpack(file)).unwrap()
     }
 }
@@ -52,13 +52,13 @@ fn command_runs() -> Vec<Value> {
     RELEASES.iter().flat_map(|release| items(&release.json("command-runs.json")).to_vec()).collect()
 }
 
-pub fn items(list: &Value) -> &[Value] {
+pub(crate) fn items(list: &Value) -> &[Value] {
     let items = list.as_array().unwrap();
     assert!(!items.is_empty(), "an empty list would test nothing");
     items
 }
 
-pub fn text(value: &Value) -> &str {
+pub(crate) fn text(value: &Value) -> &str {
     value.as_str().unwrap()
 }
 
@@ -92,7 +92,7 @@ fn assert_kept(name: &str, old: &Value, new: &Value) {
 }
 
 /// Starts a server on a copy of a release's data folder.
-pub async fn server_on_released_data(release: Release) -> (Server, Folder) {
+pub(crate) async fn server_on_released_data(release: Release) -> (Server, Folder) {
     let data = Folder::new();
     std::fs::write(data.0.join("journal.db"), release.unpack("journal.db")).unwrap();
     let lab = Lab::open(Config { data: data.0.clone(), ..Config::default() }).await.unwrap();

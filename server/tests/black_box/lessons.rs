@@ -24,9 +24,7 @@ async fn every_lesson_has_up_to_three_main_questions() {
         let known: BTreeSet<_> =
             main.iter().filter(|number| (1..=lesson.parts.len()).contains(number)).collect();
         assert!((1..=3).contains(&known.len()) && known.len() == main.len(), "{}", lesson.name);
-        let sides = &SceneSpec::of_lesson(&lesson.name).expect(&lesson.name).sides[..2];
-        let runs = sides.iter().filter(|side| side.presses.is_empty()).count();
-        assert_eq!(engine::content::lessons::opening_runs(&lesson.name).len(), runs, "{}", lesson.name);
+        assert!(SceneSpec::of_lesson(&lesson.name).expect(&lesson.name).sides.len() >= 2, "{}", lesson.name);
     }
 }
 

@@ -11,7 +11,7 @@ use super::client::{QUICK, SLOW, Server};
 
 impl Server {
     /// Returns the number of stored runs.
-    pub async fn journal_count(&self) -> usize {
+    pub(crate) async fn journal_count(&self) -> usize {
         self.get("/api/v1/runs?limit=100").await.json::<Value>()["runs"].as_array().unwrap().len()
     }
 

@@ -9,7 +9,7 @@ use tokio::process::{Child, Command};
 
 use crate::client::{Folder, PATIENCE, Server, TestResponse};
 
-pub struct Workshop {
+pub(crate) struct Workshop {
     pub server: Server,
     pub code: String,
     /// The teacher's cookie.
@@ -19,30 +19,30 @@ pub struct Workshop {
 }
 
 impl Workshop {
-    pub fn command(data: &Folder) -> Command {
+    pub(crate) fn command(data: &Folder) -> Command {
         Self::command_for(data, "workshop")
     }
 
-    pub fn command_for(data: &Folder, playlist: &str) -> Command {
+    pub(crate) fn command_for(data: &Folder, playlist: &str) -> Command {
         let mut command = Command::from(test_support::program(env!("CARGO_BIN_EXE_interleave")));
         command.args(["serve", "--share", "--playlist", playlist, "--listen", "127.0.0.1:0", "--data"]);
         command.arg(&data.0).stdout(Stdio::piped()).kill_on_drop(true);
         command
     }
 
-    pub fn command_without_postgres(data: &Folder) -> Command {
+    pub(crate) fn command_without_postgres(data: &Folder) -> Command {
         let mut command = Self::command(data);
         command.env("PG_BIN", &data.0);
         command
     }
 
-    pub async fn without_postgres(data: &Folder, flags: &[&str]) -> Self {
+    pub(crate) async fn without_postgres(data: &Folder, flags: &[&str]) -> Self {
         let mut command = Self::command_without_postgres(data);
         command.args(flags);
         Self::start(command).await
     }
 
-    pub async fn start(mut command: Command) -> Self {
+    pub(crate) async fn start(mut command: Command) -> Self {
         let mut process = command.spawn().unwrap();
         let (mut lines, mut printed) =
             (BufReader::new(process.stdout.take().unwrap()).lines(), String::new());
@@ -57,17 +57,17 @@ impl Workshop {
     }
 
     /// Sends a form, or nothing, as the client with these cookies.
-    pub async fn send(&self, client: &str, line: &str, form: &str) -> TestResponse {
+    pub(crate) async fn send(&self, client: &str, line: &str, form: &str) -> TestResponse {
         let headers = [("Cookie", client), ("Content-Type", "application/x-www-form-urlencoded")];
         self.server.send(line, &headers, form.as_bytes()).await
     }
 
     /// The cookies of a guest.
-    pub fn guest(&self, number: usize) -> String {
+    pub(crate) fn guest(&self, number: usize) -> String {
         format!("{JOIN}={}; interleave-guest={number:032x}", self.code)
     }
 
-    pub async fn attempt(&self, guest: usize, name: &str, sql: &str) -> TestResponse {
+    pub(crate) async fn attempt(&self, guest: usize, name: &str, sql: &str) -> TestResponse {
         let cookies = self.guest(guest);
         let headers = [("Content-Type", "application/json"), ("Cookie", &cookies)];
         let (line, body) = (format!("POST /api/v1/exercises/{name}/attempts"), json!({ "sql": sql }));
@@ -75,13 +75,13 @@ impl Workshop {
     }
 
     /// Returns once the temporary PostgreSQL is gone too.
-    pub async fn stop(mut self) {
+    pub(crate) async fn stop(mut self) {
         let pid = rustix::process::Pid::from_raw(self.process.id().unwrap().try_into().unwrap()).unwrap();
         rustix::process::kill_process(pid, rustix::process::Signal::TERM).unwrap();
         assert!(self.process.wait().await.unwrap().success());
     }
 
-    pub async fn kill(mut self) {
+    pub(crate) async fn kill(mut self) {
         self.process.kill().await.unwrap();
     }
 }

@@ -13,28 +13,28 @@ use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 use super::client::{PATIENCE, Server, TestResponse};
 
 /// Settings without background traffic.
-pub const QUIET: &str = r#"{"traffic":{"orders_per_s":0}}"#;
+pub(crate) const QUIET: &str = r#"{"traffic":{"orders_per_s":0}}"#;
 
 #[derive(Clone)]
-pub struct Caller<'a> {
+pub(crate) struct Caller<'a> {
     server: &'a Server,
     headers: Vec<(&'static str, String)>,
 }
 
 impl<'a> Caller<'a> {
-    pub fn of(server: &'a Server) -> Self {
+    pub(crate) fn of(server: &'a Server) -> Self {
         Self { server, headers: Vec::new() }
     }
 
     /// The same caller with one more header.
-    pub fn with(&self, name: &'static str, value: &str) -> Self {
+    pub(crate) fn with(&self, name: &'static str, value: &str) -> Self {
         let mut caller = self.clone();
         caller.headers.push((name, value.to_owned()));
         caller
     }
 
     /// Sends a request with a JSON body to any path.
-    pub async fn send(&self, line: &str, body: &str) -> TestResponse {
+    pub(crate) async fn send(&self, line: &str, body: &str) -> TestResponse {
         let mut headers: Vec<(&str, &str)> =
             self.headers.iter().map(|(name, value)| (*name, &**value)).collect();
         if !body.is_empty() && !headers.iter().any(|(name, _)| *name == "Content-Type") {
@@ -44,37 +44,37 @@ impl<'a> Caller<'a> {
     }
 
     /// Calls a path below `/api/v1/systems/`.
-    pub async fn call(&self, method: &str, path: &str, body: &str) -> TestResponse {
+    pub(crate) async fn call(&self, method: &str, path: &str, body: &str) -> TestResponse {
         self.send(&format!("{method} /api/v1/systems/{path}"), body).await
     }
 
-    pub async fn try_create(&self, settings: &str) -> TestResponse {
+    pub(crate) async fn try_create(&self, settings: &str) -> TestResponse {
         self.send("POST /api/v1/systems", settings).await
     }
 
     /// Starts a system and returns its id.
-    pub async fn create(&self, settings: &str) -> String {
+    pub(crate) async fn create(&self, settings: &str) -> String {
         expect(201, self.try_create(settings).await).json::<Status>().id
     }
 
-    pub async fn status(&self, id: &str) -> Status {
+    pub(crate) async fn status(&self, id: &str) -> Status {
         expect(200, self.call("GET", id, "").await).json()
     }
 
-    pub async fn act(&self, id: &str, action: &str) -> Status {
+    pub(crate) async fn act(&self, id: &str, action: &str) -> Status {
         expect(202, self.call("POST", &format!("{id}/actions"), action).await).json()
     }
 
-    pub async fn order(&self, id: &str, body: &str) -> TestResponse {
+    pub(crate) async fn order(&self, id: &str, body: &str) -> TestResponse {
         self.call("POST", &format!("{id}/orders"), body).await
     }
 
-    pub async fn table(&self, id: &str, name_and_query: &str) -> Rows {
+    pub(crate) async fn table(&self, id: &str, name_and_query: &str) -> Rows {
         expect(200, self.call("GET", &format!("{id}/tables/{name_and_query}"), "").await).json()
     }
 
     /// Polls until the system is idle.
-    pub async fn idle(&self, id: &str) -> Status {
+    pub(crate) async fn idle(&self, id: &str) -> Status {
         let poll = async {
             loop {
                 let status = self.status(id).await;
@@ -87,7 +87,7 @@ impl<'a> Caller<'a> {
         timeout(PATIENCE, poll).await.expect("an idle system")
     }
 
-    pub async fn try_watch(&self, id: &str) -> Result<Feed, WsError> {
+    pub(crate) async fn try_watch(&self, id: &str) -> Result<Feed, WsError> {
         let mut request =
             format!("ws://{}/api/v1/systems/{id}/feed", self.server.address).into_client_request()?;
         for (name, value) in &self.headers {
@@ -96,21 +96,21 @@ impl<'a> Caller<'a> {
         connect_async(request).await.map(|(socket, _)| Feed(socket))
     }
 
-    pub async fn watch(&self, id: &str) -> Feed {
+    pub(crate) async fn watch(&self, id: &str) -> Feed {
         self.try_watch(id).await.unwrap()
     }
 }
 
 /// Asserts a response's status.
 #[track_caller]
-pub fn expect(status: u16, answer: TestResponse) -> TestResponse {
+pub(crate) fn expect(status: u16, answer: TestResponse) -> TestResponse {
     assert_eq!(answer.status, status, "{answer:?}");
     answer
 }
 
 /// Asserts a problem's status and type, and returns its sentence.
 #[track_caller]
-pub fn refused(status: u16, name: &str, answer: &TestResponse) -> String {
+pub(crate) fn refused(status: u16, name: &str, answer: &TestResponse) -> String {
     assert_eq!(answer.status, status, "{answer:?}");
     let problem = answer.problem();
     assert_eq!(problem.kind, format!("/problems/{name}"), "{answer:?}");
@@ -118,11 +118,11 @@ pub fn refused(status: u16, name: &str, answer: &TestResponse) -> String {
 }
 
 /// The client's end of a system's feed.
-pub struct Feed(pub WebSocketStream<MaybeTlsStream<TcpStream>>);
+pub(crate) struct Feed(pub WebSocketStream<MaybeTlsStream<TcpStream>>);
 
 impl Feed {
     /// The next frame; `None` after the server has closed the feed.
-    pub async fn next(&mut self) -> Option<Frame> {
+    pub(crate) async fn next(&mut self) -> Option<Frame> {
         loop {
             match timeout(PATIENCE, self.0.next()).await.expect("a frame")? {
                 Ok(Message::Text(text)) => return Some(serde_json::from_str(&text).unwrap()),
@@ -133,7 +133,7 @@ impl Feed {
     }
 
     /// Reads frames until `pick` takes one.
-    pub async fn until<T>(&mut self, pick: impl Fn(Frame) -> Option<T>) -> T {
+    pub(crate) async fn until<T>(&mut self, pick: impl Fn(Frame) -> Option<T>) -> T {
         let read = async {
             loop {
                 if let Some(picked) = pick(self.next().await.expect("an open feed")) {
@@ -145,7 +145,7 @@ impl Feed {
     }
 
     /// The next notice of a kind, from an event or from a snapshot.
-    pub async fn notice(&mut self, kind: NoticeKind) -> Notice {
+    pub(crate) async fn notice(&mut self, kind: NoticeKind) -> Notice {
         self.until(|frame| match frame {
             Frame::Event(notice) => Some(notice).filter(|notice| notice.kind == kind),
             Frame::Snapshot { events, .. } => events.into_iter().find(|notice| notice.kind == kind),

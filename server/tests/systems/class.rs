@@ -13,26 +13,26 @@ use uuid::Uuid;
 use super::caller::{Caller, QUIET, expect, refused};
 use super::client::Server;
 
-pub struct Room {
+pub(crate) struct Room {
     server: Server,
     code: String,
     key: String,
 }
 
 impl Room {
-    pub async fn open() -> Self {
+    pub(crate) async fn open() -> Self {
         let share = Share::new(Vec::new());
         let (code, key) =
             (share.code().to_owned(), share.teacher_path().rsplit('/').next().unwrap().to_owned());
         Self { server: Server::shared(share).await, code, key }
     }
 
-    pub fn teacher(&self) -> Caller<'_> {
+    pub(crate) fn teacher(&self) -> Caller<'_> {
         Caller::of(&self.server).with(TEACHER, &self.key)
     }
 
     /// A new browser that has joined and has a session.
-    pub fn guest(&self) -> Caller<'_> {
+    pub(crate) fn guest(&self) -> Caller<'_> {
         let cookies = format!("{JOIN}={}; interleave-session={}", self.code, Uuid::new_v4());
         Caller::of(&self.server).with("Cookie", &cookies)
     }

@@ -11,11 +11,11 @@ use lab::spec::{FieldErrors, Spec};
 const MESSAGE_BYTES_MAX: usize = 2_000;
 
 /// A part of a real catalog, without its texts.
-pub static CATALOG: LazyLock<Catalog> =
+pub(crate) static CATALOG: LazyLock<Catalog> =
     LazyLock::new(|| serde_json::from_str(include_str!("catalog.json")).expect("the catalog is valid"));
 
 /// A text is refused with short errors, or gives a spec that reads back unchanged. Returns whether it is accepted.
-pub fn spec(text: &str) -> bool {
+pub(crate) fn spec(text: &str) -> bool {
     let spec = match Spec::parse(text, &CATALOG) {
         Ok(spec) => spec,
         Err(errors) => return refused(&errors),
@@ -26,7 +26,7 @@ pub fn spec(text: &str) -> bool {
 }
 
 /// The same for `LAB?key=value&...`, without percent-encoding.
-pub fn address(text: &str) -> bool {
+pub(crate) fn address(text: &str) -> bool {
     let (lab, pairs) = text.split_once('?').unwrap_or((text, ""));
     let pairs = pairs.split('&').filter_map(|pair| pair.split_once('='));
     let pairs: Vec<_> = pairs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
@@ -41,7 +41,7 @@ pub fn address(text: &str) -> bool {
 }
 
 /// A choice that is accepted is safe to print, and reads back unchanged.
-pub fn choice(text: &str) -> bool {
+pub(crate) fn choice(text: &str) -> bool {
     let Ok(choice) = text.parse::<Choice>() else { return false };
     let written = choice.to_string();
     assert!(written.bytes().all(|byte| byte.is_ascii_graphic()), "{written:?}");

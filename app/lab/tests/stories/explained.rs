@@ -11,7 +11,7 @@ use lab::journal::event::Entry;
 use lab::story::{GuaranteeCheck, Sentence, SentenceKind, Story};
 
 /// A story and the journal that it explains.
-pub struct Explained {
+pub(crate) struct Explained {
     pub entries: Vec<Entry>,
     pub story: Story,
 }
@@ -31,7 +31,7 @@ impl fmt::Debug for Explained {
 }
 
 /// An entry as `[10] buyer-1 paused`: its number, its actor if it has one, and its event.
-pub fn describe(entries: &[Entry], seq: u64) -> String {
+pub(crate) fn describe(entries: &[Entry], seq: u64) -> String {
     let entry = entries.iter().find(|entry| entry.seq == seq).expect("the cited entry exists");
     let actor = entry.actor.as_deref().map(|actor| format!(" {actor}")).unwrap_or_default();
     format!("[{seq}]{actor} {}", entry.event.name())
@@ -39,19 +39,19 @@ pub fn describe(entries: &[Entry], seq: u64) -> String {
 
 impl Explained {
     /// The entries that a sentence cites, in the order of the journal.
-    pub fn cited(&self, sentence: &Sentence) -> String {
+    pub(crate) fn cited(&self, sentence: &Sentence) -> String {
         let mut seqs = sentence.entries.clone();
         seqs.sort_unstable();
         seqs.iter().map(|seq| describe(&self.entries, *seq)).collect::<Vec<_>>().join(", ")
     }
 
     /// The sentences of one kind.
-    pub fn of_kind(&self, kind: SentenceKind) -> impl Iterator<Item = &Sentence> {
+    pub(crate) fn of_kind(&self, kind: SentenceKind) -> impl Iterator<Item = &Sentence> {
         self.why.iter().filter(move |sentence| sentence.kind == kind)
     }
 
     /// Whether the story has a sentence of this kind.
-    pub fn has(&self, kind: SentenceKind) -> bool {
+    pub(crate) fn has(&self, kind: SentenceKind) -> bool {
         self.of_kind(kind).next().is_some()
     }
 
@@ -59,7 +59,7 @@ impl Explained {
     ///
     /// `wanted` is a list with commas. Each item has one or more parts of what [`describe`] gives: `paused`,
     /// `buyer-1 paused` or `[10] buyer-1 paused`. A part with a digit may also be a name in the entry, such as a message.
-    pub fn cites(&self, kind: SentenceKind, wanted: &str) -> bool {
+    pub(crate) fn cites(&self, kind: SentenceKind, wanted: &str) -> bool {
         let fits = |seq: u64, item: &str| {
             let described = describe(&self.entries, seq);
             let entry = self.entries.iter().find(|entry| entry.seq == seq);
@@ -75,12 +75,12 @@ impl Explained {
     }
 
     /// What the story says about the guarantee for an invariant.
-    pub fn pledge(&self, invariant: &str) -> &GuaranteeCheck {
+    pub(crate) fn pledge(&self, invariant: &str) -> &GuaranteeCheck {
         self.promise.iter().find(|pledge| pledge.invariant == invariant).expect("the invariant is judged")
     }
 
     /// The strategy of each suggested run, in order. The comparison page is left out.
-    pub fn fixes(&self) -> Vec<&str> {
+    pub(crate) fn fixes(&self) -> Vec<&str> {
         let runs = self.next.iter().filter(|step| step.address.starts_with("/labs/"));
         runs.map(|step| {
             let strategy = step.address.split(['?', '&']).find_map(|pair| pair.strip_prefix("strategy="));
@@ -90,7 +90,7 @@ impl Explained {
     }
 
     /// For a snapshot: every sentence on what happened, with its kind and the entries that it cites.
-    pub fn why_text(&self) -> String {
+    pub(crate) fn why_text(&self) -> String {
         let line = |sentence: &Sentence| {
             let (kind, about) = (sentence.kind, sentence.about.join(", "));
             format!("{kind:?} ({about}): {}\n    cites {}\n", sentence.text, self.cited(sentence))
@@ -99,7 +99,7 @@ impl Explained {
     }
 
     /// For a snapshot: what happened, the guarantees and the suggested runs.
-    pub fn full_text(&self) -> String {
+    pub(crate) fn full_text(&self) -> String {
         let mut lines = Vec::new();
         for pledge in &self.promise {
             lines.push(format!("{:?} ({}): {}\n", pledge.outcome, pledge.invariant, pledge.text));

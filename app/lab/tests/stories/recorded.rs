@@ -23,23 +23,23 @@ fn read(file: &str) -> String {
 }
 
 /// The lines of a JSON Lines file below `tests`.
-pub fn lines<T: DeserializeOwned>(file: &str) -> Vec<T> {
+pub(crate) fn lines<T: DeserializeOwned>(file: &str) -> Vec<T> {
     read(file).lines().map(|line| serde_json::from_str(line).expect("a valid line")).collect()
 }
 
 /// The journal of the run with this name.
-pub fn entries(file: &str, name: &str) -> Vec<Entry> {
+pub(crate) fn entries(file: &str, name: &str) -> Vec<Entry> {
     let mut runs = lines::<Run>(&format!("excerpts/{file}")).into_iter();
     runs.find(|run| run.name == name).unwrap_or_else(|| panic!("no run is called {name}")).entries
 }
 
 /// The catalog as it was when the runs were recorded.
-pub fn catalog(file: &str) -> Catalog {
+pub(crate) fn catalog(file: &str) -> Catalog {
     serde_json::from_str(&read(&format!("excerpts/{file}"))).expect("a catalog")
 }
 
 /// A catalog with the invariants and nothing else.
-pub fn bare_catalog() -> Catalog {
+pub(crate) fn bare_catalog() -> Catalog {
     Catalog {
         version: String::new(),
         labs: Vec::new(),
@@ -53,24 +53,24 @@ pub fn bare_catalog() -> Catalog {
 }
 
 /// The story of a journal.
-pub fn explained(entries: Vec<Entry>, catalog: &Catalog) -> Explained {
+pub(crate) fn explained(entries: Vec<Entry>, catalog: &Catalog) -> Explained {
     Explained { story: explain(&entries, catalog).expect("a journal with a header"), entries }
 }
 
 /// The stories of all runs in a file, for one snapshot.
-pub fn all_stories(file: &str, catalog: &Catalog, text: fn(&Explained) -> String) -> String {
+pub(crate) fn all_stories(file: &str, catalog: &Catalog, text: fn(&Explained) -> String) -> String {
     let runs = lines::<Run>(&format!("excerpts/{file}")).into_iter();
     let stories = runs.map(|run| format!("# {}\n{}", run.name, text(&explained(run.entries, catalog))));
     stories.collect::<Vec<_>>().join("\n")
 }
 
 /// For each sentence of a kind, the entries that it cites.
-pub fn citations(story: &Explained, kind: SentenceKind) -> Vec<String> {
+pub(crate) fn citations(story: &Explained, kind: SentenceKind) -> Vec<String> {
     story.of_kind(kind).map(|sentence| story.cited(sentence)).collect()
 }
 
 /// The entries that the verdict cites for a broken invariant.
-pub fn evidence(entries: &[Entry], invariant: &str) -> Vec<u64> {
+pub(crate) fn evidence(entries: &[Entry], invariant: &str) -> Vec<u64> {
     let verdict = checks::judge(entries);
     let pieces = &verdict.on(invariant).expect("it is judged").evidence;
     assert!((3..=EVIDENCE_MAX).contains(&pieces.len()), "{pieces:?}");

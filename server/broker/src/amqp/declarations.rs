@@ -15,7 +15,7 @@ use crate::model::{
     Binding, Consumer, DeadLetters, ExchangeKind, Model, Order, QueueId, Resource, Settings, Target,
 };
 
-pub const DIRECT_REPLY_TO: &str = "amq.rabbitmq.reply-to";
+pub(crate) const DIRECT_REPLY_TO: &str = "amq.rabbitmq.reply-to";
 /// Arguments of a queue that drop messages or change their order.
 const UNMODELLED: [&str; 3] = ["x-max-priority", "x-max-length", "x-max-length-bytes"];
 
@@ -57,11 +57,11 @@ fn precondition_failed(cause: &str) -> Error {
 }
 
 /// Celery's workers tell each other about themselves through these exchanges and queues. No task goes there.
-pub fn is_celery_control(name: &str) -> bool {
+pub(crate) fn is_celery_control(name: &str) -> bool {
     name.split('.').next() == Some("celeryev") || name.rsplit('.').next() == Some("pidbox")
 }
 
-pub fn check_room(model: &Model) -> Result<(), Refusal> {
+pub(crate) fn check_room(model: &Model) -> Result<(), Refusal> {
     match model.queues.is_full() || model.exchanges.is_full() {
         true => {
             Err(format!("there are more than the limit of {DECLARATIONS_MAX} queues, consumers or bindings"))
@@ -71,7 +71,7 @@ pub fn check_room(model: &Model) -> Result<(), Refusal> {
 }
 
 /// Why RabbitMQ might route a message differently.
-pub fn routing_doubt(
+pub(crate) fn routing_doubt(
     publish: &basic::Publish,
     properties: &basic::AMQPProperties,
     model: &Model,

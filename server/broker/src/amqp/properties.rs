@@ -16,7 +16,7 @@ fn text(text: &str) -> AMQPValue {
 }
 
 /// Empty for a table, a list and the like.
-pub fn text_of(value: &AMQPValue) -> String {
+pub(crate) fn text_of(value: &AMQPValue) -> String {
     match value {
         AMQPValue::LongString(text) => text.to_string(),
         AMQPValue::ShortString(text) => text.to_string(),
@@ -33,7 +33,7 @@ pub fn text_of(value: &AMQPValue) -> String {
     }
 }
 
-pub fn headers_of(properties: &AMQPProperties) -> Vec<(String, Bytes)> {
+pub(crate) fn headers_of(properties: &AMQPProperties) -> Vec<(String, Bytes)> {
     let headers = properties.headers().iter().flatten();
     headers.map(|(name, value)| (name.to_string(), text_of(value).into())).collect()
 }
@@ -55,7 +55,7 @@ fn of(message: &Message) -> AMQPProperties {
         .with_message_id(short(draft.name.as_deref().unwrap_or_default()))
 }
 
-pub fn for_delivery(taken: &Taken) -> AMQPProperties {
+pub(crate) fn for_delivery(taken: &Taken) -> AMQPProperties {
     let properties = of(&taken.message);
     if taken.order != Order::Quorum || taken.deliveries == 1 {
         return properties;
@@ -84,14 +84,14 @@ fn field(death: &AMQPValue, name: &str) -> String {
 }
 
 /// RabbitMQ drops a dead letter that returns to a queue, unless a consumer has rejected it on the way.
-pub fn is_in_a_cycle(message: &Message, queue: &str) -> bool {
+pub(crate) fn is_in_a_cycle(message: &Message, queue: &str) -> bool {
     let headers = of(message).headers().clone().unwrap_or_default();
     let mut unrejected = deaths_of(&headers).iter().take_while(|death| field(death, "reason") != "rejected");
     unrejected.any(|death| field(death, "queue") == queue)
 }
 
 /// The properties of a message that leaves a queue as a dead letter. `x-death` counts that by queue and reason.
-pub fn dead_letter(message: &Message, queue: &str, reason: &str) -> AMQPProperties {
+pub(crate) fn dead_letter(message: &Message, queue: &str, reason: &str) -> AMQPProperties {
     let properties = of(message);
     let mut headers = properties.headers().clone().unwrap_or_default();
     let mut deaths = deaths_of(&headers).to_vec();

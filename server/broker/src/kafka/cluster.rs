@@ -21,12 +21,16 @@ use crate::connection::{Refusal, Wire};
 use crate::model::{Model, Resource};
 use crate::{ConnectionId, Process};
 
-pub const NODE: BrokerId = BrokerId(1);
+pub(crate) const NODE: BrokerId = BrokerId(1);
 /// The times with which a client asks for an end of a partition.
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
 
-pub fn metadata(request: &Request, address: SocketAddr, wire: &mut Wire<'_>) -> Result<Bytes, Refusal> {
+pub(super) fn metadata(
+    request: &Request,
+    address: SocketAddr,
+    wire: &mut Wire<'_>,
+) -> Result<Bytes, Refusal> {
     let model = &mut *wire.model;
     let metadata: MetadataRequest = request.decode()?;
     // In version 0, an empty list asks for all topics.
@@ -68,7 +72,11 @@ pub fn metadata(request: &Request, address: SocketAddr, wire: &mut Wire<'_>) -> 
 }
 
 /// A topic of the test file keeps its partitions, and the first client that creates it is not refused.
-pub fn create_topics(request: &Request, process: Process, model: &mut Model) -> Result<Bytes, Refusal> {
+pub(crate) fn create_topics(
+    request: &Request,
+    process: Process,
+    model: &mut Model,
+) -> Result<Bytes, Refusal> {
     let create: CreateTopicsRequest = request.decode()?;
     let mut results = Vec::new();
     for topic in create.topics {
@@ -105,7 +113,7 @@ pub fn create_topics(request: &Request, process: Process, model: &mut Model) -> 
     request.answer(&CreateTopicsResponse::default().with_topics(results))
 }
 
-pub fn list_offsets(request: &Request, model: &Model) -> Result<Bytes, Refusal> {
+pub(crate) fn list_offsets(request: &Request, model: &Model) -> Result<Bytes, Refusal> {
     let list: ListOffsetsRequest = request.decode()?;
     let mut topics = Vec::new();
     for topic in list.topics {
@@ -131,7 +139,7 @@ pub fn list_offsets(request: &Request, model: &Model) -> Result<Bytes, Refusal> 
 }
 
 /// No answer to a produce is ever lost, so an idempotent producer needs nothing but an id.
-pub fn init_producer_id(request: &Request, connection: ConnectionId) -> Result<Bytes, Refusal> {
+pub(crate) fn init_producer_id(request: &Request, connection: ConnectionId) -> Result<Bytes, Refusal> {
     let init: InitProducerIdRequest = request.decode()?;
     if init.transactional_id.is_some() {
         return Err(TRANSACTIONS.into());

@@ -34,19 +34,19 @@ const VERSION_BYTES: usize = 2;
 /// Clients send a heartbeat this often by default.
 const HEARTBEAT_WAIT_MAX: Duration = Duration::from_secs(3);
 
-pub struct Heartbeat {
+pub(super) struct Heartbeat {
     request: Request,
     pub member: String,
     pub since: Instant,
 }
 
 impl Heartbeat {
-    pub fn of(request: Request) -> Result<Self, Refusal> {
+    pub(super) fn of(request: Request) -> Result<Self, Refusal> {
         let member = request.decode::<HeartbeatRequest>()?.member_id.to_string();
         Ok(Self { request, member, since: Instant::now() })
     }
 
-    pub fn answer(&self, model: &mut Model) -> Result<Bytes, Refusal> {
+    pub(super) fn answer(&self, model: &mut Model) -> Result<Bytes, Refusal> {
         let code = match model.logs.heartbeat(&self.member) {
             Standing::MustRejoin => ResponseError::RebalanceInProgress.code(),
             standing => error_code(standing == Standing::Member),
@@ -86,7 +86,7 @@ fn error_code(is_member: bool) -> i16 {
     if is_member { 0 } else { ResponseError::UnknownMemberId.code() }
 }
 
-pub fn find(request: &Request, address: SocketAddr, wire: &mut Wire<'_>) -> Result<Bytes, Refusal> {
+pub(super) fn find(request: &Request, address: SocketAddr, wire: &mut Wire<'_>) -> Result<Bytes, Refusal> {
     if request.decode::<FindCoordinatorRequest>()?.key_type != GROUP_KEY {
         return Err(TRANSACTIONS.into());
     }
@@ -100,7 +100,11 @@ pub fn find(request: &Request, address: SocketAddr, wire: &mut Wire<'_>) -> Resu
 }
 
 /// Sets `patience` to how long a heartbeat of this member may be parked.
-pub fn join(request: &Request, patience: &mut Duration, wire: &mut Wire<'_>) -> Result<Bytes, Refusal> {
+pub(super) fn join(
+    request: &Request,
+    patience: &mut Duration,
+    wire: &mut Wire<'_>,
+) -> Result<Bytes, Refusal> {
     let join: JoinGroupRequest = request.decode()?;
     check_room(wire.model)?;
     let Some(protocol) = join.protocols.first().filter(|_| join.protocol_type == *"consumer") else {
@@ -144,7 +148,7 @@ pub fn join(request: &Request, patience: &mut Duration, wire: &mut Wire<'_>) -> 
 }
 
 /// The member has assigned partitions to itself and to the peers that it was shown. The model says which of them it gets.
-pub fn sync(request: &Request, model: &mut Model) -> Result<Bytes, Refusal> {
+pub(super) fn sync(request: &Request, model: &mut Model) -> Result<Bytes, Refusal> {
     let sync: SyncGroupRequest = request.decode()?;
     let (mut assignments, mut user_data) = (Vec::new(), None);
     for given in sync.assignments.iter().filter(|given| !given.assignment.is_empty()) {
@@ -164,7 +168,7 @@ pub fn sync(request: &Request, model: &mut Model) -> Result<Bytes, Refusal> {
     request.answer(&response)
 }
 
-pub fn leave(request: &Request, model: &mut Model) -> Result<Bytes, Refusal> {
+pub(super) fn leave(request: &Request, model: &mut Model) -> Result<Bytes, Refusal> {
     let leave: LeaveGroupRequest = request.decode()?;
     for id in leave.members.iter().map(|member| &member.member_id).chain([&leave.member_id]) {
         model.logs.leave(id);
@@ -172,7 +176,7 @@ pub fn leave(request: &Request, model: &mut Model) -> Result<Bytes, Refusal> {
     request.answer(&LeaveGroupResponse::default())
 }
 
-pub fn offsets(request: &Request, model: &Model) -> Result<Bytes, Refusal> {
+pub(crate) fn offsets(request: &Request, model: &Model) -> Result<Bytes, Refusal> {
     let fetch: OffsetFetchRequest = request.decode()?;
     let whole = |name: &str| {
         let indexes = model.logs.partitions_of(name).map(|(id, _)| id.index as i32);
@@ -195,7 +199,7 @@ pub fn offsets(request: &Request, model: &Model) -> Result<Bytes, Refusal> {
     request.answer(&OffsetFetchResponse::default().with_topics(topics.collect()))
 }
 
-pub fn commit(request: Request, wire: &mut Wire<'_>) -> Result<Progress, Refusal> {
+pub(super) fn commit(request: Request, wire: &mut Wire<'_>) -> Result<Progress, Refusal> {
     let commit: OffsetCommitRequest = request.decode()?;
     let member = commit.member_id.to_string();
     let mut offsets = Vec::new();

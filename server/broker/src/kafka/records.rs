@@ -37,7 +37,7 @@ fn decompress(batch: &mut Bytes, compression: Compression) -> anyhow::Result<Byt
     Ok(plain)
 }
 
-pub fn decode(batches: Bytes, address: &Address) -> Result<Vec<Draft>, Refusal> {
+pub(super) fn decode(batches: Bytes, address: &Address) -> Result<Vec<Draft>, Refusal> {
     let records =
         read_all(batches).map_err(|error| format!("a batch of Kafka records cannot be read: {error}"))?;
     let draft = |record: Record| {
@@ -71,7 +71,7 @@ fn read_all(mut batches: Bytes) -> anyhow::Result<Vec<Record>> {
 }
 
 /// A batch of one record.
-pub fn encode(draft: &Draft, offset: i64) -> Result<Bytes, Refusal> {
+pub(super) fn encode(draft: &Draft, offset: i64) -> Result<Bytes, Refusal> {
     let is_null = |name| matches!(&draft.envelope, Envelope::Kafka(nulls) if nulls.contains(name));
     let record = Record {
         transactional: false,

@@ -5,27 +5,27 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::limits::DECLARATIONS_MAX;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ExchangeKind {
+pub(crate) enum ExchangeKind {
     Direct,
     Topic,
     Fanout,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Target {
+pub(crate) enum Target {
     Queue(String),
     Exchange(String),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Binding {
+pub(crate) struct Binding {
     pub source: String,
     pub target: Target,
     pub key: String,
 }
 
 #[derive(Default)]
-pub struct Exchanges {
+pub(crate) struct Exchanges {
     kinds: BTreeMap<String, ExchangeKind>,
     bindings: BTreeSet<Binding>,
     /// Those that are taken to have been declared elsewhere.
@@ -35,59 +35,59 @@ pub struct Exchanges {
 }
 
 impl Exchanges {
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         self.kinds.len().max(self.bindings.len()).max(self.assumed.len()) >= DECLARATIONS_MAX
     }
 
     /// Tells whether it is new, or has this kind.
-    pub fn declare(&mut self, name: &str, kind: ExchangeKind) -> bool {
+    pub(crate) fn declare(&mut self, name: &str, kind: ExchangeKind) -> bool {
         *self.kinds.entry(name.to_owned()).or_insert(kind) == kind
     }
 
-    pub fn assume(&mut self, name: &str) {
+    pub(crate) fn assume(&mut self, name: &str) {
         self.assumed.insert(name.to_owned());
     }
 
-    pub fn exists(&self, name: &str) -> bool {
+    pub(crate) fn exists(&self, name: &str) -> bool {
         is_built_in(name)
             || self.kinds.contains_key(name)
             || self.assumed.contains(name)
             || self.bindings.iter().any(|binding| binding.source == name)
     }
 
-    pub fn note_use(&mut self, name: &str) {
+    pub(crate) fn note_use(&mut self, name: &str) {
         if !self.kinds.contains_key(name) && self.used.len() < DECLARATIONS_MAX {
             self.used.insert(name.to_owned());
         }
     }
 
     /// The exchanges that clients rely on, and that neither a client nor RabbitMQ itself declares.
-    pub fn undeclared(&self) -> BTreeSet<&str> {
+    pub(crate) fn undeclared(&self) -> BTreeSet<&str> {
         let bound = self.bindings.iter().map(|binding| &binding.source);
         let all = bound.chain(&self.assumed).chain(&self.used).map(String::as_str);
         all.filter(|name| !is_built_in(name) && !self.kinds.contains_key(*name)).collect()
     }
 
-    pub fn names(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
         self.kinds.keys().map(String::as_str)
     }
 
-    pub fn delete(&mut self, name: &str) {
+    pub(crate) fn delete(&mut self, name: &str) {
         self.kinds.remove(name);
         self.assumed.remove(name);
         let target = Target::Exchange(name.to_owned());
         self.bindings.retain(|binding| binding.source != name && binding.target != target);
     }
 
-    pub fn bind(&mut self, binding: Binding) {
+    pub(crate) fn bind(&mut self, binding: Binding) {
         self.bindings.insert(binding);
     }
 
-    pub fn unbind(&mut self, binding: &Binding) {
+    pub(crate) fn unbind(&mut self, binding: &Binding) {
         self.bindings.remove(binding);
     }
 
-    pub fn unbind_queue(&mut self, name: &str) {
+    pub(crate) fn unbind_queue(&mut self, name: &str) {
         let target = Target::Queue(name.to_owned());
         self.bindings.retain(|binding| binding.target != target);
     }
@@ -103,7 +103,7 @@ impl Exchanges {
     }
 
     /// Each queue once, however many bindings lead to it.
-    pub fn route(&self, exchange: &str, key: &str) -> BTreeSet<String> {
+    pub(crate) fn route(&self, exchange: &str, key: &str) -> BTreeSet<String> {
         if exchange.is_empty() {
             return [key.to_owned()].into();
         }

@@ -17,7 +17,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
-pub use members::{Join, Standing};
+pub(crate) use members::{Join, Standing};
 use rebalances::{Listener, Rebalance};
 
 use super::{Debt, Delivery, Logs, PartitionId, Source};
@@ -25,18 +25,18 @@ use crate::limits::MESSAGES_MAX;
 use crate::message::Message;
 use crate::{Act, ConnectionId, Process, Protocol, Spared, Step};
 
-pub type Offsets = Vec<(PartitionId, i64)>;
+pub(crate) type Offsets = Vec<(PartitionId, i64)>;
 
 /// How far a timer commits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Extent {
+pub(crate) enum Extent {
     All,
     /// What earlier polls have returned, and the latest records too if the timer is known to fire while a handler works.
     BeforeCrash,
 }
 
 /// What a request to commit is.
-pub enum CommitKind {
+pub(crate) enum CommitKind {
     Step,
     /// It changes nothing, or comes from a timer.
     Dropped,
@@ -44,7 +44,7 @@ pub enum CommitKind {
 }
 
 #[derive(Default)]
-pub struct Group {
+pub(super) struct Group {
     has_timer: bool,
     /// If its timer has committed a record whose handler then went on: the fewest effects that came before.
     commits_early_after: Option<usize>,
@@ -107,7 +107,7 @@ impl Cursor {
     }
 }
 
-pub struct Member {
+pub(super) struct Member {
     pub process: Process,
     pub connection: ConnectionId,
     group: String,
@@ -165,25 +165,25 @@ struct Job {
 /// Fetches and deliveries.
 impl Logs {
     /// The member on whose behalf a process fetches a topic. A fetch names no group.
-    pub fn fetcher(&self, process: Process, client_id: &str, topic: &str) -> Option<&String> {
+    pub(crate) fn fetcher(&self, process: Process, client_id: &str, topic: &str) -> Option<&String> {
         let readers = self.members_of(process).filter(|(_, member)| member.topics.contains(topic));
         readers.min_by_key(|(_, member)| member.client_id != client_id).map(|(id, _)| id)
     }
 
-    pub fn has_subscribed(&self, process: Process, topic: &str) -> bool {
+    pub(crate) fn has_subscribed(&self, process: Process, topic: &str) -> bool {
         self.subscribers.contains(&(process, topic.to_owned()))
     }
 
     /// Whether this is the first fetch after a record, and asks for that record again. kafka-python may send such a
     /// prefetch before it advances its position, and then discards the answer. Only a repeated fetch shows a seek.
-    pub fn take_stale_prefetch(&mut self, id: &str, partition_id: &PartitionId, offset: i64) -> bool {
+    pub(crate) fn take_stale_prefetch(&mut self, id: &str, partition_id: &PartitionId, offset: i64) -> bool {
         let index = self.partition(partition_id).map(|partition| partition.index_of(offset));
         let Some((Member { job, .. }, index)) = self.members.get_mut(id).zip(index) else { return false };
         job.just_delivered.remove(partition_id)
             && job.records.get(partition_id).is_some_and(|record| index <= *record)
     }
 
-    pub fn note_fetch(&mut self, id: &str, partition_id: &PartitionId, offset: i64) {
+    pub(crate) fn note_fetch(&mut self, id: &str, partition_id: &PartitionId, offset: i64) {
         let Some(partition) = self.partition_mut(partition_id) else { return };
         partition.reached = partition.reached.max(offset.min(partition.end()));
         let index = partition.index_of(offset);
@@ -236,7 +236,7 @@ impl Logs {
         Some(position.max(cursor.start.or(cursor.committed).unwrap_or(0)))
     }
 
-    pub fn deliveries(&self, process: Process) -> Vec<Delivery> {
+    pub(crate) fn deliveries(&self, process: Process) -> Vec<Delivery> {
         // A member joins again only between two jobs.
         let is_busy = self.members_of(process).any(|(_, own)| !own.job.batches.is_empty());
         let members = self.members_of(process).filter(|(_, member)| !member.job.is_rebalance);
@@ -258,7 +258,7 @@ impl Logs {
             .collect()
     }
 
-    pub fn delivery(&self, id: &str, partition_id: &PartitionId, index: usize) -> Option<Delivery> {
+    pub(crate) fn delivery(&self, id: &str, partition_id: &PartitionId, index: usize) -> Option<Delivery> {
         let (member, partition) = self.members.get(id).zip(self.partition(partition_id))?;
         let record = partition.records.get(index)?;
         let cursor = self.cursor(&member.group, partition_id);
@@ -283,7 +283,7 @@ impl Logs {
     }
 
     /// Whether the member has asked for this record since its latest rebalance.
-    pub fn is_next(&self, id: &str, partition: &PartitionId, index: usize) -> bool {
+    pub(crate) fn is_next(&self, id: &str, partition: &PartitionId, index: usize) -> bool {
         let has_asked = |member: &Member| {
             member.rebalance == Rebalance::None
                 && !member.lacks(partition)
@@ -293,7 +293,7 @@ impl Logs {
     }
 
     /// Hands a record to a member, and returns it with its offset.
-    pub fn take(&mut self, delivery: &Delivery) -> Option<(Rc<Message>, i64)> {
+    pub(crate) fn take(&mut self, delivery: &Delivery) -> Option<(Rc<Message>, i64)> {
         let Source::Log { member: id, partition: partition_id, index } = &delivery.source else {
             return None;
         };
@@ -323,7 +323,7 @@ impl Logs {
     }
 
     /// Tells whether a member of the process has records.
-    pub fn expect_fetch(&mut self, process: Process) -> bool {
+    pub(crate) fn expect_fetch(&mut self, process: Process) -> bool {
         let mut has_records = false;
         for member in self.members_of_mut(process) {
             member.job.unfetched = member.job.records.keys().chain(&member.paused).cloned().collect();
@@ -334,7 +334,7 @@ impl Logs {
         has_records
     }
 
-    pub fn debt(&self, process: Process) -> Option<Debt> {
+    pub(crate) fn debt(&self, process: Process) -> Option<Debt> {
         let is_back = |group: &String| {
             let mut own = self.members_of(process).map(|(_, member)| member);
             own.any(|member| member.group == *group && self.fetched_topics(member) > 0)
@@ -355,12 +355,12 @@ impl Logs {
         })
     }
 
-    pub fn end_job(&mut self, process: Process) {
+    pub(crate) fn end_job(&mut self, process: Process) {
         self.end_revocations(process);
         self.members_of_mut(process).for_each(|member| member.job = Job::default());
     }
 
-    pub fn note_effect(&mut self, consumer: Option<Process>) {
+    pub(crate) fn note_effect(&mut self, consumer: Option<Process>) {
         for member in self.members.values_mut().filter(|member| Some(member.process) == consumer) {
             member.job.effects += 1;
             if let Some((group, effects)) =
@@ -402,13 +402,13 @@ impl Logs {
         spared.collect()
     }
 
-    pub fn can_expire(&self, process: Process) -> bool {
+    pub(crate) fn can_expire(&self, process: Process) -> bool {
         let has_records = self.members_of(process).any(|(_, member)| !member.job.records.is_empty());
         has_records || !self.timer_offsets(process, Extent::All).is_empty()
     }
 
     /// Returns the names of the partitions, and adds them to the step.
-    pub fn expire(&mut self, process: Process, step: &mut Step) -> Vec<String> {
+    pub(crate) fn expire(&mut self, process: Process, step: &mut Step) -> Vec<String> {
         let mut names = Vec::new();
         for id in self.ids_where(|member| member.process == process) {
             let lost = self.free_partitions(&id);
@@ -425,25 +425,25 @@ impl Logs {
 /// Commits.
 impl Logs {
     /// A group that is older than the run has committed the start of the run's records.
-    pub fn committed_offset(&self, group: &str, id: &PartitionId) -> Option<i64> {
+    pub(crate) fn committed_offset(&self, group: &str, id: &PartitionId) -> Option<i64> {
         let is_new = self.groups.get(group).map_or(self.is_running, |group| group.is_new);
         let index = self.cursor(group, id).committed.or((!is_new).then_some(0))?;
         Some(self.partition(id)?.offset_of(index))
     }
 
     /// The topics to which a group has subscribed.
-    pub fn topics_of(&self, group: &str) -> BTreeSet<&str> {
+    pub(crate) fn topics_of(&self, group: &str) -> BTreeSet<&str> {
         let subscriptions = self.groups.get(group).into_iter().flat_map(|group| group.subscriptions.keys());
         subscriptions.flatten().map(String::as_str).collect()
     }
 
-    pub fn committed_metadata(&self, group: &str, id: &PartitionId) -> String {
+    pub(crate) fn committed_metadata(&self, group: &str, id: &PartitionId) -> String {
         let offset = self.committed_offset(group, id);
         offset.and_then(|offset| self.cursor(group, id).metadata.remove(&offset)).unwrap_or_default()
     }
 
     /// Keeps the metadata of a commit that a partition's owner asks for.
-    pub fn note_metadata(&mut self, id: &str, partition: &PartitionId, offset: i64, text: String) {
+    pub(crate) fn note_metadata(&mut self, id: &str, partition: &PartitionId, offset: i64, text: String) {
         let group = self.members.get(id).and_then(|member| self.groups.get_mut(&member.group));
         let cursor = group.and_then(|group| group.cursors.get_mut(partition));
         let is_kept = |cursor: &&mut Cursor| {
@@ -459,7 +459,7 @@ impl Logs {
     }
 
     /// Keeps only the offsets that would change something: a member also commits the partitions that it does not own.
-    pub fn classify_commit(&mut self, id: &str, offsets: &mut Offsets) -> CommitKind {
+    pub(crate) fn classify_commit(&mut self, id: &str, offsets: &mut Offsets) -> CommitKind {
         let Some(member) = self.members.get(id) else { return CommitKind::UnknownMember };
         offsets.retain(|(partition_id, offset)| {
             let cursor = self.cursor(&member.group, partition_id);
@@ -496,7 +496,7 @@ impl Logs {
         CommitKind::Dropped
     }
 
-    pub fn describe_commit(&self, id: &str, offsets: &Offsets) -> Step {
+    pub(crate) fn describe_commit(&self, id: &str, offsets: &Offsets) -> Step {
         let mut step = self.commit_step(Act::Commit, offsets);
         if self.members.get(id).is_none_or(|member| member.lost.is_some()) {
             step.title.push_str(", and is refused");
@@ -517,7 +517,7 @@ impl Logs {
     }
 
     /// Tells whether the group has accepted it.
-    pub fn commit(&mut self, id: &str, offsets: &Offsets) -> bool {
+    pub(crate) fn commit(&mut self, id: &str, offsets: &Offsets) -> bool {
         let Some(member) = self.members.get(id).filter(|member| member.lost.is_none()) else {
             self.evict(id);
             return false;
@@ -538,7 +538,7 @@ impl Logs {
         true
     }
 
-    pub fn learn_timer(&mut self, process: Process) {
+    pub(crate) fn learn_timer(&mut self, process: Process) {
         for member in self.members.values().filter(|member| member.process == process) {
             if let Some(group) = self.groups.get_mut(&member.group).filter(|group| group.has_received) {
                 self.has_news |= !std::mem::replace(&mut group.has_timer, true);
@@ -546,13 +546,13 @@ impl Logs {
         }
     }
 
-    pub fn has_uncommitted_record(&self, process: Process) -> bool {
+    pub(crate) fn has_uncommitted_record(&self, process: Process) -> bool {
         let mut jobs = self.members_of(process).map(|(_, member)| &member.job);
         jobs.any(|job| !job.uncommitted.is_empty() && job.auto_committed_after.is_none())
     }
 
     /// Whether a member with a timer has got a record that the real timer has not yet tried to commit.
-    pub fn owes_timer_commit(&self, process: Process) -> bool {
+    pub(crate) fn owes_timer_commit(&self, process: Process) -> bool {
         self.members_of(process).any(|(id, member)| {
             let group = self.groups.get(&member.group).filter(|group| group.has_timer);
             let cursors = group.into_iter().flat_map(|group| group.cursors.values());
@@ -563,7 +563,7 @@ impl Logs {
     }
 
     /// What the timers of a process's members would commit.
-    pub fn timer_offsets(&self, process: Process, extent: Extent) -> Vec<(String, Offsets)> {
+    pub(crate) fn timer_offsets(&self, process: Process, extent: Extent) -> Vec<(String, Offsets)> {
         let offsets_of = |(id, member): (&String, &Member)| {
             let group = self.groups.get(&member.group).filter(|group| group.has_timer)?;
             let owned = group.cursors.iter().filter(|(_, cursor)| cursor.owner.as_ref() == Some(id));
@@ -588,7 +588,7 @@ impl Logs {
         self.members_of(process).filter_map(offsets_of).collect()
     }
 
-    pub fn run_timer(&mut self, process: Process, extent: Extent) -> Option<Step> {
+    pub(crate) fn run_timer(&mut self, process: Process, extent: Extent) -> Option<Step> {
         let mut all = Offsets::new();
         for (id, offsets) in self.timer_offsets(process, extent) {
             self.commit(&id, &offsets);
@@ -598,7 +598,7 @@ impl Logs {
     }
 
     /// Lets the last commits of a process take effect, which were dropped as a timer's.
-    pub fn commit_dropped(&mut self, process: Process) -> Option<Step> {
+    pub(crate) fn commit_dropped(&mut self, process: Process) -> Option<Step> {
         let (mut indexes, last_join) = (Vec::new(), self.joined);
         for (partition, cursor) in self.groups.values_mut().flat_map(|group| &mut group.cursors) {
             if cursor.dropped_by == Some(process) && cursor.dropped > cursor.committed.unwrap_or(0) {
@@ -613,7 +613,7 @@ impl Logs {
         (!offsets.is_empty()).then(|| self.commit_step(Act::AutoCommit, &offsets))
     }
 
-    pub fn group_without_commits(&self) -> Option<&str> {
+    pub(crate) fn group_without_commits(&self) -> Option<&str> {
         let silent = self.groups.iter().find(|(_, group)| group.has_timer && !group.has_committed);
         silent.map(|(name, _)| name.as_str())
     }

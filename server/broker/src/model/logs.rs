@@ -13,13 +13,13 @@ use crate::message::Message;
 use crate::{Address, Draft, Process, Spared};
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct PartitionId {
+pub(crate) struct PartitionId {
     pub topic: String,
     pub index: usize,
 }
 
 #[derive(Default)]
-pub struct Partition {
+pub(crate) struct Partition {
     pub records: Vec<Rc<Message>>,
     saved: Vec<Rc<Message>>,
     /// The offset of the first record.
@@ -29,7 +29,7 @@ pub struct Partition {
 }
 
 #[derive(Default)]
-pub struct Logs {
+pub(crate) struct Logs {
     topics: BTreeMap<String, Vec<Partition>>,
     pub(super) groups: BTreeMap<String, Group>,
     pub(super) members: BTreeMap<String, Member>,
@@ -67,41 +67,41 @@ impl fmt::Display for PartitionId {
 }
 
 impl Partition {
-    pub fn offset_of(&self, index: usize) -> i64 {
+    pub(crate) fn offset_of(&self, index: usize) -> i64 {
         self.base + index as i64
     }
 
     /// The first record at or after an offset.
-    pub fn index_of(&self, offset: i64) -> usize {
+    pub(crate) fn index_of(&self, offset: i64) -> usize {
         usize::try_from(offset.saturating_sub(self.base)).unwrap_or(0)
     }
 
-    pub fn end(&self) -> i64 {
+    pub(crate) fn end(&self) -> i64 {
         self.offset_of(self.records.len())
     }
 }
 
 impl Logs {
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         self.topics.len().max(self.groups.len()).max(self.members.len()) >= DECLARATIONS_MAX
     }
 
     /// Returns how many partitions it has.
-    pub fn create_topic(&mut self, name: &str, partitions: usize) -> usize {
+    pub(crate) fn create_topic(&mut self, name: &str, partitions: usize) -> usize {
         let new =
             || std::iter::repeat_with(Partition::default).take(partitions.clamp(1, PARTITIONS_MAX)).collect();
         self.topics.entry(name.to_owned()).or_insert_with(new).len()
     }
 
-    pub fn has_topic(&self, name: &str) -> bool {
+    pub(crate) fn has_topic(&self, name: &str) -> bool {
         self.topics.contains_key(name)
     }
 
-    pub fn topics(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn topics(&self) -> impl Iterator<Item = &str> {
         self.topics.keys().map(String::as_str)
     }
 
-    pub fn partition(&self, id: &PartitionId) -> Option<&Partition> {
+    pub(crate) fn partition(&self, id: &PartitionId) -> Option<&Partition> {
         self.topics.get(&id.topic)?.get(id.index)
     }
 
@@ -109,12 +109,12 @@ impl Logs {
         self.topics.get_mut(&id.topic)?.get_mut(id.index)
     }
 
-    pub fn partitions_of(&self, topic: &str) -> impl Iterator<Item = (PartitionId, &Partition)> {
+    pub(crate) fn partitions_of(&self, topic: &str) -> impl Iterator<Item = (PartitionId, &Partition)> {
         let partitions = self.topics.get(topic).into_iter().flatten().enumerate();
         partitions.map(|(index, partition)| (PartitionId { topic: topic.to_owned(), index }, partition))
     }
 
-    pub fn partition_for(&self, draft: &Draft) -> PartitionId {
+    pub(crate) fn partition_for(&self, draft: &Draft) -> PartitionId {
         let topic = draft.address.destination().to_owned();
         let partitions = self.topics.get(&topic).map_or(&[][..], Vec::as_slice);
         let choice = match (&draft.address, &draft.key) {
@@ -126,7 +126,7 @@ impl Logs {
     }
 
     /// Returns the record's offset.
-    pub fn append(&mut self, message: Rc<Message>) -> i64 {
+    pub(crate) fn append(&mut self, message: Rc<Message>) -> i64 {
         let id = self.partition_for(&message.draft);
         if self.create_topic(&id.topic, 1) > 1 && self.is_running && message.draft.name.is_none() {
             self.note_key(&id, &message.draft);
@@ -149,7 +149,7 @@ impl Logs {
     }
 
     /// Two keys that hash to one partition keep an order which other keys would not keep.
-    pub fn collision_doubt(&self) -> Option<String> {
+    pub(crate) fn collision_doubt(&self) -> Option<String> {
         let was_consumed = |name: &String| self.subscribers.iter().any(|(_, topic)| topic == name);
         let mut colliding = self.separated_keys.iter().filter(|(_, was_alone)| !**was_alone);
         let ((name, _), _) = colliding.find(|((name, _), _)| was_consumed(name))?;
@@ -161,7 +161,7 @@ impl Logs {
     }
 
     /// A client spreads records without a key by chance, so no run tries every way in which they can be ordered.
-    pub fn placement_doubt(&self) -> Option<String> {
+    pub(crate) fn placement_doubt(&self) -> Option<String> {
         let is_in_doubt = |(name, partitions): &(&String, &Vec<Partition>)| {
             let records = || partitions.iter().flat_map(|partition| &partition.records);
             let is_spread = |record: &Rc<Message>| record.draft.key.is_none() && record.draft.name.is_none();
@@ -179,7 +179,7 @@ impl Logs {
     }
 
     /// Compaction can remove a record before a consumer has read it, if a later one has the same key.
-    pub fn compaction_doubt(&self) -> Option<String> {
+    pub(crate) fn compaction_doubt(&self) -> Option<String> {
         let repeats_a_key = |name: &&String| {
             let records = self.partitions_of(name).flat_map(|(_, partition)| &partition.records);
             let mut keys = BTreeSet::new();
@@ -192,7 +192,7 @@ impl Logs {
         ))
     }
 
-    pub fn is_consumed(&self, topic: &str) -> bool {
+    pub(crate) fn is_consumed(&self, topic: &str) -> bool {
         self.members.values().any(|member| member.topics.contains(topic))
     }
 
@@ -200,20 +200,20 @@ impl Logs {
         self.topics.values_mut().flatten()
     }
 
-    pub fn save(&mut self) {
+    pub(crate) fn save(&mut self) {
         self.all_partitions().for_each(|partition| partition.saved.clone_from(&partition.records));
     }
 
-    pub fn size_limit(&self, topic: &str) -> usize {
+    pub(crate) fn size_limit(&self, topic: &str) -> usize {
         self.size_limits.get(topic).copied().unwrap_or(crate::limits::KAFKA_BATCH_BYTES_MAX)
     }
 
-    pub fn forget_saved(&mut self) {
+    pub(crate) fn forget_saved(&mut self) {
         self.created.clear();
         self.all_partitions().for_each(|partition| partition.saved.clear());
     }
 
-    pub fn restore(&mut self) {
+    pub(crate) fn restore(&mut self) {
         let has_consumers = !self.members.is_empty();
         self.created.retain(|_| has_consumers);
         for partition in self.all_partitions() {
@@ -230,7 +230,7 @@ impl Logs {
         self.is_running = false;
     }
 
-    pub fn begin_run(&mut self) {
+    pub(crate) fn begin_run(&mut self) {
         self.is_running = true;
         self.copies.clear();
     }

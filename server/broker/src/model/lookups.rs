@@ -16,14 +16,14 @@ const DENIALS_MAX: u32 = 2;
 const TOPIC_DENIALS_MAX: u32 = 3;
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Resource {
+pub(crate) enum Resource {
     Queue(QueueId),
     Exchange(String),
     Topic(String),
 }
 
 #[derive(Default)]
-pub struct Lookups {
+pub(crate) struct Lookups {
     /// How often each process was told that something is missing.
     denials: BTreeMap<(Resource, Process), u32>,
     /// The processes have started, so whatever they ask for exists.
@@ -31,7 +31,7 @@ pub struct Lookups {
 }
 
 impl Model {
-    pub fn exists(&self, resource: &Resource) -> bool {
+    pub(crate) fn exists(&self, resource: &Resource) -> bool {
         match resource {
             Resource::Queue(id) => self.queues.exists(id),
             Resource::Exchange(name) => self.exchanges.exists(name),
@@ -48,7 +48,7 @@ impl Model {
     }
 
     /// Tells whether the client is to hear that it exists. It then does.
-    pub fn look_up(&mut self, resource: &Resource, process: Process) -> bool {
+    pub(crate) fn look_up(&mut self, resource: &Resource, process: Process) -> bool {
         if !self.exists(resource) && !self.lookups.is_closed && self.lookups.denials.len() < DECLARATIONS_MAX
         {
             let denials = self.lookups.denials.entry((resource.clone(), process)).or_default();
@@ -63,15 +63,15 @@ impl Model {
     }
 
     /// Whether a process was told that this is missing.
-    pub fn has_denied(&self, resource: Resource, process: Process) -> bool {
+    pub(crate) fn has_denied(&self, resource: Resource, process: Process) -> bool {
         self.lookups.denials.contains_key(&(resource, process))
     }
 
-    pub fn has_missing(&self) -> bool {
+    pub(crate) fn has_missing(&self) -> bool {
         self.lookups.denials.keys().any(|(resource, _)| !self.exists(resource))
     }
 
-    pub fn assume_missing(&mut self) {
+    pub(crate) fn assume_missing(&mut self) {
         std::mem::take(&mut self.lookups.denials).keys().for_each(|(resource, _)| self.assume(resource));
     }
 }

@@ -19,20 +19,20 @@ use crate::message::{Envelope, Message};
 use crate::{Act, ConnectionId, Process, Protocol, Spared, Step};
 
 /// Identifies one delivery of a message.
-pub type Receipt = u64;
+pub(crate) type Receipt = u64;
 
 /// After this many nacks of one message, its consumer may be waiting for `x-delivery-count` to rise.
 const NACKS_MAX: u32 = 20;
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct QueueId {
+pub(crate) struct QueueId {
     pub protocol: Protocol,
     pub name: String,
 }
 
 /// Which waiting messages may come next.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Order {
+pub(crate) enum Order {
     /// The first.
     #[default]
     Queue,
@@ -45,13 +45,13 @@ pub enum Order {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum DeadLetters {
+pub(crate) enum DeadLetters {
     Exchange { name: String, routing_key: Option<String> },
     Queue(String),
 }
 
 #[derive(Debug, Clone, Default)]
-pub struct Settings {
+pub(crate) struct Settings {
     pub order: Order,
     pub dead_letters: Option<DeadLetters>,
     /// After so many deliveries a message is a dead letter.
@@ -72,7 +72,7 @@ pub struct Settings {
 
 /// A consumer of AMQP, to which messages are pushed.
 #[derive(Debug, Clone)]
-pub struct Consumer {
+pub(crate) struct Consumer {
     pub process: Process,
     pub channel: (ConnectionId, u16),
     pub tag: String,
@@ -85,7 +85,7 @@ pub struct Consumer {
 
 /// What a consumer does with its message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Fate {
+pub(crate) enum Fate {
     Ack,
     Requeue,
     /// A requeue with `basic.nack`, which RabbitMQ counts as a failed delivery only before version 4.3.
@@ -145,7 +145,7 @@ struct Queue {
     active: Option<Process>,
 }
 
-pub struct Lease {
+pub(crate) struct Lease {
     pub process: Process,
     pub queue: QueueId,
     /// None for SQS.
@@ -157,7 +157,7 @@ pub struct Lease {
 }
 
 /// A message as its consumer gets it.
-pub struct Taken {
+pub(crate) struct Taken {
     pub receipt: Receipt,
     pub message: Rc<Message>,
     /// With this one.
@@ -167,7 +167,7 @@ pub struct Taken {
     pub order: Order,
 }
 
-pub struct DeadLetter {
+pub(crate) struct DeadLetter {
     pub message: Rc<Message>,
     pub queue: QueueId,
     /// None if the message is dropped.
@@ -178,7 +178,7 @@ pub struct DeadLetter {
 }
 
 #[derive(Default)]
-pub struct Queues {
+pub(crate) struct Queues {
     queues: BTreeMap<QueueId, Queue>,
     leases: BTreeMap<Receipt, Lease>,
     receipts: Receipt,
@@ -194,7 +194,7 @@ pub struct Queues {
 }
 
 impl QueueId {
-    pub fn new(protocol: Protocol, name: &str) -> Self {
+    pub(crate) fn new(protocol: Protocol, name: &str) -> Self {
         Self { protocol, name: name.to_owned() }
     }
 }
@@ -207,7 +207,7 @@ impl fmt::Display for QueueId {
 
 /// Declarations.
 impl Queues {
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         let consumers: usize = self.queues.values().map(|queue| queue.consumers.len()).sum();
         self.queues.len().max(consumers) >= DECLARATIONS_MAX
     }
@@ -223,69 +223,69 @@ impl Queues {
         self.queues.entry(id.clone()).or_insert_with(new)
     }
 
-    pub fn settings(&mut self, id: &QueueId) -> &mut Settings {
+    pub(crate) fn settings(&mut self, id: &QueueId) -> &mut Settings {
         &mut self.queue(id).settings
     }
 
-    pub fn exists(&self, id: &QueueId) -> bool {
+    pub(crate) fn exists(&self, id: &QueueId) -> bool {
         self.queues.contains_key(id)
     }
 
-    pub fn names(&self, protocol: Protocol) -> impl Iterator<Item = &str> {
+    pub(crate) fn names(&self, protocol: Protocol) -> impl Iterator<Item = &str> {
         self.queues.keys().filter(move |id| id.protocol == protocol).map(|id| id.name.as_str())
     }
 
     /// How many messages wait, and how many are held.
-    pub fn counts(&self, id: &QueueId) -> (usize, usize) {
+    pub(crate) fn counts(&self, id: &QueueId) -> (usize, usize) {
         let entries = self.queues.get(id).map_or(&[][..], |queue| &queue.contents.entries);
         let held = entries.iter().filter(|entry| entry.is_held).count();
         (entries.len() - held, held)
     }
 
     /// SQS also deletes the messages that are in flight.
-    pub fn purge(&mut self, id: &QueueId) {
+    pub(crate) fn purge(&mut self, id: &QueueId) {
         self.queue(id).contents.entries.retain(|entry| entry.is_held && id.protocol != Protocol::Sqs);
     }
 
-    pub fn delete(&mut self, id: &QueueId) {
+    pub(crate) fn delete(&mut self, id: &QueueId) {
         self.queues.remove(id);
     }
 
-    pub fn consumers(&self, id: &QueueId) -> &[Consumer] {
+    pub(crate) fn consumers(&self, id: &QueueId) -> &[Consumer] {
         self.queues.get(id).map_or(&[], |queue| &queue.consumers)
     }
 
-    pub fn consume(&mut self, id: &QueueId, consumer: Consumer) {
+    pub(crate) fn consume(&mut self, id: &QueueId, consumer: Consumer) {
         self.cut_off.remove(&consumer.process);
         self.queue(id).was_consumed = true;
         self.queue(id).consumers.push(consumer);
     }
 
-    pub fn note_failure(&mut self, process: Process, is_closed: impl Fn((ConnectionId, u16)) -> bool) {
+    pub(crate) fn note_failure(&mut self, process: Process, is_closed: impl Fn((ConnectionId, u16)) -> bool) {
         let mut consumers = self.queues.values().flat_map(|queue| &queue.consumers);
         self.cut_off.extend(consumers.any(|consumer| is_closed(consumer.channel)).then_some(process));
     }
 
     /// Notes a poll, and tells whether the process has polled this queue before.
-    pub fn poll(&mut self, id: &QueueId, process: Process) -> bool {
+    pub(crate) fn poll(&mut self, id: &QueueId, process: Process) -> bool {
         self.queue(id).was_consumed = true;
         !self.queue(id).pollers.insert(process)
     }
 
-    pub fn has_polled(&self, process: Process) -> bool {
+    pub(crate) fn has_polled(&self, process: Process) -> bool {
         self.queues.values().any(|queue| queue.pollers.contains(&process))
     }
 
-    pub fn note_batch_poll(&mut self, id: &QueueId, process: Process) {
+    pub(crate) fn note_batch_poll(&mut self, id: &QueueId, process: Process) {
         self.queue(id).batch_pollers.insert(process);
     }
 
-    pub fn takes_batches(&self, id: &QueueId, process: Process) -> bool {
+    pub(crate) fn takes_batches(&self, id: &QueueId, process: Process) -> bool {
         self.queues.get(id).is_some_and(|queue| queue.batch_pollers.contains(&process))
     }
 
     /// Returns the queues that were deleted with their last consumer.
-    pub fn cancel(&mut self, is_cancelled: impl Fn(&Consumer) -> bool) -> Vec<String> {
+    pub(crate) fn cancel(&mut self, is_cancelled: impl Fn(&Consumer) -> bool) -> Vec<String> {
         let is_deleted = |_: &QueueId, queue: &mut Queue| {
             let had_consumers = !queue.consumers.is_empty();
             queue.consumers.retain(|consumer| !is_cancelled(consumer));
@@ -295,12 +295,12 @@ impl Queues {
     }
 
     /// Returns the queues that were deleted with their connection.
-    pub fn remove_exclusive(&mut self, owner: ConnectionId) -> Vec<String> {
+    pub(crate) fn remove_exclusive(&mut self, owner: ConnectionId) -> Vec<String> {
         let owned = self.queues.extract_if(.., |_, queue| queue.settings.owner == Some(owner));
         owned.map(|(id, _)| id.name).collect()
     }
 
-    pub fn subscriptions(&self, process: Process, has_parked_poll: bool) -> usize {
+    pub(crate) fn subscriptions(&self, process: Process, has_parked_poll: bool) -> usize {
         let is_read = |queue: &&Queue| {
             queue.consumers.iter().any(|consumer| consumer.process == process)
                 || has_parked_poll && queue.pollers.contains(&process)
@@ -309,14 +309,14 @@ impl Queues {
     }
 
     /// A queue without a consumer may be a delay on the way to another.
-    pub fn may_be_consumed(&self, id: &QueueId) -> bool {
+    pub(crate) fn may_be_consumed(&self, id: &QueueId) -> bool {
         self.queues.get(id).is_some_and(|queue| queue.is_consumed() || queue.is_a_delay())
     }
 }
 
 /// Messages.
 impl Queues {
-    pub fn push(&mut self, id: &QueueId, message: Rc<Message>, arrives: Duration) {
+    pub(crate) fn push(&mut self, id: &QueueId, message: Rc<Message>, arrives: Duration) {
         let now = self.now;
         let queue = self.queue(id);
         let mut delay = queue.settings.delay;
@@ -358,12 +358,12 @@ impl Queues {
         self.dead_letters.push(DeadLetter { message, queue: id.clone(), target, reason, arrives: self.now });
     }
 
-    pub fn take_dead_letters(&mut self) -> Vec<DeadLetter> {
+    pub(crate) fn take_dead_letters(&mut self) -> Vec<DeadLetter> {
         std::mem::take(&mut self.dead_letters)
     }
 
     /// The consumer of a process to which the queue could push another message.
-    pub fn free_consumer(&self, id: &QueueId, process: Process) -> Option<&Consumer> {
+    pub(crate) fn free_consumer(&self, id: &QueueId, process: Process) -> Option<&Consumer> {
         let has_room = |consumer: &&Consumer| {
             let is_own = |lease: &&Lease| {
                 let is_counted = consumer.shares_prefetch || lease.tag.as_ref() == Some(&consumer.tag);
@@ -375,7 +375,7 @@ impl Queues {
         self.consumers(id).iter().find(has_room)
     }
 
-    pub fn deliveries(&self, process: Process) -> Vec<Delivery> {
+    pub(crate) fn deliveries(&self, process: Process) -> Vec<Delivery> {
         let mut deliveries = Vec::new();
         for (id, queue) in &self.queues {
             let consumer = self.free_consumer(id, process);
@@ -392,7 +392,7 @@ impl Queues {
     }
 
     /// What follows a message in its FIFO group, if the process asks for batches.
-    pub fn next_of_group(&self, id: &QueueId, number: usize, process: Process) -> Option<Delivery> {
+    pub(crate) fn next_of_group(&self, id: &QueueId, number: usize, process: Process) -> Option<Delivery> {
         let queue = self.queues.get(id).filter(|queue| queue.settings.order == Order::Groups)?;
         let mut entries = queue.contents.entries.iter().skip_while(|entry| entry.message.number != number);
         let group = &entries.next()?.message.draft.key;
@@ -402,7 +402,7 @@ impl Queues {
     }
 
     /// Hands a message to a process. With auto-ack, the queue forgets it.
-    pub fn take(
+    pub(crate) fn take(
         &mut self,
         delivery: &Delivery,
         channel: Option<(ConnectionId, u16)>,
@@ -438,7 +438,7 @@ impl Queues {
         Some(taken)
     }
 
-    pub fn describe_settling(&self, receipts: &[Receipt], fate: Fate) -> Step {
+    pub(crate) fn describe_settling(&self, receipts: &[Receipt], fate: Fate) -> Step {
         let leases = Vec::from_iter(receipts.iter().filter_map(|receipt| self.leases.get(receipt)));
         let is_sqs = leases.iter().any(|lease| lease.queue.protocol == Protocol::Sqs);
         let (act, word) = match fate {
@@ -462,7 +462,7 @@ impl Queues {
         step
     }
 
-    pub fn settle(&mut self, receipt: Receipt, fate: Fate) {
+    pub(crate) fn settle(&mut self, receipt: Receipt, fate: Fate) {
         let Some(lease) = self.leases.remove(&receipt) else { return };
         // SQS accepts the latest receipt even after its timeout.
         let is_valid = !lease.is_expired || lease.queue.protocol == Protocol::Sqs && fate == Fate::Ack;
@@ -494,7 +494,7 @@ impl Queues {
     }
 
     /// Whether the message of a receipt of SQS is still in its queue, and has been received again since.
-    pub fn is_outdated(&self, receipt: Receipt) -> bool {
+    pub(crate) fn is_outdated(&self, receipt: Receipt) -> bool {
         let Some(lease) = self.leases.get(&receipt).filter(|lease| lease.queue.protocol == Protocol::Sqs)
         else {
             return false;
@@ -528,7 +528,7 @@ impl Queues {
     }
 
     /// Ends these leases, and lets their messages come again.
-    pub fn release(&mut self, is_ended: impl Fn(&Lease) -> bool, has_failed: bool) {
+    pub(crate) fn release(&mut self, is_ended: impl Fn(&Lease) -> bool, has_failed: bool) {
         for (receipt, lease) in Vec::from_iter(self.leases.extract_if(.., |_, lease| is_ended(lease))) {
             if !lease.is_expired {
                 self.give_back(&lease.queue, receipt, has_failed);
@@ -536,7 +536,7 @@ impl Queues {
         }
     }
 
-    pub fn end_process(&mut self, process: Process) {
+    pub(crate) fn end_process(&mut self, process: Process) {
         self.release(|lease| lease.process == process, false);
         self.cut_off.remove(&process);
         self.deactivate(process);
@@ -547,16 +547,16 @@ impl Queues {
     }
 
     /// Whether the visibility timeout of this delivery has ended.
-    pub fn has_expired(&self, receipt: Receipt) -> bool {
+    pub(crate) fn has_expired(&self, receipt: Receipt) -> bool {
         self.leases.get(&receipt).is_some_and(|lease| lease.is_expired)
     }
 
-    pub fn has_lease(&self, process: Process) -> bool {
+    pub(crate) fn has_lease(&self, process: Process) -> bool {
         self.leases.values().any(|lease| lease.process == process && !lease.is_expired)
     }
 
     /// Returns the labels of the messages, and adds them to the step.
-    pub fn expire(&mut self, process: Process, step: &mut Step) -> Vec<String> {
+    pub(crate) fn expire(&mut self, process: Process, step: &mut Step) -> Vec<String> {
         let mut expired = Vec::new();
         for (receipt, lease) in &mut self.leases {
             if lease.process == process && !std::mem::replace(&mut lease.is_expired, true) {
@@ -573,7 +573,7 @@ impl Queues {
         expired.into_iter().map(|(.., label)| label).collect()
     }
 
-    pub fn debt(&self, process: Process, has_parked_poll: bool) -> Option<Debt> {
+    pub(crate) fn debt(&self, process: Process, has_parked_poll: bool) -> Option<Debt> {
         let debt = |lease: &Lease| match lease.queue.protocol {
             Protocol::Sqs if has_parked_poll => Debt::Delete,
             Protocol::Sqs => Debt::Poll,
@@ -584,7 +584,7 @@ impl Queues {
     }
 
     /// Offers the deferred messages again after an effect. `consumer` is the process in whose job that happened.
-    pub fn revive(&mut self, consumer: Option<Process>) {
+    pub(crate) fn revive(&mut self, consumer: Option<Process>) {
         for queue in self.queues.values_mut() {
             let is_of_others = consumer.is_none_or(|process| !queue.pollers.contains(&process));
             queue.contents.has_hurried = false;
@@ -596,17 +596,17 @@ impl Queues {
         }
     }
 
-    pub fn save(&mut self) {
+    pub(crate) fn save(&mut self) {
         self.saved_now = self.now;
         self.queues.values_mut().for_each(|queue| queue.saved = queue.contents.clone());
     }
 
-    pub fn forget_saved(&mut self) {
+    pub(crate) fn forget_saved(&mut self) {
         self.saved_now = Duration::ZERO;
         self.queues.values_mut().for_each(|queue| queue.saved = Contents::default());
     }
 
-    pub fn restore(&mut self) {
+    pub(crate) fn restore(&mut self) {
         self.now = self.saved_now;
         self.depends_on_nack_count = false;
         self.spared.clear();

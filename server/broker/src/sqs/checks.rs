@@ -16,17 +16,17 @@ const VISIBILITY_MAX: Duration = Duration::from_secs(12 * 60 * 60);
 const INVALID: &str = "InvalidParameterValue";
 
 #[derive(Clone)]
-pub struct Error {
+pub(super) struct Error {
     pub kind: &'static str,
     pub message: &'static str,
 }
 
 impl Error {
-    pub const NO_QUEUE: Self =
+    pub(crate) const NO_QUEUE: Self =
         Self { kind: "QueueDoesNotExist", message: "The specified queue does not exist." };
 
     /// Its name in the older query protocol, which the SDKs still show.
-    pub fn code(&self) -> String {
+    pub(super) fn code(&self) -> String {
         match self.kind {
             "QueueDoesNotExist" => "AWS.SimpleQueueService.NonExistentQueue".into(),
             INVALID | "MissingParameter" | "ReceiptHandleIsInvalid" => self.kind.into(),
@@ -44,7 +44,7 @@ fn body_bytes(entry: &Json) -> usize {
 }
 
 /// What fails a batch as a whole.
-pub fn batch(request: &Json) -> Result<(), Error> {
+pub(super) fn batch(request: &Json) -> Result<(), Error> {
     let entries = entries(request);
     let ids = BTreeSet::from_iter(entries.iter().map(|entry| entry["Id"].as_str()));
     let bytes: usize = entries.iter().map(body_bytes).sum();
@@ -63,7 +63,7 @@ pub fn batch(request: &Json) -> Result<(), Error> {
     ensure(!is_batch || bytes <= BODY_BYTES_MAX, "BatchRequestTooLong", "The batch is larger than 1 MiB.")
 }
 
-pub fn message(entry: &Json, queue: &Settings) -> Result<(), Error> {
+pub(super) fn message(entry: &Json, queue: &Settings) -> Result<(), Error> {
     let delay = seconds(&entry["DelaySeconds"]).unwrap_or_default();
     ensure(body_bytes(entry) > 0, "MissingParameter", "The message has no MessageBody.")?;
     ensure(body_bytes(entry) <= BODY_BYTES_MAX, INVALID, "The message is larger than 1 MiB.")?;
@@ -85,7 +85,7 @@ pub fn message(entry: &Json, queue: &Settings) -> Result<(), Error> {
 }
 
 /// The receipt of a delete, or of a change of visibility.
-pub fn receipt(entry: &Json, queues: &Queues) -> Result<Receipt, Error> {
+pub(super) fn receipt(entry: &Json, queues: &Queues) -> Result<Receipt, Error> {
     let receipt = entry["ReceiptHandle"].as_str().and_then(|handle| handle.parse().ok());
     let receipt = receipt
         .ok_or(Error { kind: "ReceiptHandleIsInvalid", message: "The receipt handle is not valid." })?;

@@ -10,7 +10,7 @@ use crate::limits::{HTTP_HEADERS_MAX, REQUEST_BYTES_MAX};
 const TARGET_START: &str = "AmazonSQS.";
 
 /// Takes the next request from the input if it is whole, and returns its operation and its body.
-pub fn request(input: &mut BytesMut) -> Result<Option<(String, Json)>, Refusal> {
+pub(super) fn request(input: &mut BytesMut) -> Result<Option<(String, Json)>, Refusal> {
     let mut headers = [httparse::EMPTY_HEADER; HTTP_HEADERS_MAX];
     let mut head = httparse::Request::new(&mut headers);
     let parsed = head
@@ -44,22 +44,22 @@ pub fn request(input: &mut BytesMut) -> Result<Option<(String, Json)>, Refusal> 
     Ok(Some((operation, body)))
 }
 
-pub fn response(body: &Json) -> Bytes {
+pub(super) fn response(body: &Json) -> Bytes {
     framed("200 OK", "", body)
 }
 
-pub fn error(error: &Error) -> Bytes {
+pub(super) fn error(error: &Error) -> Bytes {
     let header = format!("x-amzn-query-error: {};Sender\r\n", error.code());
     let body = json!({ "__type": format!("com.amazonaws.sqs#{}", error.kind), "message": error.message });
     framed("400 Bad Request", &header, &body)
 }
 
-pub fn unavailable() -> Bytes {
+pub(crate) fn unavailable() -> Bytes {
     server_error("503 Service Unavailable")
 }
 
 /// Fails one send at once. Most SDKs retry 500 and 502 to 504, so the status is another server error.
-pub fn outage() -> Bytes {
+pub(super) fn outage() -> Bytes {
     server_error("507 Insufficient Storage")
 }
 

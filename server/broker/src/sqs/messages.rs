@@ -52,7 +52,7 @@ fn message_id(number: usize) -> String {
 }
 
 /// A message of a FIFO queue without a deduplication id is deduplicated by its content.
-pub fn draft(entry: &Json, queue: &str, is_fifo: bool) -> Result<Draft, Refusal> {
+pub(super) fn draft(entry: &Json, queue: &str, is_fifo: bool) -> Result<Draft, Refusal> {
     let body = text(entry, "MessageBody")?;
     let attributes = &entry["MessageAttributes"];
     let group = if is_fifo { Some(text(entry, "MessageGroupId")?) } else { None };
@@ -71,7 +71,7 @@ pub fn draft(entry: &Json, queue: &str, is_fifo: bool) -> Result<Draft, Refusal>
     })
 }
 
-pub fn sent(entry: &Json, number: usize, is_fifo: bool) -> Json {
+pub(super) fn sent(entry: &Json, number: usize, is_fifo: bool) -> Json {
     let body = entry["MessageBody"].as_str().unwrap_or_default();
     let mut answer = json!({ "MessageId": message_id(number), "MD5OfMessageBody": digest(body.as_bytes()) });
     if let Some(attributes) =
@@ -86,7 +86,7 @@ pub fn sent(entry: &Json, number: usize, is_fifo: bool) -> Json {
 }
 
 /// It has only the attributes that the request has asked for.
-pub fn received(taken: &Taken, request: &Json) -> Json {
+pub(super) fn received(taken: &Taken, request: &Json) -> Json {
     let (draft, number) = (&taken.message.draft, taken.message.number);
     let body = String::from_utf8_lossy(draft.bytes());
     let mut message = json!({

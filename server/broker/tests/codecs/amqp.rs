@@ -68,7 +68,7 @@ fn ack(delivery_tag: u64) -> Vec<u8> {
     basic(basic::AMQPMethod::Ack(basic::Ack { delivery_tag, multiple: false }))
 }
 
-pub fn conversation() -> Vec<Vec<u8>> {
+pub(crate) fn conversation() -> Vec<Vec<u8>> {
     [opening(), vec![publish(basic::AMQPProperties::default().with_message_id("m".into()), b"{}"), ack(1)]]
         .concat()
 }

@@ -13,9 +13,9 @@ use proptest::prelude::*;
 use crate::{Client, PROCESS};
 
 /// The start of a list of one item.
-pub const ONE: &[u8] = &1_i32.to_be_bytes();
-pub const ZERO: &[u8] = &0_i32.to_be_bytes();
-pub const NONE: &[u8] = &(-1_i32).to_be_bytes();
+pub(crate) const ONE: &[u8] = &1_i32.to_be_bytes();
+pub(crate) const ZERO: &[u8] = &0_i32.to_be_bytes();
+pub(crate) const NONE: &[u8] = &(-1_i32).to_be_bytes();
 const NO_TEXT: &[u8] = &(-1_i16).to_be_bytes();
 /// Where the batch begins in the answer to [`fetch`].
 const BATCH_START: usize = 53;
@@ -24,15 +24,15 @@ const UNKNOWN_MEMBER_ID: [u8; 2] = [0, 25];
 const COMPRESSIONS: [Compression; 5] =
     [Compression::None, Compression::Gzip, Compression::Snappy, Compression::Lz4, Compression::Zstd];
 
-pub fn text(text: &str) -> Vec<u8> {
+pub(crate) fn text(text: &str) -> Vec<u8> {
     [&(text.len() as i16).to_be_bytes(), text.as_bytes()].concat()
 }
 
-pub fn sized(bytes: &[u8]) -> Vec<u8> {
+pub(crate) fn sized(bytes: &[u8]) -> Vec<u8> {
     [&(bytes.len() as i32).to_be_bytes(), bytes].concat()
 }
 
-pub fn request(key: i16, version: i16, fields: &[&[u8]]) -> Vec<u8> {
+pub(crate) fn request(key: i16, version: i16, fields: &[&[u8]]) -> Vec<u8> {
     sized(&[&key.to_be_bytes()[..], &version.to_be_bytes(), ONE, &text("client"), &fields.concat()].concat())
 }
 
@@ -115,7 +115,7 @@ fn plain() -> Vec<u8> {
     produce(&record(None, Some(b"{}".to_vec())), Compression::None)
 }
 
-pub fn conversation() -> Vec<Vec<u8>> {
+pub(crate) fn conversation() -> Vec<Vec<u8>> {
     let offset_fetch = request(9, 1, &[&text("g"), ONE, &text("q"), ONE, ZERO]);
     [opening(), vec![offset_fetch, plain(), fetch(0), commit(1)]].concat()
 }

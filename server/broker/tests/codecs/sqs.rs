@@ -26,7 +26,7 @@ fn body_of(response: &[u8]) -> Json {
     serde_json::from_str(text.split_once("\r\n\r\n").expect("it has a head").1).expect("its body is JSON")
 }
 
-pub fn conversation() -> Vec<Vec<u8>> {
+pub(crate) fn conversation() -> Vec<Vec<u8>> {
     vec![
         request("SendMessageBatch", "q", json!({ "Entries": [{ "Id": "a", "MessageBody": "1" }] })),
         receives("q"),

@@ -10,19 +10,19 @@
 
 mod address;
 pub mod embedded;
-pub mod group;
+pub(crate) mod group;
 #[cfg(feature = "kafka")]
 mod kafka;
 pub mod ledger;
-pub mod named;
+pub(crate) mod named;
 pub mod nats;
 pub mod network;
 pub(crate) mod producer;
 mod rabbitmq;
 pub mod shop_brokers;
-pub mod standing;
+pub(crate) mod standing;
 mod topology;
-pub mod tray;
+pub(crate) mod tray;
 
 use futures::future::BoxFuture;
 use lab::journal::event::{Message, Text};
@@ -35,7 +35,7 @@ use tray::InFlightMessages;
 /// The default ack timeout, in microseconds of run time.
 pub const LEASE_US: u64 = lab::spec::knobs::ACK_TIMEOUT_MS_DEFAULT * 1_000;
 /// The most messages that one run's broker keeps.
-pub const MESSAGES_MAX: usize = 300_000;
+pub(crate) const MESSAGES_MAX: usize = 300_000;
 
 /// The settings of a run's broker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -153,7 +153,7 @@ pub enum PublishError {
     Unreachable,
     /// The broker stored a message with this id within its deduplication window.
     Known,
-    /// The broker already holds [`MESSAGES_MAX`] messages.
+    /// The broker already holds `MESSAGES_MAX` messages.
     Full,
     /// A real broker does not respond.
     Lost(BackendError),

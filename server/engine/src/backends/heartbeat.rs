@@ -54,45 +54,45 @@ fn seconds(time: SystemTime) -> u64 {
 
 impl Heartbeat {
     /// The heartbeat of this process.
-    pub fn now() -> Self {
+    pub(super) fn now() -> Self {
         Self { process: Process::current(), ..Self::at(SystemTime::now()) }
     }
 
     /// A sign of life from an unknown process.
-    pub fn at(time: SystemTime) -> Self {
+    pub(super) fn at(time: SystemTime) -> Self {
         Self { at_s: seconds(time), process: None }
     }
 
-    pub fn encode(&self) -> String {
+    pub(super) fn encode(&self) -> String {
         serde_json::to_string(self).unwrap_or_default()
     }
 
-    pub fn decode(text: &str) -> Option<Self> {
+    pub(super) fn decode(text: &str) -> Option<Self> {
         serde_json::from_str(text).ok()
     }
 
     /// Returns the text that marks something as ours, followed by the heartbeat of this process.
-    pub fn appended_to(mark: &str) -> String {
+    pub(crate) fn appended_to(mark: &str) -> String {
         format!("{mark} {}", Self::now().encode())
     }
 
     /// Reads the heartbeat in a text that [`Self::appended_to`] made.
-    pub fn after(mark: &str, text: &str) -> Option<Self> {
+    pub(super) fn after(mark: &str, text: &str) -> Option<Self> {
         Self::decode(text.strip_prefix(mark)?)
     }
 
     /// Whether a running shop should write its heartbeat again.
-    pub fn is_due(&self) -> bool {
+    pub(super) fn is_due(&self) -> bool {
         seconds(SystemTime::now()).saturating_sub(self.at_s) >= RENEW_AFTER.as_secs()
     }
 
     /// This heartbeat, renewed by another sign of life if that is later.
-    pub fn renewed(self, time: SystemTime) -> Self {
+    pub(crate) fn renewed(self, time: SystemTime) -> Self {
         Self { at_s: self.at_s.max(seconds(time)), ..self }
     }
 
     /// Whether the data of a shop that is not connected may be deleted.
-    pub fn is_of_dead_shop(&self) -> bool {
+    pub(crate) fn is_of_dead_shop(&self) -> bool {
         seconds(SystemTime::now()).saturating_sub(self.at_s) >= SILENCE_MAX.as_secs()
             || self.process.as_ref().is_some_and(Process::has_ended)
     }

@@ -15,7 +15,7 @@ use crate::backends::store::BackendError;
 
 /// The shortest lease of a service with its own clock. On a busy machine a shorter one might expire while its holder is
 /// alive, and the same spec and seed would give another run.
-pub const LEASE_MIN: Duration = Duration::from_secs(1);
+pub(crate) const LEASE_MIN: Duration = Duration::from_secs(1);
 
 /// One run's share of a lock service.
 pub trait LockService: Send + Sync {

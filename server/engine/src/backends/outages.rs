@@ -33,7 +33,7 @@ pub(crate) const CUT_NODE: &str = "cut-node";
 const CUT_LEASES: u32 = 3;
 /// The length of an outage that begins before a step, in microseconds of run time: longer than an actor's first two
 /// attempts to reconnect.
-pub const STEP_OUTAGE_US: u64 = 60_000;
+pub(crate) const STEP_OUTAGE_US: u64 = 60_000;
 /// How often to check whether an outage without a known end is over, in microseconds.
 const RECHECK_US: u64 = 20_000;
 
@@ -76,7 +76,7 @@ pub(crate) struct SupportedFaults {
 
 impl SupportedFaults {
     /// Whether the scenario lists this kind of fault.
-    pub fn includes(&self, kind: &str) -> bool {
+    pub(crate) fn includes(&self, kind: &str) -> bool {
         self.kinds.contains(&kind)
     }
 }
@@ -126,7 +126,7 @@ impl Outages {
     }
 
     /// Shifts the planned outages, so that their times count from the actors' start at `now_us`.
-    pub fn begin_with(&self, now_us: u64) {
+    pub(crate) fn begin_with(&self, now_us: u64) {
         for window in &mut self.state.lock().planned {
             window.from_us += now_us;
             window.to_us += now_us;
@@ -165,19 +165,19 @@ impl Outages {
     }
 
     /// Returns the targets and modes of all current outages.
-    pub fn all_down(&self) -> Vec<(OutageTarget, OutageMode)> {
+    pub(crate) fn all_down(&self) -> Vec<(OutageTarget, OutageMode)> {
         self.state.lock().down.iter().map(|(port, down)| (*port, down.manner)).collect()
     }
 
     /// Returns the run time until which the broker is unreachable, or `now_us` if it is reachable.
-    pub fn broker_up_again(&self, now_us: u64) -> u64 {
+    pub(crate) fn broker_up_again(&self, now_us: u64) -> u64 {
         self.down(OutageTarget::Broker).map_or(now_us, |down| {
             if down.by_hand { now_us + RECHECK_US } else { down.until_us.max(now_us + 1) }
         })
     }
 
     /// Returns the run time at which the next outage begins or ends.
-    pub fn next_us(&self) -> Option<u64> {
+    pub(crate) fn next_us(&self) -> Option<u64> {
         let state = self.state.lock();
         let ends = state.down.values().map(|down| down.until_us);
         ends.chain(state.planned.first().map(|window| window.from_us)).min()
@@ -215,7 +215,11 @@ impl Outages {
     ///
     /// # Errors
     /// As [`Outages::due`].
-    pub async fn strike(&self, port: OutageTarget, now_us: u64) -> Result<Option<Draft>, BackendError> {
+    pub(crate) async fn strike(
+        &self,
+        port: OutageTarget,
+        now_us: u64,
+    ) -> Result<Option<Draft>, BackendError> {
         let for_us = if port.node().is_some() { self.node_us } else { STEP_OUTAGE_US * self.stretch };
         self.begin(port, OutageMode::Cut, now_us + for_us, false).await
     }
@@ -266,7 +270,7 @@ impl Outages {
     ///
     /// # Errors
     /// As [`Outages::due`].
-    pub async fn cut_as_told(&self) -> Result<(), BackendError> {
+    pub(crate) async fn cut_as_told(&self) -> Result<(), BackendError> {
         let is_due = std::mem::take(&mut self.state.lock().is_cut_due);
         match &self.cable {
             Some(cable) if is_due => cable.cut().await,
@@ -312,7 +316,7 @@ impl Outages {
     }
 
     /// Ends all outages because the run is over, without waiting for recovery. No new one begins.
-    pub fn lift_all(&self) -> Vec<Draft> {
+    pub(crate) fn lift_all(&self) -> Vec<Draft> {
         self.state.lock().planned.clear();
         let lifted = OutageTarget::ALL.into_iter().filter_map(|port| self.restore(port, false));
         lifted.map(|event| Draft::of_run(0, event)).collect()

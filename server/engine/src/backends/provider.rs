@@ -21,7 +21,7 @@ use crate::backends::store::BackendError;
 /// The provider's description in the journal.
 pub const NAME: &str = "payment provider of ours, over HTTP on loopback; lost and late answers are simulated";
 /// The path of the provider's charges.
-pub const CHARGES_PATH: &str = "/charges";
+pub(crate) const CHARGES_PATH: &str = "/charges";
 /// The largest response that is read: the ledger of the largest run fits.
 const RESPONSE_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// The timeout of a request that no fault delays.

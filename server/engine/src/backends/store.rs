@@ -3,7 +3,7 @@
 //! Statements are data, so that the journal shows what ran and the contract tests can run the same statements on every
 //! adapter. Only the adapters know SQL, a dialect or a driver's errors.
 
-pub mod cable;
+pub(crate) mod cable;
 mod comma_list;
 mod common_statements;
 mod counter_sql;
@@ -13,9 +13,9 @@ mod observers;
 pub mod postgres;
 mod record_sql;
 mod record_writes;
-pub mod slot;
+mod slot;
 pub mod sqlite;
-pub mod table;
+pub(crate) mod table;
 
 use std::collections::BTreeMap;
 
@@ -26,7 +26,7 @@ use smol_str::format_smolstr;
 pub use lab::spec::counters::{self, Counters};
 pub use layout::{Contents, Layout};
 pub use locking::{LockNeed, Locking};
-pub use observers::{Listener, LockWait, LockWatch};
+pub(crate) use observers::{Listener, LockWait, LockWatch};
 pub use slot::{ChangeCapture, SlotOp};
 pub use table::{Claim, Column, Mark, OnExisting, Put, RecordFilter, Table};
 

@@ -50,7 +50,7 @@ impl Accounts {
 
 impl Transfer {
     /// Whether the payer's balance after the transfer, together with its partner account's, is not negative.
-    pub fn is_covered(&self, seen: &Accounts) -> bool {
+    pub(crate) fn is_covered(&self, seen: &Accounts) -> bool {
         let left = seen.balance(&self.from) - self.amount;
         match &self.partner {
             Some(partner) if *partner == self.to => left + seen.balance(partner) + self.amount >= 0,
@@ -65,7 +65,7 @@ impl Transfer {
     }
 
     /// Returns the two accounts and the payer's partner account, in request order.
-    pub fn all_read(&self) -> Vec<RowRef> {
+    pub(crate) fn all_read(&self) -> Vec<RowRef> {
         let partner = self.partner.iter().filter(|partner| **partner != self.to).cloned();
         std::iter::once(self.from.clone()).chain(partner).chain([self.to.clone()]).collect()
     }
@@ -82,7 +82,7 @@ impl Transfer {
 }
 
 /// Sorts rows by key, so that every actor takes them in the same order.
-pub fn in_key_order(mut rows: Vec<RowRef>) -> Vec<RowRef> {
+pub(crate) fn in_key_order(mut rows: Vec<RowRef>) -> Vec<RowRef> {
     rows.sort();
     rows
 }
@@ -98,7 +98,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::read`].
-    pub async fn read_all(&mut self, rows: &[RowRef]) -> Result<Accounts, Halt> {
+    pub(crate) async fn read_all(&mut self, rows: &[RowRef]) -> Result<Accounts, Halt> {
         let mut seen = Accounts::default();
         for row in rows {
             let counter = self.read(row).await?;
@@ -111,7 +111,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::read_for_update`].
-    pub async fn lock_all(&mut self, rows: &[RowRef]) -> Result<Accounts, Halt> {
+    pub(crate) async fn lock_all(&mut self, rows: &[RowRef]) -> Result<Accounts, Halt> {
         let mut seen = Accounts::default();
         for row in rows {
             let counter = self.read_for_update(row).await?;
@@ -133,7 +133,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::write`].
-    pub async fn change_if_version(&mut self, change: &Change, seen: &Accounts) -> Result<bool, Halt> {
+    pub(crate) async fn change_if_version(&mut self, change: &Change, seen: &Accounts) -> Result<bool, Halt> {
         let version = seen.found.get(&change.row).map_or(0, |counter| counter.version);
         let written = self.write_account(change, seen, Guard::Version(version)).await?;
         Ok(matches!(written, Written::Applied(_)))

@@ -30,7 +30,7 @@ pub(super) struct Batch {
 }
 
 impl Batch {
-    pub fn new(acks_first: bool) -> Self {
+    pub(super) fn new(acks_first: bool) -> Self {
         Self { acks_first, ..Self::default() }
     }
 
@@ -45,12 +45,12 @@ impl Batch {
     }
 
     /// Forgets a batch that was not closed; the broker redelivers its messages.
-    pub fn discard(&mut self) {
+    pub(super) fn discard(&mut self) {
         *self = Self::new(self.acks_first);
     }
 
     /// Whether no acknowledgement is sent now: it was sent before handling, or it follows the batch's commit.
-    pub fn defers_ack(&mut self, delivery: &Delivery) -> bool {
+    pub(crate) fn defers_ack(&mut self, delivery: &Delivery) -> bool {
         if self.is_acked {
             return true;
         }

@@ -9,7 +9,7 @@ use super::{Halt, STAMP, Tools};
 use crate::backends::store::{Column, Locking, OnExisting, RecordFilter, Statement, Table};
 
 /// The table of events that arrived before their predecessors, keyed by order and version. `since_us` is run time.
-pub const BUFFER_TABLE: Table = Table {
+pub(crate) const BUFFER_TABLE: Table = Table {
     name: BUFFER,
     columns: &[
         ("event", Column::Text),
@@ -45,7 +45,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::apply`].
-    pub async fn apply_if_next(&mut self, event: &Message) -> Result<Effect, Halt> {
+    pub(crate) async fn apply_if_next(&mut self, event: &Message) -> Result<Effect, Halt> {
         let (fields, how) = view_update(event);
         let when_there = match version(event) {
             1 => OnExisting::Leave,
@@ -73,7 +73,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::apply`].
-    pub async fn put_into_buffer(&mut self, event: &Message) -> Result<(), Halt> {
+    pub(crate) async fn put_into_buffer(&mut self, event: &Message) -> Result<(), Halt> {
         let waiting = fields([
             ("event", Value::Text(event.id.clone())),
             ("order_id", Value::Text(event.key.clone())),
@@ -92,7 +92,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::apply`].
-    pub async fn first_in_buffer(&mut self, event: &Message) -> Result<Option<Buffered>, Halt> {
+    pub(crate) async fn first_in_buffer(&mut self, event: &Message) -> Result<Option<Buffered>, Halt> {
         let which = RecordFilter::Holding("order_id", event.key.clone());
         let statement =
             Statement::Waiting { table: &BUFFER_TABLE, which, limit: READ_MAX, locking: Locking::None };
@@ -111,7 +111,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::apply`].
-    pub async fn apply_buffered(&mut self, waiting: &Buffered) -> Result<Effect, Halt> {
+    pub(crate) async fn apply_buffered(&mut self, waiting: &Buffered) -> Result<Effect, Halt> {
         let current = std::mem::replace(&mut self.operation.id, waiting.event.id.clone());
         let applied = if waiting.overdue {
             self.apply_if_newer(&waiting.event).await
@@ -126,7 +126,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::apply`].
-    pub async fn take_out_of_buffer(&mut self, waiting: &Buffered) -> Result<(), Halt> {
+    pub(crate) async fn take_out_of_buffer(&mut self, waiting: &Buffered) -> Result<(), Halt> {
         self.delete_record("unbuffer", waiting.row.clone()).await
     }
 }

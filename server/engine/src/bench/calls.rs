@@ -60,7 +60,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::charge`].
-    pub async fn set_charge(&mut self, delivery: &Delivery) -> Result<(), Halt> {
+    pub(crate) async fn set_charge(&mut self, delivery: &Delivery) -> Result<(), Halt> {
         let payment = &delivery.message;
         if self.calls_provider() {
             let body = fields([
@@ -82,7 +82,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::charge`].
-    pub async fn charge_if_version(
+    pub(crate) async fn charge_if_version(
         &mut self,
         payment: &Message,
         amount: i64,
@@ -100,7 +100,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::charge`].
-    pub async fn charged_so_far(&mut self, payment: &Message) -> Result<(i64, u64), Halt> {
+    pub(crate) async fn charged_so_far(&mut self, payment: &Message) -> Result<(i64, u64), Halt> {
         let row = RowRef { table: PAYMENTS.into(), key: payment.key.clone() };
         let found = self.look_up(row).await?;
         let number = |column| found.as_ref().map_or(0, |record: &Record| record.number(column));
@@ -112,7 +112,11 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::charge`], and when the provider asks for a retry.
-    pub async fn call_provider(&mut self, delivery: &Delivery, key: Option<&str>) -> Result<bool, Halt> {
+    pub(crate) async fn call_provider(
+        &mut self,
+        delivery: &Delivery,
+        key: Option<&str>,
+    ) -> Result<bool, Halt> {
         is_accepted(self.post_charge(delivery, key).await?)
     }
 
@@ -120,7 +124,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::charge`].
-    pub async fn post_charge(&mut self, delivery: &Delivery, key: Option<&str>) -> Result<u16, Halt> {
+    pub(crate) async fn post_charge(&mut self, delivery: &Delivery, key: Option<&str>) -> Result<u16, Halt> {
         let payment = &delivery.message;
         let body = fields([
             ("payment", Value::Text(payment.key.clone())),
@@ -241,6 +245,6 @@ fn is_accepted(status: u16) -> Result<bool, Halt> {
 }
 
 /// Returns a unique name for one delivery of one copy of a message.
-pub fn attempt_of(delivery: &Delivery) -> String {
+pub(crate) fn attempt_of(delivery: &Delivery) -> String {
     format!("{}-{}-{}", delivery.message.id, delivery.place.offset + 1, delivery.number)
 }

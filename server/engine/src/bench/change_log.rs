@@ -13,7 +13,7 @@ impl Tools {
     ///
     /// # Errors
     /// When there is no slot, another reader is using it, the connection is lost, or the process crashes.
-    pub async fn peek_log(&mut self, lines: u64) -> Result<Vec<Record>, Halt> {
+    pub(crate) async fn peek_log(&mut self, lines: u64) -> Result<Vec<Record>, Halt> {
         self.reset_relay_progress();
         let peek = Statement::Slot(SlotOp::Peek { table: &OUTBOX_TABLE, lines });
         Ok(self.step("peek", &peek, claimed).await?.0.records)
@@ -23,7 +23,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::peek_log`].
-    pub async fn advance_slot(&mut self, behind: &Message) -> Result<(), Halt> {
+    pub(crate) async fn advance_slot(&mut self, behind: &Message) -> Result<(), Halt> {
         self.set_operation(&behind.id);
         let text = format!("the slot stands behind {} now", behind.id);
         let advance = Statement::Slot(SlotOp::Advance { behind: behind.id.clone() });
@@ -34,7 +34,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the slot is there already, transactions stay open for too long, the connection is lost, or the process crashes.
-    pub async fn make_slot(&mut self) -> Result<(), Halt> {
+    pub(crate) async fn make_slot(&mut self) -> Result<(), Halt> {
         self.reset_relay_progress();
         let text = "a slot keeps what is committed from now on".to_owned();
         self.step("slot", &Statement::Slot(SlotOp::Make), note(text)).await.map(drop)
@@ -50,7 +50,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::peek_log`].
-    pub async fn row_now(&mut self, event: &Message) -> Result<Option<Record>, Halt> {
+    pub(crate) async fn row_now(&mut self, event: &Message) -> Result<Option<Record>, Halt> {
         self.set_operation(&event.id);
         self.look_up(RowRef { table: OUTBOX.into(), key: event.id.clone() }).await
     }

@@ -144,7 +144,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::call`].
-    pub async fn forbid_parcel(&mut self, order: &str) -> Result<bool, Halt> {
+    pub(crate) async fn forbid_parcel(&mut self, order: &str) -> Result<bool, Halt> {
         match self.put("forbid", PARCELS, order, state_fields(CANCELLED), OnExisting::Leave).await? {
             Effect::Unchanged => Ok(self.state_of(PARCELS, order).await?.as_deref() != Some(TAKEN)),
             _ => Ok(true),
@@ -169,7 +169,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::call`].
-    pub async fn intend(&mut self, order: &str, next: &str) -> Result<(), Halt> {
+    pub(crate) async fn intend(&mut self, order: &str, next: &str) -> Result<(), Halt> {
         self.log(order, OPEN, next).await
     }
 
@@ -177,7 +177,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::call`].
-    pub async fn close_saga(&mut self, order: &str, end: End) -> Result<(), Halt> {
+    pub(crate) async fn close_saga(&mut self, order: &str, end: End) -> Result<(), Halt> {
         self.log(order, end.status(), NO_MORE).await
     }
 
@@ -196,7 +196,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::call`].
-    pub async fn open_sagas(&mut self) -> Result<Vec<(String, String)>, Halt> {
+    pub(crate) async fn open_sagas(&mut self) -> Result<Vec<(String, String)>, Halt> {
         let sagas = self.all_open_sagas().await?;
         let own = |record: &&Record| record.text("coordinator") == self.actor;
         Ok(sagas.iter().filter(own).map(order_and_next_step).collect())
@@ -225,7 +225,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::call`].
-    pub async fn state_of(&mut self, table: &str, order: &str) -> Result<Option<String>, Halt> {
+    pub(crate) async fn state_of(&mut self, table: &str, order: &str) -> Result<Option<String>, Halt> {
         let row = RowRef { table: table.into(), key: order.into() };
         Ok(self.look_up(row).await?.map(|record| record.text("state").to_owned()))
     }

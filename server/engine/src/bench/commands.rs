@@ -103,7 +103,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the database refuses, the connection is lost, or the process crashes.
-    pub async fn raise_generation(&mut self, command: &Command) -> Result<Option<Counter>, Halt> {
+    pub(crate) async fn raise_generation(&mut self, command: &Command) -> Result<Option<Counter>, Halt> {
         self.raise_fence_to(&command.purchase.row, command.fence(), true).await
     }
 
@@ -112,7 +112,11 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::raise_generation`]. A raised fence is a result, not an error.
-    pub async fn write_if_generation(&mut self, command: &Command, amount: i64) -> Result<Written, Halt> {
+    pub(crate) async fn write_if_generation(
+        &mut self,
+        command: &Command,
+        amount: i64,
+    ) -> Result<Written, Halt> {
         self.write_guarded(&command.purchase, amount, Guard::FenceAt(command.fence())).await
     }
 }

@@ -49,7 +49,7 @@ pub(super) struct Process {
 }
 
 impl Process {
-    pub fn new(doomed: Crashes) -> Self {
+    pub(super) fn new(doomed: Crashes) -> Self {
         Self {
             requested_crashes: doomed,
             life: Life::default(),
@@ -61,7 +61,7 @@ impl Process {
     }
 
     /// Notes that the process waited for work, and whether all other actors were idle.
-    pub fn has_polled(&mut self, is_last: bool) {
+    pub(crate) fn has_polled(&mut self, is_last: bool) {
         self.life.has_worked = true;
         self.is_last = is_last;
     }

@@ -18,24 +18,24 @@ pub(super) struct Database {
 }
 
 impl Database {
-    pub fn new(ground: Arc<dyn RunDatabase>, session: Box<dyn Session>) -> Self {
+    pub(super) fn new(ground: Arc<dyn RunDatabase>, session: Box<dyn Session>) -> Self {
         Self { ground, session, listener: None, is_connected: true }
     }
 
     /// False from [`Database::disconnect`] until the next successful [`Database::connect`].
-    pub fn is_connected(&self) -> bool {
+    pub(crate) fn is_connected(&self) -> bool {
         self.is_connected
     }
 
     /// Opens a new session for the actor.
-    pub async fn connect(&mut self, number: usize, actor: &str) -> Result<(), BackendError> {
+    pub(super) async fn connect(&mut self, number: usize, actor: &str) -> Result<(), BackendError> {
         self.session = self.ground.session(number, actor).await?;
         self.is_connected = true;
         Ok(())
     }
 
     /// Takes the session out, for the caller to drop or abort.
-    pub fn disconnect(&mut self) -> Box<dyn Session> {
+    pub(super) fn disconnect(&mut self) -> Box<dyn Session> {
         self.is_connected = false;
         std::mem::replace(&mut self.session, Box::new(Disconnected))
     }

@@ -15,7 +15,7 @@ const HANDLED_US: &str = "handled_us";
 pub(crate) const RETENTION_KNOB: &str = lab::spec::knobs::KEPT_MS;
 
 /// The inbox: the ids of handled messages.
-pub const INBOX_TABLE: Table = Table {
+pub(crate) const INBOX_TABLE: Table = Table {
     name: INBOX,
     columns: &[("handled_by", Column::Text), (HANDLED_US, Column::Integer)],
     numbered: false,
@@ -39,7 +39,7 @@ impl Memory {
         self.0.contains_key(id)
     }
 
-    pub fn clear(&mut self) {
+    pub(super) fn clear(&mut self) {
         self.0.clear();
     }
 }
@@ -49,7 +49,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the database refuses, the connection is lost, or the process crashes.
-    pub async fn begin_with_inbox(&mut self) -> Result<(), Halt> {
+    pub(crate) async fn begin_with_inbox(&mut self) -> Result<(), Halt> {
         let uses_snapshot = self.spec.knob(ONE_SNAPSHOT_KNOB) == 1;
         self.begin(if uses_snapshot { Isolation::RepeatableRead } else { Isolation::Standard }).await
     }
@@ -71,7 +71,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::remember`].
-    pub async fn was_handled(&mut self, message: &Message) -> Result<bool, Halt> {
+    pub(crate) async fn was_handled(&mut self, message: &Message) -> Result<bool, Halt> {
         let row = RowRef { table: INBOX.into(), key: message.id.clone() };
         Ok(self.look_up(row).await?.is_some())
     }
@@ -80,7 +80,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::remember`].
-    pub async fn prune(&mut self) -> Result<(), Halt> {
+    pub(crate) async fn prune(&mut self) -> Result<(), Halt> {
         let Some(kept_us) = kept_us(&self.spec, self.turn.stretch()) else { return Ok(()) };
         let before = i64::try_from(self.now_us.saturating_sub(kept_us)).unwrap_or(i64::MAX);
         let statement = Statement::Prune { table: INBOX, column: HANDLED_US, before };
@@ -96,7 +96,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the process crashes.
-    pub async fn recall(&mut self, message: &Message) -> Result<bool, Halt> {
+    pub(crate) async fn recall(&mut self, message: &Message) -> Result<bool, Halt> {
         let mut known = false;
         self.act("recall", |bench| {
             let kept_us = kept_us(&bench.spec, bench.turn.stretch()).unwrap_or(u64::MAX);
@@ -111,7 +111,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the process crashes.
-    pub async fn memorise(&mut self, message: &Message) -> Result<(), Halt> {
+    pub(crate) async fn memorise(&mut self, message: &Message) -> Result<(), Halt> {
         self.act("memorise", |bench| {
             bench.memory.insert(&message.id, bench.now_us);
             (Event::Memorised { message: message.id.clone() }, Vec::new())

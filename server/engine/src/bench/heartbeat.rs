@@ -14,7 +14,7 @@ const BEATS_PER_TIMEOUT: u64 = 3;
 
 impl Tools {
     /// Sends heartbeats for the current delivery whenever the consumer waits for the provider.
-    pub fn start_heartbeat(&mut self) {
+    pub(crate) fn start_heartbeat(&mut self) {
         self.messages.has_heartbeat = true;
     }
 

@@ -17,7 +17,7 @@ use crate::backends::store::{Column, Guard, OnExisting, Put, Statement, Statemen
 use crate::schedule::message::LockEffect;
 
 /// The table of leases. Times are run times in microseconds.
-pub const LEASE_TABLE: Table = Table {
+pub(crate) const LEASE_TABLE: Table = Table {
     name: "leases",
     columns: &[
         ("holder", Column::Text),
@@ -60,7 +60,7 @@ pub(super) struct Leases {
 }
 
 impl Leases {
-    pub fn new(service: Option<Arc<dyn LockService>>) -> Self {
+    pub(super) fn new(service: Option<Arc<dyn LockService>>) -> Self {
         Self { service, client: None }
     }
 
@@ -221,7 +221,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::acquire`].
-    pub async fn release_without_owner_check(&mut self, lease: &Lease) -> Result<(), Halt> {
+    pub(crate) async fn release_without_owner_check(&mut self, lease: &Lease) -> Result<(), Halt> {
         if self.leases.service.is_some() {
             return self.release(lease).await;
         }
@@ -256,7 +256,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::acquire`].
-    pub async fn raise_fence(&mut self, row: &RowRef, lease: &Lease) -> Result<Option<Counter>, Halt> {
+    pub(crate) async fn raise_fence(&mut self, row: &RowRef, lease: &Lease) -> Result<Option<Counter>, Halt> {
         self.raise_fence_to(row, lease.token, false).await
     }
 
@@ -282,7 +282,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::acquire`]. A raised fence is an answer, not an error.
-    pub async fn write_if_fence(
+    pub(crate) async fn write_if_fence(
         &mut self,
         buy: &Purchase,
         amount: i64,
@@ -295,7 +295,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::write_if_fence`].
-    pub async fn write_if_fence_passes(
+    pub(crate) async fn write_if_fence_passes(
         &mut self,
         buy: &Purchase,
         amount: i64,

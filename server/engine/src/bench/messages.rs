@@ -72,7 +72,7 @@ pub(super) struct Messages {
 }
 
 impl Messages {
-    pub fn new(network: Arc<Network>, has_consumers: bool) -> Self {
+    pub(super) fn new(network: Arc<Network>, has_consumers: bool) -> Self {
         Self {
             network,
             has_consumers,
@@ -94,7 +94,7 @@ impl Messages {
     }
 
     /// Resets the state that a crash loses.
-    pub fn restart(&mut self) {
+    pub(super) fn restart(&mut self) {
         self.failures = 0;
         self.sequences.iter_mut().for_each(Sequences::restart);
     }

@@ -55,7 +55,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the connection is lost, or the run is over.
-    pub async fn poll_or_hear(&mut self, at_most_us: u64) -> Result<bool, Halt> {
+    pub(crate) async fn poll_or_hear(&mut self, at_most_us: u64) -> Result<bool, Halt> {
         Ok(self.listen_for(at_most_us).await? == ListenResult::AllIdle)
     }
 
@@ -63,7 +63,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::poll_or_hear`].
-    pub async fn hear(&mut self) -> Result<bool, Halt> {
+    pub(crate) async fn hear(&mut self) -> Result<bool, Halt> {
         loop {
             match self.listen_for(IDLE_CHECK_US).await? {
                 ListenResult::Notified => return Ok(true),

@@ -20,7 +20,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the process crashes.
-    pub async fn commit_offset(&mut self, delivery: &Delivery) -> Result<(), Halt> {
+    pub(crate) async fn commit_offset(&mut self, delivery: &Delivery) -> Result<(), Halt> {
         let (network, message) = (Arc::clone(&self.messages.network), delivery.message.id.clone());
         self.steps.about = Some(message.clone());
         let mut draft = self.start_step("ack", None).await?;
@@ -51,7 +51,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the process crashes.
-    pub async fn read_on(&mut self, delivery: &Delivery, reason: &str) -> Result<(), Halt> {
+    pub(crate) async fn read_on(&mut self, delivery: &Delivery, reason: &str) -> Result<(), Halt> {
         self.steps.about = Some(delivery.message.id.clone());
         let mut draft = self.start_step("skip", None).await?;
         group(&self.messages.network)?.read_on(delivery, false);
@@ -63,7 +63,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the process crashes.
-    pub async fn seek_back(&mut self, delivery: &Delivery, reason: &str) -> Result<(), Halt> {
+    pub(crate) async fn seek_back(&mut self, delivery: &Delivery, reason: &str) -> Result<(), Halt> {
         self.steps.about = Some(delivery.message.id.clone());
         let mut draft = self.start_step("seek", None).await?;
         // The position of a consumer that has lost the partition does not move the new owner's.

@@ -17,7 +17,7 @@ pub(super) struct Operation {
 
 impl Operation {
     /// Creates an operation at its first attempt.
-    pub fn new(id: Text) -> Self {
+    pub(super) fn new(id: Text) -> Self {
         Self { id, attempt: 1 }
     }
 }

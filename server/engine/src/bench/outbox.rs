@@ -105,7 +105,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the database refuses, the connection is lost, or the process crashes.
-    pub async fn write_order(&mut self, event: &Message) -> Result<Option<Message>, Halt> {
+    pub(crate) async fn write_order(&mut self, event: &Message) -> Result<Option<Message>, Halt> {
         let status = event.text("status").to_owned();
         let (label, when_there) = if status == PLACED {
             ("order", OnExisting::Refuse)
@@ -133,7 +133,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::write_order`].
-    pub async fn number_order(&mut self, event: &Message) -> Result<Option<Message>, Halt> {
+    pub(crate) async fn number_order(&mut self, event: &Message) -> Result<Option<Message>, Halt> {
         if event.text("status") == PLACED {
             return Ok(Some(Message { version: 1, ..event.clone() }));
         }
@@ -144,7 +144,7 @@ impl Tools {
     }
 
     /// Whether the order's row is written last, after its message was sent or put into the outbox.
-    pub fn writes_row_last(&self) -> bool {
+    pub(crate) fn writes_row_last(&self) -> bool {
         self.spec.knob(ROW_LAST_KNOB) > 0
     }
 
@@ -154,7 +154,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::write_order`].
-    pub async fn write_order_with_outbox(&mut self, event: &Message) -> Result<bool, Halt> {
+    pub(crate) async fn write_order_with_outbox(&mut self, event: &Message) -> Result<bool, Halt> {
         if self.writes_row_last() {
             let Some(event) = self.number_order(event).await? else { return Ok(false) };
             self.put_into_outbox(&event).await?;
@@ -169,7 +169,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::write_order`].
-    pub async fn put_into_outbox(&mut self, event: &Message) -> Result<(), Halt> {
+    pub(crate) async fn put_into_outbox(&mut self, event: &Message) -> Result<(), Halt> {
         let status = if self.is_poisoned(event) { UNREADABLE } else { event.text("status") };
         let fields = fields([
             ("key", Value::Text(event.key.clone())),
@@ -200,7 +200,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::write_order`].
-    pub async fn unsent_of(&mut self, key: &str, limit: u64) -> Result<Vec<Record>, Halt> {
+    pub(crate) async fn unsent_of(&mut self, key: &str, limit: u64) -> Result<Vec<Record>, Halt> {
         let which = self.sendable(Some(key.into()));
         self.rows_of_outbox(which, limit, Locking::None).await
     }
@@ -210,7 +210,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::write_order`], and when the database has no row locks.
-    pub async fn unsent_skip_locked(&mut self, limit: u64) -> Result<Vec<Record>, Halt> {
+    pub(crate) async fn unsent_skip_locked(&mut self, limit: u64) -> Result<Vec<Record>, Halt> {
         let which = self.sendable(None);
         self.rows_of_outbox(which, limit, Locking::SkipLocked).await
     }
@@ -219,7 +219,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::write_order`].
-    pub async fn numbered_after(&mut self, place: i64, limit: u64) -> Result<Vec<Record>, Halt> {
+    pub(crate) async fn numbered_after(&mut self, place: i64, limit: u64) -> Result<Vec<Record>, Halt> {
         self.rows_of_outbox(RecordFilter::After(place), limit, Locking::None).await
     }
 
@@ -228,7 +228,11 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::write_order`], and when a transaction outside the run stays open for too long.
-    pub async fn below_xmin_after(&mut self, last: Option<&Record>, limit: u64) -> Result<Vec<Record>, Halt> {
+    pub(crate) async fn below_xmin_after(
+        &mut self,
+        last: Option<&Record>,
+        limit: u64,
+    ) -> Result<Vec<Record>, Halt> {
         self.reset_relay_progress();
         let after = last.map(|last| last.row.key.clone());
         let statement = Statement::BelowXmin { table: &OUTBOX_WITH_XID_TABLE, after, limit };
@@ -248,7 +252,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::write_order`].
-    pub async fn claim_unsent(&mut self, limit: u64) -> Result<Vec<Record>, Halt> {
+    pub(crate) async fn claim_unsent(&mut self, limit: u64) -> Result<Vec<Record>, Halt> {
         self.reset_relay_progress();
         let statement = |bench: &Self| Statement::Claim {
             table: &OUTBOX_TABLE,
@@ -324,7 +328,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::write_order`].
-    pub async fn mark_sent(&mut self, event: &Message) -> Result<(), Halt> {
+    pub(crate) async fn mark_sent(&mut self, event: &Message) -> Result<(), Halt> {
         self.set_state("mark", event, SENT).await
     }
 
@@ -332,7 +336,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::write_order`].
-    pub async fn clear_away(&mut self, event: &Message) -> Result<(), Halt> {
+    pub(crate) async fn clear_away(&mut self, event: &Message) -> Result<(), Halt> {
         if self.spec.knob(REMOVES_SENT_KNOB) == 0 {
             return Ok(());
         }
@@ -343,7 +347,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::write_order`].
-    pub async fn mark_sent_or_later(&mut self, event: &Message) -> Result<(), Halt> {
+    pub(crate) async fn mark_sent_or_later(&mut self, event: &Message) -> Result<(), Halt> {
         if self.spec.knob(MARK_TOGETHER_KNOB) == 0 {
             return self.mark_sent(event).await;
         }
@@ -371,7 +375,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::write_order`].
-    pub async fn empty_outbox(&mut self) -> Result<(), Halt> {
+    pub(crate) async fn empty_outbox(&mut self) -> Result<(), Halt> {
         let mut is_last_poll = false;
         loop {
             let rows = self.unsent(self.relay_batch()).await?;
@@ -418,7 +422,7 @@ fn rows_event(answer: &StatementResult, leased: bool) -> (Event, Vec<u64>) {
 }
 
 /// Returns the event that an outbox row holds.
-pub fn event_of(row: &Record) -> Message {
+pub(crate) fn event_of(row: &Record) -> Message {
     Message {
         id: row.row.key.clone(),
         key: row.text("key").into(),
@@ -428,21 +432,21 @@ pub fn event_of(row: &Record) -> Message {
 }
 
 /// Whether the outbox row was readable when this event was made from it.
-pub fn is_readable(event: &Message) -> bool {
+pub(crate) fn is_readable(event: &Message) -> bool {
     event.text("status") != UNREADABLE
 }
 
 /// Whether a row of the outbox is parked.
-pub fn is_parked(row: &Record) -> bool {
+pub(crate) fn is_parked(row: &Record) -> bool {
     row.text("state") == PARKED
 }
 
 /// Returns the order that an outbox row belongs to.
-pub fn order_of(row: &Record) -> RowRef {
+pub(crate) fn order_of(row: &Record) -> RowRef {
     RowRef { table: ORDERS.into(), key: row.text("key").into() }
 }
 
 /// Returns the number that the database gave a row of a numbered table.
-pub fn place_of(row: &Record) -> i64 {
+pub(crate) fn place_of(row: &Record) -> i64 {
     row.number(PLACE)
 }

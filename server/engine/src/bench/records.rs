@@ -20,7 +20,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::apply`].
-    pub async fn apply_if_newer(&mut self, event: &Message) -> Result<Effect, Halt> {
+    pub(crate) async fn apply_if_newer(&mut self, event: &Message) -> Result<Effect, Halt> {
         self.overwrite_view(event, Some("version")).await
     }
 
@@ -28,7 +28,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::apply`].
-    pub async fn apply_if_later(&mut self, event: &Message) -> Result<Effect, Halt> {
+    pub(crate) async fn apply_if_later(&mut self, event: &Message) -> Result<Effect, Halt> {
         self.overwrite_view(event, Some(STAMP)).await
     }
 
@@ -67,7 +67,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::apply`].
-    pub async fn is_newest(&mut self, event: &Message) -> Result<bool, Halt> {
+    pub(crate) async fn is_newest(&mut self, event: &Message) -> Result<bool, Halt> {
         let fields = fields([(REVISION, Value::Integer(version(event)))]);
         let how = Overwrite { if_higher: Some(REVISION), ..Overwrite::default() };
         let effect = self.put("version", PROGRESS, &event.key, fields, OnExisting::Overwrite(how)).await?;
@@ -156,7 +156,7 @@ pub(crate) fn fields<const N: usize>(pairs: [(&str, Value); N]) -> Fields {
 }
 
 /// The table of each order's highest handled version.
-pub const PROGRESS_TABLE: Table = Table {
+pub(crate) const PROGRESS_TABLE: Table = Table {
     name: PROGRESS,
     columns: &[(REVISION, crate::backends::store::Column::Integer)],
     numbered: false,

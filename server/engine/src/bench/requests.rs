@@ -40,7 +40,7 @@ const NOT_FOUND: u16 = 404;
 const UNAVAILABLE: u16 = 503;
 
 /// The table of executed requests, by idempotency key.
-pub const REQUESTS_TABLE: Table =
+pub(crate) const REQUESTS_TABLE: Table =
     Table { name: REQUESTS, columns: &[(ANSWER, Column::Text)], numbered: false };
 
 /// A customer's request to place or change an order.
@@ -377,7 +377,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the database refuses, the connection is lost, or the process crashes.
-    pub async fn claim_request(&mut self) -> Result<bool, Halt> {
+    pub(crate) async fn claim_request(&mut self) -> Result<bool, Halt> {
         if self.keep_request().await? {
             return Ok(true);
         }
@@ -391,7 +391,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::claim_request`].
-    pub async fn knows_request(&mut self) -> Result<bool, Halt> {
+    pub(crate) async fn knows_request(&mut self) -> Result<bool, Halt> {
         let Some(asked) = &self.serving.request else { return Ok(false) };
         let row = RowRef { table: REQUESTS.into(), key: asked.key.clone() };
         self.serving.known_as = self.look_up(row).await?.map(|found| found.text(ANSWER).into());
@@ -402,7 +402,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::claim_request`].
-    pub async fn keep_request(&mut self) -> Result<bool, Halt> {
+    pub(crate) async fn keep_request(&mut self) -> Result<bool, Halt> {
         let Some(asked) = &self.serving.request else { return Ok(true) };
         let (key, answer) = (asked.key.clone(), Value::Text(asked.event().key));
         let fields = fields([(ANSWER, answer)]);

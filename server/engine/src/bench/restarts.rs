@@ -26,7 +26,7 @@ pub(super) struct Life {
 
 impl Life {
     /// Notes the result of an attempt to publish.
-    pub fn observe(&mut self, event: &Event) {
+    pub(crate) fn observe(&mut self, event: &Event) {
         self.has_worked = true;
         if let (None, Event::Published { message, .. }) = (&self.first, event) {
             self.first = Some(message.id.clone());
@@ -34,7 +34,7 @@ impl Life {
     }
 
     /// Notes a crash. If it completes a crash loop, returns a sentence that says what repeats.
-    pub fn end(&mut self) -> Option<String> {
+    pub(super) fn end(&mut self) -> Option<String> {
         if self.has_looped() {
             return None;
         }
@@ -51,7 +51,7 @@ impl Life {
     }
 
     /// Whether there has been a crash loop.
-    pub fn has_looped(&self) -> bool {
+    pub(crate) fn has_looped(&self) -> bool {
         self.same_first.max(self.crashed_early) >= CRASH_LOOP_LIVES
     }
 }

@@ -18,20 +18,20 @@ pub(super) struct Rows {
 }
 
 impl Rows {
-    pub fn new(told: CausalOrder) -> Self {
+    pub(super) fn new(told: CausalOrder) -> Self {
         Self { causal_order: told, sees_uncommitted: false, reads: HashMap::new() }
     }
 
-    pub fn note_read(&mut self, row: &RowRef, seq: u64) {
+    pub(crate) fn note_read(&mut self, row: &RowRef, seq: u64) {
         self.reads.insert(row.clone(), seq);
     }
 
     /// Returns the entry of the latest read of a row in this attempt.
-    pub fn latest_read(&self, row: &RowRef) -> Option<u64> {
+    pub(crate) fn latest_read(&self, row: &RowRef) -> Option<u64> {
         self.reads.get(row).copied()
     }
 
-    pub fn forget_reads(&mut self) {
+    pub(crate) fn forget_reads(&mut self) {
         self.reads.clear();
     }
 }

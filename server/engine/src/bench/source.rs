@@ -40,7 +40,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the process crashes.
-    pub async fn fetch(&mut self, order: &Text) -> Result<Message, Halt> {
+    pub(crate) async fn fetch(&mut self, order: &Text) -> Result<Message, Halt> {
         self.steps.about = Some(order.clone());
         let mut draft = self.start_step("fetch", None).await?;
         let state = self.source.as_ref().and_then(|source| source.lock().get(order).cloned());
@@ -56,7 +56,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::take_lock`].
-    pub async fn lock_order(&mut self, order: &Text) -> Result<(), Halt> {
+    pub(crate) async fn lock_order(&mut self, order: &Text) -> Result<(), Halt> {
         if self.is_on_sqlite() {
             return Ok(());
         }

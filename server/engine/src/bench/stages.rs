@@ -15,7 +15,7 @@ pub(crate) const SEQUENCE_KNOB: &str = "sequence";
 
 /// How a service recognises a repeated request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Recognises {
+pub(crate) enum Recognises {
     /// Not at all.
     Nothing,
     /// By its key, which is looked up first and stored with the order.
@@ -28,7 +28,7 @@ pub enum Recognises {
 
 /// How an order's event gets to the broker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum HandsOn {
+pub(crate) enum HandsOn {
     /// Published after the order is committed.
     AfterCommit,
     /// Published before the order is committed.
@@ -39,7 +39,7 @@ pub enum HandsOn {
 
 impl Tools {
     /// Returns how the spec has a service recognise repeated requests.
-    pub fn recognises(&self) -> Recognises {
+    pub(crate) fn recognises(&self) -> Recognises {
         match self.spec.knob(REQUEST_KNOB) {
             0 => Recognises::Nothing,
             1 => Recognises::LookedUp,
@@ -49,7 +49,7 @@ impl Tools {
     }
 
     /// Returns how the spec has events reach the broker.
-    pub fn hands_on(&self) -> HandsOn {
+    pub(crate) fn hands_on(&self) -> HandsOn {
         match self.spec.knob(HANDED_ON_KNOB) {
             0 => HandsOn::AfterCommit,
             1 => HandsOn::BeforeCommit,
@@ -58,12 +58,12 @@ impl Tools {
     }
 
     /// Whether consumers have an inbox.
-    pub fn has_inbox(&self) -> bool {
+    pub(crate) fn has_inbox(&self) -> bool {
         self.spec.knob(RECEIPT_KNOB) > 0
     }
 
     /// Whether consumers compare versions.
-    pub fn minds_versions(&self) -> bool {
+    pub(crate) fn minds_versions(&self) -> bool {
         self.spec.knob(SEQUENCE_KNOB) > 0
     }
 }

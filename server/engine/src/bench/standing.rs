@@ -38,7 +38,7 @@ pub(crate) struct StandingSettings {
 
 impl StandingSettings {
     /// Connects a bench for each actor in `names`, from the index `first` on.
-    pub async fn connect(
+    pub(crate) async fn connect(
         &self,
         names: &[Text],
         first: usize,

@@ -32,7 +32,7 @@ impl Steps {
     }
 
     /// Returns the name of the latest step with this label.
-    pub fn latest_name(&self, label: &str) -> String {
+    pub(crate) fn latest_name(&self, label: &str) -> String {
         format!("{label}#{}", self.counts.get(label).copied().unwrap_or_default())
     }
 }

@@ -78,7 +78,7 @@ impl Tools {
     ///
     /// # Errors
     /// When another transaction has locked the row, and as [`Tools::read_for_update`].
-    pub async fn read_for_update_or_refuse(&mut self, row: &RowRef) -> Result<Counter, Halt> {
+    pub(crate) async fn read_for_update_or_refuse(&mut self, row: &RowRef) -> Result<Counter, Halt> {
         self.read_locking(row, Locking::NoWait).await?.ok_or_else(|| missing(row))
     }
 
@@ -86,7 +86,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the wait took too long, and as [`Tools::read_for_update`].
-    pub async fn read_for_update_or_time_out(&mut self, row: &RowRef) -> Result<Counter, Halt> {
+    pub(crate) async fn read_for_update_or_time_out(&mut self, row: &RowRef) -> Result<Counter, Halt> {
         let ms = self.spec.knob(LOCK_TIMEOUT_KNOB) * self.turn.stretch();
         self.read_locking(row, Locking::Within(ms)).await?.ok_or_else(|| missing(row))
     }
@@ -95,7 +95,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the database refuses, or the connection is lost.
-    pub async fn read_skip_locked(&mut self, row: &RowRef) -> Result<Option<Counter>, Halt> {
+    pub(crate) async fn read_skip_locked(&mut self, row: &RowRef) -> Result<Option<Counter>, Halt> {
         self.read_locking(row, Locking::SkipLocked).await
     }
 
@@ -103,7 +103,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::take_lock`].
-    pub async fn read_with_lock(&mut self, row: &RowRef) -> Result<Counter, Halt> {
+    pub(crate) async fn read_with_lock(&mut self, row: &RowRef) -> Result<Counter, Halt> {
         self.read_locking(row, Locking::ByName).await?.ok_or_else(|| missing(row))
     }
 
@@ -123,7 +123,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the database refuses, the connection is lost, or the engine has no such locks.
-    pub async fn take_lock(&mut self, row: &RowRef) -> Result<(), Halt> {
+    pub(crate) async fn take_lock(&mut self, row: &RowRef) -> Result<(), Halt> {
         let name = format_smolstr!("{row}");
         let lock = Lock::Advisory { name: name.clone() };
         let event = |_: &Self, _: &StatementResult| (Event::Locked { lock }, Vec::new());
@@ -142,7 +142,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the database refuses, or the connection is lost. A changed version is a result, not an error.
-    pub async fn write_if_version(
+    pub(crate) async fn write_if_version(
         &mut self,
         buy: &Purchase,
         amount: i64,
@@ -165,7 +165,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the database refuses, or the connection is lost. Too few units is a result, not an error.
-    pub async fn take_if_enough(&mut self, buy: &Purchase) -> Result<Written, Halt> {
+    pub(crate) async fn take_if_enough(&mut self, buy: &Purchase) -> Result<Written, Halt> {
         let sale = self.sale(buy);
         self.put_counter(buy, Statement::Take { row: buy.row.clone(), guarded: true, sale }).await
     }
@@ -183,7 +183,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the run is over.
-    pub async fn think(&mut self) -> Result<(), Halt> {
+    pub(crate) async fn think(&mut self) -> Result<(), Halt> {
         let mean_us = self.spec.knob("think_ms") * 1_000;
         if mean_us == 0 {
             return Ok(());

@@ -11,7 +11,7 @@ impl Tools {
     ///
     /// # Errors
     /// When the database refuses, the connection is lost, or the engine has no such locks.
-    pub async fn find_units(
+    pub(crate) async fn find_units(
         &mut self,
         buy: &Purchase,
         locking: Locking,

@@ -48,13 +48,6 @@ pub fn claims(name: &str) -> Vec<Claims> {
     questions.map(|question| Claims { right: question.right(), shows: question.shows.clone() }).collect()
 }
 
-/// Returns the runs with which a built-in lesson opens, one for each side of its switch; none if it opens with the shop.
-pub fn opening_runs(name: &str) -> Vec<Spec> {
-    let sides = Lessons::built_in().get(name).into_iter().flat_map(|lesson| &lesson.sides);
-    let specs = sides.filter_map(|side| spec(&side.run, &catalog::catalog(Missing::default())).ok());
-    specs.map(|spec| Spec { pace: Pace::Instant, ..spec }).collect()
-}
-
 /// Builds the lessons as the catalog lists them. Their runs must have been checked: an invalid one is left out.
 pub fn cards(lessons: &Lessons, catalog: &Catalog) -> Vec<Lesson> {
     let card = |file: &LessonFile| {

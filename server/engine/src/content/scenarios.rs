@@ -3,15 +3,15 @@
 //! A scenario defines the rows, the actors, their work and the invariants to check. It never names a
 //! strategy.
 
-pub mod acting;
-pub mod anomalies;
-pub mod checkout;
-pub mod order_placed;
-pub mod order_status;
-pub mod payments;
-pub mod shop;
+mod acting;
+mod anomalies;
+mod checkout;
+pub(crate) mod order_placed;
+mod order_status;
+mod payments;
+mod shop;
 pub mod stock;
-pub mod transfer;
+mod transfer;
 
 use futures::future::BoxFuture;
 use lab::journal::event::{CounterRow, Text};
@@ -24,7 +24,7 @@ use crate::backends::store::Table;
 use crate::bench::Bench;
 use crate::strategies::{self, Strategy};
 
-pub use lab::spec::names::SETUP;
+pub(crate) use lab::spec::names::SETUP;
 
 /// A scenario's registry entry.
 pub struct Scenario {

@@ -32,7 +32,7 @@ pub(super) struct Chunk {
 
 impl Chunk {
     /// Serialises entries. Returns `None` if there are none.
-    pub fn of(entries: &[Entry]) -> Result<Option<Self>, Error> {
+    pub(super) fn of(entries: &[Entry]) -> Result<Option<Self>, Error> {
         let (Some(first), Some(last)) = (entries.first(), entries.last()) else { return Ok(None) };
         let mut lines = Vec::with_capacity(entries.len() * LINE_BYTES);
         for entry in entries {
@@ -44,19 +44,19 @@ impl Chunk {
     }
 
     /// Appends the chunk that follows this one.
-    pub fn join(&mut self, next: &Self) {
+    pub(super) fn join(&mut self, next: &Self) {
         self.last_seq = next.last_seq;
         self.lines.push_str(&next.lines);
     }
 
     /// Reads a chunk from a row with the columns `first_seq`, `last_seq` and `body`.
-    pub fn read(row: &SqliteRow) -> Result<Self, Error> {
+    pub(super) fn read(row: &SqliteRow) -> Result<Self, Error> {
         let seq = |column| row.try_get::<i64, _>(column).map(i64::unsigned_abs);
         Self::unpack(seq("first_seq")?, seq("last_seq")?, row.try_get("body")?)
     }
 
     /// Decodes a body, and checks that it holds as many entries as the range says.
-    pub fn unpack(first_seq: u64, last_seq: u64, body: Vec<u8>) -> Result<Self, Error> {
+    pub(super) fn unpack(first_seq: u64, last_seq: u64, body: Vec<u8>) -> Result<Self, Error> {
         // The first journals were not compressed.
         let lines = if body.first() == Some(&b'{') { body } else { decompress(&body)? };
         let lines = String::from_utf8(lines).map_err(unreadable)?;
@@ -68,12 +68,12 @@ impl Chunk {
     }
 
     /// Parses the entries after a sequence number.
-    pub fn entries_after(&self, seq: u64) -> Result<Vec<Entry>, Error> {
+    pub(crate) fn entries_after(&self, seq: u64) -> Result<Vec<Entry>, Error> {
         self.lines_after(seq).map(|line| serde_json::from_str(line).map_err(unreadable)).collect()
     }
 
     /// Returns the lines of the entries after a sequence number.
-    pub fn lines_after(&self, seq: u64) -> impl Iterator<Item = &str> {
+    pub(crate) fn lines_after(&self, seq: u64) -> impl Iterator<Item = &str> {
         let skipped = (seq + 1).saturating_sub(self.first_seq);
         self.lines.lines().skip(usize::try_from(skipped).unwrap_or(usize::MAX))
     }
@@ -84,12 +84,12 @@ pub(super) struct Packer(Compressor<'static>);
 
 impl Packer {
     /// Creates a compressor.
-    pub fn new() -> Result<Self, Error> {
+    pub(super) fn new() -> Result<Self, Error> {
         Compressor::new(LEVEL).map(Self).map_err(|error| Error::new(error.to_string()))
     }
 
     /// Returns a chunk's compressed body.
-    pub fn pack(&mut self, chunk: &Chunk) -> Result<Vec<u8>, Error> {
+    pub(crate) fn pack(&mut self, chunk: &Chunk) -> Result<Vec<u8>, Error> {
         self.0.compress(chunk.lines.as_bytes()).map_err(|error| Error::new(error.to_string()))
     }
 }

@@ -68,18 +68,18 @@ impl Clock {
     }
 
     /// Whether the user has paused the run.
-    pub fn is_paused(&self) -> bool {
+    pub(crate) fn is_paused(&self) -> bool {
         self.state.borrow().is_paused
     }
 
     /// Returns how long this much run time takes in real time, or `None` during a pause.
-    pub fn lasts(&self, us: u64) -> Option<Duration> {
+    pub(crate) fn lasts(&self, us: u64) -> Option<Duration> {
         self.state.borrow().lasts(us)
     }
 
     /// Sets the pace. The run's waits were stretched for the pace `started_at`, so the clock now runs faster than real
     /// time by the ratio of the two paces.
-    pub fn go_at(&self, pace: Pace, started_at: Pace) {
+    pub(crate) fn go_at(&self, pace: Pace, started_at: Pace) {
         self.update(|state| {
             (state.pace, state.speed) = (pace, (started_at.stretch() / pace.stretch()).max(1))
         });
@@ -99,7 +99,7 @@ impl Clock {
     }
 
     /// Waits before a step as long as the pace requires, and until any pause has ended.
-    pub async fn keep_pace(&self) {
+    pub(crate) async fn keep_pace(&self) {
         let state = *self.state.borrow();
         if state.pace.step_ms() == 0 && !state.is_paused {
             return;
@@ -153,7 +153,7 @@ impl Clock {
     }
 
     /// Waits until the user pauses, resumes or changes the pace.
-    pub async fn touched(&self) {
+    pub(crate) async fn touched(&self) {
         drop(self.state.subscribe().changed().await);
     }
 

@@ -33,7 +33,7 @@ pub(super) struct File {
 
 impl File {
     /// Opens a file that already has its tables.
-    pub fn open(path: &Path, durability: Durability) -> Result<Self> {
+    pub(super) fn open(path: &Path, durability: Durability) -> Result<Self> {
         let connection = Connection::open(path)?;
         connection.busy_timeout(BUSY_TIMEOUT)?;
         let synchronous = match durability {
@@ -46,13 +46,13 @@ impl File {
     }
 
     /// Reopens the file after a failure, with the disk space that is free now.
-    pub fn reopen(&mut self) -> Result<()> {
+    pub(crate) fn reopen(&mut self) -> Result<()> {
         *self = Self::open(&self.path, self.durability)?;
         self.hold_reserve()
     }
 
     /// Prepares for a new run: reserves disk space, and lets the file grow again if space has been freed.
-    pub fn prepare(&mut self) -> Result<()> {
+    pub(super) fn prepare(&mut self) -> Result<()> {
         if self.is_limited { self.reopen() } else { self.hold_reserve() }
     }
 
@@ -65,7 +65,7 @@ impl File {
     }
 
     /// Frees the reserved space, and reopens the file.
-    pub fn reopen_with_reserve(&mut self) -> Result<()> {
+    pub(crate) fn reopen_with_reserve(&mut self) -> Result<()> {
         reserve::give_up(&self.path);
         *self = Self::open(&self.path, self.durability)?;
         self.stop_growth()
@@ -78,17 +78,17 @@ impl File {
     }
 
     /// Checkpoints and truncates the write-ahead log.
-    pub fn checkpoint(&self) -> Result<()> {
+    pub(crate) fn checkpoint(&self) -> Result<()> {
         self.connection.query_row("pragma wal_checkpoint(truncate)", [], |_| Ok(()))
     }
 
     /// Returns the connection, for reading.
-    pub fn connection(&self) -> &Connection {
+    pub(super) fn connection(&self) -> &Connection {
         &self.connection
     }
 
     /// Runs `write` in one transaction.
-    pub fn commit(&mut self, write: impl FnOnce(&Connection) -> Result<()>) -> Result<()> {
+    pub(super) fn commit(&mut self, write: impl FnOnce(&Connection) -> Result<()>) -> Result<()> {
         let transaction = self.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
         write(&transaction)?;
         transaction.commit()

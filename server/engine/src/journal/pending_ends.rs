@@ -22,7 +22,7 @@ pub(super) struct PendingEnds {
 
 impl PendingEnds {
     /// Remembers a run.
-    pub fn add(&self, run: &str) {
+    pub(super) fn add(&self, run: &str) {
         let mut runs = self.runs.lock();
         if runs.len() < RUNS_MAX && !runs.iter().any(|pending| pending == run) {
             runs.push(run.to_owned());
@@ -30,27 +30,27 @@ impl PendingEnds {
     }
 
     /// Notes whether a write to the file failed.
-    pub fn note(&self, refused: bool) {
+    pub(super) fn note(&self, refused: bool) {
         self.refused.store(refused, Ordering::Relaxed);
     }
 
     /// Whether the last write failed, so that the file is not known to be writable.
-    pub fn is_in_doubt(&self) -> bool {
+    pub(crate) fn is_in_doubt(&self) -> bool {
         self.refused.load(Ordering::Relaxed)
     }
 
     /// Returns one of the runs, if there are any.
-    pub fn next(&self) -> Option<String> {
+    pub(super) fn next(&self) -> Option<String> {
         self.runs.lock().last().cloned()
     }
 
     /// Removes a run once the file has its end, or it was deleted.
-    pub fn settle(&self, run: &str) {
+    pub(super) fn settle(&self, run: &str) {
         self.runs.lock().retain(|pending| pending != run);
     }
 
     /// Whether a run's end is not written yet.
-    pub fn holds(&self, run: &str) -> bool {
+    pub(super) fn holds(&self, run: &str) -> bool {
         self.runs.lock().iter().any(|pending| pending == run)
     }
 }

@@ -141,7 +141,7 @@ impl Recorder {
     }
 
     /// Like [`Recorder::write`], but returns false and writes nothing if the queue is full.
-    pub fn write_now(&self, draft: Draft) -> bool {
+    pub(crate) fn write_now(&self, draft: Draft) -> bool {
         self.entries.try_reserve().is_ok_and(|permit| self.send(permit, draft).is_ok())
     }
 

@@ -15,7 +15,7 @@ const BYTES: u64 = 8 * 1024 * 1024;
 /// The space that must be free besides, in bytes: nothing can be written without a log of the usual length.
 const LOG_BYTES: u64 = 4 * 1024 * 1024;
 /// With fewer free bytes than this, the journal stops growing.
-pub const FREE_BYTES_MIN: u64 = BYTES + LOG_BYTES;
+pub(crate) const FREE_BYTES_MIN: u64 = BYTES + LOG_BYTES;
 
 /// Reserves the space, unless it is already reserved.
 pub(super) fn hold(journal: &Path) -> io::Result<()> {

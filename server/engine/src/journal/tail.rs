@@ -32,12 +32,12 @@ pub(super) struct Tail {
 
 impl Tail {
     /// Creates the tail of a new run.
-    pub fn new() -> Self {
+    pub(super) fn new() -> Self {
         Self::at(Progress { seq: 0, over: false })
     }
 
     /// Creates the empty tail of a run that is over.
-    pub fn over(seq: u64) -> Self {
+    pub(super) fn over(seq: u64) -> Self {
         Self::at(Progress { seq, over: true })
     }
 
@@ -50,22 +50,22 @@ impl Tail {
     }
 
     /// Refuses further entries from the run itself. Feeds wait for the end of its journal.
-    pub fn tear(&self) {
+    pub(crate) fn tear(&self) {
         self.torn.cancel();
     }
 
     /// Whether all entries so far were stored, so that more are accepted.
-    pub fn is_whole(&self) -> bool {
+    pub(super) fn is_whole(&self) -> bool {
         !self.torn.is_cancelled()
     }
 
     /// Returns a token that [`Self::tear`] cancels.
-    pub fn torn(&self) -> CancellationToken {
+    pub(crate) fn torn(&self) -> CancellationToken {
         self.torn.clone()
     }
 
     /// Adds a committed chunk, and wakes the feeds.
-    pub fn put(&self, chunk: Arc<Chunk>) {
+    pub(super) fn put(&self, chunk: Arc<Chunk>) {
         let last = chunk.last_seq;
         let mut chunks = self.chunks.lock();
         chunks.push_back(chunk);
@@ -79,19 +79,19 @@ impl Tail {
     }
 
     /// Signals the feeds that no more entries will come.
-    pub fn close(&self) {
+    pub(super) fn close(&self) {
         self.progress.send_modify(|progress| progress.over = true);
     }
 
     /// Returns the chunk that holds the entry after this one, if the tail still has it.
-    pub fn after(&self, seq: u64) -> Option<Arc<Chunk>> {
+    pub(super) fn after(&self, seq: u64) -> Option<Arc<Chunk>> {
         let chunks = self.chunks.lock();
         let next = chunks.partition_point(|chunk| chunk.last_seq <= seq);
         chunks.get(next).filter(|chunk| chunk.first_seq <= seq + 1).cloned()
     }
 
     /// Returns a receiver for the run's progress.
-    pub fn progress(&self) -> watch::Receiver<Progress> {
+    pub(super) fn progress(&self) -> watch::Receiver<Progress> {
         self.progress.subscribe()
     }
 }

@@ -15,22 +15,22 @@ pub(super) struct Tails {
 
 impl Tails {
     /// Adds a tail for a new run.
-    pub fn add(&self, run: &str) {
+    pub(super) fn add(&self, run: &str) {
         self.by_run.lock().insert(run.to_owned(), Arc::new(Tail::new()));
     }
 
     /// Returns the tail of an active run.
-    pub fn get(&self, run: &str) -> Option<Arc<Tail>> {
+    pub(super) fn get(&self, run: &str) -> Option<Arc<Tail>> {
         self.by_run.lock().get(run).cloned()
     }
 
     /// Whether a run is active, and all its entries so far were stored.
-    pub fn accepts_entries(&self, run: &str) -> bool {
+    pub(crate) fn accepts_entries(&self, run: &str) -> bool {
         self.get(run).is_some_and(|tail| tail.is_whole())
     }
 
     /// Closes and drops the tail of a run that is over; feeds that hold it read on to the end.
-    pub fn close(&self, run: &str) {
+    pub(super) fn close(&self, run: &str) {
         if let Some(tail) = self.by_run.lock().remove(run) {
             tail.close();
         }

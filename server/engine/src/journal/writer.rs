@@ -101,7 +101,7 @@ pub(super) struct Writer {
 
 impl Writer {
     /// Starts the writer on its own thread, which ends when all senders are dropped.
-    pub fn start(
+    pub(super) fn start(
         file: File,
         mut requests: mpsc::Receiver<WriteRequest>,
         tails: Tails,

@@ -22,7 +22,7 @@ pub(super) struct Sweeper {
 
 impl Sweeper {
     /// Sweeps until the lab closes, and does not wait for a frozen server then.
-    pub async fn run(self, closing: CancellationToken) {
+    pub(super) async fn run(self, closing: CancellationToken) {
         let sweeping = async {
             loop {
                 tokio::time::sleep(SWEEP_EVERY).await;

@@ -63,21 +63,21 @@ pub(super) struct Postgres {
 }
 
 impl Postgres {
-    pub fn new(starts_on_demand: bool) -> Self {
+    pub(super) fn new(starts_on_demand: bool) -> Self {
         let state = if starts_on_demand { PostgresState::Idle } else { PostgresState::Missing };
         Self { state: watch::Sender::new(state), connected: OnceLock::new() }
     }
 
-    pub fn state(&self) -> PostgresState {
+    pub(super) fn state(&self) -> PostgresState {
         *self.state.borrow()
     }
 
     /// The server, if it is ready. This starts nothing.
-    pub fn connected(&self) -> Option<&Connected> {
+    pub(super) fn connected(&self) -> Option<&Connected> {
         self.connected.get()
     }
 
-    pub async fn connect(&self, url: String) -> Result<(), DatabaseError> {
+    pub(super) async fn connect(&self, url: String) -> Result<(), DatabaseError> {
         let database = Arc::new(Database::reach(&url).await?);
         self.connected.get_or_init(|| Connected { url, database });
         self.state.send_replace(PostgresState::Ready);
@@ -85,7 +85,7 @@ impl Postgres {
     }
 
     /// Asks for an idle server's start, and waits until it is ready or has failed.
-    pub async fn demand(&self) -> Option<&Connected> {
+    pub(crate) async fn demand(&self) -> Option<&Connected> {
         self.state.send_if_modified(|state| {
             let is_first = *state == PostgresState::Idle;
             if is_first {
@@ -99,7 +99,7 @@ impl Postgres {
 
     /// Starts the server at the first demand, and then sweeps it until the lab closes. This runs in a task of the lab,
     /// so a caller that disconnects does not interrupt the start.
-    pub async fn provide(self: Arc<Self>, starter: PostgresStarter, closing: CancellationToken) {
+    pub(super) async fn provide(self: Arc<Self>, starter: PostgresStarter, closing: CancellationToken) {
         let start = async {
             self.wait_for(|state| *state == PostgresState::Starting).await;
             if let Some(url) = starter.await

@@ -59,7 +59,7 @@ pub(super) struct Provisioner {
 
 impl Provisioner {
     /// Connects to the configured backends, and removes what killed runs left behind.
-    pub async fn open(config: &Config, starts_postgres: bool) -> Result<Self, OpenError> {
+    pub(super) async fn open(config: &Config, starts_postgres: bool) -> Result<Self, OpenError> {
         let folder = config.data.join(RUNS_FOLDER);
         if folder.exists() {
             std::fs::remove_dir_all(&folder).map_err(|error| unusable(&folder, &error))?;
@@ -89,7 +89,7 @@ impl Provisioner {
     }
 
     /// Returns the reasons why backends are unavailable.
-    pub fn missing(&self) -> Missing {
+    pub(super) fn missing(&self) -> Missing {
         Missing {
             postgres: self.postgres.state().why_unavailable(),
             log: self.why_no_log(),
@@ -107,13 +107,13 @@ impl Provisioner {
     }
 
     /// Removes leftovers of killed runs from these servers.
-    pub fn sweeper(&self) -> Sweeper {
+    pub(crate) fn sweeper(&self) -> Sweeper {
         let postgres = self.postgres.connected().map(|connected| connected.database.clone());
         Sweeper { postgres, zookeeper: self.zookeeper.clone() }
     }
 
     /// Checks that the spec's backends are configured, respond, and have enough connections.
-    pub async fn check(&self, spec: &Spec) -> Result<(), StartError> {
+    pub(super) async fn check(&self, spec: &Spec) -> Result<(), StartError> {
         if leases_from(spec, ZOOKEEPER) {
             let answered = self.zookeeper()?.answers().await;
             answered.map_err(|error| StartError::unreachable(error.into_sentence()))?;
@@ -147,7 +147,7 @@ impl Provisioner {
 
     /// Waits until there are connections for the spec's actors, and a replication slot if they read the log. An
     /// embedded database needs neither.
-    pub async fn reserve(&self, spec: &Spec) -> Result<Reserved, StartError> {
+    pub(super) async fn reserve(&self, spec: &Spec) -> Result<Reserved, StartError> {
         if spec.engine.store != "postgres" {
             return Ok(None);
         }
@@ -165,7 +165,7 @@ impl Provisioner {
 
     /// Waits until the share of manual runs has enough connections; they hold them for as long as the user takes. An
     /// embedded database needs none.
-    pub async fn reserve_by_hand(&self, spec: &Spec) -> Result<ByHand, StartError> {
+    pub(crate) async fn reserve_by_hand(&self, spec: &Spec) -> Result<ByHand, StartError> {
         if spec.engine.store != "postgres" || !spec.schedule.is_by_hand() {
             return Ok(None);
         }
@@ -176,7 +176,7 @@ impl Provisioner {
     }
 
     /// Creates a database for this run alone.
-    pub async fn take(
+    pub(super) async fn take(
         &self,
         id: &str,
         spec: &Spec,
@@ -203,7 +203,11 @@ impl Provisioner {
 
     /// Opens this run's lock service, or its own namespace in one. Returns `None` if its leases are a table in its
     /// database.
-    pub async fn locks(&self, id: &str, spec: &Spec) -> Result<Option<Arc<dyn LockService>>, StartError> {
+    pub(super) async fn locks(
+        &self,
+        id: &str,
+        spec: &Spec,
+    ) -> Result<Option<Arc<dyn LockService>>, StartError> {
         let lease = Duration::from_millis(spec.knob(LEASE_KNOB) * spec.stretch());
         if !leases_from(spec, &spec.engine.locks) {
             return Ok(None);
@@ -212,7 +216,7 @@ impl Provisioner {
     }
 
     /// Opens the lock service with this name. Returns `None` for the lease table.
-    pub async fn lock_service(
+    pub(crate) async fn lock_service(
         &self,
         id: &str,
         name: &str,
@@ -232,7 +236,7 @@ impl Provisioner {
     }
 
     /// Opens a broker for this run alone.
-    pub async fn broker(&self, id: &str, spec: &Spec) -> Result<Arc<dyn Broker>, StartError> {
+    pub(super) async fn broker(&self, id: &str, spec: &Spec) -> Result<Arc<dyn Broker>, StartError> {
         let strategy = crate::strategies::find(&spec.scenario, &spec.strategy);
         let strategy = strategy.ok_or_else(|| StartError::Broken("no such strategy".into()))?;
         let terms = crate::runs::runner::broker_settings(spec, strategy);
@@ -245,7 +249,7 @@ impl Provisioner {
     }
 
     /// A database for a standing system, which never waits long for connections.
-    pub async fn standing_ground(
+    pub(crate) async fn standing_ground(
         &self,
         id: &str,
         store: &str,
@@ -262,12 +266,12 @@ impl Provisioner {
     }
 
     /// Returns the NATS server, if one is configured.
-    pub fn nats(&self) -> Result<&Nats, StartError> {
+    pub(super) fn nats(&self) -> Result<&Nats, StartError> {
         self.nats.as_ref().ok_or_else(|| StartError::missing("engine.broker", NATS_MISSING))
     }
 
     /// Opens an account at the payment provider for this run alone, if its charges are calls.
-    pub async fn account(&self, id: &str, spec: &Spec) -> Result<Option<Account>, StartError> {
+    pub(super) async fn account(&self, id: &str, spec: &Spec) -> Result<Option<Account>, StartError> {
         if !crate::backends::provider::is_used_by(spec) {
             return Ok(None);
         }
@@ -284,7 +288,7 @@ impl Provisioner {
     }
 
     /// Returns PostgreSQL, and waits for its start if this is its first use.
-    pub async fn database(&self) -> Result<&Arc<Database>, StartError> {
+    pub(super) async fn database(&self) -> Result<&Arc<Database>, StartError> {
         let unavailable =
             || StartError::missing(STORE, self.postgres.state().why_unavailable().unwrap_or_default());
         Ok(&self.postgres.demand().await.ok_or_else(unavailable)?.database)

@@ -79,7 +79,7 @@ impl Run {
     ///
     /// # Errors
     /// When not even the last entries could be written.
-    pub async fn execute(mut self, why_cancelled: impl Fn() -> &'static str) -> Result<bool, Error> {
+    pub(crate) async fn execute(mut self, why_cancelled: impl Fn() -> &'static str) -> Result<bool, Error> {
         let listener = self.listener.take();
         let most = time_limit(&self.spec);
         let played = tokio::select! {

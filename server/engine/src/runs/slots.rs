@@ -43,7 +43,7 @@ pub(super) struct SlotRequest {
 
 impl SlotRequest {
     /// Returns the permits for a normal run of this spec.
-    pub fn of(spec: &Spec) -> Self {
+    pub(super) fn of(spec: &Spec) -> Self {
         let actors = |most: u32| actors(spec, most);
         match spec.pace {
             _ if spec.schedule.is_by_hand() => {
@@ -55,7 +55,7 @@ impl SlotRequest {
     }
 
     /// Returns the permits for a priority run. At most [`QUICK_MAX`] of them run at full speed at one time.
-    pub fn ahead(spec: &Spec) -> Self {
+    pub(super) fn ahead(spec: &Spec) -> Self {
         let least = if Self::of(spec).queue == Queue::FullSpeed { AHEAD_ACTORS_MAX / QUICK_MAX } else { 1 };
         Self { queue: Queue::Ahead, weight: actors(spec, AHEAD_ACTORS_MAX).max(least) }
     }
@@ -76,7 +76,7 @@ pub(super) struct RunSlots {
 
 impl RunSlots {
     /// Creates the queues, with all permits free.
-    pub fn new() -> Self {
+    pub(super) fn new() -> Self {
         let free = |permits: u32| Arc::new(Semaphore::new(permits as usize));
         Self {
             by_hand: free(Lab::BY_HAND_ACTORS_MAX),
@@ -87,7 +87,7 @@ impl RunSlots {
     }
 
     /// Returns the permits of one queue.
-    pub fn of(&self, queue: Queue) -> &Arc<Semaphore> {
+    pub(super) fn of(&self, queue: Queue) -> &Arc<Semaphore> {
         match queue {
             Queue::Manual => &self.by_hand,
             Queue::Watched => &self.watched,

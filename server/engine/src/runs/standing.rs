@@ -33,7 +33,7 @@ pub(crate) struct StandingEngines {
 
 impl StandingEngines {
     /// Removes the database and the locks.
-    pub async fn tear_down(&self) {
+    pub(crate) async fn tear_down(&self) {
         let dropped = self.ground.tear_down().await;
         let unlocked = match &self.locks {
             Some(locks) => locks.tear_down().await,

@@ -97,7 +97,7 @@ pub(super) struct IdleState {
 
 impl Actor {
     /// Creates an actor that has not started yet.
-    pub fn new(name: &str) -> Self {
+    pub(super) fn new(name: &str) -> Self {
         Self {
             name: name.into(),
             state: ActorState::NotStarted,
@@ -122,7 +122,7 @@ impl Actor {
     }
 
     /// Counts a step that the actor has reached.
-    pub fn count_reached(&mut self, step: &str) {
+    pub(crate) fn count_reached(&mut self, step: &str) {
         let label = step.split('#').next().unwrap_or_default();
         match self.reached.get_mut(label) {
             Some(times) => *times += 1,
@@ -131,32 +131,32 @@ impl Actor {
     }
 
     /// Whether the actor has reached the step that a choice names. The caller knows that it is not at that step now.
-    pub fn has_taken(&self, choice: &Choice) -> bool {
+    pub(crate) fn has_taken(&self, choice: &Choice) -> bool {
         self.reached.get(&choice.label).is_some_and(|times| *times >= choice.occurrence)
     }
 
     /// Whether the actor may be chosen.
-    pub fn may_move(&self) -> bool {
+    pub(crate) fn may_move(&self) -> bool {
         matches!(self.state, ActorState::AtYieldPoint(_)) && !self.is_held_up()
     }
 
     /// Whether the actor's next step needs a database that is stalled.
-    pub fn is_held_up(&self) -> bool {
+    pub(crate) fn is_held_up(&self) -> bool {
         self.is_stalled && self.asks_database && matches!(self.state, ActorState::AtYieldPoint(_))
     }
 
     /// Whether the actor's statement is in the database and has not returned.
-    pub fn in_engine(&self) -> bool {
+    pub(crate) fn in_engine(&self) -> bool {
         matches!(self.state, ActorState::InEngine | ActorState::Waiting)
     }
 
     /// Whether the actor waits for a lock in the database, or would if the database supported waiting.
-    pub fn is_blocked(&self) -> bool {
+    pub(crate) fn is_blocked(&self) -> bool {
         matches!(self.state, ActorState::Waiting | ActorState::Parked(_))
     }
 
     /// Returns the run time at which the actor wakes or times out by itself, if there is one.
-    pub fn wakes_at(&self) -> Option<u64> {
+    pub(crate) fn wakes_at(&self) -> Option<u64> {
         match &self.state {
             ActorState::Asleep { until_us, .. } => Some(*until_us),
             ActorState::Idle(rest) => rest.until_us,
@@ -165,7 +165,7 @@ impl Actor {
     }
 
     /// Whether the actor can do nothing until another actor does. To a poller, other pollers count as idle too.
-    pub fn is_idle(&self, seen_by_a_poller: bool) -> bool {
+    pub(crate) fn is_idle(&self, seen_by_a_poller: bool) -> bool {
         match &self.state {
             ActorState::Finished => true,
             ActorState::Idle(rest) => rest.until_us.is_none() || seen_by_a_poller && rest.polls,
@@ -174,7 +174,7 @@ impl Actor {
     }
 
     /// Takes the state out, and leaves `Running` in its place.
-    pub fn take_state(&mut self) -> ActorState {
+    pub(crate) fn take_state(&mut self) -> ActorState {
         std::mem::replace(&mut self.state, ActorState::Running)
     }
 }

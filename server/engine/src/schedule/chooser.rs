@@ -9,7 +9,7 @@ use lab::spec::schedule::{Choice, Schedule};
 
 /// Picks the actor that moves next in a scheduled run.
 #[derive(Debug)]
-pub enum Chooser {
+pub(crate) enum Chooser {
     /// Draws from the seed among the actors that may move.
     Seeded(SeededPicker),
     /// Follows a list of choices, and then picks the first actor that may move.
@@ -20,7 +20,7 @@ pub enum Chooser {
 
 /// The remaining choices of a list.
 #[derive(Debug)]
-pub struct ChoiceList {
+pub(crate) struct ChoiceList {
     choices: VecDeque<Choice>,
     /// The number of times that each choice remains in the list.
     times: HashMap<Choice, usize>,
@@ -28,7 +28,7 @@ pub struct ChoiceList {
 
 /// Draws moves from the seed.
 #[derive(Debug)]
-pub struct SeededPicker {
+pub(crate) struct SeededPicker {
     dice: NamedRng,
     /// The number of moves drawn so far.
     moves: u64,
@@ -36,7 +36,7 @@ pub struct SeededPicker {
 
 impl Chooser {
     /// Returns the chooser for a schedule, or `None` for a live run.
-    pub fn of(schedule: &Schedule, dice: NamedRng) -> Option<Self> {
+    pub(crate) fn of(schedule: &Schedule, dice: NamedRng) -> Option<Self> {
         let drawn = SeededPicker { dice, moves: 0 };
         match schedule {
             Schedule::Live => None,
@@ -47,17 +47,17 @@ impl Chooser {
     }
 
     /// Whether the run is in manual mode.
-    pub fn is_by_hand(&self) -> bool {
+    pub(crate) fn is_by_hand(&self) -> bool {
         matches!(self, Self::ByHand(..))
     }
 
     /// Whether recorded choices remain.
-    pub fn has_list(&self) -> bool {
+    pub(crate) fn has_list(&self) -> bool {
         self.peek().is_some()
     }
 
     /// Returns the next recorded choice without removing it.
-    pub fn peek(&self) -> Option<&Choice> {
+    pub(crate) fn peek(&self) -> Option<&Choice> {
         match self {
             Self::Seeded(_) => None,
             Self::Recorded(list) | Self::ByHand(list, _) => list.choices.front(),
@@ -65,7 +65,7 @@ impl Chooser {
     }
 
     /// Removes and returns the next recorded choice.
-    pub fn next_recorded(&mut self) -> Option<Choice> {
+    pub(crate) fn next_recorded(&mut self) -> Option<Choice> {
         match self {
             Self::Seeded(_) => None,
             Self::Recorded(list) | Self::ByHand(list, _) => list.next(),
@@ -73,7 +73,7 @@ impl Chooser {
     }
 
     /// Whether the remaining choices name this step of an actor.
-    pub fn lists(&self, actor: &str, step: &str) -> bool {
+    pub(crate) fn lists(&self, actor: &str, step: &str) -> bool {
         match self {
             Self::Seeded(_) => false,
             Self::Recorded(list) | Self::ByHand(list, _) => list.names(actor, step),
@@ -81,7 +81,7 @@ impl Chooser {
     }
 
     /// Whether the list named this step and has moved past it.
-    pub fn is_past(&self, choice: &Choice) -> bool {
+    pub(crate) fn is_past(&self, choice: &Choice) -> bool {
         match self {
             Self::Seeded(_) => false,
             Self::Recorded(list) | Self::ByHand(list, _) => list.times.get(choice) == Some(&0),
@@ -89,7 +89,7 @@ impl Chooser {
     }
 
     /// Whether any choice of the list, followed or remaining, names the actor.
-    pub fn knows(&self, actor: &str) -> bool {
+    pub(crate) fn knows(&self, actor: &str) -> bool {
         match self {
             Self::Seeded(_) => false,
             Self::Recorded(list) | Self::ByHand(list, _) => {
@@ -99,7 +99,7 @@ impl Chooser {
     }
 
     /// Picks one of these actor numbers. Returns `None` if there are none.
-    pub fn pick(&mut self, candidates: &[usize]) -> Option<usize> {
+    pub(crate) fn pick(&mut self, candidates: &[usize]) -> Option<usize> {
         match self {
             Self::Recorded(_) => candidates.first().copied(),
             Self::Seeded(drawn) | Self::ByHand(_, drawn) => drawn.pick(candidates),

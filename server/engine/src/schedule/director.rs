@@ -24,13 +24,13 @@ use crate::backends::store::LockWatch;
 use crate::journal::recorder::{Draft, Recorder};
 
 /// The scheduler's error when no actor is left. One of the actors then has the real cause.
-pub const GONE: &str = "the actors are gone";
+pub(crate) const GONE: &str = "the actors are gone";
 
 /// The virtual time that one move takes, in microseconds.
-pub const MOVE_US: u64 = 1_000;
+pub(crate) const MOVE_US: u64 = 1_000;
 
 /// The inputs of the scheduler that are fixed before a run begins.
-pub struct Plan {
+pub(crate) struct Plan {
     /// The run's spec.
     pub spec: Arc<Spec>,
     /// Picks the actor that moves next.
@@ -40,7 +40,7 @@ pub struct Plan {
 }
 
 /// The scheduler of one run that is not live.
-pub struct Scheduler {
+pub(crate) struct Scheduler {
     pub(super) actors: Vec<Actor>,
     pub(super) inbox: mpsc::Receiver<Message>,
     pub(super) watch: Option<Box<dyn LockWatch>>,
@@ -73,7 +73,7 @@ pub struct Scheduler {
 
 impl Scheduler {
     /// Creates a scheduler for these actors, which send their messages to `inbox`.
-    pub fn new(
+    pub(crate) fn new(
         actors: &[Text],
         inbox: mpsc::Receiver<Message>,
         watch: Option<Box<dyn LockWatch>>,
@@ -106,7 +106,7 @@ impl Scheduler {
     }
 
     /// Lets the user manipulate the messages between this broker and its consumers.
-    pub fn with_tray(mut self, broker: Arc<dyn Broker>) -> Self {
+    pub(crate) fn with_tray(mut self, broker: Arc<dyn Broker>) -> Self {
         self.message_moves = MessageMoves::for_broker(broker);
         self
     }
@@ -120,7 +120,7 @@ impl Scheduler {
     ///
     /// # Errors
     /// On a deadlock that the database does not resolve, or on an internal error.
-    pub async fn run(mut self) -> Result<u64, Error> {
+    pub(crate) async fn run(mut self) -> Result<u64, Error> {
         self.apply_due_outages().await?;
         self.start_actors().await?;
         self.publish_first_offer();

@@ -68,7 +68,7 @@ pub enum MoveRefusal {
 }
 
 /// The result of a move: the next offer, or a refusal.
-pub type MoveResult = Result<Offer, MoveRefusal>;
+pub(crate) type MoveResult = Result<Offer, MoveRefusal>;
 
 /// A move on its way to the scheduler.
 #[derive(Debug)]
@@ -102,7 +102,7 @@ impl AnswerCache {
 
 /// The user's controls of a run. Clones control the same run.
 #[derive(Debug, Clone)]
-pub struct ManualControl {
+pub(crate) struct ManualControl {
     answered: AnswerCache,
     moves: mpsc::Sender<MoveRequest>,
     offers: watch::Receiver<Option<Offer>>,
@@ -111,7 +111,7 @@ pub struct ManualControl {
 
 impl ManualControl {
     /// Creates both ends of a control channel.
-    pub fn new(patience: UserWaitLimits) -> (Self, ControlReceiver) {
+    pub(crate) fn new(patience: UserWaitLimits) -> (Self, ControlReceiver) {
         let (moves, asked) = mpsc::channel(MOVES_MAX);
         let (offer_sender, offers) = watch::channel(None);
         let (idle_sender, idle_consumers) = watch::channel(Vec::new());
@@ -130,12 +130,12 @@ impl ManualControl {
     }
 
     /// Returns the latest offer, or `None` before the first one.
-    pub fn offer(&self) -> Option<Offer> {
+    pub(crate) fn offer(&self) -> Option<Offer> {
         self.offers.borrow().clone()
     }
 
     /// Returns a receiver that holds the latest offer and can wait for the next.
-    pub fn offers(&self) -> watch::Receiver<Option<Offer>> {
+    pub(crate) fn offers(&self) -> watch::Receiver<Option<Offer>> {
         self.offers.clone()
     }
 
@@ -149,7 +149,7 @@ impl ManualControl {
     ///
     /// # Errors
     /// When the move is refused.
-    pub async fn make(&self, asked: ManualMove) -> MoveResult {
+    pub(crate) async fn make(&self, asked: ManualMove) -> MoveResult {
         match self.send(asked.clone()).await {
             Err(MoveRefusal::Over) => self.answered.get(&asked).unwrap_or(Err(MoveRefusal::Over)),
             answer => answer,
@@ -170,7 +170,7 @@ impl ManualControl {
 
 /// The scheduler's end of the control channel.
 #[derive(Debug)]
-pub struct ControlReceiver {
+pub(crate) struct ControlReceiver {
     asked: mpsc::Receiver<MoveRequest>,
     offers: watch::Sender<Option<Offer>>,
     /// Set before each offer; see [`ManualControl::idle_consumers`].

@@ -16,11 +16,11 @@ use tokio::sync::Notify;
 
 use crate::Error;
 use crate::backends::store::{LockWait, LockWatch};
-pub use crate::journal::clock::Clock;
+pub(crate) use crate::journal::clock::Clock;
 use crate::journal::recorder::{Draft, Recorder};
 pub use crashes::Crashes;
 pub use loads::{Loads, Throttle, Work};
-pub use outage::OutageClock;
+pub(crate) use outage::OutageClock;
 
 /// The interval between samples, and the time for which a statement must have run before it is sampled.
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(25);
@@ -52,7 +52,7 @@ impl LockWaitSampler {
     }
 
     /// Registers a statement that may wait for this lock. The draft names its actor and step.
-    pub fn take_off(&self, actor: usize, draft: Draft, lock: Lock) {
+    pub(crate) fn take_off(&self, actor: usize, draft: Draft, lock: Lock) {
         if let Some(slot) = self.by_actor.lock().get_mut(actor) {
             *slot = Some(RunningStatement { draft, lock, since: Instant::now(), is_recorded: false });
         }
@@ -60,7 +60,7 @@ impl LockWaitSampler {
     }
 
     /// Unregisters the actor's statement, which has returned and so is no longer reported as waiting.
-    pub fn land(&self, actor: usize) {
+    pub(crate) fn land(&self, actor: usize) {
         if let Some(slot) = self.by_actor.lock().get_mut(actor) {
             *slot = None;
         }

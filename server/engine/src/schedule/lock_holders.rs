@@ -13,27 +13,27 @@ pub(super) struct LockHolders(BTreeMap<Lock, usize>);
 
 impl LockHolders {
     /// Records that an actor has taken a lock.
-    pub fn take(&mut self, lock: Lock, actor: usize) {
+    pub(super) fn take(&mut self, lock: Lock, actor: usize) {
         self.0.insert(lock, actor);
     }
 
     /// Releases an actor's locks when its transaction ends.
-    pub fn release_all(&mut self, actor: usize) {
+    pub(crate) fn release_all(&mut self, actor: usize) {
         self.0.retain(|_, holder| *holder != actor);
     }
 
     /// Releases all locks of all actors.
-    pub fn clear(&mut self) {
+    pub(super) fn clear(&mut self) {
         self.0.clear();
     }
 
     /// Returns the actor that holds a lock.
-    pub fn of(&self, lock: &Lock) -> Option<usize> {
+    pub(super) fn of(&self, lock: &Lock) -> Option<usize> {
         self.0.get(lock).copied()
     }
 
     /// Whether an actor that needs `needed` would queue behind an actor that waits for `waited_for`.
-    pub fn conflict(&self, needed: &Lock, waited_for: &Lock) -> bool {
+    pub(super) fn conflict(&self, needed: &Lock, waited_for: &Lock) -> bool {
         needed == waited_for
             || is_part(waited_for, needed)
             || is_part(needed, waited_for) && self.of(needed).is_some()
@@ -45,7 +45,7 @@ fn is_part(unit: &Lock, product: &Lock) -> bool {
 }
 
 /// Whether a row is one of a product's units.
-pub fn is_unit_of(unit: &RowRef, product: &RowRef) -> bool {
+pub(crate) fn is_unit_of(unit: &RowRef, product: &RowRef) -> bool {
     let suffix = unit.key.strip_prefix(product.key.as_str()).unwrap_or_default();
     unit.table == product.table && suffix.starts_with('.')
 }

@@ -35,27 +35,27 @@ pub(super) struct MessageMoves {
 
 impl MessageMoves {
     /// Enables actions on this broker's in-flight messages.
-    pub fn for_broker(broker: Arc<dyn Broker>) -> Self {
+    pub(crate) fn for_broker(broker: Arc<dyn Broker>) -> Self {
         Self { broker: Some(broker), ..Self::default() }
     }
 
     /// Returns the in-flight messages, or `None` without a broker.
-    pub fn cards(&self, now_us: u64) -> Option<Vec<InFlightMessage>> {
+    pub(super) fn cards(&self, now_us: u64) -> Option<Vec<InFlightMessage>> {
         Some(self.broker.as_ref()?.tray()?.cards(now_us))
     }
 
     /// Whether the user is holding a message back.
-    pub fn holds(&self) -> bool {
+    pub(super) fn holds(&self) -> bool {
         self.broker.as_ref().and_then(|broker| broker.tray()).is_some_and(|tray| tray.holds())
     }
 
     /// Notes whether an actor's event shows a looping message.
-    pub fn observe(&mut self, event: &Event) {
+    pub(crate) fn observe(&mut self, event: &Event) {
         self.is_looping |= matches!(event, Event::Delivered { delivery: LOOPING_DELIVERIES.., .. });
     }
 
     /// Whether a message keeps coming back while another one is held; true once for each such delivery.
-    pub fn holds_too_long(&mut self) -> bool {
+    pub(crate) fn holds_too_long(&mut self) -> bool {
         std::mem::take(&mut self.is_looping) && self.holds()
     }
 

@@ -22,7 +22,7 @@ const REPEATS_MAX: usize = 12;
 
 /// Chooses the delay after each move from the steps that have been shown so far.
 #[derive(Debug, Default)]
-pub struct Pacer {
+pub(super) struct Pacer {
     moves: usize,
     /// The labels of the steps shown so far.
     seen: BTreeSet<String>,
@@ -35,7 +35,7 @@ pub struct Pacer {
 
 impl Pacer {
     /// Notes an event of the current move. If a move has several events, the one that needs the most time counts.
-    pub fn observe(&mut self, step: &str, event: &Event) {
+    pub(crate) fn observe(&mut self, step: &str, event: &Event) {
         let label = step.split('#').next().unwrap_or_default();
         let is_new = self.seen.insert(label.to_owned());
         let is_repeat = self.is_repeat(event);
@@ -71,7 +71,7 @@ impl Pacer {
     }
 
     /// Returns the delay before the next move.
-    pub fn next_delay(&mut self, pace: Pace) -> Duration {
+    pub(crate) fn next_delay(&mut self, pace: Pace) -> Duration {
         self.moves += 1;
         Duration::from_millis(pace.step_ms()) / self.speedup.take().unwrap_or(1)
     }

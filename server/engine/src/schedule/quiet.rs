@@ -109,7 +109,7 @@ impl IdleDetector {
 
     /// Like [`Self::poll`], but `early` may end the wait; then nothing is known about the others. Returns whether all
     /// other actors are idle, and whether the wait ended early.
-    pub async fn poll_or<E>(
+    pub(crate) async fn poll_or<E>(
         &self,
         actor: usize,
         every: Duration,
@@ -124,7 +124,7 @@ impl IdleDetector {
     }
 
     /// Marks an actor whose wait was cancelled as busy. Returns false, because the others are not known to be idle.
-    pub fn is_disturbed(&self, actor: usize) -> bool {
+    pub(crate) fn is_disturbed(&self, actor: usize) -> bool {
         self.inner.state.lock().activities[actor] = Activity::Busy;
         false
     }

@@ -82,7 +82,7 @@ impl Turn {
     }
 
     /// Reports that the step found its lock taken, and waits until a retry may succeed.
-    pub async fn wait_for_lock(&self) -> Result<(), Error> {
+    pub(crate) async fn wait_for_lock(&self) -> Result<(), Error> {
         match self {
             Self::Live { .. } => Err(Error::new("a live statement has waited when it is answered")),
             Self::Directed { actor, director } => {
@@ -117,18 +117,18 @@ impl Turn {
     }
 
     /// Whether the scheduler picks the actors, and time is virtual.
-    pub fn is_directed(&self) -> bool {
+    pub(crate) fn is_directed(&self) -> bool {
         matches!(self, Self::Directed { .. })
     }
 
     /// Returns the run time of a live run, in microseconds. Virtual time is known only from the scheduler's replies.
-    pub fn live_us(&self) -> Option<u64> {
+    pub(crate) fn live_us(&self) -> Option<u64> {
         let Self::Live { recorder, .. } = self else { return None };
         Some(recorder.elapsed_us())
     }
 
     /// Returns the factor by which waits are stretched: the pace of a live run, or 1 in virtual time.
-    pub fn stretch(&self) -> u64 {
+    pub(crate) fn stretch(&self) -> u64 {
         match self {
             Self::Live { pace, .. } => pace.stretch(),
             Self::Directed { .. } => 1,
@@ -141,7 +141,7 @@ impl Turn {
     }
 
     /// Like [`Self::sleep`], for an injected process pause, which is shown as one.
-    pub async fn be_silent(&self, for_us: u64) -> Result<u64, Error> {
+    pub(crate) async fn be_silent(&self, for_us: u64) -> Result<u64, Error> {
         self.sleep_or_pause(for_us, true).await
     }
 
@@ -160,7 +160,7 @@ impl Turn {
 
     /// Rests before a unit of work, as the actor's load requires. Returns the run time afterwards, if the actor has a
     /// load.
-    pub async fn rest_before(&mut self, work: Work) -> Option<u64> {
+    pub(crate) async fn rest_before(&mut self, work: Work) -> Option<u64> {
         let Self::Live { duty: Some(duty), .. } = self else { return None };
         duty.rest_before(work).await
     }
@@ -218,7 +218,7 @@ impl Turn {
 
     /// Waits until this run time, or until a notification may have arrived. In a live run, also returns whether one did
     /// arrive or the listener's connection broke, because the listener no longer knows that afterwards.
-    pub async fn poll_or_hear(
+    pub(crate) async fn poll_or_hear(
         &mut self,
         now_us: u64,
         until_us: u64,

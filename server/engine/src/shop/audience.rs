@@ -23,7 +23,7 @@ struct State {
 pub(super) struct Viewer(Arc<Audience>);
 
 impl Audience {
-    pub fn new() -> Self {
+    pub(super) fn new() -> Self {
         Self(Mutex::new(State {
             viewers: 0,
             has_had_page: false,
@@ -32,32 +32,32 @@ impl Audience {
         }))
     }
 
-    pub fn join(self: &Arc<Self>) -> Viewer {
+    pub(super) fn join(self: &Arc<Self>) -> Viewer {
         let mut state = self.0.lock();
         state.viewers += 1;
         state.has_lost_watcher = false;
         Viewer(self.clone())
     }
 
-    pub fn note_page(&self) {
+    pub(crate) fn note_page(&self) {
         self.0.lock().has_had_page = true;
     }
 
-    pub fn note_lost_watcher(&self) {
+    pub(super) fn note_lost_watcher(&self) {
         self.0.lock().has_lost_watcher = true;
     }
 
-    pub fn has_lost_watcher(&self) -> bool {
+    pub(crate) fn has_lost_watcher(&self) -> bool {
         self.0.lock().has_lost_watcher
     }
 
-    pub fn note_request(&self) {
+    pub(crate) fn note_request(&self) {
         self.0.lock().last_seen = Instant::now();
     }
 
     /// Whether the system has had no viewer and no request for this long. A system that never had a page belongs to a
     /// program, which may be waiting for the traffic's effect.
-    pub fn has_left_for(&self, duration: Duration) -> bool {
+    pub(crate) fn has_left_for(&self, duration: Duration) -> bool {
         let state = self.0.lock();
         state.has_had_page && state.viewers == 0 && state.last_seen.elapsed() >= duration
     }

@@ -79,7 +79,7 @@ pub(super) struct Audit {
 }
 
 impl Audit {
-    pub fn new(wiring: &Wiring) -> Self {
+    pub(super) fn new(wiring: &Wiring) -> Self {
         let Wiring { limits, inspector, network, products, progress, health, journal, results, feed, .. } =
             wiring.clone();
         let (findings, stock, ledger) = Default::default();
@@ -101,35 +101,35 @@ impl Audit {
     }
 
     /// Audits the tables for as long as the shop runs.
-    pub async fn run(self: Arc<Self>, tempo: Arc<super::Tempo>) {
+    pub(super) async fn run(self: Arc<Self>, tempo: Arc<super::Tempo>) {
         rounds::run(&self, &tempo).await;
     }
 
-    pub fn findings(&self) -> impl Deref<Target = Findings> {
+    pub(super) fn findings(&self) -> impl Deref<Target = Findings> {
         self.findings.lock()
     }
 
-    pub fn summary(&self) -> AuditSummary {
+    pub(super) fn summary(&self) -> AuditSummary {
         self.ledger.lock().summary()
     }
 
     /// The damage that repairs and replays have removed.
-    pub fn repaired(&self) -> Anomalies {
+    pub(super) fn repaired(&self) -> Anomalies {
         self.ledger.lock().repaired
     }
 
-    pub fn pages(&self) -> Pages<'_> {
+    pub(super) fn pages(&self) -> Pages<'_> {
         let Self { inspector, network, products, progress, stock, .. } = self;
         Pages { inspector, network, products, progress, stock }
     }
 
     /// One product's level now.
-    pub async fn stock_level(&self, product: &str) -> Result<Level, SystemError> {
+    pub(super) async fn stock_level(&self, product: &str) -> Result<Level, SystemError> {
         self.stock.lock().await.level(&self.inspector, product).await
     }
 
     /// Runs `restock`, which adds units to a product, between two audits. Units that were oversold stay counted.
-    pub async fn count_restock(
+    pub(crate) async fn count_restock(
         &self,
         product: &str,
         units: u64,
@@ -141,7 +141,7 @@ impl Audit {
     }
 
     /// Runs `repair`, which writes a product's row, between two audits, and counts the lost updates that it removes.
-    pub async fn count_repair<T>(
+    pub(crate) async fn count_repair<T>(
         &self,
         product: &str,
         repair: impl Future<Output = Result<T, SystemError>>,
@@ -163,7 +163,7 @@ impl Audit {
     }
 
     /// Makes all anomalies so far earlier ones, including those that the audit has yet to find.
-    pub async fn split_at_fix(&self, protections: Vec<Protection>) {
+    pub(crate) async fn split_at_fix(&self, protections: Vec<Protection>) {
         let last_order = self.progress.last_id();
         let mut stock = self.stock.lock().await;
         let fix = Fix { protections, orders_before: stock.split(self).await };

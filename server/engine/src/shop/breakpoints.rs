@@ -44,24 +44,24 @@ pub(super) struct Breakpoint<'a> {
 }
 
 impl Breakpoints {
-    pub fn set(&self, order: u64, point: Point) -> Breakpoint<'_> {
+    pub(super) fn set(&self, order: u64, point: Point) -> Breakpoint<'_> {
         let stop = Stop::default();
         self.0.lock().insert((order, point), stop.clone());
         Breakpoint { all: self, order, point, stop }
     }
 
     /// Whether an order has a breakpoint ahead.
-    pub fn is_set_for(&self, order: u64) -> bool {
+    pub(crate) fn is_set_for(&self, order: u64) -> bool {
         self.0.lock().keys().any(|(other, _)| *other == order)
     }
 
     /// Removes a breakpoint, so that it stops an actor only once.
-    pub fn take(&self, order: u64, point: Point) -> Option<Stop> {
+    pub(super) fn take(&self, order: u64, point: Point) -> Option<Stop> {
         self.0.lock().remove(&(order, point))
     }
 
     /// Waits here if a trigger has set a breakpoint.
-    pub async fn pass(&self, order: u64, point: Point) {
+    pub(super) async fn pass(&self, order: u64, point: Point) {
         if let Some(stop) = self.take(order, point) {
             stop.reach().await;
         }
@@ -70,18 +70,18 @@ impl Breakpoints {
 
 impl Stop {
     /// Tells the trigger at once that the actor has stopped. The future ends when the actor may go on.
-    pub fn reach(self) -> impl Future<Output = ()> {
+    pub(super) fn reach(self) -> impl Future<Output = ()> {
         self.reached.cancel();
         self.released.cancelled_owned()
     }
 }
 
 impl Breakpoint<'_> {
-    pub fn is_reached(&self) -> bool {
+    pub(super) fn is_reached(&self) -> bool {
         self.stop.reached.is_cancelled()
     }
 
-    pub async fn reached(&self) {
+    pub(super) async fn reached(&self) {
         self.stop.reached.cancelled().await;
     }
 }

@@ -43,26 +43,26 @@ pub(super) struct Claim {
 }
 
 impl Budget {
-    pub fn claim(self: &Arc<Self>, rank: Priority) -> Claim {
+    pub(super) fn claim(self: &Arc<Self>, rank: Priority) -> Claim {
         *self.shares.lock().shops_of(rank) += 1;
         Claim { budget: self.clone(), rank }
     }
 
     /// Adapts the budget to the load, if a measurement is due. Every running shop calls this with each sample.
-    pub fn update(&self) {
+    pub(super) fn update(&self) {
         if let Some(busy_percent) = self.load.lock().measure() {
             self.shares.lock().adapt(busy_percent);
         }
     }
 
-    pub fn is_overloaded(&self) -> bool {
+    pub(crate) fn is_overloaded(&self) -> bool {
         self.load.lock().busy_percent >= BUSY_PERCENT_OVERLOADED
     }
 }
 
 impl Claim {
     /// The shop's share, if that is less than the default rate.
-    pub fn throttle(&self) -> Option<Throttle> {
+    pub(super) fn throttle(&self) -> Option<Throttle> {
         let orders_per_min = self.budget.shares.lock().share_of(self.rank);
         (orders_per_min < FULL_PER_MIN).then_some(Throttle::Busy { orders_per_min })
     }

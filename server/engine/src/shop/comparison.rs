@@ -52,12 +52,12 @@ pub(super) struct Plan {
 }
 
 impl Comparisons {
-    pub fn get(&self, id: u64) -> Option<Comparison> {
+    pub(super) fn get(&self, id: u64) -> Option<Comparison> {
         self.0.lock().iter().map(RunningComparison::report).find(|kept| kept.id == id)
     }
 
     /// Starts a comparison in the background, and keeps it.
-    pub fn start(&self, plan: Plan) -> Result<Comparison, SystemError> {
+    pub(super) fn start(&self, plan: Plan) -> Result<Comparison, SystemError> {
         let mut kept = self.0.lock();
         let running = plan.start(kept.back().map_or(0, |newest| newest.report().id) + 1)?;
         if kept.len() >= KEPT {
@@ -70,7 +70,7 @@ impl Comparisons {
 
 impl Plan {
     /// Starts the comparison in the background, unless another one runs on the server.
-    pub fn start(self, id: u64) -> Result<RunningComparison, SystemError> {
+    pub(super) fn start(self, id: u64) -> Result<RunningComparison, SystemError> {
         let ended = self.owner_stopped.child_token();
         self.registry.comparing.admit(self.rank, ended.clone())?;
         let comparison = Comparison {

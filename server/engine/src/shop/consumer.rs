@@ -42,18 +42,18 @@ pub(super) struct Consumers {
 }
 
 impl Consumers {
-    pub fn new(wiring: &Wiring, saga: Saga) -> Self {
+    pub(super) fn new(wiring: &Wiring, saga: Saga) -> Self {
         let Wiring { network, switches, progress, health, breakpoints, results, feed, .. } = wiring.clone();
         let flush = buffer::Flush::default();
         Self { flush, saga, network, switches, progress, health, breakpoints, results, feed }
     }
 
     /// Has one consumer apply all buffered events, without waiting for the missing ones.
-    pub fn flush_buffer(&self) {
+    pub(crate) fn flush_buffer(&self) {
         self.flush.request(self.progress.work());
     }
 
-    pub async fn consume(self: Arc<Self>, mut bench: Bench, consumer: u64) {
+    pub(super) async fn consume(self: Arc<Self>, mut bench: Bench, consumer: u64) {
         loop {
             tokio::select! {
                 () = self.network.wait(consumer) => {}

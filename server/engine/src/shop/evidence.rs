@@ -33,7 +33,7 @@ struct Overwrite {
 }
 
 impl EvidenceLog {
-    pub fn see(&mut self, entry: Entry) {
+    pub(super) fn see(&mut self, entry: Entry) {
         let Some(order) = entry.operation.as_deref().and_then(order_of) else { return };
         let outcome =
             if let Event::OperationEnded { outcome } = &entry.event { Some(outcome.clone()) } else { None };
@@ -79,7 +79,7 @@ impl EvidenceLog {
         Some(())
     }
 
-    pub fn settle(&mut self, order: u64) {
+    pub(super) fn settle(&mut self, order: u64) {
         self.settled.push_back(order);
         if self.settled.len() > SETTLED_MAX {
             self.settled.pop_front().and_then(|oldest| self.by_order.remove(&oldest));
@@ -87,7 +87,7 @@ impl EvidenceLog {
     }
 
     /// The entries of an order that are still kept.
-    pub fn entries(&self, order: u64) -> &[Entry] {
+    pub(super) fn entries(&self, order: u64) -> &[Entry] {
         self.by_order.get(&order).map_or(&[], Vec::as_slice)
     }
 
@@ -116,7 +116,7 @@ impl EvidenceLog {
     }
 
     /// The evidence for lost updates, and for the oversell that follows from them.
-    pub fn of_stock(&mut self, kind: AnomalyKind, product: &str, text: String) -> Evidence {
+    pub(super) fn of_stock(&mut self, kind: AnomalyKind, product: &str, text: String) -> Evidence {
         let (orders, entries) = self.overwrites.get_mut(product).map_or_else(Default::default, |overwrite| {
             overwrite.is_reported = true;
             (overwrite.orders.clone(), overwrite.entries.clone())
@@ -124,25 +124,25 @@ impl EvidenceLog {
         evidence(kind, text, vec![Protection::Stock], orders, entries)
     }
 
-    pub fn of_duplicate_order(&self, first: u64, second: u64, text: String) -> Evidence {
+    pub(crate) fn of_duplicate_order(&self, first: u64, second: u64, text: String) -> Evidence {
         let entries = self.requests(&[first, second]);
         evidence(AnomalyKind::DuplicateOrders, text, vec![Protection::Requests], vec![first, second], entries)
     }
 
-    pub fn of_lost_events(&self, order: u64, versions: &[u64], text: String) -> Evidence {
+    pub(crate) fn of_lost_events(&self, order: u64, versions: &[u64], text: String) -> Evidence {
         let mut operations: Vec<Text> = versions.iter().map(|version| event_id(order, *version)).collect();
         operations.extend(versions.contains(&1).then(|| order_name(order)));
         let entries = self.of(order, &operations).cloned().collect();
         evidence(AnomalyKind::LostEvents, text, vec![Protection::Publishing], vec![order], entries)
     }
 
-    pub fn of_double_shipment(&self, order: u64, version: u64, text: String) -> Evidence {
+    pub(crate) fn of_double_shipment(&self, order: u64, version: u64, text: String) -> Evidence {
         let entries = self.deliveries(order, &[version]);
         evidence(AnomalyKind::DoubleShipments, text, vec![Protection::Dedup], vec![order], entries)
     }
 
     /// The evidence for a cancelled order whose unit was not returned exactly once.
-    pub fn of_cancellation(
+    pub(crate) fn of_cancellation(
         &self,
         kind: AnomalyKind,
         missing: Protection,
@@ -153,7 +153,7 @@ impl EvidenceLog {
         evidence(kind, text, vec![missing], vec![order], entries)
     }
 
-    pub fn of_stale_view(&self, order: u64, shown: u64, handled: u64, text: String) -> Evidence {
+    pub(crate) fn of_stale_view(&self, order: u64, shown: u64, handled: u64, text: String) -> Evidence {
         let is_race = is_race_of_consumers(&self.deliveries(order, &[shown, handled]));
         // The order's other event may have written the view before these two, or between them.
         let entries = self.deliveries(order, &Vec::from_iter(1..=handled));

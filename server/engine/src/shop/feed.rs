@@ -115,7 +115,7 @@ impl History {
 }
 
 impl Feed {
-    pub fn new() -> Self {
+    pub(super) fn new() -> Self {
         let history = History {
             frames: Some(broadcast::Sender::new(FRAMES_BEHIND_MAX)),
             last_frame: None,
@@ -135,34 +135,34 @@ impl Feed {
     }
 
     /// Has the next sample sent early.
-    pub fn wake(&self) {
+    pub(crate) fn wake(&self) {
         self.changed.notify_one();
     }
 
     /// Milliseconds since the system was created.
-    pub fn now_ms(&self) -> u64 {
+    pub(super) fn now_ms(&self) -> u64 {
         u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
-    pub fn has_watchers(&self) -> bool {
+    pub(crate) fn has_watchers(&self) -> bool {
         self.history.lock().frames.as_ref().is_some_and(|frames| frames.receiver_count() > 0)
     }
 
-    pub fn has_trace_watchers(&self) -> bool {
+    pub(crate) fn has_trace_watchers(&self) -> bool {
         Arc::strong_count(&self.trace_watchers) > 1
     }
 
-    pub fn has_flow_watchers(&self) -> bool {
+    pub(crate) fn has_flow_watchers(&self) -> bool {
         Arc::strong_count(&self.flow_watchers) > 1
     }
 
-    pub fn send_flow(&self, frame: &FlowFrame) {
+    pub(crate) fn send_flow(&self, frame: &FlowFrame) {
         let message = Message { json: json(frame), channel: Channel::Flow };
         self.history.lock().broadcast(|| message);
     }
 
     /// Sends steps to the watchers of traces. They are not kept, so a watcher who joins later gets no backlog.
-    pub fn send_traces(&self, frames: &[TraceFrame]) {
+    pub(crate) fn send_traces(&self, frames: &[TraceFrame]) {
         if self.has_trace_watchers() {
             for frame in frames {
                 let message = Message { json: json(frame), channel: Channel::Traces };
@@ -172,7 +172,7 @@ impl Feed {
     }
 
     /// Publishes the current status. It is read under the feed's lock, so that samples never go back.
-    pub fn sample(&self, status: impl FnOnce() -> (Status, FrameDetails)) {
+    pub(super) fn sample(&self, status: impl FnOnce() -> (Status, FrameDetails)) {
         let mut history = self.history.lock();
         let (status, mut details) = status();
         if details.audit == history.audit {
@@ -188,17 +188,17 @@ impl Feed {
         history.send(|| Frame::Sample { status: Box::new(status), details: Box::new(details) });
     }
 
-    pub fn notice(&self, kind: NoticeKind, name: &str, text: String) {
+    pub(super) fn notice(&self, kind: NoticeKind, name: &str, text: String) {
         self.notice_with_id(kind, name, text);
     }
 
     /// The same for a caller that needs the notice's id.
-    pub fn notice_with_id(&self, kind: NoticeKind, name: &str, text: String) -> u64 {
+    pub(crate) fn notice_with_id(&self, kind: NoticeKind, name: &str, text: String) -> u64 {
         self.history.lock().notice(self.now_ms(), kind, name, text)
     }
 
     /// Announces an anomaly, and keeps its evidence under the notice's id, which it returns.
-    pub fn anomaly(&self, mut evidence: Evidence) -> u64 {
+    pub(super) fn anomaly(&self, mut evidence: Evidence) -> u64 {
         let mut history = self.history.lock();
         let id =
             history.notice(self.now_ms(), NoticeKind::Anomaly, evidence.kind.name(), evidence.text.clone());
@@ -207,17 +207,17 @@ impl Feed {
         id
     }
 
-    pub fn evidence(&self, id: u64) -> Option<Evidence> {
+    pub(super) fn evidence(&self, id: u64) -> Option<Evidence> {
         self.history.lock().evidence.iter().find(|evidence| evidence.id == id).cloned()
     }
 
     /// The id of the oldest evidence that is still kept.
-    pub fn oldest_evidence(&self) -> Option<u64> {
+    pub(crate) fn oldest_evidence(&self) -> Option<u64> {
         self.history.lock().evidence.front().map(|evidence| evidence.id)
     }
 
     /// Clears the history, after a reset.
-    pub fn restart(&self, status: impl FnOnce() -> (Status, FrameDetails)) {
+    pub(super) fn restart(&self, status: impl FnOnce() -> (Status, FrameDetails)) {
         let mut history = self.history.lock();
         history.samples.clear();
         history.notices.clear();
@@ -227,7 +227,7 @@ impl Feed {
     }
 
     /// Sends the last frame.
-    pub fn end(&self, reason: &str) {
+    pub(super) fn end(&self, reason: &str) {
         let mut history = self.history.lock();
         let frame = Frame::Stopped { reason: reason.to_owned() };
         history.last_frame = Some(json(&frame));

@@ -53,7 +53,7 @@ pub(super) fn counted_step(before: &Counters, after: &Counters) -> Option<StepKi
 }
 
 impl Flow {
-    pub fn new(feed: Arc<Feed>, journal_now_us: u64) -> Self {
+    pub(super) fn new(feed: Arc<Feed>, journal_now_us: u64) -> Self {
         Self {
             journal_began_ms: feed.now_ms().saturating_sub(journal_now_us / 1_000),
             feed,
@@ -66,7 +66,7 @@ impl Flow {
     }
 
     /// Takes the journal's next entry, with its [`counted_step`].
-    pub fn see(&mut self, entry: &Entry, counted: Option<StepKind>) {
+    pub(super) fn see(&mut self, entry: &Entry, counted: Option<StepKind>) {
         if !self.feed.has_flow_watchers() {
             return self.forget_all();
         }
@@ -107,7 +107,13 @@ impl Flow {
     }
 
     /// Adds a mark for each anomaly that the audit has newly found in an order or a product.
-    pub fn add_damage(&mut self, kind: AnomalyKind, count: u64, order: Option<u64>, product: Option<&str>) {
+    pub(crate) fn add_damage(
+        &mut self,
+        kind: AnomalyKind,
+        count: u64,
+        order: Option<u64>,
+        product: Option<&str>,
+    ) {
         if self.feed.has_flow_watchers() {
             let order = order.or_else(|| self.last_overwriter(product?));
             let mut mark = FlowMark::new(MarkKind::Damage, self.feed.now_ms(), order);
@@ -118,13 +124,13 @@ impl Flow {
         }
     }
 
-    pub fn set_tables(&mut self, tables: FlowTables) {
+    pub(crate) fn set_tables(&mut self, tables: FlowTables) {
         self.are_tables_sent &= self.tables.as_ref() == Some(&tables);
         self.tables = Some(tables);
     }
 
     /// Sends what has happened since the last frame, if anything has.
-    pub fn send(&mut self) {
+    pub(super) fn send(&mut self) {
         let now_ms = self.feed.now_ms();
         self.forget_old(now_ms);
         let mut frame = self.selection.take(now_ms);
@@ -137,14 +143,14 @@ impl Flow {
     }
 
     /// Runs `take_snapshot` between two frames. Later marks then add up to the growth of that snapshot's counters.
-    pub fn between_frames<T>(&mut self, take_snapshot: impl FnOnce() -> T) -> T {
+    pub(crate) fn between_frames<T>(&mut self, take_snapshot: impl FnOnce() -> T) -> T {
         self.send();
         self.are_tables_sent = false;
         take_snapshot()
     }
 
     /// The steps of a recent order, if they are known from its request on.
-    pub fn trace(&self, order: u64) -> Option<Trace> {
+    pub(super) fn trace(&self, order: u64) -> Option<Trace> {
         let Steps { done, request_key, .. } = self.orders.get(&order)?;
         let mut steps = done.clone();
         if let Some(commit) = steps.iter_mut().find(|step| step.kind == StepKind::Committed) {

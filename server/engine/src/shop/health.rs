@@ -22,25 +22,25 @@ pub(super) struct Health {
 }
 
 impl Health {
-    pub fn new(feed: Arc<Feed>) -> Self {
+    pub(super) fn new(feed: Arc<Feed>) -> Self {
         Self { down: Mutex::default(), is_cut_random: AtomicBool::new(false), feed }
     }
 
-    pub fn down(&self) -> Down {
+    pub(super) fn down(&self) -> Down {
         self.down.lock().clone()
     }
 
     /// The parts that are down, and whether the broker's cut among them is a random fault.
-    pub fn down_and_random_cut(&self) -> (Down, bool) {
+    pub(crate) fn down_and_random_cut(&self) -> (Down, bool) {
         let down = self.down.lock();
         (down.clone(), self.is_cut_random.load(Ordering::Relaxed))
     }
 
-    pub fn is_cut(&self, link: Link) -> bool {
+    pub(super) fn is_cut(&self, link: Link) -> bool {
         self.down.lock().cut.contains(&link)
     }
 
-    pub fn set_cut(&self, link: Link, is_cut: bool) {
+    pub(crate) fn set_cut(&self, link: Link, is_cut: bool) {
         let mut down = self.down.lock();
         down.cut.retain(|other| *other != link);
         down.cut.extend(is_cut.then_some(link));
@@ -50,14 +50,14 @@ impl Health {
     }
 
     /// Shows the link to the broker, which was up, as cut by a random fault.
-    pub fn cut_broker_at_random(&self) {
+    pub(crate) fn cut_broker_at_random(&self) {
         let mut down = self.down.lock();
         down.cut.push(Link::Broker);
         self.is_cut_random.store(true, Ordering::Relaxed);
     }
 
     /// Refuses work that needs the database while that is known to be down.
-    pub fn check_database(&self) -> Result<(), SystemError> {
+    pub(crate) fn check_database(&self) -> Result<(), SystemError> {
         let down = self.down.lock();
         if down.cut.contains(&Link::Database) {
             return Err(SystemError::Unavailable(
@@ -71,7 +71,7 @@ impl Health {
     }
 
     /// Refuses work that needs both the broker and the database while one is down.
-    pub fn check_links(&self) -> Result<(), SystemError> {
+    pub(super) fn check_links(&self) -> Result<(), SystemError> {
         if self.is_cut(Link::Broker) {
             return Err(SystemError::NotNow("The link to the broker is cut; restore it first.".into()));
         }
@@ -79,7 +79,7 @@ impl Health {
     }
 
     /// Records whether an engine answered, and announces a change.
-    pub fn report(&self, engine: &str, error: Option<String>) {
+    pub(super) fn report(&self, engine: &str, error: Option<String>) {
         let mut down = self.down.lock();
         let shown = engine_in_words(engine);
         let change = match error {
@@ -96,12 +96,12 @@ impl Health {
     }
 
     /// Stops reporting an engine that is no longer in use.
-    pub fn forget(&self, engine: &str) {
+    pub(super) fn forget(&self, engine: &str) {
         self.down.lock().unreachable.remove(engine);
     }
 
     /// Shows a process as crashed, and returns when it has restarted.
-    pub async fn restart(&self, process: Process, text: String) {
+    pub(super) async fn restart(&self, process: Process, text: String) {
         self.down.lock().crashed.push(process);
         self.feed.notice(NoticeKind::Fault, "crash", text);
         tokio::time::sleep(RESTART).await;
@@ -112,7 +112,7 @@ impl Health {
     }
 
     /// Announces that a consumer stalls, and shows it as stalled until `pause` ends.
-    pub async fn stall(&self, consumer: u64, trigger: &str, text: String, pause: impl Future) {
+    pub(super) async fn stall(&self, consumer: u64, trigger: &str, text: String, pause: impl Future) {
         self.feed.notice(NoticeKind::Fault, trigger, text);
         self.down.lock().stalled.push(consumer);
         pause.await;

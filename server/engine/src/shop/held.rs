@@ -50,44 +50,44 @@ pub(super) struct Released {
 }
 
 impl HeldEvents {
-    pub fn is_full(&self) -> bool {
+    pub(super) fn is_full(&self) -> bool {
         self.holds.len() >= HELD_ORDERS_MAX
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.holds.is_empty()
     }
 
     /// Tells a hold that its order will be cancelled, and so has no last version.
-    pub fn expect_cancellation(&mut self, action: u64) {
+    pub(crate) fn expect_cancellation(&mut self, action: u64) {
         if let Some(hold) = self.holds.get_mut(&action) {
             hold.arrived.push(LAST_VERSION);
         }
     }
 
-    pub fn begin(&mut self, action: u64, now: Instant) {
+    pub(super) fn begin(&mut self, action: u64, now: Instant) {
         self.holds.insert(action, Hold::default());
         self.attended = Some(now);
     }
 
     /// Names the order of a hold. Another trigger's number is ignored.
-    pub fn assign(&mut self, action: u64, order: u64) {
+    pub(super) fn assign(&mut self, action: u64, order: u64) {
         if let Some(hold) = self.holds.get_mut(&action) {
             hold.order = Some(order);
         }
     }
 
-    pub fn cancel(&mut self, action: u64) {
+    pub(super) fn cancel(&mut self, action: u64) {
         self.holds.remove(&action);
     }
 
     /// Whether this event is to be held when the broker delivers it.
-    pub fn wants(&self, order: u64, version: u64) -> bool {
+    pub(super) fn wants(&self, order: u64, version: u64) -> bool {
         self.holds.values().any(|hold| hold.order == Some(order) && !hold.arrived.contains(&version))
     }
 
     /// Holds an event; false if its hold has ended meanwhile.
-    pub fn hold(&mut self, order: u64, delivery: &Delivery) -> bool {
+    pub(super) fn hold(&mut self, order: u64, delivery: &Delivery) -> bool {
         let Some(hold) = self.holds.values_mut().find(|hold| hold.order == Some(order)) else { return false };
         hold.arrived.push(delivery.message.version);
         hold.waiting.insert(delivery.message.version, Delivery { number: 0, ..delivery.clone() });
@@ -95,7 +95,7 @@ impl HeldEvents {
     }
 
     /// Stops waiting for an event that was not published. Returns the number of its hold if that ends with it.
-    pub fn give_up(&mut self, order: u64, version: u64) -> Option<u64> {
+    pub(crate) fn give_up(&mut self, order: u64, version: u64) -> Option<u64> {
         let (&action, hold) = self.holds.iter_mut().find(|(_, hold)| hold.order == Some(order))?;
         if !hold.arrived.contains(&version) {
             hold.arrived.push(version);
@@ -108,11 +108,11 @@ impl HeldEvents {
     }
 
     /// Whether a hold still waits for events of its order.
-    pub fn is_filling(&self, action: u64) -> bool {
+    pub(crate) fn is_filling(&self, action: u64) -> bool {
         self.holds.get(&action).is_some_and(|hold| (hold.arrived.len() as u64) < LAST_VERSION)
     }
 
-    pub fn list(&self) -> Vec<HeldEvent> {
+    pub(super) fn list(&self) -> Vec<HeldEvent> {
         let mut events = Vec::new();
         for hold in self.holds.values() {
             let Some(order) = hold.order else { continue };
@@ -123,7 +123,7 @@ impl HeldEvents {
     }
 
     /// Takes an event for delivery, or says in a sentence why it cannot.
-    pub fn take(&mut self, event: &str, keep: bool, now: Instant) -> Result<Taken, String> {
+    pub(super) fn take(&mut self, event: &str, keep: bool, now: Instant) -> Result<Taken, String> {
         let not_held = || {
             format!("The event {} is not held: it is unknown, or has been delivered already.", echo(event))
         };
@@ -151,7 +151,7 @@ impl HeldEvents {
     }
 
     /// Ends all holds.
-    pub fn release(&mut self) -> Vec<Released> {
+    pub(super) fn release(&mut self) -> Vec<Released> {
         let release = |(action, mut hold): (u64, Hold)| Released {
             action,
             order: hold.order,
@@ -161,7 +161,7 @@ impl HeldEvents {
     }
 
     /// Whether something is held that nobody has attended to for too long.
-    pub fn is_abandoned(&self, now: Instant) -> bool {
+    pub(super) fn is_abandoned(&self, now: Instant) -> bool {
         !self.holds.is_empty() && self.attended.is_some_and(|at| now.duration_since(at) >= UNATTENDED_MAX)
     }
 }

@@ -47,7 +47,7 @@ pub(super) struct Intake {
 }
 
 impl Intake {
-    pub fn new(
+    pub(super) fn new(
         wiring: &Wiring,
         orders: Arc<OrderService>,
         audit: Arc<Audit>,
@@ -71,7 +71,7 @@ impl Intake {
     }
 
     /// Queues a caller's order. The task yields the response, or `None` if the shop stops first.
-    pub fn submit(
+    pub(crate) fn submit(
         &self,
         body: OrderRequest,
         key: Option<String>,
@@ -85,19 +85,19 @@ impl Intake {
     }
 
     /// Places an ordinary order under one of the shop's own keys, and waits for its response.
-    pub async fn place_own(&self, product: Option<&str>) -> Result<OrderPlaced, SystemError> {
+    pub(crate) async fn place_own(&self, product: Option<&str>) -> Result<OrderPlaced, SystemError> {
         self.place(self.orders.own_request(product).await?).await
     }
 
     /// Places a prepared order, and waits for its response.
-    pub async fn place(&self, request: Request) -> Result<OrderPlaced, SystemError> {
+    pub(super) async fn place(&self, request: Request) -> Result<OrderPlaced, SystemError> {
         let (_queued, orders) = (self.enqueue()?, self.orders.clone());
         let placed = self.tasks.spawn(async move { orders.order(&request).await }).await;
         placed.ok().flatten().ok_or(SystemError::Stopped)?
     }
 
     /// Places an ordinary order as part of a trigger's result, under the next id that is usable.
-    pub async fn add_order(
+    pub(crate) async fn add_order(
         &self,
         action: u64,
         product: Option<&str>,
@@ -132,7 +132,7 @@ impl Intake {
         Ok(Queued { _place: place, _work: self.progress.work() })
     }
 
-    pub async fn generate_traffic(self: Arc<Self>) {
+    pub(crate) async fn generate_traffic(self: Arc<Self>) {
         let orders_per_s = || self.switches.orders_per_min() as f64 / 60.0;
         let (mut due, mut last) = (0.0, Instant::now());
         loop {

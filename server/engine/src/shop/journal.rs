@@ -35,35 +35,35 @@ pub(super) struct Journal {
 }
 
 impl Journal {
-    pub fn new(recorder: Recorder, results: Arc<Results>, feed: Arc<Feed>) -> Self {
+    pub(super) fn new(recorder: Recorder, results: Arc<Results>, feed: Arc<Feed>) -> Self {
         let (meter, tracer, evidence, last_read) = Default::default();
         let flow = Mutex::new(Flow::new(feed.clone(), recorder.elapsed_us()));
         Self { recorder, meter, flow, tracer, evidence, last_read, results, feed }
     }
 
     /// The time on the journal's clock.
-    pub fn now_us(&self) -> u64 {
+    pub(super) fn now_us(&self) -> u64 {
         self.recorder.elapsed_us()
     }
 
     /// Records an event of an order's request that needs no connection.
-    pub async fn note(&self, order: u64, began_us: Option<u64>, event: Event) {
+    pub(super) async fn note(&self, order: u64, began_us: Option<u64>, event: Event) {
         self.write(order, Draft { began_us, ..Draft::of_run(0, event) }).await;
     }
 
     /// Records the start of a request, with its replica if there are several.
-    pub async fn begin_request(&self, order: u64, row: RowRef, replica: Option<u8>) {
+    pub(crate) async fn begin_request(&self, order: u64, row: RowRef, replica: Option<u8>) {
         let raw = replica.map(|replica| Mark::Routed { replica }.draft().raw).unwrap_or_default();
         let began = Event::OperationBegan { row, quantity: 1, to: None };
         self.write(order, Draft { raw, ..Draft::of_run(0, began) }).await;
     }
 
-    pub async fn mark(&self, order: u64, mark: Mark) {
+    pub(super) async fn mark(&self, order: u64, mark: Mark) {
         self.write(order, mark.draft()).await;
     }
 
     /// Records a statement about an order that runs outside the order service and the consumers.
-    pub async fn mark_statement(&self, order: u64, mark: Mark, sql: Sql) {
+    pub(crate) async fn mark_statement(&self, order: u64, mark: Mark, sql: Sql) {
         let (actor, operation) = (Some("client".into()), Some(order_name(order)));
         // The write fails only when the shop stops.
         let _ = self.recorder.write(Draft { actor, operation, sql: vec![sql], ..mark.draft() }).await;
@@ -76,13 +76,13 @@ impl Journal {
     }
 
     /// Counts an order that was refused before it could write an entry.
-    pub fn count_refusal(&self) {
+    pub(crate) fn count_refusal(&self) {
         self.meter.lock().counters.refused += 1;
         self.results.count_failure();
     }
 
     /// Announces a trigger, and starts its result and its traces. Returns the trigger's number.
-    pub fn begin_trigger(&self, action: &Action, announcement: String) -> u64 {
+    pub(crate) fn begin_trigger(&self, action: &Action, announcement: String) -> u64 {
         let number = self.feed.notice_with_id(NoticeKind::Trigger, action.kind(), announcement);
         self.results.begin(number, action);
         let mut tracer = self.tracer.lock();
@@ -92,24 +92,24 @@ impl Journal {
         number
     }
 
-    pub fn counters(&self) -> Counters {
+    pub(super) fn counters(&self) -> Counters {
         self.meter.lock().counters
     }
 
-    pub fn latency(&self) -> Latency {
+    pub(super) fn latency(&self) -> Latency {
         self.meter.lock().latency(self.now_us())
     }
 
-    pub fn evidence(&self) -> MutexGuard<'_, EvidenceLog> {
+    pub(super) fn evidence(&self) -> MutexGuard<'_, EvidenceLog> {
         self.evidence.lock()
     }
 
-    pub fn flow(&self) -> MutexGuard<'_, Flow> {
+    pub(super) fn flow(&self) -> MutexGuard<'_, Flow> {
         self.flow.lock()
     }
 
     /// The tracer, after it has learned of the orders that joined a trigger.
-    pub fn tracer(&self) -> MutexGuard<'_, Tracer> {
+    pub(crate) fn tracer(&self) -> MutexGuard<'_, Tracer> {
         let mut tracer = self.tracer.lock();
         for (action, order) in self.results.take_joined() {
             tracer.follow(action, order, self.evidence().entries(order));
@@ -118,7 +118,7 @@ impl Journal {
     }
 
     /// Waits until counters and evidence have every entry written so far.
-    pub async fn catch_up(&self) {
+    pub(crate) async fn catch_up(&self) {
         let written = self.recorder.last_seq();
         let _ = self.last_read.subscribe().wait_for(|read| *read >= written).await.map(drop);
     }
@@ -136,7 +136,7 @@ impl Journal {
     }
 
     /// Reads the entries for as long as the shop runs.
-    pub async fn read(self: Arc<Self>, mut journal: mpsc::Receiver<Entry>) {
+    pub(super) async fn read(self: Arc<Self>, mut journal: mpsc::Receiver<Entry>) {
         let mut entries = Vec::new();
         while journal.recv_many(&mut entries, QUEUE_MAX).await > 0 {
             let last = entries.last().map_or(0, |entry| entry.seq);

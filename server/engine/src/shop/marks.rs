@@ -52,12 +52,12 @@ pub(super) enum Mark {
 
 impl Mark {
     /// The mark in an entry, if it has one.
-    pub fn of(entry: &Entry) -> Option<Self> {
+    pub(super) fn of(entry: &Entry) -> Option<Self> {
         serde_json::from_str(entry.raw.get(RAW_KEY)?).ok()
     }
 
     /// The journal entry for this mark.
-    pub fn draft(self) -> Draft {
+    pub(super) fn draft(self) -> Draft {
         let mut draft = Draft::of_run(0, Event::Note { text: self.sentence() });
         draft.raw.insert(RAW_KEY.into(), serde_json::to_string(&self).unwrap_or_default());
         draft

@@ -34,13 +34,13 @@ pub(super) struct Messaging {
 }
 
 impl Messaging {
-    pub fn new(wiring: &Wiring, outbox: Arc<Outbox>) -> Self {
+    pub(super) fn new(wiring: &Wiring, outbox: Arc<Outbox>) -> Self {
         let Wiring { network, journal, results, feed, .. } = wiring.clone();
         Self { outbox, network, journal, results, feed }
     }
 
     /// Adds an event to its order's open transaction, if the outbox is on.
-    pub async fn before_commit(
+    pub(crate) async fn before_commit(
         &self,
         bench: &mut Bench,
         order: u64,
@@ -51,7 +51,13 @@ impl Messaging {
     }
 
     /// Passes a committed event on: wakes the relay, or publishes once.
-    pub async fn after_commit(&self, bench: &mut Bench, order: u64, event: &Message, publishing: Publishing) {
+    pub(crate) async fn after_commit(
+        &self,
+        bench: &mut Bench,
+        order: u64,
+        event: &Message,
+        publishing: Publishing,
+    ) {
         self.results.add_to_outage(order);
         if publishing == Publishing::Outbox {
             return self.outbox.wake_relay();
@@ -66,12 +72,12 @@ impl Messaging {
     }
 
     /// Has the relay look for unsent rows now.
-    pub fn wake_relay(&self) {
+    pub(crate) fn wake_relay(&self) {
         self.outbox.wake_relay();
     }
 
     /// Publishes the dead letters again, and adds their orders to the result of the trigger `action`.
-    pub async fn redrive(&self, action: u64) -> Result<(), BackendError> {
+    pub(super) async fn redrive(&self, action: u64) -> Result<(), BackendError> {
         for letter in self.network.dead_letters().await? {
             self.results.add(action, order_of(&letter.message.key));
             self.network.redrive(&letter, 0).await?;
@@ -80,7 +86,7 @@ impl Messaging {
     }
 
     /// Starts a hold, and returns the number of its result.
-    pub fn begin_hold(&self) -> Result<u64, SystemError> {
+    pub(crate) fn begin_hold(&self) -> Result<u64, SystemError> {
         let mut held = self.held();
         if held.is_full() {
             return Err(SystemError::NotNow(format!(
@@ -94,12 +100,12 @@ impl Messaging {
     }
 
     /// The events that wait for the user.
-    pub fn held(&self) -> MutexGuard<'_, HeldEvents> {
+    pub(super) fn held(&self) -> MutexGuard<'_, HeldEvents> {
         self.network.held.lock()
     }
 
     /// Sends a held event to its consumer, and returns the number of its hold.
-    pub fn deliver_held(&self, event: &str, keep: bool) -> Result<(u64, Handled), SystemError> {
+    pub(crate) fn deliver_held(&self, event: &str, keep: bool) -> Result<(u64, Handled), SystemError> {
         // Under the lock, so that deliveries reach the consumer in the order in which they were taken.
         let mut held = self.held();
         let Taken { action, delivery, was_last } =
@@ -111,7 +117,7 @@ impl Messaging {
     }
 
     /// Ends all holds. Returns the number of the result, and a signal for each event.
-    pub fn release_held(&self) -> (u64, Vec<Handled>) {
+    pub(crate) fn release_held(&self) -> (u64, Vec<Handled>) {
         let mut held = self.held();
         let (number, mut handled) = (
             self.journal.begin_trigger(&Action::Release {}, "Release of the held events".into()),
@@ -136,7 +142,7 @@ impl Messaging {
     }
 
     /// Releases held events that the user has left behind, for instance by closing the tab.
-    pub async fn release_abandoned(self: Arc<Self>) {
+    pub(crate) async fn release_abandoned(self: Arc<Self>) {
         loop {
             sleep(ABANDONED_LOOK_EVERY).await;
             if self.held().is_abandoned(Instant::now()) {

@@ -38,7 +38,7 @@ pub(super) struct Meter {
 
 impl Meter {
     /// Counts an entry, and returns a notice if it deserves one. `is_random` tells the orders of random faults.
-    pub fn see(&mut self, entry: &Entry, is_random: impl Fn(u64) -> bool) -> Option<NoticeDraft> {
+    pub(super) fn see(&mut self, entry: &Entry, is_random: impl Fn(u64) -> bool) -> Option<NoticeDraft> {
         let name = self.count(entry)?;
         let order = order_of(entry.operation.as_ref()?)?;
         let (last_notice_us, apart_us) = if is_random(order) {
@@ -98,7 +98,7 @@ impl Meter {
     }
 
     /// Raises the counter that the entry belongs to. Returns its name if it is worth a notice.
-    pub fn count(&mut self, entry: &Entry) -> Option<&'static str> {
+    pub(super) fn count(&mut self, entry: &Entry) -> Option<&'static str> {
         let (counters, operation) = (&mut self.counters, entry.operation.clone().unwrap_or_default());
         let (counter, name) = match &entry.event {
             Event::Published { .. } => (&mut counters.published, None),
@@ -168,7 +168,7 @@ impl Meter {
             .extend(entry.began_us.map(|began_us| (entry.at_us, entry.at_us.saturating_sub(began_us))));
     }
 
-    pub fn latency(&self, now_us: u64) -> Latency {
+    pub(super) fn latency(&self, now_us: u64) -> Latency {
         let recent = self.latencies.iter().filter(|(at_us, _)| at_us + LATENCY_WINDOW_US >= now_us);
         let mut recent: Vec<u64> = recent.map(|(_, took_us)| *took_us).collect();
         recent.sort_unstable();

@@ -100,7 +100,7 @@ const fn identity(delivery: &Delivery) -> (MessagePosition, u64, u64) {
 }
 
 impl ShopNetwork {
-    pub fn new(
+    pub(super) fn new(
         topic: Arc<dyn Topic>,
         arrivals: Arc<Notify>,
         progress: Arc<Progress>,
@@ -121,28 +121,28 @@ impl ShopNetwork {
     }
 
     /// While it is cut, nothing is published or delivered. Acknowledgements in flight still arrive.
-    pub fn set_cut(&self, is_cut: bool) {
+    pub(crate) fn set_cut(&self, is_cut: bool) {
         self.is_cut.store(is_cut, Ordering::SeqCst);
         self.topic.set_cut(is_cut);
         self.arrivals.notify_waiters();
     }
 
     /// Whether the link is cut, or the broker is known not to answer.
-    pub fn is_down(&self) -> bool {
+    pub(crate) fn is_down(&self) -> bool {
         self.is_cut.load(Ordering::SeqCst) || self.topic.check_connected().is_err()
     }
 
     /// Tells the publishers how many partitions the topic has.
-    pub fn set_partitions(&self, partitions: u64) {
+    pub(crate) fn set_partitions(&self, partitions: u64) {
         self.partitions.store(partitions, Ordering::SeqCst);
     }
 
-    pub fn dead_letter_count(&self) -> u64 {
+    pub(crate) fn dead_letter_count(&self) -> u64 {
         self.state.lock().dead_letters.len() as u64
     }
 
     /// Takes note of the broker's new dead letters. RabbitMQ also makes one of a message that crashes have requeued too often.
-    pub fn adopt_dead_letters(&self) {
+    pub(crate) fn adopt_dead_letters(&self) {
         let mut state = self.state.lock();
         for letter in self.topic.dead_letters().unwrap_or_default() {
             if state.dead_letters.iter().all(|known| known.place != letter.place) {
@@ -160,13 +160,13 @@ impl ShopNetwork {
     }
 
     /// Why the latest publish failed, if it did so lately.
-    pub fn publish_error(&self) -> Option<String> {
+    pub(crate) fn publish_error(&self) -> Option<String> {
         let error = self.state.lock().publish_error.clone();
         error.filter(|(at, _)| at.elapsed() < PUBLISH_ERROR_SHOWN).map(|(_, error)| error)
     }
 
     /// Waits until there is a message for this consumer.
-    pub async fn wait(&self, consumer: u64) {
+    pub(super) async fn wait(&self, consumer: u64) {
         loop {
             let mut arrival = pin!(self.arrivals.notified());
             arrival.as_mut().enable();
@@ -193,7 +193,7 @@ impl ShopNetwork {
     }
 
     /// Gives the deliveries that were set aside back to the broker, once they have been overtaken.
-    pub async fn requeue_overtaken(self: Arc<Self>) {
+    pub(crate) async fn requeue_overtaken(self: Arc<Self>) {
         loop {
             if self.state.lock().set_aside.is_empty() {
                 self.delivery_set_aside.notified().await;
@@ -214,7 +214,7 @@ impl ShopNetwork {
     }
 
     /// Has the broker deliver a handled event again, if a duplicate is aimed at it. False if it is to be acknowledged.
-    pub async fn repeat(&self, delivery: &Delivery) -> bool {
+    pub(super) async fn repeat(&self, delivery: &Delivery) -> bool {
         let is_meant = self.topic.abilities().repeats
             && delivery.message.version == LAST_VERSION
             && self.progress.take_fault(order(&delivery.message), TargetedFault::Duplicate);
@@ -226,12 +226,12 @@ impl ShopNetwork {
     }
 
     /// After a failed ack: why the broker refused it, if it did. The consumer must then [give up](Self::give_up).
-    pub fn take_refusal(&self, delivery: &Delivery) -> Option<String> {
+    pub(crate) fn take_refusal(&self, delivery: &Delivery) -> Option<String> {
         self.state.lock().refusals.remove(&identity(delivery))
     }
 
     /// Ends a handled delivery whose ack was refused.
-    pub fn give_up(&self, delivery: &Delivery) {
+    pub(crate) fn give_up(&self, delivery: &Delivery) {
         self.progress.closed(order(&delivery.message), Some(delivery.message.version));
     }
 
@@ -265,7 +265,7 @@ impl ShopNetwork {
 
     /// Keeps the audit from calling an event lost while it may still arrive: a broker that was frozen stores a publish
     /// that has timed out long ago.
-    pub async fn resolve_doubts(self: Arc<Self>) {
+    pub(crate) async fn resolve_doubts(self: Arc<Self>) {
         loop {
             self.doubt_added.notified().await;
             let orders = std::mem::take(&mut self.state.lock().in_doubt);
@@ -370,7 +370,7 @@ impl ShopNetwork {
     }
 
     /// Passes a held event to the consumer of its partition. The signal tells when it has been handled.
-    pub fn deliver_held(&self, delivery: Delivery, stays_held: bool) -> oneshot::Receiver<()> {
+    pub(crate) fn deliver_held(&self, delivery: Delivery, stays_held: bool) -> oneshot::Receiver<()> {
         let id = order(&delivery.message);
         self.progress.opened(id);
         if stays_held {

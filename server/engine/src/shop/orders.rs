@@ -91,7 +91,7 @@ pub(super) struct OrderService {
 }
 
 impl OrderService {
-    pub fn new(
+    pub(super) fn new(
         wiring: &Wiring,
         scope: Scope,
         pool: Pool,
@@ -135,7 +135,7 @@ impl OrderService {
         }
     }
 
-    pub fn close_connections(&self) {
+    pub(crate) fn close_connections(&self) {
         self.pool.close();
     }
 
@@ -144,7 +144,7 @@ impl OrderService {
     }
 
     /// Makes the shop's own keys short, and the same in every run. This suits only a small shop without callers.
-    pub fn use_repeatable_keys(&self) {
+    pub(crate) fn use_repeatable_keys(&self) {
         self.has_repeatable_keys.store(true, Ordering::Relaxed);
     }
 
@@ -165,13 +165,13 @@ impl OrderService {
     }
 
     /// A request with a key of its own, for one product or for any regular one.
-    pub async fn own_request(&self, product: Option<&str>) -> Result<Request, SystemError> {
+    pub(crate) async fn own_request(&self, product: Option<&str>) -> Result<Request, SystemError> {
         let body = OrderRequest { product: product.map(str::to_owned), customer: None };
         self.request(body, Some(self.new_key())).await
     }
 
     /// Has a request's payment declined and its unit returned, even while the saga is off. The request must be placed.
-    pub fn decline_with_saga(&self, request: &mut Request) {
+    pub(crate) fn decline_with_saga(&self, request: &mut Request) {
         request.aim = Some(TargetedFault::DeclinePayment);
         let id = self.progress.begin(request.aim);
         self.progress.begin_saga(id);
@@ -179,7 +179,11 @@ impl OrderService {
     }
 
     /// Resolves the product of a request.
-    pub async fn request(&self, body: OrderRequest, key: Option<String>) -> Result<Request, SystemError> {
+    pub(super) async fn request(
+        &self,
+        body: OrderRequest,
+        key: Option<String>,
+    ) -> Result<Request, SystemError> {
         let product = match &body.product {
             Some(name) => self.products.named(name)?,
             None => self.pick_product().await?,
@@ -215,19 +219,23 @@ impl OrderService {
     }
 
     /// Places one order for the trigger `action`, with a fault aimed at it, and returns the order's id.
-    pub async fn aim(self: &Arc<Self>, action: u64, aim: Option<TargetedFault>) -> Result<u64, SystemError> {
+    pub(super) async fn aim(
+        self: &Arc<Self>,
+        action: u64,
+        aim: Option<TargetedFault>,
+    ) -> Result<u64, SystemError> {
         Ok(self.order(&Request { aim, action: Some(action), ..self.own_request(None).await? }).await?.id)
     }
 
     /// Places an order, whose later versions follow in the background.
-    pub async fn order(self: &Arc<Self>, request: &Request) -> Result<OrderPlaced, SystemError> {
+    pub(super) async fn order(self: &Arc<Self>, request: &Request) -> Result<OrderPlaced, SystemError> {
         let began_us = self.journal.now_us();
         let _no_restock = request.product.orders.read().await;
         self.respond(request, began_us).await
     }
 
     /// Places an order for a caller that already holds [`Product::orders`].
-    pub async fn place(self: &Arc<Self>, request: &Request) -> Result<OrderPlaced, SystemError> {
+    pub(super) async fn place(self: &Arc<Self>, request: &Request) -> Result<OrderPlaced, SystemError> {
         self.respond(request, self.journal.now_us()).await
     }
 

@@ -51,32 +51,32 @@ pub(super) struct Products {
 }
 
 impl Products {
-    pub fn get(&self, name: &str) -> Option<Arc<Product>> {
+    pub(super) fn get(&self, name: &str) -> Option<Arc<Product>> {
         self.by_name.lock().get(name).cloned()
     }
 
-    pub fn sale(&self) -> Option<Sale> {
+    pub(super) fn sale(&self) -> Option<Sale> {
         self.sale.lock().clone()
     }
 
-    pub fn end_sale(&self) {
+    pub(crate) fn end_sale(&self) {
         *self.sale.lock() = None;
     }
 
     /// Shows who has bought a ticket, unless its sale has ended.
-    pub fn list_holders(&self, ticket: &str, sold: u64, holders: Vec<String>) {
+    pub(crate) fn list_holders(&self, ticket: &str, sold: u64, holders: Vec<String>) {
         if let Some(sale) = self.sale.lock().as_mut().filter(|sale| sale.product == ticket) {
             (sale.sold, sale.holders) = (sold, holders);
         }
     }
 
     /// The stock of a sale's product at the last audit.
-    pub fn tickets_left(&self, sale: &Sale) -> Option<u64> {
+    pub(super) fn tickets_left(&self, sale: &Sale) -> Option<u64> {
         self.get(&sale.product).map(|product| product.amount.load(Ordering::Relaxed))
     }
 
     /// The product that a caller has named.
-    pub fn named(&self, name: &str) -> Result<Arc<Product>, SystemError> {
+    pub(super) fn named(&self, name: &str) -> Result<Arc<Product>, SystemError> {
         self.get(name).ok_or_else(|| {
             let name = validation::echo(name);
             let message =
@@ -85,7 +85,7 @@ impl Products {
         })
     }
 
-    pub fn all(&self) -> Vec<Arc<Product>> {
+    pub(super) fn all(&self) -> Vec<Arc<Product>> {
         self.by_name.lock().values().cloned().collect()
     }
 
@@ -108,13 +108,13 @@ pub(super) struct Inventory {
 }
 
 impl Inventory {
-    pub fn new(wiring: &Wiring, audit: Arc<Audit>) -> Self {
+    pub(super) fn new(wiring: &Wiring, audit: Arc<Audit>) -> Self {
         let Wiring { products, inspector, switches, feed, .. } = wiring.clone();
         Self { scarce: SCARCE.to_owned().into(), audit, products, inspector, switches, feed }
     }
 
     /// Fills the stock of a new shop.
-    pub async fn add_first_products(&self) -> Result<(), SystemError> {
+    pub(crate) async fn add_first_products(&self) -> Result<(), SystemError> {
         for name in REGULAR {
             self.add_product(name, REGULAR_UNITS, false).await?;
         }
@@ -147,7 +147,7 @@ impl Inventory {
     }
 
     /// Adds units once the product's orders in flight have ended, so that no stale write replaces them.
-    pub async fn restock(&self, product: &Product, units: u64) -> Result<(), SystemError> {
+    pub(super) async fn restock(&self, product: &Product, units: u64) -> Result<(), SystemError> {
         let _no_orders = product.orders.write().await;
         let update = "update stock set amount = amount + $1, supplied = supplied + $1, version = version + 1, \
                       previous_op = last_op, last_op = 'restock' where product = $2";
@@ -160,13 +160,13 @@ impl Inventory {
     }
 
     /// Waits until no other trigger uses the scarce product. The guard has the product's name.
-    pub async fn reserve_scarce(&self) -> tokio::sync::MutexGuard<'_, String> {
+    pub(crate) async fn reserve_scarce(&self) -> tokio::sync::MutexGuard<'_, String> {
         self.scarce.lock().await
     }
 
     /// A product with a few units. One that has lost updates holds units that do not exist, and selling them would
     /// oversell under any protection, so a protected burst gets a new product.
-    pub async fn prepare_scarce(&self, current: &mut String) -> Result<Arc<Product>, SystemError> {
+    pub(crate) async fn prepare_scarce(&self, current: &mut String) -> Result<Arc<Product>, SystemError> {
         let product = self.products.named(current)?;
         let level = self.audit.stock_level(current).await?;
         let is_protected = self.switches.protections().stock != Stock::None;
@@ -180,14 +180,14 @@ impl Inventory {
     }
 
     /// A product with a few units and no damage of any kind, so that its amount shows the effect of one order.
-    pub async fn prepare_undamaged(&self, current: &mut String) -> Result<Arc<Product>, SystemError> {
+    pub(crate) async fn prepare_undamaged(&self, current: &mut String) -> Result<Arc<Product>, SystemError> {
         let is_damaged = self.products.named(current)?.has_wrong_return.load(Ordering::Relaxed)
             || self.audit.stock_level(current).await?.lost_updates() > 0;
         if is_damaged { self.replace_scarce(current).await } else { self.prepare_scarce(current).await }
     }
 
     /// A product with exactly [`SCARCE_UNITS`], which has never been ordered.
-    pub async fn prepare_unsold(&self, current: &mut String) -> Result<Arc<Product>, SystemError> {
+    pub(crate) async fn prepare_unsold(&self, current: &mut String) -> Result<Arc<Product>, SystemError> {
         let level = self.audit.stock_level(current).await?;
         if level.has_orders() || level.amount != SCARCE_UNITS {
             return self.replace_scarce(current).await;
@@ -203,20 +203,20 @@ impl Inventory {
     }
 
     /// Adds the product of a new flash sale, and returns its name.
-    pub async fn add_tickets(&self, tickets: u64) -> Result<String, SystemError> {
+    pub(crate) async fn add_tickets(&self, tickets: u64) -> Result<String, SystemError> {
         let name = self.products.next_name("ticket", 1);
         self.add_product(&name, tickets, true).await.map(|_| name)
     }
 
     /// Starts the countdown of a flash sale, which replaces any earlier one.
-    pub fn open_sale(&self, product: String, tickets: u64, countdown_s: u64, payment_check_ms: u64) {
+    pub(crate) fn open_sale(&self, product: String, tickets: u64, countdown_s: u64, payment_check_ms: u64) {
         let opens_at_ms = self.feed.now_ms() + countdown_s * 1_000;
         let sale = Sale { product, tickets, opens_at_ms, payment_check_ms, sold: 0, holders: Vec::new() };
         *self.products.sale.lock() = Some(sale);
     }
 
     /// One of the regular products, restocked if it runs low.
-    pub async fn regular_product(&self, name: &str) -> Result<Arc<Product>, SystemError> {
+    pub(crate) async fn regular_product(&self, name: &str) -> Result<Arc<Product>, SystemError> {
         let product = self.products.named(name)?;
         if product.is_low.swap(false, Ordering::Relaxed) {
             self.restock(&product, REGULAR_UNITS).await?;
@@ -225,7 +225,7 @@ impl Inventory {
     }
 
     /// The wait between read and write for an order of this product, or why it is not on sale now.
-    pub fn payment_check(&self, product: &Product) -> Result<Duration, &'static str> {
+    pub(crate) fn payment_check(&self, product: &Product) -> Result<Duration, &'static str> {
         if !product.is_ticket {
             return Ok(Duration::from_millis(self.switches.traffic().payment_check_ms));
         }

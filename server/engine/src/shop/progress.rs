@@ -46,17 +46,17 @@ pub(super) struct OrderFindings {
 
 impl OrderFindings {
     /// The lost events that have left no wrong row.
-    pub fn harmless_events(self) -> u64 {
+    pub(crate) fn harmless_events(self) -> u64 {
         if self.misses_events { 0 } else { self.lost_events.into() }
     }
 
     /// The anomalies that have wrong rows. Lost events count once, if they have left the order incomplete.
-    pub fn open_counts(self) -> [(AnomalyKind, u64); 5] {
+    pub(crate) fn open_counts(self) -> [(AnomalyKind, u64); 5] {
         Self { lost_events: self.misses_events.into(), ..self }.counts()
     }
 
     /// The number of anomalies of each kind.
-    pub fn counts(self) -> [(AnomalyKind, u64); 5] {
+    pub(super) fn counts(self) -> [(AnomalyKind, u64); 5] {
         [
             (AnomalyKind::LostEvents, self.lost_events.into()),
             (AnomalyKind::DoubleShipments, self.surplus_shipments.into()),
@@ -112,13 +112,13 @@ pub(super) enum OrderState {
 }
 
 impl OrderState {
-    pub fn is_placed(&self) -> bool {
+    pub(super) fn is_placed(&self) -> bool {
         !matches!(self, Self::Placing | Self::Refused)
     }
 }
 
 impl Order {
-    pub fn is_wrong(&self) -> bool {
+    pub(super) fn is_wrong(&self) -> bool {
         self.is_duplicate || self.found != OrderFindings::default()
     }
 
@@ -202,25 +202,25 @@ impl Progress {
         });
     }
 
-    pub fn work(self: &Arc<Self>) -> Work {
+    pub(super) fn work(self: &Arc<Self>) -> Work {
         self.change(|state| state.work += 1);
         Work(self.clone())
     }
 
     /// Allots the id of a new order. As with a sequence, a refused order leaves a gap.
-    pub fn begin(&self, aim: Option<TargetedFault>) -> u64 {
+    pub(super) fn begin(&self, aim: Option<TargetedFault>) -> u64 {
         self.begin_where(aim, |_| true)
     }
 
     /// Allots the id of a background order that a random fault is aimed at. A retried request needs no `aim`.
-    pub fn begin_with_random_fault(&self, aim: Option<TargetedFault>) -> u64 {
+    pub(crate) fn begin_with_random_fault(&self, aim: Option<TargetedFault>) -> u64 {
         let id = self.begin(aim);
         self.change_order(id, |order| order.has_random_fault = true);
         id
     }
 
     /// Removes the random faults that have not struck yet.
-    pub fn withdraw_random_faults(&self) {
+    pub(crate) fn withdraw_random_faults(&self) {
         for order in self.0.lock().orders.values_mut().filter(|order| order.has_random_fault) {
             if order.aim.take().is_some() {
                 order.has_random_fault = false;
@@ -228,12 +228,12 @@ impl Progress {
         }
     }
 
-    pub fn has_random_fault(&self, id: u64) -> bool {
+    pub(crate) fn has_random_fault(&self, id: u64) -> bool {
         self.0.lock().orders.get(&id).is_some_and(|order| order.has_random_fault)
     }
 
     /// Allots the next id that a trigger can use, and skips those before it.
-    pub fn begin_where(&self, aim: Option<TargetedFault>, is_usable: impl Fn(u64) -> bool) -> u64 {
+    pub(crate) fn begin_where(&self, aim: Option<TargetedFault>, is_usable: impl Fn(u64) -> bool) -> u64 {
         self.change(|state| {
             let next = state.last_id + 1;
             state.last_id = (next..next + SKIPPED_IDS_MAX).find(|id| is_usable(*id)).unwrap_or(next);
@@ -246,7 +246,7 @@ impl Progress {
     }
 
     /// The order's first transaction has ended, with or without a row.
-    pub fn end_placing(&self, id: u64, is_placed: bool) {
+    pub(crate) fn end_placing(&self, id: u64, is_placed: bool) {
         self.change(|state| {
             state.placing.remove(&id);
             if !is_placed {
@@ -258,13 +258,13 @@ impl Progress {
     }
 
     /// The service has done all that it will for this order.
-    pub fn finish(&self, id: u64) {
+    pub(super) fn finish(&self, id: u64) {
         self.change_order(id, |order| order.is_done = true);
         self.change(|state| state.unfinished -= 1);
     }
 
     /// An event goes into the outbox.
-    pub fn queued(&self, id: u64, version: u64, at_ms: u64) {
+    pub(super) fn queued(&self, id: u64, version: u64, at_ms: u64) {
         self.change_order(id, |order| {
             if let Some(queued) = order.queued_ms.get_mut(index(version)) {
                 *queued = Some(u32::try_from(at_ms).unwrap_or(u32::MAX));
@@ -272,13 +272,13 @@ impl Progress {
         });
     }
 
-    pub fn queued_ms(&self, id: u64, version: u64) -> Option<u64> {
+    pub(crate) fn queued_ms(&self, id: u64, version: u64) -> Option<u64> {
         (*self.0.lock().orders.get(&id)?.queued_ms.get(index(version))?).map(u64::from)
     }
 
     /// The broker has one message with this event more, or one less. A broker that has lost an ack delivers a message
     /// that no longer counts, and its second ack then changes nothing.
-    pub fn stored(&self, id: u64, version: u64, change: i16) {
+    pub(super) fn stored(&self, id: u64, version: u64, change: i16) {
         self.change_order(id, |order| {
             if let Some(stored) = order.stored.get_mut(index(version)) {
                 *stored = stored.saturating_add_signed(change);
@@ -287,17 +287,17 @@ impl Progress {
     }
 
     /// One more delivery of the order is on its way.
-    pub fn opened(&self, id: u64) {
+    pub(super) fn opened(&self, id: u64) {
         self.change_order(id, |order| order.open = order.open.saturating_add(1));
     }
 
     /// The broker has stored, or delivered, this event.
-    pub fn reached(&self, id: u64, version: u64) {
+    pub(super) fn reached(&self, id: u64, version: u64) {
         self.change_order(id, |order| order.reach(version));
     }
 
     /// A delivery has ended; `handled` is its version if a consumer has handled it.
-    pub fn closed(&self, id: u64, handled: Option<u64>) {
+    pub(super) fn closed(&self, id: u64, handled: Option<u64>) {
         self.change_order(id, |order| {
             order.open = order.open.saturating_sub(1);
             order.handled = order.handled.max(handled.and_then(|it| it.try_into().ok()).unwrap_or(0));
@@ -305,74 +305,74 @@ impl Progress {
     }
 
     /// The order has one publish with an unknown outcome more, or one less.
-    pub fn in_doubt(&self, id: u64, change: i16) {
+    pub(crate) fn in_doubt(&self, id: u64, change: i16) {
         self.change_order(id, |order| order.in_doubt = order.in_doubt.saturating_add_signed(change));
     }
 
-    pub fn begin_saga(&self, id: u64) {
+    pub(crate) fn begin_saga(&self, id: u64) {
         self.change_order(id, |order| order.has_saga = true);
     }
 
-    pub fn has_saga(&self, id: u64) -> bool {
+    pub(crate) fn has_saga(&self, id: u64) -> bool {
         self.0.lock().orders.get(&id).is_some_and(|order| order.has_saga)
     }
 
     /// Whether the broker has stored this event.
-    pub fn has_reached(&self, id: u64, version: u64) -> bool {
+    pub(crate) fn has_reached(&self, id: u64, version: u64) -> bool {
         self.0.lock().orders.get(&id).is_some_and(|order| order.reached.get(index(version)) == Some(&true))
     }
 
     /// Whether the service has finished an order, and its event "shipped" is neither in the outbox nor in the broker.
-    pub fn has_lost_last_event(&self, id: u64) -> bool {
+    pub(crate) fn has_lost_last_event(&self, id: u64) -> bool {
         let is_lost =
             |order: &Order| order.is_done && order.reached.last() == Some(&false) && !order.awaits_relay();
         self.0.lock().orders.get(&id).is_some_and(is_lost)
     }
 
-    pub fn is_in_doubt(&self, id: u64) -> bool {
+    pub(crate) fn is_in_doubt(&self, id: u64) -> bool {
         self.0.lock().orders.get(&id).is_some_and(|order| order.in_doubt > 0)
     }
 
     /// Whether the service took this order. Pruned orders are forgotten.
-    pub fn is_placed(&self, id: u64) -> bool {
+    pub(super) fn is_placed(&self, id: u64) -> bool {
         self.0.lock().orders.contains_key(&id)
     }
 
     /// The order has one dead letter or held event more, or one less.
-    pub fn park(&self, id: u64, change: i16) {
+    pub(crate) fn park(&self, id: u64, change: i16) {
         self.change_order(id, |order| order.parked = order.parked.saturating_add_signed(change));
     }
 
-    pub fn handled(&self, id: u64) -> u64 {
+    pub(super) fn handled(&self, id: u64) -> u64 {
         self.0.lock().orders.get(&id).map_or(0, |order| order.handled.into())
     }
 
     /// Whether this fault is aimed at the order. It is then removed, so it happens once.
-    pub fn take_fault(&self, id: u64, aim: TargetedFault) -> bool {
+    pub(crate) fn take_fault(&self, id: u64, aim: TargetedFault) -> bool {
         self.0.lock().orders.get_mut(&id).is_some_and(|order| order.aim.take_if(|it| *it == aim).is_some())
     }
 
     /// Notes that an order repeats the request key of an earlier one.
-    pub fn mark_duplicate(&self, id: u64) {
+    pub(crate) fn mark_duplicate(&self, id: u64) {
         if let Some(order) = self.0.lock().orders.get_mut(&id) {
             order.is_duplicate = true;
         }
     }
 
     /// The anomaly that an order's rows in a table are part of.
-    pub fn anomaly_in(&self, table: &str, id: u64) -> Option<AnomalyKind> {
+    pub(crate) fn anomaly_in(&self, table: &str, id: u64) -> Option<AnomalyKind> {
         self.0.lock().orders.get(&id)?.anomaly_in(table)
     }
 
     /// The newest orders among `ids` that have wrong rows in a table.
-    pub fn wrong_orders(&self, table: &str, ids: RangeInclusive<u64>, limit: usize) -> Vec<u64> {
+    pub(crate) fn wrong_orders(&self, table: &str, ids: RangeInclusive<u64>, limit: usize) -> Vec<u64> {
         let state = self.0.lock();
         let wrong = state.orders.range(ids).rev().filter(|(_, order)| order.anomaly_in(table).is_some());
         wrong.map(|(id, _)| *id).take(limit).collect()
     }
 
     /// Updates the states of some orders. One that was pruned stays as it was.
-    pub fn update_states(&self, orders: &mut BTreeMap<u64, OrderState>) {
+    pub(crate) fn update_states(&self, orders: &mut BTreeMap<u64, OrderState>) {
         let state = self.0.lock();
         for (id, known) in orders {
             *known = match state.orders.get(id) {
@@ -389,50 +389,50 @@ impl Progress {
     }
 
     /// The orders on which the service, the relay or a consumer still has work to do.
-    pub fn in_flight(&self) -> Vec<u64> {
+    pub(super) fn in_flight(&self) -> Vec<u64> {
         let state = self.0.lock();
         let is_busy = |id: &u64| state.orders.get(id).is_some_and(|it| !it.is_at_rest() || it.awaits_relay());
         state.unsettled.iter().copied().filter(is_busy).collect()
     }
 
     /// The same for one order.
-    pub fn is_in_flight(&self, id: u64) -> bool {
+    pub(crate) fn is_in_flight(&self, id: u64) -> bool {
         self.0.lock().orders.get(&id).is_some_and(|it| !it.is_at_rest() || it.awaits_relay())
     }
 
     /// Whether the audit has found more shipments of an order than when it was `seen`.
-    pub fn has_more_shipments(&self, id: u64, seen: &Order) -> bool {
+    pub(crate) fn has_more_shipments(&self, id: u64, seen: &Order) -> bool {
         let state = self.0.lock();
         state.orders.get(&id).is_some_and(|it| it.found.surplus_shipments > seen.found.surplus_shipments)
     }
 
-    pub fn last_id(&self) -> u64 {
+    pub(crate) fn last_id(&self) -> u64 {
         self.0.lock().last_id
     }
 
-    pub fn unfinished(&self) -> usize {
+    pub(super) fn unfinished(&self) -> usize {
         self.0.lock().unfinished
     }
 
-    pub fn revision(&self) -> u64 {
+    pub(super) fn revision(&self) -> u64 {
         self.0.lock().revision
     }
 
     /// Whether every order has settled, and no other work is in progress.
-    pub fn is_settled(&self) -> bool {
+    pub(super) fn is_settled(&self) -> bool {
         let state = self.0.lock();
         state.work == 0 && state.unsettled.is_empty()
     }
 
     /// Every order up to this id is either in the table or refused.
-    pub fn placed_up_to(&self) -> u64 {
+    pub(crate) fn placed_up_to(&self) -> u64 {
         let state = self.0.lock();
         state.placing.first().map_or(state.last_id, |first| first - 1)
     }
 
     /// At most `limit` orders that seem to have settled. Those that wait for the relay are left out while the
     /// outbox has a backlog.
-    pub fn settling(&self, has_backlog: bool, limit: usize) -> Vec<(u64, Order)> {
+    pub(crate) fn settling(&self, has_backlog: bool, limit: usize) -> Vec<(u64, Order)> {
         let state = self.0.lock();
         let orders = state.unsettled.iter().filter_map(|id| Some((*id, *state.orders.get(id)?)));
         let waits = |order: &Order| order.parked > 0 || has_backlog && order.awaits_relay();
@@ -440,7 +440,7 @@ impl Progress {
     }
 
     /// Stores what the audit found; false if the order has changed since `seen`.
-    pub fn settle(&self, id: u64, seen: &Order, found: OrderFindings) -> bool {
+    pub(super) fn settle(&self, id: u64, seen: &Order, found: OrderFindings) -> bool {
         let mut state = self.0.lock();
         let Some(order) = state.orders.get_mut(&id).filter(|order| order.changes == seen.changes) else {
             return false;
@@ -452,14 +452,14 @@ impl Progress {
     }
 
     /// Whether nothing has changed since `revision`, and only parked orders are unsettled.
-    pub fn is_quiet_since(&self, revision: u64) -> bool {
+    pub(crate) fn is_quiet_since(&self, revision: u64) -> bool {
         let state = self.0.lock();
         let is_parked = |id: &u64| state.orders.get(id).is_some_and(|it| it.is_at_rest() && it.parked > 0);
         state.revision == revision && state.work == 0 && state.unsettled.iter().all(is_parked)
     }
 
     /// The oldest unbroken range of settled orders beyond the newest `kept`: at most `limit`, none above `up_to`.
-    pub fn surplus(&self, kept: usize, up_to: u64, limit: usize) -> Option<RangeInclusive<u64>> {
+    pub(super) fn surplus(&self, kept: usize, up_to: u64, limit: usize) -> Option<RangeInclusive<u64>> {
         let state = self.0.lock();
         let surplus = (state.orders.len() - state.unsettled.len()).saturating_sub(kept);
         let ids = state.orders.range(..=up_to).map(|(id, _)| *id);
@@ -470,7 +470,7 @@ impl Progress {
     }
 
     /// Forgets orders whose rows are gone, and returns them.
-    pub fn forget(&self, ids: RangeInclusive<u64>) -> Vec<Order> {
+    pub(super) fn forget(&self, ids: RangeInclusive<u64>) -> Vec<Order> {
         let mut state = self.0.lock();
         let forget = |id| {
             state.unsettled.remove(&id);

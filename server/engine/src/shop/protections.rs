@@ -1,19 +1,19 @@
 //! Lists the shop's protections, one in each file. Partitioning by key is the broker's own.
 
 mod atomic_update;
-pub mod buffer;
+pub(crate) mod buffer;
 mod distributed_lock;
-pub mod idempotency_key;
-pub mod inbox;
-pub mod mutex;
+pub(crate) mod idempotency_key;
+pub(crate) mod inbox;
+pub(crate) mod mutex;
 mod optimistic;
-pub mod outbox;
+pub(crate) mod outbox;
 mod row_lock;
-pub mod saga;
-pub mod single_writer;
+pub(crate) mod saga;
+mod single_writer;
 mod unfenced_lock;
 mod unprotected;
-pub mod version_check;
+pub(crate) mod version_check;
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ use super::{Health, Journal, Pinned, Product, Switches, Wiring};
 use crate::bench::Halt;
 
 /// Makes one attempt at an order, from its first read to its commit, as the `stock` switch says.
-pub async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {
+pub(super) async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {
     match order.protections.stock {
         Stock::Optimistic => optimistic::buy(order).await,
         Stock::RowLock => row_lock::buy(order).await,
@@ -41,7 +41,7 @@ pub async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attemp
 /// The mutex or the place at a writer that a write to the stock needs, if its protection has one.
 ///
 /// A permit is awaited before the switches are pinned, so that a switch does not wait for the whole queue.
-pub struct Permit {
+pub(super) struct Permit {
     stock: Stock,
     replicas: u64,
     _mutex: Option<OwnedMutexGuard<()>>,
@@ -49,7 +49,7 @@ pub struct Permit {
 }
 
 /// The locks on the stock that are not the database's own: mutexes, writers and leases.
-pub struct StockLocks {
+pub(super) struct StockLocks {
     writers: single_writer::Writers,
     has_lock_service: bool,
     switches: Arc<Switches>,
@@ -58,17 +58,17 @@ pub struct StockLocks {
 }
 
 impl StockLocks {
-    pub fn new(wiring: &Wiring, has_lock_service: bool) -> Self {
+    pub(super) fn new(wiring: &Wiring, has_lock_service: bool) -> Self {
         let Wiring { switches, health, journal, .. } = wiring.clone();
         Self { writers: Default::default(), has_lock_service, switches, health, journal }
     }
 
-    pub fn writers(&self) -> &single_writer::Writers {
+    pub(super) fn writers(&self) -> &single_writer::Writers {
         &self.writers
     }
 
     /// Waits for the permit.
-    pub async fn permit(&self, product: &Product, client: u64, order: Option<u64>) -> Permit {
+    pub(super) async fn permit(&self, product: &Product, client: u64, order: Option<u64>) -> Permit {
         let (stock, replicas) = (self.switches.protections().stock, self.switches.traffic().replicas);
         let replica = replica_of(client, replicas);
         let (mutex, writer) = match stock {
@@ -82,13 +82,13 @@ impl StockLocks {
 
 impl Permit {
     /// False if the protection was switched during the wait.
-    pub fn is_valid(&self, pinned: &Pinned) -> bool {
+    pub(super) fn is_valid(&self, pinned: &Pinned) -> bool {
         self.stock == pinned.protections.stock
             && (self.stock != Stock::Mutex || self.replicas == pinned.replicas)
     }
 }
 
 /// The replica of a client. Successive clients go to the replicas in turn.
-pub fn replica_of(client: u64, replicas: u64) -> u8 {
+pub(crate) fn replica_of(client: u64, replicas: u64) -> u8 {
     u8::try_from(client % replicas).unwrap_or(0)
 }

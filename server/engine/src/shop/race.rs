@@ -37,20 +37,20 @@ pub(super) struct Races {
 }
 
 impl Races {
-    pub fn report(&self) -> Option<Race> {
+    pub(super) fn report(&self) -> Option<Race> {
         self.report.borrow().clone()
     }
 
-    pub fn pauses_traffic(&self) -> bool {
+    pub(crate) fn pauses_traffic(&self) -> bool {
         self.report.borrow().as_ref().is_some_and(|race| race.is_running() && race.pauses_traffic)
     }
 
-    pub fn forget_ended(&self) {
+    pub(crate) fn forget_ended(&self) {
         self.report.send_if_modified(|report| report.take_if(|race| !race.is_running()).is_some());
     }
 
     /// Refuses work that would wait for as long as a buyer locks all of SQLite.
-    pub fn check_unlocked(&self) -> Result<(), SystemError> {
+    pub(crate) fn check_unlocked(&self) -> Result<(), SystemError> {
         let report = self.report.borrow();
         let locking = report.iter().filter(|race| race.pauses_traffic);
         match locking.flat_map(|race| &race.buyers).find(|buyer| buyer.next == Some(BuyerStep::Write)) {
@@ -63,7 +63,7 @@ impl Races {
     }
 
     /// Whether an order for this product would change the row of the race, or queue behind its buyers.
-    pub fn reserves(&self, product: &str) -> bool {
+    pub(super) fn reserves(&self, product: &str) -> bool {
         self.report.borrow().iter().filter(|race| race.is_running()).any(|race| {
             let shares_writer =
                 race.stock == Stock::SingleWriter && writer_of(product) == writer_of(&race.product);
@@ -72,7 +72,7 @@ impl Races {
     }
 
     /// Refuses an order that would disturb the race, or wait for it.
-    pub fn check_order(&self, product: Option<&str>) -> Result<(), SystemError> {
+    pub(crate) fn check_order(&self, product: Option<&str>) -> Result<(), SystemError> {
         if product.is_some_and(|product| self.reserves(product)) {
             return Err(SystemError::NotNow(
                 "Two held buyers use this product or its writer; step or release them first.".into(),
@@ -82,7 +82,7 @@ impl Races {
     }
 
     /// Waits until the buyers of this trigger have stopped; false if the trigger fails first, or takes too long.
-    pub async fn has_begun(&self, action: u64) -> bool {
+    pub(super) async fn has_begun(&self, action: u64) -> bool {
         let Some(commands) = self.commands.lock().clone() else { return false };
         let mut reports = self.report.subscribe();
         let is_own = |report: &Option<Race>| report.as_ref().is_some_and(|race| race.action == action);
@@ -93,7 +93,7 @@ impl Races {
         }
     }
 
-    pub async fn step(&self, buyer: u64) -> Result<u64, SystemError> {
+    pub(super) async fn step(&self, buyer: u64) -> Result<u64, SystemError> {
         validation::within("buyer", Some(buyer), 1..=2)?;
         self.ask(Command::Step { buyer }).await.unwrap_or_else(|| {
             let ending =
@@ -104,12 +104,12 @@ impl Races {
     }
 
     /// Lets both buyers finish, and returns the number of their race if one was running.
-    pub async fn release(&self) -> Option<u64> {
+    pub(super) async fn release(&self) -> Option<u64> {
         self.ask(Command::Release).await?.ok()
     }
 
     /// Lets both buyers finish, because the shop is about to change.
-    pub async fn interrupt(&self, reason: &'static str) {
+    pub(super) async fn interrupt(&self, reason: &'static str) {
         self.ask(Command::Interrupt { reason }).await;
     }
 

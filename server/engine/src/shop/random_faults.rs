@@ -39,7 +39,7 @@ pub(super) struct RandomFaults {
 }
 
 impl RandomFaults {
-    pub fn new(wiring: &Wiring, orders: Arc<OrderService>, audit: Arc<Audit>) -> Self {
+    pub(super) fn new(wiring: &Wiring, orders: Arc<OrderService>, audit: Arc<Audit>) -> Self {
         let Wiring { switches, results, health, .. } = wiring.clone();
         Self {
             cuts: Cuts::new(wiring, audit),
@@ -51,7 +51,7 @@ impl RandomFaults {
     }
 
     /// Follows the clock for as long as the shop runs.
-    pub async fn run(self: Arc<Self>, tempo: Arc<Tempo>) {
+    pub(super) async fn run(self: Arc<Self>, tempo: Arc<Tempo>) {
         loop {
             tempo.until_next_sample().await;
             self.update();
@@ -59,7 +59,7 @@ impl RandomFaults {
     }
 
     /// Begins or ends a cut if that is due. During a rest, the faults that have not struck yet are withdrawn.
-    pub fn update(&self) {
+    pub(super) fn update(&self) {
         let Some(rest) = self.rest() else { return self.cuts.advance() };
         self.order_faults.withdraw();
         match rest {
@@ -69,7 +69,7 @@ impl RandomFaults {
     }
 
     /// Ends a random cut, which would delay or lose the events of a trigger. The user's own cut takes it over instead.
-    pub fn make_way_for(&self, action: &Action) {
+    pub(crate) fn make_way_for(&self, action: &Action) {
         if *action == (Action::Cut { target: Link::Broker }) {
             self.cuts.hand_over();
         }
@@ -77,22 +77,22 @@ impl RandomFaults {
     }
 
     /// Has the next cut begin as soon as it may.
-    pub fn cut_soon(&self) {
+    pub(crate) fn cut_soon(&self) {
         self.cuts.bring_forward();
     }
 
     /// The fault for the next background order, if it gets one.
-    pub fn draw(&self) -> Option<OrderFault> {
+    pub(super) fn draw(&self) -> Option<OrderFault> {
         if self.rest().is_some() { None } else { self.order_faults.draw() }
     }
 
     /// Places a background order with the fault that was drawn for it.
-    pub async fn strike(&self, fault: OrderFault, request: Request) -> Result<(), SystemError> {
+    pub(crate) async fn strike(&self, fault: OrderFault, request: Request) -> Result<(), SystemError> {
         self.order_faults.strike(fault, request).await
     }
 
     /// The sentence that says why no fault strikes although random faults are on.
-    pub fn note(&self) -> Option<&'static str> {
+    pub(super) fn note(&self) -> Option<&'static str> {
         match self.rest()? {
             Rest::SwitchedOff => None,
             Rest::NoTraffic => Some("Random faults need traffic, because they strike background orders."),

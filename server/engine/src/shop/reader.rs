@@ -44,13 +44,13 @@ pub(super) fn interrupted() -> SystemError {
 }
 
 impl Reader {
-    pub fn new(wiring: &Wiring) -> Self {
+    pub(super) fn new(wiring: &Wiring) -> Self {
         let Wiring { inspector, health, progress, .. } = wiring.clone();
         Self { places: Semaphore::new(READS_MAX), scanning: Mutex::default(), inspector, health, progress }
     }
 
     /// Runs the query for one kind of anomaly.
-    pub async fn check(&self, kind: AnomalyKind) -> Result<Check, SystemError> {
+    pub(super) async fn check(&self, kind: AnomalyKind) -> Result<Check, SystemError> {
         let _place = self.admit()?;
         let Query { sql, columns, .. } = kind.check();
         let Rows { columns, mut rows, .. } = self.rows(sql, columns, TABLE_ROWS_MAX + 1).await?;
@@ -62,7 +62,7 @@ impl Reader {
     }
 
     /// The first rows of a query, by its first column.
-    pub async fn rows(&self, sql: &str, columns: &[&str], limit: u64) -> Result<Rows, SystemError> {
+    pub(super) async fn rows(&self, sql: &str, columns: &[&str], limit: u64) -> Result<Rows, SystemError> {
         let _turn = self.scanning.lock().await;
         let select = query(format!("{sql} order by 1 limit {limit}"), []);
         let records = self.inspector.run(select).await.map_err(unavailable)?;
@@ -78,7 +78,11 @@ impl Reader {
     }
 
     /// Serves a caller's read of the view. A read of an order that does not exist does not wait.
-    pub async fn read(&self, order: u64, min_version: Option<u64>) -> Result<Option<OrderView>, SystemError> {
+    pub(super) async fn read(
+        &self,
+        order: u64,
+        min_version: Option<u64>,
+    ) -> Result<Option<OrderView>, SystemError> {
         let _place = self.admit()?;
         let Some(version) = min_version.filter(|_| self.progress.is_placed(order)) else {
             return self.look(order, min_version).await;
@@ -92,7 +96,11 @@ impl Reader {
     }
 
     /// Reads the view once.
-    pub async fn look(&self, order: u64, min_version: Option<u64>) -> Result<Option<OrderView>, SystemError> {
+    pub(super) async fn look(
+        &self,
+        order: u64,
+        min_version: Option<u64>,
+    ) -> Result<Option<OrderView>, SystemError> {
         let rows = self.inspector.run(select_view(order, min_version)).await.map_err(unavailable)?;
         Ok(rows.first().map(|row| OrderView {
             order_id: order,
@@ -102,7 +110,7 @@ impl Reader {
     }
 
     /// Reads the view until it has a version; `None` after the time limit.
-    pub async fn wait_for(&self, order: u64, version: u64) -> Result<Option<OrderView>, SystemError> {
+    pub(super) async fn wait_for(&self, order: u64, version: u64) -> Result<Option<OrderView>, SystemError> {
         let deadline = Instant::now() + Duration::from_millis(READ_WAIT_MS_MAX);
         loop {
             let view = self.look(order, Some(version)).await?;

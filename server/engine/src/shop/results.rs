@@ -26,7 +26,7 @@ pub(super) struct Results {
 }
 
 impl Results {
-    pub fn new(progress: Arc<Progress>, switches: Arc<Switches>) -> Self {
+    pub(super) fn new(progress: Arc<Progress>, switches: Arc<Switches>) -> Self {
         Self { records: Mutex::default(), progress, switches }
     }
 
@@ -43,7 +43,7 @@ impl Results {
     }
 
     /// Starts the result of a trigger that was accepted.
-    pub fn begin(&self, action: u64, trigger: &Action) {
+    pub(super) fn begin(&self, action: u64, trigger: &Action) {
         let (protections, replicas) = (self.switches.protections(), self.switches.traffic().replicas);
         let mut records = self.records.lock();
         let mut record = Record::new(ActionResult::new(action, trigger.clone(), protections));
@@ -67,7 +67,7 @@ impl Results {
     }
 
     /// The trigger has placed all the orders that it will, or has failed.
-    pub fn finish(&self, action: u64, error: Option<String>) {
+    pub(super) fn finish(&self, action: u64, error: Option<String>) {
         self.change(action, |record| {
             record.is_running = false;
             record.result.ongoing &= error.is_none();
@@ -76,17 +76,17 @@ impl Results {
     }
 
     /// Lets a trigger write what only it knows into its result.
-    pub fn report(&self, action: u64, write: impl FnOnce(&mut ActionResult)) {
+    pub(super) fn report(&self, action: u64, write: impl FnOnce(&mut ActionResult)) {
         self.change(action, |record| write(&mut record.result));
     }
 
     /// Adds orders to a trigger's result.
-    pub fn add(&self, action: u64, orders: impl IntoIterator<Item = u64>) {
+    pub(super) fn add(&self, action: u64, orders: impl IntoIterator<Item = u64>) {
         self.change(action, |record| orders.into_iter().for_each(|order| record.add(order)));
     }
 
     /// Adds old orders to the result of a replay or a repair. Results that have settled keep what they found in them.
-    pub fn hand_over(&self, action: u64, orders: &[u64]) {
+    pub(crate) fn hand_over(&self, action: u64, orders: &[u64]) {
         for record in self.records.lock().iter_mut().filter(|record| !record.result.is_open()) {
             record.handed_over.extend(orders.iter().filter(|order| record.orders.contains_key(order)));
         }
@@ -94,7 +94,7 @@ impl Results {
     }
 
     /// Adds an order that a trigger places itself.
-    pub fn add_own(&self, action: u64, order: u64) {
+    pub(crate) fn add_own(&self, action: u64, order: u64) {
         self.change(action, |record| {
             record.first_own.get_or_insert(order);
             record.add(order);
@@ -102,19 +102,19 @@ impl Results {
     }
 
     /// Adds orders to the result of the trigger that was aimed at `target`.
-    pub fn add_beside(&self, target: u64, orders: impl IntoIterator<Item = u64>) {
+    pub(crate) fn add_beside(&self, target: u64, orders: impl IntoIterator<Item = u64>) {
         let is_aimed =
             |record: &Record| matches!(record.result.trigger, Action::Crash { .. }) && record.has(target);
         self.add_bystanders(is_aimed, orders);
     }
 
     /// Adds an order to the broker outage, if there is one.
-    pub fn add_to_outage(&self, order: u64) {
+    pub(crate) fn add_to_outage(&self, order: u64) {
         self.add_bystanders(|record| record.is_outage_of(Link::Broker), [order]);
     }
 
     /// Adds the orders in flight to a trigger's result.
-    pub fn add_in_flight(&self, action: u64) {
+    pub(crate) fn add_in_flight(&self, action: u64) {
         self.add_bystanders(|record| record.result.action == action, self.progress.in_flight());
     }
 
@@ -125,28 +125,28 @@ impl Results {
     }
 
     /// Names the product of a sale.
-    pub fn open_sale(&self, action: u64, product: &str) {
+    pub(crate) fn open_sale(&self, action: u64, product: &str) {
         self.change(action, |record| record.ticket = Some(product.to_owned()));
     }
 
     /// Has a result show a product's stock row, as it is when the result settles.
-    pub fn show_stock(&self, action: u64, product: &str) {
+    pub(crate) fn show_stock(&self, action: u64, product: &str) {
         self.change(action, |record| record.shown_product = Some(product.to_owned()));
     }
 
     /// Adds an order to the sale of its product.
-    pub fn add_to_sale(&self, product: &str, order: u64) {
+    pub(crate) fn add_to_sale(&self, product: &str, order: u64) {
         self.change_newest(|record| record.ticket.as_deref() == Some(product), |record| record.add(order));
     }
 
     /// Counts an order that failed in the database outage, if there is one.
-    pub fn count_failure(&self) {
+    pub(crate) fn count_failure(&self) {
         let count = |record: &mut Record| record.meter.counters.refused += 1;
         self.change_newest(|record| record.is_outage_of(Link::Database), count);
     }
 
     /// Ends an outage. The result of the trigger that ends it takes over its orders.
-    pub fn end_outage(&self, link: Link, action: Option<u64>) {
+    pub(crate) fn end_outage(&self, link: Link, action: Option<u64>) {
         let mut outage = None;
         self.change_newest(
             |record| record.is_outage_of(link),
@@ -161,12 +161,12 @@ impl Results {
     }
 
     /// A held event is on its way, so the result of its hold must settle again. The last one ends the hold.
-    pub fn resume_hold(&self, action: u64, was_last: bool) {
+    pub(crate) fn resume_hold(&self, action: u64, was_last: bool) {
         self.change(action, |record| record.resume(was_last, self.switches.protections()));
     }
 
     /// An order's rows have changed without a delivery, so its ongoing results must settle again.
-    pub fn read_again(&self, order: u64) {
+    pub(crate) fn read_again(&self, order: u64) {
         for record in
             self.records.lock().iter_mut().filter(|record| record.result.ongoing && record.has(order))
         {
@@ -176,26 +176,26 @@ impl Results {
     }
 
     /// Whether any trigger but a reset has a result.
-    pub fn has_trigger(&self) -> bool {
+    pub(crate) fn has_trigger(&self) -> bool {
         self.records.lock().iter().any(|record| record.result.trigger != Action::Reset {})
     }
 
     /// Whether a result that can still change meets a condition.
-    pub fn has_open(&self, is_meant: impl Fn(&ActionResult) -> bool) -> bool {
+    pub(crate) fn has_open(&self, is_meant: impl Fn(&ActionResult) -> bool) -> bool {
         self.records.lock().iter().any(|record| record.result.is_open() && is_meant(&record.result))
     }
 
     /// Whether random faults are on, and no trigger follows this order.
-    pub fn is_left_to_random_faults(&self, order: u64) -> bool {
+    pub(crate) fn is_left_to_random_faults(&self, order: u64) -> bool {
         self.switches.traffic().random_faults && !self.records.lock().iter().any(|record| record.has(order))
     }
 
-    pub fn is_ongoing(&self, action: u64) -> bool {
+    pub(crate) fn is_ongoing(&self, action: u64) -> bool {
         self.records.lock().iter().any(|record| record.result.action == action && record.result.ongoing)
     }
 
     /// The orders that have joined a result since the last call, each after the number of its trigger.
-    pub fn take_joined(&self) -> Vec<(u64, u64)> {
+    pub(crate) fn take_joined(&self) -> Vec<(u64, u64)> {
         let mut joined = Vec::new();
         for record in self.records.lock().iter_mut() {
             joined.extend(record.joined.drain(..).map(|order| (record.result.action, order)));
@@ -204,14 +204,14 @@ impl Results {
     }
 
     /// Notes a switch in the results that have not settled.
-    pub fn switch(&self, now: Protections, replicas: u64, changed: &[Protection]) {
+    pub(super) fn switch(&self, now: Protections, replicas: u64, changed: &[Protection]) {
         for record in self.records.lock().iter_mut().filter(|record| record.result.is_open()) {
             record.switch(now, replicas, changed);
         }
     }
 
     /// Counts journal entries for the results of their orders.
-    pub fn count(&self, entries: &[Entry]) {
+    pub(super) fn count(&self, entries: &[Entry]) {
         for record in self.records.lock().iter_mut().filter(|record| record.result.is_open()) {
             for entry in entries {
                 if let Some(order) = entry.operation.as_deref().and_then(order_of)
@@ -224,7 +224,7 @@ impl Results {
     }
 
     /// Gives an anomaly's evidence to the open results of its orders. The evidence then lasts as long as they do.
-    pub fn keep_evidence(&self, evidence: &Evidence) {
+    pub(crate) fn keep_evidence(&self, evidence: &Evidence) {
         for record in self.records.lock().iter_mut().filter(|record| record.result.is_open()) {
             let is_first = record.evidence.iter().all(|kept| kept.kind != evidence.kind);
             if is_first && evidence.orders.iter().any(|order| record.has(*order)) {
@@ -234,7 +234,7 @@ impl Results {
         }
     }
 
-    pub fn evidence(&self, id: u64) -> Option<Evidence> {
+    pub(super) fn evidence(&self, id: u64) -> Option<Evidence> {
         self.records
             .lock()
             .iter()
@@ -244,7 +244,7 @@ impl Results {
     }
 
     /// The complete result of one trigger.
-    pub fn get(&self, action: u64) -> Option<ActionResult> {
+    pub(super) fn get(&self, action: u64) -> Option<ActionResult> {
         let mut records = self.records.lock();
         let record = records.iter_mut().find(|record| record.result.action == action)?;
         record.follow(&self.progress);
@@ -252,13 +252,13 @@ impl Results {
     }
 
     /// The short form of the newest results, for a snapshot.
-    pub fn newest(&self) -> Vec<ActionResult> {
+    pub(super) fn newest(&self) -> Vec<ActionResult> {
         let records = self.records.lock();
         records.iter().skip(records.len().saturating_sub(SNAPSHOT_RESULTS_MAX)).map(Record::brief).collect()
     }
 
     /// The short form of the results that have changed since the last call, for a sample.
-    pub fn take_unsent(&self) -> Vec<ActionResult> {
+    pub(crate) fn take_unsent(&self) -> Vec<ActionResult> {
         let mut records = self.records.lock();
         let take = |record: &mut Record| {
             record.follow(&self.progress);

@@ -45,19 +45,19 @@ struct Signals {
 }
 
 impl Plays {
-    pub fn current(&self) -> Option<ScenePlay> {
+    pub(super) fn current(&self) -> Option<ScenePlay> {
         self.current.lock().as_ref().map(|current| current.play.clone())
     }
 
     /// The current play, if it has changed since the last call.
-    pub fn take_unsent(&self) -> Option<ScenePlay> {
+    pub(crate) fn take_unsent(&self) -> Option<ScenePlay> {
         let mut current = self.current.lock();
         let current = current.as_mut()?;
         std::mem::take(&mut current.is_unsent).then(|| current.play.clone())
     }
 
     /// Replaces the current play with one of this side, which must exist, and runs it in the background.
-    pub fn start(
+    pub(super) fn start(
         &self,
         system: System,
         scene: &'static SceneSpec,
@@ -74,7 +74,7 @@ impl Plays {
     }
 
     /// Fails a play in progress, because a caller is about to change its shop. Returns once the shop is prepared.
-    pub async fn interrupt(&self, change: &str) {
+    pub(super) async fn interrupt(&self, change: &str) {
         let prepared = {
             let mut current = self.current.lock();
             let Some(Current { play, signals, is_unsent }) = current.as_mut() else { return };

@@ -94,7 +94,7 @@ struct Actors {
 
 impl Shop {
     /// Creates empty tables and a topic, and starts the actors.
-    pub async fn open(resources: &Resources) -> Result<Arc<Self>, SystemError> {
+    pub(super) async fn open(resources: &Resources) -> Result<Arc<Self>, SystemError> {
         let (shop, actors) = Self::set_up(resources, Scope::Whole).await?;
         let (ground, names) = (resources.engines.ground.clone(), actor_names(Scope::Whole));
         let Wiring { tasks, journal, network, .. } = &shop.wiring;
@@ -118,7 +118,7 @@ impl Shop {
     }
 
     /// Creates a shop that only places orders. The workload reads its journal.
-    pub async fn open_order_service(resources: &Resources) -> Result<(Self, Workload), SystemError> {
+    pub(crate) async fn open_order_service(resources: &Resources) -> Result<(Self, Workload), SystemError> {
         let (shop, actors) = Self::set_up(resources, Scope::OrderService).await?;
         let workload =
             Workload::new(&shop.wiring, shop.orders.clone(), shop.inventory.clone(), actors.entries);
@@ -210,54 +210,54 @@ impl Shop {
         }
     }
 
-    pub fn intake(&self) -> &Intake {
+    pub(crate) fn intake(&self) -> &Intake {
         &self.intake
     }
 
-    pub fn orders(&self) -> &OrderService {
+    pub(super) fn orders(&self) -> &OrderService {
         &self.orders
     }
 
-    pub fn messaging(&self) -> &Messaging {
+    pub(crate) fn messaging(&self) -> &Messaging {
         &self.messaging
     }
 
-    pub fn audit(&self) -> &Audit {
+    pub(super) fn audit(&self) -> &Audit {
         &self.audit
     }
 
-    pub fn journal(&self) -> &Journal {
+    pub(super) fn journal(&self) -> &Journal {
         &self.wiring.journal
     }
 
-    pub fn results(&self) -> &Results {
+    pub(super) fn results(&self) -> &Results {
         &self.wiring.results
     }
 
-    pub fn races(&self) -> &Races {
+    pub(super) fn races(&self) -> &Races {
         &self.wiring.races
     }
 
-    pub fn topic(&self) -> &dyn Topic {
+    pub(super) fn topic(&self) -> &dyn Topic {
         &*self.wiring.network.topic
     }
 
-    pub fn down(&self) -> Down {
+    pub(super) fn down(&self) -> Down {
         self.wiring.health.down()
     }
 
     /// Whether the shop has had no order and no trigger, and has no background traffic.
-    pub fn is_untouched(&self) -> bool {
+    pub(crate) fn is_untouched(&self) -> bool {
         let Wiring { switches, progress, results, .. } = &self.wiring;
         switches.traffic().orders_per_s == 0 && progress.last_id() == 0 && !results.has_trigger()
     }
 
-    pub fn tickets_left(&self, sale: &Sale) -> Option<u64> {
+    pub(super) fn tickets_left(&self, sale: &Sale) -> Option<u64> {
         self.wiring.products.tickets_left(sale)
     }
 
     /// Runs a read that ends with the shop, and that a caller who hangs up does not cut off in mid-statement.
-    pub async fn read<T: Send + 'static, F>(
+    pub(super) async fn read<T: Send + 'static, F>(
         &self,
         read: impl FnOnce(Arc<Reader>) -> F,
     ) -> Result<T, SystemError>
@@ -267,12 +267,12 @@ impl Shop {
         self.wiring.tasks.spawn(read(self.triggers.reader())).await.ok().flatten().ok_or_else(interrupted)?
     }
 
-    pub async fn trigger(&self, action: Action) -> Result<u64, SystemError> {
+    pub(super) async fn trigger(&self, action: Action) -> Result<u64, SystemError> {
         self.triggers.start(action).await
     }
 
     /// Writes the shop's settings, health and latest sample into a status.
-    pub fn report(&self, status: &mut Status) {
+    pub(super) fn report(&self, status: &mut Status) {
         let Wiring { engines, switches, feed, journal, progress, health, products, .. } = &self.wiring;
         // In this order, an idle system's counters are never older than its audit.
         let findings = self.audit.findings().clone();
@@ -300,7 +300,7 @@ impl Shop {
     }
 
     /// Changes the settings once the operations in flight have ended, and announces the change.
-    pub async fn switch(&self, protections: Protections, traffic: Traffic) -> Result<(), SystemError> {
+    pub(super) async fn switch(&self, protections: Protections, traffic: Traffic) -> Result<(), SystemError> {
         let Wiring { switches, feed, results, health, .. } = &self.wiring;
         let (old, before) = (switches.traffic(), switches.protections());
         if (protections, traffic.replicas) != (before, old.replicas) {
@@ -348,13 +348,13 @@ impl Shop {
     }
 
     /// Restores the link to the database, and checks that the database answers.
-    pub async fn reach_database(&self) -> Result<(), SystemError> {
+    pub(crate) async fn reach_database(&self) -> Result<(), SystemError> {
         self.triggers.restore_database();
         self.wiring.inspector.run(query("select 'up' as state", [])).await.map(drop).map_err(unavailable)
     }
 
     /// Restarts the feed for this new shop, and returns the number of the reset's result.
-    pub fn announce_reset(&self, snapshot: impl FnOnce() -> (Status, FrameDetails)) -> u64 {
+    pub(crate) fn announce_reset(&self, snapshot: impl FnOnce() -> (Status, FrameDetails)) -> u64 {
         let _work = self.wiring.progress.work();
         self.journal().flow().between_frames(|| self.wiring.feed.restart(snapshot));
         let number = self.journal().begin_trigger(&Action::Reset {}, "Reset".into());
@@ -363,14 +363,14 @@ impl Shop {
     }
 
     /// Stops every actor, closes the connections and removes the topic. The tables stay.
-    pub async fn close(&self) {
+    pub(super) async fn close(&self) {
         if self.stop_actors().await {
             self.remove_topic().await;
         }
     }
 
     /// Stops every actor and closes the connections. Returns true for the first caller, who must remove the topic.
-    pub async fn stop_actors(&self) -> bool {
+    pub(crate) async fn stop_actors(&self) -> bool {
         let is_first = self.wiring.tasks.stop().await;
         if is_first {
             self.orders.close_connections();
@@ -379,11 +379,11 @@ impl Shop {
         is_first
     }
 
-    pub async fn remove_topic(&self) {
+    pub(crate) async fn remove_topic(&self) {
         remove_topic(self.topic(), ()).await;
     }
 
-    pub fn is_closed(&self) -> bool {
+    pub(crate) fn is_closed(&self) -> bool {
         self.wiring.tasks.are_stopped()
     }
 }

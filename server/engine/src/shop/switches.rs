@@ -37,7 +37,7 @@ pub(super) struct Pinned {
 }
 
 impl Switches {
-    pub fn new(protections: Protections, traffic: Traffic) -> Self {
+    pub(super) fn new(protections: Protections, traffic: Traffic) -> Self {
         Self {
             settings: Mutex::new((protections, traffic)),
             throttle: Mutex::default(),
@@ -48,16 +48,16 @@ impl Switches {
         }
     }
 
-    pub fn protections(&self) -> Protections {
+    pub(super) fn protections(&self) -> Protections {
         self.settings.lock().0
     }
 
-    pub fn traffic(&self) -> Traffic {
+    pub(super) fn traffic(&self) -> Traffic {
         self.settings.lock().1
     }
 
     /// The server's limit on the background traffic, if that applies to the current settings.
-    pub fn throttle(&self) -> Option<Throttle> {
+    pub(super) fn throttle(&self) -> Option<Throttle> {
         let traffic = self.traffic();
         self.throttle.lock().filter(|throttle| match throttle {
             Throttle::Unwatched => traffic.orders_per_s > 0,
@@ -65,36 +65,36 @@ impl Switches {
         })
     }
 
-    pub fn set_throttle(&self, throttle: Option<Throttle>) {
+    pub(crate) fn set_throttle(&self, throttle: Option<Throttle>) {
         if std::mem::replace(&mut *self.throttle.lock(), throttle) != throttle {
             self.rate_changed.notify_one();
         }
     }
 
     /// The rate of background orders that is in force.
-    pub fn orders_per_min(&self) -> u64 {
+    pub(super) fn orders_per_min(&self) -> u64 {
         self.throttle().map_or(self.traffic().orders_per_s * 60, Throttle::orders_per_min)
     }
 
-    pub async fn until_rate_changes(&self) {
+    pub(crate) async fn until_rate_changes(&self) {
         self.rate_changed.notified().await;
     }
 
     /// Replaces the settings between two shops, when no operation is in flight.
-    pub fn replace(&self, protections: Protections, traffic: Traffic) {
+    pub(super) fn replace(&self, protections: Protections, traffic: Traffic) {
         *self.settings.lock() = (protections, traffic);
     }
 
-    pub async fn pin_service(&self) -> Pinned {
+    pub(crate) async fn pin_service(&self) -> Pinned {
         self.pin(&self.service).await
     }
 
     /// Returns when a switch waits for the order service's pins.
-    pub async fn until_service_switch_waits(&self) {
+    pub(crate) async fn until_service_switch_waits(&self) {
         let _ = self.is_service_awaited.subscribe().wait_for(|is_awaited| *is_awaited).await.map(drop);
     }
 
-    pub async fn pin_consumers(&self) -> Pinned {
+    pub(crate) async fn pin_consumers(&self) -> Pinned {
         self.pin(&self.consumers).await
     }
 
@@ -105,7 +105,7 @@ impl Switches {
     }
 
     /// Switches once the operations in flight at the stages concerned have ended. Returns what changed.
-    pub async fn switch(
+    pub(super) async fn switch(
         &self,
         new: Protections,
         traffic: Traffic,

@@ -22,17 +22,17 @@ pub(super) struct Inspector {
 }
 
 impl Inspector {
-    pub fn new(ground: Arc<dyn RunDatabase>) -> Self {
+    pub(super) fn new(ground: Arc<dyn RunDatabase>) -> Self {
         Self { ground, session: Mutex::default() }
     }
 
     /// Runs one statement outside any transaction, and connects first if it has to.
-    pub async fn run(&self, statement: Custom) -> Result<Vec<Record>, BackendError> {
+    pub(super) async fn run(&self, statement: Custom) -> Result<Vec<Record>, BackendError> {
         self.run_all(Statement::Custom(statement), Vec::new()).await
     }
 
     /// Runs statements in one transaction, and returns the rows of the last.
-    pub async fn transaction(&self, statements: Vec<Custom>) -> Result<Vec<Record>, BackendError> {
+    pub(super) async fn transaction(&self, statements: Vec<Custom>) -> Result<Vec<Record>, BackendError> {
         let rest = statements.into_iter().map(Statement::Custom).chain([Statement::Commit]).collect();
         self.run_all(Statement::Begin { isolation: Isolation::ToWrite }, rest).await
     }
@@ -74,23 +74,23 @@ impl Inspector {
     }
 
     /// Cuts the link of all the shop's connections, if the database has one.
-    pub async fn cut_link(&self) {
+    pub(crate) async fn cut_link(&self) {
         if let Some(cable) = self.ground.cable() {
             // The sockets are closed in any case; an error only says that the server was not told.
             let _ = cable.cut().await;
         }
     }
 
-    pub fn restart_lock_timeouts(&self) {
+    pub(crate) fn restart_lock_timeouts(&self) {
         self.ground.restart_lock_timeouts();
     }
 
-    pub fn restore_link(&self) {
+    pub(crate) fn restore_link(&self) {
         self.ground.cable().iter().for_each(|cable| cable.lift());
     }
 
     /// Closes this connection, and ends those that the shop's actors have left behind.
-    pub async fn close(&self) {
+    pub(super) async fn close(&self) {
         self.session.lock().await.take();
         // PostgreSQL would keep the locks of a backend that still waits.
         self.cut_link().await;

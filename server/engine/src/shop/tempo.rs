@@ -24,22 +24,22 @@ pub(super) struct Tempo {
 }
 
 impl Tempo {
-    pub fn new(switches: Arc<Switches>) -> Self {
+    pub(super) fn new(switches: Arc<Switches>) -> Self {
         Self { switches, hurried_until: Mutex::new(Instant::now()), sampled: Notify::new() }
     }
 
     /// Notes a trigger, a switch or a caller's order.
-    pub fn hurry(&self) {
+    pub(crate) fn hurry(&self) {
         *self.hurried_until.lock() = Instant::now() + AWAITED_FOR;
     }
 
     /// Whether the shop only has light background traffic, for which no caller waits.
-    pub fn is_relaxed(&self) -> bool {
+    pub(crate) fn is_relaxed(&self) -> bool {
         (1..=Traffic::DEFAULT.orders_per_s).contains(&self.switches.traffic().orders_per_s)
             && Instant::now() >= *self.hurried_until.lock()
     }
 
-    pub fn sample_every(&self) -> Duration {
+    pub(crate) fn sample_every(&self) -> Duration {
         if self.is_relaxed() && self.switches.throttle().is_some() {
             THROTTLED_SAMPLE_EVERY
         } else {
@@ -47,11 +47,11 @@ impl Tempo {
         }
     }
 
-    pub fn note_sample(&self) {
+    pub(crate) fn note_sample(&self) {
         self.sampled.notify_waiters();
     }
 
-    pub async fn until_next_sample(&self) {
+    pub(crate) async fn until_next_sample(&self) {
         self.sampled.notified().await;
     }
 }

@@ -60,7 +60,7 @@ struct Traced {
 
 impl Tracer {
     /// Starts to trace a trigger's orders. `last_seq` is the journal's newest entry.
-    pub fn begin(&mut self, action: u64, sent: &Action, last_seq: u64) {
+    pub(super) fn begin(&mut self, action: u64, sent: &Action, last_seq: u64) {
         let outage_seq = match sent {
             Action::Cut { target: Link::Broker } => Some(last_seq),
             Action::Restore { target: Link::Broker } => {
@@ -83,14 +83,14 @@ impl Tracer {
     }
 
     /// Has the feed send all orders of a trigger, for a scene that shows a queue of them.
-    pub fn draw_all(&mut self, action: u64) {
+    pub(crate) fn draw_all(&mut self, action: u64) {
         if let Some(trigger) = self.triggers.iter_mut().find(|trigger| trigger.action == action) {
             trigger.drawn_max = WITH_SQL_MAX;
         }
     }
 
     /// Forgets the triggers beyond the newest, except those for which `is_ongoing` holds.
-    pub fn prune(&mut self, is_ongoing: impl Fn(u64) -> bool) {
+    pub(crate) fn prune(&mut self, is_ongoing: impl Fn(u64) -> bool) {
         let surplus = self.triggers.len().saturating_sub(TRACED_TRIGGERS);
         for index in (0..surplus).rev() {
             if is_ongoing(self.triggers[index].action) {
@@ -111,7 +111,7 @@ impl Tracer {
     }
 
     /// Adds an order to a trigger. `earlier` has the entries that it wrote before it joined.
-    pub fn follow(&mut self, action: u64, order: u64, earlier: &[Entry]) {
+    pub(super) fn follow(&mut self, action: u64, order: u64, earlier: &[Entry]) {
         let Some(trigger) = self.triggers.iter_mut().find(|trigger| trigger.action == action) else { return };
         let position = trigger.orders.len();
         let previous = trigger.orders.last().copied();
@@ -140,7 +140,7 @@ impl Tracer {
     }
 
     /// Takes the journal's next entry. With `wants_background`, it may start the trace of a background order.
-    pub fn see(&mut self, entry: &Entry, wants_background: bool) {
+    pub(super) fn see(&mut self, entry: &Entry, wants_background: bool) {
         if let Event::Marked(marked) = &entry.event {
             for event in &marked.rows {
                 if let Some(traced) = order_of(event).and_then(|order| self.orders.get_mut(&order)) {
@@ -206,12 +206,12 @@ impl Tracer {
     }
 
     /// The whole trace of an order, with its SQL.
-    pub fn trace(&self, order: u64) -> Option<Trace> {
+    pub(super) fn trace(&self, order: u64) -> Option<Trace> {
         Some(Trace { order_id: order, steps: self.orders.get(&order)?.steps.done.clone() })
     }
 
     /// The traces of all triggers' orders, without their SQL.
-    pub fn of_triggers(&self) -> Vec<Trace> {
+    pub(crate) fn of_triggers(&self) -> Vec<Trace> {
         let traced = self.orders.iter().filter(|(_, it)| it.action.is_some());
         traced
             .map(|(order, it)| Trace {
@@ -222,7 +222,7 @@ impl Tracer {
     }
 
     /// Has the feed send the drawn orders of ongoing triggers again, for a watcher who has just joined.
-    pub fn resend(&mut self, is_ongoing: impl Fn(u64) -> bool) {
+    pub(crate) fn resend(&mut self, is_ongoing: impl Fn(u64) -> bool) {
         let ongoing = self.triggers.iter().filter(|trigger| is_ongoing(trigger.action));
         for order in ongoing.flat_map(|trigger| &trigger.orders) {
             if let Some(sent) = self.orders.get_mut(order).and_then(|traced| traced.sent.as_mut()) {
@@ -235,7 +235,7 @@ impl Tracer {
     }
 
     /// The frames with all steps that the feed has not sent.
-    pub fn take_unsent(&mut self) -> Vec<TraceFrame> {
+    pub(crate) fn take_unsent(&mut self) -> Vec<TraceFrame> {
         std::mem::take(&mut self.unsent).into_iter().filter_map(|order| self.next_frame(order)).collect()
     }
 

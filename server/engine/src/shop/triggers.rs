@@ -222,7 +222,7 @@ pub(super) struct Triggers {
 }
 
 impl Triggers {
-    pub fn new(
+    pub(super) fn new(
         wiring: &Wiring,
         orders: Arc<OrderService>,
         inventory: Arc<Inventory>,
@@ -246,12 +246,12 @@ impl Triggers {
     }
 
     /// The reader that the triggers share with callers.
-    pub fn reader(&self) -> Arc<Reader> {
+    pub(super) fn reader(&self) -> Arc<Reader> {
         self.reader.clone()
     }
 
     /// Accepts a trigger, and returns the number of its result. The shop is not idle again before its effects have settled.
-    pub async fn start(&self, action: Action) -> Result<u64, SystemError> {
+    pub(super) async fn start(&self, action: Action) -> Result<u64, SystemError> {
         let Wiring { engines, switches, feed, journal, results, progress, health, tasks, .. } =
             self.wiring.clone();
         check_settings(&action, &switches, &engines)?;
@@ -332,7 +332,7 @@ impl Triggers {
     }
 
     /// Ends an outage of the database without a trigger, as a reset does.
-    pub fn restore_database(&self) {
+    pub(crate) fn restore_database(&self) {
         Links::new(&self.wiring).restore(Link::Database, None);
     }
 }

@@ -42,7 +42,7 @@ pub(super) struct Tasks {
 
 impl Tasks {
     /// Runs a task until it ends or the shop stops; it yields `None` in the second case.
-    pub fn spawn<T: Send + 'static>(
+    pub(super) fn spawn<T: Send + 'static>(
         &self,
         task: impl Future<Output = T> + Send + 'static,
     ) -> JoinHandle<Option<T>> {
@@ -50,7 +50,7 @@ impl Tasks {
     }
 
     /// Stops all tasks. The first caller waits for their end, and gets true.
-    pub async fn stop(&self) -> bool {
+    pub(super) async fn stop(&self) -> bool {
         self.stop.cancel();
         let is_first = self.tracker.close();
         if is_first {
@@ -59,7 +59,7 @@ impl Tasks {
         is_first
     }
 
-    pub fn are_stopped(&self) -> bool {
+    pub(crate) fn are_stopped(&self) -> bool {
         self.stop.is_cancelled()
     }
 }

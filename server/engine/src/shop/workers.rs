@@ -32,18 +32,18 @@ pub(super) struct Worker {
 }
 
 impl Pool {
-    pub fn new(benches: Vec<Bench>) -> Self {
+    pub(super) fn new(benches: Vec<Bench>) -> Self {
         let free = Arc::new(Semaphore::new(benches.len()));
         Self { free, idle: Arc::new(Mutex::new(benches)), entrance: ().into() }
     }
 
     /// Lets new operations wait for a bench one at a time, so that those in progress go first. An order that had read
     /// the stock and then waited behind a full queue would almost always meet a conflict.
-    pub async fn wait_for_turn(&self) -> tokio::sync::MutexGuard<'_, ()> {
+    pub(crate) async fn wait_for_turn(&self) -> tokio::sync::MutexGuard<'_, ()> {
         self.entrance.lock().await
     }
 
-    pub async fn borrow(&self) -> Worker {
+    pub(super) async fn borrow(&self) -> Worker {
         let permit = self.free.clone().acquire_owned().await.ok();
         let bench = self.idle.lock().pop();
         if bench.is_none() {
@@ -54,7 +54,7 @@ impl Pool {
     }
 
     /// Closes the connections.
-    pub fn close(&self) {
+    pub(super) fn close(&self) {
         self.idle.lock().clear();
     }
 }

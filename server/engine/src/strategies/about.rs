@@ -60,7 +60,7 @@ pub struct About {
 
 impl About {
     /// The defaults. A strategy's file sets only the fields that differ.
-    pub const PLAIN: Self = Self {
+    pub(crate) const PLAIN: Self = Self {
         name: "",
         title: "",
         idea: "",
@@ -138,7 +138,7 @@ impl GuaranteeDecl {
     }
 
     /// The strategy is unavailable on these engines, for this reason.
-    pub const fn not_on(
+    pub(crate) const fn not_on(
         invariant: &'static str,
         engines: &'static [&'static str],
         reason: &'static str,
@@ -154,7 +154,7 @@ impl GuaranteeDecl {
     }
 
     /// Adds parameters to the counterexample.
-    pub const fn besides(self, besides: &'static [&'static str]) -> Self {
+    pub(crate) const fn besides(self, besides: &'static [&'static str]) -> Self {
         Self { besides, ..self }
     }
 
@@ -164,7 +164,7 @@ impl GuaranteeDecl {
     }
 
     /// Adds an example run.
-    pub const fn shown_by(self, witness: &'static [&'static str]) -> Self {
+    pub(crate) const fn shown_by(self, witness: &'static [&'static str]) -> Self {
         Self { witness, ..self }
     }
 }

@@ -19,10 +19,13 @@
 
 macro_rules! registry {
     ($scenario:literal in $folder:literal, $($kind:ident: $($module:ident),* $(,)?);+) => {
-        $($(pub mod $module;)*)+
+        $($(
+            #[expect(unreachable_pub, reason = "journals hold a hash of this code, which `pub(crate)` would change")]
+            pub(crate) mod $module;
+        )*)+
 
         /// The registry, in teaching order.
-        pub const ALL: &[Strategy] = &[$($(Strategy {
+        pub(super) const ALL: &[Strategy] = &[$($(Strategy {
             scenario: $scenario,
             about: &$module::ABOUT,
             source: include_str!(concat!($folder, "/", stringify!($module), ".rs")),

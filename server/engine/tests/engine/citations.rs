@@ -1,9 +1,9 @@
 //! Tests what the story of a run cites, and what it must not cite.
 
 #[path = "../../../../app/lab/tests/stories/explained.rs"]
-pub mod explained;
+pub(crate) mod explained;
 #[path = "citations/transcript.rs"]
-pub mod transcript;
+pub(crate) mod transcript;
 
 use lab::journal::event::Event;
 use lab::spec::Spec;

@@ -12,37 +12,40 @@ use lab::spec::schedule::Schedule;
 use lab::spec::{Pace, Spec};
 use serde_json::{Value, json};
 use tempfile::TempDir;
-pub use test_support::is_full_tier;
+pub(crate) use test_support::is_full_tier;
 
 /// Both stores, by their names in a spec.
-pub const STORES: [&str; 2] = ["sqlite", "postgres"];
+pub(crate) const STORES: [&str; 2] = ["sqlite", "postgres"];
 
-pub fn postgres_url() -> String {
+pub(crate) fn postgres_url() -> String {
     test_support::POSTGRES.url()
 }
 
-pub fn nats_url() -> String {
+pub(crate) fn nats_url() -> String {
     test_support::NATS.url()
 }
 
 /// A name that no other test of any process uses.
-pub fn unused_name() -> String {
+pub(crate) fn unused_name() -> String {
     static NEXT: AtomicU64 = AtomicU64::new(0);
     format!("{}-{}", std::process::id(), NEXT.fetch_add(1, Ordering::Relaxed))
 }
 
 /// The path of a data folder that does not exist yet. It is removed when this is dropped.
-pub struct Folder(pub PathBuf, #[expect(dead_code, reason = "it removes the folder when dropped")] TempDir);
+pub(crate) struct Folder(
+    pub PathBuf,
+    #[expect(dead_code, reason = "it removes the folder when dropped")] TempDir,
+);
 
 impl Folder {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let parent = TempDir::with_prefix("interleave-test-").expect("a temporary folder");
         Self(parent.path().join("data"), parent)
     }
 }
 
 /// Opens a lab on SQLite, and on PostgreSQL if the tests have one. The folder must outlive the lab.
-pub async fn open_lab() -> (Lab, Folder) {
+pub(crate) async fn open_lab() -> (Lab, Folder) {
     let folder = Folder::new();
     let config = Config {
         data: folder.0.clone(),
@@ -53,7 +56,7 @@ pub async fn open_lab() -> (Lab, Folder) {
 }
 
 /// Builds a spec at instant pace, with these fields over the defaults.
-pub fn spec(lab: &Lab, store: &str, fields: Value) -> Spec {
+pub(crate) fn spec(lab: &Lab, store: &str, fields: Value) -> Spec {
     let mut json = json!({ "pace": "instant", "engine": { "store": store } });
     for (key, value) in fields.as_object().expect("fields are an object") {
         json[key] = value.clone();
@@ -62,7 +65,7 @@ pub fn spec(lab: &Lab, store: &str, fields: Value) -> Spec {
 }
 
 /// Executes a spec and returns its journal.
-pub async fn run(lab: &Lab, spec: Spec) -> Arc<[Entry]> {
+pub(crate) async fn run(lab: &Lab, spec: Spec) -> Arc<[Entry]> {
     let entries = lab.run_headless(spec, |_| ()).await.expect("the run starts");
     // The steps of manual message actions are named after their messages.
     let of_actors = entries.iter().filter(|entry| entry.actor.as_deref() != Some(NETWORK));
@@ -74,7 +77,7 @@ pub async fn run(lab: &Lab, spec: Spec) -> Arc<[Entry]> {
 }
 
 /// Executes the run at a lab page's address; seeded, if the address names no schedule.
-pub async fn run_at(lab: &Lab, address: &str) -> Arc<[Entry]> {
+pub(crate) async fn run_at(lab: &Lab, address: &str) -> Arc<[Entry]> {
     let mut spec = crate::stories::spec_at(address, &lab.catalog()).expect("the address of a workbench");
     if !address.contains("schedule=") {
         spec.schedule = Schedule::Seeded;
@@ -83,7 +86,7 @@ pub async fn run_at(lab: &Lab, address: &str) -> Arc<[Entry]> {
 }
 
 /// The verdict in a journal.
-pub fn verdict(entries: &[Entry]) -> &lab::journal::verdict::Verdict {
+pub(crate) fn verdict(entries: &[Entry]) -> &lab::journal::verdict::Verdict {
     match entries.last().map(|entry| &entry.event) {
         Some(lab::journal::event::Event::Verdict(verdict)) => verdict,
         other => panic!("the last entry is no verdict: {other:?}"),
@@ -91,12 +94,12 @@ pub fn verdict(entries: &[Entry]) -> &lab::journal::verdict::Verdict {
 }
 
 /// The seeds of a sweep: `0..fast` in the fast tier, `0..full` in the full tier.
-pub fn seeds(fast: u64, full: u64) -> std::ops::Range<u64> {
+pub(crate) fn seeds(fast: u64, full: u64) -> std::ops::Range<u64> {
     0..if is_full_tier() { full } else { fast }
 }
 
 /// The cases of a sweep: every `stride`-th in the fast tier, all in the full tier.
-pub fn sample<T>(cases: impl IntoIterator<Item = T>, stride: usize) -> impl Iterator<Item = T> {
+pub(crate) fn sample<T>(cases: impl IntoIterator<Item = T>, stride: usize) -> impl Iterator<Item = T> {
     cases.into_iter().step_by(if is_full_tier() { 1 } else { stride })
 }
 
@@ -104,7 +107,7 @@ pub fn sample<T>(cases: impl IntoIterator<Item = T>, stride: usize) -> impl Iter
 const RUNS_AT_ONCE: usize = 6;
 
 /// Executes specs several at a time, and passes each journal to `check` with the spec's label, in order.
-pub async fn run_all<T>(
+pub(crate) async fn run_all<T>(
     lab: &Lab,
     specs: impl IntoIterator<Item = (T, Spec)>,
     mut check: impl FnMut(T, &[Entry]),

@@ -5,15 +5,15 @@ use std::time::Duration;
 use engine::backends::locks::{AcquireResult, LockClient, LockService, ReleaseResult};
 
 /// Long enough that a busy machine answers in time: a client gives up after a part of its session.
-pub const LEASE: Duration = Duration::from_secs(1);
+pub(crate) const LEASE: Duration = Duration::from_secs(1);
 
 /// Returns a client for each of the first two actors.
-pub async fn two_clients(service: &dyn LockService) -> [Box<dyn LockClient>; 2] {
+pub(crate) async fn two_clients(service: &dyn LockService) -> [Box<dyn LockClient>; 2] {
     let first = service.client(0, "first").await.expect("a client");
     [first, service.client(1, "second").await.expect("a client")]
 }
 
-pub async fn check_grant_order_and_tokens(service: &dyn LockService) {
+pub(crate) async fn check_grant_order_and_tokens(service: &dyn LockService) {
     let [mut first, mut second] = two_clients(service).await;
     assert_eq!(first.ask("a row").await, Ok(AcquireResult::Granted(1)));
     assert_eq!(second.ask("a row").await, Ok(AcquireResult::InLine));
@@ -36,7 +36,7 @@ pub async fn check_grant_order_and_tokens(service: &dyn LockService) {
     service.tear_down().await.expect("it is removed");
 }
 
-pub async fn check_pause_loses_the_lock(service: &dyn LockService) {
+pub(crate) async fn check_pause_loses_the_lock(service: &dyn LockService) {
     let [mut holder, mut other] = two_clients(service).await;
     assert_eq!(holder.ask("a row").await, Ok(AcquireResult::Granted(1)));
     holder.stand_still().await.expect("its lease ends");
@@ -47,7 +47,7 @@ pub async fn check_pause_loses_the_lock(service: &dyn LockService) {
     service.tear_down().await.expect("it is removed");
 }
 
-pub async fn check_departed_waiter_is_skipped(service: &dyn LockService) {
+pub(crate) async fn check_departed_waiter_is_skipped(service: &dyn LockService) {
     let [mut first, mut second] = two_clients(service).await;
     let mut third = service.client(2, "third").await.expect("a client");
     assert_eq!(first.ask("a row").await, Ok(AcquireResult::Granted(1)));

@@ -24,30 +24,34 @@ pub(crate) struct ManualRun<'a> {
 }
 
 impl<'a> ManualRun<'a> {
-    pub async fn start(lab: &'a Lab, spec: Spec) -> Self {
+    pub(crate) async fn start(lab: &'a Lab, spec: Spec) -> Self {
         let run = lab.start(spec).await.expect("the run starts");
         let offers = lab.offers(&run.id).expect("the run goes on");
         Self { lab, run, offers, moves: 0 }
     }
 
     /// Returns the first offer in which the run waits for a manual move.
-    pub async fn next_offer(&mut self) -> Offer {
+    pub(crate) async fn next_offer(&mut self) -> Offer {
         let waits = |offer: &Option<Offer>| offer.as_ref().is_some_and(|offer| offer.mover == Mover::Hand);
         self.offers.wait_for(waits).await.expect("the run goes on").clone().expect("an offer")
     }
 
-    pub async fn send_move(&mut self, deed: MoveAction, expect: Option<u64>) -> Result<Offer, MoveRefusal> {
+    pub(crate) async fn send_move(
+        &mut self,
+        deed: MoveAction,
+        expect: Option<u64>,
+    ) -> Result<Offer, MoveRefusal> {
         self.moves += 1;
         let asked = ManualMove { move_id: format!("move-{}", self.moves), expect, expect_seq: None, deed };
         self.lab.move_by_hand(&self.run.id, asked).await
     }
 
-    pub async fn choose(&mut self, actor: &str) -> Result<Offer, MoveRefusal> {
+    pub(crate) async fn choose(&mut self, actor: &str) -> Result<Offer, MoveRefusal> {
         let number = self.next_offer().await.number;
         self.send_move(MoveAction::Choose { actor: actor.into() }, Some(number)).await
     }
 
-    pub async fn choose_each(&mut self, actors: &[&str]) -> Offer {
+    pub(crate) async fn choose_each(&mut self, actors: &[&str]) -> Offer {
         let mut offer = None;
         for actor in actors {
             offer = Some(self.choose(actor).await.unwrap_or_else(|refusal| panic!("{actor}: {refusal}")));
@@ -55,7 +59,7 @@ impl<'a> ManualRun<'a> {
         offer.expect("at least one move")
     }
 
-    pub async fn journal(self) -> (Vec<Entry>, RunState) {
+    pub(crate) async fn journal(self) -> (Vec<Entry>, RunState) {
         journal_of(self.lab, &self.run.id).await
     }
 }

@@ -17,14 +17,14 @@ use serde_json::json;
 
 use crate::harness::{Folder, nats_url, run, run_all, sample, seeds, spec, unused_name, verdict};
 
-pub async fn open_at(url: String) -> (Lab, Folder) {
+pub(crate) async fn open_at(url: String) -> (Lab, Folder) {
     let folder = Folder::new();
     let config = Config { data: folder.0.clone(), nats: Some(url), ..Config::default() };
     (Lab::open(config).await.expect("the lab opens"), folder)
 }
 
 /// Returns the same spec on NATS, at the pace *instant*.
-pub fn through_nats(spec: &Spec) -> Spec {
+pub(crate) fn through_nats(spec: &Spec) -> Spec {
     let mut spec = Spec { pace: Pace::Instant, ..spec.clone() };
     spec.engine.broker = "nats".into();
     spec

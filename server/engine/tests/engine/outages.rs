@@ -239,7 +239,7 @@ async fn long_run(lab: &engine::Lab, store: &str) -> String {
     id
 }
 
-pub async fn judged(lab: &engine::Lab, id: &str) -> Vec<Entry> {
+pub(crate) async fn judged(lab: &engine::Lab, id: &str) -> Vec<Entry> {
     let mut feed = lab.feed(id, 0).await.expect("it can be read").expect("it is there");
     let mut entries = Vec::new();
     while !matches!(entries.last().map(|entry: &Entry| &entry.event), Some(Event::Verdict(_))) {

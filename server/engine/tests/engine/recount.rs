@@ -70,7 +70,7 @@ fn count(json: &[Value], is: &dyn Fn(&Value, &str) -> bool) -> u64 {
 }
 
 /// Counts the occurrences of one kind in a journal.
-pub fn recount(of: Counted, entries: &[Entry]) -> u64 {
+pub(crate) fn recount(of: Counted, entries: &[Entry]) -> u64 {
     let json: Vec<Value> = entries.iter().map(|entry| serde_json::to_value(entry).expect("JSON")).collect();
     let with = |is: &dyn Fn(&Value, &str) -> bool| count(&json, is);
     let table = |entry: &Value| entry["event"]["row"]["table"].as_str().unwrap_or_default().to_owned();

@@ -80,7 +80,7 @@ fn check_sentence(place: &str, sentence: &Sentence, entries: &[Entry], catalog: 
     }
 }
 
-pub fn check(place: &str, entries: &[Entry], catalog: &Catalog) -> Story {
+pub(crate) fn check(place: &str, entries: &[Entry], catalog: &Catalog) -> Story {
     let story = explain(entries, catalog).expect("a journal with a header");
     for sentence in &story.why {
         check_sentence(place, sentence, entries, catalog);
@@ -111,20 +111,20 @@ pub fn check(place: &str, entries: &[Entry], catalog: &Catalog) -> Story {
 }
 
 /// Returns a strategy's first counterexample for an invariant on a store, at instant pace.
-pub fn counterexample(catalog: &Catalog, strategy: &str, invariant: &str, store: &str) -> Spec {
+pub(crate) fn counterexample(catalog: &Catalog, strategy: &str, invariant: &str, store: &str) -> Spec {
     let card = catalog.strategies.iter().find(|card| card.name == strategy).expect("it is in the catalog");
     let mut cells = card.promises.iter().filter(|cell| cell.invariant == invariant && cell.engine == store);
     Spec { pace: Pace::Instant, ..cells.find_map(|cell| cell.witness.clone()).expect("a counterexample") }
 }
 
 /// Returns a story's explanation and the titles of its suggestions, one on each line.
-pub fn wording(story: &Story) -> String {
+pub(crate) fn wording(story: &Story) -> String {
     let why = story.why.iter().map(|sentence| sentence.text.as_str());
     why.chain(story.next.iter().map(|step| step.title.as_str())).collect::<Vec<_>>().join("\n")
 }
 
 /// Returns the spec behind the address of a lab page, or `None` for another page.
-pub fn spec_at(address: &str, catalog: &Catalog) -> Option<Spec> {
+pub(crate) fn spec_at(address: &str, catalog: &Catalog) -> Option<Spec> {
     let (lab, query) = address.strip_prefix("/labs/")?.split_once('?')?;
     let decoded = |text: &str| text.replace("%23", "#").replace("%40", "@").replace("%20", " ");
     let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
@@ -232,7 +232,7 @@ async fn unprotected_writer_is_outside_assumptions() {
 }
 
 /// Returns the story of a run on SQLite, in the concurrency lab unless another is named.
-pub async fn story_of(fields: serde_json::Value) -> Story {
+pub(crate) async fn story_of(fields: serde_json::Value) -> Story {
     story_and_journal(fields).await.0
 }
 

@@ -7,22 +7,22 @@ use lab::journal::event::{Entry, Event};
 use lab::spec::Spec;
 use serde_json::Value;
 use tempfile::TempDir;
-pub use test_support::{OwnServer as Server, certificates, is_full_tier};
+pub(crate) use test_support::{OwnServer as Server, certificates, is_full_tier};
 
 /// How long a test waits for a state before it fails.
 const WAIT_MAX: Duration = Duration::from_secs(60);
 
-pub fn folder() -> TempDir {
+pub(crate) fn folder() -> TempDir {
     TempDir::with_prefix("interleave-test-").expect("a temporary folder")
 }
 
 /// Returns the path of a file in a folder.
-pub fn path(folder: &TempDir, name: &str) -> String {
+pub(crate) fn path(folder: &TempDir, name: &str) -> String {
     folder.path().join(name).display().to_string()
 }
 
 /// Repeats a check until it returns a value.
-pub async fn eventually<T>(what: &str, mut check: impl AsyncFnMut() -> Option<T>) -> T {
+pub(crate) async fn eventually<T>(what: &str, mut check: impl AsyncFnMut() -> Option<T>) -> T {
     let deadline = Instant::now() + WAIT_MAX;
     loop {
         if let Some(value) = check().await {
@@ -34,7 +34,7 @@ pub async fn eventually<T>(what: &str, mut check: impl AsyncFnMut() -> Option<T>
 }
 
 /// Opens a lab on a PostgreSQL or a NATS, or returns why that is refused.
-pub async fn open(url: &str) -> Result<(Lab, TempDir), String> {
+pub(crate) async fn open(url: &str) -> Result<(Lab, TempDir), String> {
     let (folder, is_postgres) = (folder(), url.starts_with("postgres"));
     let (postgres, nats) = (is_postgres.then(|| url.to_owned()), (!is_postgres).then(|| url.to_owned()));
     let lab = Lab::open(Config { data: folder.path().to_owned(), postgres, nats, ..Config::default() }).await;
@@ -42,17 +42,17 @@ pub async fn open(url: &str) -> Result<(Lab, TempDir), String> {
 }
 
 /// Returns why a lab on this URL does not open.
-pub async fn refusal(url: &str) -> String {
+pub(crate) async fn refusal(url: &str) -> String {
     open(url).await.err().expect("it is refused")
 }
 
-pub fn spec(lab: &Lab, mut json: Value) -> Spec {
+pub(crate) fn spec(lab: &Lab, mut json: Value) -> Spec {
     json["pace"] = "instant".into();
     Spec::read(&json, &lab.catalog()).expect("a valid spec")
 }
 
 /// Runs a spec whose invariants must hold.
-pub async fn run_holding(lab: &Lab, json: Value) -> Vec<Entry> {
+pub(crate) async fn run_holding(lab: &Lab, json: Value) -> Vec<Entry> {
     let entries = lab.run_headless(spec(lab, json), |_| ()).await.expect("the run starts");
     assert_eq!(interruption(&entries), None);
     assert!(lab::checks::judge(&entries).holds());
@@ -60,7 +60,7 @@ pub async fn run_holding(lab: &Lab, json: Value) -> Vec<Entry> {
 }
 
 /// Returns why a run was interrupted, if it was.
-pub fn interruption(entries: &[Entry]) -> Option<&str> {
+pub(crate) fn interruption(entries: &[Entry]) -> Option<&str> {
     entries.iter().find_map(|entry| match &entry.event {
         Event::Interrupted { reason } => Some(reason.as_str()),
         _ => None,

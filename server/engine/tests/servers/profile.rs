@@ -16,7 +16,7 @@ use crate::harness::{Server, certificates, eventually, is_full_tier, open, path}
 /// The number of the other application's connections.
 const NEIGHBOURS: usize = 8;
 
-pub struct Profile {
+pub(crate) struct Profile {
     pub lab: Lab,
     pub systems: Systems,
     /// The URL that the lab uses.
@@ -28,23 +28,23 @@ pub struct Profile {
     server: Server,
 }
 
-pub async fn connect(url: &str) -> PgConnection {
+pub(crate) async fn connect(url: &str) -> PgConnection {
     PgConnection::connect_with(&resolve_url(url).await.expect("the URL resolves"))
         .await
         .expect("a connection")
 }
 
-pub async fn execute(connection: &mut PgConnection, sql: &str) {
+pub(crate) async fn execute(connection: &mut PgConnection, sql: &str) {
     sqlx::raw_sql(AssertSqlSafe(sql.to_owned())).execute(connection).await.expect(sql);
 }
 
 /// Returns the integer that a query selects.
-pub async fn count(connection: &mut PgConnection, sql: &str) -> i64 {
+pub(crate) async fn count(connection: &mut PgConnection, sql: &str) -> i64 {
     sqlx::query_scalar(AssertSqlSafe(sql.to_owned())).fetch_one(connection).await.expect(sql)
 }
 
 impl Profile {
-    pub async fn start() -> Self {
+    pub(crate) async fn start() -> Self {
         let certificates = certificates();
         let variables = [("PG_TLS", &*path(&certificates, "")), ("PG_OPTIONS", "-c max_connections=100")];
         let server = Server::start("postgres", &variables);
@@ -82,21 +82,21 @@ impl Profile {
     }
 
     /// Restarts the server, and reconnects the administrator and the other application.
-    pub async fn restart(&mut self) {
+    pub(crate) async fn restart(&mut self) {
         self.server.restart();
         self.connect_neighbours().await;
         self.admin = connect_admin(&self.server).await;
     }
 
     /// Checks that the other application still has each of its connections, and its rows.
-    pub async fn assert_neighbours_survive(&mut self) {
+    pub(crate) async fn assert_neighbours_survive(&mut self) {
         for neighbour in &mut self.neighbours {
             assert_eq!(count(neighbour, "select total from invoices").await, 42);
         }
     }
 
     /// Starts a system on PostgreSQL, without background traffic.
-    pub async fn try_system(&self) -> Result<System, engine::shop::SystemError> {
+    pub(crate) async fn try_system(&self) -> Result<System, engine::shop::SystemError> {
         let settings = json!({ "engine": { "store": "postgres" }, "traffic": { "orders_per_s": 0 } });
         self.systems.start(serde_json::from_value(settings).expect("settings"), Priority::InTurn).await
     }
@@ -106,24 +106,24 @@ async fn connect_admin(server: &Server) -> PgConnection {
     connect(&format!("postgres://{}@127.0.0.1:{}/interleave", server.login(), server.port)).await
 }
 
-pub async fn trigger(system: &System, action: Value) {
+pub(crate) async fn trigger(system: &System, action: Value) {
     let accepted = system.trigger(serde_json::from_value(action.clone()).expect("an action")).await;
     accepted.unwrap_or_else(|error| panic!("{action}: {error}"));
 }
 
 /// Waits until the system is connected and has no work left.
-pub async fn settled(system: &System) -> Status {
+pub(crate) async fn settled(system: &System) -> Status {
     let is_settled = |status: &Status| status.idle && status.down.unreachable.is_empty();
     eventually("the system is idle", async || Some(system.report()).filter(is_settled)).await
 }
 
 /// Returns the name of a system's schema.
-pub fn schema_of(system: &System) -> String {
+pub(crate) fn schema_of(system: &System) -> String {
     format!("interleave_run_{}", system.id().replace('-', ""))
 }
 
 /// Returns the `from` clause that finds the granted advisory lock on a schema's name.
-pub fn lock_on(schema: &str) -> String {
+pub(crate) fn lock_on(schema: &str) -> String {
     format!(
         "from pg_locks where locktype = 'advisory' and granted \
          and (classid::bigint << 32 | objid::bigint) = hashtextextended('{schema}', 0)"
@@ -131,11 +131,11 @@ pub fn lock_on(schema: &str) -> String {
 }
 
 /// Terminates the connection that holds a schema's lock, as an administrator or a firewall might.
-pub async fn terminate_owner(admin: &mut PgConnection, schema: &str) {
+pub(crate) async fn terminate_owner(admin: &mut PgConnection, schema: &str) {
     let sql = format!("select count(pg_terminate_backend(pid, 30000)) {}", lock_on(schema));
     assert_eq!(count(admin, &sql).await, 1);
 }
 
-pub async fn has_schema(admin: &mut PgConnection, schema: &str) -> bool {
+pub(crate) async fn has_schema(admin: &mut PgConnection, schema: &str) -> bool {
     count(admin, &format!("select count(*) from pg_namespace where nspname = '{schema}'")).await == 1
 }

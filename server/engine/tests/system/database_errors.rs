@@ -8,7 +8,7 @@ use sqlx::Connection;
 use crate::harness::{Server, Shop, postgres_url};
 
 /// Runs statements in the shop's schema.
-pub async fn execute(shop: &Shop, sql: &str) {
+pub(crate) async fn execute(shop: &Shop, sql: &str) {
     let mut admin = sqlx::PgConnection::connect(&postgres_url()).await.expect("a connection");
     let sql = format!("set search_path = interleave_run_{}; {sql}", shop.id().replace('-', ""));
     sqlx::raw_sql(sqlx::AssertSqlSafe(sql)).execute(&mut admin).await.expect("the statements run");

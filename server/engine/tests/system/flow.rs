@@ -115,11 +115,11 @@ async fn marks_agree(on: &str, length: Duration) {
     shop.stop().await;
 }
 
-pub async fn marks_agree_with_the_counters_and_the_tables(on: &str) {
+pub(crate) async fn marks_agree_with_the_counters_and_the_tables(on: &str) {
     marks_agree(on, Duration::ZERO).await;
 }
 
-pub async fn a_minute_of_marks_agrees_with_the_counters_and_the_tables(on: &str) {
+pub(crate) async fn a_minute_of_marks_agrees_with_the_counters_and_the_tables(on: &str) {
     marks_agree(on, soak_length()).await;
 }
 

@@ -14,27 +14,27 @@ use tempfile::TempDir;
 use test_support::{NATS, POSTGRES, SharedServer, ZOOKEEPER};
 
 /// How long a test waits for a state before it fails.
-pub const WAIT_MAX: Duration = Duration::from_secs(60);
+pub(crate) const WAIT_MAX: Duration = Duration::from_secs(60);
 
-pub type Row = BTreeMap<String, Value>;
+pub(crate) type Row = BTreeMap<String, Value>;
 
-pub fn postgres_url() -> String {
+pub(crate) fn postgres_url() -> String {
     POSTGRES.url()
 }
 
 /// A lab with every engine that the tests have, in a folder that goes with it.
-pub struct Server {
+pub(crate) struct Server {
     pub systems: Systems,
     _folder: TempDir,
 }
 
 impl Server {
-    pub async fn start(limits: Limits) -> Self {
+    pub(crate) async fn start(limits: Limits) -> Self {
         Self::open(limits, POSTGRES.optional_url(), NATS.optional_url()).await
     }
 
     /// A server for a set of engines: `kafka` or `rabbitmq` with SQLite, or else all others.
-    pub async fn for_engines(name: &str) -> Self {
+    pub(crate) async fn for_engines(name: &str) -> Self {
         if ![KAFKA, RABBITMQ].contains(&name) {
             return Self::start(Limits::default()).await;
         }
@@ -42,7 +42,7 @@ impl Server {
         Self::on_broker(name, &url).await.expect("the broker answers")
     }
 
-    pub async fn on_broker(name: &str, url: &str) -> Result<Self, String> {
+    pub(crate) async fn on_broker(name: &str, url: &str) -> Result<Self, String> {
         let (folder, mut brokers) = (TempDir::new().expect("a folder"), ShopBrokers::default());
         brokers.add(name, url).await?;
         let config = Config { data: folder.path().to_owned(), shop_brokers: brokers, ..Config::default() };
@@ -52,11 +52,11 @@ impl Server {
         Ok(Self { systems: Systems::with_limits(lab, limits), _folder: folder })
     }
 
-    pub async fn on_postgres(limits: Limits, url: String) -> Self {
+    pub(crate) async fn on_postgres(limits: Limits, url: String) -> Self {
         Self::open(limits, Some(url), NATS.optional_url()).await
     }
 
-    pub async fn on_nats(url: String) -> Self {
+    pub(crate) async fn on_nats(url: String) -> Self {
         Self::open(Limits::default(), Some(postgres_url()), Some(url)).await
     }
 
@@ -75,7 +75,7 @@ impl Server {
         }
     }
 
-    pub async fn shop(&self, settings: Json) -> Shop {
+    pub(crate) async fn shop(&self, settings: Json) -> Shop {
         let mut all = json!({ "traffic": { "orders_per_s": 0 } });
         all.as_object_mut().expect("an object").extend(settings.as_object().expect("an object").clone());
         let settings = serde_json::from_value(all).expect("settings");
@@ -83,7 +83,7 @@ impl Server {
     }
 }
 
-pub struct Shop(pub System);
+pub(crate) struct Shop(pub System);
 
 impl Deref for Shop {
     type Target = System;
@@ -93,7 +93,7 @@ impl Deref for Shop {
     }
 }
 
-pub fn number(row: &Row, column: &str) -> u64 {
+pub(crate) fn number(row: &Row, column: &str) -> u64 {
     match &row[column] {
         Value::Integer(number) => u64::try_from(*number).expect("not negative"),
         other => panic!("{column} is {other}"),
@@ -101,16 +101,16 @@ pub fn number(row: &Row, column: &str) -> u64 {
 }
 
 impl Shop {
-    pub async fn trigger(&self, action: Json) {
+    pub(crate) async fn trigger(&self, action: Json) {
         let accepted = self.0.trigger(serde_json::from_value(action.clone()).expect("an action")).await;
         accepted.unwrap_or_else(|error| panic!("{action}: {error}"));
     }
 
-    pub async fn change(&self, patch: Json) {
+    pub(crate) async fn change(&self, patch: Json) {
         self.0.change(serde_json::from_value(patch).expect("a patch")).await.expect("it is switched");
     }
 
-    pub async fn until(&self, what: &str, holds: impl Fn(&Status) -> bool) -> Status {
+    pub(crate) async fn until(&self, what: &str, holds: impl Fn(&Status) -> bool) -> Status {
         let began = tokio::time::Instant::now();
         loop {
             let status = self.report();
@@ -122,12 +122,12 @@ impl Shop {
         }
     }
 
-    pub async fn idle(&self) -> Status {
+    pub(crate) async fn idle(&self) -> Status {
         self.until("idle", |status| status.idle).await
     }
 
     /// All rows of a table, read in small pages.
-    pub async fn rows(&self, table: &str) -> Vec<Row> {
+    pub(crate) async fn rows(&self, table: &str) -> Vec<Row> {
         let (mut rows, mut before) = (Vec::new(), None);
         loop {
             let page = self.table(table, before, 40).await.expect("a page");
@@ -140,7 +140,7 @@ impl Shop {
     }
 
     /// Waits until it is idle, and checks its totals against its tables.
-    pub async fn audited(&self) -> Status {
+    pub(crate) async fn audited(&self) -> Status {
         let (status, least) = self.recounted().await;
         let found = status.sample.anomalies;
         assert_eq!([found.oversold, found.stale_views], [least.oversold, least.stale_views], "{status:#?}");
@@ -149,7 +149,7 @@ impl Shop {
 
     /// The same after any history. A restock hides oversold units from the tables, and a lost event a stale view, so
     /// for those two the recount, which is returned too, is a lower bound.
-    pub async fn recounted(&self) -> (Status, Anomalies) {
+    pub(crate) async fn recounted(&self) -> (Status, Anomalies) {
         let status = self.idle().await;
         let (orders, shipments) = (self.rows("orders").await, self.rows("shipments").await);
         let compensations = self.rows("compensations").await;
@@ -203,7 +203,7 @@ impl Shop {
     }
 
     /// The notices in the feed's snapshot.
-    pub async fn notices(&self) -> Vec<Notice> {
+    pub(crate) async fn notices(&self) -> Vec<Notice> {
         let first = self.watch().next().await.expect("a frame");
         let Frame::Snapshot { events, .. } = serde_json::from_str(&first).expect("a frame") else {
             panic!("the first frame is no snapshot: {first}");
@@ -212,14 +212,14 @@ impl Shop {
     }
 
     /// The evidence of every anomaly in the feed.
-    pub async fn all_evidence(&self) -> Vec<Evidence> {
+    pub(crate) async fn all_evidence(&self) -> Vec<Evidence> {
         let anomalies = self.notices().await.into_iter().filter(|notice| notice.kind == NoticeKind::Anomaly);
         anomalies.map(|notice| self.anomaly(notice.id).expect("its evidence")).collect()
     }
 }
 
 /// The number of rows that repeat an earlier row's value in a column.
-pub fn surplus(rows: &[Row], column: &str) -> u64 {
+pub(crate) fn surplus(rows: &[Row], column: &str) -> u64 {
     let mut values: Vec<String> =
         rows.iter().filter(|row| row[column] != Value::Null).map(|row| row[column].to_string()).collect();
     let all = values.len();

@@ -18,7 +18,7 @@ const SOAK: Duration = Duration::from_mins(1);
 /// A rate that an unoptimised build sustains beside other tests. A shop that falls behind gets no cut.
 const ORDERS_PER_S: u64 = 4;
 
-pub async fn faulty_shop(server: &Server, mut settings: Json) -> Shop {
+pub(crate) async fn faulty_shop(server: &Server, mut settings: Json) -> Shop {
     settings["traffic"] = json!({ "orders_per_s": ORDERS_PER_S, "random_faults": true });
     server.shop(settings).await
 }
@@ -69,7 +69,7 @@ impl Shop {
     }
 
     /// Stops the traffic, checks the open damage against the rows, and returns it.
-    pub async fn recount_open_damage(&self) -> Anomalies {
+    pub(crate) async fn recount_open_damage(&self) -> Anomalies {
         let status = self.stop_traffic().await;
         let mut open = status.open_damage();
         assert_eq!(open.lost_events == 0, status.orders_missing_events == 0, "{status:#?}");
@@ -101,16 +101,16 @@ async fn survives(server: &Server, engine: Json, length: Duration) {
     shop.stop().await;
 }
 
-pub fn soak_length() -> Duration {
+pub(crate) fn soak_length() -> Duration {
     std::env::var("INTERLEAVE_SOAK_SECONDS")
         .map_or(SOAK, |it| Duration::from_secs(it.parse().expect("seconds")))
 }
 
-pub async fn random_faults_move_every_curve(on: &str) {
+pub(crate) async fn random_faults_move_every_curve(on: &str) {
     survives(&Server::for_engines(on).await, engines(on), Duration::ZERO).await;
 }
 
-pub async fn a_soak_of_random_faults_does_no_damage(on: &str) {
+pub(crate) async fn a_soak_of_random_faults_does_no_damage(on: &str) {
     survives(&Server::for_engines(on).await, engines(on), soak_length()).await;
 }
 

@@ -11,7 +11,12 @@ use crate::harness::Server;
 const BACKLOG: u64 = 600;
 
 /// Runs `kill` while a backlog drains, and `start_again` once the shop has noticed the outage.
-pub async fn survives_a_kill(server: &Server, broker: &str, kill: impl FnOnce(), start_again: impl Future) {
+pub(crate) async fn survives_a_kill(
+    server: &Server,
+    broker: &str,
+    kill: impl FnOnce(),
+    start_again: impl Future,
+) {
     let traffic = json!({ "orders_per_s": 50, "relay_limit_per_s": 1 });
     let protections = json!({ "ordering": "last-write-wins" });
     let shop = server

@@ -20,19 +20,19 @@ const RESTORE: Action = Action::Restore { target: Link::Broker };
 
 impl Shop {
     /// Presses a trigger, and returns its result once that has settled, or its outage has begun.
-    pub async fn outcome(&self, action: Action) -> ActionResult {
+    pub(crate) async fn outcome(&self, action: Action) -> ActionResult {
         let number = self.0.trigger(action).await.expect("it is accepted").action;
         let result = || self.action_result(number).expect("a result");
         self.until("a result", |_| result().settled || result().ongoing).await;
         result()
     }
 
-    pub async fn repair(&self, anomaly: AnomalyKind) -> Repair {
+    pub(crate) async fn repair(&self, anomaly: AnomalyKind) -> Repair {
         let result = self.outcome(Action::Repair { anomaly }).await;
         result.repair.unwrap_or_else(|| panic!("{anomaly:?}: {:?}", result.error))
     }
 
-    pub async fn found(&self, kind: AnomalyKind) -> Vec<Row> {
+    pub(crate) async fn found(&self, kind: AnomalyKind) -> Vec<Row> {
         self.check(kind).await.expect("a check").rows
     }
 
@@ -121,7 +121,7 @@ async fn repair_with_crashes(shop: &Shop, draws: &mut Draws) {
     }
 }
 
-pub async fn every_repair_heals_random_damage(on: &str) {
+pub(crate) async fn every_repair_heals_random_damage(on: &str) {
     let server = Server::for_engines(on).await;
     for seed in seeds(on) {
         println!("seed {seed}");

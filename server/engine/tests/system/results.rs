@@ -21,12 +21,16 @@ async fn busy_shop(server: &Server, store: &str) -> Shop {
 }
 
 impl Shop {
-    pub async fn press(&self, trigger: &Json) -> u64 {
+    pub(crate) async fn press(&self, trigger: &Json) -> u64 {
         let trigger = serde_json::from_value(trigger.clone()).expect("an action");
         self.0.trigger(trigger).await.expect("it is accepted").action
     }
 
-    pub async fn result_when(&self, action: u64, holds: impl Fn(&ActionResult) -> bool) -> ActionResult {
+    pub(crate) async fn result_when(
+        &self,
+        action: u64,
+        holds: impl Fn(&ActionResult) -> bool,
+    ) -> ActionResult {
         let began = tokio::time::Instant::now();
         loop {
             let result = self.action_result(action).expect("a result");

@@ -50,7 +50,7 @@ impl Shop {
     }
 }
 
-pub async fn a_mutex_fails_on_two_replicas(on: &str) {
+pub(crate) async fn a_mutex_fails_on_two_replicas(on: &str) {
     let server = Server::for_engines(on).await;
     let shop = open(&server, on, json!({ "stock": "mutex" }), 0).await;
     let one = shop.settled("burst").await;
@@ -68,7 +68,7 @@ pub async fn a_mutex_fails_on_two_replicas(on: &str) {
     shop.stop().await;
 }
 
-pub async fn only_a_fence_stops_a_paused_holder(on: &str) {
+pub(crate) async fn only_a_fence_stops_a_paused_holder(on: &str) {
     let server = Server::for_engines(on).await;
     let services = if on == "servers" { ["lease-table", "zookeeper"] } else { ["lease-table", "raft"] };
     join_all(
@@ -104,7 +104,7 @@ async fn pause(server: &Server, on: &str, locks: &str, is_fenced: bool) {
     shop.stop().await;
 }
 
-pub async fn a_declined_payment_strands_a_unit_without_the_saga(on: &str) {
+pub(crate) async fn a_declined_payment_strands_a_unit_without_the_saga(on: &str) {
     let server = Server::for_engines(on).await;
     let shop = open(&server, on, json!({}), 0).await;
     let saga = shop.settled("decline-payment").await;
@@ -133,7 +133,7 @@ pub async fn a_declined_payment_strands_a_unit_without_the_saga(on: &str) {
     shop.stop().await;
 }
 
-pub async fn a_compensation_needs_the_outbox_and_the_inbox(on: &str) {
+pub(crate) async fn a_compensation_needs_the_outbox_and_the_inbox(on: &str) {
     let server = Server::for_engines(on).await;
     let shop = open(&server, on, json!({ "dedup": "none" }), 0).await;
     // The relay crashes at the end of a batch that has "cancelled" in it, and publishes the batch again.
@@ -152,7 +152,7 @@ pub async fn a_compensation_needs_the_outbox_and_the_inbox(on: &str) {
     shop.stop().await;
 }
 
-pub async fn a_compensation_is_safe_beside_every_protection(on: &str) {
+pub(crate) async fn a_compensation_is_safe_beside_every_protection(on: &str) {
     let server = Server::for_engines(on).await;
     let shop = open(&server, on, json!({}), 0).await;
     shop.change(json!({ "traffic": { "payment_check_ms": 60 } })).await;
@@ -169,7 +169,7 @@ pub async fn a_compensation_is_safe_beside_every_protection(on: &str) {
     shop.stop().await;
 }
 
-pub async fn a_hot_key_delays_its_writers_other_products(on: &str) {
+pub(crate) async fn a_hot_key_delays_its_writers_other_products(on: &str) {
     let server = Server::for_engines(on).await;
     let shop = open(&server, on, json!({ "stock": "single-writer" }), 0).await;
     let result = shop.settled("hot-key").await;
@@ -187,7 +187,7 @@ pub async fn a_hot_key_delays_its_writers_other_products(on: &str) {
     shop.stop().await;
 }
 
-pub async fn a_full_writer_refuses_and_a_switch_loses_none(on: &str) {
+pub(crate) async fn a_full_writer_refuses_and_a_switch_loses_none(on: &str) {
     let server = Server::for_engines(on).await;
     let shop = open(&server, on, json!({ "stock": "single-writer" }), 0).await;
     shop.change(json!({ "traffic": { "payment_check_ms": 500 } })).await;
@@ -203,7 +203,7 @@ pub async fn a_full_writer_refuses_and_a_switch_loses_none(on: &str) {
     shop.stop().await;
 }
 
-pub async fn an_added_partition_reorders_a_moved_key(on: &str) {
+pub(crate) async fn an_added_partition_reorders_a_moved_key(on: &str) {
     let server = Server::for_engines(on).await;
     let shop = open(&server, on, json!({ "ordering": "last-write-wins" }), 5).await;
     let stale = shop.settled("add-partition").await;
@@ -224,7 +224,7 @@ pub async fn an_added_partition_reorders_a_moved_key(on: &str) {
     shop.stop().await;
 }
 
-pub async fn the_buffer_applies_every_version_or_waits(on: &str) {
+pub(crate) async fn the_buffer_applies_every_version_or_waits(on: &str) {
     let server = Server::for_engines(on).await;
     let shop = open(&server, on, json!({ "ordering": "buffer" }), 0).await;
     let reordered = shop.settled("reorder").await;

@@ -13,11 +13,11 @@ use serde_json::{Value as Json, json};
 use crate::harness::{Server, Shop};
 
 impl Shop {
-    pub fn open(&self, scene: &str, side: usize, play: bool) -> ScenePlay {
+    pub(crate) fn open(&self, scene: &str, side: usize, play: bool) -> ScenePlay {
         self.open_scene(&SceneRequest::new(scene, side, play)).expect("a play")
     }
 
-    pub async fn play_when(&self, holds: impl Fn(&ScenePlay) -> bool) -> ScenePlay {
+    pub(crate) async fn play_when(&self, holds: impl Fn(&ScenePlay) -> bool) -> ScenePlay {
         self.until("the awaited play", |_| self.scene().is_some_and(|play| holds(&play))).await;
         self.scene().expect("a play")
     }
@@ -158,7 +158,7 @@ async fn every_side_plays_on_postgres() {
 }
 
 /// The other brokers and lock services. Raft takes the place of the lease table, which the tests above have.
-pub async fn every_side_plays(on: &str) {
+pub(crate) async fn every_side_plays(on: &str) {
     play_all(if on == "embedded" { json!({ "locks": "raft" }) } else { crate::triggers::engines(on) }).await;
 }
 

@@ -8,42 +8,42 @@ use serde_json::json;
 use crate::harness::{Server, Shop};
 use crate::triggers::engines;
 
-pub async fn protections_survive_random_triggers(on: &str) {
+pub(crate) async fn protections_survive_random_triggers(on: &str) {
     for seed in seeds(on) {
         let end = play(on, seed, true).await.sample;
         assert_eq!((end.anomalies.total(), end.gauges.buffer_depth), (0, 0), "seed {seed}: {end:#?}");
     }
 }
 
-pub async fn the_audit_agrees_with_the_tables_after_random_switches(on: &str) {
+pub(crate) async fn the_audit_agrees_with_the_tables_after_random_switches(on: &str) {
     for seed in seeds(on) {
         play(on, seed, false).await;
     }
 }
 
-pub fn seeds(on: &str) -> std::ops::Range<u64> {
+pub(crate) fn seeds(on: &str) -> std::ops::Range<u64> {
     let is_full = test_support::is_full_tier();
     0..if is_full && ["embedded", "servers"].contains(&on) { 8 } else { 1 }
 }
 
 /// Seeded choices, one after another.
-pub struct Draws {
+pub(crate) struct Draws {
     dice: NamedRng,
     count: u64,
 }
 
 impl Draws {
-    pub fn new(seed: u64) -> Self {
+    pub(crate) fn new(seed: u64) -> Self {
         Self { dice: NamedRng::new(seed), count: 0 }
     }
 
-    pub fn pick<T: Clone>(&mut self, options: &[T]) -> T {
+    pub(crate) fn pick<T: Clone>(&mut self, options: &[T]) -> T {
         self.count += 1;
         options[self.dice.below(&[&self.count.to_string()], options.len() as u64) as usize].clone()
     }
 
     /// New positions for all switches, and a number of replicas.
-    pub fn settings(&mut self, stays_safe: bool) -> Patch {
+    pub(crate) fn settings(&mut self, stays_safe: bool) -> Patch {
         let (mut protections, replicas) = (Protections::ON, self.pick(&[1, 2]));
         for protection in Protection::ALL {
             protections = self.pick(&[protections, protections, protections.without(*protection)]);
@@ -95,7 +95,7 @@ async fn press(shop: &Shop, action: Action, stays_safe: bool) {
 }
 
 /// Waits until the shop is idle. On a busy machine the backlog is long, so only a lack of progress fails.
-pub async fn drain(shop: &Shop) {
+pub(crate) async fn drain(shop: &Shop) {
     let mut last = shop.report();
     while !last.idle {
         let handled = last.sample.counters.handled;

@@ -14,7 +14,7 @@ use crate::scale_out::*;
 use crate::scenes::every_side_plays;
 use crate::sequences::*;
 
-pub fn engines(name: &str) -> Json {
+pub(crate) fn engines(name: &str) -> Json {
     match name {
         "embedded" => json!({}),
         "kafka" | "rabbitmq" => json!({ "broker": name }),

@@ -206,7 +206,7 @@ fn words(sql: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Checks that the listing of a fix shows all guards of its twin, and that the twin has the listing's statements.
-pub fn check_listing(scene: &SceneSpec, side: usize, listing: &Listing) {
+pub(crate) fn check_listing(scene: &SceneSpec, side: usize, listing: &Listing) {
     let Some(fix) = twin(scene, side).filter(|twin| twin.expected == Verdict::Holds) else { return };
     let text = listing.lines.iter().map(|line| line.text.as_str()).collect::<Vec<_>>().join("\n");
     for Guard { shown, .. } in guards(scene) {

@@ -9,11 +9,11 @@ use crate::syntax::Parts;
 use crate::syntax::statement::Statement;
 
 /// With one of these a query's result may depend on the physical order of rows.
-pub const ORDER_WORDS: &str = "limit fetch offset over array array_agg string_agg json_agg jsonb_agg json_object_agg \
+pub(crate) const ORDER_WORDS: &str = "limit fetch offset over array array_agg string_agg json_agg jsonb_agg json_object_agg \
     jsonb_object_agg xmlagg group_concat json_arrayagg json_objectagg any_value";
 
 /// Their names, as [`Relation::word`].
-pub fn of(script: &Parts, catalog: &Catalog) -> Vec<String> {
+pub(super) fn of(script: &Parts, catalog: &Catalog) -> Vec<String> {
     // An invariant could read any table through these.
     let has_code =
         !catalog.functions.is_empty() || script.setup.iter().any(|statement| statement.has("view"));
@@ -43,7 +43,7 @@ pub fn of(script: &Parts, catalog: &Catalog) -> Vec<String> {
 }
 
 /// The table of a statement that starts with INSERT.
-pub fn target(statement: &Statement) -> Option<&String> {
+pub(super) fn target(statement: &Statement) -> Option<&String> {
     let name = statement.tokens.get(2).filter(|_| statement.starts_with(&["insert", "into"]))?;
     Some(&name.text)
 }

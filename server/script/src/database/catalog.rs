@@ -7,7 +7,7 @@ use crate::{Database, Failure};
 
 /// A table, view or sequence.
 #[derive(Debug, Default)]
-pub struct Relation {
+pub(crate) struct Relation {
     /// Unqualified and in lower case, as a token has it.
     pub word: String,
     /// For people.
@@ -35,7 +35,7 @@ pub struct Relation {
 }
 
 #[derive(Debug, Default)]
-pub struct Catalog {
+pub(crate) struct Catalog {
     pub relations: Vec<Relation>,
     /// The foreign keys, as the [`Relation::sql`] of both tables.
     pub links: Vec<(String, String)>,
@@ -130,7 +130,7 @@ where r.type = 'table' and not wr and c.pk and lower(c.type) = 'integer'
 order by 1, 3"#;
 
 impl Catalog {
-    pub async fn read(connection: &mut Connection, database: Database) -> Result<Self, Failure> {
+    pub(crate) async fn read(connection: &mut Connection, database: Database) -> Result<Self, Failure> {
         let mut catalog = Self::default();
         let queries = match database {
             Database::Sqlite => SQLITE,

@@ -8,10 +8,10 @@ mod stored_code;
 use std::collections::BTreeMap;
 use std::str::FromStr;
 
-pub use connection::{Connection, Effect};
-pub use snapshot::Snapshot;
+pub(crate) use connection::{Connection, Effect};
+pub(crate) use snapshot::Snapshot;
 use sqlx::mysql::MySqlConnectOptions;
-pub use stored_code::needs_administrator;
+pub(crate) use stored_code::needs_administrator;
 
 use super::{Waits, name, patiently};
 use crate::Failure;
@@ -38,7 +38,7 @@ const ROW_LOCK_WAITS: &str =
     left join performance_schema.threads blocker on blocker.thread_id = held.thread_id";
 const OTHER_LOCK_WAITS: &str = "select id from information_schema.processlist where state like 'Waiting for%lock' or state = 'User lock'";
 
-pub struct Scratch {
+pub(crate) struct Scratch {
     pub version: String,
     admin: Connection,
     admin_options: MySqlConnectOptions,
@@ -52,7 +52,7 @@ pub struct Scratch {
 
 impl Scratch {
     /// The script gets a login of its own wherever possible, since one connection reaches every database of the server.
-    pub async fn create(url: &str, untrusted: bool) -> Result<Self, Failure> {
+    pub(crate) async fn create(url: &str, untrusted: bool) -> Result<Self, Failure> {
         let admin_options = MySqlConnectOptions::from_str(url)
             .map_err(|error| Failure::Engine(format!("The URL of MySQL cannot be read: {error}.")))?
             .pipes_as_concat(false);
@@ -115,25 +115,28 @@ impl Scratch {
         Ok(())
     }
 
-    pub fn has_own_login(&self) -> bool {
+    pub(crate) fn has_own_login(&self) -> bool {
         self.options.get_username() == self.name
     }
 
     /// Refuses the first statement that names another database of the server. That is for the login of `--engine`,
     /// which no privilege stops.
-    pub async fn confine(&mut self, statements: impl IntoIterator<Item = &Statement>) -> Result<(), Failure> {
+    pub(crate) async fn confine(
+        &mut self,
+        statements: impl IntoIterator<Item = &Statement>,
+    ) -> Result<(), Failure> {
         let mut others = self.admin.query("show databases").await?.concat();
         others.retain(|other| *other != self.name && other != "information_schema");
         statements.into_iter().try_for_each(|statement| Ok(refuse_database(statement, &others)?))
     }
 
-    pub async fn connect(&mut self, session: Option<usize>) -> Result<Connection, Failure> {
+    pub(crate) async fn connect(&mut self, session: Option<usize>) -> Result<Connection, Failure> {
         let connection = Connection::open(&self.options).await?;
         self.ids.extend(session.map(|session| (session, connection.id)));
         Ok(connection)
     }
 
-    pub fn wipe_sql(&self) -> String {
+    pub(crate) fn wipe_sql(&self) -> String {
         format!("drop database if exists {0}; create database {0}; use {0}", self.name)
     }
 
@@ -143,7 +146,7 @@ impl Scratch {
     }
 
     /// `information_schema.innodb_trx` is of no use here: it is a cache that never refreshes while it is polled.
-    pub async fn waits(&mut self) -> Result<Waits, Failure> {
+    pub(crate) async fn waits(&mut self) -> Result<Waits, Failure> {
         let mut waits = BTreeMap::<usize, Vec<usize>>::new();
         if self.admin.is_mariadb() {
             let status = self.admin.query("show engine innodb status").await?.concat().concat();
@@ -176,7 +179,7 @@ impl Scratch {
         Ok(waits.into_iter().collect())
     }
 
-    pub async fn cancel(&mut self, session: usize) -> Result<(), Failure> {
+    pub(crate) async fn cancel(&mut self, session: usize) -> Result<(), Failure> {
         let Some(id) = self.ids.get(&session) else { return Ok(()) };
         // Behind a proxy the id may be a stranger's by now.
         let ours =
@@ -187,7 +190,7 @@ impl Scratch {
         Ok(())
     }
 
-    pub async fn remove(self) -> Result<(), Failure> {
+    pub(crate) async fn remove(self) -> Result<(), Failure> {
         let name = &self.name;
         let dropped = async {
             // The first connection may have been cut off in the middle of a query.

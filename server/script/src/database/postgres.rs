@@ -17,11 +17,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use access::{Access, Client};
-pub use connect::{Target, Upstream};
-pub use guard::{Login, Refusal, refusal};
-pub use snapshot::{Snapshot, Written};
-pub use wire::{Connection, Event, Events};
+pub(crate) use access::{Access, Client};
+pub(crate) use connect::Target;
+pub use connect::Upstream;
+pub(crate) use guard::Login;
+pub use guard::{Refusal, refusal};
+pub(crate) use snapshot::{Snapshot, Written};
+pub(crate) use wire::{Connection, Event, Events};
 
 use super::{Keep, Waits, name, patiently};
 use crate::value::{identifier, quote};
@@ -58,7 +60,7 @@ const WIPE: &str = "do $$ declare statement text; begin
     grant usage on schema public to public;
 end $$";
 
-pub struct Scratch {
+pub(crate) struct Scratch {
     pub version: String,
     /// Connected to the database of the URL. It never runs the script's SQL.
     admin: Connection,
@@ -83,7 +85,7 @@ pub struct Scratch {
 }
 
 impl Scratch {
-    pub async fn create(url: &str, untrusted: bool) -> Result<Self, Failure> {
+    pub(crate) async fn create(url: &str, untrusted: bool) -> Result<Self, Failure> {
         let admin_target = Target::resolve(url).await?;
         let mut admin = patiently(admin_target.connect()).await?;
         if admin.query(HAS_STARTUP_PARAMETERS).await?.is_empty() {
@@ -151,26 +153,26 @@ impl Scratch {
     }
 
     /// Makes commits cheap, and deadlocks quick to detect. Tells whether the latter worked: it needs a superuser.
-    pub async fn tune(&mut self, detects_deadlocks_at_once: bool) -> Result<bool, Failure> {
+    pub(crate) async fn tune(&mut self, detects_deadlocks_at_once: bool) -> Result<bool, Failure> {
         self.try_setting("synchronous_commit", "off").await?;
         Ok(detects_deadlocks_at_once && self.try_setting("deadlock_timeout", "1ms").await?)
     }
 
     /// The server's own `deadlock_timeout`.
-    pub async fn deadlock_timeout(&mut self) -> Result<Duration, Failure> {
+    pub(crate) async fn deadlock_timeout(&mut self) -> Result<Duration, Failure> {
         let setting =
             self.admin.query("select setting from pg_settings where name = 'deadlock_timeout'").await?;
         Ok(Duration::from_millis(setting.concat().concat().parse().unwrap_or_default()))
     }
 
     /// Sets how long new connections wait before they look for a deadlock, and tells whether the administrator may.
-    pub async fn set_deadlock_timeout(&mut self, timeout: Duration) -> Result<bool, Failure> {
+    pub(crate) async fn set_deadlock_timeout(&mut self, timeout: Duration) -> Result<bool, Failure> {
         self.reuse.connections.clear();
         self.try_setting("deadlock_timeout", &format!("{}ms", timeout.as_millis())).await
     }
 
     /// Gives new connections this search path. It is the script's text, so the administrator's connection never gets it.
-    pub fn set_search_path(&mut self, path: String) {
+    pub(crate) fn set_search_path(&mut self, path: String) {
         if let Some(application) = &mut self.application {
             application.target.search_path = Some(path.clone());
         }
@@ -178,7 +180,7 @@ impl Scratch {
     }
 
     /// Notes the roles that this SQL may create, so that they are dropped with the database.
-    pub async fn expect_roles(&mut self, sql: &str) -> Result<(), Failure> {
+    pub(crate) async fn expect_roles(&mut self, sql: &str) -> Result<(), Failure> {
         for role in roles::created_by(sql) {
             let existing = format!("select 1 from pg_roles where rolname = {}", literal(&role));
             if self.admin.query(&existing).await?.is_empty() {
@@ -189,12 +191,12 @@ impl Scratch {
     }
 
     /// Tells why a statement of a script is refused. Otherwise it does what [`Self::expect_roles`] does.
-    pub async fn admit(&self, sql: &str, login: Login) -> Result<Option<Refusal>, Failure> {
+    pub(crate) async fn admit(&self, sql: &str, login: Login) -> Result<Option<Refusal>, Failure> {
         Ok(self.guard.admit(sql, login).await?.map(|new_roles| self.roles.expect(new_roles)).err())
     }
 
     /// Notes the custom settings, such as `app.tenant`, of a script that reads settings.
-    pub fn expect_settings(&mut self, sql: &str) {
+    pub(crate) fn expect_settings(&mut self, sql: &str) {
         const BEFORE: [&str; 7] =
             ["current_setting", "show", "set_config", "set", "local", "session", "reset"];
         let sql = sql.to_lowercase().replace('"', "");
@@ -208,7 +210,7 @@ impl Scratch {
         }
     }
 
-    pub async fn connect(&mut self, session: Option<usize>) -> Result<Connection, Failure> {
+    pub(crate) async fn connect(&mut self, session: Option<usize>) -> Result<Connection, Failure> {
         let application = self.application.as_ref().filter(|_| session.is_some());
         let mut connection = match self.reuse.connections.pop() {
             Some(connection) => connection,
@@ -220,7 +222,7 @@ impl Scratch {
     }
 
     /// If the administrator may allow it, the connection fires no triggers and checks no foreign keys.
-    pub async fn connect_keeper(&mut self) -> Result<Connection, Failure> {
+    pub(crate) async fn connect_keeper(&mut self) -> Result<Connection, Failure> {
         if let Some(mut keeper) = self.reuse.keeper.take() {
             keeper.query("set row_security = off").await?;
             return Ok(keeper);
@@ -237,7 +239,7 @@ impl Scratch {
 
     /// Resets a connection, and tells whether it is as good as new. A custom setting that was once set stays an empty
     /// string, where a new connection has NULL.
-    pub async fn discard(&self, connection: &mut Connection) -> Result<bool, Failure> {
+    pub(crate) async fn discard(&self, connection: &mut Connection) -> Result<bool, Failure> {
         let report = if connection.reports_writes { REPORT_WRITES } else { "" };
         let names = Vec::from_iter(self.custom_settings.iter().cloned()).join(",");
         let left = match names.as_str() {
@@ -272,23 +274,23 @@ impl Scratch {
         inside.query(&update).await.map(drop)
     }
 
-    pub fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         &self.name
     }
 
     /// Whether the server can be made to send its statistics at once.
-    pub fn reports_writes(&self) -> bool {
+    pub(crate) fn reports_writes(&self) -> bool {
         self.admin.reports_writes
     }
 
     /// Gives the lock watch the backend of each session, where others have opened the connections.
-    pub fn watch(&mut self, pids: BTreeMap<usize, i32>) {
+    pub(crate) fn watch(&mut self, pids: BTreeMap<usize, i32>) {
         self.pids = pids;
     }
 
     /// Ends these backends, and waits until they are gone. A stranger's backend that has one of the pids by now is in
     /// another database.
-    pub async fn end_backends(&mut self, pids: &[i32]) -> Result<(), Failure> {
+    pub(crate) async fn end_backends(&mut self, pids: &[i32]) -> Result<(), Failure> {
         let end = format!(
             "select pg_terminate_backend(pid) from pg_stat_activity where pid = any('{{{}}}') and datname = '{}'",
             Vec::from_iter(pids.iter().map(i32::to_string)).join(","),
@@ -300,12 +302,12 @@ impl Scratch {
         Ok(())
     }
 
-    pub fn session_of(&self, pid: i32) -> Option<usize> {
+    pub(crate) fn session_of(&self, pid: i32) -> Option<usize> {
         self.pids.iter().find(|(_, known)| **known == pid).map(|(session, _)| *session)
     }
 
     /// Waits for a lock or for a safe snapshot. A wait for a stranger, such as autovacuum, ends by itself and does not count.
-    pub async fn waits(&mut self) -> Result<Waits, Failure> {
+    pub(crate) async fn waits(&mut self) -> Result<Waits, Failure> {
         self.check_size().await?;
         let pids: Vec<String> = self.pids.values().map(i32::to_string).collect();
         let sql = format!(
@@ -322,7 +324,7 @@ impl Scratch {
         Ok(waits.into_iter().collect())
     }
 
-    pub async fn cancel(&mut self, session: usize) -> Result<(), Failure> {
+    pub(crate) async fn cancel(&mut self, session: usize) -> Result<(), Failure> {
         let Some(pid) = self.pids.get(&session) else { return Ok(()) };
         // The backend may have ended, and a stranger's may have its pid.
         let name = &self.name;
@@ -332,7 +334,7 @@ impl Scratch {
         self.admin.query(&cancel).await.map(drop)
     }
 
-    pub async fn wipe(&mut self, connection: &mut super::Connection) -> Result<(), Failure> {
+    pub(crate) async fn wipe(&mut self, connection: &mut super::Connection) -> Result<(), Failure> {
         connection.query(WIPE).await?;
         for role in self.roles.created() {
             let sql = format!("drop owned by {0}; drop role {0}", identifier(&role));
@@ -345,7 +347,7 @@ impl Scratch {
 }
 
 /// Whether this SQL may create a role.
-pub fn creates_roles(sql: &str) -> bool {
+pub(crate) fn creates_roles(sql: &str) -> bool {
     roles::created_by(sql).next().is_some()
 }
 

@@ -8,7 +8,7 @@ use super::{Connection, Scratch, mysql, postgres, sqlite};
 use crate::Failure;
 
 /// The SQL that runs between two restores.
-pub struct Workload {
+pub(crate) struct Workload {
     /// The words of the statements that may write a table that they name.
     pub writes: Words,
     /// The words of all statements.
@@ -16,7 +16,7 @@ pub struct Workload {
 }
 
 /// A copy of the rows and sequences, in temporary tables of one connection.
-pub enum Snapshot {
+pub(crate) enum Snapshot {
     Sqlite(sqlite::Snapshot),
     Postgres(postgres::Snapshot),
     Mysql(mysql::Snapshot),
@@ -24,7 +24,7 @@ pub enum Snapshot {
 
 impl Snapshot {
     /// There is none where a restore would not give the database of a fresh setup.
-    pub async fn take(
+    pub(crate) async fn take(
         keeper: &mut Connection,
         catalog: &Catalog,
         workload: &Workload,
@@ -42,7 +42,10 @@ impl Snapshot {
 
     /// The tables that may differ from the copy, as [`super::catalog::Relation::sql`]; none if the schema may differ.
     /// The other connections must have called [`Connection::report_writes`].
-    pub async fn written(&mut self, keeper: &mut Connection) -> Result<Option<BTreeSet<String>>, Failure> {
+    pub(crate) async fn written(
+        &mut self,
+        keeper: &mut Connection,
+    ) -> Result<Option<BTreeSet<String>>, Failure> {
         match (self, keeper) {
             (Self::Sqlite(snapshot), Connection::Sqlite(keeper)) => Ok(snapshot.written(keeper)),
             (Self::Postgres(snapshot), Connection::Postgres(keeper)) => snapshot.written(keeper).await,
@@ -52,7 +55,7 @@ impl Snapshot {
     }
 
     /// Takes the changes of the catalog since [`Self::written`] for ours, and for undone.
-    pub async fn excuse_catalog(&mut self, keeper: &mut Connection) -> Result<(), Failure> {
+    pub(crate) async fn excuse_catalog(&mut self, keeper: &mut Connection) -> Result<(), Failure> {
         match (self, keeper) {
             (Self::Postgres(snapshot), Connection::Postgres(keeper)) => snapshot.excuse_catalog(keeper).await,
             _ => Ok(()),
@@ -60,7 +63,11 @@ impl Snapshot {
     }
 
     /// Tells whether it worked. If not, or after an error, the database and `keeper` are in no known state.
-    pub async fn restore(&mut self, scratch: &mut Scratch, keeper: &mut Connection) -> Result<bool, Failure> {
+    pub(crate) async fn restore(
+        &mut self,
+        scratch: &mut Scratch,
+        keeper: &mut Connection,
+    ) -> Result<bool, Failure> {
         match (self, scratch, keeper) {
             (Self::Sqlite(snapshot), _, Connection::Sqlite(keeper)) => snapshot.restore(keeper).await,
             (Self::Postgres(snapshot), Scratch::Postgres(scratch), Connection::Postgres(keeper)) => {

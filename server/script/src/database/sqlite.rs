@@ -17,7 +17,7 @@ use rusqlite::hooks::{AuthAction, AuthContext, Authorization};
 use rusqlite::limits::Limit;
 use rusqlite::types::ValueRef;
 use rusqlite::{ErrorCode, ffi};
-pub use snapshot::Snapshot;
+pub(crate) use snapshot::Snapshot;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
@@ -63,7 +63,7 @@ thread_local! {
     static WOULD_WAIT: Cell<bool> = const { Cell::new(false) };
 }
 
-pub fn version() -> String {
+pub(crate) fn version() -> String {
     format!("SQLite {}", rusqlite::version())
 }
 
@@ -75,7 +75,7 @@ struct Lock {
     released: Notify,
 }
 
-pub struct Scratch {
+pub(crate) struct Scratch {
     /// Whether SQLite may take an unknown `"name"` for a string, as it does by default. That hides a misspelt column.
     pub takes_quoted_strings: bool,
     folder: Folder,
@@ -88,7 +88,7 @@ pub struct Scratch {
 }
 
 impl Scratch {
-    pub fn create(options: &Options) -> Result<Self, Failure> {
+    pub(crate) fn create(options: &Options) -> Result<Self, Failure> {
         let parent = std::env::temp_dir();
         folder::sweep(&parent);
         let path = parent.join(name::new());
@@ -109,7 +109,7 @@ impl Scratch {
 
     /// Makes the limits hold inside function calls too. That costs a thread switch for each statement, so a trusted
     /// script pays it only if it may call a slow function.
-    pub fn guard(&mut self, script: &Words, untrusted: bool) -> Result<(), Failure> {
+    pub(crate) fn guard(&mut self, script: &Words, untrusted: bool) -> Result<(), Failure> {
         if untrusted && guard::abandoned() >= guard::ABANDONED_MAX {
             return Err(Failure::Engine(
                 "SQLite is still busy with statements that outlasted their limit; try again later.".into(),
@@ -132,7 +132,7 @@ impl Scratch {
         Ok(())
     }
 
-    pub fn connect(&self, session: Option<usize>) -> Result<Connection, Failure> {
+    pub(crate) fn connect(&self, session: Option<usize>) -> Result<Connection, Failure> {
         let started = Arc::new(Mutex::new(Instant::now()));
         Ok(Connection {
             inner: Arc::new(Mutex::new(self.open(Arc::clone(&started)).map_err(unusable)?)),
@@ -178,11 +178,11 @@ impl Scratch {
         Ok(connection)
     }
 
-    pub fn holder(&self) -> Option<usize> {
+    pub(crate) fn holder(&self) -> Option<usize> {
         self.lock.holder.get()
     }
 
-    pub fn waits(&self) -> Waits {
+    pub(crate) fn waits(&self) -> Waits {
         let holder = Vec::from_iter(self.lock.holder.get());
         self.lock.waiters.borrow().iter().map(|waiter| (*waiter, holder.clone())).collect()
     }
@@ -215,7 +215,7 @@ fn authorize(context: AuthContext<'_>) -> Authorization {
     }
 }
 
-pub struct Connection {
+pub(crate) struct Connection {
     /// A thread that was left behind keeps it locked.
     inner: Arc<Mutex<rusqlite::Connection>>,
     session: Option<usize>,
@@ -230,7 +230,7 @@ pub struct Connection {
 }
 
 impl Connection {
-    pub fn in_transaction(&self) -> bool {
+    pub(crate) fn in_transaction(&self) -> bool {
         self.in_transaction
     }
 
@@ -239,13 +239,13 @@ impl Connection {
     }
 
     /// Runs several of our own statements, which must succeed.
-    pub fn run_batch(&self, sql: &str) -> Result<(), Failure> {
+    pub(crate) fn run_batch(&self, sql: &str) -> Result<(), Failure> {
         *self.started.lock() = Instant::now();
         self.inner.lock().execute_batch(sql).map_err(unusable)
     }
 
     /// Makes the authorizer see each statement again.
-    pub fn forget_statements(&self) {
+    pub(crate) fn forget_statements(&self) {
         self.with(rusqlite::Connection::flush_prepared_statement_cache);
     }
 
@@ -277,7 +277,7 @@ impl Connection {
         )
     }
 
-    pub async fn execute(&mut self, sql: &str, keep: Keep) -> Result<Answer, Failure> {
+    pub(crate) async fn execute(&mut self, sql: &str, keep: Keep) -> Result<Answer, Failure> {
         loop {
             let owned = sql.to_owned();
             let attempted = self.with(move |inner| {
@@ -421,7 +421,7 @@ fn value(value: ValueRef<'_>) -> Value {
     }
 }
 
-pub async fn wipe(connection: &mut super::Connection) -> Result<(), Failure> {
+pub(crate) async fn wipe(connection: &mut super::Connection) -> Result<(), Failure> {
     let super::Connection::Sqlite(connection) = connection else { return Ok(()) };
     let list = r"select iif(type = 'view', 'view', 'table'), name from pragma_table_list
         where schema = 'main' and type <> 'shadow' and name not like 'sqlite\_%' escape '\'";

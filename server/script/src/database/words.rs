@@ -5,26 +5,26 @@
 use std::collections::HashSet;
 
 #[derive(Debug, Default, Clone)]
-pub struct Words(HashSet<String>);
+pub(crate) struct Words(HashSet<String>);
 
 impl Words {
-    pub fn of<'a>(texts: impl IntoIterator<Item = &'a str>) -> Self {
+    pub(crate) fn of<'a>(texts: impl IntoIterator<Item = &'a str>) -> Self {
         let mut words = Self::default();
         texts.into_iter().for_each(|text| words.add(text));
         words
     }
 
-    pub fn add(&mut self, text: &str) {
+    pub(crate) fn add(&mut self, text: &str) {
         self.0.extend(split(text).map(str::to_lowercase));
     }
 
     /// Whether the text may have this name, which may consist of several words.
-    pub fn has(&self, name: &str) -> bool {
+    pub(crate) fn has(&self, name: &str) -> bool {
         split(name).all(|word| self.0.contains(&word.to_lowercase()))
     }
 
     /// Whether it has one of the words of a list that is separated by spaces.
-    pub fn has_any(&self, list: &str) -> bool {
+    pub(crate) fn has_any(&self, list: &str) -> bool {
         list.split_whitespace().any(|word| self.0.contains(word))
     }
 }

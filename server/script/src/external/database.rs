@@ -46,8 +46,8 @@ pub struct ExternalDatabase {
     /// For queries that may break their connection.
     reader: Option<postgres::Connection>,
     snapshot: Snapshot,
-    /// Each table's name for SQL, and its rows when the state was saved.
-    initial: Vec<(String, Table)>,
+    /// Each table's rows when the state was saved.
+    initial: Vec<Table>,
 }
 
 impl ExternalDatabase {
@@ -134,7 +134,7 @@ impl ExternalDatabase {
         })?;
         for relation in catalog.relations.iter().filter(|relation| relation.has_rows) {
             let table = self.read(&relation.sql, &relation.name).await?;
-            self.initial.push((relation.sql.clone(), table));
+            self.initial.push(table);
         }
         Ok(Analyzer::new(catalog, keeps_snapshots))
     }
@@ -164,24 +164,7 @@ impl ExternalDatabase {
 
     /// All tables as they were saved. One that is too large to read is `truncated`.
     pub fn initial_tables(&self) -> Vec<Table> {
-        self.initial.iter().map(|(_, table)| table.clone()).collect()
-    }
-
-    /// The tables whose rows are not the saved ones, and those that were written and are too large to tell.
-    ///
-    /// # Errors
-    /// A table cannot be read.
-    pub async fn changed_tables(&mut self) -> Result<Vec<Table>, Failure> {
-        let written = self.snapshot.written(inner(&mut self.keeper)?).await?.unwrap_or_default();
-        let mut changed = Vec::new();
-        for index in 0..self.initial.len() {
-            if written.contains(&self.initial[index].0) {
-                let (sql, name) = (self.initial[index].0.clone(), self.initial[index].1.name.clone());
-                let table = self.read(&sql, &name).await?;
-                changed.extend((table.truncated || table != self.initial[index].1).then_some(table));
-            }
-        }
-        Ok(changed)
+        self.initial.clone()
     }
 
     async fn read(&mut self, sql: &str, name: &str) -> Result<Table, Failure> {

@@ -15,7 +15,7 @@ use crate::{Database, ScriptError};
 
 /// What the sessions have achieved in all runs so far.
 #[derive(Default)]
-pub struct Activity {
+pub(super) struct Activity {
     /// The programs of which a copy has run through. Pruning may always give the same copy the losing part.
     succeeded: HashSet<usize>,
     /// By program: its first uncaught error.
@@ -28,7 +28,7 @@ pub struct Activity {
 }
 
 impl Activity {
-    pub fn add(&mut self, harness: &Harness<'_>, run: &Finished) {
+    pub(super) fn add(&mut self, harness: &Harness<'_>, run: &Finished) {
         self.has_committed_change |= !run.writers.is_empty();
         for (index, session) in harness.script.sessions.iter().enumerate() {
             if let Some(uncaught) = run.uncaught.iter().find(|uncaught| uncaught.session == index) {
@@ -57,12 +57,12 @@ impl Activity {
             .map(|(_, uncaught)| uncaught)
     }
 
-    pub fn failing_sessions(&self, harness: &Harness<'_>) -> Vec<String> {
+    pub(crate) fn failing_sessions(&self, harness: &Harness<'_>) -> Vec<String> {
         self.failures().map(|uncaught| harness.script.sessions[uncaught.session].name.clone()).collect()
     }
 
     /// Why the runs prove nothing.
-    pub fn doubts(&self, harness: &Harness<'_>) -> Vec<ScriptError> {
+    pub(super) fn doubts(&self, harness: &Harness<'_>) -> Vec<ScriptError> {
         let doubts: Vec<ScriptError> =
             self.failures().map(|uncaught| always_fails(harness, uncaught)).collect();
         if doubts.is_empty() {
@@ -146,7 +146,7 @@ impl Activity {
     }
 
     /// The lines of the updates that ran and never matched a row.
-    pub fn idle_updates(&self, harness: &Harness<'_>) -> Vec<usize> {
+    pub(crate) fn idle_updates(&self, harness: &Harness<'_>) -> Vec<usize> {
         let updates = harness
             .script
             .statements()
@@ -169,7 +169,7 @@ fn always_fails(harness: &Harness<'_>, Uncaught { session, line, error, .. }: &U
 }
 
 /// The table that a write names first, which is the one that it changes.
-pub fn target<'a>(harness: &'a Harness<'_>, write: &Statement) -> Option<&'a Relation> {
+pub(super) fn target<'a>(harness: &'a Harness<'_>, write: &Statement) -> Option<&'a Relation> {
     let changes =
         |index: &usize| write.tokens[*index].is_any(&["insert", "update", "delete", "merge", "replace"]);
     let mut names =

@@ -22,7 +22,7 @@ const COLUMNS_MAX: usize = 3;
 
 /// A step that ran before another session's write was committed. All are indexes of steps.
 #[derive(Debug, Clone, Copy)]
-pub struct Suspect {
+pub(super) struct Suspect {
     read: usize,
     write: usize,
     commit: usize,
@@ -31,14 +31,14 @@ pub struct Suspect {
 }
 
 /// A deadlock that ended a session. It is the cause if [`without_deadlock`] has no violation.
-pub fn deadlock(harness: &Harness<'_>, run: &Finished) -> Option<Cause> {
+pub(super) fn deadlock(harness: &Harness<'_>, run: &Finished) -> Option<Cause> {
     let is_deadlock = |uncaught: &&Uncaught| DEADLOCKS.contains(&uncaught.error.code.as_str());
     let uncaught = run.uncaught.iter().find(is_deadlock).filter(|_| !run.choices.is_empty())?;
     deadlock_at(harness, run, uncaught.step?)
 }
 
 /// The deadlock whose victim was this step.
-pub fn deadlock_at(harness: &Harness<'_>, run: &Finished, index: usize) -> Option<Cause> {
+pub(crate) fn deadlock_at(harness: &Harness<'_>, run: &Finished, index: usize) -> Option<Cause> {
     let (victim, moment) = (&run.steps[index], run.steps[index].resumed_after.unwrap_or(index));
     let was_waiting = |other: &usize| {
         *other != index && (*other == moment || run.steps[*other].resumed_after >= Some(moment))
@@ -58,7 +58,7 @@ pub fn deadlock_at(harness: &Harness<'_>, run: &Finished, index: usize) -> Optio
 }
 
 /// Runs the interleaving again with the sessions that a deadlock ended put off until the others have ended.
-pub async fn without_deadlock(harness: &mut Harness<'_>, run: &Finished) -> Result<Finished, Failure> {
+pub(crate) async fn without_deadlock(harness: &mut Harness<'_>, run: &Finished) -> Result<Finished, Failure> {
     let victims = run.uncaught.iter().filter(|uncaught| DEADLOCKS.contains(&uncaught.error.code.as_str()));
     let victims: Vec<usize> = victims.map(|uncaught| uncaught.session).collect();
     let mut again = Run::begin(harness, Mode::Scheduled).await?;
@@ -76,7 +76,7 @@ pub async fn without_deadlock(harness: &mut Harness<'_>, run: &Finished) -> Resu
 }
 
 /// The likeliest first: those that name the written table, then the earliest commit and the latest read before it.
-pub fn suspects(harness: &Harness<'_>, run: &Finished) -> Vec<Suspect> {
+pub(super) fn suspects(harness: &Harness<'_>, run: &Finished) -> Vec<Suspect> {
     let statements: Vec<Option<&Statement>> =
         run.steps.iter().map(|step| statement_of(harness.script, step)).collect();
     let mut suspects: Vec<Suspect> = Vec::new();
@@ -130,7 +130,7 @@ fn committed_writes(
 impl Suspect {
     /// Runs the interleaving again with the writer's steps up to its commit directly before the read, or directly after it.
     /// Returns the new run, and the read's index in it unless the steps cannot go in that order.
-    pub async fn reorder(
+    pub(super) async fn reorder(
         self,
         harness: &mut Harness<'_>,
         run: &Finished,
@@ -172,7 +172,7 @@ impl Suspect {
     }
 
     /// The sentence, given that `again` has no violation. None if its step `fresh` has made no difference.
-    pub fn describe(
+    pub(super) fn describe(
         self,
         harness: &Harness<'_>,
         run: &Finished,

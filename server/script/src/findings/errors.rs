@@ -11,7 +11,7 @@ use crate::serial::next_permutation;
 use crate::syntax::Parts;
 
 /// The codes of a deadlock, on PostgreSQL and on MySQL.
-pub const DEADLOCKS: [&str; 2] = ["40P01", "1213"];
+pub(crate) const DEADLOCKS: [&str; 2] = ["40P01", "1213"];
 /// A database raises these only if transactions overlap.
 const CONFLICTS: [&str; 4] = ["40001", "1020", "SQLITE_BUSY", "55P03"];
 
@@ -20,7 +20,7 @@ type Signature = (usize, usize, String);
 
 /// The uncaught errors of the orders in which each session runs to its end before the next starts. An order runs only
 /// when an error has to be looked up.
-pub struct SerialErrors {
+pub(super) struct SerialErrors {
     found: HashSet<Signature>,
     /// The next order to run. Interchangeable copies have the number of the first.
     order: Option<Vec<usize>>,
@@ -30,7 +30,7 @@ pub struct SerialErrors {
 }
 
 impl SerialErrors {
-    pub fn new(harness: &Harness<'_>) -> Self {
+    pub(super) fn new(harness: &Harness<'_>) -> Self {
         let sessions = &harness.script.sessions;
         let number = |index: usize| {
             let program = sessions[index].program;
@@ -42,7 +42,7 @@ impl SerialErrors {
     }
 
     /// The first uncaught error of a run that no serial order has. It may use the database.
-    pub async fn race_error(
+    pub(crate) async fn race_error(
         &mut self,
         harness: &mut Harness<'_>,
         run: &Finished,
@@ -90,7 +90,7 @@ async fn run_in_order(harness: &mut Harness<'_>, order: &[usize]) -> Result<Fini
 }
 
 /// Runs these sessions one after another, each to its end. The others do not start.
-pub async fn run_sessions(harness: &mut Harness<'_>, sessions: &[usize]) -> Result<Finished, Failure> {
+pub(crate) async fn run_sessions(harness: &mut Harness<'_>, sessions: &[usize]) -> Result<Finished, Failure> {
     let mut run = Run::begin(harness, Mode::Scheduled).await?;
     while let Some(&session) = sessions.iter().find(|session| run.sessions[**session].can_move()) {
         run.step(session).await?;

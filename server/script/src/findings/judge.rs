@@ -14,11 +14,11 @@ use crate::{
     Table, Verdict,
 };
 
-pub const DEADLOCK_INVARIANT: &str = "no transaction deadlocks";
+pub(crate) const DEADLOCK_INVARIANT: &str = "no transaction deadlocks";
 
 /// A run with its verdict.
 #[derive(Clone)]
-pub struct Judged {
+pub(super) struct Judged {
     pub run: Finished,
     pub ending: Ending,
     /// An uncaught error that no serial order has.
@@ -26,7 +26,7 @@ pub struct Judged {
     values: Vec<InvariantValue>,
 }
 
-pub struct Judge {
+pub(super) struct Judge {
     /// None if the script has invariants.
     pub serial: Option<Serial>,
     serial_errors: SerialErrors,
@@ -41,7 +41,7 @@ pub struct Judge {
 
 impl Judge {
     /// Call it before the first run.
-    pub async fn new(harness: &mut Harness<'_>, fails_on_error: bool) -> Result<Self, Failure> {
+    pub(super) async fn new(harness: &mut Harness<'_>, fails_on_error: bool) -> Result<Self, Failure> {
         let initial = shorten(harness.tables(false).await?);
         let serial =
             if harness.script.invariants.is_empty() { Some(Serial::new(harness).await?) } else { None };
@@ -57,7 +57,7 @@ impl Judge {
         })
     }
 
-    pub fn wanted(&self) -> Wanted {
+    pub(super) fn wanted(&self) -> Wanted {
         Wanted {
             whole_tables: self.serial.is_some() || self.counts_states,
             shown_tables: false,
@@ -68,17 +68,21 @@ impl Judge {
     }
 
     /// A hash of all rows.
-    pub fn state(tables: &[Table]) -> String {
+    pub(super) fn state(tables: &[Table]) -> String {
         Serial::default().state(tables)
     }
 
     /// Whether the verdict depends on an error of which it is not known if a serial order has it.
-    pub fn has_unknown_error(&self) -> bool {
+    pub(crate) fn has_unknown_error(&self) -> bool {
         self.fails_on_error && self.serial_errors.has_unknown
     }
 
     /// It may run serial orders on `harness`.
-    pub async fn judge(&mut self, harness: &mut Harness<'_>, observed: Observed) -> Result<Judged, Failure> {
+    pub(super) async fn judge(
+        &mut self,
+        harness: &mut Harness<'_>,
+        observed: Observed,
+    ) -> Result<Judged, Failure> {
         let Observed { run, mut invariants, tables, values, .. } = observed;
         let serial = match &mut self.serial {
             Some(serial) => Some(serial.compare(harness, &run.units, &tables).await?),
@@ -101,7 +105,7 @@ impl Judge {
         Ok(Judged { run, ending: Ending { invariants, tables: shorten(tables), serial }, race_error, values })
     }
 
-    pub async fn explain(&mut self, harness: &mut Harness<'_>, judged: &Judged) -> Explanation {
+    pub(super) async fn explain(&mut self, harness: &mut Harness<'_>, judged: &Judged) -> Explanation {
         let mut explanation = Explanation::default();
         explanation.values.clone_from(&judged.values);
         explanation.written_tables = self.written_tables(harness, judged);
@@ -115,7 +119,7 @@ impl Judge {
     }
 
     /// The cause of what is wrong with a run. `is_cured` tells whether that is gone in another run.
-    pub async fn cause(
+    pub(super) async fn cause(
         &mut self,
         harness: &mut Harness<'_>,
         judged: &Judged,

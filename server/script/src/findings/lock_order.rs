@@ -17,7 +17,7 @@ use crate::{Database, ScriptError, Step};
 
 const ADVISORY_LOCKS: [&str; 3] = ["pg_advisory_lock", "pg_advisory_xact_lock", "get_lock"];
 
-pub fn doubt(harness: &Harness<'_>, run: &Finished) -> Option<ScriptError> {
+pub(super) fn doubt(harness: &Harness<'_>, run: &Finished) -> Option<ScriptError> {
     // SQLite has one lock.
     if harness.script.database == Database::Sqlite {
         return None;

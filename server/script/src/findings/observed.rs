@@ -14,7 +14,7 @@ const LOCK_TIMEOUT: &str = "55P03";
 
 /// An error that ended a session.
 #[derive(Debug, Clone)]
-pub struct Uncaught {
+pub(crate) struct Uncaught {
     pub session: usize,
     pub line: usize,
     /// The index of its step; none for a `\retry` with no attempt left.
@@ -40,7 +40,7 @@ impl Uncaught {
 
 /// What is left of a run.
 #[derive(Clone)]
-pub struct Finished {
+pub(crate) struct Finished {
     pub steps: Vec<Step>,
     pub choices: Vec<usize>,
     pub units: Vec<Unit>,
@@ -59,7 +59,7 @@ pub struct Finished {
 }
 
 impl Finished {
-    pub fn of(run: Run<'_, '_>) -> Self {
+    pub(crate) fn of(run: Run<'_, '_>) -> Self {
         let uncaught = run.sessions.iter().filter_map(|session| Uncaught::of(&run, session)).collect();
         let writers = run.sessions.iter().filter(|session| session.has_committed_change);
         let writers = writers.map(|session| session.index).collect();
@@ -92,19 +92,19 @@ impl Finished {
     }
 
     /// The first step that was the victim of a deadlock, with its error.
-    pub fn deadlock(&self) -> Option<(usize, &StepError)> {
+    pub(crate) fn deadlock(&self) -> Option<(usize, &StepError)> {
         let steps = self.steps.iter().enumerate();
         let mut errors = steps.filter_map(|(index, step)| Some((index, step.error.as_ref()?)));
         errors.find(|(_, error)| DEADLOCKS.contains(&error.code.as_str()))
     }
 
     /// The session of a step, in a run with the scheduler.
-    pub fn mover(&self, step: usize) -> usize {
+    pub(crate) fn mover(&self, step: usize) -> usize {
         session_of(self.choices[step])
     }
 
     /// Smaller is easier to read: one that can be replayed, then few steps, then few context switches, then the usual victims.
-    pub fn length(&self) -> (bool, usize, usize, bool) {
+    pub(crate) fn length(&self) -> (bool, usize, usize, bool) {
         let switches = self.steps.windows(2).filter(|pair| pair[0].session != pair[1].session).count();
         (
             self.choices.is_empty(),
@@ -116,7 +116,7 @@ impl Finished {
 }
 
 /// The statement that a step ran; none for an implicit step. Several may share a line.
-pub fn statement_of<'a>(script: &'a Parts, step: &Step) -> Option<&'a Statement> {
+pub(crate) fn statement_of<'a>(script: &'a Parts, step: &Step) -> Option<&'a Statement> {
     let session =
         script.sessions.iter().position(|session| session.name == step.session && !step.implicit)?;
     let on_line = script.program(session).statements().filter(|statement| statement.place.line == step.line);
@@ -127,7 +127,7 @@ pub fn statement_of<'a>(script: &'a Parts, step: &Step) -> Option<&'a Statement>
 
 /// When the tables are read, besides after a broken invariant, and what else a run is to yield.
 #[derive(Debug, Clone, Copy)]
-pub struct Wanted {
+pub(crate) struct Wanted {
     /// Always and with all their rows, to compare or to count states.
     pub whole_tables: bool,
     /// For a report.
@@ -139,7 +139,7 @@ pub struct Wanted {
 }
 
 /// All that judging a run needs from its database.
-pub struct Observed {
+pub(crate) struct Observed {
     pub run: Finished,
     pub invariants: Vec<InvariantResult>,
     pub tables: Vec<Table>,
@@ -148,7 +148,11 @@ pub struct Observed {
 }
 
 impl Observed {
-    pub async fn read(harness: &mut Harness<'_>, run: Finished, wanted: Wanted) -> Result<Self, Failure> {
+    pub(crate) async fn read(
+        harness: &mut Harness<'_>,
+        run: Finished,
+        wanted: Wanted,
+    ) -> Result<Self, Failure> {
         let invariants = harness.invariants().await?;
         let is_shown = wanted.shown_tables
             || wanted.tables_after_error && !run.uncaught.is_empty()

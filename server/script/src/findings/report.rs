@@ -7,7 +7,11 @@ use crate::{Cause, Checked, ErrorExample, Journal, Report, ScriptError, Unfinish
 
 impl Findings {
     /// It looks for causes, which takes a few more runs.
-    pub async fn report(mut self, harness: &mut Harness<'_>, preemptions_covered: Option<usize>) -> Checked {
+    pub(crate) async fn report(
+        mut self,
+        harness: &mut Harness<'_>,
+        preemptions_covered: Option<usize>,
+    ) -> Checked {
         self.add_doubts(harness.doubts());
         let mut doubts: Vec<ScriptError> = self
             .doubts

@@ -23,14 +23,14 @@ const LOOSER: [&str; 14] =
 
 /// A query that shows why a condition is false.
 #[derive(Debug, PartialEq)]
-pub enum Probe {
+pub(crate) enum Probe {
     /// It selects the condition and its two sides.
     Comparison { sql: String, left: String, operator: String, right: String, is_literal: bool },
     /// It selects a row that must not exist.
     Row { sql: String },
 }
 
-pub async fn read(
+pub(crate) async fn read(
     harness: &mut Harness<'_>,
     results: &[InvariantResult],
 ) -> Result<Vec<InvariantValue>, Failure> {
@@ -55,13 +55,13 @@ pub async fn read(
 }
 
 impl Probe {
-    pub fn sql(&self) -> &str {
+    pub(crate) fn sql(&self) -> &str {
         let (Self::Comparison { sql, .. } | Self::Row { sql }) = self;
         sql
     }
 
     /// None if the condition is true, or its query failed.
-    pub fn describe(self, answer: &Answer) -> Option<String> {
+    pub(crate) fn describe(self, answer: &Answer) -> Option<String> {
         let rows = if answer.error.is_none() { answer.text_rows() } else { Vec::new() };
         let Probe::Comparison { left, operator, right, is_literal, .. } = self else {
             return rows.first().map(|first| format!("it found `{}`", row(&answer.columns, first)));
@@ -92,7 +92,7 @@ impl Probe {
 }
 
 /// A probe for each of the conditions that AND joins in a query's only column.
-pub fn probes(sql: &str, database: Database) -> Option<Vec<Probe>> {
+pub(crate) fn probes(sql: &str, database: Database) -> Option<Vec<Probe>> {
     let tokens = tokenize(sql, Place::START, database).ok()?;
     let text = |tokens: &[Token]| sql.get(tokens.first()?.range.start..tokens.last()?.range.end);
     let select = *outermost(&tokens, &["select"]).first()?;

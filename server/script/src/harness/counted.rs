@@ -40,13 +40,13 @@ impl Harness<'_> {
     }
 
     /// A statement that starts may write, also if its answer is never read.
-    pub fn count_start(&mut self, statement: &Statement) {
+    pub(crate) fn count_start(&mut self, statement: &Statement) {
         if let Some((snapshot, table)) = self.counter(statement) {
             snapshot.count(&table, postgres::Written::Rows(1));
         }
     }
 
-    pub fn count_answer(&mut self, statement: &Statement, answer: &Answer) {
+    pub(crate) fn count_answer(&mut self, statement: &Statement, answer: &Answer) {
         let Some((snapshot, table)) = self.counter(statement) else { return };
         let written = match answer.error {
             None => postgres::Written::Rows(answer.row_count.saturating_sub(1) as usize),

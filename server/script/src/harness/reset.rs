@@ -16,7 +16,7 @@ const STATEFUL: &str = "last_insert_rowid changes total_changes last_insert_id r
 
 impl Harness<'_> {
     /// Brings the database to the state after the setup, for a run that starts now.
-    pub async fn begin_run(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn begin_run(&mut self) -> Result<(), Failure> {
         self.runs += 1;
         let cancel = &self.options.cancel;
         cancel.run_until_cancelled(self.reset()).await.ok_or(Failure::Cancelled)?

@@ -152,7 +152,7 @@ impl<'a> Harness<'a> {
     }
 
     /// Sentences for the report.
-    pub fn notes(&self) -> Vec<String> {
+    pub(crate) fn notes(&self) -> Vec<String> {
         let is_lost = |statement: &&Statement| {
             let sets = statement.starts_with(&["set"])
                 || statement.starts_with(&["pragma"]) && !statement.has("foreign_keys")

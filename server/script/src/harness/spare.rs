@@ -6,10 +6,10 @@ use crate::database::{Connection, Scratch};
 
 /// The empty database that a script has left, if any.
 #[derive(Default)]
-pub struct Spare(pub(super) Option<Scratch>);
+pub(crate) struct Spare(pub(super) Option<Scratch>);
 
 impl Spare {
-    pub async fn remove(&mut self) {
+    pub(crate) async fn remove(&mut self) {
         let Some(scratch) = self.0.take() else { return };
         if let Err(failure) = scratch.remove().await {
             tracing::warn!("{failure}");

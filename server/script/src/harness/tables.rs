@@ -13,14 +13,14 @@ use crate::syntax::statement::Kind;
 use crate::{Database, Failure, Table};
 
 #[derive(Default)]
-pub struct Cache {
+pub(super) struct Cache {
     /// By query: the rows that the setup gives a table, and their size.
     unwritten: HashMap<String, (Table, usize)>,
 }
 
 impl Harness<'_> {
     /// The rows of all tables: all of them if `whole`, and else as many as a report shows.
-    pub async fn tables(&mut self, whole: bool) -> Result<Vec<Table>, Failure> {
+    pub(crate) async fn tables(&mut self, whole: bool) -> Result<Vec<Table>, Failure> {
         self.end_sessions().await?;
         let written = match &mut self.snapshot {
             Some(snapshot) => snapshot.written(connected(&mut self.keeper)?).await?,
@@ -60,7 +60,7 @@ impl Harness<'_> {
     /// The first committed rows of the first tables, while sessions may be in transactions. No step may follow.
     ///
     /// It reads nothing if it could have to wait for a session's lock, and stops at a table that it cannot read.
-    pub async fn committed_rows(&mut self) -> Vec<Table> {
+    pub(crate) async fn committed_rows(&mut self) -> Vec<Table> {
         const HARMLESS: [&str; 5] = ["set", "show", "savepoint", "release", "rollback"];
         let may_lock_table = self.script.statements().any(|statement| {
             let is_harmless = HARMLESS.iter().any(|verb| statement.starts_with(&[verb]));
@@ -141,7 +141,7 @@ impl Harness<'_> {
     }
 }
 
-pub fn sorted_table(name: String, answer: Answer) -> Table {
+pub(crate) fn sorted_table(name: String, answer: Answer) -> Table {
     let mut rows = answer.text_rows();
     // By length first, so that whole numbers are in order.
     rows.sort_by_cached_key(|row| {
@@ -151,7 +151,7 @@ pub fn sorted_table(name: String, answer: Answer) -> Table {
 }
 
 /// Cuts a table down to what is shown beside the steps of a run.
-pub fn glance(mut table: Table) -> Table {
+pub(crate) fn glance(mut table: Table) -> Table {
     table.truncated |= table.rows.len() > GLANCE_ROWS_MAX;
     table.rows.truncate(GLANCE_ROWS_MAX);
     for text in table.rows.iter_mut().flatten().flatten() {
@@ -161,7 +161,7 @@ pub fn glance(mut table: Table) -> Table {
 }
 
 /// Cuts tables down to what a report shows.
-pub fn shorten(mut tables: Vec<Table>) -> Vec<Table> {
+pub(crate) fn shorten(mut tables: Vec<Table>) -> Vec<Table> {
     for table in &mut tables {
         table.truncated = table.rows.len() > ROWS_MAX;
         table.rows.truncate(ROWS_MAX);

@@ -5,11 +5,11 @@ use crate::syntax::spec::Spec;
 use crate::value::Value;
 
 /// libpq's message for a connection that the server has closed.
-pub const CLOSED: &str = "server closed the connection unexpectedly\n\tThis probably means the server terminated \
+pub(super) const CLOSED: &str = "server closed the connection unexpectedly\n\tThis probably means the server terminated \
     abnormally\n\tbefore or while processing the request.\n";
 
 /// The warnings about unused steps, and the first line.
-pub fn heading(spec: &Spec) -> String {
+pub(super) fn heading(spec: &Spec) -> String {
     let mut is_used = vec![spec.permutations.is_empty(); spec.steps.len()];
     spec.permutations.iter().flatten().for_each(|entry| is_used[entry.step] = true);
     let mut unused: Vec<&str> = spec
@@ -25,7 +25,7 @@ pub fn heading(spec: &Spec) -> String {
 }
 
 /// A result in the layout of libpq's `PQprint`: widths count bytes, and columns that look like numbers are aligned right.
-pub fn table(answer: &Answer) -> String {
+pub(super) fn table(answer: &Answer) -> String {
     if answer.columns.is_empty() {
         return String::new();
     }

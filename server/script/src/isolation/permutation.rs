@@ -23,7 +23,7 @@ struct Active {
     markers: Vec<Marker>,
 }
 
-pub struct PermutationRunner<'a> {
+pub(super) struct PermutationRunner<'a> {
     pub output: String,
     spec: &'a Spec,
     scheduler: &'a mut Scheduler,
@@ -37,12 +37,17 @@ pub struct PermutationRunner<'a> {
 }
 
 impl<'a> PermutationRunner<'a> {
-    pub fn new(spec: &'a Spec, scheduler: &'a mut Scheduler, events: Vec<Events>, has_timers: bool) -> Self {
+    pub(super) fn new(
+        spec: &'a Spec,
+        scheduler: &'a mut Scheduler,
+        events: Vec<Events>,
+        has_timers: bool,
+    ) -> Self {
         let notices = vec![0; spec.sessions.len()];
         Self { output: String::new(), spec, scheduler, events, notices, active: Vec::new(), has_timers }
     }
 
-    pub async fn play(&mut self, permutation: &[Entry]) -> Result<(), Failure> {
+    pub(super) async fn play(&mut self, permutation: &[Entry]) -> Result<(), Failure> {
         let (spec, control) = (self.spec, self.spec.sessions.len());
         let names: String =
             permutation.iter().map(|entry| format!(" {}", spec.steps[entry.step].name)).collect();

@@ -6,7 +6,7 @@ use crate::syntax::tokens::Token;
 use crate::syntax::volatility::{calls, is_random_number};
 
 /// A random number that picks rows or a branch.
-pub fn random_choice(statement: &Statement) -> Option<ScriptError> {
+pub(crate) fn random_choice(statement: &Statement) -> Option<ScriptError> {
     let tokens = &statement.tokens;
     let decides = |index: &usize| {
         let before = &tokens[..*index];
@@ -23,7 +23,7 @@ pub fn random_choice(statement: &Statement) -> Option<ScriptError> {
 }
 
 /// The expression in `SET column = ...`.
-pub fn assigned<'a>(tokens: &'a [Token], column: &str) -> Option<&'a [Token]> {
+pub(crate) fn assigned<'a>(tokens: &'a [Token], column: &str) -> Option<&'a [Token]> {
     let is_target = |three: &[Token]| {
         three[0].is_any(&["set", ",", "update", "."]) && three[1].text == column && three[2].is("=")
     };

@@ -3,7 +3,7 @@
 use crate::syntax::statement::Statement;
 use crate::syntax::tokens::Token;
 
-pub struct Code<'a> {
+pub(crate) struct Code<'a> {
     /// Its index in the operations of its program.
     pub operation: usize,
     /// As the script has it.
@@ -15,12 +15,12 @@ pub struct Code<'a> {
 }
 
 impl Code<'_> {
-    pub fn pieces(&self) -> impl Iterator<Item = &[Token]> {
+    pub(crate) fn pieces(&self) -> impl Iterator<Item = &[Token]> {
         [self.own.as_slice()].into_iter().chain(self.reached.iter().copied())
     }
 
     /// Whether any piece has one of these keywords or symbols.
-    pub fn has_any(&self, words: &[&str]) -> bool {
+    pub(crate) fn has_any(&self, words: &[&str]) -> bool {
         self.pieces().flatten().any(|token| token.is_any(words))
     }
 }

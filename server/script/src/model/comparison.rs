@@ -9,7 +9,7 @@ use crate::syntax::statement::{Kind, Statement};
 use crate::syntax::volatility::calls;
 
 /// `executed` is what `statement` runs, and `reach` is the code that it reaches.
-pub fn blind_spot(
+pub(crate) fn blind_spot(
     program: &Program,
     statement: &Statement,
     executed: &Statement,
@@ -36,7 +36,7 @@ pub fn blind_spot(
 }
 
 /// A comment that was probably meant as `-- @invariant`.
-pub fn forgotten_at_sign(script: &Parts) -> Option<ScriptError> {
+pub(crate) fn forgotten_at_sign(script: &Parts) -> Option<ScriptError> {
     let is_invariant = |line: &str| {
         let word = line.trim().strip_prefix("--").and_then(|comment| comment.split_whitespace().next());
         word.is_some_and(|word| word.trim_end_matches(':').eq_ignore_ascii_case("invariant"))

@@ -22,7 +22,7 @@ use crate::{Database, ScriptError};
 const PASSES_MAX: usize = 8;
 
 /// `code` has an item for each statement of each program.
-pub fn doubt(
+pub(super) fn doubt(
     script: &Parts,
     code: &[Vec<Code<'_>>],
     catalog: &Catalog,

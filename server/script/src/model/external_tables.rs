@@ -11,7 +11,7 @@ fn is_table(catalog: &Catalog, name: &str) -> bool {
 }
 
 /// Fails if a directive names a table that the setup has not created.
-pub fn check_names(script: &Parts, catalog: &Catalog) -> Result<(), ScriptError> {
+pub(crate) fn check_names(script: &Parts, catalog: &Catalog) -> Result<(), ScriptError> {
     match script.external_tables.iter().find(|table| !is_table(catalog, &table.name)) {
         Some(table) => Err(table.place.error(format!(
             "the setup creates no table {:?}; write -- @external-table NAME, once for each table",
@@ -22,7 +22,7 @@ pub fn check_names(script: &Parts, catalog: &Catalog) -> Result<(), ScriptError>
 }
 
 /// The doubt if a statement may write an external table together with other work.
-pub fn doubt(
+pub(crate) fn doubt(
     script: &Parts,
     catalog: &Catalog,
     statement: &Statement,

@@ -47,7 +47,7 @@ const MYSQL: [&str; 13] = [
 const SQLITE: [&str; 2] = ["pragma", "reindex"];
 
 /// Why a statement is not of a faithful kind, and what to do instead.
-pub fn objection(statement: &Statement, database: Database) -> Option<String> {
+pub(crate) fn objection(statement: &Statement, database: Database) -> Option<String> {
     if statement.tokens.iter().any(|token| token.class == Class::Executable) {
         return Some("an executable comment hides what the statement does; write its SQL out".into());
     }
@@ -86,7 +86,7 @@ pub fn objection(statement: &Statement, database: Database) -> Option<String> {
 }
 
 /// Whether it changes the schema or empties a table, in a way that other sessions can see.
-pub fn is_shared_ddl(statement: &Statement) -> bool {
+pub(crate) fn is_shared_ddl(statement: &Statement) -> bool {
     const DDL: [&str; 8] = ["create", "alter", "drop", "rename", "grant", "revoke", "truncate", "refresh"];
     let has_ddl = statement
         .tokens

@@ -12,7 +12,7 @@ use crate::syntax::volatility::is_call;
 
 const TRY: &str = "pg_try_advisory_";
 
-pub enum Found {
+pub(crate) enum Found {
     /// In the text that the session sends.
     InStatement,
     /// In a routine, a view or a prepared statement.
@@ -20,7 +20,7 @@ pub enum Found {
 }
 
 /// With `keeps_snapshot`, the later statements of a transaction may read from the snapshot of its first.
-pub fn find(code: &Code<'_>, routines: &Routines, keeps_snapshot: bool) -> Option<Found> {
+pub(crate) fn find(code: &Code<'_>, routines: &Routines, keeps_snapshot: bool) -> Option<Found> {
     let is_late = |tokens: &[Token]| {
         let tables = tables(tokens, routines);
         // A row that is locked or written is read again in its latest version.
@@ -76,7 +76,7 @@ fn impatience(tokens: &[Token], index: usize) -> usize {
 }
 
 /// The same statement, but it waits for its locks. A try that is a whole column keeps its name.
-pub fn waiting(sql: &str) -> String {
+pub(crate) fn waiting(sql: &str) -> String {
     let tokens = tokenize(sql, Place::START, Database::Postgres).unwrap_or_default();
     let (mut changed, mut done) = (String::new(), 0);
     for (index, token) in tokens.iter().enumerate().filter(|(_, token)| token.range.start > 0) {

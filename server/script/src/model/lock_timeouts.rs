@@ -40,7 +40,7 @@ enum Outcome<'a> {
 }
 
 /// `code` has an item for each statement of the program.
-pub fn doubt(program: &Program, code: &[Code<'_>], database: Database) -> Option<ScriptError> {
+pub(super) fn doubt(program: &Program, code: &[Code<'_>], database: Database) -> Option<ScriptError> {
     let writes = code.iter().filter(|code| writes(code)).map(|code| code.operation).collect();
     let rest = Rest { program, writes };
     let mut has_timeout = database == Database::Mysql && tests_for_mysql_timeout(program);

@@ -51,7 +51,7 @@ const LOCKS: [&str; 6] = [
 
 /// What running a piece of SQL involves, through all the code that it reaches.
 #[derive(Debug, Default, Clone)]
-pub struct Reach {
+pub(crate) struct Reach {
     /// The first routine or trigger that runs several statements against tables or locks.
     pub several: Option<String>,
     /// The first trigger that touches a table and may run during the commit.
@@ -69,7 +69,7 @@ pub struct Reach {
 }
 
 #[derive(Debug, Default)]
-pub struct Routines {
+pub(crate) struct Routines {
     /// By name: the bodies of the overloads.
     bodies: HashMap<String, Vec<Vec<Token>>>,
     /// The same for functions that see one snapshot and write nothing.
@@ -89,7 +89,7 @@ pub struct Routines {
 }
 
 impl Routines {
-    pub async fn read(
+    pub(crate) async fn read(
         connection: &mut Connection,
         database: Database,
         tables: HashSet<String>,
@@ -137,22 +137,22 @@ impl Routines {
         }
     }
 
-    pub fn draws_random_numbers(&self) -> bool {
+    pub(crate) fn draws_random_numbers(&self) -> bool {
         self.bodies.values().flatten().any(|body| calls(body, &["random", "rand"]))
     }
 
-    pub fn is_relation(&self, name: &str) -> bool {
+    pub(crate) fn is_relation(&self, name: &str) -> bool {
         self.tables.contains(name)
     }
 
     /// The name and the body of each function and procedure.
-    pub fn functions(&self) -> impl Iterator<Item = (&str, &[Token])> {
+    pub(crate) fn functions(&self) -> impl Iterator<Item = (&str, &[Token])> {
         let all = self.bodies.iter().chain(&self.stable);
         all.flat_map(|(name, bodies)| bodies.iter().map(move |body| (name.as_str(), body.as_slice())))
     }
 
     /// The bodies of all the routines, views and triggers that these tokens reach.
-    pub fn code(&self, tokens: &[Token]) -> Vec<&[Token]> {
+    pub(crate) fn code(&self, tokens: &[Token]) -> Vec<&[Token]> {
         let (mut code, mut seen, mut done) = (Vec::<&[Token]>::new(), HashSet::new(), 0);
         let mut next = Some(tokens);
         while let Some(tokens) = next {
@@ -180,7 +180,7 @@ impl Routines {
     }
 
     /// Follows the calls, views and triggers that these tokens reach. With `name` they are a body of their own.
-    pub fn reach(&self, tokens: &[Token], name: Option<&str>) -> Reach {
+    pub(crate) fn reach(&self, tokens: &[Token], name: Option<&str>) -> Reach {
         let (mut reach, mut seen) = (Reach::default(), HashSet::new());
         if self.has_one_writer {
             return reach;
@@ -309,7 +309,7 @@ fn is_user_variable(token: &Token) -> bool {
 }
 
 /// Whether the table name at `index` is the target of an INSERT, UPDATE, DELETE, MERGE or REPLACE.
-pub fn is_written(tokens: &[Token], index: usize) -> bool {
+pub(super) fn is_written(tokens: &[Token], index: usize) -> bool {
     let mut before = tokens[..index].iter().rev().take(6);
     let keyword =
         before.find(|token| token.is_any(&["into", "update", "from", "join", "insert", "replace", ";"]));
@@ -320,7 +320,7 @@ pub fn is_written(tokens: &[Token], index: usize) -> bool {
 }
 
 /// The tokens of the quoted body of a DO block, or of the quoted statement of MySQL's PREPARE.
-pub fn quoted_body(tokens: &[Token], database: Database) -> Option<Vec<Token>> {
+pub(crate) fn quoted_body(tokens: &[Token], database: Database) -> Option<Vec<Token>> {
     let body = tokens.iter().find_map(|token| match token.class {
         Class::String => Some(token.text.as_str()),
         Class::Other => {

@@ -12,7 +12,7 @@ use crate::syntax::statement::Kind;
 use crate::syntax::tokens::Token;
 
 /// For each operation: whether it lies between such a read and its write. `code` has an item for each statement.
-pub fn of(program: &Program, code: &[Code<'_>], routines: &Routines) -> Vec<bool> {
+pub(super) fn of(program: &Program, code: &[Code<'_>], routines: &Routines) -> Vec<bool> {
     let accesses: Vec<_> = code.iter().map(|code| (code.operation, Access::of(code, routines))).collect();
     let mut is_tied = vec![false; program.operations.len()];
     for (number, (read_at, reader)) in accesses.iter().enumerate() {

@@ -8,7 +8,7 @@ use crate::Database;
 use crate::findings::DEADLOCKS;
 
 /// A statement that waits for a lock.
-pub struct Waiter {
+pub(super) struct Waiter {
     session: usize,
     step: usize,
     blockers: Vec<usize>,
@@ -16,7 +16,7 @@ pub struct Waiter {
 
 impl Run<'_, '_> {
     /// Whether the database's timing may have decided the course of the run so far.
-    pub fn depends_on_timing(&self) -> bool {
+    pub(crate) fn depends_on_timing(&self) -> bool {
         let mut errors = self.steps.iter().filter_map(|step| step.error.as_ref());
         self.had_several_waiters || errors.any(|error| DEADLOCKS.contains(&error.code.as_str()))
     }

@@ -5,7 +5,7 @@ use crate::failure::Place;
 use crate::syntax::tokens::{Token, tokenize};
 
 /// `sql` with `count` in place of each `ROW_COUNT()`. A call that is a whole column keeps its name.
-pub fn fill_in(sql: &str, count: i64) -> String {
+pub(crate) fn fill_in(sql: &str, count: i64) -> String {
     let (mut filled, mut done, mut depth) = (String::new(), 0, 0_usize);
     let tokens = tokenize(sql, Place::START, Database::Mysql).unwrap_or_default();
     for (index, token) in tokens.iter().enumerate() {

@@ -21,7 +21,7 @@ const TIMEOUTS: [Duration; 3] =
     [Duration::from_millis(40), Duration::from_millis(250), Duration::from_millis(1_500)];
 
 /// The session that a choice moves. A choice is `session`, or `session + 8 * (victim + 1)` if its step closes a deadlock.
-pub fn session_of(choice: usize) -> usize {
+pub(crate) fn session_of(choice: usize) -> usize {
     choice % SESSIONS_MAX
 }
 
@@ -31,14 +31,14 @@ fn victim_of(choice: usize) -> Option<usize> {
 
 /// The deadlock that the last step closed.
 #[derive(Default)]
-pub struct Deadlock {
+pub(super) struct Deadlock {
     victim: Option<usize>,
     cycle: Vec<usize>,
 }
 
 impl Run<'_, '_> {
     /// The choices that would have taken the last step with another victim.
-    pub fn other_victims(&self) -> Vec<usize> {
+    pub(crate) fn other_victims(&self) -> Vec<usize> {
         let Deadlock { victim, cycle } = &self.deadlock;
         let Some(last) = self.choices.last().filter(|last| cycle.contains(last)) else { return Vec::new() };
         cycle
@@ -49,7 +49,7 @@ impl Run<'_, '_> {
     }
 
     /// Takes one step of a session that can move, and waits until every statement has ended or waits for a lock.
-    pub async fn step(&mut self, choice: usize) -> Result<(), Failure> {
+    pub(crate) async fn step(&mut self, choice: usize) -> Result<(), Failure> {
         let Some(victim) = victim_of(choice) else {
             return self.timed_step(choice, self.harness.detects_deadlocks_at_once).await;
         };

@@ -12,7 +12,7 @@ const OVERTAKEN_MAX: u8 = 8;
 
 /// Why a run adds nothing to the tree. Most left the path of the run that had found their branch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Divergence {
+pub(super) enum Divergence {
     /// Beyond the path a waiter was overtaken, which a replay would hardly repeat.
     Overtaken,
     /// After several waiters or a deadlock.
@@ -22,12 +22,12 @@ pub enum Divergence {
     Elsewhere,
 }
 
-pub struct Descent {
+pub(super) struct Descent {
     pub observed: Observed,
     pub trail: Result<Trail, Divergence>,
 }
 
-pub async fn run(
+pub(super) async fn run(
     harness: &mut Harness<'_>,
     branch: &Branch,
     states: &States,

@@ -15,14 +15,14 @@ const BRANCHES_MAX: usize = 1_000_000;
 const VISITED_MAX: usize = 2_000_000;
 
 /// A set of sessions, one bit each.
-pub type Sessions = u16;
+pub(super) type Sessions = u16;
 
 /// The choices of a run, each with the fingerprint of the state in which it was made.
-pub type Path = Vec<(usize, u64)>;
+pub(super) type Path = Vec<(usize, u64)>;
 
 /// The sessions that need not move next.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Sleep {
+pub(super) struct Sleep {
     /// Other branches cover their moves. None if those branches cover everything from here on.
     pub all: Option<Sessions>,
     /// Other branches cover their moves without more preemptions.
@@ -31,7 +31,7 @@ pub struct Sleep {
 
 /// A move from a known state. Its sessions are numbered as in the state's key, so that copies of a session are alike.
 #[derive(Debug, Clone, Copy)]
-pub struct Edge {
+pub(super) struct Edge {
     pub state: u128,
     pub session: usize,
     pub sleep: Sleep,
@@ -39,7 +39,7 @@ pub struct Edge {
 
 /// One step of one session.
 #[derive(Debug, Clone, Copy)]
-pub struct Move {
+pub(super) struct Move {
     /// As a choice of [`crate::run::Run::step`], so it may also name the victim of a deadlock.
     pub session: usize,
     /// The sleep sets after the step.
@@ -58,21 +58,21 @@ impl Move {
 }
 
 /// A point of a run at which it had a choice.
-pub struct Fork {
+pub(super) struct Fork {
     pub depth: usize,
     pub taken: Move,
     pub others: Vec<Move>,
 }
 
 /// What a run adds to the tree.
-pub struct Trail {
+pub(super) struct Trail {
     pub path: Path,
     pub forks: Vec<Fork>,
 }
 
 /// Follow `path` for `depth` steps, then make the move. The root has no move.
 #[derive(Clone)]
-pub struct Branch {
+pub(super) struct Branch {
     pub id: u64,
     pub path: Arc<Path>,
     pub depth: usize,
@@ -85,12 +85,12 @@ pub struct Branch {
 
 impl Branch {
     /// The branch for one more run.
-    pub fn again(&self, was_overtaken: bool) -> Self {
+    pub(super) fn again(&self, was_overtaken: bool) -> Self {
         let (replays, overtaken) = (u8::from(!was_overtaken), u8::from(was_overtaken));
         Self { replays: self.replays + replays, overtaken: self.overtaken + overtaken, ..self.clone() }
     }
 
-    pub fn preemptions(&self) -> usize {
+    pub(super) fn preemptions(&self) -> usize {
         self.first.map_or(0, |first| first.preemptions)
     }
 
@@ -104,7 +104,7 @@ type Taken = HashMap<(u128, usize), Vec<(Sleep, usize)>>;
 
 /// The moves that were taken from known states. It only grows.
 #[derive(Default)]
-pub struct Visited(Mutex<Taken>);
+pub(super) struct Visited(Mutex<Taken>);
 
 impl Visited {
     fn taken(&self) -> MutexGuard<'_, Taken> {
@@ -112,7 +112,7 @@ impl Visited {
     }
 
     /// What is left to do of a move: all of it, its optional part, or nothing.
-    pub fn remainder(&self, step: Move) -> Option<Move> {
+    pub(crate) fn remainder(&self, step: Move) -> Option<Move> {
         let taken = self.taken();
         let Some((edge, earlier)) =
             step.edge.and_then(|edge| Some((edge, taken.get(&(edge.state, edge.session))?)))
@@ -140,7 +140,7 @@ impl Visited {
 type Queue = BTreeMap<(usize, u64), Branch>;
 
 #[derive(Default)]
-pub struct Frontier {
+pub(super) struct Frontier {
     pub visited: Arc<Visited>,
     required: Queue,
     optional: Queue,
@@ -155,21 +155,21 @@ pub struct Frontier {
 }
 
 impl Frontier {
-    pub fn root(&mut self) -> Branch {
+    pub(super) fn root(&mut self) -> Branch {
         self.running = Some(0);
         Branch { id: 0, path: Arc::default(), depth: 0, first: None, replays: 0, overtaken: 0 }
     }
 
-    pub fn pending(&self) -> u64 {
+    pub(super) fn pending(&self) -> u64 {
         self.required.len() as u64
     }
 
-    pub fn overflow(&self) -> Option<String> {
+    pub(super) fn overflow(&self) -> Option<String> {
         self.has_overflowed.then(|| format!("more than the limit of {BRANCHES_MAX} branches were pending"))
     }
 
     /// Takes in the result of `branch`, up to the point at which the run joined an earlier one. A lost branch has none.
-    pub fn extend(&mut self, branch: &Branch, trail: Option<Trail>) {
+    pub(super) fn extend(&mut self, branch: &Branch, trail: Option<Trail>) {
         self.running = None;
         let Some(Trail { path, forks }) = trail else { return };
         branch.first.into_iter().for_each(|first| self.visited.add(first));
@@ -196,12 +196,12 @@ impl Frontier {
         }
     }
 
-    pub fn has_lost(&self) -> bool {
+    pub(super) fn has_lost(&self) -> bool {
         self.lost.is_some()
     }
 
     /// Notes that a part of this branch may never run.
-    pub fn abandon(&mut self, branch: &Branch) {
+    pub(super) fn abandon(&mut self, branch: &Branch) {
         self.lost = self.lost.into_iter().chain([branch.preemptions()]).min();
     }
 
@@ -218,7 +218,7 @@ impl Frontier {
     }
 
     /// The next branch to run; none if the search is complete. One beyond `bound` comes only after all within it.
-    pub fn next(&mut self, runs: u64, max_runs: u64, bound: Option<usize>) -> Option<Branch> {
+    pub(super) fn next(&mut self, runs: u64, max_runs: u64, bound: Option<usize>) -> Option<Branch> {
         // Where states are known, many pending branches turn out to be visited.
         let is_certain = runs * 2 >= max_runs || self.visited.taken().is_empty();
         self.is_bounded |= is_certain && self.pending() > max_runs.saturating_sub(runs);
@@ -242,7 +242,7 @@ impl Frontier {
     }
 
     /// Those of the next `count` branches that would run as they are, in no certain order.
-    pub fn upcoming(&self, count: usize) -> Vec<Branch> {
+    pub(crate) fn upcoming(&self, count: usize) -> Vec<Branch> {
         let mut branches: Vec<_> = self.required.iter().take(count).collect();
         branches.extend(self.optional.iter().take(if self.is_bounded { count } else { 0 }));
         branches.sort_by_key(|(place, _)| **place);
@@ -254,7 +254,7 @@ impl Frontier {
     }
 
     /// The fewest preemptions of an interleaving that is not covered; none if the search is complete.
-    pub fn fewest_open(&self) -> Option<usize> {
+    pub(crate) fn fewest_open(&self) -> Option<usize> {
         let is_open =
             |branch: &&Branch| branch.first.and_then(|first| self.visited.remainder(first)).is_some();
         if self.running.or(self.lost).is_none() && !self.required.values().any(|branch| is_open(&branch)) {

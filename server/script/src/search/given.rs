@@ -7,7 +7,7 @@ use crate::session::Next;
 use crate::{ERROR_INVARIANT, Failure, Interleaving, Journal, Played, Step};
 
 /// Runs the given choices and no more. It also looks for the cause of a violation, which takes more runs.
-pub async fn play(harness: &mut Harness<'_>, choices: &[usize]) -> Result<Played, Failure> {
+pub(crate) async fn play(harness: &mut Harness<'_>, choices: &[usize]) -> Result<Played, Failure> {
     let findings = Findings::new(harness, false).await?;
     let mut run = Run::begin(harness, Mode::Scheduled).await?;
     for (number, session) in (1..).zip(choices) {
@@ -26,7 +26,7 @@ pub async fn play(harness: &mut Harness<'_>, choices: &[usize]) -> Result<Played
 
 /// Runs a journal's choices. A statement that committed by itself when the journal was written may now take two steps;
 /// its commit is then taken at once, and left out of the result.
-pub async fn replay(harness: &mut Harness<'_>, journal: &Journal) -> Result<Interleaving, Failure> {
+pub(crate) async fn replay(harness: &mut Harness<'_>, journal: &Journal) -> Result<Interleaving, Failure> {
     let mut invariants = journal.ending.iter().flat_map(|ending| &ending.invariants);
     let findings =
         Findings::new(harness, invariants.any(|invariant| invariant.name == ERROR_INVARIANT)).await?;

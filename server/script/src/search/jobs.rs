@@ -57,7 +57,7 @@ impl Shared {
 }
 
 /// The caller's own harness is the first job.
-pub struct Jobs {
+pub(super) struct Jobs {
     script: Script,
     count: usize,
     runs: u64,
@@ -71,7 +71,13 @@ pub struct Jobs {
 }
 
 impl Jobs {
-    pub fn new(script: &Script, count: usize, states: States, wanted: Wanted, visited: Arc<Visited>) -> Self {
+    pub(super) fn new(
+        script: &Script,
+        count: usize,
+        states: States,
+        wanted: Wanted,
+        visited: Arc<Visited>,
+    ) -> Self {
         Self {
             script: script.clone(),
             count: if needs_one_job(script) { 1 } else { count.clamp(1, Options::JOBS_MAX) },
@@ -92,7 +98,7 @@ impl Jobs {
     }
 
     /// The result of `branch`. While another job has it, this one runs later branches.
-    pub async fn run(
+    pub(super) async fn run(
         &mut self,
         harness: &mut Harness<'_>,
         branch: &Branch,
@@ -178,7 +184,7 @@ impl Jobs {
 
     /// Ends the other jobs, and waits until their databases are dropped. Fails if one could not be created. The result
     /// warns of those that could not be dropped.
-    pub async fn stop(mut self) -> Result<Vec<String>, Failure> {
+    pub(super) async fn stop(mut self) -> Result<Vec<String>, Failure> {
         self.stop.cancel();
         self.receiver = None;
         let mut warnings = Vec::new();

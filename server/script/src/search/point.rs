@@ -19,7 +19,7 @@ const MYSQL_KEYS: &str = "select table_name, index_name, column_name, index_name
     from information_schema.statistics where table_schema = database() and non_unique = 0 order by 1, 2, 3";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Action {
+pub(crate) enum Action {
     Update,
     Delete,
     /// SELECT ... FOR UPDATE.
@@ -28,7 +28,7 @@ pub enum Action {
 
 /// A statement on one row.
 #[derive(Debug, Clone)]
-pub struct Point {
+pub(crate) struct Point {
     pub action: Action,
     /// The table, and the values of its key as they are written.
     pub row: (String, Vec<(String, String)>),
@@ -38,7 +38,7 @@ pub struct Point {
 
 /// The tables that the sessions may change, with their unique keys.
 #[derive(Default)]
-pub struct Keys(Vec<TableKeys>);
+pub(crate) struct Keys(Vec<TableKeys>);
 
 struct TableKeys {
     word: String,
@@ -50,7 +50,7 @@ struct TableKeys {
 
 impl Keys {
     /// `tables` come with their number of rows.
-    pub async fn read(harness: &mut Harness<'_>, tables: &[(usize, usize)]) -> Result<Self, Failure> {
+    pub(crate) async fn read(harness: &mut Harness<'_>, tables: &[(usize, usize)]) -> Result<Self, Failure> {
         let sql = if harness.script.database == Database::Postgres { POSTGRES_KEYS } else { MYSQL_KEYS };
         let answer = harness.execute(sql, Hints::own(Kind::Read, Keep::Table)).await?;
         let rows: Vec<Vec<String>> = answer
@@ -79,7 +79,7 @@ impl Keys {
     }
 
     /// An UPDATE that sets no unique column, a DELETE or a SELECT FOR UPDATE, on one table and without a subquery.
-    pub fn point(&self, tokens: &[Token]) -> Option<Point> {
+    pub(crate) fn point(&self, tokens: &[Token]) -> Option<Point> {
         // The number that a sequence gave it does not follow from its text.
         let draws_number = tokens.iter().any(|token| token.is_any(&["nextval", "default"]));
         let shape = Shape::of(tokens).filter(|_| !draws_number)?;
@@ -100,7 +100,7 @@ impl Keys {
 }
 
 /// The parts of a statement on one table.
-pub struct Shape<'a> {
+pub(crate) struct Shape<'a> {
     pub action: Action,
     table: &'a str,
     assignments: &'a [Token],
@@ -109,7 +109,7 @@ pub struct Shape<'a> {
 }
 
 impl<'a> Shape<'a> {
-    pub fn of(tokens: &'a [Token]) -> Option<Self> {
+    pub(crate) fn of(tokens: &'a [Token]) -> Option<Self> {
         const OBSTACLES: [&str; 12] = [
             "select", "table", "or", "xor", "||", "between", "case", "join", "using", "union", "current", ";",
         ];
@@ -154,7 +154,7 @@ impl<'a> Shape<'a> {
 }
 
 /// The column and the value of `column = value`, where the value is a number, a string or a variable.
-pub fn equality(condition: &[Token]) -> Option<(String, String)> {
+pub(crate) fn equality(condition: &[Token]) -> Option<(String, String)> {
     let [column, equals, value @ ..] = condition else { return None };
     let (column, equals, value) = match value {
         [name, sign, value @ ..] if equals.is(".") => (name, sign, value),

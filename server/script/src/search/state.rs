@@ -9,7 +9,7 @@ mod rules;
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-pub use self::rules::States;
+pub(super) use self::rules::States;
 use super::point::{Action, Point};
 use crate::database::{Hints, Keep};
 use crate::failure::Place;
@@ -20,7 +20,7 @@ use crate::syntax::tokens::tokenize;
 use crate::{Database, Failure, Step};
 
 /// The identity of a state.
-pub struct Key {
+pub(super) struct Key {
     pub hash: u128,
     /// For each session: its number in an order in which interchangeable copies are sorted by their state.
     pub numbers: Vec<usize>,
@@ -39,7 +39,7 @@ enum Role {
 }
 
 /// Follows one run, to know its open transactions and when its tables must be read again.
-pub struct Tracker<'s> {
+pub(super) struct Tracker<'s> {
     states: &'s States,
     /// By session: the steps of its open transaction, with the one in flight.
     open: Vec<Vec<(usize, Role)>>,
@@ -52,12 +52,12 @@ pub struct Tracker<'s> {
 }
 
 impl<'s> Tracker<'s> {
-    pub fn new(states: &'s States, run: &Run<'_, '_>) -> Self {
+    pub(super) fn new(states: &'s States, run: &Run<'_, '_>) -> Self {
         let open = vec![Vec::new(); run.sessions.len()];
         Self { states, open, writes: Vec::new(), committed: None, points: HashMap::new() }
     }
 
-    pub async fn step(&mut self, run: &mut Run<'_, '_>, choice: usize) -> Result<(), Failure> {
+    pub(super) async fn step(&mut self, run: &mut Run<'_, '_>, choice: usize) -> Result<(), Failure> {
         if !self.states.are_known {
             return run.step(choice).await;
         }
@@ -103,7 +103,7 @@ impl<'s> Tracker<'s> {
 
     /// Whether a session holds no lock, and its next step is certain to wait for a row whose holder commits next. The step
     /// would then work on the row as that commit leaves it, which is the same as starting after the commit.
-    pub fn would_only_wait(&mut self, run: &Run<'_, '_>, index: usize) -> bool {
+    pub(crate) fn would_only_wait(&mut self, run: &Run<'_, '_>, index: usize) -> bool {
         let session = &run.sessions[index];
         let Next::Statement(statement) = session.next else { return false };
         let holds_nothing =
@@ -155,7 +155,7 @@ impl<'s> Tracker<'s> {
     }
 
     /// The key of the run's present state, if it has one.
-    pub async fn key(&mut self, run: &mut Run<'_, '_>) -> Result<Option<Key>, Failure> {
+    pub(super) async fn key(&mut self, run: &mut Run<'_, '_>) -> Result<Option<Key>, Failure> {
         if !self.states.are_known || !(0..run.sessions.len()).all(|session| self.is_transparent(run, session))
         {
             return Ok(None);

@@ -15,7 +15,7 @@ use crate::syntax::volatility::is_call;
 const ROWID: [&str; 3] = ["rowid", "_rowid_", "oid"];
 
 /// Whether a session gives the column a value of its own. The race may then be about it, whatever its default is.
-pub fn is_written(script: &Parts, relation: &Relation, column: &str) -> bool {
+pub(super) fn is_written(script: &Parts, relation: &Relation, column: &str) -> bool {
     let column = column.to_lowercase();
     script.statements().filter(|statement| names(statement, relation)).any(|statement| {
         assigned(&statement.tokens, &column).is_some()
@@ -24,14 +24,14 @@ pub fn is_written(script: &Parts, relation: &Relation, column: &str) -> bool {
 }
 
 /// Whether a session or a trigger inserts into this SQLite table without giving its INTEGER PRIMARY KEY.
-pub fn takes_rowids(script: &Parts, relation: &Relation, column: &str) -> bool {
+pub(crate) fn takes_rowids(script: &Parts, relation: &Relation, column: &str) -> bool {
     let triggers = script.setup.iter().filter(|statement| statement.has("trigger"));
     let mut inserts = script.statements().chain(triggers).flat_map(|statement| inserts(statement, relation));
     inserts.any(|rest| leaves_out(rest, &column.to_lowercase()))
 }
 
 /// The doubt if the sessions calculate with a column that is left out. A lost update in it would go unnoticed.
-pub fn doubt(script: &Parts, relation: &Relation, column: &str) -> Option<ScriptError> {
+pub(super) fn doubt(script: &Parts, relation: &Relation, column: &str) -> Option<ScriptError> {
     let (word, is_written) = (column.to_lowercase(), is_written(script, relation, column));
     let is_variable = script.statements().flat_map(|statement| &statement.uses).any(|used| used.name == word);
     // Code of the setup may insert rows too.

@@ -14,7 +14,7 @@ use crate::syntax::assumptions::Assumption;
 use crate::{Failure, Format, Table};
 
 #[derive(Default)]
-pub struct Orders {
+pub(super) struct Orders {
     /// The state after each order of sessions.
     states: HashMap<Vec<usize>, String>,
     /// One doubt is enough.
@@ -22,14 +22,14 @@ pub struct Orders {
 }
 
 impl Orders {
-    pub fn forget(&mut self) {
+    pub(super) fn forget(&mut self) {
         self.states.clear();
     }
 }
 
 impl Serial {
     /// Records a doubt unless some order of the sessions that committed a change gives `tables`. It uses the database.
-    pub async fn compare_with_whole_sessions(
+    pub(crate) async fn compare_with_whole_sessions(
         &mut self,
         harness: &mut Harness<'_>,
         run: &Finished,

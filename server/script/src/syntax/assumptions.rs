@@ -4,7 +4,7 @@ use crate::ScriptError;
 use crate::failure::{Place, clip};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Assumption {
+pub(crate) enum Assumption {
     /// No deadline passes and no wait for a lock times out while the sessions run.
     NoTimeouts,
     /// No other session comes between the statements of a routine, a trigger or a DO block.
@@ -19,7 +19,7 @@ impl Assumption {
     const ALL: [Self; 4] =
         [Self::NoTimeouts, Self::AtomicRoutines, Self::AtomicStatements, Self::IndependentTransactions];
 
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::NoTimeouts => "no-timeouts",
             Self::AtomicRoutines => "atomic-routines",
@@ -29,7 +29,7 @@ impl Assumption {
     }
 
     /// The end of a doubt's message.
-    pub fn offer(self) -> String {
+    pub(crate) fn offer(self) -> String {
         let condition = match self {
             Self::NoTimeouts => "if no session is ever that slow",
             Self::AtomicRoutines => "if a lock keeps other sessions out meanwhile",
@@ -50,11 +50,11 @@ pub fn without_assumption(message: &str) -> &str {
 }
 
 /// Whether the text after `@assume` is meant as a list of assumptions. A sentence is a comment.
-pub fn is_list(argument: &str) -> bool {
+pub(crate) fn is_list(argument: &str) -> bool {
     words(argument).count() <= 1 || words(argument).any(|word| Assumption::named(word).is_some())
 }
 
-pub fn parse(place: Place, argument: &str) -> Result<Vec<Assumption>, ScriptError> {
+pub(crate) fn parse(place: Place, argument: &str) -> Result<Vec<Assumption>, ScriptError> {
     let known = Assumption::ALL.map(Assumption::name).join(", ");
     if words(argument).next().is_none() {
         return Err(place.error(format!("@assume needs the name of an assumption; there are {known}")));

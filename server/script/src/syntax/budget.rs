@@ -6,12 +6,12 @@ use crate::limits::CALCULATED_BYTES_MAX;
 
 /// The bytes that have been read from variables or calculated, by the constants or by one attempt of a session.
 #[derive(Debug, Default, Clone, Copy)]
-pub struct Budget {
+pub(crate) struct Budget {
     spent: usize,
 }
 
 impl Budget {
-    pub fn spend(&mut self, bytes: usize, place: Place) -> Result<(), ScriptError> {
+    pub(crate) fn spend(&mut self, bytes: usize, place: Place) -> Result<(), ScriptError> {
         self.spent = self.spent.saturating_add(bytes);
         if self.spent > CALCULATED_BYTES_MAX {
             return Err(place.error(format!(

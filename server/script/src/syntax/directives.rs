@@ -5,7 +5,7 @@ use super::dump::pattern;
 
 const KNOWN: [&str; 5] = ["database", "setup", "session", "invariant", "fail-on-error"];
 /// Unlike the known directives, this one is not guessed from its start: `-- @external` is an ordinary comment.
-pub const EXTERNAL_TABLE: &str = "external-table";
+pub(crate) const EXTERNAL_TABLE: &str = "external-table";
 /// Words that people write in place of a directive.
 const SYNONYMS: [&str; 19] = [
     "assert",
@@ -39,7 +39,7 @@ pattern!(
 pattern!(COPIES, r"(?i)\sx\d+(\s|$)");
 
 /// The text after the `@` if this line comment, which is alone on its line, is meant as a directive.
-pub fn of(comment: &str) -> Option<&str> {
+pub(super) fn of(comment: &str) -> Option<&str> {
     let directive = comment.trim().strip_prefix("--")?.trim_start().strip_prefix('@')?.trim_start();
     let name = split(directive).0.to_lowercase();
     let is_close = |known: &&str| {
@@ -59,7 +59,7 @@ pub fn of(comment: &str) -> Option<&str> {
 }
 
 /// Why a comment that is no directive looks too much like one.
-pub fn mistake(comment: &str) -> Option<&'static str> {
+pub(super) fn mistake(comment: &str) -> Option<&'static str> {
     let comment = comment.trim();
     if comment.contains('@') && MISPLACED.is_match(comment) && !comment.starts_with("-- --") {
         Some("a directive needs a line of its own that starts with -- @")
@@ -69,6 +69,6 @@ pub fn mistake(comment: &str) -> Option<&'static str> {
 }
 
 /// A directive's name and its argument.
-pub fn split(directive: &str) -> (&str, &str) {
+pub(super) fn split(directive: &str) -> (&str, &str) {
     directive.split_once(char::is_whitespace).map_or((directive, ""), |(name, rest)| (name, rest.trim()))
 }

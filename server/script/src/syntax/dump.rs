@@ -37,7 +37,7 @@ const IGNORED_COMMANDS: [&str; 11] =
 
 /// Blanks the Down parts of migrations and the ignored commands, and turns `COPY ... FROM stdin` into an INSERT.
 /// `is_directive` recognises the line that begins the next section, which ends a Down part.
-pub fn prepare(text: &str, database: Database, is_directive: impl Fn(&str) -> bool) -> String {
+pub(crate) fn prepare(text: &str, database: Database, is_directive: impl Fn(&str) -> bool) -> String {
     let (mut prepared, mut is_down) = (String::with_capacity(text.len()), false);
     let mut lines = text.split('\n');
     while let Some(line) = lines.next() {
@@ -89,7 +89,7 @@ fn values(row: &str) -> String {
 }
 
 /// What becomes of a statement of the setup.
-pub enum Adapted {
+pub(crate) enum Adapted {
     Kept(Statement),
     /// It is about roles, which a scratch database does not have.
     AboutRoles,
@@ -97,7 +97,7 @@ pub enum Adapted {
     Skipped,
 }
 
-pub fn adapt(mut statement: Statement, database: Database) -> Result<Adapted, ScriptError> {
+pub(crate) fn adapt(mut statement: Statement, database: Database) -> Result<Adapted, ScriptError> {
     let starts = |words: &[&str]| statement.starts_with(words);
     if starts(&["grant"]) || starts(&["revoke"]) || starts(&["alter", "default", "privileges"]) {
         return Ok(Adapted::AboutRoles);
@@ -154,7 +154,7 @@ fn is_about_the_server(statement: &Statement, database: Database) -> bool {
 }
 
 /// A user mapping has the login with which foreign tables reach another server.
-pub fn is_user_mapping(statement: &Statement) -> bool {
+pub(crate) fn is_user_mapping(statement: &Statement) -> bool {
     ["create", "alter", "drop"]
         .iter()
         .any(|verb| ["for", "if"].iter().any(|next| statement.starts_with(&[verb, "user", "mapping", next])))

@@ -8,11 +8,11 @@ use crate::{Database, ScriptError};
 
 /// The database that a MySQL setup has created.
 #[derive(Default)]
-pub struct DumpedDatabase(Option<String>);
+pub(crate) struct DumpedDatabase(Option<String>);
 
 impl DumpedDatabase {
     /// Whether a statement of the setup is about the dump's database itself. A USE counts only behind its CREATE DATABASE.
-    pub fn skips(&mut self, statement: &Statement) -> Result<bool, ScriptError> {
+    pub(crate) fn skips(&mut self, statement: &Statement) -> Result<bool, ScriptError> {
         let tokens = executed_tokens(statement);
         let (verb, rest) = match &tokens[..] {
             [verb, rest @ ..] if verb.is("use") => (verb, rest),
@@ -45,13 +45,13 @@ impl DumpedDatabase {
     }
 
     /// Refuses a name such as `shop.orders`, which would reach the real database on the server.
-    pub fn confine(&self, statement: &Statement) -> Result<(), ScriptError> {
+    pub(crate) fn confine(&self, statement: &Statement) -> Result<(), ScriptError> {
         refuse_database(statement, self.0.as_slice())
     }
 }
 
 /// Fails if a statement enters one of these databases, or names it or an object in it.
-pub fn refuse_database(statement: &Statement, names: &[String]) -> Result<(), ScriptError> {
+pub(crate) fn refuse_database(statement: &Statement, names: &[String]) -> Result<(), ScriptError> {
     const BEFORE_OBJECT: &str = "from join straight_join into update ignore insert replace table tables truncate \
         exists references view trigger procedure function event call like";
     if names.is_empty() {
@@ -84,7 +84,7 @@ pub fn refuse_database(statement: &Statement, names: &[String]) -> Result<(), Sc
 }
 
 /// The tokens of a statement, with the contents of its executable comments in their places.
-pub fn executed_tokens(statement: &Statement) -> Vec<Token> {
+pub(crate) fn executed_tokens(statement: &Statement) -> Vec<Token> {
     let origin = statement.tokens[0].range.start;
     let expand = |token: &Token| {
         if token.class != Class::Executable {

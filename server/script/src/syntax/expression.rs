@@ -23,7 +23,7 @@ use operators::{apply, truth};
 const NESTING_MAX: usize = 12;
 
 #[derive(Debug, Clone)]
-pub struct Condition {
+pub(crate) struct Condition {
     root: Arc<Node>,
     pub place: Place,
     pub tokens: Arc<[Token]>,
@@ -40,7 +40,7 @@ enum Node {
 }
 
 impl Condition {
-    pub fn parse(source: &Statement) -> Result<Self, ScriptError> {
+    pub(crate) fn parse(source: &Statement) -> Result<Self, ScriptError> {
         let bad = |cause: String| source.place.error(format!("the condition cannot be read: {cause}"));
         let parser =
             Parser::new(&SQLiteDialect {}).with_recursion_limit(NESTING_MAX).try_with_sql(&source.sql);
@@ -57,7 +57,7 @@ impl Condition {
     }
 
     /// The value of a `\set`. As in psql, a single word is a text.
-    pub fn parse_value(source: &Statement) -> Result<Self, ScriptError> {
+    pub(crate) fn parse_value(source: &Statement) -> Result<Self, ScriptError> {
         let text = &source.sql;
         let is_word = !text.starts_with(':')
             && text.chars().all(|letter| letter.is_alphanumeric() || "_-.@".contains(letter));
@@ -69,7 +69,7 @@ impl Condition {
         }
     }
 
-    pub fn value(
+    pub(crate) fn value(
         &self,
         variable: &dyn Fn(&str) -> Option<Value>,
         budget: &mut Budget,
@@ -78,7 +78,7 @@ impl Condition {
     }
 
     /// NULL counts as false.
-    pub fn is_true(
+    pub(crate) fn is_true(
         &self,
         variable: &dyn Fn(&str) -> Option<Value>,
         budget: &mut Budget,

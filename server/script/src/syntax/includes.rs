@@ -23,7 +23,7 @@ const HEADER: &str = "-- @file ";
 
 /// An included file within a script's text.
 #[derive(Debug)]
-pub struct File {
+pub(super) struct File {
     name: String,
     /// Its lines in the text. The first is its header.
     lines: Range<usize>,
@@ -49,7 +49,7 @@ fn target(line: &str, within: &str) -> Option<String> {
 }
 
 /// Appends every file that the text includes and does not yet contain.
-pub fn append(
+pub(super) fn append(
     mut text: String,
     bytes_max: usize,
     mut read: impl FnMut(&str) -> Result<String, String>,
@@ -82,7 +82,7 @@ pub fn append(
 }
 
 /// The files that a text contains.
-pub fn files(text: &str) -> Vec<File> {
+pub(super) fn files(text: &str) -> Vec<File> {
     let (mut files, mut included_at) = (Vec::<File>::new(), HashMap::new());
     for (number, line) in (1..).zip(text.lines()) {
         if let Some(name) = line.strip_prefix(HEADER).map(str::trim) {
@@ -103,7 +103,7 @@ pub fn files(text: &str) -> Vec<File> {
 }
 
 /// Moves an error in an included file to the script's line that includes it, and names the file and its line.
-pub fn locate(files: &[File], error: ScriptError) -> ScriptError {
+pub(super) fn locate(files: &[File], error: ScriptError) -> ScriptError {
     match files.iter().find(|file| file.lines.contains(&error.line)) {
         Some(File { name, lines, included_at }) => Place { line: *included_at, column: 1 }.error(format!(
             "in {}, line {}: {}",
@@ -116,7 +116,7 @@ pub fn locate(files: &[File], error: ScriptError) -> ScriptError {
 }
 
 /// The script's own tokens, with those of each included file in place of its `\i`.
-pub fn splice(
+pub(super) fn splice(
     text: &str,
     tokens: Vec<Token>,
     files: &[File],

@@ -15,7 +15,7 @@ pattern!(
 );
 
 /// Fails if a session's statement is a line of a log, has a driver's placeholder, or lacks a semicolon.
-pub fn check(statement: &Statement, database: Database) -> Result<(), ScriptError> {
+pub(super) fn check(statement: &Statement, database: Database) -> Result<(), ScriptError> {
     if statement.kind == Kind::Other && LOG_PREFIX.is_match(&statement.sql) {
         return Err(statement.place.error(
             "this looks like a log, which does not say which value came from which read; \

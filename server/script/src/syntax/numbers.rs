@@ -18,7 +18,7 @@ const COUNTING_FUNCTIONS: [&str; 4] = ["count", "sum", "total", "avg"];
 const PASSING_FUNCTIONS: [&str; 7] = ["coalesce", "ifnull", "nullif", "abs", "round", "min", "max"];
 
 /// Whether the query's one column is a count, a sum or arithmetic. False for SQL that only the database can parse.
-pub fn returns_number(query: &super::Statement, database: Database) -> bool {
+pub(crate) fn returns_number(query: &super::Statement, database: Database) -> bool {
     let parser = Parser::new(dialect(database)).with_recursion_limit(NESTING_MAX).try_with_sql(&query.sql);
     let parser = parser.ok().filter(|_| query.tokens.len() <= TOKENS_MAX);
     match parser.and_then(|mut parser| parser.parse_statement().ok()) {

@@ -16,14 +16,14 @@ const END_OF_ROWS: &str = "\\.";
 dump::pattern!(COPY, r"(?i)^copy\s.+\sfrom\s+stdin\b.*;\s*$");
 
 /// A query string, and the rows of each of its `COPY ... FROM stdin`.
-pub struct Input<'a> {
+pub(crate) struct Input<'a> {
     pub sql: String,
     pub inputs: Vec<&'a str>,
 }
 
 /// Where a dump was made.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Origin {
+pub(crate) enum Origin {
     /// On any server, with roles and a database that are not ours.
     Foreign,
     /// In a scratch database, whose name was replaced by this one's. Its owners and privileges stay.
@@ -31,7 +31,7 @@ pub enum Origin {
 }
 
 /// The server that gets a dump.
-pub struct Server {
+pub(crate) struct Server {
     pub origin: Origin,
     /// The scratch database.
     pub database: String,
@@ -40,12 +40,12 @@ pub struct Server {
     pub settings: HashSet<String>,
 }
 
-pub fn is_dump(text: &str) -> bool {
+pub(crate) fn is_dump(text: &str) -> bool {
     text.lines().any(|line| line == SIGNATURE)
 }
 
 /// `server` is present if the text is a dump, which must be adapted to it.
-pub fn read<'a>(text: &'a str, server: Option<&Server>) -> Input<'a> {
+pub(crate) fn read<'a>(text: &'a str, server: Option<&Server>) -> Input<'a> {
     let mut input = Input { sql: String::new(), inputs: Vec::new() };
     if server.is_none() && !text.lines().any(|line| line.starts_with('\\')) {
         input.sql.push_str(text);

@@ -9,17 +9,17 @@ use crate::failure::{Place, clip};
 use crate::limits::{BRANCHES_MAX, EXPRESSION_TOKENS_MAX, PREFIX_BYTES_MAX, STEPS_MAX};
 use crate::{Database, ScriptError};
 
-pub const CLIENT_ID: &str = "client_id";
-pub const ROW_COUNT: &str = "row_count";
-pub const ERROR: &str = "error";
-pub const SQLSTATE: &str = "sqlstate";
-pub const ERROR_CODE: &str = "error_code";
+pub(crate) const CLIENT_ID: &str = "client_id";
+pub(crate) const ROW_COUNT: &str = "row_count";
+pub(crate) const ERROR: &str = "error";
+pub(crate) const SQLSTATE: &str = "sqlstate";
+pub(crate) const ERROR_CODE: &str = "error_code";
 /// The variables that tell whether the last statement failed.
 const OUTCOME: [&str; 3] = [ERROR, SQLSTATE, ERROR_CODE];
 
 /// A `\set`.
 #[derive(Debug, Clone)]
-pub struct Assignment {
+pub(crate) struct Assignment {
     pub name: String,
     pub value: Condition,
     pub uses: Vec<Use>,
@@ -27,7 +27,7 @@ pub struct Assignment {
 
 impl Assignment {
     /// `tokens` follow the word `set`.
-    pub fn parse(text: &str, place: Place, tokens: &[Token]) -> Result<Self, ScriptError> {
+    pub(crate) fn parse(text: &str, place: Place, tokens: &[Token]) -> Result<Self, ScriptError> {
         let form = || place.error("write \\set NAME VALUE");
         let (name, value) = tokens.split_first().filter(|(name, _)| name.is_name()).ok_or_else(form)?;
         let source =
@@ -49,13 +49,13 @@ fn expression(text: &str, place: Place, tokens: &[Token]) -> Result<Statement, S
 }
 
 /// The tokens of the backslash command that `tokens` start with, without the backslash.
-pub fn command(tokens: &[Token]) -> &[Token] {
+pub(crate) fn command(tokens: &[Token]) -> &[Token] {
     let line = tokens[1..].iter().take_while(|token| token.place.line == tokens[0].place.line);
     &tokens[1..=line.take_while(|token| !token.is("\\") && !token.is(";")).count()]
 }
 
 #[derive(Debug)]
-pub enum Operation {
+pub(crate) enum Operation {
     Statement(Statement),
     /// Goes on at `otherwise` unless the condition is true.
     If {
@@ -72,7 +72,7 @@ pub enum Operation {
 }
 
 #[derive(Debug, Default)]
-pub struct Program {
+pub(crate) struct Program {
     pub operations: Vec<Operation>,
     /// For each operation: whether it depends on an earlier one, through a branch or a variable.
     pub is_tied: Vec<bool>,
@@ -81,7 +81,7 @@ pub struct Program {
 }
 
 impl Program {
-    pub fn statements(&self) -> impl Iterator<Item = &Statement> {
+    pub(crate) fn statements(&self) -> impl Iterator<Item = &Statement> {
         self.operations.iter().filter_map(|operation| match operation {
             Operation::Statement(statement) => Some(statement),
             _ => None,
@@ -89,7 +89,7 @@ impl Program {
     }
 
     /// A program without branches and variables.
-    pub fn of(statements: Vec<Statement>) -> Result<Self, ScriptError> {
+    pub(crate) fn of(statements: Vec<Statement>) -> Result<Self, ScriptError> {
         let mut compiler = Compiler::default();
         for statement in statements {
             compiler.statement(Statement { uses: Vec::new(), ..statement })?;
@@ -98,7 +98,7 @@ impl Program {
     }
 
     /// `constants` are the `\set`s of the setup.
-    pub fn compile(
+    pub(crate) fn compile(
         text: &str,
         mut tokens: &[Token],
         retries: u32,

@@ -28,7 +28,7 @@ const LOCAL: [&str; 22] = [
 ];
 
 /// Whether these tokens are a SET of one such setting to a constant. A name with a dot is the application's own.
-pub fn is_local_set(tokens: &[Token]) -> bool {
+pub(crate) fn is_local_set(tokens: &[Token]) -> bool {
     let Some((_, rest)) = tokens.split_first().filter(|(first, _)| first.is("set")) else { return false };
     let rest =
         if rest.first().is_some_and(|scope| scope.is_any(&["local", "session"])) { &rest[1..] } else { rest };
@@ -41,7 +41,7 @@ pub fn is_local_set(tokens: &[Token]) -> bool {
 }
 
 /// Whether the token at `index` calls `set_config` for one such setting.
-pub fn is_local_call(tokens: &[Token], index: usize) -> bool {
+pub(crate) fn is_local_call(tokens: &[Token], index: usize) -> bool {
     matches!(&tokens[index..], [function, open, name, comma, ..]
         if function.is("set_config") && open.is("(") && name.class == Class::String && comma.is(",")
             && (name.text.contains('.') || LOCAL.contains(&name.text.to_lowercase().as_str())))

@@ -12,13 +12,13 @@ const KEYWORDS: [&str; 6] = ["setup", "teardown", "session", "step", "permutatio
 
 /// SQL between braces.
 #[derive(Debug, Clone)]
-pub struct Block {
+pub(crate) struct Block {
     pub sql: String,
     pub place: Place,
 }
 
 #[derive(Debug)]
-pub struct Session {
+pub(crate) struct Session {
     pub name: String,
     pub place: Place,
     pub setup: Option<Block>,
@@ -26,7 +26,7 @@ pub struct Session {
 }
 
 #[derive(Debug)]
-pub struct Step {
+pub(crate) struct Step {
     pub name: String,
     pub session: usize,
     pub block: Block,
@@ -34,7 +34,7 @@ pub struct Step {
 
 /// Delays the report of a step's end. Steps are indexes into [`Spec::steps`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Marker {
+pub(crate) enum Marker {
     /// `(*)`: report the step as waiting at first.
     Once,
     /// `(step)`: not while that step is active.
@@ -45,13 +45,13 @@ pub enum Marker {
 
 /// A step in a permutation.
 #[derive(Debug, Clone)]
-pub struct Entry {
+pub(crate) struct Entry {
     pub step: usize,
     pub markers: Vec<Marker>,
 }
 
 #[derive(Debug, Default)]
-pub struct Spec {
+pub(crate) struct Spec {
     pub setup: Vec<Block>,
     pub teardown: Option<Block>,
     pub sessions: Vec<Session>,
@@ -62,7 +62,7 @@ pub struct Spec {
 
 impl Spec {
     /// Parses a normalised text.
-    pub fn parse(text: &str) -> Result<Self, ScriptError> {
+    pub(crate) fn parse(text: &str) -> Result<Self, ScriptError> {
         let mut reader = Reader { rest: text, place: Place::START, steps: HashMap::new() };
         let mut spec = Self::default();
         while let Some(block) = reader.section("setup")? {

@@ -11,7 +11,7 @@ use crate::value::Value;
 use crate::{Database, ScriptError};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
+pub(crate) enum Kind {
     Begin,
     Commit,
     Rollback,
@@ -26,7 +26,7 @@ pub enum Kind {
 
 /// A `:name` in a statement or an expression.
 #[derive(Debug, Clone)]
-pub struct Use {
+pub(crate) struct Use {
     /// In lower case.
     pub name: String,
     pub place: Place,
@@ -41,7 +41,7 @@ pub struct Use {
 }
 
 #[derive(Debug, Clone)]
-pub struct Statement {
+pub(crate) struct Statement {
     pub sql: String,
     pub place: Place,
     pub kind: Kind,
@@ -55,7 +55,7 @@ pub struct Statement {
 
 impl Statement {
     /// The statement that these tokens of `text` make; none if there are no tokens.
-    pub fn new(text: &str, tokens: &[Token]) -> Option<Self> {
+    pub(crate) fn new(text: &str, tokens: &[Token]) -> Option<Self> {
         let (first, last) = (tokens.first()?, tokens.last()?);
         let sql = text.get(first.range.start..last.range.end)?.to_owned();
         let (kind, uses) = (kind(tokens), uses(tokens));
@@ -71,44 +71,44 @@ impl Statement {
     }
 
     /// The same place with other tokens, for analysis only.
-    pub fn with_tokens(&self, tokens: Vec<Token>) -> Self {
+    pub(crate) fn with_tokens(&self, tokens: Vec<Token>) -> Self {
         Self { kind: kind(&tokens), tokens, ..self.clone() }
     }
 
     /// Whether its first tokens are these keywords.
-    pub fn starts_with(&self, words: &[&str]) -> bool {
+    pub(crate) fn starts_with(&self, words: &[&str]) -> bool {
         self.tokens.len() >= words.len() && self.tokens.iter().zip(words).all(|(token, word)| token.is(word))
     }
 
-    pub fn has(&self, word: &str) -> bool {
+    pub(crate) fn has(&self, word: &str) -> bool {
         self.tokens.iter().any(|token| token.is(word))
     }
 
-    pub fn has_pair(&self, first: &str, second: &str) -> bool {
+    pub(crate) fn has_pair(&self, first: &str, second: &str) -> bool {
         self.tokens.windows(2).any(|pair| pair[0].is(first) && pair[1].is(second))
     }
 
     /// Replaces these bytes of its SQL by spaces. Everything else keeps its place.
-    pub fn blank(&mut self, range: Range<usize>) {
+    pub(crate) fn blank(&mut self, range: Range<usize>) {
         let spaces: String =
             self.sql[range.clone()].bytes().map(|byte| if byte == b'\n' { '\n' } else { ' ' }).collect();
         self.sql.replace_range(range, &spaces);
     }
 
     /// Whether it ends a transaction and begins the next.
-    pub fn chains(&self) -> bool {
+    pub(crate) fn chains(&self) -> bool {
         matches!(self.kind, Kind::Commit | Kind::Rollback) && self.has_pair("and", "chain")
     }
 
     /// Whether its last part is a ROLLBACK of the whole transaction. A block of a spec may have several parts.
-    pub fn ends_with_rollback(&self) -> bool {
+    pub(crate) fn ends_with_rollback(&self) -> bool {
         let last = self.tokens.rsplit(|token| token.is(";")).next().unwrap_or_default();
         last.first().is_some_and(|first| first.is_any(&["rollback", "abort"]))
             && !last.iter().any(|token| token.is("to"))
     }
 
     /// MySQL's user variables that it names, each with its `@`.
-    pub fn user_variables(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn user_variables(&self) -> impl Iterator<Item = String> {
         self.tokens.windows(2).filter_map(|pair| match (&pair[0], &pair[1]) {
             (_, name) if name.class != Class::String && name.text.len() > 1 && name.text.starts_with('@') => {
                 (!name.text.starts_with("@@")).then(|| name.text.to_lowercase())
@@ -118,7 +118,7 @@ impl Statement {
     }
 
     /// The name of the temporary table that it creates.
-    pub fn temporary_table(&self) -> Option<&str> {
+    pub(crate) fn temporary_table(&self) -> Option<&str> {
         let start = self.tokens.iter().position(|token| token.is_any(&["temp", "temporary"]))?;
         let is_creation =
             self.starts_with(&["create"]) && start <= 3 || start > 0 && self.tokens[start - 1].is("into");
@@ -141,7 +141,7 @@ impl Statement {
     }
 
     /// The SQL with a literal in place of each variable.
-    pub fn render(
+    pub(crate) fn render(
         &self,
         database: Database,
         variable: impl Fn(&str) -> Option<Value>,
@@ -182,7 +182,7 @@ impl Statement {
 
 /// The variables that a statement's `\gset` may set. Only the database knows the columns for certain.
 #[derive(Default)]
-pub struct Outputs {
+pub(crate) struct Outputs {
     prefix: Option<String>,
     may_be_any: bool,
     words: HashSet<String>,
@@ -190,7 +190,7 @@ pub struct Outputs {
 }
 
 impl Outputs {
-    pub fn of(statement: &Statement) -> Self {
+    pub(crate) fn of(statement: &Statement) -> Self {
         let (Some(prefix), tokens) = (&statement.gset, &statement.tokens) else { return Self::default() };
         let is_wildcard = |pair: &[Token]| {
             pair[1].is("*") && pair[0].is_any(&["select", "distinct", "all", "returning", ",", ".", ")"])
@@ -208,13 +208,13 @@ impl Outputs {
         }
     }
 
-    pub fn may_set(&self, name: &str) -> bool {
+    pub(crate) fn may_set(&self, name: &str) -> bool {
         let column = self.prefix.as_ref().and_then(|prefix| name.strip_prefix(prefix.as_str()));
         column.is_some_and(|column| self.may_be_any || self.words.contains(column))
     }
 
     /// Whether the statement spells out this variable's column.
-    pub fn names(&self, name: &str) -> bool {
+    pub(crate) fn names(&self, name: &str) -> bool {
         self.prefix
             .as_ref()
             .and_then(|prefix| name.strip_prefix(prefix.as_str()))
@@ -222,28 +222,28 @@ impl Outputs {
     }
 
     /// The one variable of a `\set`.
-    pub fn single(name: &str) -> Self {
+    pub(crate) fn single(name: &str) -> Self {
         let names = HashSet::from([name.to_owned()]);
         Self { prefix: Some(String::new()), may_be_any: false, words: names.clone(), aliases: names }
     }
 
     /// Whether this variable is the only one that it names with AS.
-    pub fn is_only_alias(&self, name: &str) -> bool {
+    pub(crate) fn is_only_alias(&self, name: &str) -> bool {
         self.aliases.len() == 1 && self.has_alias(name)
     }
 
-    pub fn has_alias(&self, name: &str) -> bool {
+    pub(crate) fn has_alias(&self, name: &str) -> bool {
         self.aliases.contains(name)
     }
 }
 
-pub fn unset(name: &str, place: Place) -> ScriptError {
+pub(crate) fn unset(name: &str, place: Place) -> ScriptError {
     place.error(format!("unknown variable :{}; no \\gset or \\set of this session has set it", clip(name)))
 }
 
 /// How many tokens the first statement has. It ends at a semicolon, a backslash command or the end. Semicolons inside
 /// the body of a trigger, routine or rule belong to it.
-pub fn length(tokens: &[Token]) -> usize {
+pub(crate) fn length(tokens: &[Token]) -> usize {
     const WITH_BODY: [&str; 5] = ["trigger", "procedure", "function", "event", "rule"];
     let mut head =
         tokens.iter().take(12).take_while(|token| !token.is_any(&[";", "(", "table", "view", "index"]));
@@ -311,7 +311,7 @@ fn modifies(tokens: &[Token]) -> bool {
 }
 
 /// The variables in these tokens: `:name`, or `:'name'` as in psql.
-pub fn uses(tokens: &[Token]) -> Vec<Use> {
+pub(crate) fn uses(tokens: &[Token]) -> Vec<Use> {
     let origin = tokens.first().map_or(0, |first| first.range.start);
     let (mut uses, mut brackets) = (Vec::new(), 0_usize);
     for (index, pair) in tokens.windows(2).enumerate() {

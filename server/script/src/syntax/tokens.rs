@@ -11,7 +11,7 @@ use crate::text::{paste_mistake, plain_spaces_outside};
 use crate::{Database, ScriptError};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Class {
+pub(crate) enum Class {
     /// A keyword or an identifier, in lower case.
     Word,
     /// A quoted identifier, in lower case and without its quotes.
@@ -27,7 +27,7 @@ pub enum Class {
 }
 
 #[derive(Debug, Clone)]
-pub struct Token {
+pub(crate) struct Token {
     pub class: Class,
     pub text: String,
     pub range: Range<usize>,
@@ -36,26 +36,26 @@ pub struct Token {
 
 impl Token {
     /// Whether it is this keyword or symbol.
-    pub fn is(&self, text: &str) -> bool {
+    pub(crate) fn is(&self, text: &str) -> bool {
         matches!(self.class, Class::Word | Class::Other) && self.text == text
     }
 
-    pub fn is_any(&self, texts: &[&str]) -> bool {
+    pub(crate) fn is_any(&self, texts: &[&str]) -> bool {
         texts.iter().any(|text| self.is(text))
     }
 
-    pub fn is_name(&self) -> bool {
+    pub(crate) fn is_name(&self) -> bool {
         matches!(self.class, Class::Word | Class::Quoted)
     }
 }
 
 /// The tokens of `text`, which starts at `origin`, without white space and plain comments.
-pub fn tokenize(text: &str, origin: Place, database: Database) -> Result<Vec<Token>, ScriptError> {
+pub(crate) fn tokenize(text: &str, origin: Place, database: Database) -> Result<Vec<Token>, ScriptError> {
     tokenize_with(text, origin, database, |_| None)
 }
 
 /// The tokens of a whole script. A comment that is nearly a directive is an error.
-pub fn tokenize_script(text: &str, database: Database) -> Result<Vec<Token>, ScriptError> {
+pub(crate) fn tokenize_script(text: &str, database: Database) -> Result<Vec<Token>, ScriptError> {
     tokenize_with(text, Place::START, database, directives::mistake)
 }
 
@@ -111,7 +111,7 @@ fn last_line(text: &str) -> &str {
     text.rsplit('\n').next().unwrap_or_default()
 }
 
-pub fn dialect(database: Database) -> &'static dyn Dialect {
+pub(crate) fn dialect(database: Database) -> &'static dyn Dialect {
     match database {
         Database::Sqlite => &SQLiteDialect {},
         Database::Postgres => &PostgreSqlDialect {},

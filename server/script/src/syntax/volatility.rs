@@ -37,17 +37,17 @@ const RANDOM_IDS: [&str; 8] = [
 ];
 
 /// Whether the token at `index` is the name in a call.
-pub fn is_call(tokens: &[Token], index: usize) -> bool {
+pub(crate) fn is_call(tokens: &[Token], index: usize) -> bool {
     tokens[index].is_name() && tokens.get(index + 1).is_some_and(|next| next.is("("))
 }
 
 /// Whether one of these functions is called.
-pub fn calls(tokens: &[Token], names: &[&str]) -> bool {
+pub(crate) fn calls(tokens: &[Token], names: &[&str]) -> bool {
     (0..tokens.len()).any(|index| is_call(tokens, index) && names.contains(&tokens[index].text.as_str()))
 }
 
 /// Whether the token at `index` reads the clock.
-pub fn is_clock(tokens: &[Token], index: usize) -> bool {
+pub(crate) fn is_clock(tokens: &[Token], index: usize) -> bool {
     let (token, name) = (&tokens[index], tokens[index].text.as_str());
     let has_no_argument = || tokens.get(index + 2).is_some_and(|next| next.is(")"));
     // SQLite's strftime has a format, and reads the clock if no time follows it.
@@ -64,28 +64,28 @@ pub fn is_clock(tokens: &[Token], index: usize) -> bool {
     }
 }
 
-pub fn reads_clock(tokens: &[Token]) -> bool {
+pub(crate) fn reads_clock(tokens: &[Token]) -> bool {
     (0..tokens.len()).any(|index| is_clock(tokens, index))
 }
 
 /// Whether the token at `index` draws a random number. Two of them may be equal, unlike two random ids.
-pub fn is_random_number(tokens: &[Token], index: usize) -> bool {
+pub(crate) fn is_random_number(tokens: &[Token], index: usize) -> bool {
     is_call(tokens, index) && RANDOM_NUMBERS.contains(&tokens[index].text.as_str())
 }
 
 /// Whether a function makes random numbers or ids.
-pub fn is_random_function(name: &str) -> bool {
+pub(crate) fn is_random_function(name: &str) -> bool {
     RANDOM_NUMBERS.contains(&name)
         || RANDOM_IDS.contains(&name)
         || name.starts_with("uuid_generate_v")
         || name.starts_with("uuidv")
 }
 
-pub fn is_random(tokens: &[Token]) -> bool {
+pub(crate) fn is_random(tokens: &[Token]) -> bool {
     (0..tokens.len()).any(|index| is_call(tokens, index) && is_random_function(&tokens[index].text))
 }
 
-pub fn is_volatile(tokens: &[Token]) -> bool {
+pub(crate) fn is_volatile(tokens: &[Token]) -> bool {
     let has_sequence = calls(tokens, &["nextval"])
         || tokens.windows(2).any(|pair| pair[0].is("next") && pair[1].is("value"));
     reads_clock(tokens) || is_random(tokens) || has_sequence

@@ -9,9 +9,9 @@ use sqlx::{AssertSqlSafe, ConnectOptions, Connection, Either, Executor, MySqlCon
 
 use crate::options;
 
-pub type Rows = Vec<Vec<Option<String>>>;
+pub(crate) type Rows = Vec<Vec<Option<String>>>;
 
-pub enum Plain {
+pub(crate) enum Plain {
     Sqlite(rusqlite::Connection),
     Postgres(PgConnection),
     Mysql(MySqlConnection),
@@ -35,12 +35,12 @@ macro_rules! fetch {
 }
 
 impl Plain {
-    pub async fn admin(database: Database) -> Self {
+    pub(crate) async fn admin(database: Database) -> Self {
         Self::open(database, None).await
     }
 
     /// `name` is that of a database, or the path of SQLite's file.
-    pub async fn open(database: Database, name: Option<&str>) -> Self {
+    pub(crate) async fn open(database: Database, name: Option<&str>) -> Self {
         match database {
             Database::Sqlite => {
                 let connection = rusqlite::Connection::open(name.unwrap()).unwrap();
@@ -64,7 +64,7 @@ impl Plain {
     }
 
     /// The rows that a statement returns, and how many it wrote.
-    pub async fn run(&mut self, sql: &str) -> Result<(Rows, u64), String> {
+    pub(crate) async fn run(&mut self, sql: &str) -> Result<(Rows, u64), String> {
         match self {
             Self::Sqlite(connection) => sqlite(connection, sql).map_err(|error| error.to_string()),
             Self::Postgres(connection) => fetch!(connection, sql),
@@ -73,12 +73,12 @@ impl Plain {
     }
 
     /// The values of a statement that must succeed.
-    pub async fn must(&mut self, sql: &str) -> Vec<String> {
+    pub(crate) async fn must(&mut self, sql: &str) -> Vec<String> {
         let (rows, _) = self.run(sql).await.unwrap_or_else(|error| panic!("{sql}: {error}"));
         rows.into_iter().flatten().flatten().collect()
     }
 
-    pub async fn close(self) {
+    pub(crate) async fn close(self) {
         match self {
             Self::Sqlite(_) => {}
             Self::Postgres(connection) => connection.close().await.unwrap(),

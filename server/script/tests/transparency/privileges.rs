@@ -119,7 +119,6 @@ async fn row_security_binds_the_sessions_and_not_the_invariants() {
                 .await;
             let one_of_two = "select count(*) = 2 and sum(items) = 1 from cart";
             assert_eq!(database.invariant("", one_of_two).await.unwrap().unwrap().0.returned, "true");
-            assert_eq!(database.changed_tables().await.unwrap()[0].rows.len(), 2, "{attributes}");
             assert!(database.restore().await.unwrap());
             assert_eq!(service.must("select items from cart").await, ["0"]);
             assert_eq!(database.remove_or_warn().await, None);

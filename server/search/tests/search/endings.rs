@@ -5,7 +5,7 @@ use search::{End, Kind, Limits, Move, Name, Offer, Outcome, Plan, Reason, Search
 
 use crate::toy::World;
 
-pub fn completed(conflicts: Vec<(usize, usize)>) -> Outcome {
+pub(crate) fn completed(conflicts: Vec<(usize, usize)>) -> Outcome {
     Outcome::Completed { conflicts, was_contended: false, was_unusual: false }
 }
 

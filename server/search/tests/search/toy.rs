@@ -14,7 +14,7 @@ const RESPONSE: u64 = 1_002;
 const SECOND: u64 = 500;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Op {
+pub(crate) enum Op {
     /// Touches nothing that is shared.
     Local,
     Read(usize),
@@ -45,14 +45,14 @@ pub enum Op {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Crashes {
+pub(crate) enum Crashes {
     Never,
     OfActor,
     OfProcess,
 }
 
 #[derive(Debug, Clone)]
-pub struct World {
+pub(crate) struct World {
     pub programs: Vec<Vec<Op>>,
     /// The program of each actor.
     pub classes: Vec<usize>,
@@ -74,7 +74,7 @@ struct Actor {
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
-pub struct State {
+pub(crate) struct State {
     registers: [u32; REGISTERS],
     /// The holder of each lock, and then its waiters.
     locks: [Vec<usize>; LOCKS],
@@ -84,7 +84,7 @@ pub struct State {
 }
 
 /// The registers, and each actor's class, position and value. Twins are interchangeable.
-pub type Final = ([u32; REGISTERS], Vec<(usize, usize, u32)>);
+pub(crate) type Final = ([u32; REGISTERS], Vec<(usize, usize, u32)>);
 
 /// The registers and locks that a move touched, as bits.
 #[derive(Debug, Clone, Copy, Default)]
@@ -112,12 +112,12 @@ fn lock_bit(lock: usize) -> u32 {
 }
 
 impl World {
-    pub fn new(programs: Vec<Vec<Op>>) -> Self {
+    pub(crate) fn new(programs: Vec<Vec<Op>>) -> Self {
         let classes = (0..programs.len()).collect();
         Self { programs, classes, crashes: Crashes::Never, has_expiry: false, has_unique_shapes: true }
     }
 
-    pub fn random(rng: &mut Rng) -> Self {
+    pub(crate) fn random(rng: &mut Rng) -> Self {
         let actors = rng.usize(2..=3);
         let programs = (0..actors).map(|_| random_program(rng, 5 - actors)).collect();
         let mut world = Self::new(programs);
@@ -131,7 +131,7 @@ impl World {
         world
     }
 
-    pub fn start(&self) -> State {
+    pub(crate) fn start(&self) -> State {
         State { actors: vec![Actor::default(); self.classes.len()], ..State::default() }
     }
 
@@ -171,7 +171,7 @@ impl World {
         }
     }
 
-    pub fn offer(&self, state: &State) -> Offer {
+    pub(crate) fn offer(&self, state: &State) -> Offer {
         let mut moves = Vec::from_iter((0..self.classes.len()).flat_map(|actor| self.steps(state, actor)));
         let can_fault = !moves.is_empty() && !state.has_fault;
         for (actor, own) in state.actors.iter().enumerate().filter(|_| can_fault) {
@@ -226,7 +226,7 @@ impl World {
         touched
     }
 
-    pub fn final_state(&self, state: &State) -> Final {
+    pub(crate) fn final_state(&self, state: &State) -> Final {
         let describe = |(actor, class): (&Actor, &usize)| (*class, actor.next, actor.value);
         let mut actors = Vec::from_iter(state.actors.iter().zip(&self.classes).map(describe));
         actors.sort_unstable();
@@ -234,7 +234,7 @@ impl World {
     }
 
     /// Makes one run.
-    pub fn run(&self, plan: &mut Plan) -> (Final, Outcome) {
+    pub(crate) fn run(&self, plan: &mut Plan) -> (Final, Outcome) {
         let mut state = self.start();
         let mut taken: Vec<(usize, Footprint)> = Vec::new();
         loop {
@@ -259,7 +259,7 @@ impl World {
     }
 
     /// The final states of all runs within the bound. It shares no code with the search.
-    pub fn brute_force(&self, bound: usize) -> BTreeSet<Final> {
+    pub(crate) fn brute_force(&self, bound: usize) -> BTreeSet<Final> {
         let mut finals = BTreeSet::new();
         let mut visited = HashSet::new();
         let mut stack = vec![(self.start(), 0, false)];

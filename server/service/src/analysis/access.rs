@@ -30,11 +30,11 @@ use std::rc::Rc;
 
 use conflicts::Pairs;
 use exclusion::Exclusions;
-pub use lookups::NamedColumn;
-pub use meetings::Meeting;
+pub(crate) use lookups::NamedColumn;
+pub(crate) use meetings::Meeting;
 use routines::History;
 use run::Run;
-pub use schema::Schema;
+pub(crate) use schema::Schema;
 use statement::{Access, Command, Statements};
 
 use crate::step::ids::{ChannelId, ColumnId, DatabaseId, StepId};
@@ -42,7 +42,7 @@ use crate::step::rows::RowChange;
 use crate::step::{Statement, Steps};
 
 /// Analyses what the statements of one test read, write and lock, and which of them conflict.
-pub struct Analysis {
+pub(crate) struct Analysis {
     schema: Schema,
     invariants: Vec<Rc<Access>>,
     statements: Statements,
@@ -52,7 +52,7 @@ pub struct Analysis {
 
 impl Analysis {
     /// Creates the analysis. Each of `invariants` is a database and the invariant's SQL.
-    pub fn new(schema: Schema, invariants: &[(DatabaseId, &str)]) -> Self {
+    pub(crate) fn new(schema: Schema, invariants: &[(DatabaseId, &str)]) -> Self {
         let accesses = |(database, sql): &(DatabaseId, &str)| Access::of_source(&schema.of(*database), sql);
         let invariants = invariants.iter().flat_map(accesses).collect();
         Self { schema, invariants, statements: Statements::default(), history: History::default() }
@@ -60,12 +60,12 @@ impl Analysis {
 
     /// The pairs of steps whose order may matter, sorted, each with its lower index first. The two steps
     /// belong to different actors, or to different connections of one actor.
-    pub fn conflicts(&mut self, steps: &Steps) -> Vec<(StepId, StepId)> {
+    pub(crate) fn conflicts(&mut self, steps: &Steps) -> Vec<(StepId, StepId)> {
         self.pairs(steps, |_, pairs| pairs)
     }
 
     /// The conflicting pairs of steps, except those that a common exclusive lock keeps apart.
-    pub fn races(&mut self, steps: &Steps) -> Vec<(StepId, StepId)> {
+    pub(crate) fn races(&mut self, steps: &Steps) -> Vec<(StepId, StepId)> {
         self.pairs(steps, |run, mut pairs| {
             let exclusions = Exclusions::new(run);
             pairs.retain(|(earlier, later)| !exclusions.separate(*earlier, *later));
@@ -74,7 +74,7 @@ impl Analysis {
     }
 
     /// The committed writes of other actors that each statement met.
-    pub fn meetings(&mut self, steps: &Steps) -> Vec<Meeting> {
+    pub(crate) fn meetings(&mut self, steps: &Steps) -> Vec<Meeting> {
         meetings::find(&Run::new(&self.schema, &mut self.statements, steps))
     }
 
@@ -94,13 +94,13 @@ impl Analysis {
     }
 
     /// Records an unscheduled statement such as PREPARE. An unknown EXECUTE would conflict with everything.
-    pub fn note_local(&mut self, database: DatabaseId, connection: ChannelId, source: &Rc<str>) {
+    pub(crate) fn note_local(&mut self, database: DatabaseId, connection: ChannelId, source: &Rc<str>) {
         self.statements.parts(&self.schema.of(database), connection, source, &[]);
     }
 
     /// The oids of the tables that a statement may read, also through views, functions and partitions. None
     /// if it may read anything.
-    pub fn tables_read(&mut self, database: DatabaseId, source: &Rc<str>) -> Option<BTreeSet<u32>> {
+    pub(crate) fn tables_read(&mut self, database: DatabaseId, source: &Rc<str>) -> Option<BTreeSet<u32>> {
         let mut oids = BTreeSet::new();
         for access in self.statements.accesses(&self.schema.of(database), source).iter() {
             let refers_to_another = matches!(access.command, Command::Fetch(_) | Command::Execute(..));
@@ -116,7 +116,7 @@ impl Analysis {
 
     /// Whether the statement's conditions may match the old or the new row, and it uses a column that
     /// changed.
-    pub fn may_read(&mut self, statement: &Statement, change: &RowChange) -> bool {
+    pub(crate) fn may_read(&mut self, statement: &Statement, change: &RowChange) -> bool {
         let Some(written) = self.schema.written(change) else { return true };
         let table = &self.schema.tables[written.table];
         let changed = |column: &ColumnId| written.changed.contains(column);
@@ -142,7 +142,7 @@ impl Analysis {
     ///
     /// Call it after [`Self::conflicts`] of the statement's run, which shows who else writes, which locks
     /// serialise, and which triggers a commit fires.
-    pub fn hides_steps(&mut self, statement: &Statement) -> Option<String> {
+    pub(crate) fn hides_steps(&mut self, statement: &Statement) -> Option<String> {
         let parts = self.statements.parts(
             &self.schema.of(statement.database),
             statement.connection,

@@ -17,7 +17,7 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::time::SystemTime;
 
-pub use differences::CellDifference;
+pub(crate) use differences::CellDifference;
 use generated::{Generated, Value};
 use renaming::Renamed;
 use times::Times;
@@ -27,7 +27,7 @@ use crate::step::rows::{Row, TableDifference, TableInfo};
 
 /// The final state of a run as differences from the saved rows, with its start and end times.
 #[derive(Debug, Clone)]
-pub struct Ended {
+pub(crate) struct Ended {
     pub differences: Vec<TableDifference>,
     pub started: SystemTime,
     pub ended: SystemTime,
@@ -35,7 +35,7 @@ pub struct Ended {
 
 /// Compares the final database states of runs, allowing for generated ids, timestamps and ignored columns.
 #[derive(Debug, Default)]
-pub struct Comparison {
+pub(crate) struct Comparison {
     ignored: BTreeSet<String>,
     generated: Generated,
     /// Equivalence classes of timestamps, assigned on first sight, since approximate equality has no hash.
@@ -44,26 +44,26 @@ pub struct Comparison {
 
 impl Comparison {
     /// Creates a comparison that skips the entries of `ignore`, each `table` or `table.column`.
-    pub fn new(ignore: &[String]) -> Self {
+    pub(crate) fn new(ignore: &[String]) -> Self {
         Self { ignored: ignore.iter().cloned().collect(), ..Self::default() }
     }
 
     /// Learns which values are generated, such as ids and tokens, by diffing two runs of the same serial
     /// order. The second must have its sequences advanced by at least 100, ideally each by a different
     /// amount. Returns whether it learned anything, which invalidates earlier results of [`Self::state`].
-    pub fn learn(&mut self, first: &Ended, second: &Ended) -> bool {
+    pub(crate) fn learn(&mut self, first: &Ended, second: &Ended) -> bool {
         let first = self.without_ignored(first);
         let second = self.without_ignored(second);
         self.generated.learn(&first, &second, self.times.get_mut())
     }
 
     /// Hashes a run's final rows, up to generated values. Only hashes of one `Comparison` are comparable.
-    pub fn state(&self, ended: &Ended) -> String {
+    pub(crate) fn state(&self, ended: &Ended) -> String {
         format!("{:016x}", self.rename(&self.without_ignored(ended)).hash())
     }
 
     /// Where the rows of a run differ from those of a serial order. Empty if their states are equal.
-    pub fn differences(&self, run: &Ended, serial: &Ended) -> Vec<CellDifference> {
+    pub(crate) fn differences(&self, run: &Ended, serial: &Ended) -> Vec<CellDifference> {
         if self.state(run) == self.state(serial) {
             return Vec::new();
         }
@@ -75,12 +75,12 @@ impl Comparison {
     }
 
     /// The columns that hold generated values or current timestamps, as `table.column`.
-    pub fn renamed_columns(&self) -> Vec<String> {
+    pub(crate) fn renamed_columns(&self) -> Vec<String> {
         self.generated.columns()
     }
 
     /// A message with a remedy, if this run's rows cannot be compared reliably with a serial order's.
-    pub fn doubt(&self, ended: &Ended) -> Option<String> {
+    pub(crate) fn doubt(&self, ended: &Ended) -> Option<String> {
         let ended = self.without_ignored(ended);
         if let Some(difference) = ended.differences.iter().find(|difference| difference.is_truncated) {
             let table = &difference.table.name;

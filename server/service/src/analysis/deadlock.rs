@@ -8,11 +8,11 @@ use crate::step::ids::{ActorId, StepId};
 use crate::step::{Step, Steps};
 
 /// After this many failed attempts in a row to take a Redis lock, an actor counts as waiting for it.
-pub const TRIES_OF_A_WAIT: usize = 3;
+pub(crate) const TRIES_OF_A_WAIT: usize = 3;
 
 /// An edge of the wait-for graph: `actor` waits for a lock that `holder` has.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Wait {
+pub(crate) struct Wait {
     pub actor: ActorId,
     /// The step in which the actor began to wait.
     pub step: StepId,
@@ -22,12 +22,12 @@ pub struct Wait {
 }
 
 impl Wait {
-    pub fn taken(&self) -> Option<StepId> {
+    pub(crate) fn taken(&self) -> Option<StepId> {
         self.key.as_ref().map(|(_, taken)| *taken)
     }
 
     /// Names the awaited lock for use in a sentence.
-    pub fn lock(&self) -> String {
+    pub(crate) fn lock(&self) -> String {
         self.key.as_ref().map_or("a lock in PostgreSQL".into(), |(key, _)| format!("the lock `{key}`"))
     }
 }
@@ -61,7 +61,7 @@ fn wait_of(steps: &Steps, actor: ActorId) -> Option<Wait> {
 }
 
 /// The deadlock cycle through a Redis key that the actor is in after these steps, starting with its wait.
-pub fn cycle(steps: &Steps, actor: ActorId) -> Option<Vec<Wait>> {
+pub(crate) fn cycle(steps: &Steps, actor: ActorId) -> Option<Vec<Wait>> {
     let mut waits = vec![wait_of(steps, actor)?];
     loop {
         let holder = waits.last()?.holder;
@@ -75,7 +75,7 @@ pub fn cycle(steps: &Steps, actor: ActorId) -> Option<Vec<Wait>> {
 }
 
 /// The first deadlock cycle of a run, even if it was resolved later.
-pub fn first_cycle(steps: &Steps) -> Option<Vec<Wait>> {
+pub(crate) fn first_cycle(steps: &Steps) -> Option<Vec<Wait>> {
     /// The most steps that are checked for a deadlock, since each costs a pass over the earlier ones.
     const STEPS_EXAMINED_MAX: usize = 2_000;
     commands(steps).next()?;

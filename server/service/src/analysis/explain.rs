@@ -40,19 +40,20 @@ mod transcript;
 
 use std::cmp::Reverse;
 
-pub use attempts::{EndOfAttempt, end_of_attempt, repeats_the_same};
-pub use cells::changed_cells;
-pub use fixes::FIXES;
+pub(crate) use attempts::{EndOfAttempt, end_of_attempt, repeats_the_same};
+pub(crate) use cells::changed_cells;
+pub(crate) use fixes::FIXES;
 use history::History;
-pub use lateness::may_be_late;
-pub use marks::Marks;
-pub use order::has_overlap;
-pub use outages::has_no_success_after_outage;
+pub(crate) use lateness::may_be_late;
+pub(crate) use marks::Marks;
+pub(crate) use order::has_overlap;
+pub(crate) use outages::has_no_success_after_outage;
 use patterns::Pattern;
 use script::{Cause, Ending, InvariantValue};
-pub use stuck::Blocker;
-pub use summary::summarize;
-pub use transcript::{crashed_service, transcript};
+pub(crate) use stuck::Blocker;
+pub(crate) use summary::summarize;
+pub(crate) use transcript::crashed_service;
+pub(crate) use transcript::transcript;
 use typed_index_collections::TiSlice;
 
 use crate::analysis::access::Meeting;
@@ -69,7 +70,7 @@ type Mask<'a> = &'a dyn Fn(&mut String);
 
 /// The input for explaining a run that broke a test.
 #[derive(Clone, Copy)]
-pub struct Evidence<'a> {
+pub(crate) struct Evidence<'a> {
     pub actors: &'a TiSlice<ActorId, Actor>,
     pub steps: &'a Steps,
     /// A serial run without faults; empty if there is none.
@@ -100,7 +101,7 @@ pub struct Evidence<'a> {
 
 /// A possible cause, which is confirmed if the violation disappears in the rerun that `test` describes.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Candidate {
+pub(crate) struct Candidate {
     /// The proposed cause. Secrets in its sentence are not masked yet.
     pub cause: Cause,
     pub test: CauseTest,
@@ -108,7 +109,7 @@ pub struct Candidate {
 
 /// A read, and a write that committed too late for the read to see it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct MissedWrite {
+pub(crate) struct MissedWrite {
     pub read: StepId,
     pub write: StepId,
 }
@@ -117,7 +118,7 @@ pub struct MissedWrite {
 type Weight = u32;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum CauseTest {
+pub(crate) enum CauseTest {
     /// Hold `step` back until the step `until` has run.
     Delay {
         step: StepId,
@@ -156,23 +157,23 @@ pub enum CauseTest {
 
 impl CauseTest {
     /// Whether the test moves the fault. The steps alone do not show a cause that needs such a test.
-    pub fn moves_the_fault(self) -> bool {
+    pub(crate) fn moves_the_fault(self) -> bool {
         matches!(self, Self::CrashBefore { .. } | Self::FaultAfter { .. })
     }
 }
 
 /// The possible causes, the likeliest first.
-pub fn causes(evidence: &Evidence) -> Vec<Candidate> {
+pub(crate) fn causes(evidence: &Evidence) -> Vec<Candidate> {
     diagnoses(&History::new(evidence)).into_iter().map(|(_, candidate)| candidate).collect()
 }
 
 /// The cause of a run without a race in which a message came before the row that it needs.
-pub fn early_message(evidence: &Evidence) -> Option<Cause> {
+pub(crate) fn early_message(evidence: &Evidence) -> Option<Cause> {
     arrivals::early_message(&History::new(evidence)).map(|(_, candidate)| candidate.cause)
 }
 
 /// The cause of a run that never ended because a consumer kept failing on one message.
-pub fn poison_message(evidence: &Evidence) -> Option<Cause> {
+pub(crate) fn poison_message(evidence: &Evidence) -> Option<Cause> {
     poison::poison_message(&History::new(evidence)).map(|(_, candidate)| candidate.cause)
 }
 

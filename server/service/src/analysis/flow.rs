@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use broker::Act;
-pub use roles::role_of;
+pub(crate) use roles::role_of;
 use typed_index_collections::TiVec;
 use writes::{Write, committed_writes};
 
@@ -24,12 +24,12 @@ const TABLES_MAX: usize = 12;
 const POLLS_MAX: usize = 200;
 
 /// The name of the node that sends the sessions' requests.
-pub const CLIENTS: &str = "clients";
-pub const WEBHOOKS: &str = "webhooks";
+pub(crate) const CLIENTS: &str = "clients";
+pub(crate) const WEBHOOKS: &str = "webhooks";
 
 /// An actor's place in the flow diagram. Replicas have equal roles.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Role {
+pub(crate) struct Role {
     /// The name of the service or worker that does the actor's work.
     pub name: String,
     pub copies: usize,
@@ -40,7 +40,7 @@ pub struct Role {
 
 /// The components seen in all runs so far. The map only grows, so that the diagram stays stable.
 #[derive(Default)]
-pub struct FlowMap {
+pub(crate) struct FlowMap {
     roles: TiVec<ActorId, Role>,
     /// The service name and replica count of each process. Empty unless the test has several services.
     services: TiVec<ProcessId, (String, usize)>,
@@ -72,16 +72,20 @@ fn poll_of(statement: &Statement) -> (DatabaseId, Rc<str>) {
 }
 
 impl FlowMap {
-    pub fn new(roles: TiVec<ActorId, Role>, topics: Option<BTreeMap<String, usize>>) -> Self {
+    pub(crate) fn new(roles: TiVec<ActorId, Role>, topics: Option<BTreeMap<String, usize>>) -> Self {
         Self { roles, topics, ..Self::default() }
     }
 
-    pub fn with_services(self, services: TiVec<ProcessId, (String, usize)>) -> Self {
+    pub(crate) fn with_services(self, services: TiVec<ProcessId, (String, usize)>) -> Self {
         Self { services, ..self }
     }
 
     /// Learns which tables the workers poll. `tables_read` names the tables that a statement reads.
-    pub fn learn_polls(&mut self, steps: &Steps, mut tables_read: impl FnMut(&Statement) -> Vec<String>) {
+    pub(crate) fn learn_polls(
+        &mut self,
+        steps: &Steps,
+        mut tables_read: impl FnMut(&Statement) -> Vec<String>,
+    ) {
         let mut explained_jobs = BTreeSet::new();
         for step in steps {
             let job = (step.actor, step.attempt);
@@ -111,7 +115,7 @@ impl FlowMap {
     }
 
     /// Builds the flow diagram of a complete or partial run, and remembers any new components.
-    pub fn draw(&mut self, steps: &Steps) -> Flow {
+    pub(crate) fn draw(&mut self, steps: &Steps) -> Flow {
         let (mut events, writes) = (Events::default(), committed_writes(steps));
         let mut begun_jobs = BTreeSet::new();
         for (index, step) in steps.iter_enumerated() {

@@ -18,7 +18,7 @@ use super::{Database, Result};
 use crate::limits::{CACHED_SETUP_MIN, DUMP_BYTES_MAX, SETUP_TIMEOUT};
 use dump::Dump;
 use folder::Folder;
-pub use key::SetupKey;
+pub(crate) use key::SetupKey;
 use parking_lot::Mutex;
 
 /// A query for the server's part of the cache key: its version, encoding, locale, and the login's settings.
@@ -31,7 +31,7 @@ from pg_database where datname = current_database()";
 const ROLES: &str = "select array_agg(oid) from pg_roles";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Loaded {
+pub(crate) enum Loaded {
     Hit,
     Miss,
     /// The cache entry was unusable for the given reason and was removed, so the setup must run.
@@ -40,7 +40,7 @@ pub enum Loaded {
 
 /// The cache of setup dumps, shared by all test files of one invocation. Clones share their entries.
 #[derive(Clone)]
-pub struct SetupCache {
+pub(crate) struct SetupCache {
     dumps: Arc<Mutex<HashMap<String, Arc<Dump>>>>,
     /// The on-disk cache. `None` if neither `XDG_CACHE_HOME` nor `HOME` names a folder.
     folder: Option<Folder>,
@@ -48,7 +48,7 @@ pub struct SetupCache {
 
 /// The facts needed to detect side effects of a setup that a cached dump could not reproduce.
 #[derive(Default)]
-pub struct Traces {
+pub(crate) struct Traces {
     /// When the setup command started, to find the files that it wrote. `None` if there is no command.
     pub command_began: Option<SystemTime>,
     /// The ports given to the setup command. A dump that contains one would be wrong for the next test.
@@ -71,7 +71,7 @@ impl Default for SetupCache {
 
 impl SetupCache {
     /// Loads the cached setup into a new database, which stays empty unless the result is a hit.
-    pub async fn load(&self, key: &SetupKey, database: &mut Database) -> Result<Loaded> {
+    pub(crate) async fn load(&self, key: &SetupKey, database: &mut Database) -> Result<Loaded> {
         let server = value(database, SERVER).await?;
         let name = key.entry_name(&server);
         let problem = match self.find(key, &name) {
@@ -95,7 +95,12 @@ impl SetupCache {
 
     /// Caches the database after [`Self::load`] and the setup, and before the service starts. Does nothing
     /// after a hit or a fast setup. Returns a note for the report if the state cannot be cached.
-    pub async fn store(&self, key: &SetupKey, database: &mut Database, traces: &Traces) -> Option<String> {
+    pub(crate) async fn store(
+        &self,
+        key: &SetupKey,
+        database: &mut Database,
+        traces: &Traces,
+    ) -> Option<String> {
         let before =
             database.before_setup.take().filter(|before| before.time.elapsed() >= CACHED_SETUP_MIN)?;
         let stored =

@@ -17,7 +17,7 @@ use crate::step::ids::CdcId;
 const SCHEMA: &str = "_interleave_cdc";
 
 /// An outbox row that change data capture has seen committed.
-pub struct Inserted {
+pub(crate) struct Inserted {
     /// The test file's `[[cdc]]` entry that captured the row.
     pub cdc: CdcId,
     /// The row's values as text, keyed by column name. `None` is NULL.

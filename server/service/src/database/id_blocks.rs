@@ -20,7 +20,7 @@ where seqincrement > 1 and relpersistence <> 't' and not exists (
 const INTEGERS: [u32; 3] = [20, 21, 23];
 
 #[derive(Default)]
-pub struct IdBlocks {
+pub(crate) struct IdBlocks {
     /// The oid and the name of each sequence.
     sequences: Vec<(u32, String)>,
     /// Whether a restore leaves these sequences at their current values instead of rewinding them.
@@ -37,7 +37,7 @@ impl IdBlocks {
     }
 
     /// The names of the hi/lo sequences that a database reset must not rewind.
-    pub fn kept(&self) -> Vec<String> {
+    pub(crate) fn kept(&self) -> Vec<String> {
         self.sequences.iter().filter(|_| self.are_kept).map(|(_, name)| name.clone()).collect()
     }
 

@@ -37,7 +37,7 @@ struct Found {
 }
 
 #[derive(Default)]
-pub struct Mirror {
+pub(crate) struct Mirror {
     /// The extra scratch database that holds the copies. `None` if no invariant reads across databases.
     pub database: Option<Database>,
     relations: Vec<Relation>,
@@ -47,7 +47,7 @@ pub struct Mirror {
 
 impl Mirror {
     /// Creates the mirror database if an invariant needs it. Call it after the setup; repeats do nothing.
-    pub async fn prepare(
+    pub(crate) async fn prepare(
         &mut self,
         url: &str,
         file: &Parts,
@@ -136,12 +136,12 @@ impl Mirror {
         Ok(())
     }
 
-    pub fn has(&self, invariant: InvariantId) -> bool {
+    pub(crate) fn has(&self, invariant: InvariantId) -> bool {
         self.invariants.contains_key(&invariant)
     }
 
     /// Copies the tables that an invariant reads into the mirror database, and returns that database.
-    pub async fn fill(
+    pub(crate) async fn fill(
         &mut self,
         invariant: InvariantId,
         line: LineNumber,

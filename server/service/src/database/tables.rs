@@ -32,7 +32,7 @@ where c.oid >= 16384 and relkind = 'r' and relpersistence <> 't' and not exists 
 
 /// The tables and leaf partitions, without those of extensions. Cloning it is cheap.
 #[derive(Debug, Clone, Default)]
-pub struct Tables {
+pub(crate) struct Tables {
     by_name: Rc<[Rc<TableInfo>]>,
     by_oid: Rc<[Rc<TableInfo>]>,
 }
@@ -51,23 +51,23 @@ impl Tables {
         tables.collect::<Result<_>>().map(Self::new)
     }
 
-    pub fn new(by_name: Vec<Rc<TableInfo>>) -> Self {
+    pub(crate) fn new(by_name: Vec<Rc<TableInfo>>) -> Self {
         let mut by_oid = by_name.clone();
         by_oid.sort_by_key(|table| table.oid);
         Self { by_name: by_name.into(), by_oid: by_oid.into() }
     }
 
     /// All tables, sorted by database, schema and name.
-    pub fn all(&self) -> &[Rc<TableInfo>] {
+    pub(crate) fn all(&self) -> &[Rc<TableInfo>] {
         &self.by_name
     }
 
-    pub fn get(&self, oid: u32) -> Option<&Rc<TableInfo>> {
+    pub(crate) fn get(&self, oid: u32) -> Option<&Rc<TableInfo>> {
         self.by_oid.binary_search_by_key(&oid, |table| table.oid).ok().map(|index| &self.by_oid[index])
     }
 
     /// Decodes the row changes in a PostgreSQL notice. `None` if our triggers did not raise it.
-    pub fn read_notice(&self, sqlstate: &str, message: &str) -> Option<Vec<RowChange>> {
+    pub(crate) fn read_notice(&self, sqlstate: &str, message: &str) -> Option<Vec<RowChange>> {
         log::read_notice(self, sqlstate, message)
     }
 }

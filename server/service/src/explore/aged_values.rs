@@ -132,7 +132,7 @@ fn use_in_statement(record: &Record, step: &Step, statement: &Statement) -> Use 
 
 /// Checks whether we caused the violation by backdating a timestamp that is data, not a deadline. If so,
 /// stops backdating it and restarts the search. Returns a reason for distrust if it may be both.
-pub async fn check(
+pub(super) async fn check(
     evaluator: &mut RunEvaluator<'_>,
     record: &Record,
     broken: &[String],

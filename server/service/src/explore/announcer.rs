@@ -8,19 +8,19 @@ use crate::judge::Judged;
 use crate::run::record::Record;
 use crate::{Notify, Options};
 
-pub struct Announcer {
+pub(super) struct Announcer {
     notify: Option<Notify>,
     /// The violated invariants that the user was last told about, to avoid repeating the notice.
     last: Vec<String>,
 }
 
 impl Announcer {
-    pub fn new(options: &Options) -> Self {
+    pub(super) fn new(options: &Options) -> Self {
         Self { notify: options.on_notice.clone(), last: Vec::new() }
     }
 
     /// Announces a new, unconfirmed violation. `grace` is how long the test will wait for late work.
-    pub fn announce(&mut self, judged: &Judged, serial: Option<&Record>, grace: Option<Duration>) {
+    pub(super) fn announce(&mut self, judged: &Judged, serial: Option<&Record>, grace: Option<Duration>) {
         let is_new = std::mem::replace(&mut self.last, judged.ending.broken()) != self.last;
         let Some(notify) = self.notify.as_ref().filter(|_| is_new) else { return };
         let mut secrets = secrets_of(&judged.record);

@@ -10,7 +10,7 @@ use crate::run::{Action, Choice, Halt, Reading};
 const POSTPONED_MAX: usize = 4;
 
 /// The result of running a finding's requests and jobs one after another in other orders.
-pub enum OtherOrders {
+pub(super) enum OtherOrders {
     /// Some order was not tried, or its run stalled.
     Unknown,
     AllBreak,
@@ -29,7 +29,7 @@ fn is_arrival(choice: &Choice) -> bool {
 }
 
 /// Postpones each arrival of `record` for as long as possible, and then tries all of them in reverse.
-pub async fn try_other_orders(
+pub(crate) async fn try_other_orders(
     evaluator: &mut RunEvaluator<'_>,
     record: &Record,
 ) -> Result<OtherOrders, Halt> {

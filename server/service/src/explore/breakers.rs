@@ -27,7 +27,7 @@ fn has_failed_call(record: &Record) -> bool {
 }
 
 /// Whether work was repeatedly rejected after the fault, with retries faster than in production.
-pub fn keeps_refusing(record: &Record) -> bool {
+pub(crate) fn keeps_refusing(record: &Record) -> bool {
     let is_fault = |step: &&Step| matches!(&step.body, StepBody::Fault(fault) if fault.is_injected());
     let (mut by_client, mut by_message, mut delays) = (BTreeMap::new(), BTreeMap::new(), 0);
     let has_failed_call = has_failed_call(record);
@@ -57,14 +57,14 @@ pub fn keeps_refusing(record: &Record) -> bool {
 }
 
 /// Whether a worker took jobs endlessly after a failed call, as it might with an open circuit breaker.
-pub fn has_spun(record: &Record) -> bool {
+pub(crate) fn has_spun(record: &Record) -> bool {
     let is_endless = |doubt: &Doubt| matches!(doubt.reason, Reason::Stall { stall: Stall::TooManyJobs, .. });
     has_failed_call(record) && record.stall().is_some_and(is_endless)
 }
 
 /// Checks whether an open circuit breaker explains a failure, by replaying with a pause after the fault. If a
 /// short pause helps, the search restarts with it. If only a long one does, returns that as a caveat.
-pub async fn check(
+pub(super) async fn check(
     evaluator: &mut RunEvaluator<'_>,
     record: &Record,
     broken: &[String],

@@ -14,18 +14,18 @@ use crate::step::StepBody;
 use crate::step::ids::{ActorId, StepId};
 
 /// Shrinks and explains one finding. Updates it in place, so that an interruption loses no results.
-pub struct CauseSearch<'f> {
+pub(super) struct CauseSearch<'f> {
     finding: &'f mut Finding,
     broken: Vec<String>,
 }
 
 impl<'f> CauseSearch<'f> {
-    pub fn new(finding: &'f mut Finding, broken: Vec<String>) -> Self {
+    pub(super) fn new(finding: &'f mut Finding, broken: Vec<String>) -> Self {
         Self { finding, broken }
     }
 
     /// Removes the fault and any sessions that are not needed to reproduce the violation.
-    pub async fn shrink(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
+    pub(crate) async fn shrink(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
         let (file, record) = (evaluator.world().file.clone(), &self.finding.judged.record);
         let (mut schedule, mut is_smaller) = (Schedule::of(record), false);
         let faultless = Schedule::without_faults(record);
@@ -77,7 +77,7 @@ impl<'f> CauseSearch<'f> {
 
     /// Tests each possible cause of the violation with modified reruns, and stores the first confirmed.
     /// If a run without a race has none, looks for an order of arrival that passes.
-    pub async fn establish(self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
+    pub(crate) async fn establish(self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
         self.finding.find_conflicts(evaluator.runner.world);
         let record = &self.finding.judged.record;
         let is_shrunk = !record.variation().skipped.is_empty();

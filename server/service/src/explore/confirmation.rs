@@ -26,14 +26,14 @@ use crate::run::{Halt, Reading};
 /// The maximum number of replays made to reproduce a violation.
 const REPLAYS_MAX: usize = 4;
 
-pub struct Confirmation<'f> {
+pub(super) struct Confirmation<'f> {
     seen: &'f mut Finding,
     /// The violated invariants. A replay reproduces the finding if it breaks any of them.
     broken: Vec<String>,
 }
 
 impl<'f> Confirmation<'f> {
-    pub fn new(evaluator: &RunEvaluator<'_>, seen: &'f mut Finding, broken: Vec<String>) -> Self {
+    pub(super) fn new(evaluator: &RunEvaluator<'_>, seen: &'f mut Finding, broken: Vec<String>) -> Self {
         seen.violation = violation_of(evaluator, &seen.judged.record, &broken);
         // Once late repairs have used a third of the grace period, assume that this work is late too.
         let late_work =
@@ -44,17 +44,17 @@ impl<'f> Confirmation<'f> {
         Self { seen, broken }
     }
 
-    pub fn first_run(&self) -> &Judged {
+    pub(crate) fn first_run(&self) -> &Judged {
         &self.seen.judged
     }
 
-    pub fn has_excuse(&self) -> bool {
+    pub(crate) fn has_excuse(&self) -> bool {
         self.seen.violation.doubts().next().is_some()
     }
 
     /// Checks whether our backdating of timestamps caused the violation. Restarts the search if it did, and
     /// marks the violation as inconclusive if it may have.
-    pub async fn check_aged_values(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
+    pub(crate) async fn check_aged_values(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
         let excuse = aged_values::check(evaluator, &self.seen.judged.record, &self.broken).await?;
         self.seen.violation.excuses.extend(excuse);
         Ok(())
@@ -62,13 +62,17 @@ impl<'f> Confirmation<'f> {
 
     /// Whether replaying is worthwhile: nothing suggests a false positive, except perhaps that the proxy
     /// faked an empty reply to a poll, which a replay may avoid.
-    pub fn may_succeed(&self) -> bool {
+    pub(crate) fn may_succeed(&self) -> bool {
         self.seen.violation.doubts().all(|doubt| doubt.reason == Reason::MadeUpReply)
     }
 
     /// Replays the failing run until the violation is confirmed, and keeps that replay as the finding.
     /// Reasons for an inconclusive verdict go into `doubts` at once, so that they survive a cancellation.
-    pub async fn replay(self, evaluator: &mut RunEvaluator<'_>, doubts: &mut Doubts) -> Result<(), Halt> {
+    pub(super) async fn replay(
+        self,
+        evaluator: &mut RunEvaluator<'_>,
+        doubts: &mut Doubts,
+    ) -> Result<(), Halt> {
         let Self { seen, broken } = self;
         if let Some(excuse) = breakers::check(evaluator, &seen.judged.record, &broken).await? {
             seen.violation.excuses.add(excuse);
@@ -143,7 +147,7 @@ fn violation_of(evaluator: &RunEvaluator<'_>, record: &Record, broken: &[String]
 }
 
 /// Whether later work could still make these invariants true.
-pub fn may_be_late(evaluator: &RunEvaluator<'_>, judged: &Judged, broken: &[String]) -> bool {
+pub(crate) fn may_be_late(evaluator: &RunEvaluator<'_>, judged: &Judged, broken: &[String]) -> bool {
     let is_broken = |result: &InvariantResult| !result.holds() && broken.contains(&result.name);
     let serial = evaluator.serial_run().filter(|serial| !serial.invariants().iter().any(is_broken));
     !broken.iter().any(|name| is_final(name))
@@ -151,7 +155,7 @@ pub fn may_be_late(evaluator: &RunEvaluator<'_>, judged: &Judged, broken: &[Stri
 }
 
 /// Gives background work time to repair a run that has just failed, and returns the resulting violation.
-pub async fn bring_to_rest(
+pub(crate) async fn bring_to_rest(
     evaluator: &mut RunEvaluator<'_>,
     judged: &Judged,
     broken: &[String],
@@ -178,7 +182,7 @@ async fn rest(
 
 /// Describes a violation that persisted after a wait for background work. `missed_work` names work that might
 /// still repair it, which makes it inconclusive.
-pub fn rested_violation(
+pub(crate) fn rested_violation(
     evaluator: &RunEvaluator<'_>,
     record: &Record,
     broken: &[String],

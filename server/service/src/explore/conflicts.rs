@@ -10,7 +10,7 @@ use crate::world::World;
 
 /// Returns the pairs of the run's moves that conflict, meaning that their order may matter. The search
 /// takes them as plain numbers.
-pub fn between_moves(world: &mut World, record: &Record) -> Vec<(usize, usize)> {
+pub(crate) fn between_moves(world: &mut World, record: &Record) -> Vec<(usize, usize)> {
     let mut steps = world.rig.analysis.races(record.steps());
     steps.extend(with_expiry(world, record));
     steps.extend(with_crash(record));
@@ -84,7 +84,11 @@ fn within_a_process(world: &World, record: &Record) -> Vec<(StepId, StepId)> {
 }
 
 /// Finds stale reads: the writes that committed too late for a read to see.
-pub fn missed_writes(world: &mut World, record: &Record, conflicts: &[(StepId, StepId)]) -> Vec<MissedWrite> {
+pub(crate) fn missed_writes(
+    world: &mut World,
+    record: &Record,
+    conflicts: &[(StepId, StepId)],
+) -> Vec<MissedWrite> {
     let mut missed = BTreeSet::new();
     let both_ways = conflicts.iter().flat_map(|(one, other)| [(*one, *other), (*other, *one)]);
     for (reader, end) in both_ways {

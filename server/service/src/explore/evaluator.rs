@@ -13,7 +13,7 @@ use crate::run::{Halt, Reading, Runner, Variation};
 use crate::world::World;
 
 /// Executes and judges individual runs, independently of the search and its findings.
-pub struct RunEvaluator<'w> {
+pub(super) struct RunEvaluator<'w> {
     pub runner: Runner<'w>,
     baseline: Option<Baseline>,
     /// The number of polling loops known when the baseline was recorded. A change invalidates it.
@@ -24,31 +24,31 @@ pub struct RunEvaluator<'w> {
 }
 
 impl<'w> RunEvaluator<'w> {
-    pub fn new(world: &'w mut World) -> Self {
+    pub(super) fn new(world: &'w mut World) -> Self {
         let runner = Runner::new(world);
         Self { runner, baseline: None, baseline_rounds: 0, judge: None, knows_auto_commits: false }
     }
 
-    pub fn world(&self) -> &World {
+    pub(super) fn world(&self) -> &World {
         self.runner.world
     }
 
-    pub fn baseline(&self) -> Option<&Baseline> {
+    pub(crate) fn baseline(&self) -> Option<&Baseline> {
         self.baseline.as_ref()
     }
 
     /// The baseline's run, which is serial and has no fault.
-    pub fn serial_run(&self) -> Option<&Record> {
+    pub(crate) fn serial_run(&self) -> Option<&Record> {
         self.baseline().map(|baseline| &baseline.record)
     }
 
     /// The serializability checker. `None` if the test file has invariants, which are checked instead.
-    pub fn serial_orders(&self) -> Option<&Serial> {
+    pub(crate) fn serial_orders(&self) -> Option<&Serial> {
         self.judge.as_ref()?.serial.as_ref()
     }
 
     /// Records the serial baseline run unless it is still valid, and creates the judge for later runs.
-    pub async fn prepare(&mut self, is_retaken: bool, activity: &mut Activity) -> Result<(), Halt> {
+    pub(super) async fn prepare(&mut self, is_retaken: bool, activity: &mut Activity) -> Result<(), Halt> {
         let rounds = self.runner.world.rig.background().rounds.len();
         if self.baseline.is_none() || rounds != self.baseline_rounds || !self.runner.timing.is_warm {
             self.baseline = None;
@@ -65,20 +65,20 @@ impl<'w> RunEvaluator<'w> {
         Ok(())
     }
 
-    pub fn is_prepared(&self) -> bool {
+    pub(crate) fn is_prepared(&self) -> bool {
         self.judge.is_some()
     }
 
-    pub fn forget_judge(&mut self) {
+    pub(crate) fn forget_judge(&mut self) {
         self.judge = None;
     }
 
-    pub fn forget_baseline(&mut self) {
+    pub(crate) fn forget_baseline(&mut self) {
         self.baseline = None;
     }
 
     /// Recovers from a halted run. Returns whether the search must restart.
-    pub async fn recover(&mut self, halt: Halt) -> Result<bool, Failure> {
+    pub(crate) async fn recover(&mut self, halt: Halt) -> Result<bool, Failure> {
         match halt {
             Halt::Failed(failure) => Err(failure),
             Halt::Surprised(surprise) => self.runner.recover(Some(surprise)).await,
@@ -88,7 +88,7 @@ impl<'w> RunEvaluator<'w> {
 
     /// Checks once whether a Kafka consumer auto-commits offsets while its handler is still running. The
     /// check takes seconds, so callers defer it for consumers that commit explicitly.
-    pub async fn watch_for_auto_commits(&mut self) -> Result<(), Halt> {
+    pub(crate) async fn watch_for_auto_commits(&mut self) -> Result<(), Halt> {
         let world = &self.runner.world;
         if !self.knows_auto_commits
             && world.rig.brokers.has_kafka()
@@ -102,18 +102,18 @@ impl<'w> RunEvaluator<'w> {
         Ok(())
     }
 
-    pub async fn warm_up(&mut self) -> Result<(), Halt> {
+    pub(crate) async fn warm_up(&mut self) -> Result<(), Halt> {
         match &self.baseline {
             Some(baseline) => baseline.warm_up(&mut self.runner).await,
             None => Ok(()),
         }
     }
 
-    pub fn reading(&self) -> Reading {
+    pub(crate) fn reading(&self) -> Reading {
         self.judge.as_ref().map_or(Reading::Changes, Judge::reading)
     }
 
-    pub async fn judge(&mut self, record: Record) -> Result<Judged, Halt> {
+    pub(super) async fn judge(&mut self, record: Record) -> Result<Judged, Halt> {
         if record.stall().is_none() {
             self.runner.world.rig.fallback.note_progress();
         }
@@ -121,30 +121,34 @@ impl<'w> RunEvaluator<'w> {
     }
 
     /// Makes and judges a run that follows a schedule as far as possible.
-    pub async fn play(&mut self, schedule: &Schedule) -> Result<Judged, Halt> {
+    pub(super) async fn play(&mut self, schedule: &Schedule) -> Result<Judged, Halt> {
         self.play_and_read(schedule, self.reading()).await
     }
 
-    pub async fn play_and_read(&mut self, schedule: &Schedule, reading: Reading) -> Result<Judged, Halt> {
+    pub(crate) async fn play_and_read(
+        &mut self,
+        schedule: &Schedule,
+        reading: Reading,
+    ) -> Result<Judged, Halt> {
         self.warm_up().await?;
         let (record, _) = schedule.play(&mut self.runner, reading).await?;
         self.judge(record).await
     }
 
     /// Restarts the search, with fresh processes per run, if ids cached in memory (hi/lo) affect this run.
-    pub fn check_ids(&mut self, record: &Record) -> Result<(), Halt> {
+    pub(crate) fn check_ids(&mut self, record: &Record) -> Result<(), Halt> {
         self.baseline.as_mut().map_or(Ok(()), |baseline| baseline.check_ids(&mut self.runner, record))
     }
 
     /// Repeats the first serial run to detect state that leaks between runs. A different outcome restarts the
     /// search with fresh processes for each run, or makes the verdict inconclusive.
-    pub async fn repeat_baseline(&mut self, activity: &mut Activity) -> Result<(), Halt> {
+    pub(crate) async fn repeat_baseline(&mut self, activity: &mut Activity) -> Result<(), Halt> {
         let Some(baseline) = &mut self.baseline else { return Ok(()) };
         baseline.repeat(&mut self.runner, activity).await
     }
 
     /// Whether a serial run still ends like the baseline.
-    pub async fn is_baseline_repeatable(&mut self) -> Result<bool, Halt> {
+    pub(crate) async fn is_baseline_repeatable(&mut self) -> Result<bool, Halt> {
         let Some(baseline) = &self.baseline else { return Ok(true) };
         baseline.is_repeatable(&mut self.runner).await
     }

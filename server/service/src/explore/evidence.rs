@@ -25,7 +25,7 @@ fn is_plain_race(record: &Record) -> bool {
 }
 
 /// The reasons why a run's violation may be caused by the tester, or may still be repaired.
-pub fn excuses(evaluator: &RunEvaluator<'_>, record: &Record) -> Doubts {
+pub(crate) fn excuses(evaluator: &RunEvaluator<'_>, record: &Record) -> Doubts {
     let (world, mut excuses) = (evaluator.world(), record.excuses().clone());
     excuses.extend(merged_servers(world));
     excuses.extend(failure_by_guard(world, record));
@@ -47,7 +47,7 @@ pub fn excuses(evaluator: &RunEvaluator<'_>, record: &Record) -> Doubts {
 }
 
 /// Reports a retry that was never run, because a fault delayed it beyond the default simulated time limit.
-pub fn untested_retry(evaluator: &RunEvaluator<'_>, record: &Record) -> Option<Doubt> {
+pub(crate) fn untested_retry(evaluator: &RunEvaluator<'_>, record: &Record) -> Option<Doubt> {
     let file = &evaluator.world().file;
     let is_default = file.horizon.is_none() && evaluator.runner.horizon.limit == file.horizon();
     postponed_repair(evaluator, record).filter(|_| record.has_fault() && is_default)
@@ -90,7 +90,7 @@ fn failure_by_guard(world: &World, record: &Record) -> Option<Doubt> {
 }
 
 /// Reports the connections that the guard has refused during runs, which rule out both `broken` and `holds`.
-pub fn refused_connections(world: &World) -> Option<Doubt> {
+pub(crate) fn refused_connections(world: &World) -> Option<Doubt> {
     let refused = world.guard.refused_in_runs()?;
     Some(Reason::ConnectionRefused { connections: refused.clause }.at(world.line_of(refused.process)))
 }
@@ -125,7 +125,7 @@ fn other_connections(world: &World) -> Option<Doubt> {
 }
 
 /// The reasons to distrust any passing run of this system, whatever its schedule.
-pub fn doubts_about_world(evaluator: &RunEvaluator<'_>) -> Vec<Doubt> {
+pub(crate) fn doubts_about_world(evaluator: &RunEvaluator<'_>) -> Vec<Doubt> {
     let world = evaluator.world();
     let mut doubts: Vec<_> =
         evaluator.baseline().and_then(|baseline| baseline.doubt.clone()).into_iter().collect();
@@ -138,7 +138,7 @@ pub fn doubts_about_world(evaluator: &RunEvaluator<'_>) -> Vec<Doubt> {
 }
 
 /// The reasons to distrust the verdict of one interactive run. `broken` lists its violated invariants.
-pub fn doubts_about_run(
+pub(crate) fn doubts_about_run(
     evaluator: &RunEvaluator<'_>,
     record: &Record,
     broken: &[String],

@@ -27,11 +27,11 @@ const TRIALS_MAX: usize = 32;
 /// The schedules that end at such a failure, each with a hash of the struck actor's way there.
 /// One more than `TRIALS_MAX` is kept, which shows that the limit was exceeded.
 #[derive(Default)]
-pub struct Trials(Vec<(u64, Schedule)>);
+pub(super) struct Trials(Vec<(u64, Schedule)>);
 
 impl Trials {
     /// Saves the trials that a run asks for, unless an earlier run has reached its outage in the same way.
-    pub fn add_outages(&mut self, record: &Record, serial: Option<&Record>) {
+    pub(crate) fn add_outages(&mut self, record: &Record, serial: Option<&Record>) {
         let Some(fault) = record.moves().position(Choice::is_fault) else { return };
         let sender = record.moves()[fault].actor();
         let own = record.moves()[..=fault].iter().filter(|choice| choice.actor() == sender);
@@ -55,7 +55,7 @@ impl Trials {
     }
 
     /// Saves a trial for each new kind of job that left its record uncommitted when another partition's came.
-    pub fn add_crashes_between_jobs(&mut self, record: &Record) {
+    pub(crate) fn add_crashes_between_jobs(&mut self, record: &Record) {
         if record.has_fault() {
             return;
         }

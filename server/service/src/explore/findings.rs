@@ -21,7 +21,7 @@ use crate::world::World;
 /// How many more runs the search spends looking for a race after a violation in a serial run.
 const RUNS_AFTER_SERIAL_FINDING: u64 = 300;
 
-pub struct Finding {
+pub(super) struct Finding {
     pub judged: Judged,
     pub violation: Violation,
     /// The number of the run that first showed the violation.
@@ -39,7 +39,7 @@ pub struct Finding {
 }
 
 impl Finding {
-    pub fn new(judged: Judged, violation: Violation, run: u64) -> Self {
+    pub(super) fn new(judged: Judged, violation: Violation, run: u64) -> Self {
         let found = Instant::now();
         Self {
             judged,
@@ -56,13 +56,13 @@ impl Finding {
     }
 
     /// Computes the run's conflicting steps and stale reads, which are needed to explain it.
-    pub fn find_conflicts(&mut self, world: &mut World) {
+    pub(crate) fn find_conflicts(&mut self, world: &mut World) {
         self.invariants = self.judged.record.broken_of(&world.file).map(|one| one.sql.text.clone()).collect();
         self.conflicts = world.rig.analysis.conflicts(self.judged.record.steps());
         self.missed = missed_writes(world, &self.judged.record, &self.conflicts);
     }
 
-    pub fn evidence<'a>(&'a self, serial: Option<&'a Record>) -> Evidence<'a> {
+    pub(super) fn evidence<'a>(&'a self, serial: Option<&'a Record>) -> Evidence<'a> {
         let serial = match &self.other_orders {
             OtherOrders::OnePasses(passing) => Some(&**passing),
             _ => self.own_serial.as_deref().or(serial),
@@ -110,7 +110,7 @@ fn differences(record: &Record) -> &[TableDifference] {
 }
 
 #[derive(Default)]
-pub struct Findings {
+pub(super) struct Findings {
     /// The proven finding that ends the search.
     main: Option<Finding>,
     /// A confirmed violation that needs no race and no fault. The search goes on to look for races.
@@ -123,7 +123,7 @@ pub struct Findings {
 
 impl Findings {
     /// Stores a finding. If `may_go_on`, a first serial finding does not end the search for races.
-    pub fn add(&mut self, finding: Finding, may_go_on: bool) {
+    pub(super) fn add(&mut self, finding: Finding, may_go_on: bool) {
         if !finding.violation.is_proven() {
             self.unconfirmed.get_or_insert(finding);
         } else if may_go_on && finding.judged.record.is_serial() && self.serial.is_none() {
@@ -133,43 +133,43 @@ impl Findings {
         }
     }
 
-    pub fn has_main(&self) -> bool {
+    pub(crate) fn has_main(&self) -> bool {
         self.main.is_some()
     }
 
-    pub fn has_unconfirmed(&self) -> bool {
+    pub(crate) fn has_unconfirmed(&self) -> bool {
         self.unconfirmed.is_some()
     }
 
-    pub fn has_blocked_queue(&self) -> bool {
+    pub(crate) fn has_blocked_queue(&self) -> bool {
         self.main.as_ref().is_some_and(|finding| finding.judged.record.blocker().is_some())
     }
 
-    pub fn serial(&self) -> Option<&Finding> {
+    pub(super) fn serial(&self) -> Option<&Finding> {
         self.serial.as_ref()
     }
 
-    pub fn take_serial(&mut self) -> Option<Finding> {
+    pub(crate) fn take_serial(&mut self) -> Option<Finding> {
         self.serial.take()
     }
 
-    pub fn confirmed(&self) -> Option<&Finding> {
+    pub(super) fn confirmed(&self) -> Option<&Finding> {
         self.main.as_ref().or(self.serial())
     }
 
     /// The finding to report: a confirmed one if possible, otherwise an unconfirmed one.
-    pub fn shown(&self) -> Option<&Finding> {
+    pub(super) fn shown(&self) -> Option<&Finding> {
         self.confirmed().or(self.pending.as_ref()).or(self.unconfirmed.as_ref())
     }
 
     /// The invariants that this run violates, except those already confirmed to fail in a serial run.
-    pub fn newly_broken(&self, judged: &Judged) -> Vec<String> {
+    pub(crate) fn newly_broken(&self, judged: &Judged) -> Vec<String> {
         let known = self.serial().map(|finding| finding.judged.ending.broken()).unwrap_or_default();
         judged.ending.broken().into_iter().filter(|name| !known.contains(name)).collect()
     }
 
     /// Whether the findings so far justify ending the search after `runs` runs.
-    pub fn are_enough(&self, file: &Parts, runs: u64) -> bool {
+    pub(crate) fn are_enough(&self, file: &Parts, runs: u64) -> bool {
         let is_last = |serial: &Finding| {
             runs >= serial.run + RUNS_AFTER_SERIAL_FINDING
                 || serial.found.elapsed() > waits::AFTER_SERIAL_FINDING
@@ -179,7 +179,7 @@ impl Findings {
     }
 
     /// Prepares root cause analysis of the confirmed violation. `None` if there is no replayable one.
-    pub fn cause_search(&mut self) -> Option<CauseSearch<'_>> {
+    pub(crate) fn cause_search(&mut self) -> Option<CauseSearch<'_>> {
         let judged = &self.confirmed().filter(|finding| !finding.judged.record.is_burst())?.judged;
         let broken = if self.has_main() { self.newly_broken(judged) } else { judged.ending.broken() };
         Some(CauseSearch::new(self.main.as_mut().or(self.serial.as_mut())?, broken))

@@ -19,7 +19,7 @@ use crate::step::{Step, StepBody, hash};
 
 /// The runs to replay with real Kafka rebalances, to see whether a rebalance listener changes the result.
 #[derive(Default)]
-pub struct Trials(Vec<Trial>);
+pub(super) struct Trials(Vec<Trial>);
 
 struct Trial {
     schedule: Schedule,
@@ -37,7 +37,7 @@ enum Case {
 }
 
 impl Trials {
-    pub fn add(&mut self, record: &Record) {
+    pub(super) fn add(&mut self, record: &Record) {
         if record.silent_takeovers().is_empty() || record.is_aborted() {
             return;
         }
@@ -49,7 +49,7 @@ impl Trials {
     }
 
     /// Replays the saved runs with real Kafka rebalances, and restarts the search if a result changes.
-    pub async fn run(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
+    pub(super) async fn run(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
         while let Some(trial) = self.take_next() {
             info!(cases = trial.cases.len(), "a run is repeated with real rebalances");
             let first = evaluator.play(&trial.schedule).await?;
@@ -80,7 +80,7 @@ fn steps_with(record: &Record, act: Act) -> impl Iterator<Item = &Step> {
     record.steps().iter().filter(move |step| step.broker().is_some_and(|own| own.act == act))
 }
 
-pub fn assigned_consumers(record: &Record) -> BTreeSet<ActorId> {
+pub(crate) fn assigned_consumers(record: &Record) -> BTreeSet<ActorId> {
     steps_with(record, Act::Assign).map(|step| step.actor).collect()
 }
 
@@ -102,7 +102,7 @@ fn cases_of(record: &Record) -> BTreeSet<Case> {
 }
 
 /// A hash that is the same for each message that takes the same path through a handler.
-pub fn kind_of_step(record: &Record, index: StepId) -> u64 {
+pub(super) fn kind_of_step(record: &Record, index: StepId) -> u64 {
     let shape = record.moves().get(record.move_of_step()[index]).map(|choice| choice.offered.shape);
     match &record.steps()[index].body {
         StepBody::Broker(step) => hash(step.act),
@@ -152,7 +152,7 @@ fn differs(controls: [&Record; 2], rebalanced: &Record) -> bool {
 }
 
 /// Enables real rebalances for these consumers' groups, and restarts the search if that is a change.
-pub fn activate_listeners(
+pub(crate) fn activate_listeners(
     runner: &mut Runner<'_>,
     consumers: impl IntoIterator<Item = ActorId>,
 ) -> Result<(), Halt> {

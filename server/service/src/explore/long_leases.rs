@@ -19,7 +19,7 @@ const TRIALS_MAX: usize = 16;
 
 /// The runs to replay with a much longer process pause, to detect leases that `expire` did not outlast.
 #[derive(Default)]
-pub struct Trials(BTreeMap<u64, Trial>);
+pub(super) struct Trials(BTreeMap<u64, Trial>);
 
 struct Trial {
     schedule: Schedule,
@@ -73,7 +73,7 @@ impl<'a> Pause<'a> {
 }
 
 impl Trials {
-    pub fn add(&mut self, record: &Record) {
+    pub(super) fn add(&mut self, record: &Record) {
         let Some(pause) = Pause::of(record).filter(|_| self.0.len() < TRIALS_MAX) else { return };
         let has_rival = pause.during.iter().any(|step| step.statement().is_some());
         if let Some(table) = pause.lease_table().filter(|_| has_rival) {
@@ -84,7 +84,7 @@ impl Trials {
     }
 
     /// Replays each saved run with a pause of years, and reports the first lease that expires only then.
-    pub async fn run(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<Option<Doubt>, Halt> {
+    pub(super) async fn run(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<Option<Doubt>, Halt> {
         if evaluator.runner.world.file.assume.contains(&Assumption::NoTimeouts) {
             return Ok(None);
         }

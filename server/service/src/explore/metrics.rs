@@ -13,11 +13,11 @@ const RESULTS_MAX: usize = 4;
 
 /// One schedule for each distinct result (by hash) of the service's periodic monitoring queries.
 #[derive(Default)]
-pub struct Trials(Vec<(u64, Schedule)>);
+pub(super) struct Trials(Vec<(u64, Schedule)>);
 
 impl Trials {
     /// Saves the finished run's schedule if the service's monitoring queries now return a new result.
-    pub async fn add(&mut self, runner: &mut Runner<'_>, record: &Record) -> Result<(), Halt> {
+    pub(super) async fn add(&mut self, runner: &mut Runner<'_>, record: &Record) -> Result<(), Halt> {
         if self.0.len() < RESULTS_MAX
             && !record.is_aborted()
             && let Some(result) = runner.read_metrics().await?
@@ -30,7 +30,11 @@ impl Trials {
 
     /// Replays each saved run, and waits for the service's monitoring queries to check that they start no
     /// job. A query that never arrives is reported in `doubts`.
-    pub async fn run(&mut self, evaluator: &mut RunEvaluator<'_>, doubts: &mut Doubts) -> Result<(), Halt> {
+    pub(super) async fn run(
+        &mut self,
+        evaluator: &mut RunEvaluator<'_>,
+        doubts: &mut Doubts,
+    ) -> Result<(), Halt> {
         for (_, schedule) in std::mem::take(&mut self.0) {
             evaluator.play(&schedule).await?;
             let unseen_metric = evaluator.runner.await_metrics().await?;

@@ -10,7 +10,7 @@ use crate::step::ids::StepId;
 
 /// Repeats the run `faultless` with a fault just after all work of the attempt with `step`: its response is
 /// lost, or else its process crashes.
-pub async fn play_with_fault_after(
+pub(crate) async fn play_with_fault_after(
     evaluator: &mut RunEvaluator<'_>,
     faultless: &Judged,
     step: StepId,

@@ -17,7 +17,7 @@ use crate::world::World;
 const ERRORS_MAX: usize = 20;
 
 #[derive(Default)]
-pub struct Observations {
+pub(super) struct Observations {
     /// Each reason for which runs stalled, with the number of such runs.
     stalls: Vec<(Doubt, usize)>,
     takeovers: Takeovers,
@@ -32,7 +32,7 @@ pub struct Observations {
 
 impl Observations {
     /// Adds a run to the statistics. Reports in `doubts` any SQL whose inner steps we cannot interleave.
-    pub fn add(&mut self, world: &mut World, record: &Record, doubts: &mut Doubts) {
+    pub(super) fn add(&mut self, world: &mut World, record: &Record, doubts: &mut Doubts) {
         self.takeovers.add(record);
         if let Some(postponed) = record.postponed() {
             self.postponed.get_or_insert_with(|| postponed.subject.clone());
@@ -79,31 +79,31 @@ impl Observations {
         }
     }
 
-    pub fn most_frequent_stall(&self) -> Option<&Doubt> {
+    pub(crate) fn most_frequent_stall(&self) -> Option<&Doubt> {
         self.stalls.iter().rev().max_by_key(|(_, count)| *count).map(|(stall, _)| stall)
     }
 
     /// A description of delayed work that some run left pending at the simulated time limit.
-    pub fn postponed(&self) -> Option<&str> {
+    pub(crate) fn postponed(&self) -> Option<&str> {
         self.postponed.as_deref()
     }
 
-    pub fn errors(&self) -> &[ErrorCount] {
+    pub(super) fn errors(&self) -> &[ErrorCount] {
         &self.errors
     }
 
     /// Whether one statement ran several SQL steps that we cannot interleave, as a stored procedure does.
-    pub fn has_hidden_steps(&self) -> bool {
+    pub(crate) fn has_hidden_steps(&self) -> bool {
         self.has_hidden_steps
     }
 
-    pub fn has_struck(&self, fault: FaultKind) -> bool {
+    pub(crate) fn has_struck(&self, fault: FaultKind) -> bool {
         self.struck.contains(&hash(fault.name()))
     }
 
     /// Reports the leases that a complete search left untested: jobs that seem to hold a lease which `expire`
     /// never recognized, and interrupted jobs that no worker took over.
-    pub fn doubts_about_leases(&self, runner: &Runner<'_>) -> Vec<Doubt> {
+    pub(crate) fn doubts_about_leases(&self, runner: &Runner<'_>) -> Vec<Doubt> {
         let may_expire = runner.world.file.faults.contains(&FaultKind::Expire);
         let is_blind = may_expire && !self.has_struck(FaultKind::Expire) && self.has_claim;
         let missed = is_blind.then(|| Reason::NoLeaseFound.at(runner.world.cast.line_of_system()));

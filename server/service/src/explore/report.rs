@@ -28,7 +28,7 @@ pub(super) struct Report<'a> {
 }
 
 impl<'a> Report<'a> {
-    pub fn decide(runner: &Runner<'_>, attempt: &'a Attempt, budget: &'a Budget) -> Self {
+    pub(super) fn decide(runner: &Runner<'_>, attempt: &'a Attempt, budget: &'a Budget) -> Self {
         let (world, mut doubts, mut limit) = (&*runner.world, Doubts::default(), None);
         match Stop::of(world, attempt, budget) {
             Some(Stop::Doubt(doubt)) => doubts.add(doubt),
@@ -51,12 +51,12 @@ impl<'a> Report<'a> {
     }
 
     /// The verdict, and the reasons why the result is inconclusive or incomplete.
-    pub fn into_verdict(self) -> (Verdict, Doubts) {
+    pub(crate) fn into_verdict(self) -> (Verdict, Doubts) {
         (self.verdict, self.doubts)
     }
 
     /// Builds the final report. `sampled` is set if the results come from sampling instead of a search.
-    pub fn write(
+    pub(super) fn write(
         &self,
         evaluator: &RunEvaluator<'_>,
         sampled: Option<&Sampled>,

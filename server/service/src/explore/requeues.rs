@@ -22,9 +22,9 @@ const ATTEMPTS_WITHOUT_LIMIT: usize = 11;
 
 /// The messages that were tried, each with the shapes of the moves before its retries. A run adds at most one
 /// entry for each message.
-pub type Tried = BTreeSet<(usize, BTreeSet<u64>)>;
+pub(super) type Tried = BTreeSet<(usize, BTreeSet<u64>)>;
 
-pub struct Trial {
+pub(super) struct Trial {
     /// Ends with the message's last requeue, or else with its last delivery that failed.
     schedule: Schedule,
     /// The move that delivers the message again.

@@ -47,7 +47,7 @@ pub(super) struct Sampled {
 }
 
 impl Sampled {
-    pub fn serial_run(&self) -> Option<&Record> {
+    pub(crate) fn serial_run(&self) -> Option<&Record> {
         self.serial.as_ref()
     }
 
@@ -66,7 +66,7 @@ impl Sampled {
     }
 
     /// Builds the report's notes for a result that comes from sampling.
-    pub fn notes(&self, world: &World, findings: &Findings, verdict: Verdict) -> Vec<String> {
+    pub(super) fn notes(&self, world: &World, findings: &Findings, verdict: Verdict) -> Vec<String> {
         let mut notes = world.notes();
         let is_blocked = findings.has_blocked_queue();
         notes.push(match self.reasons.iter().find(|doubt| calls_for_sampling(doubt)) {

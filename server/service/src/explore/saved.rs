@@ -70,13 +70,13 @@ struct Header {
     interleave_run: u32,
 }
 
-pub struct SavedRun {
+pub(crate) struct SavedRun {
     schedule: Schedule,
     assigned: BTreeSet<ActorId>,
 }
 
 impl SavedRun {
-    pub fn write(record: &Record, file: &Parts) -> String {
+    pub(crate) fn write(record: &Record, file: &Parts) -> String {
         let name = |actor: ActorId| record.actors()[actor].name.clone();
         let choice = |(index, entry): (MoveId, &Entry)| {
             let first = record.move_of_step().partition_point(|taken| *taken < index);
@@ -103,7 +103,7 @@ impl SavedRun {
     }
 
     /// Checks a saved run, and returns the test file with as many processes as that run had.
-    pub fn file_for(text: &str, file: &TestFile) -> Result<TestFile, Failure> {
+    pub(crate) fn file_for(text: &str, file: &TestFile) -> Result<TestFile, Failure> {
         let mut parts = Parts::clone(&file.0);
         if serde_json::from_str::<File>(text).is_ok_and(|saved| !saved.doubles_called_services) {
             for service in parts.services.iter_mut().filter(|service| service.is_doubled) {
@@ -115,7 +115,7 @@ impl SavedRun {
     }
 
     /// Parses a saved run, or returns [`Failure::Choice`] if it is invalid or belongs to another file.
-    pub fn read(text: &str, file: &Parts) -> Result<Self, Failure> {
+    pub(crate) fn read(text: &str, file: &Parts) -> Result<Self, Failure> {
         let refuse = |reason: String| Failure::Choice(format!("The saved run cannot be replayed: {reason}."));
         let damaged = |error: serde_json::Error| refuse(format!("it is no file of --save ({error})"));
         let version = serde_json::from_str::<Header>(text).map_err(damaged)?.interleave_run;

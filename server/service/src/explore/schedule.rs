@@ -15,7 +15,7 @@ use crate::step::ids::{ActorId, MoveId};
 const NEW_STEPS_MAX: usize = 10_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Entry {
+pub(super) struct Entry {
     pub actor: ActorId,
     pub shape: u64,
     /// The step's index among its actor's available steps, to distinguish identical concurrent ones.
@@ -23,26 +23,26 @@ pub struct Entry {
 }
 
 impl Entry {
-    pub fn of(choice: &Choice) -> Self {
+    pub(super) fn of(choice: &Choice) -> Self {
         Self { actor: choice.actor(), shape: choice.offered.shape, rank: choice.rank }
     }
 }
 
 #[derive(Debug, Clone, Default)]
-pub struct Schedule {
+pub(super) struct Schedule {
     pub variation: Variation,
     pub entries: TiVec<MoveId, Entry>,
 }
 
 impl Schedule {
-    pub fn of(record: &Record) -> Self {
+    pub(super) fn of(record: &Record) -> Self {
         Self {
             variation: record.variation().clone(),
             entries: record.moves().iter().map(Entry::of).collect(),
         }
     }
 
-    pub fn without_faults(record: &Record) -> Self {
+    pub(crate) fn without_faults(record: &Record) -> Self {
         let mut schedule = Self::of(record);
         let mut moves = record.moves().iter();
         schedule.entries.retain(|_| moves.next().is_some_and(|choice| !choice.is_fault()));
@@ -50,7 +50,7 @@ impl Schedule {
     }
 
     /// The schedule of a run, with a crash in place of its fault.
-    pub fn with_crash_as_fault(record: &Record) -> Self {
+    pub(crate) fn with_crash_as_fault(record: &Record) -> Self {
         let mut schedule = Self::of(record);
         schedule.variation.offers_other_faults = true;
         if let Some(fault) = record.moves().position(Choice::is_fault) {
@@ -60,7 +60,7 @@ impl Schedule {
     }
 
     /// Keeps the moves before `position`, and then injects a fault into `actor`.
-    pub fn ending_in_fault(mut self, position: MoveId, actor: ActorId, fault: FaultKind) -> Self {
+    pub(crate) fn ending_in_fault(mut self, position: MoveId, actor: ActorId, fault: FaultKind) -> Self {
         self.variation.offers_other_faults = true;
         self.entries.truncate(position.get());
         self.entries.push(Entry { actor, shape: hash(fault.name()), rank: 0 });
@@ -68,14 +68,14 @@ impl Schedule {
     }
 
     /// Removes a session from the schedule. `requests` is the number of requests in that session.
-    pub fn without_session(mut self, session: ActorId, requests: usize) -> Self {
+    pub(crate) fn without_session(mut self, session: ActorId, requests: usize) -> Self {
         self.variation.skipped.extend((0..requests).map(|position| RequestId { actor: session, position }));
         self.entries.retain(|entry| entry.actor != session);
         self
     }
 
     /// Postpones the move `held`, and its actor's later moves, until after the move `until`.
-    pub fn with_delay(mut self, held: MoveId, until: MoveId) -> Self {
+    pub(crate) fn with_delay(mut self, held: MoveId, until: MoveId) -> Self {
         if let Some(between) = self.entries.get_mut(held..=until)
             && let Some(first) = between.first()
         {
@@ -85,17 +85,21 @@ impl Schedule {
         self
     }
 
-    pub fn follower(&self) -> Follower {
+    pub(crate) fn follower(&self) -> Follower {
         Follower { entries: self.entries.iter().copied().collect(), followed: 0, new_steps: 0 }
     }
 
     /// Replays the schedule and completes the run. Returns the record and how many entries were followed.
-    pub async fn play(&self, runner: &mut Runner<'_>, reading: Reading) -> Result<(Record, usize), Halt> {
+    pub(super) async fn play(
+        &self,
+        runner: &mut Runner<'_>,
+        reading: Reading,
+    ) -> Result<(Record, usize), Halt> {
         self.play_in(runner.begin(&self.variation).await?, reading).await
     }
 
     /// Plays the schedule with a real rebalance at each takeover of a partition.
-    pub async fn play_with_rebalances(
+    pub(crate) async fn play_with_rebalances(
         &self,
         runner: &mut Runner<'_>,
         reading: Reading,
@@ -116,7 +120,7 @@ impl Schedule {
     }
 }
 
-pub struct Follower {
+pub(super) struct Follower {
     entries: VecDeque<Entry>,
     followed: usize,
     new_steps: usize,
@@ -124,7 +128,7 @@ pub struct Follower {
 
 impl Follower {
     /// Picks the next scheduled move. Inserts steps that the schedule lacks, and skips impossible entries.
-    pub fn choose(&mut self, choices: &[Choice]) -> Option<usize> {
+    pub(super) fn choose(&mut self, choices: &[Choice]) -> Option<usize> {
         while let Some(entry) = self.entries.front().copied() {
             let is_match =
                 |choice: &Choice| choice.actor() == entry.actor && choice.offered.shape == entry.shape;

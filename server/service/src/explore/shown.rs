@@ -31,7 +31,7 @@ const LOSE_RESPONSE: usize = 99;
 /// Above the rank of any step, because a wider `FAULT_CODES` would change released numbers.
 const PAUSE: usize = 100_000;
 
-pub struct Shown {
+pub(super) struct Shown {
     pub sessions: Vec<String>,
     pub steps: Vec<Step>,
     pub choices: Vec<usize>,
@@ -41,7 +41,7 @@ pub struct Shown {
 }
 
 /// Encodes a choice as the stable number used in JSON reports and by [`crate::Stepper`].
-pub fn number_of(choice: &Choice) -> usize {
+pub(crate) fn number_of(choice: &Choice) -> usize {
     let action = match choice.action {
         Action::Outage(_, CallError::Disconnected) => OUTAGE_WITHOUT_ANSWER,
         Action::Outage(_, CallError::Unavailable) => OUTAGE,
@@ -60,7 +60,7 @@ pub fn number_of(choice: &Choice) -> usize {
 }
 
 /// The secrets of the test, and those that the run has read or written.
-pub fn secrets_of(record: &Record) -> Secrets {
+pub(crate) fn secrets_of(record: &Record) -> Secrets {
     let mut secrets = record.secrets().clone();
     secrets.learn(record.steps());
     secrets
@@ -68,7 +68,7 @@ pub fn secrets_of(record: &Record) -> Secrets {
 
 impl Shown {
     /// Prepares a finding for display, with secrets masked. `serial` is a fault-free run to compare with.
-    pub fn of(finding: &Finding, serial: Option<&Record>) -> Self {
+    pub(super) fn of(finding: &Finding, serial: Option<&Record>) -> Self {
         let (record, mut ending) = (&finding.judged.record, finding.judged.ending.clone());
         let mut secrets = secrets_of(record);
         secrets.learn(serial.map(Record::steps).unwrap_or_default());
@@ -107,7 +107,7 @@ impl Shown {
     }
 
     /// Prepares a run's steps so far for display, without a final state or explanation.
-    pub fn so_far(record: &Record, secrets: &Secrets) -> Self {
+    pub(super) fn so_far(record: &Record, secrets: &Secrets) -> Self {
         let (mut steps, step_kinds) = transcript(record.actors(), record.steps());
         for step in steps.iter_mut() {
             secrets.mask_step(step);

@@ -50,7 +50,7 @@ pub(super) struct TriggerName {
 }
 
 impl TriggerName {
-    pub fn find_in<'a>(&self, recipes: &'a [Recipe]) -> Option<&'a Recipe> {
+    pub(crate) fn find_in<'a>(&self, recipes: &'a [Recipe]) -> Option<&'a Recipe> {
         let mut alike = recipes.iter().filter(|it| it.name.kind == self.kind && it.name.role == self.role);
         let same = alike.clone().find(|recipe| recipe.name.title == self.title);
         same.or_else(|| alike.find(|recipe| recipe.name.number == self.number))
@@ -88,7 +88,7 @@ struct Point {
 }
 
 impl Survey<'_> {
-    pub fn recipes(&self) -> Vec<Recipe> {
+    pub(super) fn recipes(&self) -> Vec<Recipe> {
         let (mut recipes, points) = (Vec::new(), self.points());
         if points.iter().map(|point| point.actor).collect::<BTreeSet<_>>().len() > 1 {
             self.add(&mut recipes, TriggerKind::Burst, None, wording::BURST.into(), None, Order::InTurn);

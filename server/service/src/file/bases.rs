@@ -25,46 +25,51 @@ const TABLES: [&str; 11] = [
 ];
 
 /// The top-level tables of a test file and of the files that it extends, in order of precedence.
-pub struct Top<'a> {
+pub(crate) struct Top<'a> {
     own: Table<'a>,
     bases: Vec<Table<'a>>,
 }
 
 impl<'a> Top<'a> {
-    pub fn new(own: Table<'a>, bases: Vec<Table<'a>>) -> Self {
+    pub(crate) fn new(own: Table<'a>, bases: Vec<Table<'a>>) -> Self {
         Self { own, bases }
     }
 
     /// Returns the first top-level table that defines `key`, or the test file's own if none does.
-    pub fn having(&self, key: &'a str) -> &Table<'a> {
+    pub(crate) fn having(&self, key: &'a str) -> &Table<'a> {
         let mut all = std::iter::once(&self.own).chain(&self.bases);
         all.find(|table| table.get(key).is_some()).unwrap_or(&self.own)
     }
 
-    pub fn get(&self, key: &'a str) -> Option<Value<'a>> {
+    pub(crate) fn get(&self, key: &'a str) -> Option<Value<'a>> {
         self.having(key).get(key)
     }
 
     /// Returns the elements of the array at `key`, or an empty list if the key is missing.
-    pub fn items(&self, key: &'a str) -> Result<Vec<Value<'a>>, ScriptError> {
+    pub(crate) fn items(&self, key: &'a str) -> Result<Vec<Value<'a>>, ScriptError> {
         self.having(key).items(key)
     }
 
     /// Returns the `[[key]]` tables, and rejects any of their keys that is not in `keys`.
-    pub fn list(&self, key: &'a str, title: &'a str, keys: &[&str]) -> Result<Vec<Table<'a>>, ScriptError> {
+    pub(crate) fn list(
+        &self,
+        key: &'a str,
+        title: &'a str,
+        keys: &[&str],
+    ) -> Result<Vec<Table<'a>>, ScriptError> {
         self.having(key).list(key, title, keys)
     }
 
-    pub fn error(&self, message: String) -> ScriptError {
+    pub(crate) fn error(&self, message: String) -> ScriptError {
         self.own.error(message)
     }
 }
 
-pub fn keys() -> impl Iterator<Item = &'static str> {
+pub(super) fn keys() -> impl Iterator<Item = &'static str> {
     TOP_KEYS.into_iter().chain(TABLES)
 }
 
-pub fn entries(document: &Document) -> Result<DeTable<'_>, ScriptError> {
+pub(super) fn entries(document: &Document) -> Result<DeTable<'_>, ScriptError> {
     let parsed = DeTable::parse(&document.text).map_err(|error| {
         let offset = error.span().map_or(0, |span| span.start);
         document.error(offset, format!("this is not TOML: {}", error.message()))
@@ -72,12 +77,15 @@ pub fn entries(document: &Document) -> Result<DeTable<'_>, ScriptError> {
     Ok(parsed.into_inner())
 }
 
-pub fn top_level<'a>(document: &'a Document, entries: &'a DeTable<'a>) -> Result<Table<'a>, ScriptError> {
+pub(crate) fn top_level<'a>(
+    document: &'a Document,
+    entries: &'a DeTable<'a>,
+) -> Result<Table<'a>, ScriptError> {
     Table::new(document, entries, 0..0, "the file", &keys().collect::<Vec<_>>())
 }
 
 /// Loads the chain of files that `own` extends, nearest first.
-pub fn load(own: &Document, read: Read<'_>) -> Result<Vec<Document>, ScriptError> {
+pub(super) fn load(own: &Document, read: Read<'_>) -> Result<Vec<Document>, ScriptError> {
     let mut bases: Vec<Document> = Vec::new();
     while let Some(base) = next(bases.last().unwrap_or(own), &bases, read)? {
         bases.push(base);

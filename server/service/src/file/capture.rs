@@ -14,7 +14,7 @@ const SOURCES: &str =
     r#"a JSON pointer such as "/id", "header:NAME", "cookie:NAME", "sql:select …" or "call:/POINTER""#;
 
 #[derive(Clone)]
-pub struct Capture {
+pub(crate) struct Capture {
     pub name: String,
     pub source: Source,
     pub regex: Option<regex::Regex>,
@@ -22,7 +22,7 @@ pub struct Capture {
 }
 
 #[derive(Clone)]
-pub enum Source {
+pub(crate) enum Source {
     Pointer(String),
     Header(String),
     Cookie(String),
@@ -55,7 +55,7 @@ impl Capture {
 
     /// Applies the capture's regex, if any. Returns its first matched group, else the whole match, or `None`
     /// if the value does not match.
-    pub fn extract(&self, value: Json) -> Option<Json> {
+    pub(crate) fn extract(&self, value: Json) -> Option<Json> {
         let Some(regex) = &self.regex else { return Some(value) };
         let text = template::text_of(&value);
         let groups = regex.captures(&text)?;

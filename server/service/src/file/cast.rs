@@ -20,7 +20,7 @@ enum Program {
 }
 
 #[derive(Clone, Default)]
-pub struct Cast {
+pub(crate) struct Cast {
     pub actors: Rc<TiVec<ActorId, Actor>>,
     /// The actor of the first process's background work. All earlier actors are sessions.
     first_worker: ActorId,
@@ -34,7 +34,7 @@ pub struct Cast {
 }
 
 impl Cast {
-    pub fn of(file: &Parts) -> Self {
+    pub(crate) fn of(file: &Parts) -> Self {
         let of_services =
             file.services.iter_enumerated().flat_map(|(id, it)| vec![Program::Service(id); it.processes]);
         let of_workers =
@@ -68,25 +68,25 @@ impl Cast {
     }
 
     /// All service and worker processes, excluding the setup command.
-    pub fn processes(&self) -> Ids<ProcessId> {
+    pub(crate) fn processes(&self) -> Ids<ProcessId> {
         self.setup_process().earlier()
     }
 
-    pub fn processes_with_setup(&self) -> Ids<ProcessId> {
+    pub(crate) fn processes_with_setup(&self) -> Ids<ProcessId> {
         ProcessId::FIRST.through(self.setup_process())
     }
 
-    pub fn setup_process(&self) -> ProcessId {
+    pub(crate) fn setup_process(&self) -> ProcessId {
         self.programs.next_key()
     }
 
-    pub fn processes_of(&self, service: ServiceId) -> Ids<ProcessId> {
+    pub(crate) fn processes_of(&self, service: ServiceId) -> Ids<ProcessId> {
         let program = Program::Service(service);
         let first = self.programs.partition_point(|own| *own < program);
         first.until(self.programs.partition_point(|own| *own <= program))
     }
 
-    pub fn first_instance(&self, service: ServiceId) -> ProcessId {
+    pub(crate) fn first_instance(&self, service: ServiceId) -> ProcessId {
         self.instance_in_turn(service, 0)
     }
 
@@ -96,28 +96,28 @@ impl Cast {
     }
 
     /// The instances of all services.
-    pub fn service_processes(&self) -> Ids<ProcessId> {
+    pub(crate) fn service_processes(&self) -> Ids<ProcessId> {
         self.first_declared.earlier()
     }
 
     /// The copies of all `[[worker]]`s.
-    pub fn declared_processes(&self) -> Ids<ProcessId> {
+    pub(crate) fn declared_processes(&self) -> Ids<ProcessId> {
         self.first_declared.until(self.setup_process())
     }
 
     /// Whether a process is an instance of a service.
-    pub fn is_service(&self, process: ProcessId) -> bool {
+    pub(crate) fn is_service(&self, process: ProcessId) -> bool {
         process < self.first_declared
     }
 
     /// The process of a service that gets an actor's requests.
-    pub fn process_for(&self, file: &Parts, actor: ActorId, service: ServiceId) -> ProcessId {
+    pub(crate) fn process_for(&self, file: &Parts, actor: ActorId, service: ServiceId) -> ProcessId {
         let turn = file.clients_of(service).position(|session| session == actor).unwrap_or(0);
         self.instance_in_turn(service, turn)
     }
 
     /// The processes that are given the address of a service.
-    pub fn callers_of(&self, file: &Parts, service: ServiceId) -> Vec<ProcessId> {
+    pub(crate) fn callers_of(&self, file: &Parts, service: ServiceId) -> Vec<ProcessId> {
         let addresses = template::addresses_of(&file.services[service].name);
         let calls = |process: &ProcessId| {
             self.launch(file, *process).placeholders().any(|name| addresses.contains(&name))
@@ -126,56 +126,56 @@ impl Cast {
     }
 
     /// The instance of `service` that handles calls from the process `caller`, assigned round-robin.
-    pub fn callee_for(&self, file: &Parts, caller: ProcessId, service: ServiceId) -> ProcessId {
+    pub(crate) fn callee_for(&self, file: &Parts, caller: ProcessId, service: ServiceId) -> ProcessId {
         let turn = self.callers_of(file, service).iter().position(|process| *process == caller).unwrap_or(0);
         self.instance_in_turn(service, turn)
     }
 
     /// The actor that does a process's background work.
-    pub fn worker_in(&self, process: ProcessId) -> ActorId {
+    pub(crate) fn worker_in(&self, process: ProcessId) -> ActorId {
         self.first_worker + process.get()
     }
 
-    pub fn sessions(&self) -> Ids<ActorId> {
+    pub(crate) fn sessions(&self) -> Ids<ActorId> {
         self.first_worker.earlier()
     }
 
-    pub fn is_session(&self, actor: ActorId) -> bool {
+    pub(crate) fn is_session(&self, actor: ActorId) -> bool {
         actor < self.first_worker
     }
 
-    pub fn workers(&self) -> Ids<ActorId> {
+    pub(crate) fn workers(&self) -> Ids<ActorId> {
         self.first_worker.until(self.after())
     }
 
     /// The test file line that defines a process's command.
-    pub fn line_of(&self, process: ProcessId) -> LineNumber {
+    pub(crate) fn line_of(&self, process: ProcessId) -> LineNumber {
         self.lines[process]
     }
 
     /// The test file line for errors not tied to one process: the only command's line, or else 1.
-    pub fn line_of_system(&self) -> LineNumber {
+    pub(crate) fn line_of_system(&self) -> LineNumber {
         let first = self.line_of(ProcessId::FIRST);
         if self.lines.iter().all(|line| *line == first) { first } else { LineNumber::FIRST }
     }
 
-    pub fn after(&self) -> ActorId {
+    pub(crate) fn after(&self) -> ActorId {
         self.actors.next_key() - 1
     }
 
     /// Whether a process runs a `[[worker]]`.
-    pub fn is_declared(&self, process: ProcessId) -> bool {
+    pub(crate) fn is_declared(&self, process: ProcessId) -> bool {
         (self.first_declared..self.setup_process()).contains(&process)
     }
 
     /// Returns the `[[worker]]` that a process runs, or `None` if it is not a worker process.
-    pub fn declared_worker<'a>(&self, file: &'a Parts, process: ProcessId) -> Option<&'a Worker> {
+    pub(crate) fn declared_worker<'a>(&self, file: &'a Parts, process: ProcessId) -> Option<&'a Worker> {
         let Program::Worker(worker) = self.programs.get(process)? else { return None };
         Some(&file.workers[*worker])
     }
 
     /// Returns the service that a process runs, or `None` if it is not a service process.
-    pub fn service<'a>(&self, file: &'a Parts, process: ProcessId) -> Option<&'a Service> {
+    pub(crate) fn service<'a>(&self, file: &'a Parts, process: ProcessId) -> Option<&'a Service> {
         Some(&file.services[self.service_of(process)?])
     }
 
@@ -185,28 +185,28 @@ impl Cast {
     }
 
     /// The name of a process's service, or `None` unless the test has several services.
-    pub fn service_name(&self, process: ProcessId) -> Option<&str> {
+    pub(crate) fn service_name(&self, process: ProcessId) -> Option<&str> {
         self.service_names.get(self.service_of(process)?).map(String::as_str)
     }
 
     /// Returns the first instance of the service or worker that `process` runs.
-    pub fn first_twin(&self, process: ProcessId) -> ProcessId {
+    pub(crate) fn first_twin(&self, process: ProcessId) -> ProcessId {
         let is_twin = |other: &ProcessId| self.programs.get(*other) == self.programs.get(process);
         self.processes().find(is_twin).unwrap_or_default()
     }
 
     /// Whether two processes run the same service or `[[worker]]`.
-    pub fn are_twins(&self, one: ProcessId, other: ProcessId) -> bool {
+    pub(crate) fn are_twins(&self, one: ProcessId, other: ProcessId) -> bool {
         self.first_twin(one) == self.first_twin(other)
     }
 
     /// Whether another process runs the same command.
-    pub fn has_twin(&self, process: ProcessId) -> bool {
+    pub(crate) fn has_twin(&self, process: ProcessId) -> bool {
         self.processes().any(|other| other != process && self.are_twins(other, process))
     }
 
     /// Returns advice on how to edit the test file to run a second instance of this process.
-    pub fn way_to_a_twin(&self, file: &Parts, process: ProcessId) -> &'static str {
+    pub(crate) fn way_to_a_twin(&self, file: &Parts, process: ProcessId) -> &'static str {
         let Some(service) = self.service_of(process) else {
             return "set copies = 2 in its [[worker]]";
         };
@@ -220,7 +220,7 @@ impl Cast {
     }
 
     /// How a process is started. The setup's command has the environment of the first process.
-    pub fn launch<'a>(&self, file: &'a Parts, process: ProcessId) -> &'a Launch {
+    pub(crate) fn launch<'a>(&self, file: &'a Parts, process: ProcessId) -> &'a Launch {
         match (self.declared_worker(file, process), self.service(file, process)) {
             (Some(worker), _) => &worker.launch,
             (None, Some(service)) => &service.launch,
@@ -230,7 +230,7 @@ impl Cast {
     }
 
     /// Describes a process for error messages, such as "the worker billing".
-    pub fn title(&self, process: ProcessId) -> String {
+    pub(crate) fn title(&self, process: ProcessId) -> String {
         if let Some(name) = self.service_name(process) {
             format!("the service {name}")
         } else if self.is_service(process) {

@@ -33,7 +33,7 @@ const TYPE_COLUMN: &str = "aggregatetype";
 
 /// A table whose inserted rows are published to Kafka.
 #[derive(Debug, Clone)]
-pub struct Cdc {
+pub(crate) struct Cdc {
     pub line: LineNumber,
     pub database: DatabaseId,
     /// The outbox table's name in SQL syntax.
@@ -54,7 +54,7 @@ pub struct Cdc {
 
 /// How Kafka Connect would write the payload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Converter {
+pub(crate) enum Converter {
     /// The payload is written unchanged.
     String,
     Json,
@@ -64,27 +64,27 @@ pub enum Converter {
 
 impl Cdc {
     /// Whether `table` could be the captured table or one of its partitions, judging by its columns.
-    pub fn may_name(&self, table: &TableInfo) -> bool {
+    pub(crate) fn may_name(&self, table: &TableInfo) -> bool {
         let has_column = |name: &String| table.columns.iter().any(|column| column.name == *name);
         table.database == self.database && self.columns().iter().all(has_column)
     }
 
     /// Returns a `SELECT` that models what consumers can observe: the published columns and their order.
-    pub fn as_query(&self) -> String {
+    pub(crate) fn as_query(&self) -> String {
         let columns =
             self.columns().iter().map(|column| escape_identifier(column)).collect::<Vec<_>>().join(", ");
         format!("select {columns} from {} order by {columns}", self.table)
     }
 
     /// The columns that the captured table must have.
-    pub fn columns(&self) -> Vec<String> {
+    pub(crate) fn columns(&self) -> Vec<String> {
         let of_headers = self.headers.iter().map(|(_, column)| column);
         let named = of_headers.chain([&self.key_column, &self.payload_column]).cloned();
         named.chain(template::names(&self.topic)).collect()
     }
 }
 
-pub fn all(top: &Top<'_>, declared: &Declared) -> Result<Vec<Cdc>, ScriptError> {
+pub(super) fn all(top: &Top<'_>, declared: &Declared) -> Result<Vec<Cdc>, ScriptError> {
     let tables = top.list("cdc", "[[cdc]]", &KEYS)?;
     if let Some(table) = tables.get(CAPTURED_TABLES_MAX) {
         return Err(table.error(format!("there are more than the limit of {CAPTURED_TABLES_MAX} [[cdc]]s")));

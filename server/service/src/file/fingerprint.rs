@@ -10,13 +10,13 @@ use super::{Body, Content, Parts, Request};
 const BYTES_KEPT: usize = 16;
 
 /// Hashes all settings that affect how a run executes.
-pub fn of_runs(top: &Top<'_>, file: &Parts) -> Result<String, ScriptError> {
+pub(crate) fn of_runs(top: &Top<'_>, file: &Parts) -> Result<String, ScriptError> {
     let keys = bases::keys().filter(|key| !["extends", "invariant", "preemptions"].contains(key));
     hash(top, keys, file, file.requests())
 }
 
 /// Hashes all settings that affect the state after setup.
-pub fn of_setup(top: &Top<'_>, file: &Parts) -> Result<String, ScriptError> {
+pub(crate) fn of_setup(top: &Top<'_>, file: &Parts) -> Result<String, ScriptError> {
     hash(
         top,
         ["service", "worker", "setup", "stub", "database", "cdc"].into_iter(),

@@ -9,13 +9,13 @@ use super::{Parts, error_at, template};
 use crate::step::ids::LineNumber;
 
 /// A message with one of these keys goes to a broker.
-pub const DESTINATION_KEYS: [&str; 3] = ["topic", "queue", "exchange"];
-pub const BROKER_KEYS: [&str; 3] = ["routing_key", "key", "partition"];
+pub(crate) const DESTINATION_KEYS: [&str; 3] = ["topic", "queue", "exchange"];
+pub(crate) const BROKER_KEYS: [&str; 3] = ["routing_key", "key", "partition"];
 const HTTP_KEYS: [&str; 8] =
     ["service", "path", "method", "form", "multipart", "sign", "status", "deliveries"];
 
 #[derive(Clone)]
-pub struct Topic {
+pub(crate) struct Topic {
     pub line: LineNumber,
     pub name: String,
     pub partitions: usize,
@@ -25,7 +25,7 @@ pub struct Topic {
 
 /// A `[[message]]` to publish to a broker. Key, headers and body may use values captured during setup.
 #[derive(Clone)]
-pub struct Message {
+pub(crate) struct Message {
     pub line: LineNumber,
     pub name: String,
     pub destination: Destination,
@@ -35,7 +35,7 @@ pub struct Message {
 }
 
 #[derive(Clone)]
-pub enum Destination {
+pub(crate) enum Destination {
     Topic {
         name: String,
         partition: Option<usize>,
@@ -48,12 +48,12 @@ pub enum Destination {
     },
 }
 
-pub fn is_for_a_broker(table: &Table<'_>) -> bool {
+pub(crate) fn is_for_a_broker(table: &Table<'_>) -> bool {
     let has_any = |keys: [&'static str; 3]| keys.iter().any(|key| table.get(key).is_some());
     has_any(DESTINATION_KEYS) || has_any(BROKER_KEYS)
 }
 
-pub fn topic(table: &Table<'_>) -> Result<Topic, ScriptError> {
+pub(super) fn topic(table: &Table<'_>) -> Result<Topic, ScriptError> {
     Ok(Topic {
         line: table.line(),
         name: name(&table.required("name")?)?,
@@ -75,7 +75,7 @@ fn name(value: &Value<'_>) -> Result<String, ScriptError> {
 }
 
 /// Parses a broker `[[message]]`. `captured` lists the setup's captures, which it may use as placeholders.
-pub fn message(table: &Table<'_>, name: String, captured: &[String]) -> Result<Message, ScriptError> {
+pub(super) fn message(table: &Table<'_>, name: String, captured: &[String]) -> Result<Message, ScriptError> {
     if let Some(value) = HTTP_KEYS.iter().find_map(|key| table.get(key)) {
         let advice =
             if value.key == "deliveries" { "; the faults expire and crash make it come again" } else { "" };
@@ -125,7 +125,7 @@ fn destination(table: &Table<'_>) -> Result<Destination, ScriptError> {
 }
 
 /// Rejects duplicate topics, too many messages, and messages sent to a partition that does not exist.
-pub fn check(file: &Parts) -> Result<(), ScriptError> {
+pub(super) fn check(file: &Parts) -> Result<(), ScriptError> {
     for (index, topic) in file.topics.iter().enumerate() {
         if file.topics[..index].iter().any(|earlier| earlier.name == topic.name) {
             return Err(error_at(topic.line, format!("the topic {} is declared twice", clip(&topic.name))));

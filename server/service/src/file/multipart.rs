@@ -28,7 +28,7 @@ const TYPES: [(&str, &str); 12] = [
 ];
 
 #[derive(Clone)]
-pub struct Part {
+pub(crate) struct Part {
     pub name: String,
     /// The file name if this part is a file upload. May contain `{{name}}` placeholders.
     pub filename: Option<String>,
@@ -37,14 +37,14 @@ pub struct Part {
 }
 
 #[derive(Clone)]
-pub enum Content {
+pub(crate) enum Content {
     /// Inline text, which may contain `{{name}}` placeholders.
     Text(String),
     Bytes(Bytes),
 }
 
 /// Parses a request's `multipart` table. An array value produces one part per element.
-pub fn parse(request: &Table<'_>) -> Result<Vec<Part>, ScriptError> {
+pub(super) fn parse(request: &Table<'_>) -> Result<Vec<Part>, ScriptError> {
     let fields = request.pairs("multipart")?;
     fields.iter().flat_map(Value::one_or_more).map(|value| part(&value)).collect()
 }

@@ -35,13 +35,13 @@ const DATABASE_KEYS: [&str; 5] = ["name", "command", "sql_file", "sql", "cache"]
 const SERVICE_NAME: &str = "service";
 
 /// The declared service and database names, for resolving references in other tables.
-pub struct Declared {
+pub(crate) struct Declared {
     services: TiVec<ServiceId, String>,
     databases: TiVec<DatabaseId, String>,
 }
 
 impl Declared {
-    pub fn of(top: &Top<'_>) -> Result<Self, ScriptError> {
+    pub(crate) fn of(top: &Top<'_>) -> Result<Self, ScriptError> {
         let services = match &service_tables(top)?[..] {
             [only] if only.get("name").is_none() => vec![SERVICE_NAME.to_owned()],
             tables => names(tables, "service", SERVICES_MAX)?,
@@ -59,12 +59,12 @@ impl Declared {
     }
 
     /// The service that a table's key `service` names, or else the first.
-    pub fn service(&self, table: &Table<'_>) -> Result<ServiceId, ScriptError> {
+    pub(crate) fn service(&self, table: &Table<'_>) -> Result<ServiceId, ScriptError> {
         table.get("service").map_or(Ok(ServiceId::FIRST), |value| find(&value, &self.services, "service"))
     }
 
     /// The database that a table's key `database` names.
-    pub fn database(&self, table: &Table<'_>) -> Result<Option<DatabaseId>, ScriptError> {
+    pub(crate) fn database(&self, table: &Table<'_>) -> Result<Option<DatabaseId>, ScriptError> {
         let value = table.get("database").filter(|value| !value.is_false());
         value.map(|value| find(&value, &self.databases, "database")).transpose()
     }
@@ -81,7 +81,7 @@ impl Declared {
         template::check(value, &known.collect::<Vec<_>>()).map(drop)
     }
 
-    pub fn command(&self, value: &Value<'_>) -> Result<Located, ScriptError> {
+    pub(crate) fn command(&self, value: &Value<'_>) -> Result<Located, ScriptError> {
         self.check_placeholders(value)?;
         value.located()
     }
@@ -164,7 +164,7 @@ fn unknown(value: &Value<'_>, name: &str, known: &[String], kind: &str) -> Scrip
     value.error(format!("there is no {kind} {:?}; {advice}", clip(name)))
 }
 
-pub fn databases(
+pub(super) fn databases(
     top: &Top<'_>,
     declared: &Declared,
     read: Read<'_>,
@@ -177,7 +177,7 @@ pub fn databases(
 }
 
 /// Parses the services. [`count_processes`] fills in their process counts once the sessions are known.
-pub fn services(top: &Top<'_>, declared: &Declared) -> Result<TiVec<ServiceId, Service>, ScriptError> {
+pub(super) fn services(top: &Top<'_>, declared: &Declared) -> Result<TiVec<ServiceId, Service>, ScriptError> {
     let mut services = TiVec::new();
     for (table, name) in service_tables(top)?.iter().zip(&declared.services) {
         let ready = |value| template::check(&value, &[]).and(request::path(&value));
@@ -194,7 +194,7 @@ pub fn services(top: &Top<'_>, declared: &Declared) -> Result<TiVec<ServiceId, S
 
 /// Sets each service's process count: by default one per session, also the maximum unless others call it. A service
 /// that several processes call gets at least two by default, so that its memory cannot hide a race.
-pub fn count_processes(file: &mut Parts) -> Result<(), ScriptError> {
+pub(crate) fn count_processes(file: &mut Parts) -> Result<(), ScriptError> {
     let mut single = Vec::new();
     for index in file.services.next_key().earlier() {
         let (clients, is_called) = (file.clients_of(index).count().max(1), file.is_called(index));
@@ -227,7 +227,11 @@ pub fn count_processes(file: &mut Parts) -> Result<(), ScriptError> {
     Ok(())
 }
 
-pub fn workers(top: &Top<'_>, declared: &Declared, names: &mut Names) -> Result<Vec<Worker>, ScriptError> {
+pub(super) fn workers(
+    top: &Top<'_>,
+    declared: &Declared,
+    names: &mut Names,
+) -> Result<Vec<Worker>, ScriptError> {
     let keys =
         ["name", "command", "env", "copies", "reaper", "port", "other_ports", "start_seconds", "database"];
     let mut workers = Vec::new();

@@ -15,7 +15,7 @@ use super::table::{Table, Value, suggest};
 use super::template::{self, COOKIE_START, REQUEST_NAMES};
 use crate::step::ids::{LineNumber, ServiceId};
 
-pub const REQUEST_KEYS: [&str; 11] = [
+pub(crate) const REQUEST_KEYS: [&str; 11] = [
     "service",
     "method",
     "path",
@@ -40,7 +40,7 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
 
 /// An HTTP request from the test file. Path, headers and body may contain `{{name}}` placeholders.
 #[derive(Clone)]
-pub struct Request {
+pub(crate) struct Request {
     /// The request's line in the test file. Not unique: inherited or inline requests can share a line.
     pub line: LineNumber,
     /// The request's one-based position among all requests in the file.
@@ -59,7 +59,7 @@ pub struct Request {
 }
 
 #[derive(Clone)]
-pub enum Body {
+pub(crate) enum Body {
     None,
     Json(Json),
     Form(Vec<(String, String)>),
@@ -68,21 +68,21 @@ pub enum Body {
 }
 
 #[derive(Clone)]
-pub struct Sign {
+pub(crate) struct Sign {
     pub scheme: Scheme,
     pub secret: String,
     pub key: Vec<u8>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Scheme {
+pub(crate) enum Scheme {
     Stripe,
     StandardWebhooks,
 }
 
 impl Request {
     /// Parses a request that may use the names in `captured`, and appends the names of its own captures.
-    pub fn parse(
+    pub(crate) fn parse(
         table: &Table<'_>,
         declared: &Declared,
         captured: &mut Vec<String>,
@@ -130,17 +130,17 @@ impl Request {
     }
 
     /// Whether a header contains `{{cookie:NAME}}`.
-    pub fn names_cookie(&self) -> bool {
+    pub(crate) fn names_cookie(&self) -> bool {
         self.headers.iter().any(|(_, value)| value.contains(COOKIE_START))
     }
 
     /// The request's method and path, for error messages.
-    pub fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         format!("{} {}", self.method, clip(&self.path))
     }
 }
 
-pub fn path(value: &Value<'_>) -> Result<String, ScriptError> {
+pub(super) fn path(value: &Value<'_>) -> Result<String, ScriptError> {
     let path = value.string()?;
     if !path.starts_with('/') && !path.starts_with("{{") {
         return Err(value.expected("a path that starts with /, without a host"));
@@ -172,7 +172,7 @@ fn statuses(table: &Table<'_>) -> Result<Vec<u16>, ScriptError> {
     statuses.iter().map(|status| Ok(status.number(200..=599)? as u16)).collect()
 }
 
-pub fn body(table: &Table<'_>) -> Result<Body, ScriptError> {
+pub(super) fn body(table: &Table<'_>) -> Result<Body, ScriptError> {
     let mut given = BODY_KEYS.iter().filter_map(|key| table.get(key));
     let Some(value) = given.next() else { return Ok(Body::None) };
     if given.next().is_some() {

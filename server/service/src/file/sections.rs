@@ -25,7 +25,7 @@ const TIMEOUT_MS: usize = 10_000;
 const MILLISECONDS_MAX: usize = 600_000;
 pub(super) const NAME_CHARACTERS_MAX: usize = 40;
 
-pub fn parse(text: &str, folder: &Path, read: Read<'_>) -> Result<Parts, ScriptError> {
+pub(super) fn parse(text: &str, folder: &Path, read: Read<'_>) -> Result<Parts, ScriptError> {
     let own = Document::new(text, folder.to_owned(), None);
     let own_entries = bases::entries(&own)?;
     let inherited = bases::load(&own, read)?;

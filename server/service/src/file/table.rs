@@ -15,7 +15,7 @@ use super::{Located, error_at};
 use crate::step::ids::LineNumber;
 
 /// The keys that belong before the first table.
-pub const TOP_KEYS: [&str; 11] = [
+pub(crate) const TOP_KEYS: [&str; 11] = [
     "extends",
     "build",
     "faults",
@@ -30,14 +30,14 @@ pub const TOP_KEYS: [&str; 11] = [
 ];
 
 /// The text of a test file, or of a file that it extends.
-pub struct Document {
+pub(crate) struct Document {
     pub text: String,
     pub folder: PathBuf,
     pub base: Option<Base>,
 }
 
 /// The origin of a file inherited through `extends`.
-pub struct Base {
+pub(crate) struct Base {
     /// The inherited file's path, relative to the test file's folder.
     pub name: String,
     pub path: PathBuf,
@@ -47,7 +47,7 @@ pub struct Base {
 
 /// A TOML table that has been checked for unknown keys.
 #[derive(Clone, Copy)]
-pub struct Table<'a> {
+pub(crate) struct Table<'a> {
     document: &'a Document,
     entries: &'a DeTable<'a>,
     start: usize,
@@ -57,7 +57,7 @@ pub struct Table<'a> {
 
 /// A TOML value with its key and source position, for error messages.
 #[derive(Clone, Copy)]
-pub struct Value<'a> {
+pub(crate) struct Value<'a> {
     document: &'a Document,
     value: &'a Spanned<DeValue<'a>>,
     pub key: &'a str,
@@ -65,7 +65,7 @@ pub struct Value<'a> {
 
 impl Document {
     /// Creates a document, normalizing what TOML rejects: CR line endings and unquoted no-break spaces.
-    pub fn new(text: &str, folder: PathBuf, base: Option<Base>) -> Self {
+    pub(crate) fn new(text: &str, folder: PathBuf, base: Option<Base>) -> Self {
         let text = text::normalize(text);
         let Ok(text) = plain_spaces_outside::<Infallible>(&text, |plain| {
             let tokens = toml_parser::Source::new(plain).lex();
@@ -88,7 +88,7 @@ impl Document {
         self.base.as_ref().map_or_else(|| self.own_line(offset), |base| base.extends_line)
     }
 
-    pub fn error(&self, offset: usize, message: String) -> ScriptError {
+    pub(crate) fn error(&self, offset: usize, message: String) -> ScriptError {
         let line = self.own_line(offset);
         match &self.base {
             Some(base) => {
@@ -103,7 +103,7 @@ impl Document {
 }
 
 /// Returns a "did you mean" hint for a misspelled word, or lists all known words if none is close.
-pub fn suggest(word: &str, known: &[&str]) -> String {
+pub(crate) fn suggest(word: &str, known: &[&str]) -> String {
     let distance = |known: &&&str| strsim::damerau_levenshtein(&word.to_lowercase(), known);
     match known.iter().min_by_key(distance).filter(|nearest| distance(nearest) <= 2.min(word.len() / 2)) {
         Some(nearest) => format!("did you mean {nearest}?"),
@@ -113,7 +113,7 @@ pub fn suggest(word: &str, known: &[&str]) -> String {
 }
 
 impl<'a> Table<'a> {
-    pub fn new(
+    pub(crate) fn new(
         document: &'a Document,
         entries: &'a DeTable<'a>,
         span: Range<usize>,
@@ -133,48 +133,52 @@ impl<'a> Table<'a> {
         Err(document.error(key.span().start, format!("{title} has no key {:?}; {advice}", clip(name))))
     }
 
-    pub fn error(&self, message: String) -> ScriptError {
+    pub(crate) fn error(&self, message: String) -> ScriptError {
         self.document.error(self.start, message)
     }
 
-    pub fn line(&self) -> LineNumber {
+    pub(crate) fn line(&self) -> LineNumber {
         LineNumber(self.error(String::new()).line)
     }
 
     /// The folder against which relative paths in this table are resolved.
-    pub fn folder(&self) -> &'a Path {
+    pub(crate) fn folder(&self) -> &'a Path {
         &self.document.folder
     }
 
-    pub fn get(&self, key: &'a str) -> Option<Value<'a>> {
+    pub(crate) fn get(&self, key: &'a str) -> Option<Value<'a>> {
         self.entries.get(key).map(|value| Value { document: self.document, value, key })
     }
 
-    pub fn required(&self, key: &'a str) -> Result<Value<'a>, ScriptError> {
+    pub(crate) fn required(&self, key: &'a str) -> Result<Value<'a>, ScriptError> {
         self.get(key).ok_or_else(|| self.error(format!("{} needs the key {key}", self.title)))
     }
 
-    pub fn string(&self, key: &'a str) -> Result<Option<&'a str>, ScriptError> {
+    pub(crate) fn string(&self, key: &'a str) -> Result<Option<&'a str>, ScriptError> {
         self.get(key).map(|value| value.string()).transpose()
     }
 
-    pub fn number(&self, key: &'a str, range: RangeInclusive<usize>) -> Result<Option<usize>, ScriptError> {
+    pub(crate) fn number(
+        &self,
+        key: &'a str,
+        range: RangeInclusive<usize>,
+    ) -> Result<Option<usize>, ScriptError> {
         self.get(key).map(|value| value.number(range)).transpose()
     }
 
     /// Reads a boolean that defaults to false.
-    pub fn flag(&self, key: &'a str) -> Result<bool, ScriptError> {
+    pub(crate) fn flag(&self, key: &'a str) -> Result<bool, ScriptError> {
         let Some(value) = self.get(key) else { return Ok(false) };
         value.value.get_ref().as_bool().ok_or_else(|| value.expected("true or false"))
     }
 
     /// Returns the elements of the array at `key`, or an empty list if the key is missing.
-    pub fn items(&self, key: &'a str) -> Result<Vec<Value<'a>>, ScriptError> {
+    pub(crate) fn items(&self, key: &'a str) -> Result<Vec<Value<'a>>, ScriptError> {
         self.get(key).map_or(Ok(Vec::new()), |list| list.items())
     }
 
     /// Returns the entries of a nested table with arbitrary keys, such as `env`, in file order.
-    pub fn pairs(&self, key: &'a str) -> Result<Vec<Value<'a>>, ScriptError> {
+    pub(crate) fn pairs(&self, key: &'a str) -> Result<Vec<Value<'a>>, ScriptError> {
         let Some(outer) = self.get(key) else { return Ok(Vec::new()) };
         let entries = outer
             .value
@@ -190,7 +194,7 @@ impl<'a> Table<'a> {
     }
 
     /// Returns the `[[key]]` tables, and rejects any of their keys that is not in `keys`.
-    pub fn list(&self, key: &'a str, title: &'a str, keys: &[&str]) -> Result<Vec<Self>, ScriptError> {
+    pub(crate) fn list(&self, key: &'a str, title: &'a str, keys: &[&str]) -> Result<Vec<Self>, ScriptError> {
         let Some(list) = self.get(key) else { return Ok(Vec::new()) };
         let items = list.items().map_err(|_| list.expected(&format!("a list of tables; write {title}")))?;
         items.iter().map(|item| item.table(title, keys)).collect()
@@ -198,19 +202,19 @@ impl<'a> Table<'a> {
 }
 
 impl<'a> Value<'a> {
-    pub fn error(&self, message: String) -> ScriptError {
+    pub(crate) fn error(&self, message: String) -> ScriptError {
         self.document.error(self.value.span().start, message)
     }
 
-    pub fn line(&self) -> LineNumber {
+    pub(crate) fn line(&self) -> LineNumber {
         LineNumber(self.error(String::new()).line)
     }
 
-    pub fn expected(&self, what: &str) -> ScriptError {
+    pub(crate) fn expected(&self, what: &str) -> ScriptError {
         self.error(format!("{} must be {what}", clip(self.key)))
     }
 
-    pub fn table(&self, title: &'a str, keys: &[&str]) -> Result<Table<'a>, ScriptError> {
+    pub(crate) fn table(&self, title: &'a str, keys: &[&str]) -> Result<Table<'a>, ScriptError> {
         let entries = self
             .value
             .get_ref()
@@ -219,34 +223,34 @@ impl<'a> Value<'a> {
         Table::new(self.document, entries, self.value.span(), title, keys)
     }
 
-    pub fn items(&self) -> Result<Vec<Self>, ScriptError> {
+    pub(crate) fn items(&self) -> Result<Vec<Self>, ScriptError> {
         let items =
             self.value.get_ref().as_array().ok_or_else(|| self.expected("a list in square brackets"))?;
         Ok(items.iter().map(|value| Self { value, ..*self }).collect())
     }
 
     /// The items of a list, or else the value itself.
-    pub fn one_or_more(&self) -> Vec<Self> {
+    pub(crate) fn one_or_more(&self) -> Vec<Self> {
         match self.value.get_ref().as_array() {
             Some(items) => items.iter().map(|value| Self { value, ..*self }).collect(),
             None => vec![*self],
         }
     }
 
-    pub fn is_false(&self) -> bool {
+    pub(crate) fn is_false(&self) -> bool {
         self.value.get_ref().as_bool() == Some(false)
     }
 
-    pub fn is_table(&self) -> bool {
+    pub(crate) fn is_table(&self) -> bool {
         self.value.get_ref().as_table().is_some()
     }
 
-    pub fn string(&self) -> Result<&'a str, ScriptError> {
+    pub(crate) fn string(&self) -> Result<&'a str, ScriptError> {
         self.value.get_ref().as_str().ok_or_else(|| self.expected("a text in quotes"))
     }
 
     /// Reads a non-blank string, together with the line on which it starts.
-    pub fn located(&self) -> Result<Located, ScriptError> {
+    pub(crate) fn located(&self) -> Result<Located, ScriptError> {
         let text = self.string()?;
         if text.trim().is_empty() || text.contains('\0') {
             return Err(self.expected("a text that is not empty and has no NUL"));
@@ -255,7 +259,7 @@ impl<'a> Value<'a> {
     }
 
     /// Describes the value's position for messages: "line 3" or "line 3 of base.toml".
-    pub fn place(&self) -> String {
+    pub(crate) fn place(&self) -> String {
         let line = self.document.own_line(self.text_start());
         match &self.document.base {
             Some(base) => format!("line {line} of {}", clip(&base.name)),
@@ -273,7 +277,7 @@ impl<'a> Value<'a> {
     }
 
     /// Reads a string, number or boolean as a string.
-    pub fn scalar(&self) -> Result<String, ScriptError> {
+    pub(crate) fn scalar(&self) -> Result<String, ScriptError> {
         match self.json()? {
             Json::String(text) => Ok(text),
             scalar @ (Json::Number(_) | Json::Bool(_)) => Ok(scalar.to_string()),
@@ -281,14 +285,14 @@ impl<'a> Value<'a> {
         }
     }
 
-    pub fn number(&self, range: RangeInclusive<usize>) -> Result<usize, ScriptError> {
+    pub(crate) fn number(&self, range: RangeInclusive<usize>) -> Result<usize, ScriptError> {
         let number = self.json()?.as_u64().and_then(|number| usize::try_from(number).ok());
         let expected = || self.expected(&format!("a whole number from {} to {}", range.start(), range.end()));
         number.filter(|number| range.contains(number)).ok_or_else(expected)
     }
 
     /// Converts the value to JSON. The TOML parser's nesting limit bounds the recursion.
-    pub fn json(&self) -> Result<Json, ScriptError> {
+    pub(crate) fn json(&self) -> Result<Json, ScriptError> {
         let inner = |value| Self { value, ..*self }.json();
         let unfit = || self.error(format!("a number in {} does not fit into JSON", clip(self.key)));
         Ok(match self.value.get_ref() {

@@ -9,7 +9,7 @@ use text::clip;
 use super::table::{Value, suggest};
 
 /// The placeholders available in `command` and `env`.
-pub const PROCESS_NAMES: [&str; 19] = [
+pub(crate) const PROCESS_NAMES: [&str; 19] = [
     "database_url",
     "port",
     "outside",
@@ -31,25 +31,25 @@ pub const PROCESS_NAMES: [&str; 19] = [
     "schema_registry",
 ];
 /// The placeholders available in every request, in addition to captured values.
-pub const REQUEST_NAMES: [&str; 2] = ["client_id", "outside"];
+pub(crate) const REQUEST_NAMES: [&str; 2] = ["client_id", "outside"];
 
 /// Starts the name of a cookie in a header, as in `{{cookie:csrftoken}}`.
-pub const COOKIE_START: &str = "{{cookie:";
+pub(crate) const COOKIE_START: &str = "{{cookie:";
 
-pub type Variables = BTreeMap<String, Json>;
+pub(crate) type Variables = BTreeMap<String, Json>;
 
-pub fn is_name(text: &str) -> bool {
+pub(crate) fn is_name(text: &str) -> bool {
     !text.is_empty() && text.chars().all(|letter| letter.is_ascii_alphanumeric() || "_-".contains(letter))
 }
 
 /// Derives the host and port placeholders from an address placeholder, as `amqp_host` from `amqp_url`.
-pub fn host_and_port_of(placeholder: &str) -> [String; 2] {
+pub(crate) fn host_and_port_of(placeholder: &str) -> [String; 2] {
     let server = placeholder.split('_').next().unwrap_or_default();
     [format!("{server}_host"), format!("{server}_port")]
 }
 
 /// The placeholders for the URL of a service, and for its port.
-pub fn addresses_of(service: &str) -> [String; 2] {
+pub(crate) fn addresses_of(service: &str) -> [String; 2] {
     [format!("service:{service}"), format!("service_port:{service}")]
 }
 
@@ -76,7 +76,7 @@ fn expand(text: &str, mut replace: impl FnMut(&str) -> String) -> String {
     expanded + rest
 }
 
-pub fn names(text: &str) -> Vec<String> {
+pub(crate) fn names(text: &str) -> Vec<String> {
     let mut names = Vec::new();
     expand(text, |name| {
         names.push(name.to_owned());
@@ -86,7 +86,7 @@ pub fn names(text: &str) -> Vec<String> {
 }
 
 /// Returns the placeholders in a value, or an error if one is not in `known`.
-pub fn check(value: &Value<'_>, known: &[&str]) -> Result<Vec<String>, ScriptError> {
+pub(crate) fn check(value: &Value<'_>, known: &[&str]) -> Result<Vec<String>, ScriptError> {
     let used = names(&value.json()?.to_string());
     match used.iter().find(|name| !known.contains(&name.as_str())) {
         Some(name) => {
@@ -96,20 +96,20 @@ pub fn check(value: &Value<'_>, known: &[&str]) -> Result<Vec<String>, ScriptErr
     }
 }
 
-pub fn text_of(value: &Json) -> String {
+pub(crate) fn text_of(value: &Json) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 
-pub fn fill(text: &str, variables: &Variables) -> String {
+pub(crate) fn fill(text: &str, variables: &Variables) -> String {
     expand(text, |name| variables.get(name).map(text_of).unwrap_or_default())
 }
 
 /// Substitutes placeholders in SQL, escaping single quotes so that `'{{name}}'` stays one literal.
-pub fn fill_sql(text: &str, variables: &Variables) -> String {
+pub(crate) fn fill_sql(text: &str, variables: &Variables) -> String {
     expand(text, |name| variables.get(name).map(text_of).unwrap_or_default().replace('\'', "''"))
 }
 
-pub fn fill_cookies(text: &str, value_of: impl Fn(&str) -> String) -> String {
+pub(crate) fn fill_cookies(text: &str, value_of: impl Fn(&str) -> String) -> String {
     let mut pieces = text.split(COOKIE_START);
     let mut filled = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
@@ -122,7 +122,7 @@ pub fn fill_cookies(text: &str, value_of: impl Fn(&str) -> String) -> String {
 }
 
 /// Substitutes placeholders in JSON. A string that is exactly one placeholder takes the value's type.
-pub fn fill_json(json: &Json, variables: &Variables) -> Json {
+pub(crate) fn fill_json(json: &Json, variables: &Variables) -> Json {
     match json {
         Json::String(text) => {
             let name = text.strip_prefix("{{").and_then(|rest| rest.strip_suffix("}}"));

@@ -37,7 +37,7 @@ const LOGIN_WORDS: [&str; 11] = [
 type Place = (Option<usize>, usize);
 
 #[derive(Default)]
-pub struct Activity {
+pub(crate) struct Activity {
     /// The latest rejection status of each request; none once the request has been accepted in any run.
     turned_away: BTreeMap<Place, Option<Status>>,
     /// The statuses that requests have had in runs without a fault.
@@ -96,7 +96,7 @@ fn always_refused(request: &Request, status: Status) -> Reason {
 }
 
 impl Activity {
-    pub fn add(&mut self, world: &World, record: &Record) {
+    pub(crate) fn add(&mut self, world: &World, record: &Record) {
         let file = &world.file;
         self.has_changed |= record.has_effect();
         self.had_choice |= !record.passages().is_empty();
@@ -141,12 +141,12 @@ impl Activity {
     }
 
     /// The name of an outbox or job table whose rows no process has consumed so far.
-    pub fn unattended_queue(&self, world: &World) -> Option<&str> {
+    pub(crate) fn unattended_queue(&self, world: &World) -> Option<&str> {
         self.backlog.table(world)
     }
 
     /// Whether there are sessions, and none of their requests has got through so far.
-    pub fn is_all_turned_away(&self, file: &Parts) -> bool {
+    pub(crate) fn is_all_turned_away(&self, file: &Parts) -> bool {
         let mut of_sessions = requests(file).filter(|((program, _), _)| program.is_some());
         let are_all = of_sessions.all(|(place, _)| self.turned_away.get(&place) != Some(&None));
         !file.sessions.is_empty() && are_all
@@ -158,7 +158,7 @@ impl Activity {
     }
 
     /// Reports the requests that were rejected in every run so far, and so tested nothing.
-    pub fn turned_away(&self, file: &Parts) -> Vec<Doubt> {
+    pub(crate) fn turned_away(&self, file: &Parts) -> Vec<Doubt> {
         let doubt = |(place, request): (Place, &Request)| {
             Some(always_refused(request, (*self.turned_away.get(&place)?)?).at(request.line))
         };
@@ -171,7 +171,7 @@ impl Activity {
     }
 
     /// Reports the test file's workers that have had no work in any run so far, and so are untested.
-    pub fn idle_workers(&self, world: &World) -> Vec<Doubt> {
+    pub(crate) fn idle_workers(&self, world: &World) -> Vec<Doubt> {
         let declared = world.cast.declared_processes();
         let idle = declared.filter(|process| {
             world.cast.first_twin(*process) == *process && !self.have_worked.contains(process)
@@ -186,12 +186,12 @@ impl Activity {
     }
 
     /// Reports a request that lost its login after a fault, so that its retry was not tested.
-    pub fn logout(&self) -> Option<Doubt> {
+    pub(crate) fn logout(&self) -> Option<Doubt> {
         self.logged_out.map(|(line, status)| Reason::LoggedOutByFault { status }.at(line))
     }
 
     /// The reasons why the runs tested too little for the verdict `holds`.
-    pub fn doubts(&self, world: &World) -> Vec<Doubt> {
+    pub(crate) fn doubts(&self, world: &World) -> Vec<Doubt> {
         let file = &world.file;
         let mut doubts = self.turned_away(file);
         let mut of_sessions = requests(file).filter(|((program, _), _)| program.is_some());

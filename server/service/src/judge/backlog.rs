@@ -18,7 +18,7 @@ const QUEUE_NAMES: [&str; 3] = ["outbox", "job", "queue"];
 const QUEUE_COLUMNS: [&str; 6] = ["sent", "published", "processed", "dispatched", "relayed", "attempts"];
 
 #[derive(Default)]
-pub struct Backlog {
+pub(super) struct Backlog {
     /// The queue-like tables into which rows were inserted, by oid.
     filled: BTreeMap<u32, Rc<TableInfo>>,
     /// The tables in which a row was updated or deleted.
@@ -45,7 +45,7 @@ fn is_queued(RowChange { table, new, .. }: &RowChange) -> bool {
 }
 
 impl Backlog {
-    pub fn add(&mut self, record: &Record) {
+    pub(super) fn add(&mut self, record: &Record) {
         self.has_calls |= record.calls() > 0;
         for change in record.steps().iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes) {
             let table = &change.table;
@@ -59,7 +59,7 @@ impl Backlog {
     }
 
     /// The name of a queue-like table that was filled and never consumed. None if the file sets `settle_ms`.
-    pub fn table(&self, world: &World) -> Option<&str> {
+    pub(super) fn table(&self, world: &World) -> Option<&str> {
         let is_polled = |oid: u32| world.rig.background().is_polled(oid);
         let mut filled = self.filled.iter().filter(|_| world.file.settle.is_none());
         let is_captured = |table: &TableInfo| world.file.cdc.iter().any(|cdc| cdc.may_name(table));
@@ -69,7 +69,7 @@ impl Backlog {
     }
 
     /// Reports an invariant that is probably untested, because nothing consumed an outbox or job table.
-    pub fn doubt(&self, world: &World) -> Option<Doubt> {
+    pub(super) fn doubt(&self, world: &World) -> Option<Doubt> {
         let table = self.table(world)?;
         world.file.invariants.iter().find_map(|invariant| {
             let subject = self.unchanged_subject(world, invariant)?;

@@ -46,7 +46,7 @@ struct Signature {
     is_broken: bool,
 }
 
-pub struct Baseline {
+pub(crate) struct Baseline {
     signature: Signature,
     /// The reference serial run: the second, warm one, or the first if processes restart for each run.
     pub record: Record,
@@ -59,7 +59,7 @@ pub struct Baseline {
 
 impl Baseline {
     /// Makes the serial runs that warm the processes up, and with which later runs are compared.
-    pub async fn take(runner: &mut Runner<'_>, activity: &mut Activity) -> Result<Self, Halt> {
+    pub(crate) async fn take(runner: &mut Runner<'_>, activity: &mut Activity) -> Result<Self, Halt> {
         runner.horizon = Horizon::of(&runner.world.file);
         let mut cold = run(runner).await?;
         if let Some(doubt) = cold.stall().filter(|doubt| doubt.reason.is_missing_ack()).cloned() {
@@ -130,12 +130,12 @@ impl Baseline {
     }
 
     /// Whether the requests violate an invariant even when they run serially.
-    pub fn is_broken(&self) -> bool {
+    pub(crate) fn is_broken(&self) -> bool {
         self.signature.is_broken
     }
 
     /// Makes a serial run to warm up freshly started processes, if they behave differently when cold.
-    pub async fn warm_up(&self, runner: &mut Runner<'_>) -> Result<(), Halt> {
+    pub(crate) async fn warm_up(&self, runner: &mut Runner<'_>) -> Result<(), Halt> {
         if self.needs_warming && runner.world.rig.restarts.is_cold() {
             run(runner).await?;
             runner.world.rig.restarts.set_warm(true);
@@ -144,7 +144,7 @@ impl Baseline {
     }
 
     /// Restarts the search, with fresh processes per run, if ids cached in memory (hi/lo) affect `record`.
-    pub fn check_ids(&mut self, runner: &mut Runner<'_>, record: &Record) -> Result<(), Halt> {
+    pub(crate) fn check_ids(&mut self, runner: &mut Runner<'_>, record: &Record) -> Result<(), Halt> {
         let Some(cause) = self.held_ids.check(runner.world, record) else { return Ok(()) };
         restart_for_each_run(runner, cause);
         self.needs_warming = false;
@@ -152,13 +152,17 @@ impl Baseline {
     }
 
     /// Whether a serial run still ends like the first.
-    pub async fn is_repeatable(&self, runner: &mut Runner<'_>) -> Result<bool, Halt> {
+    pub(crate) async fn is_repeatable(&self, runner: &mut Runner<'_>) -> Result<bool, Halt> {
         let record = run(runner).await?;
         Ok(signature(runner.world, &record) == self.signature)
     }
 
     /// Repeats the first serial run. A different outcome means that state has leaked between runs.
-    pub async fn repeat(&mut self, runner: &mut Runner<'_>, activity: &mut Activity) -> Result<(), Halt> {
+    pub(crate) async fn repeat(
+        &mut self,
+        runner: &mut Runner<'_>,
+        activity: &mut Activity,
+    ) -> Result<(), Halt> {
         if self.doubt.is_some() {
             return Ok(());
         }

@@ -14,7 +14,7 @@ const ID_BYTES_MIN: usize = 20;
 type Most = BTreeMap<String, usize>;
 
 #[derive(Default)]
-pub struct CallCounts {
+pub(super) struct CallCounts {
     in_serial_orders: Most,
     in_other_runs: Most,
 }
@@ -33,7 +33,7 @@ fn name_of(call: &Http) -> String {
 
 impl CallCounts {
     /// `is_serial_order` is whether the run had each request and message once, one after another.
-    pub fn add(&mut self, record: &Record, is_serial_order: bool) {
+    pub(super) fn add(&mut self, record: &Record, is_serial_order: bool) {
         if record.has_fault() {
             return;
         }
@@ -51,7 +51,7 @@ impl CallCounts {
         }
     }
 
-    pub fn doubt(&self) -> Option<Reason> {
+    pub(super) fn doubt(&self) -> Option<Reason> {
         self.in_other_runs.iter().find_map(|(call, &count)| {
             let serial_count = self.in_serial_orders.get(call).copied().unwrap_or(0);
             (count > serial_count).then(|| Reason::CallsNotCompared {

@@ -27,7 +27,7 @@ const MEASUREMENTS: [&str; 10] =
     ["duration", "elapsed", "latency", "took", "time", "second", "milli", "_ms", "delay", "pid"];
 
 #[derive(Default)]
-pub struct Chance {
+pub(super) struct Chance {
     /// The hashed values of each cell, latest last, keyed by a hash of the schedule and the cell's position.
     values: HashMap<u64, Vec<u64>>,
     /// Maps each (table, column) that gets a randomly picked value to the test file line of its writer.
@@ -35,7 +35,7 @@ pub struct Chance {
 }
 
 impl Chance {
-    pub fn add(&mut self, record: &Record) {
+    pub(super) fn add(&mut self, record: &Record) {
         if record.is_burst() || record.was_contended() || *record.variation() != Variation::default() {
             return;
         }
@@ -81,7 +81,7 @@ impl Chance {
     }
 
     /// Reports a column that affects the verdict and gets a random value, whose alternatives we cannot try.
-    pub fn doubt(&self, file: &Parts) -> Option<Doubt> {
+    pub(super) fn doubt(&self, file: &Parts) -> Option<Doubt> {
         let names: BTreeSet<_> =
             file.invariants.iter().flat_map(|invariant| words(&invariant.sql.text)).collect();
         self.choices.iter().find_map(|((table, column), line)| {

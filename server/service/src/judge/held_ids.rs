@@ -22,7 +22,7 @@ struct WrittenInteger {
 }
 
 #[derive(Default)]
-pub struct HeldIds {
+pub(crate) struct HeldIds {
     /// The columns in which two serial runs differ only by new ids: keys, and references to them.
     columns: BTreeSet<NamedColumn>,
     /// The columns with the same values in both serial runs, which therefore come from the requests.
@@ -32,7 +32,7 @@ pub struct HeldIds {
 }
 
 impl HeldIds {
-    pub fn learn(world: &mut World, first: &Record, second: &Record) -> Self {
+    pub(crate) fn learn(world: &mut World, first: &Record, second: &Record) -> Self {
         let mut held = Self::default();
         if !keeps_blocks(world) {
             return held;
@@ -61,17 +61,17 @@ impl HeldIds {
         held
     }
 
-    pub fn has_any(&self) -> bool {
+    pub(crate) fn has_any(&self) -> bool {
         !self.columns.is_empty()
     }
 
-    pub fn has(&self, table: &TableInfo, column: ColumnId) -> bool {
+    pub(crate) fn has(&self, table: &TableInfo, column: ColumnId) -> bool {
         self.columns.contains(&(table.oid, table.columns[column].name.clone()))
     }
 
     /// Returns a reason to restart the processes before each run, if the ids that they reserve in blocks
     /// (hi/lo) may collide with the setup's rows, or if a query depends on their order.
-    pub fn check(&self, world: &mut World, record: &Record) -> Option<String> {
+    pub(crate) fn check(&self, world: &mut World, record: &Record) -> Option<String> {
         if !keeps_blocks(world) {
             return None;
         }

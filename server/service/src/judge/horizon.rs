@@ -18,7 +18,7 @@ use crate::step::ids::ActorId;
 use crate::step::{ActorKind, Step, Steps};
 
 /// A note for the report, present if runs end before some delayed work, such as an order's expiry, is due.
-pub type Note = Option<String>;
+pub(super) type Note = Option<String>;
 
 fn is_right(record: &Record) -> bool {
     !record.is_aborted() && !record.breaks_an_invariant()
@@ -59,7 +59,7 @@ fn time_before(record: &Record, passage: &Passage) -> Duration {
 
 /// Lowers the simulated time limit if needed, so that runs end before a business deadline such as an order's
 /// expiry. `whole` is a serial run with the full limit.
-pub async fn fit(runner: &mut Runner<'_>, whole: &Record) -> Result<Note, Halt> {
+pub(super) async fn fit(runner: &mut Runner<'_>, whole: &Record) -> Result<Note, Halt> {
     let file = runner.world.file.clone();
     let is_optional =
         |passage: &&Passage| matches!(passage.deadline.kind, DeadlineKind::Poll | DeadlineKind::Guess);

@@ -43,7 +43,7 @@ struct Outcome {
     answers: BTreeMap<RequestId, Answer>,
 }
 
-pub struct Serial {
+pub(crate) struct Serial {
     pub comparison: Comparison,
     /// The cached outcome of each serial order of the requests. `None` if its run was aborted.
     outcomes: HashMap<Order, Option<Outcome>>,
@@ -60,7 +60,7 @@ pub struct Serial {
 }
 
 impl Serial {
-    pub async fn new(runner: &mut Runner<'_>) -> Result<Self, Halt> {
+    pub(crate) async fn new(runner: &mut Runner<'_>) -> Result<Self, Halt> {
         let (file, tables) = (runner.world.file.clone(), runner.world.rig.database.tables());
         let of_libraries = tables
             .all()
@@ -89,7 +89,7 @@ impl Serial {
     }
 
     /// Compares a run with the serial orders. If none matches, also lists how the nearest one's cells differ.
-    pub async fn compare(
+    pub(crate) async fn compare(
         &mut self,
         runner: &mut Runner<'_>,
         record: &mut Record,
@@ -279,7 +279,7 @@ impl Serial {
     }
 
     /// The reason, if any, why the verdict is inconclusive even though every run matches a serial order.
-    pub fn doubt(&self, runner: &Runner<'_>) -> Option<Doubt> {
+    pub(crate) fn doubt(&self, runner: &Runner<'_>) -> Option<Doubt> {
         if let Some(cause) = &self.doubt {
             return Some(Reason::RowsNotCompared(cause.clone()).at(first_line(runner)));
         }
@@ -307,7 +307,7 @@ fn requests(file: &Parts) -> impl Iterator<Item = RequestId> {
 }
 
 /// The deliveries of each message after its first.
-pub fn duplicates(file: &Parts) -> BTreeSet<RequestId> {
+pub(crate) fn duplicates(file: &Parts) -> BTreeSet<RequestId> {
     let follows_its_copy = |session: ActorId| {
         session > ActorId::FIRST && file.sessions[session - 1].program == file.sessions[session].program
     };

@@ -11,10 +11,10 @@ use crate::run::{Claim, Runner};
 
 /// The claimed jobs that a fault interrupted, keyed by fault name, table OID and hash of the claiming SQL.
 #[derive(Default)]
-pub struct Takeovers(BTreeMap<(&'static str, u32, u64), Claim>);
+pub(crate) struct Takeovers(BTreeMap<(&'static str, u32, u64), Claim>);
 
 impl Takeovers {
-    pub fn add(&mut self, record: &Record) {
+    pub(crate) fn add(&mut self, record: &Record) {
         for claim in record.claims().iter().filter(|_| !record.is_aborted()) {
             let key = (claim.fault.name(), claim.table.oid, claim.shape);
             let known = self.0.entry(key).or_insert_with(|| claim.clone());
@@ -24,7 +24,7 @@ impl Takeovers {
 
     /// Reports an interrupted job that no worker took over in any run, so that redelivery is untested. Only a
     /// row of a polled table counts, in a state that fault-free runs always leave, such as "running".
-    pub fn doubt(&self, runner: &Runner<'_>) -> Option<Doubt> {
+    pub(crate) fn doubt(&self, runner: &Runner<'_>) -> Option<Doubt> {
         let world = &*runner.world;
         let is_missed = |claim: &&Claim| {
             !claim.is_taken_over

@@ -14,7 +14,7 @@ use script::Verdict;
 
 use crate::report::doubt::{Doubt, Doubts};
 
-pub struct Evidence<'a> {
+pub(crate) struct Evidence<'a> {
     pub violation: Option<&'a Violation>,
     /// The search made every planned run, and its final checks.
     pub is_complete: bool,
@@ -23,7 +23,7 @@ pub struct Evidence<'a> {
 
 /// The evidence on a run that broke the test, which decides between `broken` and `undecided`.
 #[derive(Debug, Clone, Default)]
-pub struct Violation {
+pub(crate) struct Violation {
     /// The violation was reproduced, or the user chose this exact run.
     pub is_repeatable: bool,
     pub ending: Ending,
@@ -34,7 +34,7 @@ pub struct Violation {
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Ending {
+pub(crate) enum Ending {
     /// Work that repairs the violation may still be in flight.
     #[default]
     InMotion,
@@ -47,16 +47,16 @@ pub enum Ending {
 impl Violation {
     /// The reasons why this violation may be a false positive. For a 5xx or an exit, which nothing can
     /// repair, only those that may have caused it count.
-    pub fn doubts(&self) -> impl Iterator<Item = &Doubt> {
+    pub(crate) fn doubts(&self) -> impl Iterator<Item = &Doubt> {
         self.excuses.iter().filter(|doubt| self.ending != Ending::Final || doubt.reason.may_cause_failures())
     }
 
-    pub fn is_proven(&self) -> bool {
+    pub(crate) fn is_proven(&self) -> bool {
         self.is_repeatable && self.ending != Ending::InMotion && self.doubts().next().is_none()
     }
 }
 
-pub fn verdict(evidence: &Evidence<'_>) -> Verdict {
+pub(crate) fn verdict(evidence: &Evidence<'_>) -> Verdict {
     match evidence.violation {
         _ if evidence.doubts.iter().any(|doubt| doubt.reason.is_refusal()) => Verdict::Undecided,
         Some(violation) if violation.is_proven() => Verdict::Broken,

@@ -18,7 +18,7 @@ fn changes(step: &Step) -> &[RowChange] {
 }
 
 /// The data that the invariants read. Work on anything else tests nothing.
-pub struct Scope {
+pub(super) struct Scope {
     /// The words of the invariants, in lower case.
     names: BTreeSet<String>,
     /// Whether the invariants name a table, `calls` or `published`. If not, any write may affect them.
@@ -26,7 +26,7 @@ pub struct Scope {
 }
 
 impl Scope {
-    pub fn of(world: &World) -> Self {
+    pub(super) fn of(world: &World) -> Self {
         let words = world.file.invariants.iter().flat_map(|invariant| words(&invariant.sql.text));
         let names: BTreeSet<_> = words.map(|word| word.to_lowercase()).collect();
         let names_table =
@@ -44,7 +44,7 @@ impl Scope {
 
     /// Whether a refused request had begun its work: it undid a write, or wrote again after a declined
     /// payment. A log entry or a call alone proves nothing, because a gateway makes those too.
-    pub fn has_compensated(&self, status: u16, steps: &[&Step]) -> bool {
+    pub(crate) fn has_compensated(&self, status: u16, steps: &[&Step]) -> bool {
         let is_work = |change: &&RowChange| self.has_table(&change.table);
         let work =
             steps.iter().filter_map(|step| Some((step.statement()?, changes(step).iter().find(is_work)?)));
@@ -61,7 +61,7 @@ impl Scope {
     }
 
     /// Whether the steps changed nothing that the invariants read, as when they only wrote an access log.
-    pub fn is_only_logged(&self, steps: &Steps) -> bool {
+    pub(crate) fn is_only_logged(&self, steps: &Steps) -> bool {
         steps.iter().all(|step| match &step.body {
             StepBody::Command(command) => command.changes.is_empty() || !self.may_read_keys(),
             body if body.is_outgoing() => !self.has_outgoing(),

@@ -34,7 +34,7 @@ use super::{Decision, Peer, Policy, SideEffect};
 const ADDRESS_BYTES_MAX: usize = 128;
 
 /// Checks once whether this system lets us intercept `connect`. The error says why not.
-pub fn support() -> Result<(), String> {
+pub(crate) fn support() -> Result<(), String> {
     static SUPPORT: OnceLock<Result<(), String>> = OnceLock::new();
     SUPPORT.get_or_init(probe).clone()
 }
@@ -76,7 +76,7 @@ fn filtered<T: Send>(
 }
 
 /// Spawns `command` under `policy`, which applies until all its processes exit or its token is cancelled.
-pub fn spawn(command: &mut Command, policy: Rc<dyn Policy>) -> io::Result<Child> {
+pub(crate) fn spawn(command: &mut Command, policy: Rc<dyn Policy>) -> io::Result<Child> {
     let runtime = tokio::runtime::Handle::current();
     let (listener, child) = filtered(!policy.moved_ports().is_empty(), || {
         let _context = runtime.enter();

@@ -2,7 +2,7 @@
 //! database, and recognises connections to the real servers.
 
 mod address;
-pub mod dotenv;
+pub(crate) mod dotenv;
 mod others;
 mod server;
 mod split;
@@ -13,15 +13,15 @@ use std::path::Path;
 use text::{clip, one_line};
 
 use self::dotenv::{Origin, Setting};
-pub use self::others::OtherServers;
-pub use self::server::Server;
+pub(crate) use self::others::OtherServers;
+pub(crate) use self::server::Server;
 use self::split::Field;
 use crate::file::template;
 use crate::process::Peer;
 
 /// A kind of server that a test replaces with its own instance or simulation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ServerKind {
+pub(crate) enum ServerKind {
     Postgres,
     Redis,
     Amqp,
@@ -30,9 +30,9 @@ pub enum ServerKind {
 }
 
 impl ServerKind {
-    pub const ALL: [Self; 5] = [Self::Postgres, Self::Redis, Self::Amqp, Self::Kafka, Self::Sqs];
+    pub(crate) const ALL: [Self; 5] = [Self::Postgres, Self::Redis, Self::Amqp, Self::Kafka, Self::Sqs];
 
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Postgres => "PostgreSQL",
             Self::Redis => "Redis",
@@ -43,7 +43,7 @@ impl ServerKind {
     }
 
     /// The name of the test file's placeholder for this server's full address.
-    pub fn placeholder(self) -> &'static str {
+    pub(crate) fn placeholder(self) -> &'static str {
         match self {
             Self::Postgres => "database_url",
             Self::Redis => "redis_url",
@@ -56,7 +56,7 @@ impl ServerKind {
 
 /// The address and credentials with which a process reaches the scratch database through the proxy.
 #[derive(Debug, Clone)]
-pub struct Scratch {
+pub(crate) struct Scratch {
     pub host: String,
     pub port: u16,
     pub name: String,
@@ -74,7 +74,7 @@ impl Scratch {
 }
 
 #[derive(Default)]
-pub struct OtherDatabases {
+pub(crate) struct OtherDatabases {
     /// The variables that name a real database, by precedence: test file, environment, nearest `.env` file.
     found: Vec<Found>,
     /// Unset variables to supply, such as `DB_PORT` beside `DB_HOST`, whose defaults would bypass the proxy.
@@ -100,7 +100,7 @@ enum Form {
 impl OtherDatabases {
     /// Finds the variables that name PostgreSQL databases in `own_env` (the test file's unexpanded `env`), in
     /// our environment, and in the `.env*` files that commands in `folders` may load.
-    pub fn find(folders: &[&Path], own_env: &[(String, String)]) -> Self {
+    pub(crate) fn find(folders: &[&Path], own_env: &[(String, String)]) -> Self {
         Self::among(&dotenv::settings(folders, own_env, dotenv::inherited()))
     }
 
@@ -137,13 +137,13 @@ impl OtherDatabases {
 
     /// Lists the variables like `DB_NAME` if they name different databases that all become the scratch
     /// database. They may share a login, so a connection does not show which was meant.
-    pub fn merged_variables(&self) -> Option<String> {
+    pub(crate) fn merged_variables(&self) -> Option<String> {
         let variables: Vec<_> = self.variable_of_database.values().map(String::as_str).collect();
         (variables.len() > 1).then(|| variables.join(" and "))
     }
 
     /// The distinct database names in the user's variables. Empty unless there are at least two.
-    pub fn different_names(&self) -> Vec<String> {
+    pub(crate) fn different_names(&self) -> Vec<String> {
         let name = |Found { setting, form }: &Found| match form {
             Form::Address => address::database(&setting.value),
             Form::Split(field) => (*field == Field::Name).then(|| setting.value.clone()),
@@ -154,14 +154,14 @@ impl OtherDatabases {
     }
 
     /// Registers the server of `url` as one of the user's, so that [`Self::server_of`] reports it as `label`.
-    pub fn add_server(&mut self, url: &str, label: &str) {
+    pub(crate) fn add_server(&mut self, url: &str, label: &str) {
         let servers = address::servers(url).unwrap_or_default();
         self.servers.extend(servers.into_iter().map(|server| (server, label.to_owned())));
     }
 
     /// The overrides that point one command's database variables at the scratch database. `env` is that
     /// command's `env` in the test file; apply the result on top of it.
-    pub fn redirect_for(&self, scratch: &Scratch, env: &[(String, String)]) -> Vec<(String, String)> {
+    pub(crate) fn redirect_for(&self, scratch: &Scratch, env: &[(String, String)]) -> Vec<(String, String)> {
         let own = |name: &str| env.iter().find(|(own, _)| own == name).map(|(_, value)| value);
         let mut variables = BTreeMap::new();
         for Found { setting, form } in &self.found {
@@ -193,14 +193,14 @@ impl OtherDatabases {
     }
 
     /// A message that names the redirected variables. Omits their values, which may be secret.
-    pub fn notice(&self) -> Option<String> {
+    pub(crate) fn notice(&self) -> Option<String> {
         redirect_notice("the scratch database", self.found.iter().map(|found| &found.setting))
     }
 
     /// The label of the user's database server at `peer`, such as "DIRECT_URL in .env", if it is one.
     ///
     /// Blocks on a DNS lookup the first time that a peer's port matches a server with a host name.
-    pub fn server_of(&self, peer: &Peer) -> Option<String> {
+    pub(crate) fn server_of(&self, peer: &Peer) -> Option<String> {
         self.servers.iter().find(|(server, _)| server.is(peer)).map(|(_, label)| label.clone())
     }
 }

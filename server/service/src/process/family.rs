@@ -24,14 +24,14 @@ const STATE_OFFSET_MAX: usize = 32;
 /// Threads are read one by one, so a single sample can miss a wake-up. The command was idle between two
 /// samples if both are asleep and have the same `progress`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Activity {
+pub(crate) struct Activity {
     /// No thread is runnable or waits for a disk.
     pub is_asleep: bool,
     /// A counter that grows whenever any thread has run since the previous sample.
     pub progress: u64,
 }
 
-pub struct Family {
+pub(super) struct Family {
     group: i32,
     threads: BTreeMap<i32, Thread>,
     clock: Clock,
@@ -75,7 +75,7 @@ struct Candidate {
 
 impl Family {
     /// Starts to track a process group. `None` on a system without a Linux-style `/proc`.
-    pub fn of(group: Pid) -> Option<Self> {
+    pub(super) fn of(group: Pid) -> Option<Self> {
         Candidate::read(std::process::id().cast_signed()).ok()??;
         let schedstat = fs::read_to_string("/proc/self/schedstat").unwrap_or_default();
         let counts = schedstat.split_whitespace().any(|number| number != "0");
@@ -91,7 +91,7 @@ impl Family {
         })
     }
 
-    pub fn activity(&mut self) -> io::Result<Activity> {
+    pub(super) fn activity(&mut self) -> io::Result<Activity> {
         let newest_before = self.newest_id();
         let mut is_asleep = self.sample()?;
         if is_asleep && self.complete_at != Some(self.progress) {
@@ -107,7 +107,7 @@ impl Family {
         Ok(Activity { is_asleep, progress: self.progress })
     }
 
-    pub fn processes(&mut self) -> io::Result<BTreeSet<i32>> {
+    pub(super) fn processes(&mut self) -> io::Result<BTreeSet<i32>> {
         if !self.activity()?.is_asleep {
             let mut buffer = [0; STATE_OFFSET_MAX];
             self.threads.retain(|_, thread| !matches!(unless_gone(thread.is_awake(&mut buffer)), Ok(None)));

@@ -15,11 +15,11 @@ use tokio::io::unix::AsyncFd;
 const ARCHITECTURE: u32 = if cfg!(target_arch = "x86_64") { 0xc000_003e } else { 0xc000_00b7 };
 
 /// Receives the system calls that one seccomp filter intercepts. Once it is closed, they fail with ENOSYS.
-pub struct Listener(OwnedFd);
+pub(super) struct Listener(OwnedFd);
 
 /// An intercepted `connect` or `bind`, whose thread is blocked until we answer.
 #[derive(Clone, Copy)]
-pub struct Call {
+pub(super) struct Call {
     id: u64,
     pub is_bind: bool,
     pub thread: u32,
@@ -31,12 +31,12 @@ pub struct Call {
 
 impl Call {
     /// Whether this call directly follows `earlier`. A gap in the ids means that a signal interrupted a call.
-    pub fn follows(&self, earlier: &Self) -> bool {
+    pub(super) fn follows(&self, earlier: &Self) -> bool {
         self.id == earlier.id.wrapping_add(1)
     }
 }
 
-pub enum Answer {
+pub(super) enum Answer {
     /// The kernel executes the system call unchanged.
     Continue,
     Succeed,
@@ -81,7 +81,7 @@ fn set_filter(flags: c_ulong, reports_bind: bool) -> io::Result<Listener> {
 
 impl Listener {
     /// Installs the filter permanently on the calling thread and its future children, but on no other thread.
-    pub fn install(reports_bind: bool) -> io::Result<Self> {
+    pub(super) fn install(reports_bind: bool) -> io::Result<Self> {
         // Prefer the flag from Linux 5.19 that keeps signals from interrupting a call that we have received.
         let install = || {
             set_filter(libc::SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV, reports_bind)
@@ -97,13 +97,13 @@ impl Listener {
     }
 
     /// Registers the listener with tokio, so that intercepted calls can be awaited.
-    pub fn register(self) -> io::Result<AsyncFd<Self>> {
+    pub(super) fn register(self) -> io::Result<AsyncFd<Self>> {
         // SAFETY: the listener owns its descriptor, and neither closes nor replaces it while it lives.
         Ok(unsafe { AsyncFd::register_with_interest(self, Interest::READABLE) }?)
     }
 
     /// Takes the next intercepted call. `WouldBlock` if none is pending, and `None` if all processes exited.
-    pub fn receive(&self) -> io::Result<Option<Call>> {
+    pub(super) fn receive(&self) -> io::Result<Option<Call>> {
         let mut poll = libc::pollfd { fd: self.0.as_raw_fd(), events: libc::POLLIN, revents: 0 };
         // SAFETY: `poll` gets a pointer to one valid `pollfd`, and a count of 1.
         checked(unsafe { libc::poll(&mut poll, 1, 0) })?;
@@ -130,13 +130,13 @@ impl Listener {
     }
 
     /// Whether the caller is still blocked in `call`, which proves that its thread id was not reused.
-    pub fn is_waiting(&self, call: &Call) -> bool {
+    pub(crate) fn is_waiting(&self, call: &Call) -> bool {
         // SAFETY: this request reads a `u64`.
         unsafe { libc::ioctl(self.0.as_raw_fd(), libc::SECCOMP_IOCTL_NOTIF_ID_VALID, &call.id) == 0 }
     }
 
     /// Replaces the calling process's socket with `socket`, under the same descriptor number.
-    pub fn replace_socket(
+    pub(crate) fn replace_socket(
         &self,
         call: &Call,
         socket: BorrowedFd<'_>,
@@ -155,14 +155,14 @@ impl Listener {
     }
 
     /// Whether the kernel supports [`Self::replace_socket`]: if so, a dummy call fails with ENOENT.
-    pub fn can_replace_sockets(&self) -> bool {
+    pub(crate) fn can_replace_sockets(&self) -> bool {
         let none = Call { id: 0, is_bind: false, thread: 0, socket: 0, address: 0, address_bytes: 0 };
         let result = self.replace_socket(&none, self.0.as_fd(), false);
         result.is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
     }
 
     /// Unblocks an intercepted call with `answer`. Ignores errors, since the thread may have been killed.
-    pub fn answer(&self, call: &Call, answer: Answer) {
+    pub(super) fn answer(&self, call: &Call, answer: Answer) {
         let (error, flags) = match answer {
             Answer::Continue => (0, libc::SECCOMP_USER_NOTIF_FLAG_CONTINUE as u32),
             Answer::Succeed => (0, 0),

@@ -20,7 +20,7 @@ const TCP_TABLES: [&str; 2] = ["/proc/net/tcp", "/proc/net/tcp6"];
 
 /// The other end of a connection.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Peer {
+pub(crate) enum Peer {
     /// A TCP address. IPv4-mapped IPv6 addresses are normalized to IPv4.
     Tcp(SocketAddr),
     /// The path of a Unix socket. An abstract name starts with `@`.
@@ -38,7 +38,7 @@ impl fmt::Display for Peer {
 
 /// The sockets that some processes have open.
 #[derive(Default)]
-pub struct Sockets {
+pub(super) struct Sockets {
     not_tcp: BTreeSet<u64>,
     tcp: Vec<Tcp>,
 }
@@ -53,7 +53,7 @@ struct Tcp {
 
 impl Sockets {
     /// Lists the sockets of `processes` again. Reads the kernel's slow TCP tables only if a socket is new.
-    pub fn refresh(&mut self, processes: &BTreeSet<i32>) {
+    pub(super) fn refresh(&mut self, processes: &BTreeSet<i32>) {
         let mut maybe_tcp = BTreeSet::new();
         self.not_tcp.clear();
         for (inode, path) in processes.iter().flat_map(|process| open_sockets(*process)) {
@@ -76,16 +76,16 @@ impl Sockets {
         }
     }
 
-    pub fn listens_on(&self, port: u16) -> bool {
+    pub(crate) fn listens_on(&self, port: u16) -> bool {
         self.listeners().any(|listener| listener.port() == port)
     }
 
-    pub fn listeners(&self) -> impl Iterator<Item = SocketAddr> {
+    pub(super) fn listeners(&self) -> impl Iterator<Item = SocketAddr> {
         self.tcp.iter().filter(|socket| socket.state == LISTEN).map(|socket| socket.local)
     }
 
     /// The distinct peers of the processes' outgoing connections, except connections among themselves.
-    pub fn peers(&self) -> Vec<Peer> {
+    pub(super) fn peers(&self) -> Vec<Peer> {
         let is_listened_on = |address: SocketAddr| {
             self.listeners().any(|listener| {
                 listener.port() == address.port() && (listener.ip().is_unspecified() || listener == address)
@@ -112,7 +112,7 @@ impl Sockets {
 }
 
 /// Whether this system shows the sockets of a process. macOS has no `/proc`.
-pub fn can_watch_sockets() -> bool {
+pub(crate) fn can_watch_sockets() -> bool {
     Path::new("/proc/self/fd").is_dir() && Path::new(TCP_TABLES[0]).exists()
 }
 
@@ -127,7 +127,7 @@ fn open_sockets(process: i32) -> impl Iterator<Item = (u64, PathBuf)> {
 }
 
 /// Whether an accepted TCP connection comes from a process of our own OS user. Always true without `/proc`.
-pub fn is_of_our_user(source: SocketAddr, destination: SocketAddr) -> bool {
+pub(crate) fn is_of_our_user(source: SocketAddr, destination: SocketAddr) -> bool {
     let is_it = |socket: &Tcp| socket.local == source && socket.remote == destination;
     let mut tables = TCP_TABLES.into_iter().filter_map(|table| fs::read_to_string(table).ok()).peekable();
     let is_ours = |socket: Tcp| socket.user == rustix::process::geteuid().as_raw();
@@ -141,7 +141,7 @@ fn is_redis(process: &i32) -> bool {
 }
 
 /// Whether a Redis server listens on the Unix socket at `path`.
-pub fn is_redis_at(path: &Path) -> bool {
+pub(crate) fn is_redis_at(path: &Path) -> bool {
     // Another user's sockets cannot be listed, so connect and read the peer's credentials. Avoid that for our
     // own user: the socket may accept only one connection.
     if fs::metadata(path).is_ok_and(|socket| socket.uid() != rustix::process::geteuid().as_raw()) {

@@ -36,7 +36,7 @@ struct Connected {
 }
 
 /// The paths of the Unix sockets that the inodes in `own` are connected to, except peers within `own`.
-pub fn peers_of(own: &BTreeSet<u64>) -> io::Result<Vec<PathBuf>> {
+pub(crate) fn peers_of(own: &BTreeSet<u64>) -> io::Result<Vec<PathBuf>> {
     if !cfg!(target_os = "linux") {
         return Err(io::ErrorKind::Unsupported.into());
     }

@@ -6,8 +6,8 @@ mod text;
 use std::time::Duration;
 
 use script::ScriptError;
-pub use stall::{Silence, Stall};
-pub use text::span;
+pub(crate) use stall::{Silence, Stall};
+pub(crate) use text::span;
 
 use crate::file::{FaultKind, error_at};
 use crate::step::ids::LineNumber;
@@ -17,7 +17,7 @@ const DOUBTS_MAX: usize = 20;
 
 /// A reason why the verdict is `undecided`, tied to a line of the test file. Equality ignores `output`.
 #[derive(Debug, Clone)]
-pub struct Doubt {
+pub(crate) struct Doubt {
     /// The line of the test file at which this reason for an `undecided` verdict is reported.
     pub line: LineNumber,
     pub reason: Reason,
@@ -26,7 +26,7 @@ pub struct Doubt {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Reason {
+pub(crate) enum Reason {
     // Errors in the user's own code
     SqlError(SqlError),
     JobAlwaysFails {
@@ -367,7 +367,7 @@ pub enum Reason {
 
 /// A statement that the server refuses whatever the rows are, as for a misspelt table.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SqlError {
+pub(crate) struct SqlError {
     /// The display name of the process that sent the statement.
     pub sender: String,
     pub statement: String,
@@ -376,7 +376,7 @@ pub struct SqlError {
 
 /// How a request was answered.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Status {
+pub(crate) struct Status {
     /// The HTTP status code, or 0 if there was no response.
     pub code: u16,
     /// The code is 2xx but the body has a list of `errors`, which is how GraphQL reports a failure.
@@ -384,33 +384,33 @@ pub struct Status {
 }
 
 impl Status {
-    pub fn is_accepted(self) -> bool {
+    pub(crate) fn is_accepted(self) -> bool {
         (200..300).contains(&self.code) && !self.has_errors
     }
 
-    pub fn is_refusal(self) -> bool {
+    pub(crate) fn is_refusal(self) -> bool {
         self.code >= 400 || self.has_errors
     }
 }
 
 impl Reason {
-    pub fn is_missing_ack(&self) -> bool {
+    pub(crate) fn is_missing_ack(&self) -> bool {
         matches!(
             self,
             Self::Stall { stall: Stall::NoAck(_) | Stall::NoDelete | Stall::EndlessRedelivery, .. }
         )
     }
 
-    pub fn is_refusal(&self) -> bool {
+    pub(crate) fn is_refusal(&self) -> bool {
         matches!(self, Self::ConnectionRefused { .. })
     }
 
-    pub fn at(self, line: LineNumber) -> Doubt {
+    pub(crate) fn at(self, line: LineNumber) -> Doubt {
         Doubt { line, reason: self, output: String::new() }
     }
 
     /// Whether the search could not schedule or finish background work, so that sampling should be tried.
-    pub fn calls_for_sampling(&self) -> bool {
+    pub(crate) fn calls_for_sampling(&self) -> bool {
         matches!(
             self,
             Self::NotScheduled { .. }
@@ -431,7 +431,7 @@ impl Reason {
     }
 
     /// Whether the processes kept working after a violating run ended, so that the work may only be late.
-    pub fn is_late_work(&self) -> bool {
+    pub(crate) fn is_late_work(&self) -> bool {
         matches!(
             self,
             Self::RepairedLate { .. }
@@ -443,7 +443,7 @@ impl Reason {
     }
 
     /// Whether this reason could itself explain a failed request or a process exit.
-    pub fn may_cause_failures(&self) -> bool {
+    pub(crate) fn may_cause_failures(&self) -> bool {
         matches!(
             self,
             Self::MadeUpReply
@@ -463,11 +463,11 @@ impl Reason {
 }
 
 impl Doubt {
-    pub fn with_output(self, output: String) -> Self {
+    pub(crate) fn with_output(self, output: String) -> Self {
         Self { output, ..self }
     }
 
-    pub fn to_error(&self) -> ScriptError {
+    pub(crate) fn to_error(&self) -> ScriptError {
         error_at(self.line, format!("{}{}", self.reason, self.output))
     }
 }
@@ -481,10 +481,10 @@ impl PartialEq for Doubt {
 /// The distinct reasons for an `undecided` verdict. SQL errors and refused connections come first, since they
 /// often cause the others.
 #[derive(Debug, Clone, Default)]
-pub struct Doubts(Vec<Doubt>);
+pub(crate) struct Doubts(Vec<Doubt>);
 
 impl Doubts {
-    pub fn add(&mut self, doubt: Doubt) {
+    pub(crate) fn add(&mut self, doubt: Doubt) {
         if self.0.contains(&doubt) {
             return;
         }

@@ -41,7 +41,7 @@ const WELL_KNOWN: [&str; 8] =
 const RESERVED_IN_URL: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 
 #[derive(Debug, Clone, Default)]
-pub struct Secrets {
+pub(crate) struct Secrets {
     /// Maps each encoding of each secret (plain, JSON, SQL, URL) to its mask.
     known: BTreeMap<String, Mask>,
     /// The secrets that are also the name of a table, a program or a queue.
@@ -69,17 +69,17 @@ impl Mask {
 }
 
 impl Secrets {
-    pub fn add(&mut self, value: &str) {
+    pub(crate) fn add(&mut self, value: &str) {
         self.insert(value, &Mask::Plain);
     }
 
     /// Stops masking a value that has turned out to be no secret.
-    pub fn forget(&mut self, value: &str) {
+    pub(crate) fn forget(&mut self, value: &str) {
         self.known.remove(value);
     }
 
     /// Registers a captured value if it looks secret. It is masked as `{{name}}`, so readers can follow it.
-    pub fn add_capture(&mut self, name: &str, value: &Json) {
+    pub(crate) fn add_capture(&mut self, name: &str, value: &Json) {
         let is_secret = |text: &&str| names::is_suspect(name) || text.len() >= UNNAMED_BYTES_MIN;
         if let Some(text) = value.as_str().filter(is_secret) {
             self.insert(text, &Mask::Capture(name.to_owned()));
@@ -104,7 +104,7 @@ impl Secrets {
     }
 
     /// Adds the secrets of `other`. A secret that both know keeps the mask that it has in `self`.
-    pub fn extend(&mut self, other: &Self) {
+    pub(crate) fn extend(&mut self, other: &Self) {
         self.namesakes.extend(other.namesakes.iter().cloned());
         let mut renumbered = BTreeMap::new();
         for (spelling, mask) in &other.known {
@@ -127,7 +127,7 @@ impl Secrets {
     }
 
     /// Registers the secrets found in the bodies, statements, results and row changes of a run.
-    pub fn learn(&mut self, steps: &step::Steps) {
+    pub(crate) fn learn(&mut self, steps: &step::Steps) {
         self.learn_names(steps);
         for step in steps {
             let attempt = step.outage().map(step::Outage::attempt);
@@ -208,7 +208,7 @@ impl Secrets {
     }
 
     /// Registers the values of columns with secret-like names, and of name/value rows with such a name.
-    pub fn learn_rows(&mut self, columns: &[String], rows: &[impl AsRef<[Option<String>]>]) {
+    pub(crate) fn learn_rows(&mut self, columns: &[String], rows: &[impl AsRef<[Option<String>]>]) {
         for row in rows.iter().filter(|_| columns.iter().any(|column| names::holds_values(column))) {
             for value in cells(columns, row.as_ref(), names::holds_values) {
                 if cells(columns, row.as_ref(), names::holds_names)
@@ -228,7 +228,7 @@ impl Secrets {
     }
 
     /// Registers the cookies that a response sets as secrets, except short ones such as a language.
-    pub fn learn_cookies(&mut self, response: &Response) {
+    pub(crate) fn learn_cookies(&mut self, response: &Response) {
         for (name, value) in response.cookies() {
             if value.len() >= UNNAMED_BYTES_MIN || names::is_suspect(name) {
                 self.learn_value(&percent_decode_str(value).decode_utf8_lossy());
@@ -263,7 +263,7 @@ impl Secrets {
     }
 
     /// Replaces every secret in `text` with its mask. Idempotent.
-    pub fn mask(&self, text: &mut String) {
+    pub(crate) fn mask(&self, text: &mut String) {
         let known = text.char_indices().filter_map(|(start, _)| self.known_at(text, start));
         let mut found: Vec<_> =
             known.chain(shapes::find(text).into_iter().map(|span| (span, &Mask::Plain))).collect();
@@ -317,7 +317,7 @@ impl Secrets {
     }
 
     /// Masks a value of a column, wholly if the column has a secret's name. `table` may be empty.
-    pub fn mask_cell(&self, table: &str, column: &str, cell: &mut String) {
+    pub(crate) fn mask_cell(&self, table: &str, column: &str, cell: &mut String) {
         if names::is_secret(&names::of_column(table, column), cell) {
             if !shapes::is_masked(cell) {
                 *cell = self.known.get(cell.trim_end_matches(ELLIPSIS)).unwrap_or(&Mask::Plain).text();
@@ -335,7 +335,7 @@ impl Secrets {
         }
     }
 
-    pub fn mask_step(&self, step: &mut Step) {
+    pub(crate) fn mask_step(&self, step: &mut Step) {
         self.mask(&mut step.sql);
         self.mask_rows("", &step.columns, &mut step.rows);
         if let Some(error) = &mut step.error {
@@ -343,7 +343,7 @@ impl Secrets {
         }
     }
 
-    pub fn mask_ending(&self, ending: &mut Ending) {
+    pub(crate) fn mask_ending(&self, ending: &mut Ending) {
         let expected = ending.serial.iter_mut().flat_map(|serial| &mut serial.expected);
         for table in ending.tables.iter_mut().chain(expected) {
             self.mask_rows(&table.name, &table.columns, &mut table.rows);

@@ -18,7 +18,7 @@ use crate::step::{Step, TransactionEnd};
 const DELIVERIES_MIN: usize = 3;
 
 /// Whether a consumer's last message came from SQS again and again, and was never deleted or given back.
-pub fn is_never_deleted(state: &RunState, actor: ActorId) -> bool {
+pub(crate) fn is_never_deleted(state: &RunState, actor: ActorId) -> bool {
     let steps = state.record.steps();
     let mut own = steps.iter().filter(|step| step.actor == actor).filter_map(Step::broker);
     let Some(last) = own.rfind(|step| step.is_delivery()) else { return false };
@@ -34,7 +34,7 @@ pub fn is_never_deleted(state: &RunState, actor: ActorId) -> bool {
 
 /// Marks a run as inconclusive if jobs of an SQS queue committed work, but none deleted its message. A redrive
 /// policy ends such a run, with every message as a dead letter.
-pub fn check_deletes(state: &mut RunState) {
+pub(crate) fn check_deletes(state: &mut RunState) {
     let steps = state.record.steps();
     let statements = steps.iter().filter_map(Step::statement);
     let committed: HashSet<TransactionId> = statements
@@ -65,7 +65,7 @@ pub fn check_deletes(state: &mut RunState) {
 }
 
 /// Whether a consumer got its last message again and again, as after each requeue or seek.
-pub fn keeps_returning(state: &RunState, actor: ActorId) -> bool {
+pub(crate) fn keeps_returning(state: &RunState, actor: ActorId) -> bool {
     let own = state.record.steps().iter().filter(|step| step.actor == actor).filter_map(Step::broker);
     let mut deliveries = own.filter(|step| step.is_delivery());
     let Some(last) = deliveries.next_back() else { return false };
@@ -73,7 +73,7 @@ pub fn keeps_returning(state: &RunState, actor: ActorId) -> bool {
 }
 
 /// If the run stalled on a missing ack, marks it as inconclusive and returns the headline of its report.
-pub fn excuse_missing_ack(state: &mut RunState) -> Option<String> {
+pub(crate) fn excuse_missing_ack(state: &mut RunState) -> Option<String> {
     let Some(Abort::Stall { doubt, process }) = state.record.abort().cloned() else { return None };
     doubt.reason.is_missing_ack().then(|| {
         let failure = match doubt.reason {

@@ -19,7 +19,7 @@ use crate::transport::http::{Outgoing, Response, json_of};
 use crate::world::Rig;
 
 /// A completed `[[after]]` request, kept so that it can be resent.
-pub struct AfterRequest {
+pub(super) struct AfterRequest {
     pub id: RequestId,
     pub outgoing: Outgoing,
     pub process: ProcessId,
@@ -29,7 +29,11 @@ pub struct AfterRequest {
 
 /// Resends the `[[after]]` requests, in case a stale cache answered them. Returns a reason why the violation
 /// of the `broken` invariants may be a false positive, if any.
-pub async fn repeat(rig: &mut Rig, record: &Record, broken: &[String]) -> Result<Option<Reason>, Failure> {
+pub(super) async fn repeat(
+    rig: &mut Rig,
+    record: &Record,
+    broken: &[String],
+) -> Result<Option<Reason>, Failure> {
     let file = rig.file.clone();
     let only_reads = |request: &&AfterRequest| {
         file.after[request.id.position].method.is_safe()

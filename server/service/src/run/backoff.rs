@@ -8,7 +8,7 @@ use crate::limits::waits;
 use crate::step::ids::ActorId;
 
 #[derive(Default)]
-pub struct Backoff {
+pub(super) struct Backoff {
     /// The actor hit by the fault, until it starts another request or job.
     struck: Option<ActorId>,
     /// When the request or job hit by the fault last ran. New work is delayed from then, to let backoffs end.
@@ -17,7 +17,7 @@ pub struct Backoff {
 
 impl Backoff {
     /// Waits out the rest of the post-fault delay if `choice` starts a new request or job.
-    pub async fn before(&mut self, state: &mut RunState<'_>, choice: &Choice) -> Result<(), Failure> {
+    pub(super) async fn before(&mut self, state: &mut RunState<'_>, choice: &Choice) -> Result<(), Failure> {
         let begins_work = matches!(
             choice.action,
             Action::Send
@@ -39,7 +39,7 @@ impl Backoff {
     }
 
     /// Restarts the clock of the back-off after a fault, and after each move of the actor that it struck.
-    pub fn after(&mut self, choice: &Choice) {
+    pub(super) fn after(&mut self, choice: &Choice) {
         if choice.is_fault() || self.struck == Some(choice.actor()) {
             *self = Self { struck: Some(choice.actor()), since: Some(Instant::now()) };
         }

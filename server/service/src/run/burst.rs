@@ -19,7 +19,7 @@ use crate::world::router::{Line, Mode, Owner};
 
 impl Run<'_> {
     /// Runs all sessions concurrently as a stress test. [`Self::finish`] then runs workers and `[[after]]`.
-    pub async fn burst(&mut self) -> Result<(), Halt> {
+    pub(crate) async fn burst(&mut self) -> Result<(), Halt> {
         self.state.record.note_unscheduled();
         self.state.record.note_overlap();
         self.state.rig.gate().set_mode(Mode::Watching);

@@ -16,7 +16,7 @@ use crate::transport::Effect;
 use crate::world::cdc::publish;
 
 #[derive(Default)]
-pub struct Connector {
+pub(super) struct Connector {
     will_crash: bool,
     /// Maps each publish step to the test file line of its `[[cdc]]`.
     lines: BTreeMap<StepId, LineNumber>,
@@ -25,17 +25,17 @@ pub struct Connector {
 
 impl Connector {
     /// Makes the connector crash after its next messages, and publish them again.
-    pub fn plan_crash(&mut self) {
+    pub(crate) fn plan_crash(&mut self) {
         self.will_crash = true;
     }
 
     /// The number of messages published twice because of the connector's crash.
-    pub fn repeated(&self) -> usize {
+    pub(super) fn repeated(&self) -> usize {
         self.repeated
     }
 
     /// Publishes the outbox rows that the actor has just committed.
-    pub async fn publish(&mut self, state: &mut RunState<'_>, actor: ActorId) -> Result<(), Failure> {
+    pub(super) async fn publish(&mut self, state: &mut RunState<'_>, actor: ActorId) -> Result<(), Failure> {
         let rows = state.rig.take_outbox_rows().await?;
         self.add_steps(state, actor, &rows)?;
         if !rows.is_empty() && std::mem::take(&mut self.will_crash) {
@@ -56,7 +56,7 @@ impl Connector {
 
     /// Marks the run inconclusive if the connector shares a partition with another publisher. Connector lag
     /// could then reorder messages, which late delivery does not simulate.
-    pub fn doubt_shared_partitions(&self, record: &mut Record) {
+    pub(crate) fn doubt_shared_partitions(&self, record: &mut Record) {
         for (index, line) in &self.lines {
             let publish_at =
                 |index: StepId| record.steps().get(index).filter(|step| step.body.is_outgoing())?.broker();
@@ -70,7 +70,7 @@ impl Connector {
 }
 
 /// Whether a held operation commits inserts into a table that change data capture publishes.
-pub fn commits_changes(state: &RunState, channel: ChannelId) -> bool {
+pub(crate) fn commits_changes(state: &RunState, channel: ChannelId) -> bool {
     let is_commit = state.router().operation(channel).is_some_and(|held| held.effect == Effect::Durable);
     let cdc = &state.rig.file.cdc;
     let held = state.router().step(channel).filter(|_| is_commit && !cdc.is_empty());

@@ -9,7 +9,7 @@ use crate::step::ids::{ActorId, ChannelId, InboxIndex, ProcessId, RoundId};
 use crate::step::{CallError, hash};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Action {
+pub(crate) enum Action {
     /// The client sends its next request.
     Send,
     /// The client receives its pending response.
@@ -48,7 +48,7 @@ pub enum Action {
 
 impl Action {
     /// The kind of fault that the action injects. None for an actor's own step.
-    pub fn fault_kind(self) -> Option<FaultKind> {
+    pub(crate) fn fault_kind(self) -> Option<FaultKind> {
         match self {
             Self::Crash | Self::AutoCommitAndCrash | Self::CrashCdc(_) | Self::CrashCaller(_) => {
                 Some(FaultKind::Crash)
@@ -63,7 +63,7 @@ impl Action {
 }
 
 #[derive(Debug, Clone, Copy)]
-pub struct Choice {
+pub(crate) struct Choice {
     pub action: Action,
     pub offered: Move,
     /// The move's index among the steps currently available to its actor.
@@ -82,7 +82,7 @@ impl Choice {
         choice
     }
 
-    pub fn auto_commit_and_crash(actor: ActorId) -> Self {
+    pub(crate) fn auto_commit_and_crash(actor: ActorId) -> Self {
         Self::fault(actor, Action::AutoCommitAndCrash, "auto-commit and crash")
     }
 
@@ -93,11 +93,11 @@ impl Choice {
         Self { action, offered, rank: 0 }
     }
 
-    pub fn actor(&self) -> ActorId {
+    pub(crate) fn actor(&self) -> ActorId {
         self.offered.actor.into()
     }
 
-    pub fn is_fault(&self) -> bool {
+    pub(crate) fn is_fault(&self) -> bool {
         self.offered.kind != Kind::Step
     }
 }

@@ -44,21 +44,21 @@ struct Session {
     client: Client,
 }
 
-pub struct Clients {
+pub(super) struct Clients {
     sessions: TiVec<ActorId, Session>,
     /// The number of successful responses so far, across all clients.
     accepted: usize,
 }
 
 /// Returns the response that has arrived for an actor, without consuming it.
-pub fn reply_to(state: &RunState, actor: ActorId) -> Option<Reply> {
+pub(crate) fn reply_to(state: &RunState, actor: ActorId) -> Option<Reply> {
     Some(match state.lane(actor).pending.as_ref()?.get()? {
         Ok(response) => Reply::Answered { status: response.status, body: shown_body(&response.body) },
         Err(error) => Reply::Missing(error.to_string()),
     })
 }
 
-pub fn response_choice(state: &RunState, actor: ActorId) -> Option<Choice> {
+pub(crate) fn response_choice(state: &RunState, actor: ActorId) -> Option<Choice> {
     let status = state.lane(actor).pending.as_ref()?.get()?.map_or(0, |response| response.status);
     let mut choice = Choice::step(actor, Action::Respond, hash(("response", status)));
     choice.offered.is_forced = true;
@@ -67,7 +67,7 @@ pub fn response_choice(state: &RunState, actor: ActorId) -> Option<Choice> {
 
 impl Clients {
     /// Creates each actor's session state. `clients` holds the initial cookies and variables.
-    pub fn new(state: &mut RunState, clients: Vec<Client>) -> Self {
+    pub(super) fn new(state: &mut RunState, clients: Vec<Client>) -> Self {
         let sessions = clients.into_iter().map(|client| Session { client, ..Session::default() });
         let mut clients = Self { sessions: sessions.collect(), accepted: 0 };
         for actor in state.actors() {
@@ -94,7 +94,7 @@ impl Clients {
     }
 
     /// Whether some session is at work, or will send a request.
-    pub fn have_more_to_do(&self, state: &RunState) -> bool {
+    pub(crate) fn have_more_to_do(&self, state: &RunState) -> bool {
         let has_request = |actor: ActorId| self.sessions[actor].request < state.requests(actor).len();
         state.rig.cast.sessions().any(|actor| state.is_under_way(actor) || has_request(actor))
     }
@@ -121,7 +121,7 @@ impl Clients {
         }
     }
 
-    pub fn send_choice(&self, state: &RunState, actor: ActorId) -> Option<Choice> {
+    pub(crate) fn send_choice(&self, state: &RunState, actor: ActorId) -> Option<Choice> {
         let may_send = !state.is_in_flight(actor)
             && self.has_request_left(state, actor)
             && self.is_due(state, actor)
@@ -130,7 +130,7 @@ impl Clients {
     }
 
     /// Whether two copies of a session are both unstarted and interchangeable (symmetry reduction).
-    pub fn are_alike(&self, state: &RunState, one: ActorId, other: ActorId) -> bool {
+    pub(super) fn are_alike(&self, state: &RunState, one: ActorId, other: ActorId) -> bool {
         let (file, cast) = (&state.rig.file, &state.rig.cast);
         let is_new = |id: ActorId| self.sessions[id].sent.is_none() && self.has_request_left(state, id);
         let is_placed_alike = |(index, service): (ServiceId, &Service)| {
@@ -143,7 +143,11 @@ impl Clients {
     }
 
     /// The request that the actor sends next, and the step of sending it.
-    pub fn next_request(&self, state: &RunState, actor: ActorId) -> Result<(Outgoing, StepBody), Failure> {
+    pub(crate) fn next_request(
+        &self,
+        state: &RunState,
+        actor: ActorId,
+    ) -> Result<(Outgoing, StepBody), Failure> {
         let Session { request, client, .. } = &self.sessions[actor];
         let outgoing = Outgoing::new(&state.requests(actor)[*request], &client.variables)?;
         let keeps_cookies = match state.record.actors()[actor].kind {
@@ -156,7 +160,7 @@ impl Clients {
         Ok((outgoing, step))
     }
 
-    pub fn send(&mut self, state: &mut RunState, actor: ActorId) -> Result<(), Failure> {
+    pub(super) fn send(&mut self, state: &mut RunState, actor: ActorId) -> Result<(), Failure> {
         let (outgoing, step) = self.next_request(state, actor)?;
         state.record.move_actor(actor, self.next_process(state, actor));
         let own = &mut self.sessions[actor];
@@ -175,7 +179,7 @@ impl Clients {
 
     /// Records the client's response, extracts its captures, and decides whether to retry. `struck_at` is the
     /// current simulated time, given only if an earlier, interrupted attempt still holds a lease.
-    pub async fn receive(
+    pub(super) async fn receive(
         &mut self,
         state: &mut RunState<'_>,
         actor: ActorId,
@@ -271,11 +275,11 @@ impl Clients {
         }
     }
 
-    pub fn time_until_retry(&self, actor: ActorId) -> Duration {
+    pub(crate) fn time_until_retry(&self, actor: ActorId) -> Duration {
         self.sessions[actor].retries_at.map_or(Duration::ZERO, |time| time - Instant::now())
     }
 
-    pub fn lose_response(&mut self, state: &mut RunState, actor: ActorId) {
+    pub(crate) fn lose_response(&mut self, state: &mut RunState, actor: ActorId) {
         if let Some(reply) = reply_to(state, actor) {
             state.add_step(actor, Fault::LostResponse(reply));
             self.drop_response(state, actor);
@@ -283,7 +287,7 @@ impl Clients {
     }
 
     /// Discards the pending response, so that the client retries its request.
-    pub fn drop_response(&mut self, state: &mut RunState, actor: ActorId) {
+    pub(crate) fn drop_response(&mut self, state: &mut RunState, actor: ActorId) {
         if state.replace_pending(actor, None).is_some() {
             let own = &mut self.sessions[actor];
             own.repeats += 1;
@@ -293,11 +297,11 @@ impl Clients {
     }
 
     /// The first client that is waiting to retry, and the simulated time at which its wait began.
-    pub fn first_waiting(&self) -> Option<(ActorId, Duration)> {
+    pub(crate) fn first_waiting(&self) -> Option<(ActorId, Duration)> {
         self.sessions.iter_enumerated().find_map(|(actor, session)| Some((actor, session.waits_since?)))
     }
 
-    pub fn end_wait(&mut self, actor: ActorId) {
+    pub(crate) fn end_wait(&mut self, actor: ActorId) {
         self.sessions[actor].waits_since = None;
     }
 }

@@ -11,19 +11,19 @@ use crate::step::ids::{ActorId, LineNumber, StepId};
 
 /// The number of time jumps per run that go just to their deadline. Later jumps grow by a factor of
 /// [`GROWTH`], so that a job that keeps rescheduling itself reaches the simulated time limit.
-pub const EXACT_PASSAGES: usize = 6;
+pub(crate) const EXACT_PASSAGES: usize = 6;
 const GROWTH: u32 = 4;
 /// How far a time jump overshoots its deadline, so that equal delays set moments apart end together.
 const SLACK: Duration = Duration::from_secs(2);
 
 /// Jobs delayed by at most this long are treated as due at once, since ordinary lag can exceed it.
-pub const SHORT_DELAY: Duration = Duration::from_secs(5);
+pub(crate) const SHORT_DELAY: Duration = Duration::from_secs(5);
 /// The maximum number of short job delays skipped per run, so that self-rescheduling jobs terminate.
 const SHORT_DELAYS_MAX: usize = 4;
 
 /// The limits on simulated time in each run.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Horizon {
+pub(crate) struct Horizon {
     pub limit: Duration,
     /// A simulated time at which invariants are also checked, because later work could hide a violation.
     pub checkpoint: Option<Duration>,
@@ -32,14 +32,14 @@ pub struct Horizon {
 }
 
 impl Horizon {
-    pub fn of(file: &Parts) -> Self {
+    pub(crate) fn of(file: &Parts) -> Self {
         Self { limit: file.horizon(), checkpoint: None, has_guesses: true }
     }
 }
 
 /// A future event that only needs simulated time to pass, such as a lease expiry or a delayed job.
 #[derive(Debug, Clone)]
-pub struct Deadline {
+pub(crate) struct Deadline {
     /// The time remaining until the deadline.
     pub after: Duration,
     /// The client or worker that has something to do once the deadline is reached.
@@ -50,7 +50,7 @@ pub struct Deadline {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum DeadlineKind {
+pub(crate) enum DeadlineKind {
     /// A client retries once the lease left by its failed attempt has expired.
     Retry,
     /// A lease abandoned because of a fault expires.
@@ -67,7 +67,7 @@ pub enum DeadlineKind {
 
 /// A recorded jump of simulated time to a deadline.
 #[derive(Debug, Clone)]
-pub struct Passage {
+pub(crate) struct Passage {
     pub deadline: Deadline,
     /// When the deadline fell due, measured from the start of the run.
     pub due: Duration,
@@ -77,7 +77,7 @@ pub struct Passage {
 
 /// Delayed work that was not yet due when the run reached its simulated time limit.
 #[derive(Debug, Clone)]
-pub struct Postponed {
+pub(crate) struct Postponed {
     pub subject: String,
     pub line: LineNumber,
     /// Hashes of the causes of the waiting work, such as the statement that wrote each of its rows.
@@ -85,7 +85,7 @@ pub struct Postponed {
 }
 
 #[derive(Default)]
-pub struct Clock {
+pub(crate) struct Clock {
     horizon: Horizon,
     began: Moment,
     now: Duration,
@@ -96,20 +96,20 @@ pub struct Clock {
 }
 
 impl Clock {
-    pub fn new(horizon: Horizon) -> Self {
+    pub(crate) fn new(horizon: Horizon) -> Self {
         Self { horizon, ..Self::default() }
     }
 
-    pub fn allows_guesses(&self) -> bool {
+    pub(crate) fn allows_guesses(&self) -> bool {
         self.horizon.has_guesses
     }
 
-    pub fn advance(&mut self, by: Duration) {
+    pub(crate) fn advance(&mut self, by: Duration) {
         self.now += by;
         self.last_step = by;
     }
 
-    pub fn now(&self) -> Duration {
+    pub(crate) fn now(&self) -> Duration {
         self.now
     }
 
@@ -118,32 +118,32 @@ impl Clock {
         self.now + self.began.0.elapsed()
     }
 
-    pub fn remaining(&self) -> Duration {
+    pub(crate) fn remaining(&self) -> Duration {
         self.horizon.limit.saturating_sub(self.age_of_run())
     }
 
     /// How far to advance the clock for a deadline that is `after` away, given `passages` earlier jumps.
-    pub fn step_to(&self, after: Duration, passages: usize) -> Duration {
+    pub(crate) fn step_to(&self, after: Duration, passages: usize) -> Duration {
         let least = if passages < EXACT_PASSAGES { Duration::ZERO } else { GROWTH * self.last_step };
         let step = (after + SLACK + self.began.0.elapsed()).max(least).min(self.remaining()).max(after);
         Duration::from_secs(step.as_secs_f64().ceil() as u64)
     }
 
     /// Returns the time of the extra invariant check, if advancing the clock by `by` would cross it.
-    pub fn checkpoint_within(&self, by: Duration) -> Option<Duration> {
+    pub(crate) fn checkpoint_within(&self, by: Duration) -> Option<Duration> {
         self.horizon.checkpoint.filter(|checkpoint| (self.now..self.age_of_run() + by).contains(checkpoint))
     }
 
-    pub fn note_end_of_work(&mut self) {
+    pub(crate) fn note_end_of_work(&mut self) {
         self.has_ended_work = true;
     }
 
     /// Whether to check for briefly delayed jobs now. True at most once per finished request or job.
-    pub fn may_end_short_delay(&mut self) -> bool {
+    pub(crate) fn may_end_short_delay(&mut self) -> bool {
         std::mem::take(&mut self.has_ended_work) && self.short_delays < SHORT_DELAYS_MAX
     }
 
-    pub fn note_short_delay(&mut self) {
+    pub(crate) fn note_short_delay(&mut self) {
         self.short_delays += 1;
     }
 }

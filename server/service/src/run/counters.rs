@@ -26,7 +26,7 @@ struct Write<'a> {
 }
 
 /// Names a count that the jobs of `worker` kept raising in this run, and that a statement or a poll may read.
-pub fn find(state: &mut RunState, worker: ActorId) -> Option<String> {
+pub(super) fn find(state: &mut RunState, worker: ActorId) -> Option<String> {
     let RunState { rig, record, .. } = state;
     let own: Vec<_> = record.steps().iter().filter(|step| step.actor == worker).collect();
     let statements: Vec<_> = record.steps().iter().filter_map(Step::statement).collect();

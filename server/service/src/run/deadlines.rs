@@ -42,7 +42,7 @@ struct Poller {
 }
 
 /// The time jumps to probe: each of [`USUAL_AGES`] below `longest`, then `longest` itself.
-pub fn ages_up_to(longest: Duration) -> Vec<Duration> {
+pub(crate) fn ages_up_to(longest: Duration) -> Vec<Duration> {
     let longest = Duration::from_secs(longest.as_secs());
     let shorter = USUAL_AGES.into_iter().filter(|age| *age < longest);
     let mut all: Vec<_> = shorter.collect();
@@ -68,7 +68,7 @@ fn backdated_row(edit: &Edit) -> Option<&Row> {
     }
 }
 
-pub struct Deadlines<'a, 'r> {
+pub(super) struct Deadlines<'a, 'r> {
     pub state: &'a mut RunState<'r>,
     pub clock: &'a Clock,
     pub leases: &'a Leases,
@@ -79,7 +79,7 @@ pub struct Deadlines<'a, 'r> {
 
 impl Deadlines<'_, '_> {
     /// Returns the next deadline and the time jump that reaches it. Called when no actor can move.
-    pub async fn next(&mut self) -> Result<Option<(Deadline, Aging)>, Failure> {
+    pub(super) async fn next(&mut self) -> Result<Option<(Deadline, Aging)>, Failure> {
         let Some(deadline) = self.next_deadline().await? else { return self.lease_beyond_the_clock().await };
         let by = self.clock.step_to(deadline.after, self.state.record.passages().len());
         let is_retry = deadline.kind == DeadlineKind::Retry;
@@ -142,7 +142,7 @@ impl Deadlines<'_, '_> {
     }
 
     /// Finds the first of `ages` by which backdating the holder's rows gives a worker work, and that worker.
-    pub async fn age_that_wakes(
+    pub(crate) async fn age_that_wakes(
         &mut self,
         holder: Holder,
         ages: &[Duration],
@@ -159,7 +159,7 @@ impl Deadlines<'_, '_> {
     }
 
     /// Finds a worker with a briefly delayed job that could race with the remaining work.
-    pub async fn worker_after_short_delay(&mut self) -> Result<Option<ActorId>, Failure> {
+    pub(crate) async fn worker_after_short_delay(&mut self) -> Result<Option<ActorId>, Failure> {
         let (state, rounds) = (&*self.state, &self.state.rig.background().rounds);
         let is_polled = |table| rounds.iter().any(|round| round.may_read_clock && round.may_touch(table));
         let has_job = self.leases.of(Holder::Finished).any(|row| row.has_times() && is_polled(row.table.oid));
@@ -177,7 +177,7 @@ impl Deadlines<'_, '_> {
 
     /// The times after which a poll finds further work, in ascending order. The list is complete only if it has
     /// at most [`PAUSES_MAX`] entries.
-    pub async fn times_until_work(&mut self) -> Result<Vec<Duration>, Failure> {
+    pub(crate) async fn times_until_work(&mut self) -> Result<Vec<Duration>, Failure> {
         let mut ages = Vec::new();
         for poller in self.pollers_of_timed_rows().await? {
             ages.extend(self.deadlines_of(&poller).await?);
@@ -223,7 +223,7 @@ impl Deadlines<'_, '_> {
 
     /// The row updates that simulate a time jump by backdating timestamps. While requests remain, setup rows
     /// in unpolled tables are left alone, so that logins do not expire.
-    pub fn row_edits(&self, aging: Aging) -> Vec<Edit> {
+    pub(crate) fn row_edits(&self, aging: Aging) -> Vec<Edit> {
         let has_requests = !self.state.rig.file.after.is_empty() || self.clients.have_more_to_do(self.state);
         self.leases.edits(aging, |table| !has_requests || self.state.rig.background().is_polled(table.oid))
     }
@@ -280,7 +280,7 @@ impl Deadlines<'_, '_> {
     }
 
     /// Whether backdating would hide work from a poll, as by moving rows behind an in-memory cursor.
-    pub async fn hides_work(&mut self, aging: Aging) -> Result<bool, Failure> {
+    pub(crate) async fn hides_work(&mut self, aging: Aging) -> Result<bool, Failure> {
         let edits = self.trial_edits(aging);
         for Poller { actor, process, round, now, .. } in self.pollers(false).await? {
             let later = self.state.rig.trial(process, round, &edits).await?;

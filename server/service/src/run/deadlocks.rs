@@ -25,7 +25,7 @@ const TRY_PAUSE: Duration = Duration::from_millis(20);
 const OTHERS_PAUSE: Duration = Duration::from_secs(2);
 
 #[derive(Default)]
-pub struct Deadlocks {
+pub(super) struct Deadlocks {
     /// The lock waits in this run that exceeded our timeout, each identified by its first step.
     exhausted: BTreeSet<StepId>,
     /// The [`handler_of`] each actor that this run has really waited for, without skipping a known wait.
@@ -34,7 +34,7 @@ pub struct Deadlocks {
 
 impl Deadlocks {
     /// Whether the actor waits in a deadlock, and is known not to give up.
-    pub fn is_exhausted(&self, state: &RunState, actor: ActorId) -> bool {
+    pub(crate) fn is_exhausted(&self, state: &RunState, actor: ActorId) -> bool {
         !self.exhausted.is_empty()
             && cycle_of(state, actor).is_some_and(|waits| self.exhausted.contains(&waits[0].step))
     }
@@ -49,7 +49,7 @@ fn next_try(state: &RunState, wait: &Wait) -> Option<ChannelId> {
 }
 
 /// Returns the wait-for cycle that contains the actor, starting with the actor's own wait.
-pub fn cycle_of(state: &RunState, actor: ActorId) -> Option<Vec<Wait>> {
+pub(crate) fn cycle_of(state: &RunState, actor: ActorId) -> Option<Vec<Wait>> {
     state.rig.fleet.redis()?;
     let goes_on = |wait: &Wait| wait.key.is_none() || next_try(state, wait).is_some();
     cycle(state.record.steps(), actor).filter(|waits| waits.iter().all(goes_on))

@@ -22,7 +22,7 @@ const POLL_SETTING: &str = "its polling interval";
 
 /// The kinds of wait in the tested code.
 #[derive(Clone, Copy)]
-pub enum Delay {
+pub(super) enum Delay {
     Silence,
     Poll,
     Retries,
@@ -33,11 +33,11 @@ pub enum Delay {
 
 /// The total time and the number of waits, by process, occasion and the setting to shorten.
 #[derive(Default)]
-pub struct Delays(HashMap<(String, String, &'static str), (Duration, u32)>);
+pub(crate) struct Delays(HashMap<(String, String, &'static str), (Duration, u32)>);
 
 impl Delays {
     /// Records that the test has waited `time` in all for a number of `polls` of an idle process.
-    pub fn add_polls(&mut self, process: String, time: Duration, polls: u32) {
+    pub(crate) fn add_polls(&mut self, process: String, time: Duration, polls: u32) {
         if time >= DELAY_MIN * polls {
             let (total, count) = self.0.entry((process, POLL_OCCASION.into(), POLL_SETTING)).or_default();
             *total += time;
@@ -46,7 +46,7 @@ impl Delays {
     }
 
     /// Names the wait that took the most time, if that is much of the `elapsed` time.
-    pub fn advice(&self, elapsed: Duration) -> Option<String> {
+    pub(crate) fn advice(&self, elapsed: Duration) -> Option<String> {
         let ((process, occasion, setting), (total, count)) = self.0.iter().max_by_key(|(_, sum)| **sum)?;
         let each = (*total / *count).as_secs_f64();
         (*total >= TOTAL_MIN.max(elapsed.mul_f64(SHARE_MIN))).then(|| {
@@ -61,7 +61,7 @@ impl Delays {
 
 impl Delay {
     /// Records that the run has waited for the actor from `since` until now.
-    pub fn note(self, state: &mut RunState, actor: ActorId, since: Instant) {
+    pub(super) fn note(self, state: &mut RunState, actor: ActorId, since: Instant) {
         let time = since.elapsed();
         if time < DELAY_MIN || state.timing.delays.0.len() >= CACHED_MAX {
             return;

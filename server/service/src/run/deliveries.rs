@@ -28,7 +28,7 @@ use crate::world::Rig;
 use crate::world::router::Owner;
 
 #[derive(Default)]
-pub struct Deliveries {
+pub(super) struct Deliveries {
     /// The number of deliveries in each consumer's current job.
     open: BTreeMap<ActorId, u32>,
     /// A hash of the source of the message that started each consumer's current job.
@@ -39,34 +39,34 @@ pub struct Deliveries {
 
 impl Deliveries {
     /// Whether the actor's present job came from a broker.
-    pub fn is_open(&self, actor: ActorId) -> bool {
+    pub(super) fn is_open(&self, actor: ActorId) -> bool {
         self.open.contains_key(&actor)
     }
 
     /// Registers a delivery or rebalance in progress, and makes the consumer the running actor.
-    pub fn open(&mut self, state: &mut RunState, actor: ActorId) {
+    pub(super) fn open(&mut self, state: &mut RunState, actor: ActorId) {
         *self.open.entry(actor).or_default() += 1;
         self.begin_turn(state, actor, state.lane(actor).jobs);
     }
 
     /// Ends the actor's message handling, and returns whether any was in progress.
-    pub fn close(&mut self, actor: ActorId) -> bool {
+    pub(super) fn close(&mut self, actor: ActorId) -> bool {
         self.open.remove(&actor).is_some()
     }
 
     /// Makes `actor` the running actor. If it is a consumer, attributes its next operations to `job`.
-    pub fn begin_turn(&mut self, state: &mut RunState, actor: ActorId, job: u32) {
+    pub(crate) fn begin_turn(&mut self, state: &mut RunState, actor: ActorId, job: u32) {
         let turn = state.begin_turn(actor);
         if self.is_open(actor) {
             self.job_of_turn.insert(turn, job);
         }
     }
 
-    pub fn job_of_turn(&self, turn: u64) -> Option<u32> {
+    pub(crate) fn job_of_turn(&self, turn: u64) -> Option<u32> {
         self.job_of_turn.get(&turn).copied()
     }
 
-    pub fn choices(&self, state: &RunState, actor: ActorId) -> Vec<Choice> {
+    pub(super) fn choices(&self, state: &RunState, actor: ActorId) -> Vec<Choice> {
         let (inbox, brokers) = (Inbox::of(state, actor), &state.rig.brokers);
         // A held broker operation would block anything that a second handler sends to the broker.
         let has_broker_step = || state.held(actor).iter().any(|(_, held)| held.kind == OperationKind::Broker);
@@ -88,7 +88,7 @@ impl Deliveries {
     }
 
     /// Records the message that started an idle consumer's job, and how fast the consumer reacted.
-    pub fn note_first(&mut self, state: &mut RunState, watch: &Watch, message: &Delivery) {
+    pub(crate) fn note_first(&mut self, state: &mut RunState, watch: &Watch, message: &Delivery) {
         self.busy_with.insert(watch.actor(), shape_of(&message.step));
         let held = state.router().held(Owner::Actor(watch.actor()));
         let reaction = held.map(|(_, line)| line.arrived - watch.since()).min().unwrap_or_default();
@@ -96,14 +96,19 @@ impl Deliveries {
     }
 
     /// Records that a busy consumer does not handle this kind of message concurrently.
-    pub fn note_left_waiting(&self, state: &mut RunState, actor: ActorId, message: &Delivery) {
+    pub(crate) fn note_left_waiting(&self, state: &mut RunState, actor: ActorId, message: &Delivery) {
         let (process, busy_with) = (state.process_of(actor), *self.busy_with.get(&actor).unwrap_or(&0));
         state.rig.brokers.note_left_waiting(process, busy_with, message);
     }
 
     /// Waits until a silent consumer acknowledges its messages or sends another operation, since its handler
     /// may just be sleeping. In a state not seen before (`is_new`), also waits for its next poll.
-    pub async fn await_end(&self, state: &mut RunState<'_>, watch: &Watch, is_new: bool) -> Result<(), Halt> {
+    pub(crate) async fn await_end(
+        &self,
+        state: &mut RunState<'_>,
+        watch: &Watch,
+        is_new: bool,
+    ) -> Result<(), Halt> {
         let (actor, process) = (watch.actor(), state.process_of(watch.actor()));
         // A consumer that leaves the broker without settling its message owes nothing, but is about to exit.
         let own = state.record.steps().iter().filter(|step| step.actor == actor);
@@ -184,7 +189,7 @@ fn learn_timer(state: &mut RunState, process: ProcessId) -> Result<(), Halt> {
 }
 
 /// Waits until the consumer polls for `batch`. Gives up early on a busy consumer, which may not poll.
-pub async fn await_receiver(
+pub(crate) async fn await_receiver(
     state: &mut RunState<'_>,
     actor: ActorId,
     batch: &[Delivery],
@@ -210,7 +215,7 @@ pub async fn await_receiver(
 }
 
 /// Delivers a batch and returns its steps. In a stress run, also fills the consumer's prefetch capacity.
-pub fn hand_over(state: &mut RunState, actor: ActorId, batch: &[Delivery]) -> Vec<Step> {
+pub(crate) fn hand_over(state: &mut RunState, actor: ActorId, batch: &[Delivery]) -> Vec<Step> {
     let deliver = |batch: &[Delivery]| state.rig.brokers.change(|broker| broker.deliver(batch));
     let mut steps = deliver(batch);
     if state.record.variation().floods_consumers {
@@ -227,7 +232,7 @@ pub fn hand_over(state: &mut RunState, actor: ActorId, batch: &[Delivery]) -> Ve
 }
 
 /// Waits until a consumer of Kafka has joined its group again or sends something. Returns false if it stalls.
-pub async fn await_rejoin(state: &mut RunState<'_>, watch: &Watch) -> Result<bool, Halt> {
+pub(crate) async fn await_rejoin(state: &mut RunState<'_>, watch: &Watch) -> Result<bool, Halt> {
     let (process, limit) = (state.process_of(watch.actor()), state.timeout() + POLL_ALLOWANCE);
     let is_back = |rig: &Rig| rig.brokers.debt(process) != Some(Debt::Rejoin);
     while watch.since().elapsed() <= limit {
@@ -243,7 +248,7 @@ pub async fn await_rejoin(state: &mut RunState<'_>, watch: &Watch) -> Result<boo
 }
 
 /// Restarts the search if a rebalance listener sent an operation or skipped the `taken_over` message.
-pub fn check_listener(
+pub(crate) fn check_listener(
     state: &mut RunState,
     watch: &Watch,
     taken_over: Option<&Delivery>,
@@ -262,7 +267,7 @@ pub fn check_listener(
 }
 
 /// Waits until the real timer of an idle Kafka consumer has tried to commit its records, or should have.
-pub async fn await_commit_timer(state: &mut RunState<'_>, actor: ActorId) -> Result<(), Halt> {
+pub(crate) async fn await_commit_timer(state: &mut RunState<'_>, actor: ActorId) -> Result<(), Halt> {
     let (process, paused) = (state.process_of(actor), HeldWork::of_others(state, |other| other != actor));
     let has_fired = |rig: &Rig| !rig.brokers.ask(|broker| broker.owes_timer_commit(process.get()));
     let since = Instant::now();
@@ -276,7 +281,11 @@ pub async fn await_commit_timer(state: &mut RunState<'_>, actor: ActorId) -> Res
 }
 
 /// Simulates a Kafka auto-commit, because the client's real timer is not deterministic.
-pub fn auto_commit(state: &mut RunState, actor: ActorId, commit: fn(&mut Broker, usize) -> Option<Step>) {
+pub(crate) fn auto_commit(
+    state: &mut RunState,
+    actor: ActorId,
+    commit: fn(&mut Broker, usize) -> Option<Step>,
+) {
     if let Some(step) = state.rig.brokers.change(|broker| commit(broker, state.process_of(actor).get())) {
         state.add_step(actor, step);
     }

@@ -21,7 +21,7 @@ use crate::world::router::StartStatement;
 
 /// Marks any violation as inconclusive if a fault left a row half processed, which a slow sweeper might still
 /// finish. Does not apply if the run has already made extra calls, which nothing can undo.
-pub fn check_unfinished_work(state: &mut RunState, leases: &Leases) {
+pub(crate) fn check_unfinished_work(state: &mut RunState, leases: &Leases) {
     let is_unfinished = |row: &&Written| state.timing.passing_states.contains(row.table.oid, row.shape);
     let unfinished: Vec<_> = leases.of(Holder::AnyStruck).filter(is_unfinished).collect();
     let reads_one = |invariant: &Invariant| unfinished.iter().any(|row| invariant.mentions(&row.table.name));
@@ -58,7 +58,7 @@ fn line_of_writer(state: &RunState, table: &TableInfo) -> LineNumber {
 
 /// Flags a process that checks for work at startup before it subscribes to notifications. A job committed in
 /// between would be missed, and the scheduler does not explore that race.
-pub fn check_late_listener(state: &mut RunState, process: ProcessId, sent: &[StartStatement]) {
+pub(crate) fn check_late_listener(state: &mut RunState, process: ProcessId, sent: &[StartStatement]) {
     let (rig, job_shapes) = (&mut *state.rig, &state.timing.job_shapes);
     let has_poll = rig.router().rounds_of_copies(process).any(|(_, round)| !round.is_periodic);
     // A queue library's polling eventually finds every job, so a missed notification is harmless.
@@ -95,7 +95,7 @@ pub fn check_late_listener(state: &mut RunState, process: ProcessId, sent: &[Sta
 }
 
 /// Marks the run inconclusive if a lease is too long for `expire` to end within the simulated time limit.
-pub fn check_long_lease(state: &mut RunState, leases: &Leases) {
+pub(crate) fn check_long_lease(state: &mut RunState, leases: &Leases) {
     let file = &state.rig.file;
     let has_expired = state.record.moves().iter().any(|choice| choice.action == Action::Expire);
     let is_tried = has_expired || file.faults.contains(&FaultKind::Expire);
@@ -108,7 +108,7 @@ pub fn check_long_lease(state: &mut RunState, leases: &Leases) {
 }
 
 /// Marks the run inconclusive if it used Redis in a way that cannot be scheduled or compared.
-pub fn check_redis(state: &mut RunState) {
+pub(crate) fn check_redis(state: &mut RunState) {
     let Some(server) = state.rig.fleet.redis() else { return };
     let (file, line) = (&state.rig.file, state.rig.cast.line_of_system());
     let unscheduled = unscheduled_in_redis(state, server);
@@ -142,7 +142,7 @@ fn unscheduled_in_redis(state: &RunState, server: &Server) -> Vec<Reason> {
 }
 
 /// Marks the run inconclusive where the simulated brokers may have behaved unlike real ones.
-pub fn check_brokers(state: &mut RunState) {
+pub(crate) fn check_brokers(state: &mut RunState) {
     let line = state.rig.cast.line_of_system();
     let silent = state.rig.brokers.ask(|broker| broker.group_without_commits().map(str::to_owned));
     let silent = silent
@@ -186,7 +186,7 @@ pub fn check_brokers(state: &mut RunState) {
 
 /// Marks any violation as inconclusive if simulated time passed while a message contained a timestamp.
 /// Neither the message nor the consumer's clock is shifted, so the consumer may misjudge the elapsed time.
-pub fn check_message_timestamps(state: &mut RunState, passed: Duration) {
+pub(crate) fn check_message_timestamps(state: &mut RunState, passed: Duration) {
     let has_waited = state.record.count_passages(DeadlineKind::Message) > 0;
     let is_misjudged = |time: Found| {
         time.is_within(state.rig.file.reach())
@@ -205,7 +205,7 @@ pub fn check_message_timestamps(state: &mut RunState, passed: Duration) {
 }
 
 /// Marks any violation as inconclusive if a caller hung up, since our pausing may have caused its timeout.
-pub fn check_abandoned_calls(state: &mut RunState) {
+pub(crate) fn check_abandoned_calls(state: &mut RunState) {
     for (_, line) in state.rig.router().lines().filter(|(_, line)| !line.is_orphan && line.is_abandoned()) {
         // In a serial run, an external call is never delayed, so an abandoned one is fire-and-forget.
         if line.call().is_some() || state.record.is_concurrent() {

@@ -16,7 +16,7 @@ use crate::world::{Judgement, Rig};
 
 /// How much final state to read after a run. A violated invariant always causes a full read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Reading {
+pub(crate) enum Reading {
     Invariants,
     /// Reads the invariants' results and the rows that the run changed.
     Changes,
@@ -25,7 +25,7 @@ pub enum Reading {
 }
 
 /// Reads the run's final state into its record. Kills the processes if the run was aborted.
-pub async fn read(
+pub(super) async fn read(
     mut state: RunState<'_>,
     leases: Leases,
     cdc: &Connector,
@@ -76,7 +76,7 @@ pub async fn read(
 
 /// Evaluates the invariants before and after restoring backdated timestamps. A violation counts only if it
 /// shows both times: a process may have copied a backdated value, or an invariant may use `now()`.
-pub async fn judge(state: &mut RunState<'_>, leases: &Leases, clock: &Clock) -> Result<(), Failure> {
+pub(super) async fn judge(state: &mut RunState<'_>, leases: &Leases, clock: &Clock) -> Result<(), Failure> {
     let RunState { rig, record, .. } = state;
     let while_older = if leases.has_aged() { invariants(rig, record).await?.0 } else { Vec::new() };
     // If a constraint rejects the original timestamp, the row keeps the backdated one.
@@ -95,12 +95,12 @@ pub async fn judge(state: &mut RunState<'_>, leases: &Leases, clock: &Clock) -> 
 }
 
 /// Reads the invariants, with the responses, calls and publishes so far.
-pub async fn invariants(rig: &mut Rig, record: &Record) -> Result<Judgement, Failure> {
+pub(super) async fn invariants(rig: &mut Rig, record: &Record) -> Result<Judgement, Failure> {
     invariants_with(rig, record, record.responses()).await
 }
 
 /// Reads the invariants, with these rows as `interleave.responses`.
-pub async fn invariants_with(
+pub(crate) async fn invariants_with(
     rig: &mut Rig,
     record: &Record,
     responses: &[Json],

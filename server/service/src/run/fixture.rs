@@ -4,10 +4,10 @@ use serde_json::json;
 
 use super::{Run, Runner, Variation};
 use crate::step::ids::ActorId;
-pub use crate::world::driver::scripted::{Process, System};
-pub use crate::world::fixture::*;
+pub(super) use crate::world::driver::scripted::{Process, System};
+pub(super) use crate::world::fixture::*;
 
-pub fn with_run(tables: &str, system: System, test: impl AsyncFnOnce(&mut Run<'_>)) {
+pub(crate) fn with_run(tables: &str, system: System, test: impl AsyncFnOnce(&mut Run<'_>)) {
     with_world(tables, system, async |world| {
         let mut runner = Runner::new(world);
         test(&mut runner.begin(&Variation::default()).await.unwrap()).await;
@@ -15,7 +15,7 @@ pub fn with_run(tables: &str, system: System, test: impl AsyncFnOnce(&mut Run<'_
 }
 
 /// Makes the first move that is offered to each of these actors in turn.
-pub async fn play(run: &mut Run<'_>, actors: &[ActorId]) {
+pub(super) async fn play(run: &mut Run<'_>, actors: &[ActorId]) {
     for actor in actors {
         let (choices, _) = run.offer().await.unwrap();
         run.take(choices.into_iter().find(|choice| choice.actor() == *actor).unwrap()).await.unwrap();
@@ -23,7 +23,7 @@ pub async fn play(run: &mut Run<'_>, actors: &[ActorId]) {
 }
 
 /// A test system in which each request publishes an SQS message that a worker receives and deletes.
-pub fn message_queue() -> System {
+pub(crate) fn message_queue() -> System {
     let system = System::default().route("/", async |process: Process| {
         process.sqs("SendMessage", json!({ "QueueUrl": "jobs", "MessageBody": "paid" })).await;
         202

@@ -99,13 +99,13 @@ impl Watched {
 }
 
 /// The fewest empty polls in a row for which any worker was watched.
-pub struct IdleBound {
+pub(crate) struct IdleBound {
     worker: String,
     polls: u32,
 }
 
 impl IdleBound {
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         format!("The test watched {} for {} empty polls in a row.", self.worker, self.polls)
     }
 }
@@ -113,7 +113,7 @@ impl IdleBound {
 impl Runner<'_> {
     /// Answers each poll with "no work" at least [`TRIES_MAX`] times. Halts or reports a doubt if a process sends
     /// something else, or stops polling.
-    pub async fn watch_idle_polls(&mut self) -> Result<Option<Doubt>, Halt> {
+    pub(crate) async fn watch_idle_polls(&mut self) -> Result<Option<Doubt>, Halt> {
         if self.timing.doubts.iter().any(|doubt| matches!(doubt.reason, Reason::SlowTimer { .. })) {
             // The test can no longer hold, so a long watch would only delay the verdict.
             return Ok(None);

@@ -13,14 +13,14 @@ use crate::step::ids::{ActorId, InboxIndex};
 use crate::transport::brokers::shape_of;
 use crate::world::Phase;
 
-pub struct Inbox<'s> {
+pub(super) struct Inbox<'s> {
     state: &'s RunState<'s>,
     actor: ActorId,
     messages: TiVec<InboxIndex, Delivery>,
 }
 
 impl<'s> Inbox<'s> {
-    pub fn of(state: &'s RunState, actor: ActorId) -> Self {
+    pub(super) fn of(state: &'s RunState, actor: ActorId) -> Self {
         let process = state.process_of(actor);
         let is_ready = state.router().phase(process) == Phase::Ready;
         let messages = is_ready.then(|| state.rig.brokers.ask(|broker| broker.deliveries(process.get())));
@@ -31,12 +31,12 @@ impl<'s> Inbox<'s> {
         Self { state, actor, messages: messages.into() }
     }
 
-    pub fn messages(&self) -> &TiSlice<InboxIndex, Delivery> {
+    pub(super) fn messages(&self) -> &TiSlice<InboxIndex, Delivery> {
         &self.messages
     }
 
     /// Returns a single-message delivery move for each message that passes `is_offered`.
-    pub fn singles(&self, is_offered: impl Fn(&Delivery) -> bool) -> Vec<Choice> {
+    pub(crate) fn singles(&self, is_offered: impl Fn(&Delivery) -> bool) -> Vec<Choice> {
         let choice = |(index, message): (InboxIndex, &Delivery)| {
             let shape = hash((shape_of(&message.step), &message.name));
             is_offered(message).then(|| Choice::durable(self.actor, Action::Deliver(index), shape))
@@ -45,7 +45,7 @@ impl<'s> Inbox<'s> {
     }
 
     /// The moves of an idle consumer: each message alone, and then the batches.
-    pub fn singles_and_batches(&self) -> Vec<Choice> {
+    pub(crate) fn singles_and_batches(&self) -> Vec<Choice> {
         let singles = self.singles(|message| !message.is_deferred);
         let mut ordered = singles.iter().filter_map(|single| {
             let Action::Deliver(index) = single.action else { return None };
@@ -87,13 +87,13 @@ impl<'s> Inbox<'s> {
         [batch(pair[0], pair[1]), batch(pair[1], pair[0])]
     }
 
-    pub fn has_omitted_batches(&self) -> bool {
+    pub(crate) fn has_omitted_batches(&self) -> bool {
         !self.state.record.variation().floods_consumers && self.pairs().nth(BATCH_PAIRS_MAX).is_some()
     }
 
     /// Whether no other active instance of the consumer can receive the message. Instances that have not run
     /// a job are ignored, so that adding instances never removes an interleaving from the search.
-    pub fn is_only_taker(&self, message: &Delivery) -> bool {
+    pub(crate) fn is_only_taker(&self, message: &Delivery) -> bool {
         let is_same = |other: &Delivery| {
             other.step.messages == message.step.messages && other.step.places == message.step.places
         };
@@ -101,7 +101,7 @@ impl<'s> Inbox<'s> {
         !message.is_deferred && !self.state.working_copies(self.actor).any(can_take)
     }
 
-    pub fn batch(&self, action: Action) -> Vec<Delivery> {
+    pub(super) fn batch(&self, action: Action) -> Vec<Delivery> {
         let at = |index: InboxIndex| self.messages.get(index).cloned();
         let batch = match action {
             Action::Deliver(index) => [at(index), None],
@@ -121,7 +121,7 @@ fn has_quick_retry_left(state: &RunState, next: &Delivery) -> bool {
 }
 
 /// Returns a move that redelivers a repeatedly failing message. Offered last, to avoid starving others.
-pub fn deferred_delivery(state: &RunState) -> Option<Choice> {
+pub(crate) fn deferred_delivery(state: &RunState) -> Option<Choice> {
     let deferred = |actor| Inbox::of(state, actor).singles(|message| message.is_deferred);
     state.rig.cast.workers().flat_map(deferred).next()
 }

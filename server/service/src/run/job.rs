@@ -14,7 +14,7 @@ const SMALL_NUMBER_CHARACTERS_MAX: usize = 4;
 
 /// When to let a worker poll again after it did nothing with the poll's result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Retry {
+pub(super) enum Retry {
     /// Never rerun the poll while its result is the same, because the worker looked at nothing else.
     Never,
     /// Rerun the poll after a commit or a time jump, which may change other rows that the job read.
@@ -24,7 +24,7 @@ pub enum Retry {
 }
 
 /// A job that ended without any effect. `answer` is the hash of the poll result that started it.
-pub struct Fruitless {
+pub(super) struct Fruitless {
     pub answer: u64,
     pub retry: Retry,
     pub failure: Option<String>,
@@ -34,7 +34,7 @@ pub struct Fruitless {
 }
 
 #[derive(Default)]
-pub struct Job {
+pub(super) struct Job {
     round: Option<RoundId>,
     /// A hash of the poll result, message or notification that started the job.
     cause: u64,
@@ -55,42 +55,42 @@ pub struct Job {
 }
 
 impl Job {
-    pub fn new(round: Option<RoundId>, cause: u64, is_second: bool) -> Self {
+    pub(super) fn new(round: Option<RoundId>, cause: u64, is_second: bool) -> Self {
         Self { round, cause, is_second, was_interrupted: is_second, ..Self::default() }
     }
 
     /// The polling loop that started the job, or `None` if a message or notification did.
-    pub fn round(&self) -> Option<RoundId> {
+    pub(super) fn round(&self) -> Option<RoundId> {
         self.round
     }
 
-    pub fn cause(&self) -> u64 {
+    pub(super) fn cause(&self) -> u64 {
         self.cause
     }
 
-    pub fn has_effect(&self) -> bool {
+    pub(crate) fn has_effect(&self) -> bool {
         self.has_effect
     }
 
-    pub fn has_commit(&self) -> bool {
+    pub(crate) fn has_commit(&self) -> bool {
         self.has_commit
     }
 
-    pub fn note_interruption(&mut self) {
+    pub(crate) fn note_interruption(&mut self) {
         self.was_interrupted = true;
     }
 
     /// Whether the worker may poll for a second job while this one runs. `round` is its polling loop.
-    pub fn allows_second(&self, round: &Round) -> bool {
+    pub(crate) fn allows_second(&self, round: &Round) -> bool {
         !self.is_second && (round.overlaps || self.has_commit || self.has_done_more)
     }
 
-    pub fn seems_idle(&self, round: &Round) -> bool {
+    pub(crate) fn seems_idle(&self, round: &Round) -> bool {
         !self.has_effect && !self.has_done_more && !round.is_periodic && round.heartbeats.is_empty()
     }
 
     /// Records a completed step of the job. Returns whether it had an effect other than a heartbeat.
-    pub fn note_step(
+    pub(crate) fn note_step(
         &mut self,
         round: Option<&Round>,
         operation: Operation,
@@ -122,7 +122,7 @@ impl Job {
     }
 
     /// Ends a job started by a notification. Records and returns whether it merely woke a polling loop.
-    pub fn end_of_notification(self, background: &mut Background, process: ProcessId) -> bool {
+    pub(crate) fn end_of_notification(self, background: &mut Background, process: ProcessId) -> bool {
         let only_wakes = !self.has_done_more && background.rounds_of(process).next().is_some();
         if only_wakes {
             background.learn_wake_up(self.cause);
@@ -131,7 +131,7 @@ impl Job {
     }
 
     /// Ends a polled job, returning `Some` if it did nothing. `has_rival` means another actor is paused.
-    pub fn end_of_poll(self, round: &mut Round, has_rival: bool) -> Option<Fruitless> {
+    pub(crate) fn end_of_poll(self, round: &mut Round, has_rival: bool) -> Option<Fruitless> {
         round.has_worked |= self.has_effect;
         let retry = match (self.has_done_more || self.failure.is_some(), has_rival) {
             (false, _) => Retry::Never,

@@ -18,7 +18,7 @@ use crate::step::ids::{ActorId, StepId};
 use crate::step::{Fault, Step, StepBody, hash};
 
 #[derive(Default)]
-pub struct KeyLeases {
+pub(super) struct KeyLeases {
     /// The keys that contain a timestamp close to now, each with the step that wrote it.
     with_times: Vec<(Key, StepId)>,
     /// The steps that acquired leases whose holder has since crashed.
@@ -49,7 +49,7 @@ impl KeyLeases {
         self.with_times.iter().filter(|(_, step)| self.is_step_of(state, *step, holder)).cloned().collect()
     }
 
-    pub fn has_any(&self, state: &RunState, holder: Holder) -> bool {
+    pub(crate) fn has_any(&self, state: &RunState, holder: Holder) -> bool {
         state.rig.fleet.redis().is_some()
             && !(self.expiring(state, holder).is_empty() && self.timed(state, holder).is_empty())
     }
@@ -63,14 +63,14 @@ impl KeyLeases {
     }
 
     /// Marks the keys with a deadline that an actor holds as left behind.
-    pub fn abandon(&mut self, state: &RunState, actor: ActorId) {
+    pub(crate) fn abandon(&mut self, state: &RunState, actor: ActorId) {
         let holder = Holder::AtWork(actor);
         let held = [self.leased(state, holder), self.timed(state, holder)].concat();
         self.abandoned.extend(held.into_iter().map(|(_, taken)| taken));
     }
 
     /// The earliest expiry among the Redis leases of crashed workers.
-    pub fn deadline(&self, state: &RunState) -> Option<Deadline> {
+    pub(super) fn deadline(&self, state: &RunState) -> Option<Deadline> {
         let server = state.rig.fleet.redis()?;
         let deadline = |(key, taken): (Key, StepId)| {
             let actor = Some(state.record.steps()[taken].actor).filter(|actor| state.is_worker(*actor))?;
@@ -82,7 +82,7 @@ impl KeyLeases {
     }
 
     /// Simulates elapsed time in the run's Redis keys: shortens TTLs and backdates timestamps.
-    pub fn age(&mut self, state: &mut RunState, actor: ActorId, aging: Aging) {
+    pub(super) fn age(&mut self, state: &mut RunState, actor: ActorId, aging: Aging) {
         let Some(server) = state.rig.fleet.redis() else { return };
         let is_struck = !aging.is_shared || aging.holder != Holder::AnyStruck;
         let mut expired = if is_struck { self.expiring(state, aging.holder) } else { BTreeSet::new() };
@@ -107,12 +107,12 @@ impl KeyLeases {
     }
 
     /// Resets spin-loop detection, for callers that enforce their own timeout.
-    pub fn forget_tries(&mut self) {
+    pub(crate) fn forget_tries(&mut self) {
         self.tries.clear();
     }
 
     /// Records a completed Redis command. If it spins on a crashed process's lease, expires that lease.
-    pub fn note_command(&mut self, state: &mut RunState, actor: ActorId, step: StepId, shape: u64) {
+    pub(crate) fn note_command(&mut self, state: &mut RunState, actor: ActorId, step: StepId, shape: u64) {
         let Some(command) = state.record.steps()[step].command() else { return };
         let Some(server) = state.rig.fleet.redis() else { return };
         for key in command.changes.iter().map(|change| &change.key) {

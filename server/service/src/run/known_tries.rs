@@ -11,7 +11,7 @@ const KINDS_MAX: usize = 3;
 
 /// A polled job that found something and had no effect.
 #[derive(Clone)]
-pub struct Try {
+pub(crate) struct Try {
     pub round: RoundId,
     /// A hash of the job's code path.
     pub path: u64,
@@ -24,7 +24,7 @@ pub struct Try {
 }
 
 /// The outcome of repeating a job without effect.
-pub enum Outcome {
+pub(crate) enum Outcome {
     GivesUp,
     /// The worker goes on once its rows, keys or messages are older.
     WaitsForTime,
@@ -35,7 +35,7 @@ pub enum Outcome {
 }
 
 /// Repeats after which a worker did something else, because of either their number or their duration.
-pub struct Repeats {
+pub(crate) struct Repeats {
     pub tries: u32,
     pub duration: Duration,
     /// A hash of the code path that the worker then took.
@@ -43,7 +43,7 @@ pub struct Repeats {
 }
 
 #[derive(Default)]
-pub struct KnownTries {
+pub(crate) struct KnownTries {
     /// The outcomes by the job's code path, and then by its results.
     outcomes: BTreeMap<u64, BTreeMap<u64, Outcome>>,
     /// The repeats that the next run must compare with the passing of time, by the job's code path.
@@ -64,20 +64,20 @@ impl KnownTries {
         kinds.values().max_by_key(|outcome| matches!(outcome, Outcome::GivesUp))
     }
 
-    pub fn is_known(&self, job: &Try) -> bool {
+    pub(crate) fn is_known(&self, job: &Try) -> bool {
         self.outcome(job).is_some()
     }
 
-    pub fn gives_up(&self, job: &Try) -> bool {
+    pub(crate) fn gives_up(&self, job: &Try) -> bool {
         matches!(self.outcome(job), Some(Outcome::GivesUp))
     }
 
-    pub fn learn(&mut self, job: &Try, outcome: Outcome) {
+    pub(crate) fn learn(&mut self, job: &Try, outcome: Outcome) {
         self.outcomes.entry(job.path).or_default().insert(job.results, outcome);
     }
 
     /// States the bounds for a verdict of `holds`.
-    pub fn caveats(&self) -> BTreeSet<String> {
+    pub(crate) fn caveats(&self) -> BTreeSet<String> {
         let caveat = |outcome: &Outcome| match outcome {
             Outcome::NoEffect { worker, tries } if *tries > 1 => Some(format!(
                 "A job of {worker} changed nothing in {tries} tries in a row. No run tried it more often in a row."

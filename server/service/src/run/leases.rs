@@ -19,7 +19,7 @@ use crate::step::{Step, TransactionEnd};
 /// The maximum number of rows tracked per run.
 const ROWS_MAX: usize = 2_000;
 /// Timestamps more than this far from now are treated as "never".
-pub const FAR: Duration = Duration::from_secs(2 * 366 * 24 * 60 * 60);
+pub(crate) const FAR: Duration = Duration::from_secs(2 * 366 * 24 * 60 * 60);
 /// The minimum simulated time that a client waits for the lease of its failed request to expire.
 const CLIENT_LEASE: Duration = Duration::from_secs(16 * 60);
 const CLIENT_LEASE_MAX: Duration = Duration::from_secs(2 * 60 * 60);
@@ -28,7 +28,7 @@ const ZONE_STEP_SECONDS: f64 = 15.0 * 60.0;
 
 /// Selects rows and keys by the request or job that last wrote them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Holder {
+pub(crate) enum Holder {
     /// The actor's current request or job.
     AtWork(ActorId),
     /// A request or job of this actor that a fault interrupted.
@@ -41,7 +41,7 @@ pub enum Holder {
 
 /// A jump in simulated time, applied by moving stored timestamps into the past.
 #[derive(Debug, Clone, Copy)]
-pub struct Aging {
+pub(crate) struct Aging {
     pub by: Duration,
     /// The requests or jobs whose leases this time jump ends.
     pub holder: Holder,
@@ -51,7 +51,7 @@ pub struct Aging {
 
 /// The last committed version of a tracked row, with its writer and its timestamp columns.
 #[derive(Default)]
-pub struct Written {
+pub(crate) struct Written {
     pub table: Rc<TableInfo>,
     row: Row,
     /// The columns in which the run has written a time near the present.
@@ -79,7 +79,7 @@ pub struct Written {
 
 /// A row committed by a job that a fault then interrupted, tracked to see if another job takes over.
 #[derive(Clone)]
-pub struct Claim {
+pub(crate) struct Claim {
     pub table: Rc<TableInfo>,
     /// A hash of the statement that wrote the row, ignoring its values.
     pub shape: u64,
@@ -93,7 +93,7 @@ pub struct Claim {
 }
 
 #[derive(Default)]
-pub struct Leases {
+pub(crate) struct Leases {
     horizon: Duration,
     /// How far from now a value may be and still count as a timestamp to backdate.
     reach: Duration,
@@ -118,11 +118,11 @@ pub struct Leases {
 
 /// Identifies transient row states: writes, by table and statement, that fault-free runs always overwrite.
 #[derive(Default)]
-pub struct PassingStates(HashMap<(u32, u64), bool>);
+pub(crate) struct PassingStates(HashMap<(u32, u64), bool>);
 
 impl PassingStates {
     /// Learns transient states from a fault-free run. Returns false if the cache is full.
-    pub fn learn(&mut self, run: &Leases) -> bool {
+    pub(crate) fn learn(&mut self, run: &Leases) -> bool {
         if self.0.len() >= CACHED_MAX {
             return false;
         }
@@ -134,31 +134,31 @@ impl PassingStates {
     }
 
     /// Whether the SQL with hash `shape` leaves rows of `table` in a transient state, such as "pending".
-    pub fn contains(&self, table: u32, shape: u64) -> bool {
+    pub(crate) fn contains(&self, table: u32, shape: u64) -> bool {
         self.0.get(&(table, shape)) == Some(&true)
     }
 }
 
 impl Written {
-    pub fn can_expire(&self) -> bool {
+    pub(crate) fn can_expire(&self) -> bool {
         self.has_times() || reaper_of(&self.table).is_some()
     }
 
-    pub fn has_long_deadline(&self) -> bool {
+    pub(crate) fn has_long_deadline(&self) -> bool {
         !self.long_deadlines.is_empty()
     }
 
-    pub fn has_times(&self) -> bool {
+    pub(crate) fn has_times(&self) -> bool {
         !self.times.is_empty()
     }
 
-    pub fn can_get_older(&self) -> bool {
+    pub(crate) fn can_get_older(&self) -> bool {
         self.has_times() || !self.far_times.is_empty() || !self.seeded_times.is_empty()
     }
 
     /// The time until each future timestamp in the row. One without a time zone may appear twice: as read,
     /// and corrected for a possible zone offset.
-    pub fn deadlines(&self) -> Vec<Duration> {
+    pub(crate) fn deadlines(&self) -> Vec<Duration> {
         let mut deadlines = Vec::new();
         for column in &self.times {
             for time in self.table.times_in(&self.row, *column) {
@@ -187,12 +187,12 @@ impl Written {
 }
 
 impl Leases {
-    pub fn new(horizon: Duration, reach: Duration, fixed: BTreeSet<TableColumn>) -> Self {
+    pub(crate) fn new(horizon: Duration, reach: Duration, fixed: BTreeSet<TableColumn>) -> Self {
         Self { horizon, reach, fixed, ..Self::default() }
     }
 
     /// Starts tracking rows created by the setup, which were read `age` ago.
-    pub fn seed(&mut self, rows: &[(Rc<TableInfo>, Row)], age: Duration) {
+    pub(crate) fn seed(&mut self, rows: &[(Rc<TableInfo>, Row)], age: Duration) {
         self.head_start = Duration::from_secs(age.as_secs());
         for (table, row) in rows {
             let is_near = |column: &ColumnId| {
@@ -209,7 +209,7 @@ impl Leases {
     }
 
     /// Tracks a completed step's row changes. If it commits, returns the OIDs of the changed tables.
-    pub fn record(&mut self, step: &Step, shape: u64) -> BTreeSet<u32> {
+    pub(crate) fn record(&mut self, step: &Step, shape: u64) -> BTreeSet<u32> {
         let Some(statement) = step.statement() else { return BTreeSet::new() };
         let open = self.open.entry(statement.transaction).or_default();
         let room = ROWS_MAX.saturating_sub(open.len());
@@ -224,7 +224,7 @@ impl Leases {
     }
 
     /// Tracks rows written outside the schedule, such as heartbeats, as part of the actor's current job.
-    pub fn adopt(&mut self, rows: &[RowChange], actor: ActorId) {
+    pub(crate) fn adopt(&mut self, rows: &[RowChange], actor: ActorId) {
         for change in rows.iter() {
             self.apply(change, actor, 0);
         }
@@ -293,34 +293,34 @@ impl Leases {
     }
 
     /// The rows that the run has written.
-    pub fn rows(&self) -> impl Iterator<Item = &Written> {
+    pub(crate) fn rows(&self) -> impl Iterator<Item = &Written> {
         self.rows.values().filter(|row| row.actor.is_some())
     }
 
     /// The rows with timestamps that can be backdated, including rows created by the setup.
-    pub fn timed_rows(&self) -> impl Iterator<Item = &Written> {
+    pub(crate) fn timed_rows(&self) -> impl Iterator<Item = &Written> {
         self.rows.values().filter(|row| row.can_get_older())
     }
 
     /// Marks the actor's rows as written by a request or job that has finished.
-    pub fn finish(&mut self, actor: ActorId) {
+    pub(crate) fn finish(&mut self, actor: ActorId) {
         for row in self.rows.values_mut().filter(|row| row.actor == Some(actor)) {
             row.is_finished = true;
         }
     }
 
     /// The written rows that `holder` holds.
-    pub fn of(&self, holder: Holder) -> impl Iterator<Item = &Written> {
+    pub(crate) fn of(&self, holder: Holder) -> impl Iterator<Item = &Written> {
         self.rows().filter(move |row| row.is_of(holder))
     }
 
-    pub fn owners(&self, holder: Holder) -> BTreeSet<ActorId> {
+    pub(crate) fn owners(&self, holder: Holder) -> BTreeSet<ActorId> {
         self.of(holder).filter_map(|row| row.actor).collect()
     }
 
     /// Stops treating the worker's earlier writes as leases when it polls again. Rows with a fresh deadline
     /// remain leases, because the worker may just be rechecking under its lock.
-    pub fn begin_job(&mut self, actor: ActorId) {
+    pub(crate) fn begin_job(&mut self, actor: ActorId) {
         let own = self.rows.values_mut().filter(|row| row.actor == Some(actor));
         for row in own {
             row.is_held &= row.has_new_deadline;
@@ -328,14 +328,14 @@ impl Leases {
     }
 
     /// Stops treating rows from the client's earlier requests, such as a login, as leases.
-    pub fn begin_request(&mut self, actor: ActorId) {
+    pub(crate) fn begin_request(&mut self, actor: ActorId) {
         for row in self.rows.values_mut().filter(|row| row.actor == Some(actor)) {
             row.is_held = false;
         }
     }
 
     /// Marks the rows that an actor holds as left behind. `is_retried` says whether its work is tried again.
-    pub fn abandon(&mut self, actor: ActorId, is_retried: bool) {
+    pub(crate) fn abandon(&mut self, actor: ActorId, is_retried: bool) {
         for row in self.rows.values_mut().filter(|row| row.is_of(Holder::AtWork(actor))) {
             row.is_abandoned = true;
             row.was_retried = is_retried;
@@ -344,7 +344,7 @@ impl Leases {
 
     /// Remembers the rows of a job that a fault interrupted, to see whether another worker takes it over.
     /// `is_found` means that a poll would now pick the job up.
-    pub fn strike(&mut self, actor: ActorId, job: u32, fault: FaultKind, is_found: bool) {
+    pub(crate) fn strike(&mut self, actor: ActorId, job: u32, fault: FaultKind, is_found: bool) {
         let claim = |held: &Written| Claim {
             table: Rc::clone(&held.table),
             shape: held.shape,
@@ -357,19 +357,24 @@ impl Leases {
         self.claims = self.of(Holder::AtWork(actor)).map(claim).collect();
     }
 
-    pub fn into_claims(self) -> Vec<Claim> {
+    pub(crate) fn into_claims(self) -> Vec<Claim> {
         self.claims
     }
 
     /// Records whether the actor holds a lease in a polled table that outlasts the simulated time limit.
     /// `ends_later` means that a poll finds work only after that limit.
-    pub fn note_long_lease(&mut self, actor: ActorId, ends_later: bool, is_polled: impl Fn(u32) -> bool) {
+    pub(crate) fn note_long_lease(
+        &mut self,
+        actor: ActorId,
+        ends_later: bool,
+        is_polled: impl Fn(u32) -> bool,
+    ) {
         let is_long = |row: &&Written| row.has_long_deadline() || ends_later && row.has_times();
         let long = self.of(Holder::AtWork(actor)).filter(is_long).find(|row| is_polled(row.table.oid));
         self.long_lease = long.map(|row| Rc::clone(&row.table)).or(self.long_lease.take());
     }
 
-    pub fn long_lease(&self) -> Option<&TableInfo> {
+    pub(crate) fn long_lease(&self) -> Option<&TableInfo> {
         self.long_lease.as_deref()
     }
 
@@ -382,23 +387,23 @@ impl Leases {
     }
 
     /// Whether the client's interrupted request left a lease whose expiry the client has not yet waited for.
-    pub fn was_left_by(&self, actor: ActorId) -> bool {
+    pub(crate) fn was_left_by(&self, actor: ActorId) -> bool {
         !self.have_waited.contains(&actor) && self.of(Holder::Struck(actor)).any(Written::has_times)
     }
 
-    pub fn note_wait(&mut self, actor: ActorId) {
+    pub(crate) fn note_wait(&mut self, actor: ActorId) {
         self.have_waited.insert(actor);
     }
 
     /// How much simulated time must pass for a client's abandoned lease to expire.
-    pub fn client_lease(&self, actor: ActorId) -> Duration {
+    pub(crate) fn client_lease(&self, actor: ActorId) -> Duration {
         let deadlines = self.rows().filter(|row| row.actor == Some(actor)).flat_map(Written::deadlines);
         let longest = deadlines.filter(|ahead| *ahead < CLIENT_LEASE_MAX).max().unwrap_or_default();
         CLIENT_LEASE.max(longest + Duration::from_secs(60))
     }
 
     /// Returns the row edits for a time jump. `ages_setup` selects the tables whose setup rows age too.
-    pub fn edits(&self, aging: Aging, ages_setup: impl Fn(&TableInfo) -> bool) -> Vec<Edit> {
+    pub(crate) fn edits(&self, aging: Aging, ages_setup: impl Fn(&TableInfo) -> bool) -> Vec<Edit> {
         let mut edits = Vec::new();
         for written in self.rows.values() {
             let (table, row) = (Rc::clone(&written.table), written.row.clone());
@@ -442,7 +447,7 @@ impl Leases {
         columns.filter_map(older).collect()
     }
 
-    pub fn note_aged(&mut self, aging: Aging, changes: &[RowChange]) {
+    pub(crate) fn note_aged(&mut self, aging: Aging, changes: &[RowChange]) {
         for RowChange { table, old, new } in changes {
             let Some((old, new)) = old.as_ref().zip(new.as_ref()) else { continue };
             if let Some(written) = self.rows.remove(&(table.oid, table.identity(old))) {
@@ -455,12 +460,12 @@ impl Leases {
         self.aged.extend(changes.iter().filter(|change| reaper_of(&change.table).is_none()).cloned());
     }
 
-    pub fn has_aged(&self) -> bool {
+    pub(crate) fn has_aged(&self) -> bool {
         !self.aged.is_empty()
     }
 
     /// Returns the edits that restore backdated timestamps, unless they have been overwritten since.
-    pub fn undo_aging_edits(&self) -> Vec<Edit> {
+    pub(crate) fn undo_aging_edits(&self) -> Vec<Edit> {
         let mut edits = Vec::new();
         for change in self.aged.iter().rev() {
             let RowChange { table, old: Some(old), new: Some(new) } = change else { continue };

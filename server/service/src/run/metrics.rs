@@ -39,7 +39,7 @@ impl Runner<'_> {
 
     /// Waits to see whether suspected metrics queries recur on a timer, and halts the search if one does.
     /// Such a query would otherwise be mistaken for a job's step and make replays diverge.
-    pub async fn await_suspected_metrics(&mut self) -> Result<(), Halt> {
+    pub(crate) async fn await_suspected_metrics(&mut self) -> Result<(), Halt> {
         let (keys, longest) = self.world.rig.background_mut().metrics.take_suspects();
         if keys.is_empty() {
             return Ok(());
@@ -55,7 +55,7 @@ impl Runner<'_> {
     }
 
     /// Runs the service's known monitoring queries, and hashes their results. `None` if there are none.
-    pub async fn read_metrics(&mut self) -> Result<Option<u64>, Failure> {
+    pub(crate) async fn read_metrics(&mut self) -> Result<Option<u64>, Failure> {
         let (rig, mut results) = (&mut self.world.rig, None);
         let known = rig.background().metrics.known();
         for (process, probe) in known.map(|metric| (metric.process, metric.probe.clone())).collect::<Vec<_>>()
@@ -68,7 +68,7 @@ impl Runner<'_> {
 
     /// Waits for each monitoring query to see the run's final rows, and halts if that triggers work, since a
     /// job may start with a count. Reports a query that never arrives.
-    pub async fn await_metrics(&mut self) -> Result<Option<Doubt>, Halt> {
+    pub(crate) async fn await_metrics(&mut self) -> Result<Option<Doubt>, Halt> {
         let since = Instant::now();
         let is_missing = |rig: &Rig, metric: &Metric| {
             rig.may_have_written(metric.tables.as_ref()) && !metric.has_come_since(since)

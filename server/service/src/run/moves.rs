@@ -23,7 +23,7 @@ const BEFORE_A_WRITE: u8 = 0;
 const BEFORE_A_READ: u8 = 1;
 const AT_THE_START: u8 = 2;
 
-pub struct Moves<'a> {
+pub(super) struct Moves<'a> {
     pub state: &'a RunState<'a>,
     pub clients: &'a Clients,
     pub workers: &'a Workers,
@@ -34,7 +34,7 @@ pub struct Moves<'a> {
 
 impl Moves<'_> {
     /// Lists all possible moves. `can_expire` says whether the `expire` fault would affect an actor.
-    pub fn all(&self, can_expire: &dyn Fn(ActorId) -> bool) -> Vec<Choice> {
+    pub(super) fn all(&self, can_expire: &dyn Fn(ActorId) -> bool) -> Vec<Choice> {
         // The requests of `[[after]]` run alone.
         let after = self.state.rig.cast.after();
         if self.state.is_under_way(after)
@@ -69,12 +69,12 @@ impl Moves<'_> {
     }
 
     /// Whether the actor is in a retry loop, waiting for another actor.
-    pub fn is_looping(&self, actor: ActorId) -> bool {
+    pub(crate) fn is_looping(&self, actor: ActorId) -> bool {
         self.loops.is_looping(actor) || cycle_of(self.state, actor).is_some()
     }
 
     /// Lists the actor's possible steps. A client's next request may overlap work left from its last.
-    pub fn steps_of(&self, actor: ActorId) -> Vec<Choice> {
+    pub(crate) fn steps_of(&self, actor: ActorId) -> Vec<Choice> {
         let mut steps: Vec<_> = response_choice(self.state, actor).into_iter().collect();
         let is_under_way = self.state.is_under_way(actor);
         for (channel, operation) in self.state.held(actor).into_iter().take(PARALLEL_MAX) {
@@ -112,7 +112,7 @@ impl Moves<'_> {
 
     /// The choices left once all actors are idle: a timer task, a failing message's redelivery, a Kafka
     /// auto-commit or a postponed poll, and finally the `[[after]]` requests.
-    pub fn last(&self) -> Vec<Choice> {
+    pub(super) fn last(&self) -> Vec<Choice> {
         let tick = self.workers.tick_choice(self.state);
         let last = tick.or_else(|| deferred_delivery(self.state)).or_else(|| last_commit(self.state));
         match last.or_else(|| self.workers.postponed_poll(self.state)) {
@@ -130,7 +130,7 @@ impl Moves<'_> {
     }
 
     /// The identifying hashes of all steps that a worker could take next.
-    pub fn shapes_of(&self, worker: ActorId) -> Vec<u64> {
+    pub(crate) fn shapes_of(&self, worker: ActorId) -> Vec<u64> {
         let held = self.state.held(worker).into_iter().map(|(_, operation)| operation.shape);
         held.chain(self.jobs_for(worker).iter().map(|choice| choice.offered.shape)).collect()
     }

@@ -36,7 +36,7 @@ const STRIKES_MAX: u32 = 12;
 /// A failure that is tried in place of an outage, to reach code that the outage has left untested.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum OutageTrial {
+pub(crate) enum OutageTrial {
     /// The broker answers one publish with an error that clients do not retry.
     Refusal,
     /// The outage ends as soon as the actor sends a different message or call.
@@ -87,19 +87,19 @@ enum Reaction {
 
 /// The reaction to an outage observed at each call site, cached across runs.
 #[derive(Default)]
-pub struct KnownOutages {
+pub(crate) struct KnownOutages {
     by_place: HashMap<u64, Reaction>,
     hidden_by: BTreeSet<&'static str>,
 }
 
 impl KnownOutages {
     /// The advice on retry settings, such as `max_attempts`, for the clients that kept retrying through an outage.
-    pub fn hidden_by(&self) -> impl Iterator<Item = &'static str> {
+    pub(crate) fn hidden_by(&self) -> impl Iterator<Item = &'static str> {
         self.hidden_by.iter().copied()
     }
 }
 
-pub struct Downtime {
+pub(super) struct Downtime {
     actor: ActorId,
     /// The number of the request or job that the outage hit.
     work: usize,
@@ -116,7 +116,7 @@ pub struct Downtime {
 
 impl Downtime {
     /// Returns the action to execute for `choice`, replaced by a failure if its target server is down.
-    pub fn apply_to(&mut self, state: &RunState, choice: &Choice) -> Action {
+    pub(crate) fn apply_to(&mut self, state: &RunState, choice: &Choice) -> Action {
         let channel = if let Action::Release(channel) = choice.action { Some(channel) } else { None };
         let (server, is_own) = (channel.and_then(|id| Server::of(state, id)), choice.actor() == self.actor);
         // Redis commands do not end the outage, because a retry loop may count its attempts there.
@@ -134,7 +134,7 @@ impl Downtime {
     }
 
     /// Whether the process may still take the server for down, as an open circuit breaker does.
-    pub fn may_be_remembered(&self) -> bool {
+    pub(crate) fn may_be_remembered(&self) -> bool {
         !self.has_recovered
     }
 
@@ -274,7 +274,7 @@ impl RetryEnd {
     }
 }
 
-pub fn choices(state: &RunState, actor: ActorId, channel: ChannelId) -> Vec<Choice> {
+pub(super) fn choices(state: &RunState, actor: ActorId, channel: ChannelId) -> Vec<Choice> {
     let usual =
         Choice::fault(actor, Action::Outage(channel, CallError::Unavailable), FaultKind::Outage.name());
     let silent =
@@ -407,7 +407,7 @@ fn consumes_again(rig: &Rig, process: ProcessId) -> bool {
 }
 
 /// Waits for a consumer to resubscribe after an outage, unless the actor still has held operations.
-pub async fn await_consumers(state: &mut RunState<'_>, actor: ActorId) -> Result<(), Failure> {
+pub(crate) async fn await_consumers(state: &mut RunState<'_>, actor: ActorId) -> Result<(), Failure> {
     let process = state.place_of(actor);
     let is_back = |rig: &Rig| consumes_again(rig, process);
     if !state.has_met_outage(actor) || !state.held_work(actor).is_empty() || state.record.is_aborted() {

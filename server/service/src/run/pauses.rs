@@ -19,7 +19,7 @@ use crate::report::doubt::{Reason, Stall};
 
 /// The pauses observed so far, cached across runs.
 #[derive(Default)]
-pub struct KnownPauses {
+pub(super) struct KnownPauses {
     /// Hashes of the jobs after which a partition stayed paused.
     jobs: HashSet<u64>,
     /// Whether a consumer once failed to resume. That rules out `holds`, so later runs do not wait again.
@@ -27,7 +27,11 @@ pub struct KnownPauses {
 }
 
 /// Marks as paused the partitions that a consumer still leaves out of its fetches after this `silence`.
-pub async fn detect(state: &mut RunState<'_>, watch: &Watch, silence: Duration) -> Result<(), Failure> {
+pub(crate) async fn detect(
+    state: &mut RunState<'_>,
+    watch: &Watch,
+    silence: Duration,
+) -> Result<(), Failure> {
     let (process, job) = (state.process_of(watch.actor()), state.lane(watch.actor()).history);
     let (rig, known) = (&mut *state.rig, &mut state.timing.pauses.jobs);
     let omits = |broker: &Broker| broker.omits_a_partition(process.get());
@@ -45,7 +49,10 @@ pub async fn detect(state: &mut RunState<'_>, watch: &Watch, silence: Duration) 
 }
 
 /// Waits until a consumer resumes one of the `paused` partitions or sends something. Returns whether one did.
-pub async fn await_resume(state: &mut RunState<'_>, paused: &[(usize, String)]) -> Result<bool, Failure> {
+pub(crate) async fn await_resume(
+    state: &mut RunState<'_>,
+    paused: &[(usize, String)],
+) -> Result<bool, Failure> {
     let Some((process, partition)) = paused.first().cloned() else { return Ok(false) };
     let (since, limit) = (Instant::now(), state.timeout() + POLL_ALLOWANCE);
     let actor = state.rig.cast.worker_in(process.into());

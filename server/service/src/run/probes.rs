@@ -16,7 +16,7 @@ use crate::world::Rig;
 
 impl Run<'_> {
     /// Forces each worker to poll, and marks the run inconclusive if one finds work that dry runs missed.
-    pub async fn check_trials(&mut self) -> Result<(), Halt> {
+    pub(crate) async fn check_trials(&mut self) -> Result<(), Halt> {
         for actor in self.state.rig.cast.workers() {
             for round in rounds_of(&self.state, actor) {
                 let known = self.state.round(round);
@@ -81,7 +81,7 @@ impl Run<'_> {
 
     /// Detects Kafka auto-commit: runs serially, pausing each consumer's first handler for a full commit
     /// interval to see whether the unfinished record's offset is committed.
-    pub async fn watch_for_auto_commits(&mut self) -> Result<(), Halt> {
+    pub(crate) async fn watch_for_auto_commits(&mut self) -> Result<(), Halt> {
         let (mut plan, mut watched) = (search::Plan::serial(), Vec::new());
         loop {
             let (choices, offer) = self.offer().await?;
@@ -111,7 +111,7 @@ impl Run<'_> {
     /// Completes the run as a *flood*: one process gets all the messages it can take, and its handlers
     /// alternate. This exposes state shared between handlers, which the search misses because it spreads
     /// messages over processes. Requires `Variation::floods_consumers`.
-    pub async fn flood(&mut self) -> Result<(), Halt> {
+    pub(crate) async fn flood(&mut self) -> Result<(), Halt> {
         let processes: TiVec<_, _> = self.state.record.actors().iter().map(|actor| actor.process).collect();
         let mut last = None;
         self.follow(|choices, _| {

@@ -10,30 +10,30 @@ use crate::step::ids::{ActorId, DatabaseId};
 use crate::step::rows::RowChange;
 use crate::world::Rig;
 
-pub struct Reaper {
+pub(super) struct Reaper {
     database: DatabaseId,
     sql: Located,
 }
 
 impl Reaper {
-    pub fn of(state: &RunState, actor: ActorId) -> Option<Self> {
+    pub(super) fn of(state: &RunState, actor: ActorId) -> Option<Self> {
         let launch = state.rig.cast.launch(&state.rig.file, state.process_of(actor));
         let sql = launch.reaper.clone().filter(|_| state.is_worker(actor))?;
         Some(Self { database: launch.database.unwrap_or(DatabaseId::FIRST), sql })
     }
 
     /// The SQL that releases abandoned jobs, for each worker that wrote rows as `holder` and has a `reaper`.
-    pub fn all(state: &RunState, leases: &Leases, holder: Holder) -> Vec<Self> {
+    pub(super) fn all(state: &RunState, leases: &Leases, holder: Holder) -> Vec<Self> {
         let owners = leases.owners(holder).into_iter().filter(|_| holder != Holder::Finished);
         owners.filter_map(|owner| Self::of(state, owner)).collect()
     }
 
-    pub fn edit(&self) -> Edit {
+    pub(super) fn edit(&self) -> Edit {
         Edit::Sql(self.database, self.sql.text.clone())
     }
 
     /// Runs the reaper's SQL and returns the changed rows, or none if it times out on a lock.
-    pub async fn run(&self, rig: &mut Rig) -> Result<Vec<RowChange>, Failure> {
+    pub(super) async fn run(&self, rig: &mut Rig) -> Result<Vec<RowChange>, Failure> {
         match rig.database.edit(&[self.edit()]).await? {
             Ok(changes) => Ok(changes),
             Err(error) if error.is_lock_timeout => Ok(Vec::new()),

@@ -24,7 +24,7 @@ use crate::step::{Actor, Statement, Step, StepBody, Steps, hash, times};
 use crate::world::World;
 
 #[derive(Debug, Clone)]
-pub enum Abort {
+pub(crate) enum Abort {
     /// An actor was silent, or waited, for too long.
     Stall { doubt: Doubt, process: ProcessId },
     /// A process exited unexpectedly.
@@ -35,7 +35,7 @@ pub enum Abort {
 
 /// The outcome of a request, over all its attempts.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Answer {
+pub(crate) struct Answer {
     /// The status of the last attempt.
     pub status: Status,
     /// The number of committed writes and calls.
@@ -47,7 +47,7 @@ pub struct Answer {
 }
 
 #[derive(Default)]
-pub struct Record {
+pub(crate) struct Record {
     variation: Variation,
     actors: TiVec<ActorId, Actor>,
     steps: TiVec<StepId, Step>,
@@ -211,7 +211,7 @@ impl Record {
         self.failed_capture.get_or_insert(failure);
     }
 
-    pub fn take_failed_capture(&mut self) -> Option<Failure> {
+    pub(crate) fn take_failed_capture(&mut self) -> Option<Failure> {
         self.failed_capture.take()
     }
 
@@ -233,7 +233,7 @@ impl Record {
     }
 
     /// Marks this as a stress run or sampled run, which has no schedule to replay.
-    pub fn note_unscheduled(&mut self) {
+    pub(crate) fn note_unscheduled(&mut self) {
         self.is_burst = true;
     }
 
@@ -287,7 +287,7 @@ impl Record {
         self.wrong_before_deadline = Some(doubt);
     }
 
-    pub fn add_doubts(&mut self, doubts: impl IntoIterator<Item = Doubt>) {
+    pub(crate) fn add_doubts(&mut self, doubts: impl IntoIterator<Item = Doubt>) {
         self.doubts.extend(doubts);
     }
 
@@ -312,11 +312,11 @@ impl Record {
     }
 
     /// Whether each broken invariant reads a table in which a fault has left a row half done.
-    pub fn has_unfinished_row(&self) -> bool {
+    pub(crate) fn has_unfinished_row(&self) -> bool {
         self.has_unfinished_row
     }
 
-    pub fn broken_of<'f>(&self, file: &'f Parts) -> impl Iterator<Item = &'f Invariant> {
+    pub(crate) fn broken_of<'f>(&self, file: &'f Parts) -> impl Iterator<Item = &'f Invariant> {
         let is_broken =
             |name: &str| self.invariants().iter().any(|result| result.name == name && !result.holds());
         file.invariants.iter().filter(move |invariant| is_broken(&invariant.name))
@@ -334,7 +334,7 @@ impl Record {
         }
     }
 
-    pub fn note_broken(&mut self, name: &str, returned: String) {
+    pub(crate) fn note_broken(&mut self, name: &str, returned: String) {
         self.invariants.push(InvariantResult { name: name.into(), returned });
     }
 
@@ -366,165 +366,165 @@ impl Record {
         Self { claims, ..self }
     }
 
-    pub fn take_tables(&mut self) -> Vec<Table> {
+    pub(crate) fn take_tables(&mut self) -> Vec<Table> {
         std::mem::take(&mut self.tables)
     }
 }
 
 impl Record {
-    pub fn variation(&self) -> &Variation {
+    pub(crate) fn variation(&self) -> &Variation {
         &self.variation
     }
 
-    pub fn actors(&self) -> &TiSlice<ActorId, Actor> {
+    pub(crate) fn actors(&self) -> &TiSlice<ActorId, Actor> {
         &self.actors
     }
 
-    pub fn steps(&self) -> &Steps {
+    pub(crate) fn steps(&self) -> &Steps {
         &self.steps
     }
 
     /// Maps each step to the move that produced it.
-    pub fn move_of_step(&self) -> &TiSlice<StepId, MoveId> {
+    pub(crate) fn move_of_step(&self) -> &TiSlice<StepId, MoveId> {
         &self.move_of_step
     }
 
-    pub fn moves(&self) -> &TiSlice<MoveId, Choice> {
+    pub(crate) fn moves(&self) -> &TiSlice<MoveId, Choice> {
         &self.moves
     }
 
     /// The OIDs of the tables in which the `expire` fault tried to end leases, even if the rows were locked.
-    pub fn lease_tables(&self) -> &[u32] {
+    pub(crate) fn lease_tables(&self) -> &[u32] {
         &self.lease_tables
     }
 
     /// A hash of the run's sequence of operations, ignoring their values.
-    pub fn shapes(&self) -> u64 {
+    pub(crate) fn shapes(&self) -> u64 {
         self.shapes
     }
 
-    pub fn answers(&self) -> &BTreeMap<RequestId, Answer> {
+    pub(crate) fn answers(&self) -> &BTreeMap<RequestId, Answer> {
         &self.answers
     }
 
-    pub fn invariants(&self) -> &[InvariantResult] {
+    pub(crate) fn invariants(&self) -> &[InvariantResult] {
         &self.invariants
     }
 
-    pub fn values(&self) -> &[InvariantValue] {
+    pub(crate) fn values(&self) -> &[InvariantValue] {
         &self.values
     }
 
     /// The run's final row diffs, available if they were requested or an invariant is violated.
-    pub fn ended(&self) -> Option<&Ended> {
+    pub(crate) fn ended(&self) -> Option<&Ended> {
         self.ended.as_ref()
     }
 
     /// The number of calls and publishes.
-    pub fn calls(&self) -> usize {
+    pub(crate) fn calls(&self) -> usize {
         self.calls
     }
 
-    pub fn output(&self) -> &[Output] {
+    pub(crate) fn output(&self) -> &[Output] {
         &self.output
     }
 
-    pub fn secrets(&self) -> &Secrets {
+    pub(crate) fn secrets(&self) -> &Secrets {
         &self.secrets
     }
 
     /// The reasons why a pass of this run would be inconclusive.
-    pub fn doubts(&self) -> &[Doubt] {
+    pub(crate) fn doubts(&self) -> &[Doubt] {
         &self.doubts
     }
 
     /// The reasons why a violation in this run might be a false positive.
-    pub fn excuses(&self) -> &Doubts {
+    pub(crate) fn excuses(&self) -> &Doubts {
         &self.excuses
     }
 
-    pub fn abort(&self) -> Option<&Abort> {
+    pub(crate) fn abort(&self) -> Option<&Abort> {
         self.abort.as_ref()
     }
 
-    pub fn passages(&self) -> &[Passage] {
+    pub(crate) fn passages(&self) -> &[Passage] {
         &self.passages
     }
 
     /// The first step that backdated rows to simulate time.
-    pub fn first_aging(&self) -> Option<StepId> {
+    pub(crate) fn first_aging(&self) -> Option<StepId> {
         self.first_aging
     }
 
-    pub fn postponed(&self) -> Option<&Postponed> {
+    pub(crate) fn postponed(&self) -> Option<&Postponed> {
         self.postponed.as_ref()
     }
 
-    pub fn claims(&self) -> &[Claim] {
+    pub(crate) fn claims(&self) -> &[Claim] {
         &self.claims
     }
 
     /// The row that was seen to block a worker's queue.
-    pub fn blocker(&self) -> Option<&Blocker> {
+    pub(crate) fn blocker(&self) -> Option<&Blocker> {
         self.blocker.as_ref()
     }
 
     /// Whether the last poll still returned a row with which its worker did nothing.
-    pub fn has_ignored_row(&self) -> bool {
+    pub(crate) fn has_ignored_row(&self) -> bool {
         self.has_ignored_row
     }
 
     /// Whether a worker's poll still finds work that the worker has not done.
-    pub fn has_work_in_sight(&self) -> bool {
+    pub(crate) fn has_work_in_sight(&self) -> bool {
         self.has_work_in_sight || self.has_ignored_row
     }
 
     /// The Kafka consumers that took over a partition without a rebalance step, and at which step.
-    pub fn silent_takeovers(&self) -> &BTreeMap<ActorId, StepId> {
+    pub(crate) fn silent_takeovers(&self) -> &BTreeMap<ActorId, StepId> {
         &self.silent_takeovers
     }
 
     /// Whether the run has made more calls than any run without a fault, which later work cannot undo.
-    pub fn has_done_too_much(&self) -> bool {
+    pub(crate) fn has_done_too_much(&self) -> bool {
         self.has_done_too_much
     }
 
-    pub fn has_fault(&self) -> bool {
+    pub(crate) fn has_fault(&self) -> bool {
         self.has_fault
     }
 
     /// Whether the run committed a write or made an outgoing call.
-    pub fn has_effect(&self) -> bool {
+    pub(crate) fn has_effect(&self) -> bool {
         self.has_effect
     }
 
     /// Whether a job had further effects after a commit, which suggests that the commit claimed the job.
-    pub fn has_claim(&self) -> bool {
+    pub(crate) fn has_claim(&self) -> bool {
         self.has_claim
     }
 
     /// Whether the work of two actors overlapped.
-    pub fn is_concurrent(&self) -> bool {
+    pub(crate) fn is_concurrent(&self) -> bool {
         self.is_concurrent
     }
 
     /// Whether the run was made without the scheduler.
-    pub fn is_burst(&self) -> bool {
+    pub(crate) fn is_burst(&self) -> bool {
         self.is_burst
     }
 
     /// Whether the database had to choose among several lock waiters, or pick a deadlock victim.
-    pub fn was_contended(&self) -> bool {
+    pub(crate) fn was_contended(&self) -> bool {
         self.was_contended
     }
 
     /// Whether the database woke lock waiters out of order, or picked an unexpected deadlock victim.
-    pub fn was_unusual(&self) -> bool {
+    pub(crate) fn was_unusual(&self) -> bool {
         self.was_unusual
     }
 
     /// The rows of `interleave.responses`, through which invariants see HTTP responses.
-    pub fn responses(&self) -> &[Json] {
+    pub(crate) fn responses(&self) -> &[Json] {
         &self.responses
     }
 
@@ -532,15 +532,15 @@ impl Record {
         &self.after_requests
     }
 
-    pub fn into_ended(self) -> Option<Ended> {
+    pub(crate) fn into_ended(self) -> Option<Ended> {
         self.ended
     }
 
-    pub fn is_aborted(&self) -> bool {
+    pub(crate) fn is_aborted(&self) -> bool {
         self.abort.is_some()
     }
 
-    pub fn is_batch(&self, step: StepId) -> bool {
+    pub(crate) fn is_batch(&self, step: StepId) -> bool {
         self.batches.contains(&step)
     }
 
@@ -548,12 +548,12 @@ impl Record {
         self.server_error.is_some()
     }
 
-    pub fn count_passages(&self, kind: DeadlineKind) -> usize {
+    pub(crate) fn count_passages(&self, kind: DeadlineKind) -> usize {
         self.passages.iter().filter(|passage| passage.deadline.kind == kind).count()
     }
 
     /// The reason for the abort, if the run was aborted because an actor made no progress.
-    pub fn stall(&self) -> Option<&Doubt> {
+    pub(crate) fn stall(&self) -> Option<&Doubt> {
         match &self.abort {
             Some(Abort::Stall { doubt, .. }) => Some(doubt),
             _ => None,
@@ -565,7 +565,7 @@ impl Record {
         self.moves.iter().filter(move |choice| choice.actor() == actor).map(|choice| choice.offered.shape)
     }
 
-    pub fn breaks_an_invariant(&self) -> bool {
+    pub(crate) fn breaks_an_invariant(&self) -> bool {
         self.invariants.iter().any(|invariant| !invariant.holds())
     }
 
@@ -577,21 +577,21 @@ impl Record {
     }
 
     /// The other kinds of failure that may reach code which this run's outage did not.
-    pub fn outage_trials(&self) -> &[OutageTrial] {
+    pub(crate) fn outage_trials(&self) -> &[OutageTrial] {
         &self.outage_trials
     }
 
-    pub fn has_outage(&self) -> bool {
+    pub(crate) fn has_outage(&self) -> bool {
         self.moves.iter().any(|choice| matches!(choice.action, Action::Outage(..)))
     }
 
     /// Whether an actor had sent several operations at once, and a later one went first.
-    pub fn has_swapped_own_steps(&self) -> bool {
+    pub(crate) fn has_swapped_own_steps(&self) -> bool {
         self.moves.iter().any(|choice| matches!(choice.action, Action::Release(_)) && choice.rank > 0)
     }
 
     /// Whether the run had neither concurrency nor a fault.
-    pub fn is_serial(&self) -> bool {
+    pub(crate) fn is_serial(&self) -> bool {
         !self.is_concurrent && !self.has_fault
     }
 }

@@ -21,13 +21,13 @@ const SURPRISES_MAX: u32 = 5;
 
 impl Runner<'_> {
     /// Watches for unknown timers until `settle` after startup or the last new code path, if later.
-    pub async fn await_timers(&mut self, settle: Duration) -> Result<(), Halt> {
+    pub(crate) async fn await_timers(&mut self, settle: Duration) -> Result<(), Halt> {
         self.await_surprise(self.timing.last_new_path.0.max(self.world.ready_since) + settle).await
     }
 
     /// Halts if a short timer of an earlier run is still pending. Its work would otherwise be taken for a step
     /// of the next run.
-    pub async fn await_leftover_timers(&mut self) -> Result<(), Halt> {
+    pub(crate) async fn await_leftover_timers(&mut self) -> Result<(), Halt> {
         self.await_surprise(Instant::now() + waits::TIMER + self.timing.longest_delay()).await
     }
 
@@ -44,7 +44,7 @@ impl Runner<'_> {
     }
 
     /// Cleans up a halted run and learns from its cause. Returns whether the search must restart.
-    pub async fn recover(&mut self, mut surprise: Option<Surprise>) -> Result<bool, Failure> {
+    pub(crate) async fn recover(&mut self, mut surprise: Option<Surprise>) -> Result<bool, Failure> {
         // Other work after a metrics query shows that it began a job. A further metrics query does not.
         if let Some(surprise) = surprise.as_ref().filter(|surprise| self.metric_in(surprise).is_none()) {
             self.world.rig.background_mut().metrics.refute_recent(surprise.process);

@@ -15,11 +15,11 @@ const REPEATS_MAX: u32 = 20;
 
 /// The time of the first attempt and the number of attempts for each distinct outgoing call, by hash.
 #[derive(Default)]
-pub struct RepeatedCalls(HashMap<u64, (Instant, u32)>);
+pub(super) struct RepeatedCalls(HashMap<u64, (Instant, u32)>);
 
 impl RepeatedCalls {
     /// Counts the outgoing call that `action` releases. Returns a reason to abort if it is retried endlessly.
-    pub fn check(&mut self, state: &RunState, actor: ActorId, action: Action) -> Option<Stall> {
+    pub(super) fn check(&mut self, state: &RunState, actor: ActorId, action: Action) -> Option<Stall> {
         let Action::Release(channel) = action else { return None };
         let step = state.router().step(channel)?;
         let (StepBody::Call(call) | StepBody::ServiceCall(call)) = &step else { return None };

@@ -25,7 +25,7 @@ const TOTAL_MAX: u32 = 6;
 
 /// The endless jobs that earlier runs have shown.
 #[derive(Default)]
-pub struct EndlessJobs {
+pub(crate) struct EndlessJobs {
     /// Hashes of the jobs' code paths.
     paths: BTreeSet<u64>,
     /// The code paths whose worker was left to run alone, to see whether it gives up.
@@ -37,12 +37,12 @@ pub struct EndlessJobs {
 }
 
 impl EndlessJobs {
-    pub fn come_from(&self, round: &Round) -> bool {
+    pub(crate) fn come_from(&self, round: &Round) -> bool {
         self.workers.contains_key(&round.shape)
     }
 
     /// States the bound for a verdict of `holds`, if a poller was bounded.
-    pub fn caveat(&self) -> Option<String> {
+    pub(crate) fn caveat(&self) -> Option<String> {
         let names: BTreeSet<_> = self.workers.values().map(String::as_str).collect();
         (!names.is_empty()).then(|| {
             format!(
@@ -68,7 +68,7 @@ struct History {
 }
 
 #[derive(Default)]
-pub struct RepeatedJobs {
+pub(super) struct RepeatedJobs {
     polls: BTreeMap<RoundId, History>,
     /// A worker that has just repeated a job beyond the bound, which no run has probed yet.
     pub suspect: Option<ActorId>,
@@ -78,12 +78,12 @@ pub struct RepeatedJobs {
 
 impl RepeatedJobs {
     /// How many jobs a worker may start in this run.
-    pub fn jobs_max(&self) -> u32 {
+    pub(crate) fn jobs_max(&self) -> u32 {
         if self.has_learned { JOBS_MAX + 2 * TOTAL_MAX } else { JOBS_MAX }
     }
 
     /// Counts a job that the poll `round` started, and that has ended with an effect.
-    pub fn note_job(&mut self, state: &mut RunState, actor: ActorId, round: RoundId, job: &Job) {
+    pub(crate) fn note_job(&mut self, state: &mut RunState, actor: ActorId, round: RoundId, job: &Job) {
         let (path, history) = (hash(&state.lane(actor).path), self.polls.entry(round).or_default());
         let has_same_answer = history.last_answer.replace(job.cause()) == Some(job.cause());
         if has_same_answer || !job.has_commit() {
@@ -103,20 +103,20 @@ impl RepeatedJobs {
     }
 
     /// Lets the polls try again, because their jobs may now take another course.
-    pub fn note_change(&mut self) {
+    pub(crate) fn note_change(&mut self) {
         for history in self.polls.values_mut() {
             history.in_a_row = 0;
         }
     }
 
-    pub fn is_postponed(&self, round: RoundId) -> bool {
+    pub(crate) fn is_postponed(&self, round: RoundId) -> bool {
         self.polls
             .get(&round)
             .is_some_and(|history| history.in_a_row >= IN_A_ROW_MAX || history.total >= TOTAL_MAX)
     }
 
     /// If the run has reached the limit on jobs, records the repeated ones as endless. Returns whether one is new.
-    pub fn learn(&mut self, state: &mut RunState) -> bool {
+    pub(crate) fn learn(&mut self, state: &mut RunState) -> bool {
         let Some(worker) = state.rig.cast.workers().find(|worker| state.lane(*worker).jobs >= JOBS_MAX)
         else {
             return false;

@@ -28,7 +28,7 @@ use crate::world::router::Mode;
 /// Remembers which failing runs have already waited for a repair. Only a run with identical steps may skip
 /// the wait, because other runs may set different timers.
 #[derive(Default)]
-pub struct Rests {
+pub(crate) struct Rests {
     settled: HashSet<u64>,
     last: Moment,
     /// Hashes of the runs whose violation persisted for the whole grace period.
@@ -43,18 +43,18 @@ impl Rests {
         Self { settled: HashSet::new(), last: Moment::default(), ..self }
     }
 
-    pub fn note_late_work(&mut self, waited: Duration, doubt: Doubt) {
+    pub(crate) fn note_late_work(&mut self, waited: Duration, doubt: Doubt) {
         let earlier = self.late_work.as_ref().map_or(Duration::ZERO, |(time, _)| *time);
         self.late_work = Some((earlier + waited, doubt));
     }
 
     /// The latest report of a violation that was repaired late, once such waits add up to `limit`.
-    pub fn late_work_beyond(&self, limit: Duration) -> Option<Doubt> {
+    pub(crate) fn late_work_beyond(&self, limit: Duration) -> Option<Doubt> {
         self.late_work.as_ref().filter(|(time, _)| *time >= limit).map(|(_, doubt)| doubt.clone())
     }
 
     /// The time since we last began to wait for background work after a run.
-    pub fn since_last(&self) -> Duration {
+    pub(crate) fn since_last(&self) -> Duration {
         self.last.0.elapsed()
     }
 }
@@ -62,7 +62,7 @@ impl Rests {
 impl Runner<'_> {
     /// Lets polls reach the database for `settle` after a run, and halts if an unknown timer fires. Reports
     /// work that the run missed, or a monitoring query that never arrived.
-    pub async fn rest(&mut self, record: &Record, settle: Duration) -> Result<Option<Doubt>, Halt> {
+    pub(crate) async fn rest(&mut self, record: &Record, settle: Duration) -> Result<Option<Doubt>, Halt> {
         let key = hash((record.shapes(), settle));
         self.world.rig.gate().take_unscheduled();
         self.world.rig.gate().free_polls();
@@ -88,7 +88,7 @@ impl Runner<'_> {
 
     /// Lets the processes run freely for the grace period, to see whether the `broken` invariants recover.
     /// Halts if an unknown timer fires early. Returns a reason why the violation may be a false positive.
-    pub async fn await_late_work(
+    pub(crate) async fn await_late_work(
         &mut self,
         record: &Record,
         broken: &[String],

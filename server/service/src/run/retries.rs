@@ -20,7 +20,7 @@ const LOOP_STEPS_MAX: usize = 3_000;
 
 /// The retry loop behaviour observed so far, cached across runs.
 #[derive(Default)]
-pub struct KnownLoops {
+pub(super) struct KnownLoops {
     /// For each statement, by hash, how often it repeated one result at most in a run without concurrency.
     repeats_alone: HashMap<u64, u32>,
     /// Hashes of the statements whose retry loops exceeded our timeout.
@@ -37,19 +37,19 @@ struct Repeats {
 }
 
 #[derive(Default)]
-pub struct Loops(BTreeMap<ActorId, Repeats>);
+pub(super) struct Loops(BTreeMap<ActorId, Repeats>);
 
 impl Loops {
-    pub fn is_looping(&self, actor: ActorId) -> bool {
+    pub(crate) fn is_looping(&self, actor: ActorId) -> bool {
         self.0.get(&actor).is_some_and(|repeats| repeats.is_looping)
     }
 
-    pub fn reset(&mut self, actor: ActorId) {
+    pub(super) fn reset(&mut self, actor: ActorId) {
         self.0.remove(&actor);
     }
 
     /// Counts the result of an operation that changed nothing, to detect a retry loop.
-    pub fn count(&mut self, state: &mut RunState, actor: ActorId, shape: u64, answer: u64) {
+    pub(super) fn count(&mut self, state: &mut RunState, actor: ActorId, shape: u64, answer: u64) {
         let (is_alone, repeats) = (state.rivals(actor).is_empty(), self.0.entry(actor).or_default());
         let count = *repeats.counts.entry(hash((shape, answer))).and_modify(|count| *count += 1).or_insert(1);
         let known = &mut state.timing.loops.repeats_alone;
@@ -62,7 +62,7 @@ impl Loops {
     }
 
     /// Returns the held operation that continues the actor's retry loop, or `None` if the loop has ended.
-    pub fn next_repeat(&self, state: &RunState, actor: ActorId) -> Option<ChannelId> {
+    pub(crate) fn next_repeat(&self, state: &RunState, actor: ActorId) -> Option<ChannelId> {
         let goes_on = self.is_looping(actor) && !state.record.is_aborted() && !state.has_response(actor);
         let is_repeat = |shape: u64| goes_on && state.record.shapes_of(actor).any(|earlier| earlier == shape);
         state.held_work(actor).into_iter().find(|(_, held)| is_repeat(held.shape)).map(|(channel, _)| channel)
@@ -70,20 +70,20 @@ impl Loops {
 }
 
 /// A snapshot of other actors' held operations and their processes, used to detect client timeouts.
-pub struct HeldWork(Vec<(ChannelId, ProcessId)>);
+pub(super) struct HeldWork(Vec<(ChannelId, ProcessId)>);
 
 impl HeldWork {
-    pub fn of_others(state: &RunState, is_other: impl Fn(ActorId) -> bool) -> Self {
+    pub(crate) fn of_others(state: &RunState, is_other: impl Fn(ActorId) -> bool) -> Self {
         let held = state.actors().filter(|actor| is_other(*actor)).flat_map(|actor| state.held_work(actor));
         Self(held.filter_map(|(id, _)| Some((id, state.router().line(id)?.process))).collect())
     }
 
-    pub fn has_timed_out(&self, state: &RunState) -> bool {
+    pub(crate) fn has_timed_out(&self, state: &RunState) -> bool {
         self.0.iter().any(|(id, _)| state.router().line(*id).is_none())
     }
 
     /// Marks the run inconclusive if a client disconnected while the scheduler held its operation.
-    pub fn excuse_timeouts(&self, state: &mut RunState) {
+    pub(crate) fn excuse_timeouts(&self, state: &mut RunState) {
         for (id, process) in &self.0 {
             if state.router().line(*id).is_none() {
                 let reason = Reason::HeldStepTimedOut { process: state.rig.cast.title(*process) };
@@ -96,7 +96,12 @@ impl HeldWork {
 }
 
 /// Returns the move that runs an actor's retry loop, or `None` if other actors must move first.
-pub fn loop_choice(state: &RunState, actor: ActorId, channel: ChannelId, can_yield: bool) -> Option<Choice> {
+pub(crate) fn loop_choice(
+    state: &RunState,
+    actor: ActorId,
+    channel: ChannelId,
+    can_yield: bool,
+) -> Option<Choice> {
     let shape = state.router().operation(channel)?.shape;
     let never_gives_up = state.timing.loops.endless.contains(&shape)
         || state.rig.file.assume.contains(&Assumption::NoTimeouts);
@@ -104,12 +109,12 @@ pub fn loop_choice(state: &RunState, actor: ActorId, channel: ChannelId, can_yie
     (!never_gives_up || !can_yield).then_some(choice)
 }
 
-pub fn is_endless(elapsed: Duration, steps: usize) -> bool {
+pub(crate) fn is_endless(elapsed: Duration, steps: usize) -> bool {
     elapsed > waits::LOOP || steps > LOOP_STEPS_MAX
 }
 
 /// Records a retry loop as endless and restarts the search, or aborts the run if it was already known.
-pub fn give_up_on_loop(state: &mut RunState, actor: ActorId, shape: u64) -> Result<(), Halt> {
+pub(crate) fn give_up_on_loop(state: &mut RunState, actor: ActorId, shape: u64) -> Result<(), Halt> {
     if !state.timing.loops.endless.insert(shape) {
         state.stall(actor, Stall::EndlessLoop);
         return Ok(());

@@ -18,12 +18,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use blockers::Finding;
-pub use blockers::Suspect;
+pub(crate) use blockers::Suspect;
 pub(super) use blockers::taken_rows;
 use holds::{Hold, Spacing};
-pub use plan::Plan;
+pub(crate) use plan::Plan;
 use plan::Seen;
-pub use repair::find_repair;
+pub(crate) use repair::find_repair;
 use script::{Failure, InvariantResult};
 use subject::Subject;
 use tokio::time::Instant;
@@ -49,7 +49,7 @@ const IDLE_READS_SHOWN: usize = 2;
 
 /// Observations from the first, serial sampled run, used to plan and judge later runs.
 #[derive(Default)]
-pub struct Guide {
+pub(crate) struct Guide {
     subject: Subject,
     usual: Usual,
     seen: Vec<Seen>,
@@ -58,7 +58,7 @@ pub struct Guide {
     effects_before_after: Counts,
 }
 
-pub struct Sample {
+pub(crate) struct Sample {
     pub record: Record,
     /// Observations for planning later runs. Only those of the first, serial run are used.
     pub guide: Guide,
@@ -138,24 +138,24 @@ struct Sampler<'r, 'g> {
 }
 
 impl Guide {
-    pub fn has_effects(&self) -> bool {
+    pub(crate) fn has_effects(&self) -> bool {
         !self.effects.is_empty()
     }
 
     /// Whether `outline`, a statement's shortened SQL, names a table that the invariants read.
-    pub fn is_about(&self, rig: &Rig, outline: &str) -> bool {
+    pub(crate) fn is_about(&self, rig: &Rig, outline: &str) -> bool {
         let words = outline.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
         subject::tables_named(rig, words.map(str::to_owned)).into_iter().any(|table| self.subject.has(table))
     }
 
-    pub fn plans(&self, rig: &Rig) -> Vec<Plan> {
+    pub(crate) fn plans(&self, rig: &Rig) -> Vec<Plan> {
         plan::plans(&self.seen, &self.effects, &rig.file.faults, rig.cast.sessions())
     }
 }
 
 impl Runner<'_> {
     /// Executes one real-time run. If `rests`, the processes keep running, so they may repair a violation.
-    pub async fn sample(&mut self, plan: Plan, guide: &Guide, rests: bool) -> Result<Sample, Halt> {
+    pub(crate) async fn sample(&mut self, plan: Plan, guide: &Guide, rests: bool) -> Result<Sample, Halt> {
         self.world.reset_for_sample().await?;
         let subject =
             if plan == Plan::Serial { Subject::of(&mut self.world.rig) } else { guide.subject.clone() };
@@ -194,7 +194,7 @@ impl Runner<'_> {
 }
 
 /// Tests whether a suspect row blocks its queue, records the result, and kills the processes.
-pub async fn examine_suspects(
+pub(crate) async fn examine_suspects(
     rig: &mut Rig,
     record: &mut Record,
     suspects: &[Suspect],

@@ -27,7 +27,7 @@ use crate::world::{Pending, Rig};
 
 /// The progress of one actor's current request or job. Only [`RunState`] modifies it.
 #[derive(Default)]
-pub struct Lane {
+pub(super) struct Lane {
     /// An order-independent hash of the steps in the current request or job.
     pub history: u64,
     /// The distinct step hashes of the current request or job, which identify its code path.
@@ -53,12 +53,12 @@ pub struct Lane {
 
 impl Lane {
     /// The number of the current request or job. A retried request keeps its number.
-    pub fn work(&self) -> usize {
+    pub(super) fn work(&self) -> usize {
         self.request + self.jobs as usize
     }
 }
 
-pub struct RunState<'r> {
+pub(super) struct RunState<'r> {
     pub rig: &'r mut Rig,
     pub timing: &'r mut Timing,
     pub record: Record,
@@ -68,65 +68,65 @@ pub struct RunState<'r> {
 }
 
 impl<'r> RunState<'r> {
-    pub fn new(rig: &'r mut Rig, timing: &'r mut Timing, record: Record) -> Self {
+    pub(super) fn new(rig: &'r mut Rig, timing: &'r mut Timing, record: Record) -> Self {
         let lanes = record.actors().iter().map(|_| Lane::default()).collect();
         Self { rig, timing, record, process_in_outage: None, lanes }
     }
 
-    pub fn router(&self) -> &Router {
+    pub(super) fn router(&self) -> &Router {
         self.rig.router()
     }
 
-    pub fn round(&self, id: RoundId) -> &Round {
+    pub(super) fn round(&self, id: RoundId) -> &Round {
         &self.rig.background().rounds[id]
     }
 
-    pub fn actors(&self) -> Ids<ActorId> {
+    pub(super) fn actors(&self) -> Ids<ActorId> {
         self.lanes.next_key().earlier()
     }
 
-    pub fn lane(&self, actor: ActorId) -> &Lane {
+    pub(super) fn lane(&self, actor: ActorId) -> &Lane {
         &self.lanes[actor]
     }
 
-    pub fn add_worker(&mut self, name: String, process: ProcessId) -> ActorId {
+    pub(crate) fn add_worker(&mut self, name: String, process: ProcessId) -> ActorId {
         self.record.add_actor(Actor { name, kind: ActorKind::Worker, process });
         self.lanes.push_and_get_key(Lane::default())
     }
 
-    pub fn is_worker(&self, actor: ActorId) -> bool {
+    pub(crate) fn is_worker(&self, actor: ActorId) -> bool {
         self.record.actors()[actor].kind == ActorKind::Worker
     }
 
     /// The process of a worker, or of a client's latest request.
-    pub fn process_of(&self, actor: ActorId) -> ProcessId {
+    pub(crate) fn process_of(&self, actor: ActorId) -> ProcessId {
         self.record.actors()[actor].process
     }
 
     /// The process in which the actor is currently running, which may be a service that it called.
-    pub fn place_of(&self, actor: ActorId) -> ProcessId {
+    pub(crate) fn place_of(&self, actor: ActorId) -> ProcessId {
         self.lanes[actor].place.unwrap_or_else(|| self.process_of(actor))
     }
 
     /// Whether the actor works in the process that an outage has struck.
-    pub fn has_met_outage(&self, actor: ActorId) -> bool {
+    pub(crate) fn has_met_outage(&self, actor: ActorId) -> bool {
         self.process_in_outage == Some(self.place_of(actor))
     }
 
     /// The exit status of a worker that quit to be restarted, after an outage or a rejected commit.
-    pub fn expected_exit(&self, actor: ActorId) -> Option<ExitStatus> {
+    pub(crate) fn expected_exit(&self, actor: ActorId) -> Option<ExitStatus> {
         let process = self.process_of(actor);
         let status = self.rig.fleet.exit_of(process)?;
         let is_struck = self.is_worker(actor) && self.process_in_outage == Some(process);
         (is_struck || self.rig.brokers.ask(|broker| broker.was_evicted(process.get()))).then_some(status)
     }
 
-    pub fn set_place(&mut self, actor: ActorId, place: Option<ProcessId>) {
+    pub(crate) fn set_place(&mut self, actor: ActorId, place: Option<ProcessId>) {
         self.lanes[actor].place = place;
     }
 
     /// Records which process the actor runs in after this channel's operation, such as a called service.
-    pub fn move_with(&mut self, actor: ActorId, channel: ChannelId) {
+    pub(crate) fn move_with(&mut self, actor: ActorId, channel: ChannelId) {
         if let Some(line) = self.rig.router().line(channel) {
             self.lanes[actor].place = Some(line.receiver());
             self.lanes[actor].callees.extend(line.call().map(|call| call.callee));
@@ -134,7 +134,7 @@ impl<'r> RunState<'r> {
     }
 
     /// The actor's symmetry class: the id of the first actor that runs the same code.
-    pub fn class_of(&self, actor: ActorId) -> ActorId {
+    pub(crate) fn class_of(&self, actor: ActorId) -> ActorId {
         let (file, cast) = (&self.rig.file, &self.rig.cast);
         match self.record.actors()[actor].kind {
             ActorKind::Worker => cast.worker_in(cast.first_twin(self.process_of(actor))),
@@ -147,13 +147,13 @@ impl<'r> RunState<'r> {
     }
 
     /// The other copies of a worker that have begun a job.
-    pub fn working_copies(&self, actor: ActorId) -> impl Iterator<Item = ActorId> {
+    pub(crate) fn working_copies(&self, actor: ActorId) -> impl Iterator<Item = ActorId> {
         let is_copy = move |other: &ActorId| *other != actor && self.class_of(*other) == self.class_of(actor);
         self.rig.cast.workers().filter(is_copy).filter(|copy| self.lanes[*copy].jobs > 0)
     }
 
     /// The requests that the test file gives an actor. A worker has none.
-    pub fn requests(&self, actor: ActorId) -> &[Request] {
+    pub(super) fn requests(&self, actor: ActorId) -> &[Request] {
         match self.record.actors()[actor].kind {
             ActorKind::Client | ActorKind::Delivery => &self.rig.file.program(actor).requests,
             ActorKind::After => &self.rig.file.after,
@@ -166,20 +166,20 @@ impl<'r> RunState<'r> {
     }
 
     /// The test file line of the actor's current request, or of its command if it is a worker.
-    pub fn line_of(&self, actor: ActorId) -> LineNumber {
+    pub(super) fn line_of(&self, actor: ActorId) -> LineNumber {
         self.request_of(actor).map_or(self.rig.cast.line_of(self.process_of(actor)), |request| request.line)
     }
 
-    pub fn is_in_flight(&self, actor: ActorId) -> bool {
+    pub(crate) fn is_in_flight(&self, actor: ActorId) -> bool {
         self.lanes[actor].pending.is_some()
     }
 
-    pub fn has_response(&self, actor: ActorId) -> bool {
+    pub(crate) fn has_response(&self, actor: ActorId) -> bool {
         self.lanes[actor].pending.as_ref().is_some_and(Pending::has_come)
     }
 
     /// The actor's operations that await release, in a deterministic order independent of arrival.
-    pub fn held(&self, actor: ActorId) -> Vec<(ChannelId, Operation)> {
+    pub(super) fn held(&self, actor: ActorId) -> Vec<(ChannelId, Operation)> {
         let router = self.rig.router();
         let held = router.held(Owner::Actor(actor)).filter_map(|(id, _)| Some((id, router.operation(id)?)));
         let mut held: Vec<_> = held.collect();
@@ -198,19 +198,19 @@ impl<'r> RunState<'r> {
     }
 
     /// The actor's operations that await release, excluding notifications, which only start new work.
-    pub fn held_work(&self, actor: ActorId) -> Vec<(ChannelId, Operation)> {
+    pub(crate) fn held_work(&self, actor: ActorId) -> Vec<(ChannelId, Operation)> {
         let mut held = self.held(actor);
         held.retain(|(_, operation)| operation.kind != OperationKind::Notification);
         held
     }
 
     /// Whether the actor has more operations held than its earlier requests left behind.
-    pub fn has_own_work(&self, actor: ActorId) -> bool {
+    pub(crate) fn has_own_work(&self, actor: ActorId) -> bool {
         self.held_work(actor).len() > self.lanes[actor].earlier_operations
     }
 
     /// Whether a request or a job of the actor has begun, and has work left.
-    pub fn is_under_way(&self, actor: ActorId) -> bool {
+    pub(crate) fn is_under_way(&self, actor: ActorId) -> bool {
         self.is_in_flight(actor)
             || self.lanes[actor].is_blocked
             || self.router().callees_of(actor).next().is_some()
@@ -218,17 +218,17 @@ impl<'r> RunState<'r> {
     }
 
     /// The other actors that are in the middle of a request or job.
-    pub fn rivals(&self, actor: ActorId) -> Vec<ActorId> {
+    pub(crate) fn rivals(&self, actor: ActorId) -> Vec<ActorId> {
         self.actors().filter(|other| *other != actor && self.is_under_way(*other)).collect()
     }
 
     /// Takes the worker's latest job off its count, because another limit applies to it.
-    pub fn uncount_job(&mut self, worker: ActorId) {
+    pub(crate) fn uncount_job(&mut self, worker: ActorId) {
         self.lanes[worker].jobs -= 1;
     }
 
     /// Resets the actor's progress for a new request or job, which the hash `kind` identifies.
-    pub fn begin_work(&mut self, actor: ActorId, kind: u64) {
+    pub(crate) fn begin_work(&mut self, actor: ActorId, kind: u64) {
         self.lanes[actor].jobs += u32::from(self.is_worker(actor));
         let earlier_operations = if self.is_worker(actor) { 0 } else { self.held_work(actor).len() };
         let lane = &mut self.lanes[actor];
@@ -240,33 +240,33 @@ impl<'r> RunState<'r> {
     }
 
     /// Sets the request index and retry count to which the client's next steps are attributed.
-    pub fn set_request(&mut self, actor: ActorId, request: usize, repeats: u32) {
+    pub(crate) fn set_request(&mut self, actor: ActorId, request: usize, repeats: u32) {
         self.lanes[actor].request = request;
         self.lanes[actor].repeats = repeats;
     }
 
     /// Sets the response that a client waits for, and returns the earlier one.
-    pub fn replace_pending(&mut self, actor: ActorId, pending: Option<Pending>) -> Option<Pending> {
+    pub(crate) fn replace_pending(&mut self, actor: ActorId, pending: Option<Pending>) -> Option<Pending> {
         std::mem::replace(&mut self.lanes[actor].pending, pending)
     }
 
-    pub fn set_blocked(&mut self, actor: ActorId, is_blocked: bool) {
+    pub(crate) fn set_blocked(&mut self, actor: ActorId, is_blocked: bool) {
         self.lanes[actor].is_blocked = is_blocked;
     }
 
-    pub fn set_last_step_undone(&mut self, actor: ActorId, is_undone: bool) {
+    pub(crate) fn set_last_step_undone(&mut self, actor: ActorId, is_undone: bool) {
         self.lanes[actor].is_last_step_undone = is_undone;
     }
 
     /// Attributes the process's next operations to this actor. Returns a sequence number that tags them.
-    pub fn begin_turn(&mut self, actor: ActorId) -> u64 {
+    pub(crate) fn begin_turn(&mut self, actor: ActorId) -> u64 {
         let place = self.place_of(actor);
         self.rig.gate().begin_turn(actor, place, self.lanes[actor].callees.clone())
     }
 
     /// Releases a held operation. An external call is labelled with the actor's name in `interleave.calls`,
     /// unless it comes from a service's background work.
-    pub fn start(&mut self, actor: ActorId, channel: ChannelId) {
+    pub(super) fn start(&mut self, actor: ActorId, channel: ChannelId) {
         let is_call = self.router().operation(channel).is_some_and(|held| held.kind == OperationKind::Call);
         let is_named = !self.is_worker(actor) || !self.rig.cast.is_service(self.process_of(actor));
         self.rig.gate().start(channel);
@@ -276,14 +276,14 @@ impl<'r> RunState<'r> {
     }
 
     /// Records a step of the actor's current request or job, and returns its id.
-    pub fn add_step(&mut self, actor: ActorId, body: impl Into<StepBody>) -> StepId {
+    pub(crate) fn add_step(&mut self, actor: ActorId, body: impl Into<StepBody>) -> StepId {
         let (lane, line) = (&self.lanes[actor], self.line_of(actor));
         let attempt = if self.is_worker(actor) { lane.jobs.max(1) } else { lane.repeats + 1 };
         self.record.add(Step { actor, line, attempt, process: self.place_of(actor), body: body.into() })
     }
 
     /// Records that the actor has committed a write or made an outgoing call.
-    pub fn note_effect(&mut self, actor: ActorId) {
+    pub(crate) fn note_effect(&mut self, actor: ActorId) {
         let request =
             self.request_of(actor).map(|_| RequestId { actor, position: self.lanes[actor].request });
         self.record.note_effect(request);
@@ -292,26 +292,26 @@ impl<'r> RunState<'r> {
     }
 
     /// Mixes a step's hash into the hashes that identify the actor's state and code path.
-    pub fn extend_history(&mut self, actor: ActorId, step: u64) {
+    pub(crate) fn extend_history(&mut self, actor: ActorId, step: u64) {
         let lane = &mut self.lanes[actor];
         lane.history = lane.history.wrapping_add(step);
         lane.path.insert(step);
     }
 
     /// The test file's inactivity timeout, extended after an outage to allow for client backoff.
-    pub fn timeout(&self) -> Duration {
+    pub(super) fn timeout(&self) -> Duration {
         self.rig.file.timeout + self.process_in_outage.map_or(Duration::ZERO, |_| waits::OUTAGE)
     }
 
     /// How long an actor may be silent before the run is aborted. Shorter once the service is warm.
-    pub fn stall_limit(&self) -> Duration {
+    pub(crate) fn stall_limit(&self) -> Duration {
         let limit = self.timeout();
         let is_usual = self.timing.is_warm && self.process_in_outage.is_none();
         if is_usual { waits::for_silence(self.timing.longest_silence, limit) } else { limit }
     }
 
     /// Aborts the run if a process has exited unexpectedly, and returns whether one has.
-    pub fn notice_exit(&mut self) -> bool {
+    pub(crate) fn notice_exit(&mut self) -> bool {
         let Some((process, status)) = self.rig.fleet.first_exit() else { return false };
         if !self.record.is_aborted() {
             let last = self.record.steps().iter().rfind(|step| step.process == process);
@@ -325,7 +325,7 @@ impl<'r> RunState<'r> {
     }
 
     /// Aborts the run, because an actor makes no progress.
-    pub fn stall(&mut self, actor: ActorId, stall: Stall) {
+    pub(super) fn stall(&mut self, actor: ActorId, stall: Stall) {
         let stall = match stall {
             Stall::SilentJob(waited) | Stall::SilentConsumer(waited) if self.has_met_outage(actor) => {
                 Stall::SilentAfterOutage(waited)
@@ -350,17 +350,17 @@ impl<'r> RunState<'r> {
     }
 
     /// Records why a pass of this run would be inconclusive, at the actor's line in the test file.
-    pub fn doubt(&mut self, actor: ActorId, reason: Reason) {
+    pub(super) fn doubt(&mut self, actor: ActorId, reason: Reason) {
         self.record.add_doubts([reason.at(self.line_of(actor))]);
     }
 
     /// Records why a pass of this run would be inconclusive, without blaming a particular actor.
-    pub fn doubt_run(&mut self, reason: Reason) {
+    pub(crate) fn doubt_run(&mut self, reason: Reason) {
         self.record.add_doubts([reason.at(self.rig.cast.line_of_system())]);
     }
 
     /// Records why a violation in this run might be caused by the tester itself.
-    pub fn excuse_run(&mut self, reason: Reason) {
+    pub(crate) fn excuse_run(&mut self, reason: Reason) {
         self.record.add_excuses([reason.at(self.rig.cast.line_of_system())]);
     }
 }

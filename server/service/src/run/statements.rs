@@ -30,7 +30,7 @@ const DEADLOCK: &str = "40P01";
 
 /// An operation that was released to its server, and whose result has not been forwarded yet.
 #[derive(Clone, Copy)]
-pub struct Sent {
+pub(super) struct Sent {
     pub actor: ActorId,
     pub step: StepId,
     channel: ChannelId,
@@ -39,7 +39,7 @@ pub struct Sent {
 
 /// An operation whose result has been forwarded to the process.
 #[derive(Clone, Copy)]
-pub struct Completed {
+pub(super) struct Completed {
     pub actor: ActorId,
     pub step: StepId,
     pub operation: Operation,
@@ -49,11 +49,16 @@ pub struct Completed {
 }
 
 #[derive(Default)]
-pub struct Statements(Vec<Sent>);
+pub(super) struct Statements(Vec<Sent>);
 
 impl Statements {
     /// Starts a held operation, and returns its step.
-    pub async fn start(&mut self, state: &mut RunState<'_>, actor: ActorId, id: ChannelId) -> Option<StepId> {
+    pub(super) async fn start(
+        &mut self,
+        state: &mut RunState<'_>,
+        actor: ActorId,
+        id: ChannelId,
+    ) -> Option<StepId> {
         // Let existing waiters pass their one deadlock check, so the statement closing a cycle is the victim.
         if state.router().operation(id)?.effect == Effect::Tentative && !self.0.is_empty() {
             tokio::time::sleep(2 * LOCK_LOOK).await;
@@ -79,7 +84,7 @@ impl Statements {
     }
 
     /// Marks the in-flight statements of a killed process as finished.
-    pub fn abandon(&mut self, state: &mut RunState, process: ProcessId) {
+    pub(crate) fn abandon(&mut self, state: &mut RunState, process: ProcessId) {
         let last = state.record.steps().next_key() - 1;
         for sent in self.0.clone() {
             if state.record.steps()[sent.step].process == process {
@@ -92,7 +97,11 @@ impl Statements {
     }
 
     /// Waits for an operation to complete, preferring step `cause`. Returns `None` if all are blocked.
-    pub async fn next_ended(&self, state: &mut RunState<'_>, cause: StepId) -> Result<Option<Sent>, Failure> {
+    pub(crate) async fn next_ended(
+        &self,
+        state: &mut RunState<'_>,
+        cause: StepId,
+    ) -> Result<Option<Sent>, Failure> {
         if state.record.is_aborted() {
             return Ok(None);
         }
@@ -102,7 +111,7 @@ impl Statements {
     }
 
     /// Forwards a result to its process. Returns `None` for a Parse whose Bind continues the same step.
-    pub async fn finish(
+    pub(super) async fn finish(
         &mut self,
         state: &mut RunState<'_>,
         sent: Sent,
@@ -310,7 +319,7 @@ fn waits_for_passing_work(rig: &Rig, waits: &Waits) -> bool {
 
 /// Returns the actor's concurrent Parse messages with identical SQL. These must run ahead, because ordering
 /// them deterministically needs the parameters from their Bind messages.
-pub fn ambiguous_parses(state: &RunState, actor: ActorId) -> Vec<ChannelId> {
+pub(crate) fn ambiguous_parses(state: &RunState, actor: ActorId) -> Vec<ChannelId> {
     let (held, router) = (state.held_work(actor), state.router());
     let turn = |id: ChannelId| router.line(id).map(|line| line.turn);
     let takes_snapshot = |id: ChannelId| {
@@ -328,7 +337,7 @@ pub fn ambiguous_parses(state: &RunState, actor: ActorId) -> Vec<ChannelId> {
 }
 
 /// Runs a Parse, and waits for its Bind. Only a Parse that fails is a step, and is returned.
-pub async fn prepare_ahead(
+pub(crate) async fn prepare_ahead(
     state: &mut RunState<'_>,
     actor: ActorId,
     channel: ChannelId,

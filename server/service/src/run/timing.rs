@@ -18,7 +18,7 @@ use crate::report::doubt::Doubts;
 
 /// The next action of an actor when earlier runs reached the same point, which tells us how long to wait for it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Continuation {
+pub(super) enum Continuation {
     Nothing,
     /// The request goes on only after a worker has moved.
     AwaitsWorker,
@@ -27,7 +27,7 @@ pub enum Continuation {
 }
 
 #[derive(Default)]
-pub struct Timing {
+pub(crate) struct Timing {
     continuations: HashMap<u64, Continuation>,
     /// For each point in a request, how often it resumed right after the proxy faked an empty poll reply.
     /// `None` if it ever resumed without one, which shows that the poll is not the request's own query.
@@ -103,11 +103,11 @@ impl Timing {
     }
 
     /// Whether any request handler has continued working after sending its response.
-    pub fn has_seen_late_work(&self) -> bool {
+    pub(crate) fn has_seen_late_work(&self) -> bool {
         !self.longest_follow_up.is_zero()
     }
 
-    pub fn has_been_surprised(&self) -> bool {
+    pub(crate) fn has_been_surprised(&self) -> bool {
         !self.surprises.is_empty()
     }
 
@@ -121,14 +121,14 @@ impl Timing {
     }
 
     /// Makes later runs wait at least `patience` for deferred work, the next time each code path completes.
-    pub fn wait_for_timers(&mut self, patience: Duration) {
+    pub(crate) fn wait_for_timers(&mut self, patience: Duration) {
         self.patience = self.patience.max(patience);
         self.continuations.retain(|_, continuation| *continuation != Continuation::Nothing);
         self.paths.clear();
     }
 
     /// Discards the learned timing, which may have attributed a poller's statements to other actors.
-    pub fn forget(&mut self) {
+    pub(crate) fn forget(&mut self) {
         let Self { delays, surprises, doubts, outages, pause_after_fault, rests, .. } = std::mem::take(self);
         *self = Self {
             delays,

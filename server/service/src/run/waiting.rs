@@ -29,7 +29,7 @@ use crate::world::{Pending, Rig};
 const COINCIDENCES_MAX: u32 = 3;
 
 /// Watches one actor for *progress*: a further operation, or its response.
-pub struct Watch {
+pub(super) struct Watch {
     actor: ActorId,
     process: ProcessId,
     since: Instant,
@@ -39,36 +39,36 @@ pub struct Watch {
 }
 
 impl Watch {
-    pub fn of(state: &RunState, actor: ActorId) -> Self {
+    pub(super) fn of(state: &RunState, actor: ActorId) -> Self {
         let (process, arrivals) = (state.place_of(actor), state.router().arrivals(actor));
         let pending = state.lane(actor).pending.clone().filter(|pending| !pending.has_come());
         Self { actor, process, since: Instant::now(), arrivals, pending }
     }
 
-    pub fn actor(&self) -> ActorId {
+    pub(super) fn actor(&self) -> ActorId {
         self.actor
     }
 
-    pub fn since(&self) -> Instant {
+    pub(super) fn since(&self) -> Instant {
         self.since
     }
 
-    pub fn has_new_response(&self) -> bool {
+    pub(crate) fn has_new_response(&self) -> bool {
         self.pending.as_ref().is_some_and(Pending::has_come)
     }
 
-    pub fn has_progress(&self, rig: &Rig) -> bool {
+    pub(crate) fn has_progress(&self, rig: &Rig) -> bool {
         rig.router().arrivals(self.actor) != self.arrivals || self.has_new_response()
     }
 
     /// Waits up to `limit` for the actor's next operation or response. Returns whether one arrived.
-    pub async fn wait(&self, rig: &mut Rig, limit: Duration) -> Result<bool, Failure> {
+    pub(super) async fn wait(&self, rig: &mut Rig, limit: Duration) -> Result<bool, Failure> {
         self.wait_or(rig, limit, |_| false).await?;
         Ok(self.has_progress(rig))
     }
 
     /// Waits up to `limit` for progress, a process exit or `is_met`. Returns false on timeout.
-    pub async fn wait_or(
+    pub(crate) async fn wait_or(
         &self,
         rig: &mut Rig,
         limit: Duration,
@@ -87,15 +87,15 @@ struct Quiet {
 }
 
 #[derive(Default)]
-pub struct Waiter(BTreeMap<ActorId, Quiet>);
+pub(super) struct Waiter(BTreeMap<ActorId, Quiet>);
 
 impl Waiter {
-    pub fn note_crash(&mut self, actor: ActorId) {
+    pub(crate) fn note_crash(&mut self, actor: ActorId) {
         self.0.remove(&actor);
     }
 
     /// Waits until the actor stops sending. Returns its state hash if an expected response never came.
-    pub async fn await_silence(
+    pub(crate) async fn await_silence(
         &mut self,
         state: &mut RunState<'_>,
         actor: ActorId,
@@ -170,7 +170,7 @@ impl Waiter {
     }
 
     /// Halts the run if an unexpected operation arrived, since earlier choices did not account for it.
-    pub fn check_for_surprise(&self, state: &mut RunState) -> Result<(), Halt> {
+    pub(crate) fn check_for_surprise(&self, state: &mut RunState) -> Result<(), Halt> {
         if std::mem::take(&mut state.rig.background_mut().has_news) || state.rig.brokers.take_news() {
             return Err(Halt::Learned);
         }
@@ -292,7 +292,7 @@ fn note_made_up_reply(state: &mut RunState, actor: ActorId, state_hash: u64, got
 }
 
 /// Aborts the run as inconclusive when a request hangs: a mutex, a full pool and a sleep look alike.
-pub fn stall_silent(state: &mut RunState, actor: ActorId) {
+pub(crate) fn stall_silent(state: &mut RunState, actor: ActorId) {
     let paused: Vec<_> = state.rivals(actor).into_iter().map(|other| state.place_of(other)).collect();
     let silence = if paused.contains(&state.place_of(actor)) {
         Silence::PausedWorkInSameProcess

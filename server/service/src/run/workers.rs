@@ -54,7 +54,7 @@ struct Worker {
 }
 
 #[derive(Default)]
-pub struct Workers {
+pub(super) struct Workers {
     all: TiVec<ActorId, Worker>,
     /// The number of events that may have changed poll results. `last_change` is the latest one's time.
     changes: u64,
@@ -71,28 +71,28 @@ pub struct Workers {
 }
 
 impl Workers {
-    pub fn new(actors: usize) -> Self {
+    pub(super) fn new(actors: usize) -> Self {
         Self { all: (0..actors).map(|_| Worker::default()).collect(), ..Self::default() }
     }
 
     /// A version counter: dry-run poll results remain valid until it changes.
-    pub fn changes(&self) -> u64 {
+    pub(super) fn changes(&self) -> u64 {
         self.changes
     }
 
     /// The polling loop that started the worker's current job.
-    pub fn round_of(&self, actor: ActorId) -> Option<RoundId> {
+    pub(crate) fn round_of(&self, actor: ActorId) -> Option<RoundId> {
         self.all[actor].job.as_ref()?.round()
     }
 
     /// Whether any poll returns work that its worker has ignored.
-    pub fn have_work_in_sight(&self) -> bool {
+    pub(crate) fn have_work_in_sight(&self) -> bool {
         // Skip forced polls, which have only a placeholder result.
         self.all.iter().flat_map(|worker| worker.fruitless.keys()).any(|(_, answer)| *answer != DUE)
     }
 
     /// Returns a move that fires a timer task. Each fires once, then again after any effect or fault.
-    pub fn tick_choice(&self, state: &RunState) -> Option<Choice> {
+    pub(crate) fn tick_choice(&self, state: &RunState) -> Option<Choice> {
         let mut ticks = state.rig.background().rounds.iter_enumerated().filter(|(_, round)| round.is_tick);
         let (id, round) = ticks.find(|(id, _)| !self.fresh_ticks.contains(id))?;
         let ticker = state.rig.cast.worker_in(*round.senders.keys().next()?);
@@ -101,7 +101,7 @@ impl Workers {
     }
 
     /// Invalidates the cached dry-run results of all polls.
-    pub fn outdate_trials(&mut self) {
+    pub(crate) fn outdate_trials(&mut self) {
         for worker in &mut self.all {
             worker.findings = None;
         }
@@ -110,7 +110,7 @@ impl Workers {
     }
 
     /// Makes pending notifications and blocking Redis pops available as moves, and renews heartbeats.
-    pub async fn wake_listeners(&mut self, rig: &mut Rig) -> Result<(), Failure> {
+    pub(crate) async fn wake_listeners(&mut self, rig: &mut Rig) -> Result<(), Failure> {
         if std::mem::take(&mut self.may_have_notified) {
             rig.fetch_notifications().await?;
         }
@@ -119,7 +119,7 @@ impl Workers {
     }
 
     /// Dry-runs the workers' polls to determine which of them have work.
-    pub async fn try_polls(&mut self, state: &mut RunState<'_>) -> Result<(), Failure> {
+    pub(crate) async fn try_polls(&mut self, state: &mut RunState<'_>) -> Result<(), Failure> {
         for actor in state.rig.cast.workers() {
             self.watch_for_handover(state, actor).await?;
             let is_ready = state.router().phase(state.process_of(actor)) == Phase::Ready;
@@ -155,7 +155,13 @@ impl Workers {
     }
 
     /// The hash of a poll's dry-run result, or `None` if the worker is known to do nothing with it.
-    pub fn work_in(&self, state: &RunState, actor: ActorId, round: RoundId, trial: Trial) -> Option<u64> {
+    pub(crate) fn work_in(
+        &self,
+        state: &RunState,
+        actor: ActorId,
+        round: RoundId,
+        trial: Trial,
+    ) -> Option<u64> {
         let answer = state.round(round).work_in(trial);
         answer.filter(|answer| !self.all[actor].fruitless.contains_key(&(round, *answer)))
     }
@@ -202,7 +208,7 @@ impl Workers {
         rounds.filter(|_| self.may_poll(state, actor)).filter(may_send).copied().collect()
     }
 
-    pub fn poll_choices(&self, state: &RunState, actor: ActorId) -> Vec<Choice> {
+    pub(crate) fn poll_choices(&self, state: &RunState, actor: ActorId) -> Vec<Choice> {
         let waits_for_job = |round: RoundId| {
             let known = state.round(round);
             state.is_under_way(actor)
@@ -215,7 +221,7 @@ impl Workers {
     }
 
     /// The move for a poll that has work although it is postponed. Several workers take turns.
-    pub fn postponed_poll(&self, state: &RunState) -> Option<Choice> {
+    pub(crate) fn postponed_poll(&self, state: &RunState) -> Option<Choice> {
         let poll_of = |actor| Some(poll_choice(state, actor, *self.rounds_with_work(state, actor).first()?));
         let polls = state.rig.cast.workers().filter_map(poll_of);
         let poll = polls.min_by_key(|poll| state.lane(poll.actor()).jobs);
@@ -224,7 +230,7 @@ impl Workers {
 
     /// A worker whose endless job is still there at the limit on jobs, after a race or a fault. The run then ends
     /// without a stall, so that the report can show how it came to that.
-    pub fn stranded_worker(&self, state: &RunState) -> Option<ActorId> {
+    pub(crate) fn stranded_worker(&self, state: &RunState) -> Option<ActorId> {
         let is_stranded = |actor: &ActorId| {
             state.lane(*actor).jobs >= self.repeated.jobs_max()
                 && self.rounds_with_work(state, *actor).iter().any(|round| self.repeated.is_postponed(*round))
@@ -232,23 +238,23 @@ impl Workers {
         state.rig.cast.workers().find(is_stranded).filter(|_| !state.record.is_serial())
     }
 
-    pub fn last_try(&self, actor: ActorId) -> Option<&Try> {
+    pub(crate) fn last_try(&self, actor: ActorId) -> Option<&Try> {
         self.all[actor].last_try.as_ref()
     }
 
     /// Lets a worker poll again for the jobs that it could not process, although nothing has changed.
-    pub fn allow_retry(&mut self, actor: ActorId) {
+    pub(crate) fn allow_retry(&mut self, actor: ActorId) {
         self.all[actor].fruitless.clear();
         self.all[actor].findings = None;
     }
 
     /// Takes the worker that may be repeating a job without end.
-    pub fn take_suspect(&mut self) -> Option<ActorId> {
+    pub(crate) fn take_suspect(&mut self) -> Option<ActorId> {
         self.repeated.suspect.take()
     }
 
     /// Whether the run has just shown that a poller repeats a job without end. The search must then restart.
-    pub fn learn_endless_jobs(&mut self, state: &mut RunState) -> bool {
+    pub(crate) fn learn_endless_jobs(&mut self, state: &mut RunState) -> bool {
         let is_new = self.repeated.learn(state);
         if is_new {
             // The bound may change the serial run too.
@@ -260,7 +266,13 @@ impl Workers {
 
     /// Starts a job. `round` is the polling loop that found it, if any. `cause` is a hash of the poll result,
     /// message or notification that triggered it.
-    pub fn begin_job(&mut self, state: &mut RunState, actor: ActorId, round: Option<RoundId>, cause: u64) {
+    pub(crate) fn begin_job(
+        &mut self,
+        state: &mut RunState,
+        actor: ActorId,
+        round: Option<RoundId>,
+        cause: u64,
+    ) {
         let (worker, mut kind) = (&mut self.all[actor], cause);
         if let Some(round) = round {
             check_skipped_polls(state, actor, round, &std::mem::take(&mut worker.have_been_empty));
@@ -283,7 +295,7 @@ impl Workers {
     }
 
     /// Waits for an up-to-date poll from the worker. Returns its channel and its dry-run result hash.
-    pub async fn await_poll(
+    pub(crate) async fn await_poll(
         &self,
         state: &mut RunState<'_>,
         actor: ActorId,
@@ -325,7 +337,12 @@ impl Workers {
 
     /// Waits until a silent worker finishes its job or sends another operation, since it may just be
     /// sleeping. In a state not seen before (`is_new`), also waits for its next poll.
-    pub async fn await_end(&self, state: &mut RunState<'_>, watch: &Watch, is_new: bool) -> Result<(), Halt> {
+    pub(crate) async fn await_end(
+        &self,
+        state: &mut RunState<'_>,
+        watch: &Watch,
+        is_new: bool,
+    ) -> Result<(), Halt> {
         let (actor, process) = (watch.actor(), state.process_of(watch.actor()));
         let round = self.all[actor].job.as_ref().and_then(|job| job.round());
         let known = round.map(|round| state.round(round));
@@ -350,13 +367,13 @@ impl Workers {
     }
 
     /// Whether the worker has so far done nothing with a poll result that looked like work.
-    pub fn seems_idle(&self, state: &RunState, actor: ActorId) -> bool {
+    pub(crate) fn seems_idle(&self, state: &RunState, actor: ActorId) -> bool {
         let is_idle = |job: &Job| job.round().is_some_and(|round| job.seems_idle(state.round(round)));
         self.forced_poll.is_none() && self.all[actor].job.as_ref().is_some_and(is_idle)
     }
 
     /// Ends the worker's job. Restarts the search on learning that the job's trigger causes no work.
-    pub fn end_job(
+    pub(crate) fn end_job(
         &mut self,
         state: &mut RunState,
         actor: ActorId,
@@ -403,14 +420,14 @@ impl Workers {
     }
 
     /// Records that another actor's move or a fault has interrupted the worker's job.
-    pub fn note_interruption(&mut self, actor: ActorId) {
+    pub(crate) fn note_interruption(&mut self, actor: ActorId) {
         self.fresh_ticks.clear();
         if let Some(job) = &mut self.all[actor].job {
             job.note_interruption();
         }
     }
 
-    pub fn note_crash(&mut self, actor: ActorId) {
+    pub(crate) fn note_crash(&mut self, actor: ActorId) {
         self.repeated.note_change();
         self.fresh_ticks.clear();
         if let Some(worker) = self.all.get_mut(actor) {
@@ -422,7 +439,7 @@ impl Workers {
     }
 
     /// Updates the workers after any actor's step. `committed` lists the tables that it committed to.
-    pub fn note_step(&mut self, state: &mut RunState, done: Completed, committed: &BTreeSet<u32>) {
+    pub(crate) fn note_step(&mut self, state: &mut RunState, done: Completed, committed: &BTreeSet<u32>) {
         let Completed { actor, operation, step, mut has_effect, .. } = done;
         let mut is_periodic = false;
         self.all[actor].sql_error.take_if(|_| has_effect);
@@ -462,7 +479,7 @@ impl Workers {
     }
 
     /// Updates the workers after a simulated time jump has changed rows in `tables`.
-    pub fn note_aging(&mut self, rig: &Rig, tables: &BTreeSet<u32>) {
+    pub(crate) fn note_aging(&mut self, rig: &Rig, tables: &BTreeSet<u32>) {
         self.mark_periodic_rounds(rig, tables, &BTreeSet::new());
         self.allow_retries(Retry::AfterChange, None);
         self.repeated.note_change();
@@ -500,27 +517,27 @@ impl Workers {
     }
 
     /// The first worker whose poll finds a job that it cannot process yet.
-    pub fn first_waiting(&self) -> Option<ActorId> {
+    pub(crate) fn first_waiting(&self) -> Option<ActorId> {
         self.all.position(|worker| worker.fruitless.values().any(|retry| *retry > Retry::Never))
     }
 
     /// Records a SQL error. Returns whether it repeats the worker's last one with no progress between.
-    pub fn repeats_sql_error(&mut self, actor: ActorId, error: &Doubt) -> bool {
+    pub(crate) fn repeats_sql_error(&mut self, actor: ActorId, error: &Doubt) -> bool {
         self.all[actor].sql_error.replace(error.clone()).as_ref() == Some(error)
     }
 
     /// Marks the next poll as a check that no work is left, so that its result is not cached for later runs.
-    pub fn begin_forced_poll(&mut self, actor: ActorId) {
+    pub(crate) fn begin_forced_poll(&mut self, actor: ActorId) {
         self.forced_poll = Some(self.all[actor].failure.clone());
     }
 
     /// Ends a poll that checked for leftover work. Returns whether the worker had a failing job before it.
-    pub fn end_forced_poll(&mut self, actor: ActorId) -> bool {
+    pub(crate) fn end_forced_poll(&mut self, actor: ActorId) -> bool {
         self.all[actor].failure = self.forced_poll.take().flatten();
         self.all[actor].failure.is_some()
     }
 
-    pub fn doubt_failing_jobs(&self, state: &mut RunState) {
+    pub(crate) fn doubt_failing_jobs(&self, state: &mut RunState) {
         let mut doubts = Vec::new();
         for (actor, worker) in state.record.actors().iter().zip(&self.all) {
             let Some(error) = worker.failure.clone().filter(|_| !worker.has_empty_polls) else { continue };
@@ -593,7 +610,7 @@ fn state_of_job(state: &RunState, actor: ActorId) -> u64 {
 }
 
 /// The worker's polling loops. Empty for a standby instance that is waiting to become leader.
-pub fn rounds_of(state: &RunState, actor: ActorId) -> Vec<RoundId> {
+pub(crate) fn rounds_of(state: &RunState, actor: ActorId) -> Vec<RoundId> {
     let (router, process) = (state.router(), state.process_of(actor));
     let rounds = router.background.rounds_of(process).filter(|_| !router.standbys.contains(process));
     rounds.map(|(id, _)| id).collect()

@@ -11,18 +11,18 @@ use super::{Step, StepBody, Steps};
 use crate::step::ids::{ChannelId, StepId};
 
 /// The longest TTL of a Redis key that counts as a lease. Longer-lived keys are data, like idempotency keys.
-pub const LEASE_MAX: Duration = Duration::from_secs(2 * 60 * 60);
+pub(crate) const LEASE_MAX: Duration = Duration::from_secs(2 * 60 * 60);
 const KEY_CHARACTERS_MAX: usize = 200;
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Key {
+pub(crate) struct Key {
     pub database: u32,
     pub name: Bytes,
 }
 
 /// One atomic Redis operation: a command, a script, or everything from MULTI to EXEC.
 #[derive(Debug, Clone)]
-pub struct Command {
+pub(crate) struct Command {
     /// The command's name in upper case, such as `SET`.
     pub name: String,
     /// The command with its arguments, for display.
@@ -41,21 +41,21 @@ pub struct Command {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Reach {
+pub(crate) enum Reach {
     NamedKeys,
     /// The command may use any key or channel, as a script can.
     Everything,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct KeyChange {
+pub(crate) struct KeyChange {
     pub key: Key,
     pub lifetime: Lifetime,
 }
 
 /// How long a key lives after a change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Lifetime {
+pub(crate) enum Lifetime {
     Ended,
     Unlimited,
     /// The key keeps its previous time to live.
@@ -71,7 +71,7 @@ impl fmt::Display for Key {
 
 impl Command {
     /// Builds the step in which `keys` expire. `changes` also includes a queue library's reaction.
-    pub fn expiry(keys: Vec<Key>, changes: Vec<KeyChange>) -> Self {
+    pub(crate) fn expiry(keys: Vec<Key>, changes: Vec<KeyChange>) -> Self {
         let names = keys.iter().map(Key::to_string).collect::<Vec<_>>().join(", ");
         Self {
             name: "DEL".into(),
@@ -87,23 +87,23 @@ impl Command {
     }
 
     /// Builds the step that backdates the timestamps stored in the changed keys, to simulate passing time.
-    pub fn aging(changes: Vec<KeyChange>) -> Self {
+    pub(crate) fn aging(changes: Vec<KeyChange>) -> Self {
         let keys: Vec<_> = changes.iter().map(|change| change.key.clone()).collect();
         let names = keys.iter().map(Key::to_string).collect::<Vec<_>>().join(", ");
         Self { text: format!("the times in {names} get older"), ..Self::expiry(keys, changes) }
     }
 
-    pub fn is_expiry(&self) -> bool {
+    pub(crate) fn is_expiry(&self) -> bool {
         self.connection.is_none()
     }
 
-    pub fn has_changed(&self, key: &Key) -> bool {
+    pub(crate) fn has_changed(&self, key: &Key) -> bool {
         self.changes.iter().any(|change| change.key == *key)
     }
 }
 
 impl Step {
-    pub fn command(&self) -> Option<&Command> {
+    pub(crate) fn command(&self) -> Option<&Command> {
         match &self.body {
             StepBody::Command(command) => Some(command),
             _ => None,
@@ -112,12 +112,12 @@ impl Step {
 }
 
 /// The Redis commands among the steps.
-pub fn commands(steps: &Steps) -> impl DoubleEndedIterator<Item = (StepId, &Command)> {
+pub(crate) fn commands(steps: &Steps) -> impl DoubleEndedIterator<Item = (StepId, &Command)> {
     steps.iter_enumerated().filter_map(|(index, step)| Some((index, step.command()?)))
 }
 
 /// The Redis keys that may be leases after these steps, each with the step that set its time to live.
-pub fn leases(steps: &Steps) -> BTreeMap<&Key, StepId> {
+pub(crate) fn leases(steps: &Steps) -> BTreeMap<&Key, StepId> {
     let mut leases = BTreeMap::new();
     for (index, command) in commands(steps) {
         for change in &command.changes {

@@ -9,7 +9,7 @@ use super::rows::{ColumnKind, Row, TableInfo};
 use crate::step::ids::{ColumnId, DatabaseId};
 
 #[derive(Clone)]
-pub enum Edit {
+pub(crate) enum Edit {
     /// Updates cells of a row, unless they have changed since the row was read (compare-and-set).
     Replace(Cells),
     /// Updates cells of a row unconditionally.
@@ -25,7 +25,7 @@ pub enum Edit {
 }
 
 #[derive(Clone)]
-pub struct Cells {
+pub(crate) struct Cells {
     pub table: Rc<TableInfo>,
     pub row: Row,
     /// The new values, each with its column.
@@ -36,7 +36,7 @@ pub struct Cells {
 
 impl Edit {
     /// The table that the edit changes. None for arbitrary SQL, which may change any table.
-    pub fn table(&self) -> Option<&TableInfo> {
+    pub(crate) fn table(&self) -> Option<&TableInfo> {
         match self {
             Self::Replace(Cells { table, .. })
             | Self::Overwrite(Cells { table, .. })
@@ -47,18 +47,18 @@ impl Edit {
         }
     }
 
-    pub fn database(&self) -> DatabaseId {
+    pub(crate) fn database(&self) -> DatabaseId {
         match self {
             Self::Sql(database, _) => *database,
             _ => self.table().map_or(DatabaseId::FIRST, |table| table.database),
         }
     }
 
-    pub fn is_optional(&self) -> bool {
+    pub(crate) fn is_optional(&self) -> bool {
         matches!(self, Self::Replace(cells) if cells.is_optional)
     }
 
-    pub fn sql(&self) -> String {
+    pub(crate) fn sql(&self) -> String {
         match self {
             Self::Replace(cells) => {
                 let unchanged =
@@ -105,7 +105,7 @@ fn insert(table: &TableInfo, row: &Row) -> String {
 }
 
 /// Builds a WHERE condition that identifies `row`.
-pub fn condition(table: &TableInfo, row: &Row) -> String {
+pub(crate) fn condition(table: &TableInfo, row: &Row) -> String {
     let equalities = table.identifying_columns(row).into_iter().map(|column| equality(table, row, column));
     let equalities: Vec<_> = equalities.collect();
     if equalities.is_empty() { "true".into() } else { equalities.join(" and ") }

@@ -10,75 +10,75 @@ use std::marker::PhantomData;
 use std::ops::{Add, Sub};
 
 /// A process of the test. The services' instances come first, then the workers' copies, then the setup's command.
-pub type ProcessId = Id<kind::Process>;
+pub(crate) type ProcessId = Id<kind::Process>;
 /// An actor of a run. The sessions of the test file come first, in its order.
-pub type ActorId = Id<kind::Actor>;
+pub(crate) type ActorId = Id<kind::Actor>;
 /// A step of a run. Steps are numbered in the order of their start.
-pub type StepId = Id<kind::Step>;
+pub(crate) type StepId = Id<kind::Step>;
 /// A move of a run: one decision of the scheduler, which results in one or more steps.
-pub type MoveId = Id<kind::Move>;
+pub(crate) type MoveId = Id<kind::Move>;
 /// A database, in the order of the test file. A file that declares none has only the first.
-pub type DatabaseId = Id<kind::Database>;
+pub(crate) type DatabaseId = Id<kind::Database>;
 /// A service, in the order of the test file.
-pub type ServiceId = Id<kind::Service>;
+pub(crate) type ServiceId = Id<kind::Service>;
 /// A column of a table or of a query's result, and so a cell of their rows.
-pub type ColumnId = Id<kind::Column>;
+pub(crate) type ColumnId = Id<kind::Column>;
 /// A transaction, as the proxy numbers them. A read outside a transaction gets a number of its own.
-pub type TransactionId = Id<kind::Transaction>;
+pub(crate) type TransactionId = Id<kind::Transaction>;
 /// A transaction's position in the analysis of one run, where a fault that changes rows counts as one too.
-pub type TransactionIndex = Id<kind::AnalysedTransaction>;
+pub(crate) type TransactionIndex = Id<kind::AnalysedTransaction>;
 /// A channel: a connection of a process, or a call between services.
-pub type ChannelId = Id<kind::Channel>;
+pub(crate) type ChannelId = Id<kind::Channel>;
 /// A round: a sequence of operations that a process repeats while it is idle, such as a poll.
-pub type RoundId = Id<kind::Round>;
+pub(crate) type RoundId = Id<kind::Round>;
 /// A table in the catalog of the access analysis.
-pub type TableId = Id<kind::Table>;
+pub(crate) type TableId = Id<kind::Table>;
 /// A piece of code in the catalog of the access analysis, such as the body of a routine.
-pub type BodyId = Id<kind::Body>;
+pub(crate) type BodyId = Id<kind::Body>;
 /// A table, view or subquery from which a query selects.
-pub type SourceId = Id<kind::Source>;
+pub(crate) type SourceId = Id<kind::Source>;
 /// An invariant, in the order of the test file.
-pub type InvariantId = Id<kind::Invariant>;
+pub(crate) type InvariantId = Id<kind::Invariant>;
 /// A node of a report's diagram, such as a process, a table or a queue.
-pub type NodeId = Id<kind::Node>;
+pub(crate) type NodeId = Id<kind::Node>;
 /// A message, as the broker numbers them in the order of their publishes.
-pub type MessageId = Id<kind::Message>;
+pub(crate) type MessageId = Id<kind::Message>;
 /// A `[[cdc]]`, in the order of the test file.
-pub type CdcId = Id<kind::Cdc>;
+pub(crate) type CdcId = Id<kind::Cdc>;
 /// A position among the messages that a consumer could receive now.
-pub type InboxIndex = Id<kind::InboxEntry>;
+pub(crate) type InboxIndex = Id<kind::InboxEntry>;
 /// The value of `{{client_id}}`. The deliveries of one message share it, and other sessions do not.
-pub type ClientId = Id<kind::Client>;
+pub(crate) type ClientId = Id<kind::Client>;
 
 /// The kinds of ids, which keep their types apart.
-pub mod kind {
-    pub enum Process {}
-    pub enum Actor {}
-    pub enum Step {}
-    pub enum Move {}
-    pub enum Database {}
-    pub enum Service {}
-    pub enum Column {}
-    pub enum Transaction {}
-    pub enum AnalysedTransaction {}
-    pub enum Channel {}
-    pub enum Round {}
-    pub enum Table {}
-    pub enum Body {}
-    pub enum Source {}
-    pub enum Invariant {}
-    pub enum Node {}
-    pub enum Message {}
-    pub enum Cdc {}
-    pub enum InboxEntry {}
-    pub enum Client {}
+pub(crate) mod kind {
+    pub(crate) enum Process {}
+    pub(crate) enum Actor {}
+    pub(crate) enum Step {}
+    pub(crate) enum Move {}
+    pub(crate) enum Database {}
+    pub(crate) enum Service {}
+    pub(crate) enum Column {}
+    pub(crate) enum Transaction {}
+    pub(crate) enum AnalysedTransaction {}
+    pub(crate) enum Channel {}
+    pub(crate) enum Round {}
+    pub(crate) enum Table {}
+    pub(crate) enum Body {}
+    pub(crate) enum Source {}
+    pub(crate) enum Invariant {}
+    pub(crate) enum Node {}
+    pub(crate) enum Message {}
+    pub(crate) enum Cdc {}
+    pub(crate) enum InboxEntry {}
+    pub(crate) enum Client {}
 }
 
 /// A number that identifies one thing of a kind. Ids are printed and hashed as the plain number, on which saved runs rely.
 pub struct Id<Kind>(usize, PhantomData<Kind>);
 
 /// Consecutive ids, in ascending order.
-pub type Ids<I> = std::iter::Map<std::ops::Range<usize>, fn(usize) -> I>;
+pub(crate) type Ids<I> = std::iter::Map<std::ops::Range<usize>, fn(usize) -> I>;
 
 impl<Kind> Id<Kind> {
     pub const FIRST: Self = Self::new(0);
@@ -92,7 +92,7 @@ impl<Kind> Id<Kind> {
     }
 
     /// The first `count` ids.
-    pub fn up_to(count: usize) -> Ids<Self> {
+    pub(crate) fn up_to(count: usize) -> Ids<Self> {
         (0..count).map(Self::new)
     }
 
@@ -200,11 +200,11 @@ impl<Kind> fmt::Debug for Id<Kind> {
 
 /// A line of the test file, counted from 1.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct LineNumber(pub usize);
+pub(crate) struct LineNumber(pub usize);
 
 impl LineNumber {
     /// The line of a message that concerns the whole file.
-    pub const FIRST: Self = Self(1);
+    pub(crate) const FIRST: Self = Self(1);
 }
 
 impl fmt::Display for LineNumber {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::step::rows::TableInfo;
 
 /// SQL that releases one job of a dead worker. A queue library's own cleanup runs too rarely to wait for.
-pub struct Reaper {
+pub(crate) struct Reaper {
     table: &'static str,
     /// Columns that tell the library's table from another of the same name.
     columns: &'static [&'static str],
@@ -71,40 +71,40 @@ const MAINTENANCE: [&[&str]; 9] = [
 
 /// Whether a statement is a queue library's housekeeping. `words` has the statement's identifiers and
 /// keywords, and its string literals and parameters in quotes.
-pub fn is_maintenance(words: &BTreeSet<String>) -> bool {
+pub(crate) fn is_maintenance(words: &BTreeSet<String>) -> bool {
     MAINTENANCE.iter().any(|known| known.iter().all(|word| words.contains(*word)))
 }
 
 /// Whether an SQL function belongs to a known queue library, and is therefore trusted not to race. `body`
 /// yields the identifiers in its source.
-pub fn is_library_function<'a>(name: &str, mut body: impl Iterator<Item = &'a str>) -> bool {
+pub(crate) fn is_library_function<'a>(name: &str, mut body: impl Iterator<Item = &'a str>) -> bool {
     let is_of_graphile = GRAPHILE_FUNCTIONS.contains(&name) && body.any(|name| name == "graphile_worker");
     is_of_graphile || name.starts_with("procrastinate_")
 }
 
 /// The column in which a library's workers show that they are alive.
-pub fn heartbeat_of(table: &TableInfo) -> Option<&'static str> {
+pub(crate) fn heartbeat_of(table: &TableInfo) -> Option<&'static str> {
     (schema_and_name(table).1 == "procrastinate_workers").then_some("last_heartbeat")
 }
 
-pub fn reaper_of(table: &TableInfo) -> Option<&'static Reaper> {
+pub(crate) fn reaper_of(table: &TableInfo) -> Option<&'static Reaper> {
     let has_column = |name: &&str| table.columns.iter().any(|column| column.name == *name);
     let has_name = |reaper: &Reaper| reaper.table.is_empty() || reaper.table == schema_and_name(table).1;
     REAPERS.iter().find(|reaper| has_name(reaper) && reaper.columns.iter().all(has_column))
 }
 
 /// Whether this table's queue library requeues a dead worker's jobs only if the user configures that.
-pub fn has_optional_reaper(table: &TableInfo) -> bool {
+pub(crate) fn has_optional_reaper(table: &TableInfo) -> bool {
     reaper_of(table).is_some_and(|reaper| reaper.table == "procrastinate_jobs")
 }
 
-pub fn is_library_table(table: &TableInfo) -> bool {
+pub(crate) fn is_library_table(table: &TableInfo) -> bool {
     let (schema, name) = schema_and_name(table);
     SCHEMAS.contains(&schema) || TABLES.contains(&name) || reaper_of(table).is_some()
 }
 
 /// Whether the table belongs to a library with timers that the search does not know.
-pub fn is_of_sampled_library(table: &TableInfo) -> bool {
+pub(crate) fn is_of_sampled_library(table: &TableInfo) -> bool {
     SAMPLED_TABLES.contains(&schema_and_name(table).1)
 }
 

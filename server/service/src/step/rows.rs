@@ -8,10 +8,10 @@ use super::times::{self, Found};
 use crate::step::ids::{ColumnId, DatabaseId};
 
 /// The cells of a row as PostgreSQL prints them, in the order of [`TableInfo::columns`].
-pub type Row = TiVec<ColumnId, Option<String>>;
+pub(crate) type Row = TiVec<ColumnId, Option<String>>;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct TableInfo {
+pub(crate) struct TableInfo {
     pub oid: u32,
     pub database: DatabaseId,
     /// The name used in reports and in `ignore`. It includes the database if the test file declares one, and
@@ -25,7 +25,7 @@ pub struct TableInfo {
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct ColumnInfo {
+pub(crate) struct ColumnInfo {
     pub name: String,
     /// The oid of the column's type, or of the base type if that is a domain.
     pub type_oid: u32,
@@ -40,7 +40,7 @@ pub struct ColumnInfo {
 /// A row before and after a write. An insert has no old row, and a delete no new one. A change with neither
 /// stands for unknown rows, as after TRUNCATE or beyond a limit.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct RowChange {
+pub(crate) struct RowChange {
     pub table: Rc<TableInfo>,
     pub old: Option<Row>,
     pub new: Option<Row>,
@@ -48,7 +48,7 @@ pub struct RowChange {
 
 /// How a table differs from the saved state. An updated row is in both lists.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct TableDifference {
+pub(crate) struct TableDifference {
     pub table: Rc<TableInfo>,
     pub removed: Vec<Row>,
     pub added: Vec<Row>,
@@ -57,11 +57,11 @@ pub struct TableDifference {
 }
 
 /// Identifies a column across scratch databases, by its table's [`TableInfo::id`] and its index.
-pub type TableColumn = (String, ColumnId);
+pub(crate) type TableColumn = (String, ColumnId);
 
 /// Classifies a column's type by how it may store points in time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ColumnKind {
+pub(crate) enum ColumnKind {
     Timestamp,
     /// A numeric type, which may hold a Unix timestamp.
     Number,
@@ -72,10 +72,10 @@ pub enum ColumnKind {
 }
 
 impl ColumnInfo {
-    pub const TIMESTAMP: u32 = 1114;
-    pub const TIMESTAMP_WITH_ZONE: u32 = 1184;
+    pub(crate) const TIMESTAMP: u32 = 1114;
+    pub(crate) const TIMESTAMP_WITH_ZONE: u32 = 1184;
 
-    pub fn kind(&self) -> ColumnKind {
+    pub(crate) fn kind(&self) -> ColumnKind {
         /// The type oids of `int8`, `int4`, `float8` and `numeric`.
         const NUMBERS: [u32; 4] = [20, 23, 701, 1700];
         /// The type oids of `text` and `varchar`.
@@ -94,12 +94,12 @@ impl ColumnInfo {
 
 impl TableInfo {
     /// An identifier of the table that, unlike its oid, survives recreating the scratch databases.
-    pub fn id(&self) -> String {
+    pub(crate) fn id(&self) -> String {
         format!("{} {}", self.database, self.sql)
     }
 
     /// Finds the timestamps in a cell, however old. A primary key column counts only if typed as a timestamp.
-    pub fn times_in(&self, row: &Row, column: ColumnId) -> Vec<Found> {
+    pub(crate) fn times_in(&self, row: &Row, column: ColumnId) -> Vec<Found> {
         let (info, is_key) = (&self.columns[column], self.key.contains(&column));
         let can_change = !info.is_generated && (!is_key || info.kind() == ColumnKind::Timestamp);
         let Some(cell) = row[column].as_deref().filter(|cell| can_change && !is_cut(cell)) else {
@@ -118,7 +118,7 @@ impl TableInfo {
     }
 
     /// The columns that identify a row: its primary key, or else all untruncated cells without timestamps.
-    pub fn identifying_columns(&self, row: &Row) -> Vec<ColumnId> {
+    pub(crate) fn identifying_columns(&self, row: &Row) -> Vec<ColumnId> {
         if !self.key.is_empty() {
             return self.key.clone();
         }
@@ -129,14 +129,14 @@ impl TableInfo {
     }
 
     /// The cells of the columns that identify a row.
-    pub fn identity(&self, row: &Row) -> Row {
+    pub(crate) fn identity(&self, row: &Row) -> Row {
         self.identifying_columns(row).into_iter().map(|column| row[column].clone()).collect()
     }
 }
 
 impl RowChange {
     /// The columns whose cells differ; all of an inserted row, and none of a deleted one.
-    pub fn changed_columns(&self) -> impl Iterator<Item = ColumnId> {
+    pub(crate) fn changed_columns(&self) -> impl Iterator<Item = ColumnId> {
         let cells = self.new.iter().flat_map(|row| row.iter_enumerated());
         cells
             .filter(|(column, cell)| self.old.as_ref().is_none_or(|old| old[*column] != **cell))

@@ -10,7 +10,7 @@ use regex::{Captures, Regex};
 use time::{Date, Month, OffsetDateTime, PrimitiveDateTime, Time, UtcOffset};
 
 /// The margin within which a stored timestamp counts as derived from `now()`, rather than as a fixed date.
-pub const NEAR: Duration = Duration::from_secs(2 * 24 * 60 * 60);
+pub(crate) const NEAR: Duration = Duration::from_secs(2 * 24 * 60 * 60);
 
 static TIMES: LazyLock<Option<Regex>> = LazyLock::new(|| {
     let date = "(?<year>[0-9]{4})-(?<month>[0-9]{2})-(?<day>[0-9]{2})(?<separator>[ T])";
@@ -23,11 +23,11 @@ static TIMES: LazyLock<Option<Regex>> = LazyLock::new(|| {
 #[cfg(test)]
 thread_local! {
     /// Overrides `now()` in tests with virtual time, so that the machine's speed affects no stored time.
-    pub static STOPPED_CLOCK: std::cell::Cell<Option<SystemTime>> = const { std::cell::Cell::new(None) };
+    pub(crate) static STOPPED_CLOCK: std::cell::Cell<Option<SystemTime>> = const { std::cell::Cell::new(None) };
 }
 
 /// The current wall-clock time, with which stored timestamps are compared.
-pub fn now() -> SystemTime {
+pub(crate) fn now() -> SystemTime {
     #[cfg(test)]
     if let Some(time) = STOPPED_CLOCK.get() {
         return time;
@@ -35,12 +35,12 @@ pub fn now() -> SystemTime {
     SystemTime::now()
 }
 
-pub fn since(earlier: SystemTime) -> Duration {
+pub(crate) fn since(earlier: SystemTime) -> Duration {
     now().duration_since(earlier).unwrap_or_default()
 }
 
 /// A timestamp found in a text, with its position and format.
-pub struct Found {
+pub(crate) struct Found {
     /// The parsed instant. A timestamp without a time zone is read as UTC.
     pub time: OffsetDateTime,
     /// The byte range that is rewritten when the timestamp is shifted by whole seconds.
@@ -80,19 +80,19 @@ impl Found {
         })
     }
 
-    pub fn seconds_ahead(&self) -> f64 {
+    pub(crate) fn seconds_ahead(&self) -> f64 {
         (self.time - OffsetDateTime::from(now())).as_seconds_f64()
     }
 
-    pub fn is_within(&self, reach: Duration) -> bool {
+    pub(crate) fn is_within(&self, reach: Duration) -> bool {
         self.seconds_ahead().abs() < reach.as_secs_f64()
     }
 
-    pub fn is_at_start(&self) -> bool {
+    pub(crate) fn is_at_start(&self) -> bool {
         self.place.start == 0
     }
 
-    pub fn is_a_count(&self) -> bool {
+    pub(crate) fn is_a_count(&self) -> bool {
         matches!(self.format, Format::Counted { .. })
     }
 
@@ -110,12 +110,12 @@ impl Found {
     }
 }
 
-pub fn find(text: &str) -> impl Iterator<Item = Found> {
+pub(crate) fn find(text: &str) -> impl Iterator<Item = Found> {
     TIMES.iter().flat_map(move |times| times.captures_iter(text)).filter_map(|found| Found::of(&found))
 }
 
 /// Adds `seconds`, which may be negative, to the chosen timestamps in `text`. None if none is chosen.
-pub fn shift(text: &str, seconds: i64, is_chosen: impl Fn(&Found) -> bool) -> Option<String> {
+pub(crate) fn shift(text: &str, seconds: i64, is_chosen: impl Fn(&Found) -> bool) -> Option<String> {
     let (mut shifted, mut end) = (String::new(), 0);
     for found in find(text).filter(is_chosen) {
         shifted += &text[end..found.place.start];
@@ -126,7 +126,7 @@ pub fn shift(text: &str, seconds: i64, is_chosen: impl Fn(&Found) -> bool) -> Op
 }
 
 /// Converts `age` to negative seconds, with which [`shift`] backdates timestamps.
-pub fn older_by(age: Duration) -> i64 {
+pub(crate) fn older_by(age: Duration) -> i64 {
     -i64::try_from(age.as_secs()).unwrap_or(i64::MAX)
 }
 

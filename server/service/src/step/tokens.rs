@@ -1,26 +1,26 @@
 //! Splits SQL into tokens whose names are spelled as the catalog has them.
 
 use sqlparser::dialect::PostgreSqlDialect;
-pub use sqlparser::tokenizer::Token;
+pub(crate) use sqlparser::tokenizer::Token;
 use sqlparser::tokenizer::Tokenizer;
 
 /// The length to which PostgreSQL truncates identifiers.
 const NAME_BYTES_MAX: usize = 63;
 
 /// The tokens without white space and comments. None if a quote is not closed, or a name has Unicode escapes.
-pub fn tokenize(sql: &str) -> Option<Vec<Token>> {
+pub(crate) fn tokenize(sql: &str) -> Option<Vec<Token>> {
     let tokens = as_written(sql)?;
     let is_escape = |pair: &[Token]| word(&pair[0]) == "u" && pair[1] == Token::Ampersand;
     (!tokens.windows(2).any(is_escape)).then(|| normalized(tokens))
 }
 
 /// All tokens, with white space and comments. None if a quote is not closed.
-pub fn as_written(sql: &str) -> Option<Vec<Token>> {
+pub(crate) fn as_written(sql: &str) -> Option<Vec<Token>> {
     Tokenizer::new(&PostgreSqlDialect {}, sql).tokenize().ok()
 }
 
 /// Drops white space and comments, and folds and truncates names as PostgreSQL does.
-pub fn normalized(mut tokens: Vec<Token>) -> Vec<Token> {
+pub(crate) fn normalized(mut tokens: Vec<Token>) -> Vec<Token> {
     tokens.retain(|token| !matches!(token, Token::Whitespace(_) | Token::EOF));
     for token in &mut tokens {
         if let Token::Word(word) = token {
@@ -34,7 +34,7 @@ pub fn normalized(mut tokens: Vec<Token>) -> Vec<Token> {
 }
 
 /// The identifiers and keywords of a statement, and its string literals with their quotes.
-pub fn words(sql: &str) -> impl Iterator<Item = String> {
+pub(crate) fn words(sql: &str) -> impl Iterator<Item = String> {
     tokenize(sql).into_iter().flatten().filter_map(|token| match token {
         Token::Word(word) => Some(word.value),
         Token::SingleQuotedString(text) => Some(format!("'{text}'")),
@@ -43,7 +43,7 @@ pub fn words(sql: &str) -> impl Iterator<Item = String> {
 }
 
 /// The values of a statement's string literals, including those in dollar-quoted code such as a DO block.
-pub fn literals(sql: &str) -> Vec<String> {
+pub(crate) fn literals(sql: &str) -> Vec<String> {
     let mut literals = Vec::new();
     for token in tokenize(sql).unwrap_or_default() {
         if let Token::DollarQuotedString(code) = &token {
@@ -58,7 +58,7 @@ pub fn literals(sql: &str) -> Vec<String> {
 }
 
 /// Whether a statement asks the server for the present time.
-pub fn names_the_clock(sql: &str) -> bool {
+pub(crate) fn names_the_clock(sql: &str) -> bool {
     const CLOCKS: [&str; 9] = [
         "now",
         "'now'",
@@ -74,25 +74,25 @@ pub fn names_the_clock(sql: &str) -> bool {
 }
 
 /// The text of a keyword or an unquoted name; empty for any other token.
-pub fn word(token: &Token) -> &str {
+pub(crate) fn word(token: &Token) -> &str {
     match token {
         Token::Word(word) if word.quote_style.is_none() => &word.value,
         _ => "",
     }
 }
 
-pub fn word_at(tokens: &[Token], index: usize) -> &str {
+pub(crate) fn word_at(tokens: &[Token], index: usize) -> &str {
     tokens.get(index).map_or("", word)
 }
 
-pub fn name(token: &Token) -> Option<&str> {
+pub(crate) fn name(token: &Token) -> Option<&str> {
     match token {
         Token::Word(word) => Some(&word.value),
         _ => None,
     }
 }
 
-pub fn string(token: &Token) -> Option<&str> {
+pub(crate) fn string(token: &Token) -> Option<&str> {
     match token {
         Token::SingleQuotedString(text) | Token::EscapedStringLiteral(text) => Some(text),
         Token::DollarQuotedString(text) => Some(&text.value),
@@ -101,16 +101,16 @@ pub fn string(token: &Token) -> Option<&str> {
 }
 
 /// The index of the first occurrence of this sequence of keywords.
-pub fn position(tokens: &[Token], words: &[&str]) -> Option<usize> {
+pub(crate) fn position(tokens: &[Token], words: &[&str]) -> Option<usize> {
     tokens.windows(words.len()).position(|window| window.iter().map(word).eq(words.iter().copied()))
 }
 
-pub fn has(tokens: &[Token], words: &[&str]) -> bool {
+pub(crate) fn has(tokens: &[Token], words: &[&str]) -> bool {
     position(tokens, words).is_some()
 }
 
 /// The arguments in the parentheses that the tokens start with.
-pub fn arguments(tokens: &[Token]) -> Vec<&[Token]> {
+pub(crate) fn arguments(tokens: &[Token]) -> Vec<&[Token]> {
     let mut arguments = Vec::new();
     let mut depth = 0_usize;
     let mut start = 1;
@@ -132,7 +132,7 @@ pub fn arguments(tokens: &[Token]) -> Vec<&[Token]> {
 }
 
 /// Splits a function body into statements. A header such as `if … then` counts as a statement.
-pub fn body_statements(tokens: &[Token]) -> Vec<&[Token]> {
+pub(crate) fn body_statements(tokens: &[Token]) -> Vec<&[Token]> {
     const HEADS: [&str; 8] = ["if", "elsif", "elseif", "when", "case", "for", "foreach", "while"];
     const ALONE: [&str; 6] = ["begin", "atomic", "declare", "else", "loop", "exception"];
     let mut statements = Vec::new();

@@ -4,7 +4,7 @@
 //! either, so a broker step precedes SQL that arrived with it, and the other order costs a preemption.
 
 #[cfg(test)]
-pub mod scripted;
+pub(crate) mod scripted;
 
 use std::cell::{Cell, Ref, RefCell};
 use std::collections::BTreeSet;
@@ -23,13 +23,13 @@ use super::{
 use crate::step::{CallError, Outage, StepBody, hash};
 
 /// Each broker protocol, with the test file's placeholder for that broker's address.
-pub const PLACEHOLDERS: [(Protocol, &str); 3] =
+pub(crate) const PLACEHOLDERS: [(Protocol, &str); 3] =
     [(Protocol::Amqp, "amqp_url"), (Protocol::Kafka, "kafka_brokers"), (Protocol::Sqs, "sqs_url")];
 const TICK: Duration = Duration::from_millis(250);
 const READ_BYTES: usize = 16 * 1024;
 
 /// The simulated RabbitMQ, Kafka and SQS of one test, shared by all their connections.
-pub struct Brokers {
+pub(crate) struct Brokers {
     broker: RefCell<Broker>,
     /// Wakes all connection tasks when the broker's state changes, since any may now have output.
     changes: watch::Sender<()>,
@@ -40,7 +40,7 @@ pub struct Brokers {
 }
 
 impl Brokers {
-    pub fn new(protocols: BTreeSet<Protocol>) -> Self {
+    pub(crate) fn new(protocols: BTreeSet<Protocol>) -> Self {
         Self {
             protocols: RefCell::new(protocols),
             broker: RefCell::default(),
@@ -49,29 +49,29 @@ impl Brokers {
         }
     }
 
-    pub fn read(&self) -> Ref<'_, Broker> {
+    pub(crate) fn read(&self) -> Ref<'_, Broker> {
         self.broker.borrow()
     }
 
     /// Waits until a [`Self::change`] has made `condition` true.
-    pub async fn wait_until(&self, condition: impl Fn(&Broker) -> bool) {
+    pub(crate) async fn wait_until(&self, condition: impl Fn(&Broker) -> bool) {
         drop(self.changes.subscribe().wait_for(|()| condition(&self.read())).await);
     }
 
-    pub fn change<T>(&self, work: impl FnOnce(&mut Broker) -> T) -> T {
+    pub(crate) fn change<T>(&self, work: impl FnOnce(&mut Broker) -> T) -> T {
         self.changes.send_replace(());
         work(&mut self.broker.borrow_mut())
     }
 }
 
 /// A hash that identifies a broker operation across runs. Omits the id-like parts of its destination.
-pub fn shape_of(step: &broker::Step) -> u64 {
+pub(crate) fn shape_of(step: &broker::Step) -> u64 {
     let steady_parts: Vec<_> = step.subject.split(['.', '-', ':']).filter(|part| is_steady(part)).collect();
     hash(("broker", step.act, steady_parts))
 }
 
 /// The identifying hash that all Kafka offset commits share, whatever their topic.
-pub fn commit_key() -> u64 {
+pub(crate) fn commit_key() -> u64 {
     hash("offset commit")
 }
 
@@ -155,7 +155,12 @@ fn disable_delayed_ack(stream: &TcpStream) {
     let _ = stream;
 }
 
-pub async fn serve(mut stream: TcpStream, reporter: Reporter, brokers: Rc<Brokers>, protocol: Protocol) {
+pub(crate) async fn serve(
+    mut stream: TcpStream,
+    reporter: Reporter,
+    brokers: Rc<Brokers>,
+    protocol: Protocol,
+) {
     let Ok(address) = stream.local_addr() else { return };
     brokers.protocols.borrow_mut().insert(protocol);
     let id = brokers.broker.borrow_mut().connect(protocol, reporter.origin.process.get(), address);

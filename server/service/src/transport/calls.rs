@@ -26,7 +26,7 @@ type Error = Box<dyn std::error::Error + Send + Sync>;
 
 /// The service process to which a proxy port forwards HTTP calls.
 #[derive(Clone)]
-pub struct Callee {
+pub(crate) struct Callee {
     pub service: String,
     pub process: ProcessId,
     /// The address on which the callee listens. Shared, because it changes with each restart.
@@ -35,7 +35,7 @@ pub struct Callee {
 
 /// The calling and the called process of an HTTP call between services, and the call's progress.
 #[derive(Debug, Clone, Copy)]
-pub struct Ends {
+pub(crate) struct Ends {
     pub caller: ProcessId,
     pub callee: ProcessId,
     /// Whether the request was released to the callee.
@@ -46,17 +46,17 @@ pub struct Ends {
 
 impl Ends {
     /// Whether the callee has the request and has not yet responded.
-    pub fn is_open(self) -> bool {
+    pub(crate) fn is_open(self) -> bool {
         self.is_sent && !self.is_answered
     }
 
     /// The sender of the pending message: the caller for the request, the callee for the response.
-    pub fn sender(self) -> ProcessId {
+    pub(crate) fn sender(self) -> ProcessId {
         if self.is_sent { self.callee } else { self.caller }
     }
 
     /// The recipient of the pending message: the callee for the request, the caller for the response.
-    pub fn receiver(self) -> ProcessId {
+    pub(crate) fn receiver(self) -> ProcessId {
         if self.is_sent { self.caller } else { self.callee }
     }
 }
@@ -166,7 +166,7 @@ impl Channel for Call {
 }
 
 /// Proxies one HTTP call. Keep-alive is off, because clients treat errors on a reused connection differently.
-pub async fn serve(stream: TcpStream, reporter: Reporter, callee: Callee) {
+pub(crate) async fn serve(stream: TcpStream, reporter: Reporter, callee: Callee) {
     reporter.send(Event::Woken).await;
     let watch = Watch::of(&stream);
     let service = hyper::service::service_fn(|request: hyper::Request<Incoming>| async {

@@ -9,10 +9,9 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::time::{Duration, SystemTime};
 
-use ::text::{clip_to, one_line};
 use bytes::Bytes;
-pub use caller::{Caller, Watch};
-pub use cookies::Jar;
+pub(crate) use caller::{Caller, Watch};
+pub(crate) use cookies::Jar;
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
 use hyper::HeaderMap;
 use hyper::header::{self, HeaderValue};
@@ -20,6 +19,7 @@ use hyper_util::rt::TokioIo;
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_encode};
 use script::Failure;
 use serde_json::Value as Json;
+use text::{clip, clip_to, one_line};
 use tokio::net::TcpStream;
 
 use crate::file::template::{Variables, fill, fill_cookies};
@@ -33,7 +33,7 @@ const NOT_IN_TARGET: &AsciiSet =
 
 /// A request with its variables filled in.
 #[derive(Clone)]
-pub struct Outgoing {
+pub(crate) struct Outgoing {
     request: hyper::Request<Bytes>,
     /// A short text that transcripts show instead of a multipart body.
     summary: Option<String>,
@@ -41,7 +41,7 @@ pub struct Outgoing {
 
 /// The reason why an HTTP request got no usable response.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum SendError {
+pub(crate) enum SendError {
     TooLarge,
     Other(String),
 }
@@ -64,7 +64,7 @@ impl fmt::Display for SendError {
 }
 
 impl Outgoing {
-    pub fn new(request: &Request, variables: &Variables) -> Result<Self, Failure> {
+    pub(crate) fn new(request: &Request, variables: &Variables) -> Result<Self, Failure> {
         let body = body::encode(&request.body, variables);
         let target = utf8_percent_encode(&fill(&request.path, variables), NOT_IN_TARGET).to_string();
         let invalid =
@@ -103,7 +103,7 @@ impl Outgoing {
     }
 
     /// Adds the jar's cookies to those that the file gives, and fills each `{{cookie:NAME}}` of a header.
-    pub fn with_cookies(mut self, jar: &Jar) -> Self {
+    pub(crate) fn with_cookies(mut self, jar: &Jar) -> Self {
         // Percent-decode the cookie, as browser scripts do before copying a CSRF token into a header.
         let decoded = |name: &str| {
             percent_decode_str(jar.value(name).unwrap_or_default()).decode_utf8_lossy().into_owned()
@@ -132,13 +132,13 @@ impl Outgoing {
         self
     }
 
-    pub fn get(path: &str) -> Option<Self> {
+    pub(crate) fn get(path: &str) -> Option<Self> {
         let request = hyper::Request::get(path).header(header::CONNECTION, "close").body(Bytes::new());
         request.ok().map(|request| Self { request, summary: None })
     }
 
     /// Prepares a process's request for forwarding to another service, without its hop-by-hop headers.
-    pub fn forwarded(mut request: hyper::Request<Bytes>) -> Self {
+    pub(crate) fn forwarded(mut request: hyper::Request<Bytes>) -> Self {
         remove_hop_headers(request.headers_mut());
         request.headers_mut().remove(header::HOST);
         request.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
@@ -146,11 +146,11 @@ impl Outgoing {
         Self { request, summary: None }
     }
 
-    pub fn uri(&self) -> &hyper::Uri {
+    pub(crate) fn uri(&self) -> &hyper::Uri {
         self.request.uri()
     }
 
-    pub fn shown(&self) -> Http {
+    pub(crate) fn shown(&self) -> Http {
         let body = self.summary.as_ref().map_or(&self.request.body()[..], String::as_bytes);
         Http {
             service: None,
@@ -163,11 +163,11 @@ impl Outgoing {
     }
 
     /// Sends the request on a new connection, and reads the whole response.
-    pub async fn send(self, address: SocketAddr) -> Result<Response, SendError> {
+    pub(crate) async fn send(self, address: SocketAddr) -> Result<Response, SendError> {
         self.send_on(TcpStream::connect(address).await.map_err(SendError::other)?).await
     }
 
-    pub async fn send_on(mut self, stream: TcpStream) -> Result<Response, SendError> {
+    pub(crate) async fn send_on(mut self, stream: TcpStream) -> Result<Response, SendError> {
         let address = stream.peer_addr().map_err(SendError::other)?;
         if let Ok(host) = HeaderValue::try_from(format!("localhost:{}", address.port())) {
             self.request.headers_mut().entry(header::HOST).or_insert(host);
@@ -189,7 +189,7 @@ impl Outgoing {
 }
 
 #[derive(Debug, Clone)]
-pub struct Response {
+pub(crate) struct Response {
     pub status: u16,
     pub headers: HeaderMap,
     pub body: Bytes,
@@ -197,25 +197,25 @@ pub struct Response {
 
 impl Response {
     /// The 503 response that a call gets during an injected outage.
-    pub fn unavailable() -> Self {
+    pub(crate) fn unavailable() -> Self {
         let json = (header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
         let body = Bytes::from_static(br#"{"error":"The test simulates an outage."}"#);
         Self { status: 503, headers: [json].into_iter().collect(), body }
     }
 
-    pub fn into_hyper(self) -> hyper::http::Result<hyper::Response<Full<Bytes>>> {
+    pub(crate) fn into_hyper(self) -> hyper::http::Result<hyper::Response<Full<Bytes>>> {
         let mut response = hyper::Response::builder().status(self.status).body(Full::new(self.body))?;
         *response.headers_mut() = self.headers;
         Ok(response)
     }
 
     /// The status code and the shortened body on one line, for a transcript.
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         with_body(self.status.to_string(), &self.body)
     }
 
     /// The path in the `Location` header of a 3xx response, without the query.
-    pub fn redirect_path(&self) -> Option<String> {
+    pub(crate) fn redirect_path(&self) -> Option<String> {
         let location = self.headers.get(header::LOCATION).filter(|_| (300..400).contains(&self.status))?;
         // Cut the query off by hand, because `Uri` cannot parse a relative address like `login?next=/`.
         let address = location.to_str().ok()?.split(['?', '#']).next()?;
@@ -224,7 +224,7 @@ impl Response {
     }
 
     /// The pause that the header `Retry-After` asks for, in seconds or up to a date.
-    pub fn retry_after(&self) -> Option<Duration> {
+    pub(crate) fn retry_after(&self) -> Option<Duration> {
         let text = self.headers.get(header::RETRY_AFTER)?.to_str().ok()?.trim();
         if !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit()) {
             return Some(Duration::from_secs(text.parse().unwrap_or(u64::MAX)));
@@ -233,13 +233,13 @@ impl Response {
     }
 
     /// The names and values in the response's `Set-Cookie` headers.
-    pub fn cookies(&self) -> impl Iterator<Item = (&str, &str)> {
+    pub(crate) fn cookies(&self) -> impl Iterator<Item = (&str, &str)> {
         let cookies = self.headers.get_all(header::SET_COOKIE).into_iter();
         cookies.filter_map(|cookie| cookie.to_str().ok()?.split(';').next()?.trim().split_once('='))
     }
 
     /// Whether a 2xx response has a non-empty `errors` field, which is how GraphQL reports a failure.
-    pub fn is_refusal_in_body(&self) -> bool {
+    pub(crate) fn is_refusal_in_body(&self) -> bool {
         if !(200..300).contains(&self.status) {
             return false;
         }
@@ -252,7 +252,7 @@ impl Response {
     }
 
     /// Extracts a JSON field, header or cookie. `None` if it is missing, or `source` is a query or a call.
-    pub fn capture(&self, source: &Source) -> Option<Json> {
+    pub(crate) fn capture(&self, source: &Source) -> Option<Json> {
         match source {
             Source::Pointer(pointer) => {
                 json_of(&self.body).pointer(pointer).filter(|value| !value.is_null()).cloned()
@@ -267,7 +267,7 @@ impl Response {
 }
 
 /// Removes the hop-by-hop headers, which a proxy must not forward.
-pub fn remove_hop_headers(headers: &mut HeaderMap) {
+pub(crate) fn remove_hop_headers(headers: &mut HeaderMap) {
     for name in ["connection", "keep-alive", "transfer-encoding", "upgrade", "http2-settings", "expect", "te"]
     {
         headers.remove(name);
@@ -275,14 +275,14 @@ pub fn remove_hop_headers(headers: &mut HeaderMap) {
 }
 
 /// A hash of a request's method, and of its path without the parts that may be ids.
-pub fn shape_of(request: &hyper::Request<Bytes>) -> u64 {
+pub(crate) fn shape_of(request: &hyper::Request<Bytes>) -> u64 {
     let may_be_id = |part: &&str| part.contains(|letter: char| letter.is_ascii_digit());
     let words: Vec<_> = request.uri().path().split('/').filter(|part| !may_be_id(part)).collect();
     hash((request.method().as_str(), words))
 }
 
 /// Parses a body as JSON, or else wraps it in a JSON string. Replaces NUL, which `jsonb` cannot store.
-pub fn json_of(body: &[u8]) -> Json {
+pub(crate) fn json_of(body: &[u8]) -> Json {
     fn without_nul(json: Json) -> Json {
         match json {
             Json::String(text) => text.replace('\0', "\u{fffd}").into(),
@@ -298,7 +298,7 @@ pub fn json_of(body: &[u8]) -> Json {
 }
 
 /// A body for a transcript: shortened, and on one line.
-pub fn shown_body(body: &[u8]) -> String {
+pub(crate) fn shown_body(body: &[u8]) -> String {
     // Decode only as much as can be shown: a UTF-8 character has at most four bytes.
     let start = &body[..body.len().min(4 * TEXT_CHARACTERS_MAX)];
     let mut line = one_line(&String::from_utf8_lossy(start)).trim().to_owned();

@@ -22,7 +22,7 @@ use crate::transport::http::{Caller, Response, Watch, json_of, shape_of, shown_b
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
 /// The calls that have taken effect, as rows of `interleave.calls`.
-pub type CallLog = Rc<RefCell<Vec<Json>>>;
+pub(crate) type CallLog = Rc<RefCell<Vec<Json>>>;
 
 struct Call {
     request: hyper::Request<Bytes>,
@@ -123,7 +123,7 @@ impl Channel for Call {
 }
 
 /// Serves one connection to the `{{outside}}` stub, and holds each request for the scheduler.
-pub async fn serve(stream: TcpStream, reporter: Reporter, file: Arc<Parts>, log: CallLog) {
+pub(crate) async fn serve(stream: TcpStream, reporter: Reporter, file: Arc<Parts>, log: CallLog) {
     reporter.send(Event::Woken).await;
     let watch = Watch::of(&stream);
     let service = hyper::service::service_fn(|request: hyper::Request<Incoming>| async {

@@ -14,15 +14,15 @@ mod socket;
 mod transaction;
 mod trial;
 mod unit;
-pub mod wire;
+pub(crate) mod wire;
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::rc::Rc;
 
 use script::external::Analyzer;
-pub use socket::{Route, serve};
-pub use trial::{Refusal, SqlProbe, Trial, TrialConnection};
+pub(crate) use socket::{Route, serve};
+pub(crate) use trial::{Refusal, SqlProbe, Trial, TrialConnection};
 use unit::Analyses;
 use wire::{Frame, ServerMessage};
 
@@ -32,7 +32,7 @@ use crate::step::ids::{ChannelId, DatabaseId, TransactionId};
 use crate::step::rows::RowChange;
 
 /// The state shared by all proxied connections to one scratch database.
-pub struct Proxy {
+pub(crate) struct Proxy {
     /// The index of this proxy's database in the test file.
     database: DatabaseId,
     /// The password with which processes log in to the proxy. All databases of a test share it.
@@ -52,7 +52,7 @@ pub struct Proxy {
 }
 
 impl Proxy {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self {
             database: DatabaseId::FIRST,
             password: uuid::Uuid::new_v4().simple().to_string(),
@@ -67,7 +67,7 @@ impl Proxy {
     }
 
     /// Creates the proxy for another database, sharing the password, transaction counter and cancel keys.
-    pub fn beside(&self, database: DatabaseId) -> Self {
+    pub(crate) fn beside(&self, database: DatabaseId) -> Self {
         let (transactions, secrets) = (Rc::clone(&self.transactions), Rc::clone(&self.secrets));
         Self { database, password: self.password.clone(), transactions, secrets, ..Self::new() }
     }
@@ -78,23 +78,23 @@ impl Proxy {
     }
 
     /// Sets the schema used to analyse statements and decode row changes, once the setup has created it.
-    pub fn set_schema(&self, analyzer: Analyzer, tables: Tables) {
+    pub(crate) fn set_schema(&self, analyzer: Analyzer, tables: Tables) {
         self.analyses.replace(Analyses::new(analyzer));
         self.tables.replace(tables);
     }
 
     /// Exempts `select nextval(…)` on these sequences from scheduling: it only refills a process's id block.
-    pub fn pass_draws_from(&self, sequences: Vec<String>) {
+    pub(crate) fn pass_draws_from(&self, sequences: Vec<String>) {
         self.analyses.borrow_mut().pass_draws_from(sequences);
     }
 
     /// The names of the block-allocating sequences on which a process has called `nextval`.
-    pub fn drawn_sequences(&self) -> BTreeSet<String> {
+    pub(crate) fn drawn_sequences(&self) -> BTreeSet<String> {
         self.analyses.borrow().drawn.clone()
     }
 
     /// Clears the cached tables, write counts and SQL checks. Call it when the scratch database is replaced.
-    pub fn forget_tables(&self) {
+    pub(crate) fn forget_tables(&self) {
         self.tables.take();
         self.written.take();
         self.admitted.take();

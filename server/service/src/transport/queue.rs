@@ -19,56 +19,56 @@ const FULL_PAUSE: Duration = Duration::from_millis(1);
 
 /// Bytes on their way to one socket. The socket closes when every clone is dropped.
 #[derive(Clone)]
-pub struct SendQueue {
+pub(crate) struct SendQueue {
     messages: mpsc::UnboundedSender<Bytes>,
     backlog: Backlog,
 }
 
 /// The number of unsent bytes in a [`SendQueue`]. Above the limit, the proxy stops reading from their source.
 #[derive(Clone, Default)]
-pub struct Backlog(Rc<Cell<usize>>);
+pub(crate) struct Backlog(Rc<Cell<usize>>);
 
 /// The receiving end of a [`SendQueue`].
-pub struct Unsent {
+pub(crate) struct Unsent {
     messages: mpsc::UnboundedReceiver<Bytes>,
     backlog: Backlog,
 }
 
 impl SendQueue {
-    pub fn new() -> (Self, Unsent) {
+    pub(crate) fn new() -> (Self, Unsent) {
         let (sender, receiver) = mpsc::unbounded_channel();
         let backlog = Backlog::default();
         (Self { messages: sender, backlog: backlog.clone() }, Unsent { messages: receiver, backlog })
     }
 
-    pub fn send(&self, message: impl Into<Bytes>) {
+    pub(crate) fn send(&self, message: impl Into<Bytes>) {
         let message = message.into();
         self.backlog.0.update(|bytes| bytes + message.len());
         // Sending fails only if the socket has closed, and then the bytes can be discarded.
         drop(self.messages.send(message));
     }
 
-    pub fn backlog(&self) -> Backlog {
+    pub(crate) fn backlog(&self) -> Backlog {
         self.backlog.clone()
     }
 }
 
 impl Backlog {
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         self.0.get() > BACKLOG_BYTES_MAX
     }
 }
 
 /// A socket that one task reads and writes at once.
-pub struct Duplex(RefCell<Box<dyn Socket>>);
+pub(crate) struct Duplex(RefCell<Box<dyn Socket>>);
 
 impl Duplex {
-    pub fn new(socket: Box<dyn Socket>) -> Self {
+    pub(crate) fn new(socket: Box<dyn Socket>) -> Self {
         Self(RefCell::new(socket))
     }
 
     /// Adds the next bytes to `buffer`, and tells whether there were any.
-    pub async fn read(&self, buffer: &mut BytesMut) -> bool {
+    pub(crate) async fn read(&self, buffer: &mut BytesMut) -> bool {
         let read = poll_fn(|context| {
             let mut socket = self.0.borrow_mut();
             let mut chunk = [0; READ_BYTES];
@@ -87,14 +87,14 @@ impl Duplex {
     }
 
     /// Reads like [`Self::read`], but first waits until `is_full` returns false.
-    pub async fn read_unless(&self, is_full: impl Fn() -> bool, buffer: &mut BytesMut) -> bool {
+    pub(crate) async fn read_unless(&self, is_full: impl Fn() -> bool, buffer: &mut BytesMut) -> bool {
         while is_full() {
             tokio::time::sleep(FULL_PAUSE).await;
         }
         self.read(buffer).await
     }
 
-    pub async fn write(&self, mut bytes: &[u8]) -> io::Result<()> {
+    pub(crate) async fn write(&self, mut bytes: &[u8]) -> io::Result<()> {
         poll_fn(|context| {
             let mut socket = self.0.borrow_mut();
             while !bytes.is_empty() {
@@ -111,7 +111,7 @@ impl Duplex {
     }
 
     /// Writes queued bytes until the queue is dropped. After a write error, discards them instead.
-    pub async fn write_all(&self, mut unsent: Unsent) {
+    pub(crate) async fn write_all(&self, mut unsent: Unsent) {
         let mut batch = Vec::new();
         let mut is_open = true;
         while unsent.messages.recv_many(&mut batch, usize::MAX).await > 0 {

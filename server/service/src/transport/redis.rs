@@ -14,7 +14,7 @@ mod link;
 mod queues;
 mod request;
 #[cfg(test)]
-pub mod scripted;
+pub(crate) mod scripted;
 mod scripts;
 mod server;
 mod values;
@@ -26,8 +26,8 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use connection::Connection;
-pub use connection::Role;
-pub use server::Server;
+pub(crate) use connection::Role;
+pub(crate) use server::Server;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
@@ -41,7 +41,13 @@ use crate::process::is_of_our_user;
 const LOOK_PAUSE: Duration = Duration::from_millis(250);
 
 /// Proxies one Redis connection. If it `is_known` to come from a process under test, any password works.
-pub async fn serve(client: TcpStream, reporter: Reporter, server: Rc<Server>, role: Role, is_known: bool) {
+pub(crate) async fn serve(
+    client: TcpStream,
+    reporter: Reporter,
+    server: Rc<Server>,
+    role: Role,
+    is_known: bool,
+) {
     let (Ok(source), Ok(destination)) = (client.peer_addr(), client.local_addr()) else { return };
     let is_trusted = Box::new(move || is_known || is_of_our_user(source, destination));
     let (to_client, mut replies) = mpsc::channel(REDIS_BACKLOG_MAX);

@@ -108,7 +108,7 @@ fn in_format(answer: Json, query: &str) -> Result<Json, Refusal> {
 
 /// The registered schemas and subjects. Schema ids and versions start at 1.
 #[derive(Default)]
-pub struct Registry {
+pub(crate) struct Registry {
     schemas: Vec<Schema>,
     /// Maps each subject to its schema ids, in version order.
     subjects: BTreeMap<String, Vec<usize>>,
@@ -206,7 +206,7 @@ impl Registry {
 }
 
 /// Serves one HTTP connection to the schema registry. `stop` aborts the test with an error text.
-pub async fn serve(
+pub(crate) async fn serve(
     stream: TcpStream,
     reporter: Reporter,
     registry: Rc<RefCell<Registry>>,

@@ -25,7 +25,7 @@ const KAFKA_VERSION_MAX: u16 = 31;
 const KAFKA_HEADER_BYTES: usize = 10;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Opening {
+pub(crate) enum Opening {
     Plain(ServerKind),
     /// A TLS handshake, with the kind of server if the ClientHello reveals it.
     Tls(Option<ServerKind>),
@@ -33,7 +33,7 @@ pub enum Opening {
 }
 
 /// Detects the protocol by peeking at the client's first bytes. `None` if the client disconnects first.
-pub async fn opening_of(client: &TcpStream) -> Option<Opening> {
+pub(crate) async fn opening_of(client: &TcpStream) -> Option<Opening> {
     let mut bytes = vec![0; OPENING_BYTES_MAX];
     let mut deadline = None;
     loop {
@@ -47,7 +47,7 @@ pub async fn opening_of(client: &TcpStream) -> Option<Opening> {
 }
 
 /// The host name in the first bytes of a client that has sent them, if it speaks HTTP or TLS.
-pub async fn host_of(client: &TcpStream) -> Option<String> {
+pub(crate) async fn host_of(client: &TcpStream) -> Option<String> {
     let mut bytes = vec![0; OPENING_BYTES_MAX];
     let count = client.peek(&mut bytes).await.ok()?;
     host_in(&bytes[..count])

@@ -27,13 +27,13 @@ use crate::transport::{Probe, Recording};
 const QUIET_ANSWERS_MAX: usize = 8;
 
 /// The hashes of one statement of a polling loop, and of its reply when there was no work.
-pub struct IdleAnswer {
+pub(crate) struct IdleAnswer {
     pub operation_key: u64,
     pub reply_hash: u64,
 }
 
 #[derive(Default)]
-pub struct Round {
+pub(crate) struct Round {
     /// The polling statement, shortened for messages to the user.
     pub text: String,
     pub shape: u64,
@@ -91,12 +91,12 @@ pub struct Round {
 
 impl Round {
     /// The hash by which this round's results are compared: of the rows, or of their counts if the rows vary.
-    pub fn answer_of(&self, trial: Trial) -> u64 {
+    pub(crate) fn answer_of(&self, trial: Trial) -> u64 {
         if self.has_steady_rows { trial.rows } else { trial.counts }
     }
 
     /// Records that the poll result with this hash means "no work". Returns whether it was added.
-    pub fn learn_quiet_answer(&mut self, answer: u64) -> bool {
+    pub(crate) fn learn_quiet_answer(&mut self, answer: u64) -> bool {
         let is_news = self.quiet_answers.len() <= QUIET_ANSWERS_MAX && !self.quiet_answers.contains(&answer);
         if is_news {
             self.quiet_answers.push(answer);
@@ -105,34 +105,34 @@ impl Round {
     }
 
     /// Whether a poll's dry run gave a result that looks like work, but that the worker is known to ignore.
-    pub fn was_ignored(&self, trial: Trial) -> bool {
+    pub(crate) fn was_ignored(&self, trial: Trial) -> bool {
         self.quiet_answers.iter().skip(1).any(|answer| *answer == self.answer_of(trial))
     }
 
-    pub fn races_with_itself(&self) -> bool {
+    pub(crate) fn races_with_itself(&self) -> bool {
         (self.overlaps || self.hands_over) && !self.is_periodic
     }
 
-    pub fn may_touch(&self, table: u32) -> bool {
+    pub(crate) fn may_touch(&self, table: u32) -> bool {
         self.tables.as_ref().is_none_or(|tables| tables.contains(&table))
     }
 
     /// Filters the row edits that we apply before a dry run of this poll, such as backdating a lease, to
     /// those on tables that the poll uses. If one edit is raw SQL, its tables are unknown, so all are kept.
-    pub fn relevant(&self, edits: &[Edit]) -> Vec<Edit> {
+    pub(crate) fn relevant(&self, edits: &[Edit]) -> Vec<Edit> {
         let has_sql = edits.iter().any(|edit| edit.table().is_none());
         let matters = |edit: &&Edit| has_sql || edit.table().is_some_and(|table| self.may_touch(table.oid));
         edits.iter().filter(matters).cloned().collect()
     }
 
     /// The hash of a dry run's result if it shows work for the poller, or `None` if it means "no work".
-    pub fn work_in(&self, trial: Trial) -> Option<u64> {
+    pub(crate) fn work_in(&self, trial: Trial) -> Option<u64> {
         Some(self.answer_of(trial)).filter(|answer| !self.quiet_answers.contains(answer))
     }
 }
 
 #[derive(Default)]
-pub struct Background {
+pub(crate) struct Background {
     pub rounds: TiVec<RoundId, Round>,
     pub metrics: Metrics,
     /// Background queries, by hash, that bypass the scheduler because no run has written their tables yet.
@@ -148,34 +148,34 @@ pub struct Background {
 }
 
 impl Background {
-    pub fn round_with_entry(&self, key: u64) -> Option<RoundId> {
+    pub(crate) fn round_with_entry(&self, key: u64) -> Option<RoundId> {
         self.rounds.position(|round| round.replies.first().is_some_and(|(entry, _)| *entry == key))
     }
 
-    pub fn has_poll_of_shape(&self, shape: u64) -> bool {
+    pub(crate) fn has_poll_of_shape(&self, shape: u64) -> bool {
         self.rounds.iter().any(|round| round.shape == shape)
     }
 
-    pub fn is_heartbeat_table(&self, table: u32) -> bool {
+    pub(crate) fn is_heartbeat_table(&self, table: u32) -> bool {
         let mut beating =
             self.rounds.iter().filter(|round| round.is_heartbeat || !round.heartbeats.is_empty());
         beating.any(|round| round.idle_writes.contains(&table))
     }
 
-    pub fn is_polled(&self, table: u32) -> bool {
+    pub(crate) fn is_polled(&self, table: u32) -> bool {
         self.rounds.iter().any(|round| round.may_touch(table))
     }
 
-    pub fn is_in_a_round(&self, key: u64) -> bool {
+    pub(crate) fn is_in_a_round(&self, key: u64) -> bool {
         self.rounds.iter().any(|round| round.replies.iter().any(|(known, _)| *known == key))
     }
 
-    pub fn rounds_of(&self, process: ProcessId) -> impl Iterator<Item = (RoundId, &Round)> {
+    pub(crate) fn rounds_of(&self, process: ProcessId) -> impl Iterator<Item = (RoundId, &Round)> {
         self.rounds.iter_enumerated().filter(move |(_, round)| round.senders.contains_key(&process))
     }
 
     /// Finds a process that sends Redis commands on a timer, and the reason that makes the test inconclusive.
-    pub fn timer_in(&self, server: &Server) -> Option<(ProcessId, Reason)> {
+    pub(crate) fn timer_in(&self, server: &Server) -> Option<(ProcessId, Reason)> {
         self.rounds.iter().find_map(|round| {
             let command = round.replies.iter().find_map(|(key, _)| server.name_of(*key))?;
             Some((*round.senders.keys().next()?, Reason::TimerInRedis { command }))
@@ -183,12 +183,12 @@ impl Background {
     }
 
     /// Registers a polling loop. Clears the list of ignored background queries, which may be part of it.
-    pub fn add(&mut self, round: Round) {
+    pub(crate) fn add(&mut self, round: Round) {
         self.ignored.clear();
         self.rounds.push(round);
     }
 
-    pub fn note_poll(&mut self, round: RoundId, process: ProcessId, probe: Option<Probe>) {
+    pub(crate) fn note_poll(&mut self, round: RoundId, process: ProcessId, probe: Option<Probe>) {
         let round = &mut self.rounds[round];
         match (round.senders.insert(process, probe.clone()), probe) {
             (None, _) => self.has_news = true,
@@ -197,19 +197,19 @@ impl Background {
         }
     }
 
-    pub fn note_overlap(&mut self, round: RoundId) {
+    pub(crate) fn note_overlap(&mut self, round: RoundId) {
         let round = &mut self.rounds[round];
         let was_known = std::mem::replace(&mut round.overlaps, true);
         self.has_news |= !was_known && round.races_with_itself();
     }
 
-    pub fn note_handover(&mut self, round: RoundId) {
+    pub(crate) fn note_handover(&mut self, round: RoundId) {
         let round = &mut self.rounds[round];
         let was_known = std::mem::replace(&mut round.hands_over, true) || round.overlaps;
         self.has_news |= !was_known && round.races_with_itself();
     }
 
-    pub fn note_poll_in_state(&mut self, round: RoundId, state: u64, has_polled: bool) {
+    pub(crate) fn note_poll_in_state(&mut self, round: RoundId, state: u64, has_polled: bool) {
         let known = &mut self.rounds[round].polls_in_state;
         if known.len() < CACHED_MAX {
             self.has_news |= known.insert(state, has_polled) == Some(!has_polled);
@@ -217,7 +217,7 @@ impl Background {
     }
 
     /// Maps the stored table OIDs to those of a recreated scratch database, matching tables by name.
-    pub fn renumber_tables(&mut self, before: &[Rc<TableInfo>], now: &[Rc<TableInfo>]) {
+    pub(crate) fn renumber_tables(&mut self, before: &[Rc<TableInfo>], now: &[Rc<TableInfo>]) {
         let renumber = |oid: &u32| {
             let old = before.iter().find(|table| table.oid == *oid)?;
             now.iter().find(|table| table.id() == old.id()).map(|table| table.oid)
@@ -231,29 +231,29 @@ impl Background {
     }
 
     /// Lets a background read pass unscheduled from now on. `tables` has the oids of the tables that it reads.
-    pub fn ignore(&mut self, read: Surprise, tables: BTreeSet<u32>) {
+    pub(crate) fn ignore(&mut self, read: Surprise, tables: BTreeSet<u32>) {
         if self.ignored.len() < CACHED_MAX {
             self.ignored.insert(read.key, (read, tables));
         }
     }
 
     /// Stops ignoring one background query that reads a table in `written`, and returns that query.
-    pub fn take_outdated(&mut self, written: &BTreeSet<u32>) -> Option<Surprise> {
+    pub(crate) fn take_outdated(&mut self, written: &BTreeSet<u32>) -> Option<Surprise> {
         let key = *self.ignored.iter().find(|(_, (_, tables))| !tables.is_disjoint(written))?.0;
         self.ignored.remove(&key).map(|(read, _)| read)
     }
 
-    pub fn give_up_on(&mut self, key: u64) {
+    pub(crate) fn give_up_on(&mut self, key: u64) {
         self.given_up.insert(key);
     }
 
     /// Whether the background operation with this key runs without being scheduled.
-    pub fn lets_pass(&self, key: u64) -> bool {
+    pub(crate) fn lets_pass(&self, key: u64) -> bool {
         self.ignored.contains_key(&key) || self.given_up.contains(&key)
     }
 
     /// Caches whether the statement with the hash `key` is a job queue library's housekeeping.
-    pub fn classify(&mut self, key: u64, step: impl FnOnce() -> Option<StepBody>) {
+    pub(crate) fn classify(&mut self, key: u64, step: impl FnOnce() -> Option<StepBody>) {
         if self.maintenance.contains_key(&key) {
             return;
         }
@@ -266,15 +266,15 @@ impl Background {
         self.maintenance.insert(key, queues::is_maintenance(&words));
     }
 
-    pub fn is_maintenance(&self, key: u64) -> bool {
+    pub(crate) fn is_maintenance(&self, key: u64) -> bool {
         self.maintenance.get(&key) == Some(&true)
     }
 
-    pub fn only_wakes(&self, key: u64) -> bool {
+    pub(crate) fn only_wakes(&self, key: u64) -> bool {
         self.wake_ups.contains(&key)
     }
 
-    pub fn learn_wake_up(&mut self, key: u64) {
+    pub(crate) fn learn_wake_up(&mut self, key: u64) {
         self.wake_ups.insert(key);
     }
 }

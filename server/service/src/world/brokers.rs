@@ -25,7 +25,7 @@ const DEFERRALS_TO_GENERALIZE: usize = 3;
 const UNREAD_MAX: usize = 3;
 
 /// Creates the simulated brokers, even if the file names none: the guard may redirect a connection to one.
-pub fn start(file: &Parts) -> Rc<Brokers> {
+pub(crate) fn start(file: &Parts) -> Rc<Brokers> {
     let named = PLACEHOLDERS.into_iter().filter(|(_, placeholder)| file.names_broker(placeholder));
     let of_messages = file.messages.iter().filter_map(|message| match message.destination {
         Destination::Topic { .. } => Some(Protocol::Kafka),
@@ -48,7 +48,7 @@ pub fn start(file: &Parts) -> Rc<Brokers> {
     Rc::new(brokers)
 }
 
-pub struct StandIns {
+pub(crate) struct StandIns {
     file: Arc<Parts>,
     cast: Cast,
     shared: Rc<Brokers>,
@@ -72,47 +72,47 @@ impl StandIns {
         self.left_waiting.clear();
     }
 
-    pub fn ask<T>(&self, question: impl FnOnce(&Broker) -> T) -> T {
+    pub(crate) fn ask<T>(&self, question: impl FnOnce(&Broker) -> T) -> T {
         question(&self.shared.read())
     }
 
-    pub fn change<T>(&self, work: impl FnOnce(&mut Broker) -> T) -> T {
+    pub(crate) fn change<T>(&self, work: impl FnOnce(&mut Broker) -> T) -> T {
         self.shared.change(work)
     }
 
     /// The ack, commit or fetch that a process must still send before its job has ended.
-    pub fn debt(&self, process: ProcessId) -> Option<Debt> {
+    pub(crate) fn debt(&self, process: ProcessId) -> Option<Debt> {
         self.ask(|broker| broker.debt(process.get()))
     }
 
     /// Whether the file implies a broker, or a process has connected to one.
-    pub fn are_used(&self) -> bool {
+    pub(crate) fn are_used(&self) -> bool {
         !self.shared.protocols.borrow().is_empty() || !self.file.messages.is_empty()
     }
 
-    pub fn has_kafka(&self) -> bool {
+    pub(crate) fn has_kafka(&self) -> bool {
         self.shared.protocols.borrow().contains(&Protocol::Kafka)
     }
 
     /// Whether the broker has learned how a Kafka consumer commits offsets since the last call.
-    pub fn take_news(&self) -> bool {
+    pub(crate) fn take_news(&self) -> bool {
         self.ask(Broker::has_news) && self.change(Broker::take_news)
     }
 
     /// Whether a process gets messages from a broker.
-    pub fn consumes(&self, process: ProcessId) -> bool {
+    pub(crate) fn consumes(&self, process: ProcessId) -> bool {
         self.subscriptions[process] > 0 || self.ask(|broker| broker.subscriptions(process.get()) > 0)
     }
 
     /// Whether any consumer could get a message that has not kept failing.
-    pub fn has_delivery(&self) -> bool {
+    pub(crate) fn has_delivery(&self) -> bool {
         let mut all =
             self.cast.processes().flat_map(|process| self.ask(|broker| broker.deliveries(process.get())));
         all.any(|next| next.step.is_delivery() && !next.is_deferred)
     }
 
     /// Whether a restarted process has subscribed to as many queues and topics as before.
-    pub fn is_subscribed(&self, process: ProcessId) -> bool {
+    pub(crate) fn is_subscribed(&self, process: ProcessId) -> bool {
         self.ask(|broker| broker.subscriptions(process.get())) >= self.subscriptions[process]
     }
 
@@ -130,12 +130,12 @@ impl StandIns {
 
     /// Whether a consumer is known to leave `next` waiting while it handles a message from the queue or topic
     /// `busy_with`. This may depend on the message, as with a mutex per key, so one case does not prove all.
-    pub fn leaves_waiting(&self, process: ProcessId, busy_with: u64, next: &Delivery) -> bool {
+    pub(crate) fn leaves_waiting(&self, process: ProcessId, busy_with: u64, next: &Delivery) -> bool {
         let names = self.left_waiting.get(&self.overlap(process, busy_with, next));
         names.is_some_and(|names| names.len() >= DEFERRALS_TO_GENERALIZE || names.contains(&next.name))
     }
 
-    pub fn note_left_waiting(&mut self, process: ProcessId, busy_with: u64, next: &Delivery) {
+    pub(crate) fn note_left_waiting(&mut self, process: ProcessId, busy_with: u64, next: &Delivery) {
         self.left_waiting.entry(self.overlap(process, busy_with, next)).or_default().push(next.name.clone());
     }
 
@@ -206,7 +206,7 @@ impl StandIns {
     }
 
     /// Records, for the report, the destinations of this run's messages that no process consumes.
-    pub fn note_unread_messages(&mut self) {
+    pub(crate) fn note_unread_messages(&mut self) {
         let broker = self.shared.read();
         for address in broker.published().iter().map(|published| &published.message.address) {
             if !broker.is_consumed(address) && self.unread.len() < UNREAD_MAX {
@@ -216,7 +216,7 @@ impl StandIns {
     }
 
     /// The report's notes on which brokers were simulated, and which messages had no consumer.
-    pub fn notes(&self) -> Vec<String> {
+    pub(crate) fn notes(&self) -> Vec<String> {
         let stand_in = |protocol: &Protocol| {
             let proof = match protocol {
                 Protocol::Amqp => "Our tests compare its traces with those of RabbitMQ 3.10",
@@ -241,7 +241,7 @@ impl StandIns {
     }
 
     /// The broker-related reasons why passing runs are inconclusive, such as a publish on a timer.
-    pub fn doubts(&self) -> Vec<Doubt> {
+    pub(crate) fn doubts(&self) -> Vec<Doubt> {
         let brokers = &self.shared;
         let mut reasons: Vec<_> =
             brokers.read().doubts().map(|text| Reason::Unsupported(text.into())).collect();
@@ -260,7 +260,7 @@ impl StandIns {
 }
 
 /// Explains that no process consumes `message`. `is_served` is whether any process connected to a broker.
-pub fn unconsumed(message: &Message, is_served: bool) -> Doubt {
+pub(crate) fn unconsumed(message: &Message, is_served: bool) -> Doubt {
     let (place, advice) = match &message.destination {
         Destination::Topic { name, .. } => (format!("the topic {}", clip(name)), "check its name"),
         Destination::Queue(name) => (format!("the queue {}", clip(name)), "check its name"),

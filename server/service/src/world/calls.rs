@@ -12,7 +12,7 @@ use crate::report::doubt::{Doubt, Reason};
 use crate::step::ids::{ProcessId, ServiceId};
 
 /// Reports each service that has more processes than clients or callers, so that some get no request.
-pub fn idle_processes(file: &Parts, cast: &Cast) -> Vec<Doubt> {
+pub(crate) fn idle_processes(file: &Parts, cast: &Cast) -> Vec<Doubt> {
     let doubt = |(index, service): (ServiceId, &Service)| {
         let callers = cast.callers_of(file, index).len().max(file.clients_of(index).count()).max(1);
         let reason = Reason::ProcessNeverCalled { service: service.name.clone(), callers };
@@ -22,7 +22,7 @@ pub fn idle_processes(file: &Parts, cast: &Cast) -> Vec<Doubt> {
 }
 
 /// Fails if service calls form a cycle and nest too deeply. A callback is a cycle too, but a finite one.
-pub fn check_for_endless_calls(file: &Parts, cast: &Cast, router: &Router) -> Result<(), Failure> {
+pub(crate) fn check_for_endless_calls(file: &Parts, cast: &Cast, router: &Router) -> Result<(), Failure> {
     if file.services.is_empty() {
         return Ok(());
     }
@@ -32,7 +32,7 @@ pub fn check_for_endless_calls(file: &Parts, cast: &Cast, router: &Router) -> Re
 }
 
 /// Returns an error that names the cycle, if the unanswered service calls of `owner` form one.
-pub fn cycle_of(file: &Parts, cast: &Cast, router: &Router, owner: Option<Owner>) -> Option<Failure> {
+pub(crate) fn cycle_of(file: &Parts, cast: &Cast, router: &Router, owner: Option<Owner>) -> Option<Failure> {
     let mut callees: BTreeMap<ProcessId, Vec<ProcessId>> = BTreeMap::new();
     for call in router.open_calls(owner) {
         callees.entry(cast.first_twin(call.caller)).or_default().push(cast.first_twin(call.callee));

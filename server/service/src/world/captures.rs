@@ -17,7 +17,7 @@ use crate::transport::http::{Jar, Response, json_of};
 const NAMES_CHARACTERS_MAX: usize = 300;
 
 #[derive(Clone, Default)]
-pub struct Client {
+pub(crate) struct Client {
     pub variables: Variables,
     pub cookies: Jar,
 }
@@ -25,7 +25,7 @@ pub struct Client {
 impl Client {
     /// Stores a request's captures as variables, and masks those that look secret. The inner error names a
     /// capture that found no value.
-    pub async fn capture(
+    pub(crate) async fn capture(
         &mut self,
         request: &Request,
         response: &Response,

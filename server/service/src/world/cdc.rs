@@ -11,7 +11,7 @@ use crate::file::{Cdc, failure_at};
 use crate::step::StepBody;
 
 /// Publishes a committed outbox row to Kafka, and returns the publish as a step for the transcript.
-pub fn publish(cdc: &Cdc, row: &Inserted, brokers: &StandIns) -> Result<StepBody, Failure> {
+pub(crate) fn publish(cdc: &Cdc, row: &Inserted, brokers: &StandIns) -> Result<StepBody, Failure> {
     let published = brokers.change(|broker| broker.publish(message(cdc, row)));
     let mut step = published.map_err(|cause| failure_at(cdc.line, cause))?;
     step.title.insert_str(0, "CDC ");

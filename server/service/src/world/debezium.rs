@@ -12,7 +12,7 @@ use crate::database::Inserted;
 use crate::file::template::{Variables, fill};
 use crate::file::{Cdc, Converter};
 
-pub fn message(cdc: &Cdc, row: &Inserted) -> Draft {
+pub(super) fn message(cdc: &Cdc, row: &Inserted) -> Draft {
     let cell = |column: &String| row.cells.get(column).cloned().flatten();
     let variables =
         row.cells.iter().map(|(column, cell)| (column.clone(), cell.clone().unwrap_or_default().into()));

@@ -10,7 +10,7 @@ mod redis;
 mod routes;
 mod scratch;
 #[cfg(test)]
-pub mod scripted;
+pub(crate) mod scripted;
 mod servers;
 mod slot;
 
@@ -25,7 +25,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-pub use guard::{Guard, notice as guard_notice, obstacle as guard_obstacle};
+pub(crate) use guard::Guard;
+pub use guard::{notice as guard_notice, obstacle as guard_obstacle};
 use script::external::SetupError;
 use script::{Failure, InvariantResult, InvariantValue, Table};
 use serde_json::Value as Json;
@@ -49,20 +50,20 @@ use crate::transport::postgres::{Refusal, Trial};
 use crate::transport::redis::Server;
 use crate::transport::{Event, Origin, Ports, Probe};
 
-pub type Sending = Pin<Box<dyn Future<Output = Result<Response, SendError>>>>;
+pub(crate) type Sending = Pin<Box<dyn Future<Output = Result<Response, SendError>>>>;
 /// A statement that a process has prepared on one of its connections.
-pub struct Preparation {
+pub(crate) struct Preparation {
     pub database: DatabaseId,
     pub connection: ChannelId,
     pub source: Rc<str>,
 }
 
 /// The wait-for graph: each connection that waits for a lock, and the connections that block it.
-pub type Waits = Vec<(ChannelId, Vec<ChannelId>)>;
+pub(crate) type Waits = Vec<(ChannelId, Vec<ChannelId>)>;
 
 /// Starts, stops and observes the processes under test.
 #[async_trait(?Send)]
-pub trait Processes {
+pub(crate) trait Processes {
     fn spawn(&mut self, process: ProcessId, launch: &Launch) -> io::Result<()>;
 
     async fn kill(&mut self, process: ProcessId);
@@ -99,7 +100,7 @@ pub trait Processes {
 }
 
 #[derive(Default)]
-pub struct Addresses {
+pub(crate) struct Addresses {
     /// The port on which the process serves HTTP.
     pub port: u16,
     /// The URL of the stub for external APIs, which the process gets as `{{outside}}`.
@@ -110,7 +111,7 @@ pub struct Addresses {
 
 /// The scratch databases, indexed as in the test file. Inner errors are SQL errors in the user's statements.
 #[async_trait(?Send)]
-pub trait Store {
+pub(crate) trait Store {
     /// Replaces the scratch databases by empty ones. Returns a warning if an old one could not be dropped.
     async fn renew(&mut self) -> Result<Option<String>, Failure>;
 
@@ -228,10 +229,10 @@ pub trait Store {
 }
 
 /// An invariant's result, and if it is false, the values that it compared.
-pub type Checked = (InvariantResult, Option<InvariantValue>);
+pub(crate) type Checked = (InvariantResult, Option<InvariantValue>);
 
 /// The state that the scheduler shares with the proxies and the simulated brokers.
-pub struct Links {
+pub(crate) struct Links {
     /// The listeners that accept each process's connections.
     pub ports: TiVec<ProcessId, Ports>,
     pub events: mpsc::Receiver<(Origin, Event)>,
@@ -240,7 +241,7 @@ pub struct Links {
 }
 
 impl Links {
-    pub fn new(cast: &Cast, brokers: Rc<Brokers>) -> Self {
+    pub(crate) fn new(cast: &Cast, brokers: Rc<Brokers>) -> Self {
         let (sender, events) = mpsc::channel(EVENTS_MAX);
         let channels = Rc::default();
         let ports = cast
@@ -250,7 +251,7 @@ impl Links {
     }
 }
 
-pub struct Driver {
+pub(crate) struct Driver {
     pub processes: Box<dyn Processes>,
     pub store: Box<dyn Store>,
     pub guard: Rc<Guard>,
@@ -262,7 +263,7 @@ pub struct Driver {
 
 impl Driver {
     /// Creates the scratch databases, and opens the ports that the processes will connect to.
-    pub async fn open(
+    pub(crate) async fn open(
         file: &Arc<Parts>,
         options: &Options,
         cast: &Cast,

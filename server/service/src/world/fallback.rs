@@ -25,18 +25,18 @@ const SETTLES: u32 = 3;
 
 /// Measures how long all processes have been asleep, by sampling their activity.
 #[derive(Default)]
-pub struct IdleClock {
+pub(crate) struct IdleClock {
     now: Duration,
     looked: Moment,
 }
 
 impl IdleClock {
-    pub fn now(&self) -> Duration {
+    pub(crate) fn now(&self) -> Duration {
         self.now
     }
 
     /// Samples the processes and adds the elapsed idle time. Returns false if no sample was due.
-    pub fn advance(&mut self, rig: &mut Rig) -> bool {
+    pub(crate) fn advance(&mut self, rig: &mut Rig) -> bool {
         // Cap the interval: a longer gap between samples was spent on our own work.
         let elapsed = self.looked.0.elapsed().min(2 * sampling::LOOK);
         let is_stopped = |process| rig.router.phase(process) == Phase::Stopped;
@@ -57,7 +57,7 @@ impl IdleClock {
 
 /// How long the search may go without completing a run.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub enum Patience {
+pub(crate) enum Patience {
     #[default]
     Unlimited,
     /// Switch to random sampling soon after a worker turns out to be unschedulable.
@@ -67,7 +67,7 @@ pub enum Patience {
 }
 
 #[derive(Default)]
-pub struct Fallback {
+pub(crate) struct Fallback {
     patience: Patience,
     was_cut_short: bool,
     error: Option<Failure>,
@@ -90,33 +90,33 @@ fn not_scheduled(cast: &Cast, process: ProcessId, statement: Option<String>) -> 
 }
 
 impl Fallback {
-    pub fn new(patience: Patience) -> Self {
+    pub(crate) fn new(patience: Patience) -> Self {
         Self { patience, ..Self::default() }
     }
 
-    pub fn stop_watching(&mut self) {
+    pub(crate) fn stop_watching(&mut self) {
         self.patience = Patience::Unlimited;
     }
 
     /// Whether the systematic search was abandoned on a timeout, so that more time might give a verdict.
-    pub fn was_cut_short(&self) -> bool {
+    pub(crate) fn was_cut_short(&self) -> bool {
         self.was_cut_short
     }
 
     /// Takes the scheduling error that was suppressed in order to fall back to random sampling.
-    pub fn take_error(&mut self) -> Option<Failure> {
+    pub(crate) fn take_error(&mut self) -> Option<Failure> {
         self.error.take()
     }
 
     /// Restarts the search's idle timeout after a run, unless a process has been found unschedulable.
-    pub fn note_run(&mut self) {
+    pub(crate) fn note_run(&mut self) {
         if self.trouble.is_none() {
             self.note_progress();
         }
     }
 
     /// Records that the search has made progress, which restarts the timeout for falling back to sampling.
-    pub fn note_progress(&mut self) {
+    pub(crate) fn note_progress(&mut self) {
         self.clock = IdleClock::default();
         self.trouble = None;
     }
@@ -126,7 +126,7 @@ impl Fallback {
     }
 
     /// Records an operation sent outside any request or job. A worker that sends one may be unschedulable.
-    pub fn note_surprise(&mut self, surprise: &Surprise, is_worker: bool) {
+    pub(crate) fn note_surprise(&mut self, surprise: &Surprise, is_worker: bool) {
         self.has_met_timer |= surprise.owner.is_none();
         let is_allowed = std::mem::take(&mut self.allows_surprise);
         if surprise.owner.is_none() && is_worker && !is_allowed {
@@ -135,7 +135,7 @@ impl Fallback {
     }
 
     /// Leaves time to study the next unexpected operation, because a complete search has gone before it.
-    pub fn allow_one_surprise(&mut self) {
+    pub(crate) fn allow_one_surprise(&mut self) {
         self.allows_surprise = true;
     }
 
@@ -161,7 +161,7 @@ impl Fallback {
 impl Rig {
     /// Whether random sampling can test this system. Sampling needs background work and an invariant, and can
     /// neither deliver broker messages nor attribute a call to a session.
-    pub fn can_be_sampled(&self) -> bool {
+    pub(crate) fn can_be_sampled(&self) -> bool {
         let asks_for_caller = |sql: &str| {
             ["calls", "session"].iter().all(|name| words(sql).any(|word| word.eq_ignore_ascii_case(name)))
         };
@@ -173,7 +173,7 @@ impl Rig {
     }
 
     /// Whether a timer has fired unexpectedly, or the system may use a job library, which has timers of its own.
-    pub fn may_have_unscheduled_timers(&self) -> bool {
+    pub(crate) fn may_have_unscheduled_timers(&self) -> bool {
         self.fallback.has_met_timer
             || self.has_job_library()
             || self.database.tables().all().iter().any(|table| is_of_sampled_library(table))
@@ -187,7 +187,7 @@ impl Rig {
     }
 
     /// Handles a process that cannot be scheduled: falls back to sampling if possible, or returns `error`.
-    pub fn cannot_schedule(&mut self, process: ProcessId, error: Failure) -> Failure {
+    pub(crate) fn cannot_schedule(&mut self, process: ProcessId, error: Failure) -> Failure {
         if self.fallback.patience == Patience::Unlimited
             || !self.can_be_sampled() && !self.fallback.has_endless_jobs
         {

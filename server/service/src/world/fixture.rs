@@ -13,11 +13,11 @@ use crate::file::cast::Cast;
 use crate::step::ids::{ActorId, ProcessId};
 use crate::step::times;
 
-pub const ANN: ActorId = ActorId::FIRST;
-pub const BOB: ActorId = ActorId::new(1);
+pub(crate) const ANN: ActorId = ActorId::FIRST;
+pub(crate) const BOB: ActorId = ActorId::new(1);
 /// The actor id of the first worker.
-pub const WORKER: ActorId = ActorId::new(4);
-pub const WORKER_PROCESS: ProcessId = ProcessId::new(2);
+pub(crate) const WORKER: ActorId = ActorId::new(4);
+pub(crate) const WORKER_PROCESS: ProcessId = ProcessId::new(2);
 
 /// A test file in which two sessions, Ann and Bob, each send one request to a process of their own.
 const FILE: &str = "
@@ -30,10 +30,10 @@ const FILE: &str = "
     [[session.request]]
     path = '/'
 ";
-pub const WITH_WORKER: &str = "[[worker]]\nname = 'payer'\ncommand = 'worker'\n";
+pub(crate) const WITH_WORKER: &str = "[[worker]]\nname = 'payer'\ncommand = 'worker'\n";
 
 /// A fake system in which a request queues a job due in `delay` seconds, and a worker polls for it.
-pub fn job_queue(delay: u64) -> System {
+pub(crate) fn job_queue(delay: u64) -> System {
     let system = System::default().route("/", async move |process: Process| {
         process.sql(&format!("insert or ignore into job values (1, now() + {delay})")).await;
         202
@@ -46,7 +46,7 @@ pub fn job_queue(delay: u64) -> System {
 }
 
 /// Sets up a fake system and runs `test` on it in virtual time. `tables` is TOML to append to the test file.
-pub fn with_world(tables: &str, system: System, test: impl AsyncFnOnce(&mut World)) {
+pub(crate) fn with_world(tables: &str, system: System, test: impl AsyncFnOnce(&mut World)) {
     let file = TestFile::parse(&format!("{FILE}{tables}"), Path::new("."), |_| Err(String::new())).unwrap().0;
     in_virtual_time(async {
         let (cast, options) = (Cast::of(&file), Options::new(String::new(), CancellationToken::new()));
@@ -58,7 +58,7 @@ pub fn with_world(tables: &str, system: System, test: impl AsyncFnOnce(&mut Worl
     });
 }
 
-pub fn in_virtual_time<T>(work: impl Future<Output = T>) -> T {
+pub(crate) fn in_virtual_time<T>(work: impl Future<Output = T>) -> T {
     times::STOPPED_CLOCK.set(Some(times::now()));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build();
     tokio::task::LocalSet::new().block_on(&runtime.unwrap(), Box::pin(work))

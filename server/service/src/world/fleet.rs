@@ -28,14 +28,14 @@ use crate::transport::{Backend, Event, Origin, Ports};
 
 /// A handle to an HTTP request in flight, which holds the response once it arrives.
 #[derive(Clone, Default)]
-pub struct Pending(Rc<RefCell<Option<Result<Response, SendError>>>>);
+pub(crate) struct Pending(Rc<RefCell<Option<Result<Response, SendError>>>>);
 
 impl Pending {
-    pub fn has_come(&self) -> bool {
+    pub(crate) fn has_come(&self) -> bool {
         self.0.borrow().is_some()
     }
 
-    pub fn get(&self) -> Option<Result<Response, SendError>> {
+    pub(crate) fn get(&self) -> Option<Result<Response, SendError>> {
         self.0.borrow().clone()
     }
 }
@@ -61,7 +61,7 @@ pub(super) struct Slot {
     pub idle_timeouts: u32,
 }
 
-pub struct Fleet {
+pub(crate) struct Fleet {
     file: Arc<Parts>,
     cast: Cast,
     processes: Box<dyn Processes>,
@@ -80,7 +80,7 @@ pub struct Fleet {
 }
 
 impl Fleet {
-    pub fn new(
+    pub(crate) fn new(
         file: Arc<Parts>,
         processes: Box<dyn Processes>,
         guard: Rc<Guard>,
@@ -182,7 +182,7 @@ impl Fleet {
         self.processes.activity(process)
     }
 
-    pub fn uptime(&self, process: ProcessId) -> Duration {
+    pub(crate) fn uptime(&self, process: ProcessId) -> Duration {
         self.slots[process].started.0.elapsed()
     }
 
@@ -191,7 +191,7 @@ impl Fleet {
     }
 
     /// Sends an HTTP request to a process in the background, and returns a handle to the response.
-    pub fn send(&self, process: ProcessId, request: Outgoing) -> Pending {
+    pub(crate) fn send(&self, process: ProcessId, request: Outgoing) -> Pending {
         let (sending, reporter) = (self.processes.send(process, request), self.ports[process].reporter());
         let pending = Pending::default();
         let (response, in_flight) = (Rc::clone(&pending.0), Rc::clone(&self.requests));
@@ -204,11 +204,11 @@ impl Fleet {
     }
 
     /// The exit status of a process that has ended by itself.
-    pub fn exit_of(&self, process: ProcessId) -> Option<ExitStatus> {
+    pub(crate) fn exit_of(&self, process: ProcessId) -> Option<ExitStatus> {
         self.processes.exit(process)
     }
 
-    pub fn first_exit(&self) -> Option<(ProcessId, ExitStatus)> {
+    pub(crate) fn first_exit(&self) -> Option<(ProcessId, ExitStatus)> {
         self.cast.processes().find_map(|process| Some((process, self.exit_of(process)?)))
     }
 
@@ -218,27 +218,27 @@ impl Fleet {
         Err(self.failure_of(process, &format!("{} ended {moment} ({status}).", self.cast.title(process))))
     }
 
-    pub fn has_connected(&self) -> bool {
+    pub(crate) fn has_connected(&self) -> bool {
         self.slots.iter().any(|slot| slot.has_connected)
     }
 
-    pub fn was_refused(&self) -> bool {
+    pub(crate) fn was_refused(&self) -> bool {
         self.refusal.is_some()
     }
 
     /// Builds the error for a failed process: `cause`, plus any SQL error, refused login and recent output.
-    pub fn failure_of(&self, process: ProcessId, cause: &str) -> Failure {
+    pub(crate) fn failure_of(&self, process: ProcessId, cause: &str) -> Failure {
         failure_at(self.cast.line_of(process), self.explain(process, cause))
     }
 
     /// Surrounds the cause of a failure with the first SQL error and the process's circumstances.
-    pub fn explain(&self, process: ProcessId, cause: &str) -> String {
+    pub(crate) fn explain(&self, process: ProcessId, cause: &str) -> String {
         let error = self.sql_error.as_ref().map(|(_, error)| format!("{error} Then ")).unwrap_or_default();
         format!("{error}{}{}{}", cause.trim_end(), self.guard.refusal_hint(), self.circumstances(process))
     }
 
     /// Builds a reason for an inconclusive verdict, with any refused login and the process's recent output.
-    pub fn doubt_about(&self, process: ProcessId, reason: Reason) -> Doubt {
+    pub(crate) fn doubt_about(&self, process: ProcessId, reason: Reason) -> Doubt {
         reason.at(self.cast.line_of(process)).with_output(self.circumstances(process))
     }
 
@@ -280,7 +280,7 @@ impl Fleet {
     }
 
     /// If a statement's SQL is invalid, as with a missing column, records the error and returns it.
-    pub fn note_sql_error(&mut self, process: ProcessId, statement: &Statement) -> Option<Doubt> {
+    pub(crate) fn note_sql_error(&mut self, process: ProcessId, statement: &Statement) -> Option<Doubt> {
         let message = statement.coding_error()?.to_owned();
         let error =
             SqlError { sender: self.cast.title(process), statement: outline_of(&statement.source), message };
@@ -290,7 +290,7 @@ impl Fleet {
     }
 
     /// Fails if a process is connected to one of the user's servers, and notes its other connections.
-    pub fn check_connections(&mut self) -> Result<(), Failure> {
+    pub(crate) fn check_connections(&mut self) -> Result<(), Failure> {
         self.processes.watch_connections();
         self.check_guard()
     }
@@ -310,7 +310,7 @@ impl Fleet {
     }
 
     /// The output of the processes since the last reset.
-    pub fn output(&self) -> Vec<Output> {
+    pub(crate) fn output(&self) -> Vec<Output> {
         let outputs = self.cast.processes().map(|process| {
             let is_service = self.cast.is_service(process) && self.cast.service_name(process).is_none();
             let count = if is_service { self.cast.sessions().len() } else { self.cast.actors.len() };
@@ -323,12 +323,12 @@ impl Fleet {
         outputs.filter(|output| !output.text.trim().is_empty()).collect()
     }
 
-    pub fn redis(&self) -> Option<&Server> {
+    pub(crate) fn redis(&self) -> Option<&Server> {
         self.processes.redis()
     }
 
     /// Calls `work` with the test's Redis, if it is running. Fails if that server has ever failed.
-    pub fn with_redis(&self, work: impl FnOnce(&Server)) -> Result<(), Failure> {
+    pub(crate) fn with_redis(&self, work: impl FnOnce(&Server)) -> Result<(), Failure> {
         let Some(server) = self.redis() else { return Ok(()) };
         work(server);
         server.failure().map_or(Ok(()), |cause| {
@@ -336,18 +336,22 @@ impl Fleet {
         })
     }
 
-    pub fn owes_a_pop(&self, process: ProcessId) -> bool {
+    pub(crate) fn owes_a_pop(&self, process: ProcessId) -> bool {
         self.redis().is_some_and(|server| server.owes_a_pop(process))
     }
 
     /// The first SQL error in a poll or a serial run, with the test file's line of the process that sent it.
-    pub fn sql_error(&self) -> Option<&(LineNumber, SqlError)> {
+    pub(crate) fn sql_error(&self) -> Option<&(LineNumber, SqlError)> {
         self.sql_error.as_ref()
     }
 
     /// Records an advisory lock. Such locks are per database, so this returns a reason to distrust the result
     /// if several of the user's databases were merged into one scratch database.
-    pub fn note_advisory_lock(&mut self, database: DatabaseId, backend: Option<Backend>) -> Option<Reason> {
+    pub(crate) fn note_advisory_lock(
+        &mut self,
+        database: DatabaseId,
+        backend: Option<Backend>,
+    ) -> Option<Reason> {
         let merged = self.guard.databases.merged_variables();
         if let Some(variables) = merged.filter(|_| self.file.databases.is_empty()) {
             return Some(Reason::MergedDatabases { variables });

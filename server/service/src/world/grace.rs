@@ -10,7 +10,7 @@ use tokio::time::Instant;
 use super::Rig;
 use crate::limits::waits;
 
-pub struct Grace {
+pub(crate) struct Grace {
     pub length: Duration,
     /// The total time spent waiting for late work, which does not count against the test's time limit.
     pub spent: Rc<Cell<Duration>>,
@@ -20,14 +20,14 @@ pub struct Grace {
 }
 
 impl Grace {
-    pub fn new(length: Duration) -> Self {
+    pub(crate) fn new(length: Duration) -> Self {
         Self { length, spent: Rc::default(), has_outlasted_row: false }
     }
 }
 
 impl Rig {
     /// Waits like [`Self::wait_until`], but without triggering the timeout that falls back to sampling.
-    pub async fn wait_patiently(
+    pub(crate) async fn wait_patiently(
         &mut self,
         limit: Duration,
         is_met: impl Fn(&Self) -> bool,
@@ -41,7 +41,7 @@ impl Rig {
     }
 
     /// Waits like [`Self::wait_patiently`], and excludes the wait from the test's time limit.
-    pub async fn wait_in_grace(
+    pub(crate) async fn wait_in_grace(
         &mut self,
         limit: Duration,
         is_met: impl Fn(&Self) -> bool,
@@ -54,13 +54,13 @@ impl Rig {
     }
 
     /// Excludes `time` from the test's time limit, and restarts the timeout that falls back to sampling.
-    pub fn exempt_from_time_limits(&mut self, time: Duration) {
+    pub(crate) fn exempt_from_time_limits(&mut self, time: Duration) {
         self.grace.spent.set(self.grace.spent.get() + time);
         self.fallback.note_progress();
     }
 
     /// Delivers the next broker message or Redis job to each idle consumer, bypassing the scheduler.
-    pub fn feed_consumers(&mut self) -> Result<(), Failure> {
+    pub(crate) fn feed_consumers(&mut self) -> Result<(), Failure> {
         for process in self.cast.processes().filter(|process| self.brokers.debt(*process).is_none()) {
             self.brokers.change(|broker| {
                 broker.end_job(process.get());

@@ -26,7 +26,7 @@ struct Written {
 }
 
 #[derive(Default)]
-pub struct Heartbeats {
+pub(crate) struct Heartbeats {
     /// The columns that heartbeats update, keyed by table id.
     columns: BTreeMap<String, BTreeSet<ColumnId>>,
     rows: BTreeMap<ProcessId, Vec<Written>>,
@@ -37,7 +37,7 @@ pub struct Heartbeats {
 }
 
 /// Whether a row change looks like a heartbeat: an update that only sets timestamps to about now.
-pub fn is_beat(change: &RowChange) -> bool {
+pub(crate) fn is_beat(change: &RowChange) -> bool {
     let (Some(_), Some(row)) = (&change.old, &change.new) else { return false };
     let is_time =
         |column: ColumnId| change.table.times_in(row, column).iter().any(|time| time.is_within(times::NEAR));
@@ -63,16 +63,16 @@ impl Written {
 
 impl Heartbeats {
     /// Remembers the columns that a heartbeat writes.
-    pub fn learn(&mut self, beat: &RowChange) {
+    pub(crate) fn learn(&mut self, beat: &RowChange) {
         self.columns.entry(beat.table.id()).or_default().extend(beat.changed_columns());
     }
 
-    pub fn has_table(&self, table: &TableInfo) -> bool {
+    pub(crate) fn has_table(&self, table: &TableInfo) -> bool {
         self.columns.contains_key(&table.id())
     }
 
     /// Remembers the rows that a process wrote in a startup statement or a heartbeat.
-    pub fn note(&mut self, process: ProcessId, step: &StepBody) {
+    pub(crate) fn note(&mut self, process: ProcessId, step: &StepBody) {
         let StepBody::Statement(statement) = step else { return };
         let rows = self.rows.entry(process).or_default();
         for RowChange { table, new, .. } in &statement.changes {
@@ -86,7 +86,7 @@ impl Heartbeats {
         }
     }
 
-    pub fn forget(&mut self, process: ProcessId) {
+    pub(crate) fn forget(&mut self, process: ProcessId) {
         self.rows.remove(&process);
         self.paused.remove(&process);
     }
@@ -100,12 +100,12 @@ impl Heartbeats {
     }
 
     /// Whether we know a process's heartbeat row, and so can refresh it on the process's behalf.
-    pub fn stands_in_for(&self, process: ProcessId) -> bool {
+    pub(crate) fn stands_in_for(&self, process: ProcessId) -> bool {
         self.rows_of(process).next().is_some()
     }
 
     /// Stops refreshing a process's heartbeat rows, so that they can expire. Returns those rows as inserts.
-    pub fn pause(&mut self, process: ProcessId) -> Vec<RowChange> {
+    pub(crate) fn pause(&mut self, process: ProcessId) -> Vec<RowChange> {
         self.paused.insert(process);
         let inserted = |written: &Written| RowChange {
             table: Rc::clone(&written.table),
@@ -115,26 +115,26 @@ impl Heartbeats {
         self.rows_of(process).map(inserted).collect()
     }
 
-    pub fn resume(&mut self, process: ProcessId) {
+    pub(crate) fn resume(&mut self, process: ProcessId) {
         if self.paused.remove(&process) {
             self.refreshed = None;
         }
     }
 
-    pub fn resume_all(&mut self) {
+    pub(crate) fn resume_all(&mut self) {
         self.paused.clear();
         self.refreshed = None;
     }
 
     /// The inserts that bring back the running processes' heartbeat rows after a database reset.
-    pub fn restore(&mut self) -> Vec<Edit> {
+    pub(crate) fn restore(&mut self) -> Vec<Edit> {
         self.refreshed = None;
         let rows = self.rows.keys().flat_map(|process| self.rows_of(*process));
         rows.map(|written| Edit::Insert(Rc::clone(&written.table), written.row.clone())).collect()
     }
 
     /// The updates that refresh the heartbeat rows. Empty if the last refresh was less than `interval` ago.
-    pub fn refresh_every(&mut self, interval: Duration) -> Vec<Edit> {
+    pub(crate) fn refresh_every(&mut self, interval: Duration) -> Vec<Edit> {
         if self.refreshed.is_some_and(|last| last.elapsed() < interval) {
             return Vec::new();
         }
@@ -143,7 +143,7 @@ impl Heartbeats {
     }
 
     /// The updates that move the heartbeat timestamps of all unpaused processes to the current time.
-    pub fn refresh(&mut self) -> Vec<Edit> {
+    pub(crate) fn refresh(&mut self) -> Vec<Edit> {
         let mut edits = Vec::new();
         for (_, rows) in self.rows.iter_mut().filter(|(process, _)| !self.paused.contains(process)) {
             for written in rows {

@@ -29,7 +29,7 @@ struct Suspect {
     is_examined: bool,
 }
 
-pub struct Metric {
+pub(crate) struct Metric {
     /// The query, shortened for messages to the user.
     pub text: String,
     pub process: ProcessId,
@@ -43,7 +43,7 @@ pub struct Metric {
 }
 
 #[derive(Default)]
-pub struct Metrics {
+pub(crate) struct Metrics {
     suspects: HashMap<u64, Suspect>,
     known: BTreeMap<u64, Metric>,
     refuted: BTreeSet<u64>,
@@ -51,7 +51,7 @@ pub struct Metrics {
 
 /// Whether a query looks like monitoring: it aggregates (`select count(*) …`) or reads no table. A query that
 /// filters by the current time does not count, since it may belong to a cleanup job.
-pub fn looks_like_metric(read: &Statement) -> bool {
+pub(crate) fn looks_like_metric(read: &Statement) -> bool {
     let words: Vec<_> = words(&read.source).map(|word| word.to_lowercase()).collect();
     let position = |wanted: &str| words.iter().position(|word| word == wanted);
     let conditions = position("where").map(|start| words[start..].join(" ")).unwrap_or_default();
@@ -63,7 +63,7 @@ pub fn looks_like_metric(read: &Statement) -> bool {
 }
 
 impl Metric {
-    pub fn new(
+    pub(crate) fn new(
         text: String,
         process: ProcessId,
         probe: Probe,
@@ -73,28 +73,28 @@ impl Metric {
         Self { text, process, probe, tables, interval, last: BTreeMap::new() }
     }
 
-    pub fn has_come_since(&self, time: Instant) -> bool {
+    pub(crate) fn has_come_since(&self, time: Instant) -> bool {
         self.last.values().any(|(came, _)| *came > time)
     }
 }
 
 impl Metrics {
-    pub fn known(&self) -> impl Iterator<Item = &Metric> {
+    pub(crate) fn known(&self) -> impl Iterator<Item = &Metric> {
         self.known.values()
     }
 
-    pub fn is_known(&self, key: u64) -> bool {
+    pub(crate) fn is_known(&self, key: u64) -> bool {
         self.known.contains_key(&key)
     }
 
     /// Whether the query with the hash `key` may be a periodic metrics query: no run has ruled that out.
-    pub fn may_be_one(&self, key: u64) -> bool {
+    pub(crate) fn may_be_one(&self, key: u64) -> bool {
         let is_own = |suspect: &Suspect| suspect.states.values().any(|count| *count >= PART_OF_WORK_AFTER);
         !self.refuted.contains(&key) && !self.suspects.get(&key).is_some_and(is_own)
     }
 
     /// Counts a possible metrics query that arrived during a request or job. `state` hashes where it arrived.
-    pub fn note_step(&mut self, key: u64, state: u64, uptime: Duration) {
+    pub(crate) fn note_step(&mut self, key: u64, state: u64, uptime: Duration) {
         if self.suspects.len() < CACHED_MAX {
             let new = || Suspect { states: HashMap::new(), uptime, is_examined: false };
             let suspect = self.suspects.entry(key).or_insert_with(new);
@@ -105,13 +105,13 @@ impl Metrics {
     }
 
     /// Whether any read that was scheduled as a step may really be a metrics query on a timer.
-    pub fn has_suspects(&self) -> bool {
+    pub(crate) fn has_suspects(&self) -> bool {
         self.suspects.keys().any(|key| self.may_be_one(*key) && !self.is_known(*key))
     }
 
     /// Marks the unchecked possible metrics queries as checked. Returns their hashes, and how long to watch
     /// the idle processes to see whether a timer sends them.
-    pub fn take_suspects(&mut self) -> (Vec<u64>, Duration) {
+    pub(crate) fn take_suspects(&mut self) -> (Vec<u64>, Duration) {
         let is_open =
             |key: &u64| self.may_be_one(*key) && !self.is_known(*key) && !self.suspects[key].is_examined;
         let (keys, mut longest) =
@@ -123,14 +123,14 @@ impl Metrics {
         (keys, longest)
     }
 
-    pub fn learn(&mut self, key: u64, metric: Metric) {
+    pub(crate) fn learn(&mut self, key: u64, metric: Metric) {
         self.known.insert(key, metric);
     }
 
     /// Records that `process` sent the periodic metrics query with the hash `key`. Returns false, and stops
     /// treating it as a metrics query, if it repeats faster than a metrics timer would: within
     /// [`waits::SETTLE`], in a different scheduler `turn`.
-    pub fn note_arrival(&mut self, key: u64, process: ProcessId, turn: u64) -> bool {
+    pub(crate) fn note_arrival(&mut self, key: u64, process: ProcessId, turn: u64) -> bool {
         let earlier =
             self.known.get_mut(&key).and_then(|metric| metric.last.insert(process, (Instant::now(), turn)));
         let is_too_soon =
@@ -142,14 +142,14 @@ impl Metrics {
     }
 
     /// Rules out that the query with the hash `key` only feeds a metric.
-    pub fn refute(&mut self, key: u64) {
+    pub(crate) fn refute(&mut self, key: u64) {
         self.known.remove(&key);
         self.refuted.insert(key);
     }
 
     /// Stops treating a process's recent queries as metrics, since it may have acted on their results.
     /// Returns whether there were any.
-    pub fn refute_recent(&mut self, process: ProcessId) -> bool {
+    pub(crate) fn refute_recent(&mut self, process: ProcessId) -> bool {
         let is_recent = |_: &u64, metric: &mut Metric| {
             metric.last.get(&process).is_some_and(|(came, _)| came.elapsed() < TIMER)
         };
@@ -159,7 +159,7 @@ impl Metrics {
     }
 
     /// Forgets when a process last sent its metrics queries, because a restart resets its timers.
-    pub fn forget(&mut self, process: ProcessId) {
+    pub(crate) fn forget(&mut self, process: ProcessId) {
         for metric in self.known.values_mut() {
             metric.last.remove(&process);
         }

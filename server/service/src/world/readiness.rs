@@ -15,7 +15,7 @@ use crate::transport::http::Outgoing;
 
 /// Tracks a starting process until it is ready to take work.
 #[derive(Default)]
-pub struct Readiness {
+pub(crate) struct Readiness {
     process: ProcessId,
     /// The time spent waiting for the leader's lock, which does not count against the start timeout.
     time_as_standby: Duration,
@@ -25,17 +25,17 @@ pub struct Readiness {
 }
 
 impl Readiness {
-    pub fn of(process: ProcessId) -> Self {
+    pub(crate) fn of(process: ProcessId) -> Self {
         Self { process, ..Self::default() }
     }
 
     /// Tracks the remaining startup of a standby worker whose leader was just killed.
-    pub fn of_standby(rig: &Rig, process: ProcessId) -> Self {
+    pub(crate) fn of_standby(rig: &Rig, process: ProcessId) -> Self {
         Self { time_as_standby: rig.fleet.uptime(process), ..Self::of(process) }
     }
 
     /// Waits until the process is ready, and returns true. Returns false if its start waits for a lock.
-    pub async fn wait(mut self, rig: &mut Rig) -> Result<bool, Failure> {
+    pub(crate) async fn wait(mut self, rig: &mut Rig) -> Result<bool, Failure> {
         let process = self.process;
         let (mut looked, mut connected) = (Instant::now(), None);
         while !self.is_ready(rig).await {
@@ -154,7 +154,7 @@ impl Readiness {
 
     /// Checks without waiting whether a service is ready, or a worker has connected or is past its start
     /// timeout. Fails for a service that is past its start timeout.
-    pub async fn is_up(&mut self, rig: &mut Rig) -> Result<bool, Failure> {
+    pub(crate) async fn is_up(&mut self, rig: &mut Rig) -> Result<bool, Failure> {
         let (process, is_late) = (self.process, self.is_late(rig));
         let is_ready = if rig.cast.is_declared(process) {
             is_late || rig.router.is_connected(process)

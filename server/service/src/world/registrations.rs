@@ -23,17 +23,17 @@ struct Inserted {
 }
 
 #[derive(Default)]
-pub struct Registrations {
+pub(super) struct Registrations {
     /// The rows that each process inserted during its startup.
     inserted: BTreeMap<ProcessId, Vec<Inserted>>,
 }
 
 /// Counts how often each parameter value, word and number occurs in a statement.
 #[derive(Debug, Default, Clone)]
-pub struct Values(BTreeMap<String, usize>);
+pub(crate) struct Values(BTreeMap<String, usize>);
 
 impl Values {
-    pub fn of(statement: &Statement) -> Self {
+    pub(crate) fn of(statement: &Statement) -> Self {
         let words =
             statement.source.split(|letter: char| !letter.is_alphanumeric() && !"-_.:@".contains(letter));
         let mut counts = BTreeMap::new();
@@ -44,7 +44,7 @@ impl Values {
     }
 
     /// The values that occur more often than in `usual`. Counts matter: an id may equal the 2 in `limit 2`.
-    pub fn beyond(&self, usual: &Self) -> BTreeSet<String> {
+    pub(crate) fn beyond(&self, usual: &Self) -> BTreeSet<String> {
         let added = self.0.iter().filter(|(value, count)| usual.0.get(*value) < Some(*count));
         added.map(|(value, _)| value.clone()).collect()
     }
@@ -52,7 +52,7 @@ impl Values {
 
 impl Registrations {
     /// Remembers the rows that a starting process inserted in this step.
-    pub fn note_start(&mut self, process: ProcessId, step: &StepBody) {
+    pub(crate) fn note_start(&mut self, process: ProcessId, step: &StepBody) {
         let StepBody::Statement(statement) = step else { return };
         for change in &statement.changes {
             let RowChange { table, old: None, new: Some(row) } = change else { continue };
@@ -64,19 +64,19 @@ impl Registrations {
     }
 
     /// Marks a row that the worker inserted at startup as its registration if a poll's `values` have its key.
-    pub fn note_poll(&mut self, process: ProcessId, values: &BTreeSet<String>) {
+    pub(crate) fn note_poll(&mut self, process: ProcessId, values: &BTreeSet<String>) {
         for inserted in self.inserted.get_mut(&process).into_iter().flatten() {
             let mut key = inserted.table.key.iter().flat_map(|column| &inserted.row[*column]);
             inserted.is_registration |= key.any(|cell| values.contains(cell));
         }
     }
 
-    pub fn forget(&mut self, process: ProcessId) {
+    pub(super) fn forget(&mut self, process: ProcessId) {
         self.inserted.remove(&process);
     }
 
     /// The edits that bring back the workers' registration rows after a database reset.
-    pub fn edits(&self, tables: &[Rc<TableInfo>]) -> Vec<Edit> {
+    pub(crate) fn edits(&self, tables: &[Rc<TableInfo>]) -> Vec<Edit> {
         let named = self.inserted.values().flatten().filter(|inserted| inserted.is_registration);
         let rows = named.map(|inserted| Edit::Insert(Rc::clone(&inserted.table), inserted.row.clone()));
         // Refresh the heartbeats, or a starting worker would delete the other workers' rows as stale.

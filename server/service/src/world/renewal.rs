@@ -13,7 +13,7 @@ use super::{Client, TimedRows, World};
 use crate::limits::waits;
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub enum Renewal {
+pub(crate) enum Renewal {
     #[default]
     Untried,
     /// Logins are repeated before each run. `expected` hashes the result of a serial run without that.
@@ -26,14 +26,14 @@ pub enum Renewal {
 }
 
 impl World {
-    pub fn renews_tokens(&self) -> bool {
+    pub(crate) fn renews_tokens(&self) -> bool {
         matches!(self.renewal, Renewal::On { .. })
     }
 
     /// Whether to try, once, to repeat the setup's logins before each run. That needs tokens to renew, no
     /// background work, an invariant (or the logins' rows would be compared between runs), and no
     /// preallocated id blocks (or their ids would differ each time).
-    pub fn may_renew_tokens(&self) -> bool {
+    pub(crate) fn may_renew_tokens(&self) -> bool {
         let has_tokens = !self.client.variables.is_empty() || self.file.keeps_cookies();
         self.renewal == Renewal::Untried
             && !self.file.setup.requests.is_empty()
@@ -44,18 +44,18 @@ impl World {
     }
 
     /// Whether a database has a sequence that hands out blocks of ids.
-    pub fn has_id_blocks(&self) -> bool {
+    pub(crate) fn has_id_blocks(&self) -> bool {
         let tables = self.rig.database.tables();
         tables.all().iter().flat_map(|table| &table.columns).any(|column| column.highest_saved_id.is_some())
     }
 
     /// Whether the system has workers, brokers or pollers, so that setup requests may leave work queued.
-    pub fn has_background_work(&self) -> bool {
+    pub(crate) fn has_background_work(&self) -> bool {
         !self.file.workers.is_empty() || self.has_brokers() || !self.rig.background().rounds.is_empty()
     }
 
     /// Redoes the setup, and tests whether its requests can be repeated. Sets `renewal` to `On` or `Failed`.
-    pub async fn begin_renewal(&mut self, expected: u64) -> Result<(), Failure> {
+    pub(crate) async fn begin_renewal(&mut self, expected: u64) -> Result<(), Failure> {
         self.renewal = Renewal::On { expected };
         let trial = async {
             self.set_up_again().await?;
@@ -74,7 +74,7 @@ impl World {
     }
 
     /// Turns token renewal off, and redoes the setup so that the saved state includes its requests again.
-    pub async fn give_up_renewal(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn give_up_renewal(&mut self) -> Result<(), Failure> {
         self.renewal = Renewal::GivenUp;
         self.set_up_again().await
     }

@@ -16,7 +16,7 @@ use crate::transport::redis::Server;
 
 impl World {
     /// Restores the saved state. Afterwards every process is ready and under the scheduler's control.
-    pub async fn reset(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn reset(&mut self) -> Result<(), Failure> {
         if self.rig.brokers.has_lost_a_consumer() {
             self.rig.restarts.request();
         }
@@ -50,7 +50,7 @@ impl World {
     }
 
     /// Whether this is one of several services, and has used no database, Redis, broker or other service.
-    pub fn keeps_state_in_memory(&self, process: ProcessId) -> bool {
+    pub(crate) fn keeps_state_in_memory(&self, process: ProcessId) -> bool {
         let reaches_others = |name: String| name.starts_with("service") || name.starts_with("redis");
         self.cast.service_name(process).is_some()
             && !self.rig.fleet.slot(process).has_connected
@@ -78,7 +78,7 @@ impl World {
         Ok(())
     }
 
-    pub async fn restore(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn restore(&mut self) -> Result<(), Failure> {
         self.rig.note_written();
         self.rig.fleet.with_redis(Server::restore)?;
         self.rig.brokers.change(Broker::restore);
@@ -102,7 +102,7 @@ impl World {
     }
 
     /// Lets the requests of an aborted run finish, and restarts the processes if they do not.
-    pub async fn abandon_run(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn abandon_run(&mut self) -> Result<(), Failure> {
         self.rig.router.set_mode(Mode::Free);
         let is_answered = |rig: &Rig| !rig.fleet.has_open_request() && rig.brokers.are_consumers_done();
         let deadline = Instant::now() + waits::QUIESCE;
@@ -138,7 +138,7 @@ impl World {
     }
 
     /// Kills all processes and restores the saved state. Every later operation is held for the sampler.
-    pub async fn reset_for_sample(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn reset_for_sample(&mut self) -> Result<(), Failure> {
         self.rig.kill_processes().await?;
         self.rig.router = Router::new(self.cast.clone());
         self.rig.database.keep_id_blocks(false);

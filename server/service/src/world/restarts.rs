@@ -4,7 +4,7 @@
 //! that left them in an unknown state, and before every run once they are seen to keep state in memory.
 
 #[derive(Clone, Default)]
-pub struct Restarts {
+pub(crate) struct Restarts {
     is_requested: bool,
     cause: Option<String>,
     /// Whether the processes have done any work since the state was saved.
@@ -17,17 +17,17 @@ pub struct Restarts {
 
 impl Restarts {
     /// Requests a restart of all processes before the next run.
-    pub fn request(&mut self) {
+    pub(crate) fn request(&mut self) {
         self.is_requested = true;
     }
 
     /// Sets the reason to restart the processes before every run. `None` turns those restarts off.
-    pub fn set_cause(&mut self, cause: Option<String>) {
+    pub(crate) fn set_cause(&mut self, cause: Option<String>) {
         self.cause = cause;
     }
 
     /// The reason why the processes are restarted before every run. `None` if they are not.
-    pub fn cause(&self) -> Option<&str> {
+    pub(crate) fn cause(&self) -> Option<&str> {
         self.cause.as_deref()
     }
 
@@ -54,12 +54,12 @@ impl Restarts {
         self.is_requested = false;
     }
 
-    pub fn set_warm(&mut self, is_warm: bool) {
+    pub(crate) fn set_warm(&mut self, is_warm: bool) {
         self.is_warm = is_warm;
     }
 
     /// Whether the next run would use a freshly started process that has had no warm-up run.
-    pub fn is_cold(&self) -> bool {
+    pub(crate) fn is_cold(&self) -> bool {
         !self.is_warm || self.is_requested
     }
 }

@@ -44,9 +44,9 @@ const SHORT_PAUSES_MAX: u32 = 12;
 const IDLE_TIMEOUTS_MAX: u32 = 2;
 
 /// The invariants' results, and the values that the false ones compared.
-pub type Judgement = (Vec<InvariantResult>, Vec<InvariantValue>);
+pub(crate) type Judgement = (Vec<InvariantResult>, Vec<InvariantValue>);
 
-pub struct Rig {
+pub(crate) struct Rig {
     pub file: Arc<Parts>,
     pub cast: Cast,
     pub fleet: Fleet,
@@ -100,38 +100,38 @@ impl Rig {
         }
     }
 
-    pub fn router(&self) -> &Router {
+    pub(crate) fn router(&self) -> &Router {
         &self.router
     }
 
-    pub fn gate(&mut self) -> Gate<'_> {
+    pub(crate) fn gate(&mut self) -> Gate<'_> {
         Gate(&mut self.router)
     }
 
-    pub fn background(&self) -> &Background {
+    pub(crate) fn background(&self) -> &Background {
         &self.router.background
     }
 
-    pub fn background_mut(&mut self) -> &mut Background {
+    pub(crate) fn background_mut(&mut self) -> &mut Background {
         &mut self.router.background
     }
 
-    pub fn heartbeats_mut(&mut self) -> &mut Heartbeats {
+    pub(crate) fn heartbeats_mut(&mut self) -> &mut Heartbeats {
         &mut self.router.heartbeats
     }
 
     /// Abandons the search as inconclusive for the given reason, and returns the error to propagate.
-    pub fn give_up(&mut self, doubt: Doubt) -> Failure {
+    pub(crate) fn give_up(&mut self, doubt: Doubt) -> Failure {
         self.dead_end.get_or_insert(doubt).to_error().into()
     }
 
     /// Why the test cannot continue, such as an unsupported broker request or a message without a consumer.
-    pub fn obstacle(&self) -> Option<Doubt> {
+    pub(crate) fn obstacle(&self) -> Option<Doubt> {
         self.brokers.refusal().or_else(|| self.dead_end.clone())
     }
 
     /// Waits for events from the processes and handles them. Returns false once the deadline has passed.
-    pub async fn pump(&mut self, deadline: Instant) -> Result<bool, Failure> {
+    pub(crate) async fn pump(&mut self, deadline: Instant) -> Result<bool, Failure> {
         let (origin, event) = loop {
             let is_watched = self.check_patience()?;
             let until = if is_watched { deadline.min(Instant::now() + sampling::LOOK) } else { deadline };
@@ -147,7 +147,7 @@ impl Rig {
     }
 
     /// Handles events until `is_met` holds or `limit` elapses. Returns whether the condition was met.
-    pub async fn wait_until(
+    pub(crate) async fn wait_until(
         &mut self,
         limit: Duration,
         is_met: impl Fn(&Self) -> bool,
@@ -158,7 +158,7 @@ impl Rig {
     }
 
     /// Lets the socket tasks run, and handles their events without waiting. Returns whether there were any.
-    pub async fn poll_sockets(&mut self) -> Result<bool, Failure> {
+    pub(crate) async fn poll_sockets(&mut self) -> Result<bool, Failure> {
         for _ in 0..YIELDS_PER_EVENT {
             tokio::task::yield_now().await;
         }
@@ -236,7 +236,7 @@ impl Rig {
     ///
     /// A process is idle when all its threads sleep, none ran between two samples, and the proxy forwards
     /// nothing for it. This holds under load too. Without `/proc`, we wait for a period of silence.
-    pub async fn await_idle(&mut self, process: ProcessId) -> Result<(), Failure> {
+    pub(crate) async fn await_idle(&mut self, process: ProcessId) -> Result<(), Failure> {
         let began = Instant::now();
         let mut quiet_since = began;
         let mut asleep_at = None;
@@ -274,7 +274,7 @@ impl Rig {
         Ok(())
     }
 
-    pub async fn await_all_idle(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn await_all_idle(&mut self) -> Result<(), Failure> {
         for process in self.cast.processes() {
             self.await_idle(process).await?;
         }
@@ -282,7 +282,7 @@ impl Rig {
     }
 
     /// Lets all operations but known polls bypass the scheduler, for `linger` and then until all are idle.
-    pub async fn run_free(&mut self, linger: Duration) -> Result<(), Failure> {
+    pub(crate) async fn run_free(&mut self, linger: Duration) -> Result<(), Failure> {
         self.restarts.note_use();
         self.router.set_mode(Mode::Free);
         self.wait_until(linger, |_| false).await?;
@@ -291,7 +291,7 @@ impl Rig {
 
     /// Holds all new operations, waits for those in flight, and rolls back open transactions. Returns whether
     /// a transaction with uncommitted writes was left open.
-    pub async fn quiesce(&mut self) -> Result<bool, Failure> {
+    pub(crate) async fn quiesce(&mut self) -> Result<bool, Failure> {
         self.router.set_mode(Mode::Scheduled);
         self.notice_standbys().await?;
         let is_passing = |line: &Line| {
@@ -319,7 +319,7 @@ impl Rig {
     }
 
     /// Waits until all committed NOTIFY messages have reached the proxy, which holds them for the scheduler.
-    pub async fn fetch_notifications(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn fetch_notifications(&mut self) -> Result<(), Failure> {
         let listeners = self.router.lines().filter(|(_, line)| line.channel.borrow().listens());
         let listeners: Vec<_> = listeners.map(|(id, line)| (id, line.channel.clone())).collect();
         for (_, channel) in listeners.iter() {
@@ -330,14 +330,14 @@ impl Rig {
     }
 
     /// Answers each blocking Redis pop that has waited for its own timeout or for `longest` with nil.
-    pub fn time_out_pops(&mut self, longest: Duration) {
+    pub(crate) fn time_out_pops(&mut self, longest: Duration) {
         for id in self.fleet.redis().map(|server| server.time_out_pops(longest)).unwrap_or_default() {
             self.router.route(id);
         }
     }
 
     /// Offers to the scheduler each blocking Redis pop that would now succeed, and each pub/sub message.
-    pub fn offer_pops(&mut self) -> Result<(), Failure> {
+    pub(crate) fn offer_pops(&mut self) -> Result<(), Failure> {
         let mut channels = Vec::new();
         self.fleet.with_redis(|server| {
             channels = server.offer(|process| self.router.phase(process) == Phase::Ready)
@@ -363,7 +363,7 @@ impl Rig {
     }
 
     /// Starts a process whose operations are held for the scheduler even during its startup.
-    pub fn spawn_watched(&mut self, process: ProcessId) -> Result<(), Failure> {
+    pub(crate) fn spawn_watched(&mut self, process: ProcessId) -> Result<(), Failure> {
         self.spawn(process)?;
         self.router.set_phase(process, Phase::Ready);
         Ok(())
@@ -388,12 +388,12 @@ impl Rig {
     }
 
     /// Kills a process. When it returns, the process's locks are free.
-    pub async fn kill(&mut self, process: ProcessId) -> Result<(), Failure> {
+    pub(crate) async fn kill(&mut self, process: ProcessId) -> Result<(), Failure> {
         self.stop(process).await;
         self.end_closed_backends().await
     }
 
-    pub async fn kill_processes(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn kill_processes(&mut self) -> Result<(), Failure> {
         for process in self.cast.processes() {
             self.stop(process).await;
         }
@@ -415,7 +415,7 @@ impl Rig {
     }
 
     /// Kills and restarts a process. If it has a standby, that becomes the leader first and is returned.
-    pub async fn replace(&mut self, process: ProcessId) -> Result<Option<ProcessId>, Failure> {
+    pub(crate) async fn replace(&mut self, process: ProcessId) -> Result<Option<ProcessId>, Failure> {
         let is_its_standby = |other: &ProcessId| {
             *other != process && self.router.standbys.contains(*other) && self.cast.are_twins(*other, process)
         };
@@ -465,12 +465,12 @@ impl Rig {
 
 impl Rig {
     /// Terminates the PostgreSQL backends of closed connections, and waits until their locks are released.
-    pub async fn end_closed_backends(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn end_closed_backends(&mut self) -> Result<(), Failure> {
         let closed = self.router.take_closed();
         if closed.is_empty() { Ok(()) } else { self.database.end_backends(&closed).await }
     }
 
-    pub async fn waits(&mut self) -> Result<Waits, Failure> {
+    pub(crate) async fn waits(&mut self) -> Result<Waits, Failure> {
         self.end_closed_backends().await?;
         let backends = self.router.lines().filter_map(|(id, line)| Some((id, line.backend()?.pid)));
         let mut waits = self.database.waits(backends.collect()).await?;
@@ -481,7 +481,7 @@ impl Rig {
     }
 
     /// Collects the tables that were written, and the statements that were prepared.
-    pub fn note_written(&mut self) {
+    pub(crate) fn note_written(&mut self) {
         self.written.extend(self.database.take_written());
         for Preparation { database, connection, source } in self.database.take_preparations() {
             self.analysis.note_local(database, connection, &source);
@@ -489,19 +489,19 @@ impl Rig {
     }
 
     /// Whether any run has written one of these tables. Always true for `None`, which means unknown tables.
-    pub fn may_have_written(&self, tables: Option<&BTreeSet<u32>>) -> bool {
+    pub(crate) fn may_have_written(&self, tables: Option<&BTreeSet<u32>>) -> bool {
         tables.is_none_or(|tables| !tables.is_disjoint(&self.written))
     }
 
     /// Takes a background read that was ignored as harmless, but whose table a run has since written.
-    pub fn take_outdated_read(&mut self) -> Option<Surprise> {
+    pub(crate) fn take_outdated_read(&mut self) -> Option<Surprise> {
         self.note_written();
         self.router.background.take_outdated(&self.written)
     }
 
     /// Dry-runs a polling loop's queries after `edits`, to see whether they would find work, and rolls back.
     /// Does nothing for a loop that writes in every iteration, like a cron job.
-    pub async fn trial(
+    pub(crate) async fn trial(
         &mut self,
         process: ProcessId,
         round: RoundId,
@@ -519,7 +519,7 @@ impl Rig {
     }
 
     /// Updates the workers' heartbeat rows on their behalf, if a heartbeat is due or `is_forced`.
-    pub async fn refresh_heartbeats(&mut self, is_forced: bool) -> Result<(), Failure> {
+    pub(crate) async fn refresh_heartbeats(&mut self, is_forced: bool) -> Result<(), Failure> {
         let intervals = self.cast.processes().filter_map(|process| self.router.heartbeat_interval(process));
         let Some(interval) = intervals.min() else { return Ok(()) };
         let edits = self.router.heartbeats.refresh_every(if is_forced { Duration::ZERO } else { interval });
@@ -527,7 +527,7 @@ impl Rig {
     }
 
     /// The rows that were committed to the tables of `[[cdc]]` since the last call.
-    pub async fn take_outbox_rows(&mut self) -> Result<Vec<Inserted>, Failure> {
+    pub(crate) async fn take_outbox_rows(&mut self) -> Result<Vec<Inserted>, Failure> {
         let has_commit = !self.file.cdc.is_empty() && self.router.last_committer.take().is_some();
         if has_commit { self.database.take_inserted().await } else { Ok(Vec::new()) }
     }
@@ -545,17 +545,17 @@ impl Rig {
     }
 
     /// Whether the database has the job table of a queue library that we know.
-    pub fn has_job_library(&self) -> bool {
+    pub(crate) fn has_job_library(&self) -> bool {
         self.database.tables().all().iter().any(|table| reaper_of(table).is_some())
     }
 
     /// Whether a poll may read the tables of a job library, which counts its tries in rows and not in memory.
-    pub fn is_of_a_job_library(&self, round: RoundId) -> bool {
+    pub(crate) fn is_of_a_job_library(&self, round: RoundId) -> bool {
         let (round, tables) = (&self.background().rounds[round], self.database.tables());
         tables.all().iter().any(|table| is_library_table(table) && round.may_touch(table.oid))
     }
 
-    pub async fn invariants(&mut self) -> Result<Judgement, Failure> {
+    pub(crate) async fn invariants(&mut self) -> Result<Judgement, Failure> {
         let (mut results, mut values) = (Vec::new(), Vec::new());
         for (index, invariant) in self.file.clone().invariants.iter_enumerated() {
             let error = match self.database.invariant(index, invariant).await? {

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
 use std::rc::Rc;
 use std::time::Duration;
 
-pub use gate::Gate;
+pub(crate) use gate::Gate;
 use script::external::Role;
 use tokio::time::Instant;
 use tracing::debug;
@@ -37,7 +37,7 @@ use crate::transport::{
 };
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Owner {
+pub(crate) enum Owner {
     Actor(ActorId),
     /// A known polling query, which is held until the scheduler lets its worker run.
     Poll(RoundId),
@@ -50,7 +50,7 @@ pub enum Owner {
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Mode {
+pub(crate) enum Mode {
     /// All operations run unscheduled, except for known polls, which stay held.
     #[default]
     Free,
@@ -61,7 +61,7 @@ pub enum Mode {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Phase {
+pub(crate) enum Phase {
     Stopped,
     /// The process is not yet ready for work. The setup command stays in this phase while it runs.
     Starting,
@@ -70,7 +70,7 @@ pub enum Phase {
 
 /// An operation that arrived while no session or worker was expected to send one, usually from a timer.
 #[derive(Debug, Clone)]
-pub struct Surprise {
+pub(crate) struct Surprise {
     pub process: ProcessId,
     pub key: u64,
     pub effect: Effect,
@@ -82,7 +82,7 @@ pub struct Surprise {
 }
 
 /// A SQL statement or Redis command that a process ran during its startup.
-pub struct StartStatement {
+pub(crate) struct StartStatement {
     /// The statement's database. `None` for a Redis command.
     pub database: Option<DatabaseId>,
     pub shape: u64,
@@ -94,7 +94,7 @@ pub struct StartStatement {
 }
 
 /// The router's state for one connection or call, including who owns its current operation.
-pub struct Line {
+pub(crate) struct Line {
     pub process: ProcessId,
     pub(super) channel: SharedChannel,
     pub owner: Option<Owner>,
@@ -118,33 +118,33 @@ pub struct Line {
 }
 
 impl Line {
-    pub fn stage(&self) -> Stage {
+    pub(crate) fn stage(&self) -> Stage {
         self.channel.borrow().stage()
     }
 
-    pub fn backend(&self) -> Option<Backend> {
+    pub(crate) fn backend(&self) -> Option<Backend> {
         self.channel.borrow().backend()
     }
 
-    pub fn is_in_transaction(&self) -> bool {
+    pub(crate) fn is_in_transaction(&self) -> bool {
         self.backend().is_some_and(|backend| backend.is_in_transaction)
     }
 
     /// Whether the caller closed its HTTP connection before the response.
-    pub fn is_abandoned(&self) -> bool {
+    pub(crate) fn is_abandoned(&self) -> bool {
         self.channel.borrow().is_abandoned()
     }
 
-    pub fn protocol(&self) -> Option<broker::Protocol> {
+    pub(crate) fn protocol(&self) -> Option<broker::Protocol> {
         self.channel.borrow().protocol()
     }
 
-    pub fn call(&self) -> Option<Ends> {
+    pub(crate) fn call(&self) -> Option<Ends> {
         self.channel.borrow().call()
     }
 
     /// The process that resumes when the current operation finishes, such as the recipient of a call.
-    pub fn receiver(&self) -> ProcessId {
+    pub(crate) fn receiver(&self) -> ProcessId {
         self.call().filter(|_| !self.is_orphan).map_or(self.process, Ends::receiver)
     }
 
@@ -167,14 +167,14 @@ impl Line {
     }
 
     /// Whether the connection has an operation that was assigned an owner and waits to be released.
-    pub fn is_waiting(&self) -> bool {
+    pub(crate) fn is_waiting(&self) -> bool {
         let channel = self.channel.borrow();
         channel.is_holding() && channel.operation().is_some_and(|operation| operation.number == self.routed)
     }
 }
 
 #[derive(Default)]
-pub struct Router {
+pub(crate) struct Router {
     pub background: Background,
     pub(super) registrations: Registrations,
     pub heartbeats: Heartbeats,
@@ -214,7 +214,7 @@ pub struct Router {
 }
 
 impl Router {
-    pub fn new(cast: Cast) -> Self {
+    pub(crate) fn new(cast: Cast) -> Self {
         let processes = cast.processes_with_setup().len();
         Self {
             phases: ti_vec![Phase::Stopped; processes],
@@ -227,12 +227,12 @@ impl Router {
         }
     }
 
-    pub fn lines(&self) -> impl Iterator<Item = (ChannelId, &Line)> {
+    pub(crate) fn lines(&self) -> impl Iterator<Item = (ChannelId, &Line)> {
         self.lines.iter().map(|(id, line)| (*id, line))
     }
 
     /// The router's state of a channel, while it is open.
-    pub fn line(&self, id: ChannelId) -> Option<&Line> {
+    pub(crate) fn line(&self, id: ChannelId) -> Option<&Line> {
         self.lines.get(&id)
     }
 
@@ -240,58 +240,58 @@ impl Router {
         self.lines.get(&id).map(|line| SharedChannel::clone(&line.channel))
     }
 
-    pub fn stage(&self, id: ChannelId) -> Stage {
+    pub(crate) fn stage(&self, id: ChannelId) -> Stage {
         self.lines.get(&id).map_or(Stage::Closed, Line::stage)
     }
 
-    pub fn operation(&self, id: ChannelId) -> Option<Operation> {
+    pub(crate) fn operation(&self, id: ChannelId) -> Option<Operation> {
         self.lines.get(&id)?.channel.borrow().operation()
     }
 
     /// Describes a channel's current operation as a step for the transcript.
-    pub fn step(&self, id: ChannelId) -> Option<StepBody> {
+    pub(crate) fn step(&self, id: ChannelId) -> Option<StepBody> {
         self.lines.get(&id)?.channel.borrow().step()
     }
 
-    pub fn ids_where(&self, is_wanted: impl Fn(&Line) -> bool) -> Vec<ChannelId> {
+    pub(crate) fn ids_where(&self, is_wanted: impl Fn(&Line) -> bool) -> Vec<ChannelId> {
         self.lines().filter(|(_, line)| is_wanted(line)).map(|(id, _)| id).collect()
     }
 
     /// The connections and calls whose latest operation belongs to this actor.
-    pub fn lines_of(&self, actor: ActorId) -> impl Iterator<Item = &Line> {
+    pub(crate) fn lines_of(&self, actor: ActorId) -> impl Iterator<Item = &Line> {
         self.lines.values().filter(move |line| line.owner == Some(Owner::Actor(actor)))
     }
 
-    pub fn has_open_transaction(&self, actor: ActorId) -> bool {
+    pub(crate) fn has_open_transaction(&self, actor: ActorId) -> bool {
         self.lines_of(actor).any(Line::is_in_transaction)
     }
 
     /// Whether this process has made a write or a call that the scheduler did not control.
-    pub fn has_acted_unscheduled(&self, process: ProcessId) -> bool {
+    pub(crate) fn has_acted_unscheduled(&self, process: ProcessId) -> bool {
         self.unscheduled.iter().any(|(writer, _)| *writer == process)
     }
 
-    pub fn lines_in(&self, process: ProcessId) -> impl Iterator<Item = &Line> {
+    pub(crate) fn lines_in(&self, process: ProcessId) -> impl Iterator<Item = &Line> {
         self.lines.values().filter(move |line| line.process == process)
     }
 
-    pub fn is_connected(&self, process: ProcessId) -> bool {
+    pub(crate) fn is_connected(&self, process: ProcessId) -> bool {
         self.lines.values().any(|line| line.process == process)
     }
 
     /// The polling loops seen in this process or in another replica of the same program.
-    pub fn rounds_of_copies(&self, process: ProcessId) -> impl Iterator<Item = (RoundId, &Round)> {
+    pub(crate) fn rounds_of_copies(&self, process: ProcessId) -> impl Iterator<Item = (RoundId, &Round)> {
         let is_copy = move |sender: &ProcessId| self.cast.are_twins(*sender, process);
         self.background.rounds.iter_enumerated().filter(move |(_, round)| round.senders.keys().any(is_copy))
     }
 
     /// Whether a process waits for pushed work, through LISTEN, SUBSCRIBE or a blocking pop.
-    pub fn listens(&self, process: ProcessId) -> bool {
+    pub(crate) fn listens(&self, process: ProcessId) -> bool {
         self.lines_in(process).any(|line| line.channel.borrow().listens())
     }
 
     /// Whether a process has sent LISTEN or SUBSCRIBE.
-    pub fn gets_notifications(&self, process: ProcessId) -> bool {
+    pub(crate) fn gets_notifications(&self, process: ProcessId) -> bool {
         self.lines_in(process).any(|line| line.channel.borrow().gets_notifications())
     }
 
@@ -301,74 +301,74 @@ impl Router {
     }
 
     /// The processes that are handling unanswered service calls of this actor.
-    pub fn callees_of(&self, actor: ActorId) -> impl Iterator<Item = ProcessId> {
+    pub(crate) fn callees_of(&self, actor: ActorId) -> impl Iterator<Item = ProcessId> {
         self.open_calls(Some(Owner::Actor(actor))).map(|call| call.callee)
     }
 
     /// The processes that are waiting for responses to this actor's service calls.
-    pub fn callers_of(&self, actor: ActorId) -> impl Iterator<Item = ProcessId> {
+    pub(crate) fn callers_of(&self, actor: ActorId) -> impl Iterator<Item = ProcessId> {
         self.open_calls(Some(Owner::Actor(actor))).map(|call| call.caller)
     }
 
     /// The service calls of this owner that were delivered but not yet answered.
-    pub fn open_calls(&self, owner: Option<Owner>) -> impl Iterator<Item = Ends> {
+    pub(crate) fn open_calls(&self, owner: Option<Owner>) -> impl Iterator<Item = Ends> {
         let own = self.lines.values().filter(move |line| line.owner == owner);
         own.filter_map(Line::call).filter(|call| call.is_open())
     }
 
     /// The connections and calls on which an operation of `owner` waits to be released.
-    pub fn held(&self, owner: Owner) -> impl Iterator<Item = (ChannelId, &Line)> {
+    pub(crate) fn held(&self, owner: Owner) -> impl Iterator<Item = (ChannelId, &Line)> {
         self.lines().filter(move |(_, line)| line.owner == Some(owner) && line.is_waiting())
     }
 
     /// The channel on which a process's poll of this round is held.
-    pub fn parked(&self, process: ProcessId, round: RoundId) -> Option<ChannelId> {
+    pub(crate) fn parked(&self, process: ProcessId, round: RoundId) -> Option<ChannelId> {
         self.held(Owner::Poll(round)).find(|(_, line)| line.process == process).map(|(id, _)| id)
     }
 
     /// Whether a process's poll of this round is held, and ready to be answered.
-    pub fn is_poll_held(&self, process: ProcessId, round: RoundId) -> bool {
+    pub(crate) fn is_poll_held(&self, process: ProcessId, round: RoundId) -> bool {
         self.parked(process, round).is_some_and(|id| self.stage(id) == Stage::Held)
     }
 
     /// How many operations have been attributed to an actor.
-    pub fn arrivals(&self, actor: ActorId) -> u64 {
+    pub(crate) fn arrivals(&self, actor: ActorId) -> u64 {
         self.arrivals[actor]
     }
 
-    pub fn made_up_replies(&self, actor: ActorId) -> u64 {
+    pub(crate) fn made_up_replies(&self, actor: ActorId) -> u64 {
         self.made_up_replies[actor]
     }
 
-    pub fn phase(&self, process: ProcessId) -> Phase {
+    pub(crate) fn phase(&self, process: ProcessId) -> Phase {
         self.phases[process]
     }
 
-    pub fn set_phase(&mut self, process: ProcessId, phase: Phase) {
+    pub(crate) fn set_phase(&mut self, process: ProcessId, phase: Phase) {
         self.phases[process] = phase;
     }
 
-    pub fn is_running_on(&self, pid: i32) -> bool {
+    pub(crate) fn is_running_on(&self, pid: i32) -> bool {
         let running = self.lines.values().filter(|line| matches!(line.stage(), Stage::Running | Stage::Busy));
         running.filter_map(Line::backend).any(|backend| backend.pid == pid)
     }
 
     /// Whether a process is waiting for a server reply that will arrive without the scheduler's help.
-    pub fn is_busy(&self, process: ProcessId) -> bool {
+    pub(crate) fn is_busy(&self, process: ProcessId) -> bool {
         let is_passing =
             |line: &Line| line.stage() == Stage::Running && line.owner == Some(Owner::Unscheduled);
         self.lines_in(process).any(|line| line.stage() == Stage::Busy || is_passing(line))
     }
 
     /// Classifies the held unexpected operations again, since they may match a newly learned poll.
-    pub fn admit_again(&mut self) {
+    pub(crate) fn admit_again(&mut self) {
         for id in self.held(Owner::Unexpected).map(|(id, _)| id).collect::<Vec<_>>() {
             self.lines.entry(id).and_modify(|line| line.routed = 0);
             self.route(id);
         }
     }
 
-    pub fn set_mode(&mut self, mode: Mode) {
+    pub(crate) fn set_mode(&mut self, mode: Mode) {
         self.mode = mode;
         self.awaited = None;
         self.followed = None;
@@ -389,7 +389,7 @@ impl Router {
         }
     }
 
-    pub fn open(&mut self, process: ProcessId, id: ChannelId, channel: SharedChannel) {
+    pub(crate) fn open(&mut self, process: ProcessId, id: ChannelId, channel: SharedChannel) {
         let is_shared = process == self.cast.setup_process() && self.phases[process] == Phase::Stopped;
         let process =
             if is_shared { self.awaited.map_or(ProcessId::FIRST, |(_, process)| process) } else { process };
@@ -413,7 +413,7 @@ impl Router {
     }
 
     /// Drops a killed process's connections and state. Its calls in flight continue in the called service.
-    pub fn close(&mut self, process: ProcessId) {
+    pub(crate) fn close(&mut self, process: ProcessId) {
         self.phases[process] = Phase::Stopped;
         self.dismissals[process].clear();
         self.registrations.forget(process);
@@ -441,19 +441,19 @@ impl Router {
     }
 
     /// The backends whose connection has closed since the last call.
-    pub fn take_closed(&mut self) -> Vec<i32> {
+    pub(crate) fn take_closed(&mut self) -> Vec<i32> {
         let mut closed = std::mem::take(&mut self.closed);
         closed
             .retain(|pid| self.lines.values().all(|line| line.backend().is_none_or(|open| open.pid != *pid)));
         closed
     }
 
-    pub fn take_unexpected(&mut self) -> Vec<ChannelId> {
+    pub(crate) fn take_unexpected(&mut self) -> Vec<ChannelId> {
         std::mem::take(&mut self.unexpected)
     }
 
     /// Describes a channel's held operation as one that came unexpectedly.
-    pub fn surprise_of(&self, id: ChannelId) -> Option<Surprise> {
+    pub(crate) fn surprise_of(&self, id: ChannelId) -> Option<Surprise> {
         let line = self.lines.get(&id)?;
         let channel = line.channel.borrow();
         let Operation { key, effect, .. } = channel.operation()?;
@@ -468,7 +468,7 @@ impl Router {
     }
 
     /// Gives a channel's operation to another owner.
-    pub fn assign(&mut self, id: ChannelId, owner: Owner) {
+    pub(crate) fn assign(&mut self, id: ChannelId, owner: Owner) {
         if let Some(line) = self.lines.get_mut(&id) {
             line.owner = Some(owner);
             self.route(id);
@@ -500,7 +500,7 @@ impl Router {
     }
 
     /// Advances a channel's state machine until it must wait for its server, its process or the scheduler.
-    pub fn route(&mut self, id: ChannelId) {
+    pub(crate) fn route(&mut self, id: ChannelId) {
         while let Some(line) = self.lines.get(&id) {
             let channel = SharedChannel::clone(&line.channel);
             let operation = channel.borrow().operation();
@@ -528,7 +528,7 @@ impl Router {
     }
 
     /// Updates a worker's standby status: failing to get the leader's lock sets it, and real work clears it.
-    pub fn note_election(&mut self, process: ProcessId, operation: Operation, step: &StepBody) {
+    pub(crate) fn note_election(&mut self, process: ProcessId, operation: Operation, step: &StepBody) {
         let round = self.background.round_with_entry(operation.key);
         let is_heartbeat = round.is_some_and(|round| self.background.rounds[round].is_heartbeat);
         let is_executed = operation.kind != OperationKind::Preparation;

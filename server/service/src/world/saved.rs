@@ -22,7 +22,7 @@ const TIMED_ROWS_MAX: usize = 100;
 
 /// The saved rows that have a timestamp close to now, which a run ages to simulate passing time.
 #[derive(Default)]
-pub struct TimedRows {
+pub(crate) struct TimedRows {
     pub rows: Vec<(Rc<TableInfo>, Row)>,
     pub read_at: Option<SystemTime>,
 }
@@ -41,7 +41,7 @@ impl TimedRows {
 }
 
 #[derive(Default)]
-pub struct QueuedWork {
+pub(super) struct QueuedWork {
     /// The (statement hash, result hash) pairs of the statements that ran during the setup.
     answers: HashSet<(u64, u64)>,
     /// The lists and sorted sets that the setup's command has left in Redis, with their lengths.
@@ -49,17 +49,17 @@ pub struct QueuedWork {
 }
 
 impl QueuedWork {
-    pub fn new(answers: HashSet<(u64, u64)>, queues: Vec<(Key, u64)>) -> Self {
+    pub(super) fn new(answers: HashSet<(u64, u64)>, queues: Vec<(Key, u64)>) -> Self {
         Self { answers, queues }
     }
 
     /// Forgets the setup's query results, so that no poller is suspected of having taken the setup's jobs.
-    pub fn forget_answers(&mut self) {
+    pub(crate) fn forget_answers(&mut self) {
         self.answers.clear();
     }
 
     /// Whether this poller took a job during the setup: one of its results differed from the idle result.
-    pub fn was_taken_by(&self, round: &Round) -> bool {
+    pub(crate) fn was_taken_by(&self, round: &Round) -> bool {
         let differs = |idle: &IdleAnswer| {
             self.answers.iter().any(|(key, answer)| *key == idle.operation_key && *answer != idle.reply_hash)
         };
@@ -67,7 +67,7 @@ impl QueuedWork {
     }
 
     /// The Redis queues that are shorter than the setup left them, because a worker took jobs.
-    pub fn shortened_queues(&self, redis: Option<&Server>) -> Vec<Key> {
+    pub(crate) fn shortened_queues(&self, redis: Option<&Server>) -> Vec<Key> {
         let now: BTreeMap<_, _> = redis.map(Server::queues).unwrap_or_default().into_iter().collect();
         let is_shorter = |(key, length): &&(Key, u64)| now.get(key).is_none_or(|left| left < length);
         self.queues.iter().filter(is_shorter).map(|(key, _)| key.clone()).collect()

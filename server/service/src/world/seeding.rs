@@ -18,17 +18,17 @@ use crate::step::ids::{DatabaseId, LineNumber, ProcessId};
 use crate::transport::redis::Server;
 
 /// The longest excerpt of an HTTP response or an output line in a message to the user.
-pub const RESPONSE_CHARACTERS_MAX: usize = 300;
+pub(crate) const RESPONSE_CHARACTERS_MAX: usize = 300;
 
 /// The notes and warnings for the report, collected over all repetitions of the setup.
 #[derive(Default)]
-pub struct Remarks {
+pub(super) struct Remarks {
     pub notes: Vec<String>,
     pub warnings: Vec<String>,
 }
 
 /// Runs the setup's commands and SQL to fill the scratch databases.
-pub struct Seeder<'w> {
+pub(super) struct Seeder<'w> {
     pub rig: &'w mut Rig,
     pub options: &'w Options,
     pub secrets: &'w Secrets,
@@ -37,7 +37,7 @@ pub struct Seeder<'w> {
 
 impl Seeder<'_> {
     /// Seeds each database, from the cache if possible. If `is_first`, runs the build command beforehand.
-    pub async fn fill_databases(&mut self, is_first: bool) -> Result<(), Failure> {
+    pub(crate) async fn fill_databases(&mut self, is_first: bool) -> Result<(), Failure> {
         let file = self.rig.file.clone();
         if is_first {
             self.run_command(DatabaseId::FIRST, &file.build, true).await?;
@@ -197,7 +197,7 @@ fn setup_key(file: &Parts, database: DatabaseId, setup: &Setup) -> Result<SetupK
 
 /// Starts all processes without letting their migrations race. If tables are missing, one copy of each
 /// program starts first, one at a time per database. If a process exits, retries with one program at a time.
-pub async fn start_first_time(rig: &mut Rig) -> Result<(), Failure> {
+pub(crate) async fn start_first_time(rig: &mut Rig) -> Result<(), Failure> {
     let cast = rig.cast.clone();
     let mut has_schema = true;
     for database in DatabaseId::up_to(rig.file.databases.len().max(1)) {
@@ -246,7 +246,7 @@ fn one_for_each_database(rig: &Rig, processes: &[ProcessId]) -> Vec<Vec<ProcessI
 }
 
 /// Fails if the setup command bypassed the proxy and left no tables: it may have migrated a real database.
-pub async fn check_for_bypass(rig: &mut Rig) -> Result<(), Failure> {
+pub(crate) async fn check_for_bypass(rig: &mut Rig) -> Result<(), Failure> {
     let (file, process) = (rig.file.clone(), rig.cast.setup_process());
     for (database, setup) in file.setups() {
         let Some(command) = setup.command.as_ref().filter(|_| !rig.fleet.slot(process).has_connected) else {

@@ -28,7 +28,7 @@ use crate::transport::redis::Server;
 const SETUPS_FOR_MISSING_MAX: u32 = 2;
 
 impl World {
-    pub async fn set_up(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn set_up(&mut self) -> Result<(), Failure> {
         let mut result = self.bring_to_saved_state().await;
         for attempt in 1.. {
             if result.is_ok() {
@@ -78,7 +78,7 @@ impl World {
 
     /// Recovers from a `failure` in which one of several copies ended, as when they deadlock on the setup's
     /// rows. One copy alone shows their polls, which are then held from the start, so the search gets the race.
-    pub async fn set_up_after_race(&mut self, failure: Failure) -> Result<(), Failure> {
+    pub(crate) async fn set_up_after_race(&mut self, failure: Failure) -> Result<(), Failure> {
         let cast = self.cast.clone();
         let Some(ended) = self.ended_copy() else { return Err(failure) };
         self.rig.postponed_copies =
@@ -151,7 +151,7 @@ impl World {
 
     /// Repeats the setup, with polls held from the start, if a poller took a job that the setup queued, or
     /// if a study has hidden such a job.
-    pub async fn keep_queued_work(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn keep_queued_work(&mut self) -> Result<(), Failure> {
         let was_taken = self.rig.background().rounds.iter().any(|round| self.queued.was_taken_by(round));
         if was_taken || self.rig.has_emptied_tables { self.set_up_again().await } else { Ok(()) }
     }
@@ -270,7 +270,7 @@ impl World {
     }
 
     /// Creates a session's state: the setup's captures and cookies, plus `client_id` and `outside`.
-    pub fn new_client(&self, client_id: ClientId) -> Client {
+    pub(crate) fn new_client(&self, client_id: ClientId) -> Client {
         let mut client = self.client.clone();
         client.variables.insert("client_id".into(), client_id.to_string().into());
         // Use the shared stub port, because any process may later call a URL that a request contains.
@@ -321,14 +321,14 @@ impl World {
     }
 
     /// Redoes the setup for random sampling. With `starts_first`, processes start before the state is saved.
-    pub async fn set_up_for_sampling(&mut self, starts_first: bool) -> Result<(), Failure> {
+    pub(crate) async fn set_up_for_sampling(&mut self, starts_first: bool) -> Result<(), Failure> {
         self.forget_search(Patience::Unlimited).await?;
         self.saves_before_start = !starts_first;
         self.set_up_again().await?;
         self.rig.kill_processes().await
     }
 
-    pub async fn set_up_for_search(&mut self, end: Instant) -> Result<(), Failure> {
+    pub(crate) async fn set_up_for_search(&mut self, end: Instant) -> Result<(), Failure> {
         self.forget_search(Patience::Until(end)).await?;
         self.remarks.warnings.extend(self.rig.database.renew().await?);
         self.rig.written.clear();

@@ -13,7 +13,7 @@ use crate::step::{Statement, StepBody};
 use crate::transport::Operation;
 
 #[derive(Default)]
-pub struct Standbys {
+pub(crate) struct Standbys {
     /// Maps each standby process to the hash of the statement with which it requests the leader's lock.
     waiting: BTreeMap<ProcessId, u64>,
     /// The processes that have polled for work since they started.
@@ -28,48 +28,48 @@ fn only_calls(statement: &Statement, function: &str) -> bool {
 }
 
 /// Whether a step is a `pg_try_advisory_lock` that returned false, as when losing a leader election.
-pub fn has_lost_election(step: &StepBody) -> bool {
+pub(crate) fn has_lost_election(step: &StepBody) -> bool {
     let StepBody::Statement(statement) = step else { return false };
     let is_false = |row: &TiVec<ColumnId, Option<String>>| matches!(&row.raw[..], [Some(cell)] if cell == "f" || cell == "false");
     statement.rows.first().is_some_and(is_false) && only_calls(statement, "pg_try_advisory_lock")
 }
 
 /// Whether a step is a blocking `pg_advisory_lock`, as a standby sends while it waits to become the leader.
-pub fn awaits_election(step: &StepBody) -> bool {
+pub(crate) fn awaits_election(step: &StepBody) -> bool {
     matches!(step, StepBody::Statement(statement) if only_calls(statement, "pg_advisory_lock"))
 }
 
 impl Standbys {
-    pub fn contains(&self, process: ProcessId) -> bool {
+    pub(crate) fn contains(&self, process: ProcessId) -> bool {
         self.waiting.contains_key(&process)
     }
 
-    pub fn has_had_one(&self) -> bool {
+    pub(crate) fn has_had_one(&self) -> bool {
         self.has_had_one
     }
 
     /// Whether `operation` is a standby process's request for the leader's lock.
-    pub fn is_election(&self, process: ProcessId, operation: Operation) -> bool {
+    pub(crate) fn is_election(&self, process: ProcessId, operation: Operation) -> bool {
         self.waiting.get(&process) == Some(&operation.shape)
     }
 
-    pub fn add(&mut self, process: ProcessId, operation: Operation) {
+    pub(crate) fn add(&mut self, process: ProcessId, operation: Operation) {
         if !self.at_work.contains(&process) {
             self.waiting.insert(process, operation.shape);
             self.has_had_one = true;
         }
     }
 
-    pub fn remove(&mut self, process: ProcessId) {
+    pub(crate) fn remove(&mut self, process: ProcessId) {
         self.waiting.remove(&process);
     }
 
-    pub fn note_poll(&mut self, process: ProcessId) {
+    pub(crate) fn note_poll(&mut self, process: ProcessId) {
         self.remove(process);
         self.at_work.insert(process);
     }
 
-    pub fn forget(&mut self, process: ProcessId) {
+    pub(crate) fn forget(&mut self, process: ProcessId) {
         self.remove(process);
         self.at_work.remove(&process);
     }

@@ -159,7 +159,7 @@ fn is_search(statement: &Statement, tables: &[Rc<TableInfo>]) -> bool {
     !filter.is_empty() && (filter.contains("select") || !tables.iter().any(names_key))
 }
 
-pub struct Study<'r> {
+pub(crate) struct Study<'r> {
     rig: &'r mut Rig,
     ready_since: Instant,
     /// For each observed loop iteration that wrote or called an API, the hash of its first operation.
@@ -171,7 +171,7 @@ pub struct Study<'r> {
 }
 
 impl<'r> Study<'r> {
-    pub fn new(rig: &'r mut Rig, ready_since: Instant) -> Self {
+    pub(crate) fn new(rig: &'r mut Rig, ready_since: Instant) -> Self {
         Self {
             rig,
             ready_since,
@@ -181,12 +181,12 @@ impl<'r> Study<'r> {
         }
     }
 
-    pub fn lasting(self, min_duration: Duration) -> Self {
+    pub(crate) fn lasting(self, min_duration: Duration) -> Self {
         Self { min_duration, ..self }
     }
 
     /// Whether a one-off write was observed, which is not part of any repeating background work.
-    pub fn has_seen_single_write(&self) -> bool {
+    pub(crate) fn has_seen_single_write(&self) -> bool {
         self.writes.iter().any(|key| !self.rig.background().is_in_a_round(*key))
     }
 
@@ -198,7 +198,7 @@ impl<'r> Study<'r> {
 
     /// Watches the idle processes to learn their polling loops, and returns whether it found a new one. Waits
     /// up to `window` for each operation to repeat, starting with the hash `suspect`. Writes are not undone.
-    pub async fn watch(&mut self, suspect: Option<u64>, window: Duration) -> Result<bool, Failure> {
+    pub(crate) async fn watch(&mut self, suspect: Option<u64>, window: Duration) -> Result<bool, Failure> {
         let (known, mut began) = (self.rig.background().rounds.next_key(), Instant::now());
         let mut seen: HashMap<(ProcessId, u64), Observed> = HashMap::new();
         let mut open: HashMap<u64, Instant> = suspect.into_iter().map(|key| (key, began + window)).collect();

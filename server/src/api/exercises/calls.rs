@@ -54,7 +54,7 @@ const LIMITS: [Limit; 7] = [
 ];
 
 /// `GET /exercises`.
-pub const LIST: Call = Call {
+pub(crate) const LIST: Call = Call {
     id: "listExercises",
     method: Method::GET,
     path: EXERCISES,
@@ -71,7 +71,7 @@ pub const LIST: Call = Call {
 };
 
 /// `GET /exercises/{name}`.
-pub const SHOW: Call = Call {
+pub(crate) const SHOW: Call = Call {
     id: "getExercise",
     method: Method::GET,
     path: "/api/v1/exercises/{name}",
@@ -86,7 +86,7 @@ pub const SHOW: Call = Call {
 };
 
 /// `POST /exercises/{name}/play`.
-pub const PLAY: Call = Call {
+pub(crate) const PLAY: Call = Call {
     id: "playExercise",
     method: Method::POST,
     path: "/api/v1/exercises/{name}/play",
@@ -105,7 +105,7 @@ pub const PLAY: Call = Call {
 };
 
 /// `POST /exercises/{name}/attempts`.
-pub const ATTEMPT: Call = Call {
+pub(crate) const ATTEMPT: Call = Call {
     id: "attemptExercise",
     method: Method::POST,
     path: "/api/v1/exercises/{name}/attempts",

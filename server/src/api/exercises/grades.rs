@@ -24,7 +24,7 @@ pub(super) struct Answer {
 }
 
 impl Answer {
-    pub fn new(exercise: &Exercise, handler: &Handler) -> Self {
+    pub(super) fn new(exercise: &Exercise, handler: &Handler) -> Self {
         let canonical = format!("{}\n{}", exercise.about.name, handler.canonical());
         Self { canonical: canonical.into(), text: handler.text().to_owned() }
     }

@@ -14,7 +14,7 @@ const TOKEN: (&str, &str) =
 const LOCATION: (&str, &str) = ("Location", "The URL of the run.");
 
 /// `POST /runs`.
-pub const CREATE: Call = Call {
+pub(crate) const CREATE: Call = Call {
     id: "createRun",
     method: Method::POST,
     path: "/api/v1/runs",
@@ -71,7 +71,7 @@ pub const CREATE: Call = Call {
 };
 
 /// `GET /runs`.
-pub const LIST: Call = Call {
+pub(crate) const LIST: Call = Call {
     id: "listRuns",
     method: Method::GET,
     path: "/api/v1/runs",
@@ -102,7 +102,7 @@ pub const LIST: Call = Call {
 };
 
 /// `GET /runs/{id}`.
-pub const SHOW: Call = Call {
+pub(crate) const SHOW: Call = Call {
     id: "getRun",
     method: Method::GET,
     path: "/api/v1/runs/{id}",
@@ -126,7 +126,7 @@ pub const SHOW: Call = Call {
 };
 
 /// `POST /runs/{id}/cancel`.
-pub const CANCEL: Call = Call {
+pub(crate) const CANCEL: Call = Call {
     id: "cancelRun",
     method: Method::POST,
     path: "/api/v1/runs/{id}/cancel",
@@ -141,7 +141,7 @@ pub const CANCEL: Call = Call {
 };
 
 /// `DELETE /runs/{id}`.
-pub const FORGET: Call = Call {
+pub(crate) const FORGET: Call = Call {
     id: "forgetRun",
     method: Method::DELETE,
     path: "/api/v1/runs/{id}",
@@ -156,7 +156,7 @@ pub const FORGET: Call = Call {
 };
 
 /// `PUT /runs/{id}/pin`.
-pub const PIN: Call = Call {
+pub(crate) const PIN: Call = Call {
     id: "pinRun",
     method: Method::PUT,
     path: "/api/v1/runs/{id}/pin",
@@ -176,7 +176,7 @@ pub const PIN: Call = Call {
 };
 
 /// `DELETE /runs/{id}/pin`.
-pub const UNPIN: Call = Call {
+pub(crate) const UNPIN: Call = Call {
     id: "unpinRun",
     method: Method::DELETE,
     path: "/api/v1/runs/{id}/pin",

@@ -23,15 +23,15 @@ use crate::http::problem::{ApiError, ScriptProblem};
 use crate::support::engines::Engines;
 
 /// Scripts that run at once. Each has a thread, a scratch database and its connections.
-pub const RUNNING_MAX: usize = 4;
+pub(crate) const RUNNING_MAX: usize = 4;
 /// Scripts of guests among them, so that one place is left to the teacher.
 pub const GUESTS_RUNNING_MAX: usize = RUNNING_MAX - 1;
-/// Scripts that run or wait before a guest's is refused. The server's owner may add [`RUNNING_MAX`] more.
+/// Scripts that run or wait before a guest's is refused. The server's owner may add `RUNNING_MAX` more.
 pub const ADMITTED_MAX: usize = 40;
 /// The longest wait for a place.
-pub const WAIT_MAX: Duration = Duration::from_secs(15);
+pub(crate) const WAIT_MAX: Duration = Duration::from_secs(15);
 /// The longest that a script runs.
-pub const TIME_MAX: Duration = crate::support::limits::SCRIPT_TIME_MAX;
+pub(crate) const TIME_MAX: Duration = crate::support::limits::SCRIPT_TIME_MAX;
 /// The same for a guest.
 pub const GUEST_TIME_MAX: Duration = Duration::from_secs(10);
 

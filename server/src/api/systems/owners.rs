@@ -14,11 +14,11 @@ use crate::state::AppState;
 /// The most systems that one guest's session runs.
 pub const GUEST_SYSTEMS_MAX: usize = 4;
 /// The most that programs without cookies run together. They share one session, because they cannot be told apart.
-pub const PROGRAMS_SYSTEMS_MAX: usize = 48;
+pub(crate) const PROGRAMS_SYSTEMS_MAX: usize = 48;
 /// The most background orders a second on one guest's system.
 pub const GUEST_ORDERS_PER_S_MAX: u64 = 200;
 /// The most on all guests' systems together. The rest of the server's limit is left to the teacher.
-pub const GUESTS_ORDERS_PER_S_MAX: u64 = 1_500;
+pub(crate) const GUESTS_ORDERS_PER_S_MAX: u64 = 1_500;
 
 /// The client that starts a system.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

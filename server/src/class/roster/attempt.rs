@@ -70,7 +70,7 @@ pub(crate) struct Counterexample {
 
 impl Graded {
     /// The result of an attempt that was checked.
-    pub fn checked(grade: &Grade) -> Self {
+    pub(crate) fn checked(grade: &Grade) -> Self {
         let report = &grade.report;
         let (mark, summary) = match report.verdict {
             _ if grade.solved => {
@@ -92,7 +92,7 @@ impl Graded {
     }
 
     /// The result of SQL that could not be checked, with the cause.
-    pub fn refused(message: impl AsRef<str>) -> Self {
+    pub(crate) fn refused(message: impl AsRef<str>) -> Self {
         Self { mark: Mark::Wrong, summary: clip_to(message.as_ref(), TEXT_CHARS_MAX), counterexample: None }
     }
 }

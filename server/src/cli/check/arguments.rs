@@ -17,7 +17,7 @@ Exit code: 0 holds, 1 broken, 2 the script or the command line is wrong, 3 undec
 
 /// The flags of `check`.
 #[derive(Debug, Args)]
-pub struct CheckArguments {
+pub(crate) struct CheckArguments {
     /// The script or isolationtester spec, or - for stdin.
     pub script: PathBuf,
     /// The database to run on: sqlite, postgres or mysql. By default, the script's @database, or else the server that
@@ -64,7 +64,7 @@ pub struct CheckArguments {
 
 /// Where `--engine` came from. It adds no flag.
 #[derive(Debug)]
-pub struct EngineSource {
+pub(crate) struct EngineSource {
     /// False if the engines are those of the environment variable, which may be meant for another command.
     pub is_command_line: bool,
 }

@@ -23,7 +23,7 @@ const REMOVE_TIMEOUT: Duration = Duration::from_secs(30);
 pub(super) struct Server(Child);
 
 impl Server {
-    pub async fn remove(mut self) {
+    pub(super) async fn remove(mut self) {
         // `wait` closes the script's stdin. After the timeout the script goes on alone.
         let _ = timeout(REMOVE_TIMEOUT, self.0.wait()).await;
     }

@@ -34,11 +34,11 @@ pub(super) struct Outcome {
 
 impl Outcome {
     /// That of the short report.
-    pub fn style(&self) -> Style<'_> {
+    pub(crate) fn style(&self) -> Style<'_> {
         Style { verbose: false, file: &self.file, saved_to: self.saved_to.as_deref() }
     }
 
-    pub fn exit(&self) -> Exit {
+    pub(super) fn exit(&self) -> Exit {
         match self.result.as_ref().map(|tested| tested.report.verdict) {
             Ok(Verdict::Holds) => Exit::Fine,
             Ok(Verdict::Broken) => Exit::Not,
@@ -48,7 +48,7 @@ impl Outcome {
     }
 
     /// The verdict, or `error`.
-    pub fn word(&self) -> &'static str {
+    pub(super) fn word(&self) -> &'static str {
         match self.exit() {
             Exit::Fine => "holds",
             Exit::Not if self.result.is_ok() => "broken",
@@ -57,7 +57,7 @@ impl Outcome {
         }
     }
 
-    pub fn json(&self) -> Value {
+    pub(super) fn json(&self) -> Value {
         let mut object = match &self.result {
             Ok(tested) => json!(tested),
             Err(failure) => json!({ "error": failure.sentence }),

@@ -18,24 +18,24 @@ const BAR: &str = "{spinner} {prefix} [{bar:24}] {msg}, {elapsed}";
 pub(super) struct Display(ProgressBar);
 
 impl Display {
-    pub fn new(file: &str) -> Self {
+    pub(super) fn new(file: &str) -> Self {
         let style = ProgressStyle::with_template(BAR).unwrap_or_else(|_| ProgressStyle::default_bar());
         let bar = ProgressBar::new(1).with_style(style.progress_chars("=> "));
         Self(bar.with_prefix(sanitize(file)).with_message("setting up"))
     }
 
-    pub fn update(&self, progress: Progress) {
+    pub(super) fn update(&self, progress: Progress) {
         self.0.set_length(progress.runs + progress.pending);
         self.0.set_position(progress.runs);
         self.0.set_message(text::progress(progress));
     }
 
-    pub fn notice(&self, text: &str) {
+    pub(super) fn notice(&self, text: &str) {
         self.0.suspend(|| warn(text));
     }
 
     /// The bar is erased at the end.
-    pub async fn show_during<T>(&self, work: impl Future<Output = T>) -> T {
+    pub(crate) async fn show_during<T>(&self, work: impl Future<Output = T>) -> T {
         self.0.enable_steady_tick(REDRAW_EVERY);
         let (began, mut work) = (Instant::now(), pin!(work));
         let mut lines = interval_at(began + LINE_EVERY, LINE_EVERY);

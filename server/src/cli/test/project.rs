@@ -73,7 +73,7 @@ pub(super) struct Project {
 }
 
 impl Project {
-    pub fn of(test_file: &Path) -> Option<Self> {
+    pub(super) fn of(test_file: &Path) -> Option<Self> {
         let start = folder_of(test_file).canonicalize().ok()?;
         start.ancestors().take(LEVELS_MAX + 1).enumerate().find_map(|(levels, folder)| {
             let (marker, start) = KINDS.into_iter().find(|(marker, _)| folder.join(marker).is_file())?;
@@ -89,12 +89,12 @@ impl Project {
     }
 
     /// The command that starts the service, from the test file's folder.
-    pub fn start_command(&self) -> String {
+    pub(crate) fn start_command(&self) -> String {
         self.in_folder(self.start)
     }
 
     /// The command that creates the tables, from the test file's folder.
-    pub fn migrate_command(&self) -> Option<String> {
+    pub(crate) fn migrate_command(&self) -> Option<String> {
         let known = || MIGRATIONS.into_iter().find(|(marker, _)| self.folder.join(marker).is_file());
         let command = self.migrate_script().or_else(|| known().map(|(_, command)| command.to_owned()))?;
         Some(self.in_folder(&command))
@@ -108,7 +108,7 @@ impl Project {
     }
 
     /// A command of the project's folder, from the test file's.
-    pub fn in_folder(&self, command: &str) -> String {
+    pub(crate) fn in_folder(&self, command: &str) -> String {
         match self.levels {
             0 => command.to_owned(),
             levels => format!("cd {} && {command}", vec![".."; levels].join("/")),

@@ -35,7 +35,7 @@ const POSTGRES_ONLY: [(&[&[&str]], &str); 16] = [
 const POSTGRES_STATEMENTS: [(&str, &str); 3] = [("lock", "LOCK"), ("set", "SET"), ("abort", "ABORT")];
 
 /// The first token of a statement that SQLite cannot run, and the name of what SQLite lacks.
-pub fn postgres_only(statement: &[Token]) -> Option<(&Token, &'static str)> {
+pub(crate) fn postgres_only(statement: &[Token]) -> Option<(&Token, &'static str)> {
     let inside = POSTGRES_ONLY.iter().find_map(|(words, name)| Some((find(statement, words)?, *name)));
     inside.or_else(|| {
         let first = statement.first()?;
@@ -44,7 +44,7 @@ pub fn postgres_only(statement: &[Token]) -> Option<(&Token, &'static str)> {
 }
 
 /// Refuses SQLite's best-known extensions, for which PostgreSQL would only report a syntax error.
-pub fn check_for_postgres(statement: &[Token]) -> Result<(), ScriptError> {
+pub(crate) fn check_for_postgres(statement: &[Token]) -> Result<(), ScriptError> {
     if let Some(begin) = find(statement, &[&["begin"], &["immediate", "exclusive"]]) {
         return Err(begin.error(
             "PostgreSQL has no BEGIN IMMEDIATE. It has many writers at once, and starting a transaction keeps none of \

@@ -25,7 +25,7 @@ const ROLE_TYPES: &str = "regrole _regrole aclitem _aclitem";
 const BEFORE_COLUMN_LIST: [&str; 4] = ["into", "as", "with", "recursive"];
 
 /// Checks one statement. `is_own` tells whether the exercise's own SQL has a word.
-pub fn check(statement: &[Token], is_own: impl Fn(&str) -> bool) -> Result<(), ScriptError> {
+pub(super) fn check(statement: &[Token], is_own: impl Fn(&str) -> bool) -> Result<(), ScriptError> {
     let reads_rows = statement.iter().any(|token| token.is(&["from", "using"]));
     for (index, token) in statement.iter().enumerate() {
         if !matches!(token.kind, Kind::Word | Kind::Quoted) {

@@ -21,7 +21,7 @@ const UNMATCHED_GUARD: &str = "on PostgreSQL an UPDATE whose condition is false 
 
 /// A BEGIN that runs after the reads which follow it. The offsets are bytes of the handler.
 #[derive(Debug)]
-pub struct LateBegin {
+pub(crate) struct LateBegin {
     pub line: usize,
     pub written: std::ops::Range<usize>,
     pub runs_at: usize,
@@ -29,7 +29,7 @@ pub struct LateBegin {
 
 /// What a handler owes to the single writer.
 #[derive(Debug, Default)]
-pub struct Reliance {
+pub(crate) struct Reliance {
     pub late_begins: Vec<LateBegin>,
     /// Why holding on SQLite would prove nothing.
     pub doubt: Option<ScriptError>,
@@ -59,7 +59,7 @@ struct Branching<'a> {
 }
 
 /// `parts` are the statements and the backslash commands. `is_table` knows the exercise's tables.
-pub fn reliance(parts: &[&[Token]], is_table: &dyn Fn(&str) -> bool) -> Reliance {
+pub(crate) fn reliance(parts: &[&[Token]], is_table: &dyn Fn(&str) -> bool) -> Reliance {
     let mut reliance = Reliance::default();
     let mut open = None::<Transaction>;
     let mut branchings = Vec::new();

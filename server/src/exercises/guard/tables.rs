@@ -21,7 +21,7 @@ const CLAUSES: [&str; 12] = [
 ];
 
 /// SQLite takes a string for a table's name, so a variable could spell any name.
-pub fn check_written_out(statement: &[Token]) -> Result<(), ScriptError> {
+pub(crate) fn check_written_out(statement: &[Token]) -> Result<(), ScriptError> {
     let mut tokens = places(statement).into_iter().map(|index| &statement[index]);
     match tokens.find(|token| matches!(token.kind, Kind::Text | Kind::Variable)) {
         Some(token) => {
@@ -32,7 +32,7 @@ pub fn check_written_out(statement: &[Token]) -> Result<(), ScriptError> {
 }
 
 /// The names that a statement reads from or writes to. Some may be keywords, or names of its own queries.
-pub fn named(statement: &[Token]) -> Vec<&Token> {
+pub(super) fn named(statement: &[Token]) -> Vec<&Token> {
     let is_column =
         |index: usize| statement[index - 1].is(&["."]) && !(index > 1 && statement[index - 2].is(&["main"]));
     let tokens =

@@ -9,7 +9,7 @@ use script::{Database, ScriptError};
 use super::SQL_BYTES_MAX;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
+pub(super) enum Kind {
     Word,
     /// An identifier in double quotes.
     Quoted,
@@ -23,7 +23,7 @@ pub enum Kind {
 }
 
 #[derive(Debug)]
-pub struct Token {
+pub(super) struct Token {
     pub kind: Kind,
     /// In lower case, without quotes, colon or backslash.
     pub text: String,
@@ -35,17 +35,17 @@ pub struct Token {
 
 impl Token {
     /// Whether it is one of these keywords or symbols.
-    pub fn is(&self, texts: &[&str]) -> bool {
+    pub(super) fn is(&self, texts: &[&str]) -> bool {
         matches!(self.kind, Kind::Word | Kind::Symbol) && texts.contains(&self.text.as_str())
     }
 
-    pub fn error(&self, message: impl Into<String>) -> ScriptError {
+    pub(super) fn error(&self, message: impl Into<String>) -> ScriptError {
         ScriptError { line: self.line, column: self.column, message: message.into() }
     }
 }
 
 /// The tokens, and the text with spaces in place of its comments.
-pub fn read(text: &str, database: Database) -> Result<(Vec<Token>, String), ScriptError> {
+pub(super) fn read(text: &str, database: Database) -> Result<(Vec<Token>, String), ScriptError> {
     let text = text::normalize(text);
     if text.len() > SQL_BYTES_MAX {
         let line = text.bytes().take(SQL_BYTES_MAX).filter(|byte| *byte == b'\n').count() + 1;
@@ -83,7 +83,7 @@ pub fn read(text: &str, database: Database) -> Result<(Vec<Token>, String), Scri
 }
 
 /// The same text for handlers that differ only in comments, in the amount of white space, and in the case of their SQL.
-pub fn canonical(tokens: &[Token], plain: &str) -> String {
+pub(crate) fn canonical(tokens: &[Token], plain: &str) -> String {
     let (mut text, mut is_in_command, mut is_in_set) = (String::new(), false, false);
     for (index, token) in tokens.iter().enumerate() {
         let next = tokens.get(index + 1);

@@ -21,7 +21,7 @@ pub(super) struct TimedBody {
 
 impl TimedBody {
     /// Wraps a body that must arrive within this time from now.
-    pub fn new(body: Incoming, within: Duration, in_progress: TaskTrackerToken) -> Self {
+    pub(super) fn new(body: Incoming, within: Duration, in_progress: TaskTrackerToken) -> Self {
         let in_progress = (!body.is_end_stream()).then_some(in_progress);
         Self { body, within, late: Box::pin(sleep(within)), in_progress }
     }

@@ -67,7 +67,7 @@ pub enum SystemProblem {
 
 impl SystemProblem {
     /// One wrong field or header.
-    pub fn bad_field(field: &str, message: String) -> Self {
+    pub(crate) fn bad_field(field: &str, message: String) -> Self {
         Self::BadBody(FieldErrors(vec![FieldError { field: field.into(), message }]))
     }
 

@@ -3,7 +3,7 @@
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 
 /// Returns the address at which other machines reach a socket. A socket on 0.0.0.0 has no address of its own.
-pub fn reached_at(bound: SocketAddr) -> SocketAddr {
+pub(crate) fn reached_at(bound: SocketAddr) -> SocketAddr {
     let ip = if bound.ip().is_unspecified() { own_address(bound) } else { bound.ip() };
     SocketAddr::new(ip, bound.port())
 }

@@ -4,7 +4,7 @@ use jsonc_parser::tokens::Token;
 use jsonc_parser::{Scanner, ScannerOptions};
 
 /// Replaces comments and trailing commas with spaces, so that the JSON parser's errors keep their line and column.
-pub fn plain_json(text: &str) -> String {
+pub(crate) fn plain_json(text: &str) -> String {
     let mut plain = text.as_bytes().to_vec();
     let mut scanner = Scanner::new(text, &ScannerOptions::default());
     let (mut comma, mut is_after_value) = (None, false);

@@ -11,7 +11,7 @@ use crate::model::{Logs, PartitionId};
 use crate::{ConnectionId, Process};
 
 /// A request to join a group.
-pub struct Join {
+pub(crate) struct Join {
     /// Empty for a new member.
     pub id: String,
     pub group: String,
@@ -28,7 +28,7 @@ pub struct Join {
 }
 
 /// The group as a member sees it. It is the leader, so its assignor divides the partitions.
-pub struct Joined {
+pub(crate) struct Joined {
     pub id: String,
     pub generation: i32,
     /// How many members there seem to be. With one for each partition, the assignor shows which it never separates.
@@ -38,14 +38,14 @@ pub struct Joined {
 
 /// What a heartbeat tells a member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Standing {
+pub(crate) enum Standing {
     Member,
     MustRejoin,
     Unknown,
 }
 
 impl Logs {
-    pub fn join(&mut self, mut join: Join) -> Joined {
+    pub(crate) fn join(&mut self, mut join: Join) -> Joined {
         // Some clients leave, or close their connection, before they join again.
         let is_called = |(id, member): &(&String, &Member)| {
             let is_same = member.process == join.process && member.group == join.group;
@@ -117,7 +117,7 @@ impl Logs {
     }
 
     /// Why the members of a process cannot be scheduled as they would run.
-    pub fn membership_doubt(&self, id: &str) -> Option<String> {
+    pub(crate) fn membership_doubt(&self, id: &str) -> Option<String> {
         let member = self.members.get(id)?;
         let is_rival = |other: &&Member| {
             let is_same_client = other.process == member.process && other.client_id == member.client_id;
@@ -132,7 +132,7 @@ impl Logs {
     }
 
     /// Kafka would fence one of two members with the same instance id.
-    pub fn instance_doubt(&self, id: &str) -> Option<String> {
+    pub(crate) fn instance_doubt(&self, id: &str) -> Option<String> {
         let member = self.members.get(id).filter(|member| member.instance.is_some())?;
         let is_twin = |other: &Member| {
             other.process != member.process
@@ -148,23 +148,23 @@ impl Logs {
         })
     }
 
-    pub fn has_idle_member(&self, process: Process) -> bool {
+    pub(crate) fn has_idle_member(&self, process: Process) -> bool {
         self.members_of(process)
             .any(|(_, member)| member.ceded.iter().flat_map(|topic| self.partitions_of(topic)).count() > 1)
     }
 
     /// A member that was told to join again is expected back.
-    pub fn leave(&mut self, id: &str) {
+    pub(crate) fn leave(&mut self, id: &str) {
         if self.members.get(id).is_some_and(|member| member.rebalance == Rebalance::None) {
             self.remove_member(id);
         }
     }
 
-    pub fn disconnect(&mut self, connection: ConnectionId) {
+    pub(crate) fn disconnect(&mut self, connection: ConnectionId) {
         self.ids_where(|member| member.connection == connection).iter().for_each(|id| self.leave(id));
     }
 
-    pub fn end_process(&mut self, process: Process) {
+    pub(crate) fn end_process(&mut self, process: Process) {
         self.ids_where(|member| member.process == process).iter().for_each(|id| self.remove_member(id));
         self.evicted.retain(|(evicted, _)| *evicted != process);
         self.consumers.remove(&process);
@@ -191,7 +191,7 @@ impl Logs {
         freed
     }
 
-    pub fn heartbeat(&mut self, id: &str) -> Standing {
+    pub(crate) fn heartbeat(&mut self, id: &str) -> Standing {
         if self.members.get(id).is_some_and(|member| self.must_rejoin(member) && member.job.has_returned) {
             self.evict(id);
         }
@@ -219,7 +219,7 @@ impl Logs {
         self.evicted.extend(self.members.remove(id).map(|member| (member.process, member.group)));
     }
 
-    pub fn was_evicted(&self, process: Process) -> bool {
+    pub(crate) fn was_evicted(&self, process: Process) -> bool {
         self.evicted.iter().any(|(evicted, _)| *evicted == process)
     }
 
@@ -240,7 +240,7 @@ impl Logs {
         divided.filter(is_fetched).filter(|_| member.rebalance == Rebalance::None).count()
     }
 
-    pub fn subscriptions(&self, process: Process) -> usize {
+    pub(crate) fn subscriptions(&self, process: Process) -> usize {
         self.members_of(process).map(|(_, member)| self.fetched_topics(member)).sum()
     }
 

@@ -24,7 +24,7 @@ impl Member {
 }
 
 impl Logs {
-    pub fn may_seek(&self, process: Process) -> bool {
+    pub(crate) fn may_seek(&self, process: Process) -> bool {
         self.members_of(process).any(|(_, member)| {
             let mut records = member.job.records.iter();
             !member.paused.is_empty()
@@ -32,15 +32,15 @@ impl Logs {
         })
     }
 
-    pub fn owes_fetch(&self, process: Process) -> bool {
+    pub(crate) fn owes_fetch(&self, process: Process) -> bool {
         self.members_of(process).any(|(_, member)| !member.job.unfetched.is_empty())
     }
 
-    pub fn omits_a_partition(&self, process: Process) -> bool {
+    pub(crate) fn omits_a_partition(&self, process: Process) -> bool {
         self.members_of(process).any(|(_, member)| member.omits_a_partition())
     }
 
-    pub fn note_pause(&mut self, process: Process) {
+    pub(crate) fn note_pause(&mut self, process: Process) {
         for member in self.members_of_mut(process).filter(|member| member.omits_a_partition()) {
             let Member { job, positions, paused, .. } = member;
             paused.extend(positions.keys().filter(|id| !job.fetches.contains_key(*id)).cloned());
@@ -49,11 +49,11 @@ impl Logs {
         }
     }
 
-    pub fn has_pause(&self) -> bool {
+    pub(crate) fn has_pause(&self) -> bool {
         self.members.values().any(|member| !member.paused.is_empty())
     }
 
-    pub fn paused_backlogs(&self) -> Vec<(Process, String)> {
+    pub(crate) fn paused_backlogs(&self) -> Vec<(Process, String)> {
         let mut backlogs = Vec::new();
         for (id, member) in self.members.iter().filter(|(_, member)| !self.is_away(member)) {
             for partition in &member.paused {

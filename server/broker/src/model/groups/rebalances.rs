@@ -17,7 +17,7 @@ use crate::{Act, Process, Step};
 
 /// What a group's rebalance listener is known to do.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Listener {
+pub(super) enum Listener {
     #[default]
     Unknown,
     /// It has made no difference so far.
@@ -27,7 +27,7 @@ pub enum Listener {
 
 /// How far a member is in a rebalance that we have begun.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Rebalance {
+pub(super) enum Rebalance {
     #[default]
     None,
     /// Its next heartbeat tells it.
@@ -80,7 +80,7 @@ impl Logs {
 
     /// Takes what the client's assignor has given to each of the members that it was shown. Partitions of topics with
     /// equally many stay together if the assignor has left them so.
-    pub fn learn_shares(&mut self, id: &str, assignments: &[BTreeSet<PartitionId>]) {
+    pub(crate) fn learn_shares(&mut self, id: &str, assignments: &[BTreeSet<PartitionId>]) {
         let size = |partition: &PartitionId| self.partitions_of(&partition.topic).count();
         let mut shares = Vec::new();
         for assignment in assignments {
@@ -100,7 +100,11 @@ impl Logs {
     }
 
     /// Ends a member's rebalance, and returns those of the partitions that it gets. None if it is unknown.
-    pub fn sync(&mut self, id: &str, mut partitions: BTreeSet<PartitionId>) -> Option<BTreeSet<PartitionId>> {
+    pub(crate) fn sync(
+        &mut self,
+        id: &str,
+        mut partitions: BTreeSet<PartitionId>,
+    ) -> Option<BTreeSet<PartitionId>> {
         let member = self.members.get(id)?;
         let assigned = self.assignment_for(id, member);
         let is_left_out = |topic: &&String| {
@@ -140,7 +144,7 @@ impl Logs {
     }
 
     /// Whether the delivery's partition has lost its owner since the member joined, and the member fetches it already.
-    pub fn is_silent_takeover(&self, delivery: &Delivery) -> bool {
+    pub(crate) fn is_silent_takeover(&self, delivery: &Delivery) -> bool {
         let Source::Log { member: id, partition, .. } = &delivery.source else { return false };
         self.members.get(id).is_some_and(|member| {
             delivery.step.is_delivery()
@@ -150,7 +154,7 @@ impl Logs {
     }
 
     /// Tells whether the delivery needs a rebalance, and begins that.
-    pub fn begin_rebalance(&mut self, delivery: &Delivery) -> bool {
+    pub(crate) fn begin_rebalance(&mut self, delivery: &Delivery) -> bool {
         let Source::Log { member: id, partition, .. } = &delivery.source else { return false };
         match delivery.step.act {
             Act::Rejoin => self.begin_return(id, partition),
@@ -192,7 +196,7 @@ impl Logs {
     }
 
     /// Learns whether the process has sent an operation in its rebalance. That is news unless it was known.
-    pub fn learn_listener(&mut self, process: Process, has_acted: bool) {
+    pub(crate) fn learn_listener(&mut self, process: Process, has_acted: bool) {
         let rebalanced = self.members_of_mut(process).find(|member| member.job.is_rebalance);
         let Some(name) = rebalanced.map(|member| member.group.clone()) else { return };
         let Some(group) = self.groups.get_mut(&name).filter(|group| group.listener != Listener::Active)
@@ -215,7 +219,7 @@ impl Logs {
     }
 
     /// Takes the listeners of a process's groups to matter. Tells whether that is new.
-    pub fn activate_listeners(&mut self, process: Process) -> bool {
+    pub(crate) fn activate_listeners(&mut self, process: Process) -> bool {
         let mut is_new = false;
         for group in self.groups.values_mut().filter(|group| group.has_rivals) {
             if group.processes.contains(&process) {
@@ -226,7 +230,7 @@ impl Logs {
     }
 
     /// Whether a member has no partitions, and waits for some. Its heartbeat is parked, so that it hears of them at once.
-    pub fn is_waiting(&self, id: &str) -> bool {
+    pub(crate) fn is_waiting(&self, id: &str) -> bool {
         self.members.get(id).is_some_and(|member| {
             let has_none = member.assigned.as_ref().is_some_and(BTreeSet::is_empty);
             has_none && !member.topics.is_empty() && member.rebalance == Rebalance::None
@@ -234,7 +238,7 @@ impl Logs {
     }
 
     /// Whether a member with an active listener has partitions from an earlier run.
-    pub fn has_old_assignment(&self) -> bool {
+    pub(crate) fn has_old_assignment(&self) -> bool {
         self.members.values().any(|member| {
             self.listener_of(member) == Listener::Active
                 && (member.job.is_rebalance || member.assigned.as_ref().is_none_or(|own| !own.is_empty()))

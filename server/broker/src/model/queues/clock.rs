@@ -25,11 +25,11 @@ pub struct Deadline {
 }
 
 impl Queues {
-    pub fn now(&self) -> Duration {
+    pub(crate) fn now(&self) -> Duration {
         self.now
     }
 
-    pub fn next_deadline(&self) -> Option<Deadline> {
+    pub(crate) fn next_deadline(&self) -> Option<Deadline> {
         let deadlines = self.queues.iter().filter_map(|(id, queue)| Some((queue.next_deadline()?, id)));
         deadlines.min().map(|(due, id)| Deadline {
             after: due.saturating_sub(self.now),
@@ -38,7 +38,7 @@ impl Queues {
     }
 
     /// Sets the time, and returns a step for each message that has become visible.
-    pub fn advance_to(&mut self, now: Duration) -> Vec<Step> {
+    pub(crate) fn advance_to(&mut self, now: Duration) -> Vec<Step> {
         self.now = now;
         let mut steps = Vec::new();
         for (id, queue) in &mut self.queues {
@@ -57,7 +57,7 @@ impl Queues {
     ///
     /// A short TTL in a queue without consumers is a short delay, so its message leaves early. Before a run, the
     /// consumers may just not have started.
-    pub fn expire_messages(&mut self, is_running: bool) -> Vec<(DeadLetter, Step)> {
+    pub(crate) fn expire_messages(&mut self, is_running: bool) -> Vec<(DeadLetter, Step)> {
         let mut expired = Vec::new();
         for (id, queue) in &mut self.queues {
             let is_a_delay = is_running && !queue.was_consumed && queue.settings.dead_letters.is_some();
@@ -83,7 +83,7 @@ impl Queues {
     }
 
     /// Sets the visibility timeout of a message. It matters if the consumer then does not delete the message.
-    pub fn hide(&mut self, receipt: Receipt, timeout: Duration) {
+    pub(crate) fn hide(&mut self, receipt: Receipt, timeout: Duration) {
         let now = self.now;
         if let Some(entry) = self.entry_mut(receipt) {
             entry.delay(now, timeout);
@@ -105,7 +105,7 @@ impl Queues {
     }
 
     /// A way in which time could lose a message, and that no run tries.
-    pub fn time_doubt(&self) -> Option<String> {
+    pub(crate) fn time_doubt(&self) -> Option<String> {
         self.queues.iter().find_map(|(id, queue)| {
             let mut lives = queue.contents.entries.iter().filter_map(|entry| queue.time_to_live(&entry.message));
             if queue.was_consumed {

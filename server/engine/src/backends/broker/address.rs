@@ -33,7 +33,7 @@ pub(super) fn decoded(text: &str) -> String {
 }
 
 impl Address {
-    pub fn parse(url: &str, schemes: &Schemes) -> Result<Self, String> {
+    pub(super) fn parse(url: &str, schemes: &Schemes) -> Result<Self, String> {
         let (scheme, rest) = url.split_once("://").unwrap_or((schemes.plain.0, url));
         let known = [schemes.plain, schemes.tls].into_iter().find(|(name, _)| *name == scheme);
         let (_, port) = known
@@ -60,7 +60,7 @@ impl Address {
     }
 
     /// Adds a list of `HOST[:PORT]`.
-    pub fn add_servers(&mut self, list: &str, default_port: u16) -> Result<(), String> {
+    pub(crate) fn add_servers(&mut self, list: &str, default_port: u16) -> Result<(), String> {
         for text in list.split(',') {
             self.servers.push(server(text.trim(), default_port)?);
         }
@@ -71,7 +71,7 @@ impl Address {
     }
 
     /// Takes the [`TLS_FILES`] from a query. Any of them switches TLS on.
-    pub fn read_tls_files(&mut self, query: &str) -> Result<(), String> {
+    pub(crate) fn read_tls_files(&mut self, query: &str) -> Result<(), String> {
         let [ca, certificate, key] = TLS_FILES.map(|name| readable_file(query, name));
         self.ca = ca?;
         self.identity = match (certificate?, key?) {
@@ -84,7 +84,7 @@ impl Address {
     }
 
     /// Hosts and ports, without secrets.
-    pub fn shown(&self) -> String {
+    pub(super) fn shown(&self) -> String {
         let shown = |(host, port): &(String, u16)| match host.contains(':') {
             true => format!("[{host}]:{port}"),
             false => format!("{host}:{port}"),

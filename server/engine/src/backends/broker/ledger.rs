@@ -66,7 +66,7 @@ impl Ledger {
     }
 
     /// Returns the position of this partition's next message, or `None` if the ledger is full.
-    pub fn next_place(&self, partition: u64) -> Option<MessagePosition> {
+    pub(crate) fn next_place(&self, partition: u64) -> Option<MessagePosition> {
         if self.messages.len() >= MESSAGES_MAX {
             return None;
         }
@@ -95,7 +95,7 @@ impl Ledger {
     }
 
     /// Notes the entry that published a message.
-    pub fn published_as(&mut self, place: MessagePosition, seq: u64) {
+    pub(crate) fn published_as(&mut self, place: MessagePosition, seq: u64) {
         if let Some(kept) = self.at(place) {
             kept.seq = seq;
         }
@@ -188,7 +188,7 @@ impl Ledger {
     }
 
     /// Returns the id of the message at this position.
-    pub fn id_at(&self, place: MessagePosition) -> Option<&Text> {
+    pub(crate) fn id_at(&self, place: MessagePosition) -> Option<&Text> {
         self.slot(place).map(|at| &self.messages[at].message.id)
     }
 
@@ -223,7 +223,7 @@ impl Ledger {
 
     /// Whether an ack would finish a message: it is neither acknowledged nor dead, and the original was delivered. A
     /// delivery of only its copy does not count.
-    pub fn ends_with_ack(&self, place: MessagePosition) -> bool {
+    pub(crate) fn ends_with_ack(&self, place: MessagePosition) -> bool {
         self.slot(place).is_some_and(|at| self.messages[at].awaits_ack())
     }
 

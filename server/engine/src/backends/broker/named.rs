@@ -29,7 +29,7 @@ impl MessageFaults {
     }
 
     /// Whether such a fault targets this message and has not fired yet.
-    pub fn will_strike(&self, kind: FaultKind, message: &Message) -> bool {
+    pub(crate) fn will_strike(&self, kind: FaultKind, message: &Message) -> bool {
         self.find(kind, message).is_some_and(|(_, has_fired)| !has_fired.load(Ordering::Relaxed))
     }
 

@@ -38,8 +38,7 @@ use uuid::Uuid;
 use super::BrokerSettings;
 use crate::backends::heartbeat::Heartbeat;
 use crate::backends::store::BackendError;
-pub use run::NatsRun;
-pub use standing::NatsTopic;
+pub(crate) use run::NatsRun;
 
 /// The prefix of our streams' names.
 const PREFIX: &str = "INTERLEAVE-";

@@ -25,7 +25,7 @@ use crate::backends::store::BackendError;
 /// The field of a message that decides its partition instead of its key.
 pub(crate) const ROUTE: &str = "routed_by";
 /// The delay of a message that the network holds back, in microseconds of run time.
-pub const HELD_BACK_US: u64 = 60_000;
+pub(crate) const HELD_BACK_US: u64 = 60_000;
 /// From this delivery on no acknowledgement is lost, so that every run ends.
 const LOSSES_MAX: u64 = 4;
 /// The first redelivery delay of a rejected message, in microseconds of run time. It doubles with each rejection.
@@ -98,12 +98,12 @@ pub enum NackResult {
 
 impl Network {
     /// Signals that an actor may still publish, for as long as the result is held.
-    pub fn may_publish(&self) -> Arc<MayPublish> {
+    pub(crate) fn may_publish(&self) -> Arc<MayPublish> {
         Arc::clone(&self.publishers)
     }
 
     /// Whether any actor may still publish. Between its polls, such an actor looks idle.
-    pub fn has_publishers(&self) -> bool {
+    pub(crate) fn has_publishers(&self) -> bool {
         Arc::strong_count(&self.publishers) > 1
     }
 
@@ -133,7 +133,7 @@ impl Network {
     }
 
     /// Adds faults that name a message.
-    pub fn with_named(self, named: MessageFaults) -> Self {
+    pub(crate) fn with_named(self, named: MessageFaults) -> Self {
         Self { named, ..self }
     }
 
@@ -153,7 +153,7 @@ impl Network {
 
     /// Returns the delay that the spec or the seed gives a message published now, in microseconds of run time. Call it
     /// once for each publish: the seed draws again each time, unless the broker is unreachable.
-    pub fn late_us(&self, message: &Message, now_us: u64) -> Option<u64> {
+    pub(crate) fn late_us(&self, message: &Message, now_us: u64) -> Option<u64> {
         if self.is_down(now_us) {
             return None;
         }
@@ -164,7 +164,7 @@ impl Network {
     }
 
     /// Returns the delay of a message that is forwarded to the second topic. That hop has its own draws.
-    pub fn late_on_us(&self, message: &Message) -> Option<u64> {
+    pub(crate) fn late_on_us(&self, message: &Message) -> Option<u64> {
         let is_held = self.dice.below(&["held-back-on", &message.id], 100) < self.rates.held_back;
         is_held.then_some(HELD_BACK_US * self.stretch)
     }
@@ -191,12 +191,12 @@ impl Network {
     }
 
     /// Whether messages are spread by key.
-    pub fn is_partitioned(&self) -> bool {
+    pub(crate) fn is_partitioned(&self) -> bool {
         matches!(self.topology, Topology::Partitioned { .. })
     }
 
     /// Returns the partition of the retry topic.
-    pub fn retry_partition(&self) -> Option<u64> {
+    pub(crate) fn retry_partition(&self) -> Option<u64> {
         self.topology.retry_partition()
     }
 
@@ -204,7 +204,7 @@ impl Network {
     ///
     /// # Errors
     /// As [`Network::publish`].
-    pub async fn publish_again(
+    pub(crate) async fn publish_again(
         &self,
         message: &Message,
         partition: u64,
@@ -218,7 +218,7 @@ impl Network {
     }
 
     /// Returns a key's partition in the second topic, if there is that topic.
-    pub fn second_partition(&self, key: &str) -> Option<u64> {
+    pub(crate) fn second_partition(&self, key: &str) -> Option<u64> {
         self.topology.second_partition(key)
     }
 
@@ -226,7 +226,7 @@ impl Network {
     ///
     /// # Errors
     /// As [`Network::publish`].
-    pub async fn publish_on(
+    pub(crate) async fn publish_on(
         &self,
         message: &Message,
         partition: u64,

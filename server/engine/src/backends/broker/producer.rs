@@ -19,7 +19,7 @@ pub(crate) struct Sequences {
 impl Sequences {
     /// Numbers a message when it is first sent; a retry keeps its number. Returns that and the number that the broker
     /// expects.
-    pub fn number(&mut self, id: &Text, partition: u64) -> (u64, u64) {
+    pub(crate) fn number(&mut self, id: &Text, partition: u64) -> (u64, u64) {
         let (partition, sequence) = *self.unconfirmed.entry(id.clone()).or_insert_with(|| {
             let next = self.next.entry(partition).or_default();
             *next += 1;
@@ -29,20 +29,20 @@ impl Sequences {
     }
 
     /// Notes that the broker has stored this message.
-    pub fn stored(&mut self, id: &Text) {
+    pub(crate) fn stored(&mut self, id: &Text) {
         if let Some((partition, sequence)) = self.unconfirmed.get(id) {
             self.expected.insert(*partition, sequence + 1);
         }
     }
 
     /// Notes that the producer has the broker's confirmation.
-    pub fn confirmed(&mut self, id: &Text) {
+    pub(crate) fn confirmed(&mut self, id: &Text) {
         self.unconfirmed.remove(id);
     }
 
     /// The producer restarts with a new producer id, so the broker knows none of its numbers. It resends what was
     /// unconfirmed, in order.
-    pub fn restart(&mut self) {
+    pub(crate) fn restart(&mut self) {
         let mut unconfirmed: Vec<_> = std::mem::take(self).unconfirmed.into_iter().collect();
         unconfirmed.sort_by_key(|(_, number)| *number);
         for (id, (partition, _)) in unconfirmed {

@@ -35,7 +35,7 @@ pub(super) struct RabbitMq {
 }
 
 impl RabbitMq {
-    pub fn at(url: &str) -> Result<Self, String> {
+    pub(super) fn at(url: &str) -> Result<Self, String> {
         let address = Address::parse(url, &SCHEMES)?;
         if address.mechanism.is_some() {
             return Err("mechanism is a parameter for Kafka".into());

@@ -39,7 +39,7 @@ impl Topology {
     }
 
     /// Returns the partition of the retry topic, or `None` for a shared queue, in which no message blocks another.
-    pub fn retry_partition(self) -> Option<u64> {
+    pub(crate) fn retry_partition(self) -> Option<u64> {
         match self {
             Self::Shared => None,
             // The partition before it may be added during the run.
@@ -48,7 +48,7 @@ impl Topology {
     }
 
     /// Returns a key's partition in the second topic, if there is that topic.
-    pub fn second_partition(self, key: &str) -> Option<u64> {
+    pub(crate) fn second_partition(self, key: &str) -> Option<u64> {
         match self {
             Self::Partitioned { partitions, second_hop: true, .. } => {
                 Some(partitions + EXTRA_PARTITIONS + self.partition(key, 0))
@@ -58,7 +58,7 @@ impl Topology {
     }
 
     /// Returns the most partitions that all topics together can have.
-    pub fn partitions_max(self) -> u64 {
+    pub(crate) fn partitions_max(self) -> u64 {
         match self {
             Self::Shared => 1,
             Self::Partitioned { partitions, second_hop, .. } => {
@@ -69,7 +69,7 @@ impl Topology {
     }
 
     /// Returns the last consumer, if there are others that can own its partitions until it joins.
-    pub fn last_consumer(self) -> Option<u64> {
+    pub(crate) fn last_consumer(self) -> Option<u64> {
         match self {
             Self::Partitioned { consumers, .. } if consumers > 1 => Some(consumers - 1),
             _ => None,
@@ -77,7 +77,7 @@ impl Topology {
     }
 
     /// Returns a partition's first owner. The forwarder's number follows the last consumer's.
-    pub fn first_owner(self, partition: u64) -> u64 {
+    pub(crate) fn first_owner(self, partition: u64) -> u64 {
         match self {
             Self::Shared => 0,
             Self::Partitioned { partitions, consumers, second_hop: true } if partition <= partitions => {
@@ -88,7 +88,7 @@ impl Topology {
     }
 
     /// Returns the consumer that takes over from an owner that timed out. The only forwarder keeps its partitions.
-    pub fn owner_after(self, owner: u64) -> u64 {
+    pub(crate) fn owner_after(self, owner: u64) -> u64 {
         match self {
             Self::Partitioned { consumers, .. } if owner < consumers => (owner + 1) % consumers.max(1),
             _ => owner,

@@ -42,7 +42,7 @@ pub struct RaftRun {
 }
 
 impl RaftRun {
-    /// Starts three nodes and waits until one of them leads. Leases last for `lease`, but at least for [`LEASE_MIN`].
+    /// Starts three nodes and waits until one of them leads. Leases last for `lease`, but at least for `LEASE_MIN`.
     ///
     /// # Errors
     /// When they elect no leader.

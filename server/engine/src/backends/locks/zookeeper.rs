@@ -64,7 +64,7 @@ impl ZooKeeper {
         Self::reach(&self.cluster).await.map(drop)
     }
 
-    /// Creates the folder of one run. Its sessions expire after `lease`, but not before [`LEASE_MIN`] or the servers'
+    /// Creates the folder of one run. Its sessions expire after `lease`, but not before `LEASE_MIN` or the servers'
     /// shortest timeout.
     ///
     /// # Errors

@@ -8,21 +8,21 @@ pub(super) struct List(String);
 
 impl List {
     /// Joins the parts in order.
-    pub fn of(parts: impl Iterator<Item: Display>) -> Self {
+    pub(super) fn of(parts: impl Iterator<Item: Display>) -> Self {
         let mut list = Self::default();
         parts.for_each(|part| list.add(part));
         list
     }
 
     /// Lists `count` placeholders from number `first` on, such as `$2, $3`.
-    pub fn placeholders(first: usize, count: usize) -> Self {
+    pub(crate) fn placeholders(first: usize, count: usize) -> Self {
         let mut list = Self::default();
         (first..first + count).for_each(|place| list.add(format_args!("${place}")));
         list
     }
 
     /// Appends a part.
-    pub fn add(&mut self, part: impl Display) {
+    pub(super) fn add(&mut self, part: impl Display) {
         let comma = if self.0.is_empty() { "" } else { ", " };
         // Writing to a `String` cannot fail.
         let _ = write!(self.0, "{comma}{part}");

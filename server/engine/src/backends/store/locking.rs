@@ -41,7 +41,7 @@ impl LockNeed {
 
     /// Returns the lock that the journal names for a wait. An insert queues with all writers of its row, but it is the
     /// unique index that blocks it.
-    pub fn waited_for(&self) -> Lock {
+    pub(crate) fn waited_for(&self) -> Lock {
         match &self.lock {
             Lock::Row { row } if self.inserts => Lock::Key { row: row.clone() },
             lock => lock.clone(),

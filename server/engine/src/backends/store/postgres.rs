@@ -191,7 +191,7 @@ impl PostgresRunDatabase {
     ///
     /// # Errors
     /// When the proxy's socket cannot be created.
-    pub async fn lay_cable(&mut self) -> Result<(), BackendError> {
+    pub(crate) async fn lay_cable(&mut self) -> Result<(), BackendError> {
         let proxy = proxy::Proxy::open(&self.options).map_err(|error| {
             BackendError::Broken(format!("the socket of the proxy to PostgreSQL cannot be created: {error}"))
         })?;

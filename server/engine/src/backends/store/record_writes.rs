@@ -14,7 +14,7 @@ pub(super) struct RecordWrites(Vec<(Put, Text)>);
 
 impl RecordWrites {
     /// Returns the SQL that writes a record. It returns the row, or no row if nothing was written.
-    pub fn put(&mut self, put: &Put) -> Sql {
+    pub(super) fn put(&mut self, put: &Put) -> Sql {
         Sql { text: self.text(put), values: values(put) }
     }
 

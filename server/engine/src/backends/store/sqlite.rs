@@ -71,7 +71,7 @@ impl SqliteRunDatabase {
     }
 
     /// Makes later connections share one cache, so that they can see uncommitted writes.
-    pub fn share_cache(&mut self) {
+    pub(crate) fn share_cache(&mut self) {
         self.shares_cache = true;
     }
 

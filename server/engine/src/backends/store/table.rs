@@ -3,13 +3,13 @@
 //! A scenario names its tables, and an adapter creates them.
 
 use lab::journal::event::{Fields, RowRef, Text, Value};
-pub use lab::spec::names::PLACE;
+pub(crate) use lab::spec::names::PLACE;
 
 /// The name of every table's key column, which holds text.
-pub const KEY: &str = "id";
+pub(crate) const KEY: &str = "id";
 
 /// The name of a table's [`Column::TransactionId`].
-pub const XID: &str = "xid";
+pub(crate) const XID: &str = "xid";
 
 /// A table. Its key is the text column `id`.
 #[derive(Debug, PartialEq, Eq)]
@@ -124,7 +124,7 @@ pub struct Overwrite {
 
 impl Overwrite {
     /// Whether this column receives another column's old value.
-    pub fn keeps_in(&self, column: &str) -> bool {
+    pub(crate) fn keeps_in(&self, column: &str) -> bool {
         self.keep.iter().any(|(_, to)| *to == column)
     }
 }

@@ -61,7 +61,7 @@ const SCRIPTS: [Script; 10] = [
 ];
 
 /// The scenario's registry entry.
-pub static SCENARIO: Scenario =
+pub(crate) static SCENARIO: Scenario =
     Scenario { name: "anomalies", about, rows, tables: &[], actors, live, trial: &[("anomaly", 0)] };
 
 fn about() -> About {

@@ -29,7 +29,7 @@ static PAYMENTS_TABLE: Table = Table { name: PAYMENTS, columns: STATE, numbered:
 static PARCELS_TABLE: Table = Table { name: PARCELS, columns: STATE, numbered: false };
 
 /// The scenario's registry entry.
-pub static SCENARIO: Scenario = Scenario {
+pub(crate) static SCENARIO: Scenario = Scenario {
     name: "checkout",
     about,
     rows: no_rows,

@@ -63,7 +63,7 @@ pub(crate) const SLOT_LATE: &str = lab::spec::knobs::SLOT_LATE;
 const SLOT_DROPPED: &str = lab::spec::knobs::SLOT_DROPPED_AT_MS;
 
 /// The scenario's registry entry.
-pub static SCENARIO: Scenario = Scenario {
+pub(crate) static SCENARIO: Scenario = Scenario {
     name: "order-placed",
     about,
     rows: no_rows,

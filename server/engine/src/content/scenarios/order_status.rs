@@ -40,7 +40,7 @@ static VIEW_TABLE: Table = Table {
 };
 
 /// The scenario's registry entry.
-pub static SCENARIO: Scenario = Scenario {
+pub(crate) static SCENARIO: Scenario = Scenario {
     name: "order-status",
     about,
     rows: no_rows,

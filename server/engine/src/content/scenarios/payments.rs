@@ -47,7 +47,7 @@ static PAYMENTS_TABLE: Table = Table {
 };
 
 /// The scenario's registry entry.
-pub static SCENARIO: Scenario = Scenario {
+pub(crate) static SCENARIO: Scenario = Scenario {
     name: "payments",
     about,
     rows: no_rows,

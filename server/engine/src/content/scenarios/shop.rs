@@ -29,7 +29,7 @@ const BACKOFF_MIN_US: u64 = 10_000;
 const BACKOFF_MAX_US: u64 = 500_000;
 
 /// The scenario's registry entry.
-pub static SCENARIO: Scenario = Scenario {
+pub(crate) static SCENARIO: Scenario = Scenario {
     name: "shop",
     about,
     rows: no_rows,

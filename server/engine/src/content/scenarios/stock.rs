@@ -17,14 +17,13 @@ use crate::bench::{
     Bench, Command, Halt, LOCK_TIMEOUT_KNOB, NO_ROW_KNOB, OPENED_KNOB, Purchase, READING_KNOB,
     TRANSACTION_KNOB, WRITING_KNOB,
 };
-pub use crate::schedule::lock_holders::is_unit_of;
 use crate::strategies::{Play, Strategy};
 
 /// Each purchase takes one unit, which keeps the numbers easy to follow.
 const UNITS: i64 = 1;
 
 /// The scenario's registry entry.
-pub static SCENARIO: Scenario = Scenario {
+pub(crate) static SCENARIO: Scenario = Scenario {
     name: "stock",
     about,
     rows,

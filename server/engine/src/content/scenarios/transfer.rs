@@ -27,7 +27,7 @@ const SINGLE: u64 = 2;
 const CROSSING: u64 = 3;
 
 /// The scenario's registry entry.
-pub static SCENARIO: Scenario = Scenario {
+pub(crate) static SCENARIO: Scenario = Scenario {
     name: "transfer",
     about,
     rows,

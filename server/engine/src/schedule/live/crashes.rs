@@ -46,7 +46,7 @@ impl Crashes {
     ///
     /// # Errors
     /// A message for the user, if there is no such actor or it has finished.
-    pub fn doom(&self, name: &str) -> Result<(), String> {
+    pub(crate) fn doom(&self, name: &str) -> Result<(), String> {
         let Some((_, state)) = self.actors.iter().find(|(actor, _)| actor == name) else {
             let names: Vec<&str> = self.actors.iter().map(|(name, _)| name.as_str()).collect();
             return Err(format!("This run has no actor called {name}; it has {}.", names.join(", ")));

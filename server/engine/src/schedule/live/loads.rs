@@ -115,7 +115,7 @@ impl Throttle {
 
     /// Rests in proportion to the work since the last rest, if the actor rests before this kind of work. Returns the
     /// run time afterwards. A new load or pace takes effect at once.
-    pub async fn rest_before(&mut self, work: Work) -> Option<u64> {
+    pub(crate) async fn rest_before(&mut self, work: Work) -> Option<u64> {
         if work != self.before {
             return None;
         }

@@ -23,7 +23,7 @@ use crate::schedule::listener::{ControlReceiver, MoveRefusal};
 const BROKER_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Times one live run's outages, and handles the user's moves.
-pub struct OutageClock {
+pub(crate) struct OutageClock {
     outages: Arc<Outages>,
     recorder: Recorder,
     listener: Option<ControlReceiver>,
@@ -49,7 +49,7 @@ pub struct OutageClock {
 
 impl OutageClock {
     /// Creates the outage clock for a run of this spec.
-    pub fn new(
+    pub(crate) fn new(
         spec: &Spec,
         outages: Arc<Outages>,
         crashes: Crashes,
@@ -87,7 +87,7 @@ impl OutageClock {
     ///
     /// # Errors
     /// When the journal accepts no more entries, or the server's sessions cannot be ended.
-    pub async fn begin(&mut self) -> Result<(), Error> {
+    pub(crate) async fn begin(&mut self) -> Result<(), Error> {
         self.outages.begin_with(self.recorder.elapsed_us());
         self.publish_offer();
         self.apply_due().await
@@ -97,7 +97,7 @@ impl OutageClock {
     ///
     /// # Errors
     /// As [`OutageClock::begin`].
-    pub async fn run(&mut self) -> Result<(), Error> {
+    pub(crate) async fn run(&mut self) -> Result<(), Error> {
         loop {
             self.apply_due().await?;
             let asked = tokio::select! {
@@ -134,7 +134,7 @@ impl OutageClock {
     ///
     /// # Errors
     /// As [`OutageClock::begin`].
-    pub async fn end(&mut self) -> Result<(), Error> {
+    pub(crate) async fn end(&mut self) -> Result<(), Error> {
         for draft in self.outages.lift_all() {
             self.recorder.write(draft).await?;
         }

@@ -20,18 +20,18 @@ pub(super) struct OutageExpiry {
 
 impl OutageExpiry {
     /// Sets the deadline of an outage that begins now.
-    pub fn plan(&mut self, port: OutageTarget, now: Instant) {
+    pub(super) fn plan(&mut self, port: OutageTarget, now: Instant) {
         self.forget(port);
         self.due.push((port, self.paused_since.unwrap_or(now) + LIMIT));
     }
 
     /// Removes the deadline of an outage that has ended.
-    pub fn forget(&mut self, port: OutageTarget) {
+    pub(super) fn forget(&mut self, port: OutageTarget) {
         self.due.retain(|(other, _)| *other != port);
     }
 
     /// Pauses or resumes. Resuming postpones every deadline by the length of the pause.
-    pub fn pause(&mut self, is_paused: bool, now: Instant) {
+    pub(super) fn pause(&mut self, is_paused: bool, now: Instant) {
         if is_paused {
             self.paused_since.get_or_insert(now);
         } else if let Some(since) = self.paused_since.take() {
@@ -40,7 +40,7 @@ impl OutageExpiry {
     }
 
     /// Returns the earliest deadline and its target, or `None` during a pause.
-    pub fn next(&self) -> Option<(OutageTarget, Instant)> {
+    pub(super) fn next(&self) -> Option<(OutageTarget, Instant)> {
         self.due.first().copied().filter(|_| self.paused_since.is_none())
     }
 }

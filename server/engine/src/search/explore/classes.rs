@@ -19,17 +19,17 @@ pub(super) struct Classes {
 }
 
 impl Classes {
-    pub fn new(rules: Rules) -> Self {
+    pub(super) fn new(rules: Rules) -> Self {
         Self { rules, by_key: HashMap::new(), moves: Vec::new() }
     }
 
     /// Whether this move after this prefix leads to a class that has not been found.
-    pub fn is_new(&self, prefix: &[Step], next: Step) -> bool {
+    pub(super) fn is_new(&self, prefix: &[Step], next: Step) -> bool {
         self.by_key.is_empty() || !self.by_key.contains_key(&key(prefix, next))
     }
 
     /// Records a move after a prefix of class `from`. Returns the class that it leads to, if that is new.
-    pub fn extend(&mut self, from: Class, prefix: &[Step], next: Step) -> Option<Class> {
+    pub(super) fn extend(&mut self, from: Class, prefix: &[Step], next: Step) -> Option<Class> {
         // Without rules every prefix is new and counts once, so nothing needs to be stored.
         if self.rules == Rules::NONE {
             return Some(from);
@@ -41,7 +41,7 @@ impl Classes {
     }
 
     /// Returns the number of prefixes in each class, by the class's number.
-    pub fn sizes(mut self) -> Vec<u64> {
+    pub(crate) fn sizes(mut self) -> Vec<u64> {
         let mut sizes = vec![0_u64; self.by_key.len() + 1];
         sizes[0] = 1;
         self.moves.sort_unstable();

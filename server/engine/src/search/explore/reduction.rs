@@ -48,10 +48,11 @@ pub(super) struct Rules {
 
 impl Rules {
     /// Every interleaving is its own class.
-    pub const NONE: Self = Self { begins_commute: false, reads_commute: false, buyers_are_identical: false };
+    pub(crate) const NONE: Self =
+        Self { begins_commute: false, reads_commute: false, buyers_are_identical: false };
 
     /// Returns the rules that a spec allows. Its journals may rule out more: see [`Rules::sound_for`].
-    pub fn of(spec: &Spec) -> Self {
+    pub(super) fn of(spec: &Spec) -> Self {
         let Some(strategy) = crate::strategies::find(&spec.scenario, &spec.strategy) else {
             return Self::NONE;
         };
@@ -70,7 +71,7 @@ impl Rules {
     }
 
     /// Returns these rules, without those that a run's journal shows to be unsound.
-    pub fn sound_for(mut self, entries: &[Entry]) -> Self {
+    pub(crate) fn sound_for(mut self, entries: &[Entry]) -> Self {
         for entry in entries {
             if entry.sql.iter().any(|sql| sql.text.contains("lock_timeout")) {
                 return Self::NONE;
@@ -89,7 +90,7 @@ impl Rules {
     }
 
     /// Classifies an actor's next move. That of a sleeping actor is not known yet, so it is exclusive.
-    pub fn step(self, actor: usize, standing: &ActorStatus) -> Step {
+    pub(super) fn step(self, actor: usize, standing: &ActorStatus) -> Step {
         let access = match &standing.stand {
             ActorState::AtStep { step, lock: None, .. } => match step.split('#').next() {
                 Some("begin") if self.begins_commute => Access::Local,

@@ -31,14 +31,14 @@ pub(super) struct Walk {
 }
 
 impl Walk {
-    pub fn new(spec: &Spec) -> Self {
+    pub(super) fn new(spec: &Spec) -> Self {
         let is_named = spec.hardships.iter().any(|fault| fault.at.to_string().contains("/receive#"));
         let is_drawn = spec.knob("crashes") > 0 || spec.knob("pauses") > 0;
         Self { counts_empty_polls: is_named || is_drawn, ..Self::default() }
     }
 
     /// Follows the prefix, and then prefers moves into classes that have not been found.
-    pub async fn go(&mut self, hand: ManualControl, prefix: &[Step], classes: &Classes) {
+    pub(super) async fn go(&mut self, hand: ManualControl, prefix: &[Step], classes: &Classes) {
         let mut offers = hand.offers();
         let waits =
             |offer: &Option<Offer>| offer.as_ref().is_some_and(|offer| offer.mover != Mover::Schedule);
@@ -92,13 +92,13 @@ impl Walk {
         (possible, empty_poll)
     }
 
-    pub fn is_too_long(&self) -> bool {
+    pub(crate) fn is_too_long(&self) -> bool {
         self.moves.len() > MOVES_MAX
     }
 
     /// Whether other timing would have given interleavings that the search does not try. An idle consumer matters only if
     /// a message was delayed or redelivered: an ack timeout that fires without a fault is not an interleaving.
-    pub fn omits_timing(&self, entries: &[Entry]) -> bool {
+    pub(crate) fn omits_timing(&self, entries: &[Entry]) -> bool {
         self.passed_timer
             || self.passed_consumer && entries.iter().any(|entry| delays_a_message(&entry.event))
     }

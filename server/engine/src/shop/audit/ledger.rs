@@ -10,7 +10,7 @@ use crate::shop::progress::OrderFindings;
 const FINDINGS_MAX: usize = 40;
 
 #[derive(Default)]
-pub struct Ledger {
+pub(super) struct Ledger {
     fix: Option<Fix>,
     /// The last order that began before the fix.
     last_earlier_order: u64,
@@ -35,22 +35,22 @@ enum Subject {
 }
 
 impl Ledger {
-    pub fn is_new(&self, order: u64) -> bool {
+    pub(super) fn is_new(&self, order: u64) -> bool {
         order > self.last_earlier_order
     }
 
     /// The totals in which an order's anomalies count.
-    pub fn totals_of(&mut self, order: u64) -> &mut Anomalies {
+    pub(crate) fn totals_of(&mut self, order: u64) -> &mut Anomalies {
         if self.is_new(order) { &mut self.new } else { &mut self.earlier }
     }
 
-    pub fn list_for_order(&mut self, mut finding: Finding, order: u64) {
+    pub(crate) fn list_for_order(&mut self, mut finding: Finding, order: u64) {
         finding.is_new |= self.damaged_anew == Some(order);
         self.list(finding, Subject::Order(order));
     }
 
     /// Replaces or removes the finding about a product.
-    pub fn list_for_product(&mut self, finding: Option<Finding>, product: &str) {
+    pub(crate) fn list_for_product(&mut self, finding: Option<Finding>, product: &str) {
         let subject = Subject::Product(product.to_owned());
         self.findings.retain(|(_, other)| *other != subject);
         if let Some(finding) = finding {
@@ -64,7 +64,7 @@ impl Ledger {
     }
 
     /// Records whether an order's rows are right despite its lost events.
-    pub fn set_lost_events_harmless(&mut self, order: u64, is_harmless: bool) {
+    pub(crate) fn set_lost_events_harmless(&mut self, order: u64, is_harmless: bool) {
         for (finding, subject) in &mut self.findings {
             if finding.kind == AnomalyKind::LostEvents && *subject == Subject::Order(order) {
                 finding.is_harmless = is_harmless;
@@ -72,12 +72,12 @@ impl Ledger {
         }
     }
 
-    pub fn expect_repair(&mut self, orders: &BTreeSet<u64>) {
+    pub(crate) fn expect_repair(&mut self, orders: &BTreeSet<u64>) {
         self.in_repair.extend(orders);
     }
 
     /// Counts the damage that a reopened order no longer has, and takes it off the list. A repeated effect is new.
-    pub fn count_repaired(&mut self, order: u64, before: OrderFindings, now: OrderFindings) {
+    pub(crate) fn count_repaired(&mut self, order: u64, before: OrderFindings, now: OrderFindings) {
         self.damaged_anew = None;
         if !self.in_repair.remove(&order) {
             return;
@@ -97,7 +97,7 @@ impl Ledger {
         }
     }
 
-    pub fn summary(&self) -> AuditSummary {
+    pub(super) fn summary(&self) -> AuditSummary {
         let earlier = self.missing_events.range(..=self.last_earlier_order).count() as u64;
         AuditSummary {
             fix: self.fix.clone(),
@@ -108,7 +108,7 @@ impl Ledger {
         }
     }
 
-    pub fn split(&mut self, fix: Fix, last_order: u64) {
+    pub(super) fn split(&mut self, fix: Fix, last_order: u64) {
         for kind in AnomalyKind::ALL {
             *self.earlier.of_mut(*kind) += std::mem::take(self.new.of_mut(*kind));
         }

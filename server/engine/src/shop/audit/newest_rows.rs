@@ -20,7 +20,7 @@ const WRONG_KEPT: usize = 64;
 const READS_APART: Duration = Duration::from_millis(300);
 
 #[derive(Default)]
-pub struct NewestRows {
+pub(super) struct NewestRows {
     /// By anomaly and order.
     wrong: BTreeMap<AnomalyKind, BTreeMap<u64, FlowRow>>,
     last_read: Option<Instant>,
@@ -28,7 +28,7 @@ pub struct NewestRows {
 
 impl NewestRows {
     /// Lists an order as wrong, and returns its row for the details.
-    pub fn list(&mut self, kind: AnomalyKind, order: u64) -> &mut FlowRow {
+    pub(super) fn list(&mut self, kind: AnomalyKind, order: u64) -> &mut FlowRow {
         let rows = self.wrong.entry(kind).or_default();
         if rows.len() >= WRONG_KEPT {
             rows.pop_first();
@@ -38,24 +38,24 @@ impl NewestRows {
         row
     }
 
-    pub fn unlist(&mut self, kind: AnomalyKind, order: u64) {
+    pub(crate) fn unlist(&mut self, kind: AnomalyKind, order: u64) {
         self.wrong.entry(kind).or_default().remove(&order);
     }
 
-    pub fn unlist_pruned(&mut self, orders: &RangeInclusive<u64>) {
+    pub(crate) fn unlist_pruned(&mut self, orders: &RangeInclusive<u64>) {
         for rows in self.wrong.values_mut() {
             rows.retain(|order, _| !orders.contains(order));
         }
     }
 
-    pub fn set_evidence(&mut self, kind: AnomalyKind, order: u64, id: u64) {
+    pub(crate) fn set_evidence(&mut self, kind: AnomalyKind, order: u64, id: u64) {
         if let Some(row) = self.wrong.entry(kind).or_default().get_mut(&order) {
             row.evidence = Some(id);
         }
     }
 
     /// Reads the tables and passes their rows to the flow, if it has a watcher.
-    pub async fn publish(&mut self, audit: &Audit) -> Result<(), BackendError> {
+    pub(super) async fn publish(&mut self, audit: &Audit) -> Result<(), BackendError> {
         if !audit.feed.has_flow_watchers() || self.last_read.is_some_and(|last| last.elapsed() < READS_APART)
         {
             return Ok(());

@@ -29,7 +29,7 @@ struct Selection<'a> {
 }
 
 /// A reader of the shop's tables that knows the audit's findings.
-pub struct Pages<'a> {
+pub(crate) struct Pages<'a> {
     pub(super) inspector: &'a Inspector,
     pub(super) network: &'a ShopNetwork,
     pub(super) products: &'a Products,
@@ -39,7 +39,7 @@ pub struct Pages<'a> {
 
 impl Pages<'_> {
     /// One page of a table, newest first.
-    pub async fn page(
+    pub(crate) async fn page(
         &self,
         table: &str,
         filter: &RowFilter,
@@ -62,7 +62,11 @@ impl Pages<'_> {
     }
 
     /// All rows of some orders.
-    pub async fn rows_of_orders(&self, table: &str, orders: &[u64]) -> Result<MarkedRows, SystemError> {
+    pub(crate) async fn rows_of_orders(
+        &self,
+        table: &str,
+        orders: &[u64],
+    ) -> Result<MarkedRows, SystemError> {
         let selection = Selection { orders: Some(orders.to_vec()), ..Selection::default() };
         self.read(table, &selection, None, TABLE_ROWS_MAX).await
     }

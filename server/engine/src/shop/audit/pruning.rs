@@ -28,7 +28,7 @@ const TABLES: [(&str, &str); 8] = [
 ];
 
 /// Counts and deletes in one transaction, so that no check sees half an order and no recount misses a sale.
-pub async fn prune(
+pub(crate) async fn prune(
     audit: &Audit,
     counted_up_to: u64,
     findings: &mut Findings,

@@ -12,7 +12,7 @@ use crate::shop::{Audit, Progress};
 const LOOK_EVERY: Duration = Duration::from_millis(40);
 
 /// Orders that are neither audited nor pruned until this is dropped.
-pub struct Reopened {
+pub(crate) struct Reopened {
     pub orders: BTreeSet<u64>,
     progress: Arc<Progress>,
 }
@@ -25,7 +25,7 @@ impl Drop for Reopened {
 
 impl Audit {
     /// Reopens those of some orders that have settled. An order whose events may still come is left out.
-    pub async fn reopen(&self, orders: &[u64]) -> Reopened {
+    pub(crate) async fn reopen(&self, orders: &[u64]) -> Reopened {
         let _no_pruning = self.pruning.lock().await;
         let mut states = self.states_of(orders);
         states.retain(|_, state| matches!(state, OrderState::Settled(_)));
@@ -36,7 +36,7 @@ impl Audit {
     }
 
     /// Waits, for `limit` at most, until the totals have every recount and none of these orders is on its way.
-    pub async fn until_judged(&self, orders: &[u64], limit: Duration) {
+    pub(crate) async fn until_judged(&self, orders: &[u64], limit: Duration) {
         let deadline = Instant::now() + limit;
         let is_moving = |state: &OrderState| matches!(state, OrderState::Placing | OrderState::InFlight);
         while Instant::now() < deadline {

@@ -40,7 +40,7 @@ struct Rounds<'a> {
     window: (Instant, u64),
 }
 
-pub async fn run(audit: &Audit, tempo: &Tempo) {
+pub(super) async fn run(audit: &Audit, tempo: &Tempo) {
     let mut findings = Findings::default();
     findings.gauges.partition_lag = (0..PARTITIONS).map(|_| 0).collect();
     let mut rounds =

@@ -20,7 +20,7 @@ const HOLDERS_MAX: usize = 200;
 
 /// One product's row, and the number of its orders in the same snapshot.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Level {
+pub(crate) struct Level {
     pub amount: u64,
     /// The units by which the row is below zero, after the recount of an oversold product.
     pub deficit: u64,
@@ -45,16 +45,16 @@ impl Level {
         }
     }
 
-    pub const fn has_orders(self) -> bool {
+    pub(crate) const fn has_orders(self) -> bool {
         self.orders > 0
     }
 
-    pub fn lost_updates(self) -> u64 {
+    pub(crate) fn lost_updates(self) -> u64 {
         (self.orders + self.amount).saturating_sub(self.supplied + self.returned + self.deficit)
     }
 
     /// The units that were sold although they did not exist. A restock does not undo that.
-    pub fn oversold(self) -> u64 {
+    pub(crate) fn oversold(self) -> u64 {
         self.shortfall() + self.covered
     }
 
@@ -65,7 +65,7 @@ impl Level {
 
 /// The audit's totals for each product, which outlast the pruning of orders.
 #[derive(Default)]
-pub struct StockAudit {
+pub(super) struct StockAudit {
     /// Orders up to this id are in the totals.
     pub counted_up_to: u64,
     products: HashMap<String, Account>,
@@ -97,7 +97,7 @@ struct Account {
 
 impl StockAudit {
     /// Adds a row of `orders` to its product's totals.
-    pub fn count_order(&mut self, products: &Products, order: &Record) {
+    pub(crate) fn count_order(&mut self, products: &Products, order: &Record) {
         let product = order.text("product");
         let account = self.products.entry(product.to_owned()).or_default();
         account.counted_orders += 1;
@@ -108,32 +108,32 @@ impl StockAudit {
     }
 
     /// The units that compensations had returned at the last audit.
-    pub fn returned(&self) -> u64 {
+    pub(super) fn returned(&self) -> u64 {
         self.products.values().map(|account| account.level.returned).sum()
     }
 
     /// The oversold units in the totals that a restock has covered.
-    pub fn covered(&self) -> u64 {
+    pub(super) fn covered(&self) -> u64 {
         self.products.values().map(|account| account.level.covered.min(account.totals.1)).sum()
     }
 
     /// Whether a finding waits for orders in flight.
-    pub fn is_pending(&self) -> bool {
+    pub(super) fn is_pending(&self) -> bool {
         self.products.values().any(|account| account.postponed > 0)
     }
 
     /// Notes that a recount has removed lost updates of a product.
-    pub fn recounted(&mut self, product: &str, lost_updates: u64) {
+    pub(super) fn recounted(&mut self, product: &str, lost_updates: u64) {
         self.products.entry(product.to_owned()).or_default().recounted += lost_updates;
     }
 
     /// Whether the totals do not yet show a recount.
-    pub fn has_recount(&self) -> bool {
+    pub(crate) fn has_recount(&self) -> bool {
         self.products.values().any(|account| account.recounted > 0)
     }
 
     /// The products that have lost updates.
-    pub fn wrong_products(&self) -> Vec<String> {
+    pub(crate) fn wrong_products(&self) -> Vec<String> {
         self.products
             .iter()
             .filter(|(_, account)| account.totals.0 > 0)
@@ -142,7 +142,7 @@ impl StockAudit {
     }
 
     /// The rows of the products that have lost updates or are oversold, for the flow.
-    pub fn wrong_rows(&self) -> Vec<FlowRow> {
+    pub(crate) fn wrong_rows(&self) -> Vec<FlowRow> {
         let mut rows = Vec::new();
         for (name, account) in &self.products {
             let (kind, evidence) = match account.totals {
@@ -161,7 +161,7 @@ impl StockAudit {
 
     /// Takes the current levels as those from before a fix, and returns the number of all orders. While the database
     /// is down, the levels of the last audit stand in.
-    pub async fn split(&mut self, audit: &Audit) -> u64 {
+    pub(super) async fn split(&mut self, audit: &Audit) -> u64 {
         let is_up = audit.health.check_database().is_ok();
         let rows = if is_up { self.read(audit).await.unwrap_or_default() } else { Vec::new() };
         let mut orders = 0;
@@ -186,7 +186,7 @@ impl StockAudit {
     }
 
     /// Writes the totals of lost updates and oversold units, and returns the number of all orders.
-    pub async fn run(&mut self, audit: &Audit, totals: &mut Anomalies) -> Result<u64, BackendError> {
+    pub(super) async fn run(&mut self, audit: &Audit, totals: &mut Anomalies) -> Result<u64, BackendError> {
         let rows = self.read(audit).await?;
         audit.journal.catch_up().await;
         let mut orders = 0;
@@ -306,7 +306,7 @@ impl Account {
 impl StockAudit {
     /// One product's level now, including its pruned orders. Only counted orders are pruned, and none is counted while
     /// the audit is borrowed.
-    pub async fn level(&mut self, inspector: &Inspector, product: &str) -> Result<Level, SystemError> {
+    pub(super) async fn level(&mut self, inspector: &Inspector, product: &str) -> Result<Level, SystemError> {
         let select = "select amount, supplied, returned, \
                       (select count(*) from orders where product = $1 and id > $2) as recent \
                       from stock where product = $1";
@@ -317,7 +317,7 @@ impl StockAudit {
     }
 
     /// Notes that units were added to a product that was at the level `before`.
-    pub fn restocked(&mut self, product: &str, before: Level, units: u64) {
+    pub(crate) fn restocked(&mut self, product: &str, before: Level, units: u64) {
         self.products.entry(product.to_owned()).or_default().covered += before.shortfall().min(units);
     }
 }

@@ -35,7 +35,7 @@ impl Admission {
     }
 
     /// Waits until earlier comparisons have dropped their tables.
-    pub async fn engines(&self) -> tokio::sync::MutexGuard<'_, ()> {
+    pub(crate) async fn engines(&self) -> tokio::sync::MutexGuard<'_, ()> {
         self.engines.lock().await
     }
 }

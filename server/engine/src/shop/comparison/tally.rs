@@ -37,12 +37,12 @@ pub(super) struct Tally {
 }
 
 impl Tally {
-    pub fn new(row: Measurement, window: Range<u64>) -> Self {
+    pub(super) fn new(row: Measurement, window: Range<u64>) -> Self {
         Self { row, window, placed_at: Vec::new(), response_times: Vec::new(), payment_checks: Vec::new() }
     }
 
     /// Counts an event that took the time `during`.
-    pub fn count(&mut self, event: &Event, during: Range<u64>) {
+    pub(super) fn count(&mut self, event: &Event, during: Range<u64>) {
         match event {
             Event::RetryPlanned { .. } => self.row.retries += 1,
             Event::Thought { for_us } => self.payment_checks.push(during.start..during.start + for_us),
@@ -58,7 +58,7 @@ impl Tally {
     }
 
     /// The row as it stands at the time `now`.
-    pub fn row(&self, now: u64) -> Measurement {
+    pub(super) fn row(&self, now: u64) -> Measurement {
         let slice = (now.min(self.window.end).saturating_sub(self.window.start) / SLICES).max(1);
         let rate_of = |slices: Range<u64>| {
             let time = self.window.start + slices.start * slice..self.window.start + slices.end * slice;
@@ -77,7 +77,7 @@ impl Tally {
     }
 
     /// Whether no order was placed for a long part of the measured time. Call it once that time is over.
-    pub fn has_stalled(&self) -> bool {
+    pub(crate) fn has_stalled(&self) -> bool {
         let mut times = vec![self.window.start, self.window.end];
         times.extend(self.placed_at.iter().filter(|at| self.window.contains(*at)));
         times.sort_unstable();

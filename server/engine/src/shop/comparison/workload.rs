@@ -43,7 +43,7 @@ pub(super) struct ScratchShop {
 }
 
 impl ScratchShop {
-    pub async fn open(registry: &Registry, engines: &Engines) -> Result<Self, SystemError> {
+    pub(super) async fn open(registry: &Registry, engines: &Engines) -> Result<Self, SystemError> {
         let (id, lease) = (Uuid::now_v7().to_string(), Duration::from_millis(registry.lease_ms));
         let Engines { store, locks, .. } = engines.clone();
         let engine_names = lab::spec::Engines { store, locks, broker: Engines::default().broker };
@@ -70,7 +70,7 @@ impl ScratchShop {
     }
 
     /// Adds every row to the comparison, and checks that no engine has failed meanwhile.
-    pub async fn measure(
+    pub(super) async fn measure(
         &mut self,
         row_time: Duration,
         comparison: &Mutex<Comparison>,
@@ -83,14 +83,14 @@ impl ScratchShop {
     }
 
     /// Ends the orders in flight, and drops the tables and the locks.
-    pub async fn close(self) {
+    pub(super) async fn close(self) {
         let _ = timeout(TEAR_DOWN_MAX, self.shop.close()).await;
         let _ = timeout(TEAR_DOWN_MAX, self.resources.engines.tear_down()).await;
     }
 }
 
 /// The clients of a scratch shop.
-pub struct Workload {
+pub(crate) struct Workload {
     orders: Arc<OrderService>,
     inventory: Arc<Inventory>,
     entries: mpsc::Receiver<Entry>,
@@ -102,7 +102,7 @@ pub struct Workload {
 }
 
 impl Workload {
-    pub fn new(
+    pub(crate) fn new(
         wiring: &Wiring,
         orders: Arc<OrderService>,
         inventory: Arc<Inventory>,
@@ -113,7 +113,7 @@ impl Workload {
     }
 
     /// Adds every row to the comparison.
-    pub async fn measure_all(
+    pub(crate) async fn measure_all(
         &mut self,
         row_time: Duration,
         comparison: &Mutex<Comparison>,

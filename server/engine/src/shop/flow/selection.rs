@@ -16,7 +16,7 @@ const PENDING_MAX: usize = 20_000;
 const SMOOTHING_MS: u64 = 500;
 
 /// The marks since the last frame, and the room for them.
-pub struct Selection {
+pub(super) struct Selection {
     pending: Vec<FlowMark>,
     skipped: BTreeMap<MarkKind, u64>,
     /// The number of marks that may be sent now.
@@ -35,7 +35,7 @@ fn is_fault(mark: &FlowMark) -> bool {
 }
 
 impl Selection {
-    pub const fn new() -> Self {
+    pub(super) const fn new() -> Self {
         Self {
             pending: Vec::new(),
             skipped: BTreeMap::new(),
@@ -47,16 +47,16 @@ impl Selection {
         }
     }
 
-    pub fn add(&mut self, mark: FlowMark) {
+    pub(super) fn add(&mut self, mark: FlowMark) {
         if self.pending.len() < PENDING_MAX { self.pending.push(mark) } else { self.skip(mark.kind) }
     }
 
-    pub fn skip(&mut self, kind: MarkKind) {
+    pub(super) fn skip(&mut self, kind: MarkKind) {
         *self.skipped.entry(kind).or_default() += 1;
     }
 
     /// Makes the next frame. If not all marks fit, it has the faults, and the other steps of every Nth order.
-    pub fn take(&mut self, now_ms: u64) -> FlowFrame {
+    pub(super) fn take(&mut self, now_ms: u64) -> FlowFrame {
         let pending = std::mem::take(&mut self.pending);
         let faults = pending.iter().filter(|mark| is_fault(mark)).count() as u64;
         self.measure(now_ms, faults, pending.len() as u64 - faults);

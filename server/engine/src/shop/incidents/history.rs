@@ -12,7 +12,7 @@ use crate::shop::{Request, System, SystemError, TargetedFault};
 
 /// Places one purchase after the other, so that only a strike's orders race for the stock. No purchase waits for the
 /// events of an earlier one, so the strikes take their time together.
-pub async fn place(system: &System, case: &Case, plan: &Plan) -> Result<(), SystemError> {
+pub(super) async fn place(system: &System, case: &Case, plan: &Plan) -> Result<(), SystemError> {
     let shop = system.shop();
     for purchase in &plan.purchases {
         let mut request = shop.orders().own_request(Some(purchase.product)).await?;
@@ -54,7 +54,7 @@ const fn aim_of(fault: &Action) -> Option<TargetedFault> {
 }
 
 /// Whether the tables show damage for every strike, and for no other purchase. Queries are graded against the plan.
-pub fn is_as_planned(incident: &Incident, plan: &Plan, tables: &Tables) -> bool {
+pub(crate) fn is_as_planned(incident: &Incident, plan: &Plan, tables: &Tables) -> bool {
     let empty = Tables::default();
     plan.purchases.iter().all(|purchase| {
         if incident.scope == Scope::Products {

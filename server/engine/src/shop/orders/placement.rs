@@ -17,7 +17,7 @@ use crate::shop::schema::{locking, looked, order_name, query, row, status, store
 use crate::shop::workers::{Worker, recover};
 use crate::shop::{OrderService, Pinned, Point, Request, SystemError, protections};
 
-pub use stock::{Overlap, Write};
+pub(crate) use stock::{Overlap, Write};
 
 /// Enough attempts for every client of a burst to get a unit or to find none left.
 const RETRY: Retry = Retry { policy: Policy::ExponentialJitter, attempts_max: 12, base_ms: 5 };
@@ -25,7 +25,7 @@ const RETRY: Retry = Retry { policy: Policy::ExponentialJitter, attempts_max: 12
 const RETRY_WAIT_MAX: Duration = Duration::from_millis(200);
 
 /// The outcome of one attempt. No transaction is open afterwards.
-pub enum Attempt {
+pub(crate) enum Attempt {
     Placed,
     /// Another request has the idempotency key.
     KeyTaken,
@@ -35,7 +35,7 @@ pub enum Attempt {
 }
 
 /// One request on its way to an order.
-pub struct Placement<'a> {
+pub(crate) struct Placement<'a> {
     service: &'a OrderService,
     pub request: &'a Request,
     /// The protections of the current attempt.
@@ -52,7 +52,7 @@ pub struct Placement<'a> {
 
 impl<'a> Placement<'a> {
     /// Waits until the first attempt may begin.
-    pub async fn start(service: &'a OrderService, request: &'a Request, id: u64) -> Self {
+    pub(crate) async fn start(service: &'a OrderService, request: &'a Request, id: u64) -> Self {
         Self::start_attempt(service, request, id, 1).await
     }
 
@@ -76,7 +76,7 @@ impl<'a> Placement<'a> {
         }
     }
 
-    pub async fn bench(&mut self) -> &mut Bench {
+    pub(crate) async fn bench(&mut self) -> &mut Bench {
         let mut worker = match self.worker.take() {
             Some(worker) => worker,
             None => self.service.pool.borrow().await,
@@ -86,26 +86,26 @@ impl<'a> Placement<'a> {
     }
 
     /// Records an event that needs no connection.
-    pub async fn note(&mut self, event: Event) {
+    pub(crate) async fn note(&mut self, event: Event) {
         self.service.journal.note(self.id, None, event).await;
     }
 
     /// Waits at this point if a trigger has set a breakpoint there.
-    pub async fn pass(&mut self, point: Point) {
+    pub(crate) async fn pass(&mut self, point: Point) {
         self.service.breakpoints.pass(self.id, point).await;
     }
 
     /// Whether a trigger or the user decides when this order goes on.
-    pub fn is_stepped(&self) -> bool {
+    pub(crate) fn is_stepped(&self) -> bool {
         self.service.breakpoints.is_set_for(self.id)
     }
 
     /// Gives the connection back to the pool for the time of a wait.
-    pub fn return_connection(&mut self) {
+    pub(crate) fn return_connection(&mut self) {
         self.worker = None;
     }
 
-    pub async fn run(&mut self) -> Result<OrderPlaced, SystemError> {
+    pub(crate) async fn run(&mut self) -> Result<OrderPlaced, SystemError> {
         let response = self.respond().await;
         self.permit = None;
         response
@@ -163,7 +163,7 @@ impl<'a> Placement<'a> {
     }
 
     /// Reads outside a transaction, across any outage.
-    pub async fn look_up(
+    pub(crate) async fn look_up(
         &mut self,
         row: lab::journal::event::RowRef,
         select: crate::backends::store::Custom,
@@ -178,7 +178,7 @@ impl<'a> Placement<'a> {
     }
 
     /// Commits the order if the stock write succeeded, and rolls everything back otherwise.
-    pub async fn end(&mut self, attempt: Attempt) -> Result<Attempt, Halt> {
+    pub(crate) async fn end(&mut self, attempt: Attempt) -> Result<Attempt, Halt> {
         let (service, request, id, publishing) =
             (self.service, self.request, self.id, self.protections.publishing);
         let bench = self.bench().await;

@@ -3,7 +3,7 @@
 use crate::bench::Halt;
 use crate::shop::orders::placement::{Attempt, Placement, Write};
 
-pub async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
+pub(super) async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
     order.return_connection();
     order.check_payment().await;
     order.transaction(Write::Decrement).await

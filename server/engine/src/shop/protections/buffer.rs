@@ -23,7 +23,7 @@ const NEXT_VERSION: &str = "1 + coalesce((select case when v.version > v.previou
 ///
 /// `handled` is the order's highest acknowledged version. Unless it waits in the buffer, it was applied and will not
 /// come again, even if repeated late events have erased it from the view.
-pub async fn keep_if_early(
+pub(crate) async fn keep_if_early(
     bench: &mut Bench,
     order: u64,
     event: &Message,
@@ -43,7 +43,7 @@ pub async fn keep_if_early(
 }
 
 /// Deletes a row of the buffer in the transaction that applies its event; false if another consumer has done so.
-pub async fn take(bench: &mut Bench, id: u64, event: &Message) -> Result<bool, Halt> {
+pub(crate) async fn take(bench: &mut Bench, id: u64, event: &Message) -> Result<bool, Halt> {
     let row = row(BUFFER, event.id.clone());
     let delete = locking(&row, "delete from buffer where id = $1 returning *", [integer(id)]);
     let taken = bench.run_sql("unbuffer", delete, |answer| stored(row, Effect::Removed, answer)).await?;
@@ -51,7 +51,7 @@ pub async fn take(bench: &mut Bench, id: u64, event: &Message) -> Result<bool, H
 }
 
 /// The buffered event that an order's view needs next, if it is there.
-pub async fn next_due(bench: &mut Bench, order: u64) -> Option<Record> {
+pub(crate) async fn next_due(bench: &mut Bench, order: u64) -> Option<Record> {
     let select = format!(
         "select * from buffer where order_id = $1 and version <= {NEXT_VERSION} order by version, id limit 1"
     );
@@ -59,7 +59,7 @@ pub async fn next_due(bench: &mut Bench, order: u64) -> Option<Record> {
 }
 
 /// All buffered events, each order's by version.
-pub async fn all(bench: &mut Bench) -> Vec<Record> {
+pub(crate) async fn all(bench: &mut Bench) -> Vec<Record> {
     bench.work_on(BUFFER.into());
     read(bench, "all", query("select * from buffer order by order_id, version, id", [])).await
 }
@@ -76,19 +76,19 @@ async fn read(bench: &mut Bench, key: &str, select: Custom) -> Vec<Record> {
 
 /// The request to empty the buffer, which is made when the buffer is switched off.
 #[derive(Default)]
-pub struct Flush {
+pub(crate) struct Flush {
     work: Mutex<Option<Work>>,
     wake: Notify,
 }
 
 impl Flush {
-    pub fn request(&self, work: Work) {
+    pub(crate) fn request(&self, work: Work) {
         *self.work.lock() = Some(work);
         self.wake.notify_one();
     }
 
     /// Waits for a request, which one consumer gets. The shop is not idle while that consumer keeps the result.
-    pub async fn requested(&self) -> Option<Work> {
+    pub(crate) async fn requested(&self) -> Option<Work> {
         self.wake.notified().await;
         self.work.lock().take()
     }

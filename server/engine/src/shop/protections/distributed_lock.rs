@@ -11,7 +11,7 @@ use crate::shop::schema::{counter, locking, text};
 use crate::shop::workers::recover;
 use crate::shop::{Point, SystemError};
 
-pub async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {
+pub(super) async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {
     let lease = match acquire(order, locks).await? {
         Ok(lease) => lease,
         Err(attempt) => return Ok(attempt),
@@ -22,7 +22,10 @@ pub async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attemp
 }
 
 /// Waits for the lease on the order's product. Without one, the inner error is the attempt's outcome.
-pub async fn acquire(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Result<Lease, Attempt>, Halt> {
+pub(super) async fn acquire(
+    order: &mut Placement<'_>,
+    locks: &StockLocks,
+) -> Result<Result<Lease, Attempt>, Halt> {
     let request = order.request;
     order.pass(Point::BeforeLease).await;
     let mut acquired = order.bench().await.acquire(&request.product.row).await;
@@ -47,7 +50,12 @@ pub async fn acquire(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Re
 
 /// Releases a lease. A failure must not fail the attempt, which may have committed; the lease then expires.
 /// So does a lease in the table whose holder's connection is not usable.
-pub async fn release(locks: &StockLocks, bench: &mut Bench, lease: &Lease, is_connection_usable: bool) {
+pub(super) async fn release(
+    locks: &StockLocks,
+    bench: &mut Bench,
+    lease: &Lease,
+    is_connection_usable: bool,
+) {
     if !is_connection_usable && !locks.has_lock_service {
         return;
     }

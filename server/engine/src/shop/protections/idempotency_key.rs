@@ -19,7 +19,7 @@ fn fingerprint(order: &Placement<'_>) -> String {
 }
 
 /// The response to an earlier request with the same key.
-pub async fn stored_response(order: &mut Placement<'_>) -> Option<Result<OrderPlaced, SystemError>> {
+pub(crate) async fn stored_response(order: &mut Placement<'_>) -> Option<Result<OrderPlaced, SystemError>> {
     let key = key(order)?;
     let select = "select r.order_id, r.request, o.product from requests r join orders o on o.id = r.order_id \
                       where r.id = $1";
@@ -37,7 +37,7 @@ pub async fn stored_response(order: &mut Placement<'_>) -> Option<Result<OrderPl
 }
 
 /// Begins the transaction and claims the key in it; false if another request has the key.
-pub async fn begin(order: &mut Placement<'_>, isolation: Isolation) -> Result<bool, Halt> {
+pub(crate) async fn begin(order: &mut Placement<'_>, isolation: Isolation) -> Result<bool, Halt> {
     let (key, id, fingerprint) = (key(order), order.id, fingerprint(order));
     let bench = order.bench().await;
     bench.begin(isolation).await?;

@@ -6,7 +6,7 @@ use lab::shop::Dedup;
 use crate::bench::{Bench, Halt};
 
 /// Whether the event is to be handled. The id is inserted in the consumer's open transaction.
-pub async fn admits(bench: &mut Bench, event: &Message, dedup: Dedup) -> Result<bool, Halt> {
+pub(crate) async fn admits(bench: &mut Bench, event: &Message, dedup: Dedup) -> Result<bool, Halt> {
     match dedup {
         Dedup::None => Ok(true),
         Dedup::Inbox => bench.remember(event).await,

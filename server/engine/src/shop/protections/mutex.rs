@@ -11,10 +11,10 @@ use crate::shop::{Journal, Mark, Product};
 
 /// One product's mutex in each replica.
 #[derive(Default)]
-pub struct Mutexes([Arc<Mutex<()>>; *REPLICAS.end() as usize]);
+pub(crate) struct Mutexes([Arc<Mutex<()>>; *REPLICAS.end() as usize]);
 
 /// Locks a product's mutex in one replica. The steps are recorded for `order`, if there is one.
-pub async fn lock(
+pub(crate) async fn lock(
     journal: &Journal,
     product: &Product,
     replica: u8,
@@ -34,7 +34,7 @@ pub async fn lock(
 }
 
 /// Reads and writes without any check, trusting the mutex that the order holds.
-pub async fn buy(order: &mut Placement<'_>, replicas: u64) -> Result<Attempt, Halt> {
+pub(crate) async fn buy(order: &mut Placement<'_>, replicas: u64) -> Result<Attempt, Halt> {
     let Some(seen) = order.read(false).await?.filter(|seen| seen.amount > 0) else {
         return Ok(Attempt::SoldOut);
     };

@@ -33,13 +33,13 @@ const BATCHES_PER_S: u64 = 20;
 const POLL_EVERY: Duration = Duration::from_millis(250);
 
 /// The relay's limit in events a second; 0 for none.
-pub fn relay_limit(traffic: Traffic, measured_orders_per_s: u64) -> u64 {
+pub(crate) fn relay_limit(traffic: Traffic, measured_orders_per_s: u64) -> u64 {
     let events_per_s = traffic.orders_per_s.max(measured_orders_per_s) * LAST_VERSION;
     traffic.relay_limit_per_s.unwrap_or((SPEED_FACTOR * events_per_s).max(SPEED_MIN))
 }
 
 /// The outbox of one shop, with its relay.
-pub struct Outbox {
+pub(crate) struct Outbox {
     /// Wakes the relay.
     written: Notify,
     audit: Arc<Audit>,
@@ -53,22 +53,22 @@ pub struct Outbox {
 }
 
 impl Outbox {
-    pub fn new(wiring: &Wiring, audit: Arc<Audit>) -> Self {
+    pub(crate) fn new(wiring: &Wiring, audit: Arc<Audit>) -> Self {
         let Wiring { network, tempo, switches, progress, health, results, feed, .. } = wiring.clone();
         Self { written: Notify::new(), audit, network, tempo, switches, progress, health, results, feed }
     }
 
     /// Puts an event into the outbox, inside the order's transaction.
-    pub async fn write(&self, bench: &mut Bench, order: u64, event: &Message) -> Result<(), Halt> {
+    pub(crate) async fn write(&self, bench: &mut Bench, order: u64, event: &Message) -> Result<(), Halt> {
         self.progress.queued(order, event.version, self.feed.now_ms());
         bench.put_into_outbox(event).await
     }
 
-    pub fn wake_relay(&self) {
+    pub(crate) fn wake_relay(&self) {
         self.written.notify_one();
     }
 
-    pub async fn relay(self: Arc<Self>, mut bench: Bench) {
+    pub(crate) async fn relay(self: Arc<Self>, mut bench: Bench) {
         loop {
             if let Err(halt) = self.relay_batch(&mut bench).await {
                 recover(&mut bench, &halt).await;

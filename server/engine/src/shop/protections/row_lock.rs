@@ -4,7 +4,7 @@ use super::idempotency_key;
 use crate::bench::{Halt, Isolation};
 use crate::shop::orders::placement::{Attempt, Placement, Write};
 
-pub async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
+pub(super) async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
     if !idempotency_key::begin(order, Isolation::ToWrite).await? {
         return order.end(Attempt::KeyTaken).await;
     }

@@ -17,7 +17,7 @@ use crate::shop::schema::{CANCELLED, locking, looked, order_name, query, row, st
 use crate::shop::{Pinned, Product, Products, Progress, Switches, Wiring};
 
 /// The right to return a unit to one product's row.
-pub struct Undo {
+pub(crate) struct Undo {
     product: Arc<Product>,
     lease: Option<Lease>,
     _pinned: Pinned,
@@ -27,7 +27,7 @@ pub struct Undo {
 }
 
 /// Takes and releases the locks that a compensation needs.
-pub struct Saga {
+pub(crate) struct Saga {
     locks: Arc<StockLocks>,
     switches: Arc<Switches>,
     progress: Arc<Progress>,
@@ -35,13 +35,13 @@ pub struct Saga {
 }
 
 impl Saga {
-    pub fn new(wiring: &Wiring, locks: Arc<StockLocks>) -> Self {
+    pub(crate) fn new(wiring: &Wiring, locks: Arc<StockLocks>) -> Self {
         let Wiring { switches, progress, products, .. } = wiring.clone();
         Self { locks, switches, progress, products }
     }
 
     /// Prepares the compensation that an event calls for, if any. A saga that has begun ends even if it is switched off.
-    pub async fn prepare(
+    pub(crate) async fn prepare(
         &self,
         bench: &mut Bench,
         order: u64,
@@ -83,7 +83,7 @@ impl Saga {
     }
 
     /// Lets the product's orders go on, after the consumer's transaction.
-    pub async fn finish(&self, undo: Undo, bench: &mut Bench, has_committed: bool) {
+    pub(crate) async fn finish(&self, undo: Undo, bench: &mut Bench, has_committed: bool) {
         if let Some(lease) = &undo.lease {
             distributed_lock::release(&self.locks, bench, lease, has_committed).await;
         }
@@ -97,7 +97,12 @@ fn no_lease() -> Halt {
 
 impl Undo {
     /// Returns the unit, in the consumer's open transaction. The new version makes an optimistic order retry.
-    pub async fn return_unit(&self, bench: &mut Bench, order: u64, event: &Message) -> Result<(), Halt> {
+    pub(crate) async fn return_unit(
+        &self,
+        bench: &mut Bench,
+        order: u64,
+        event: &Message,
+    ) -> Result<(), Halt> {
         let stock = &self.product.row;
         let (raise, check) =
             if self.lease.is_some() { (", fence = $3", " and fence < $3") } else { ("", "") };

@@ -16,7 +16,7 @@ use crate::shop::{Journal, Mark, Product, SystemError};
 const WRITER_BACKLOG_MAX: u32 = 128;
 
 #[derive(Default)]
-pub struct Writers([Writer; WRITERS as usize]);
+pub(crate) struct Writers([Writer; WRITERS as usize]);
 
 #[derive(Default)]
 struct Writer {
@@ -26,7 +26,7 @@ struct Writer {
 }
 
 /// A place in a writer's queue, which is left when this is dropped.
-pub struct Place {
+pub(crate) struct Place {
     backlog: Arc<AtomicU32>,
     head: Option<OwnedMutexGuard<()>>,
 }
@@ -39,12 +39,12 @@ impl Drop for Place {
 
 impl Writers {
     /// The orders at each writer.
-    pub fn backlogs(&self) -> Vec<u64> {
+    pub(crate) fn backlogs(&self) -> Vec<u64> {
         self.0.iter().map(|writer| writer.backlog.load(Ordering::Relaxed).into()).collect()
     }
 
     /// Refuses a new order whose writer is full.
-    pub fn check_room(&self, product: &str) -> Result<(), SystemError> {
+    pub(crate) fn check_room(&self, product: &str) -> Result<(), SystemError> {
         if self.0[usize::from(writer_of(product))].backlog.load(Ordering::Relaxed) < WRITER_BACKLOG_MAX {
             return Ok(());
         }
@@ -54,7 +54,7 @@ impl Writers {
     }
 
     /// Joins the queue of a product's writer, and returns at its head. The step is recorded for `order`, if there is one.
-    pub async fn queue(&self, journal: &Journal, product: &Product, order: Option<u64>) -> Place {
+    pub(crate) async fn queue(&self, journal: &Journal, product: &Product, order: Option<u64>) -> Place {
         let writer = writer_of(&product.row.key);
         let Writer { head, backlog } = &self.0[usize::from(writer)];
         let ahead = backlog.fetch_add(1, Ordering::Relaxed);
@@ -68,7 +68,7 @@ impl Writers {
 }
 
 /// Reads and writes without any check, at the head of the writer's queue.
-pub async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
+pub(super) async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
     let Some(seen) = order.read(false).await?.filter(|seen| seen.amount > 0) else {
         return Ok(Attempt::SoldOut);
     };

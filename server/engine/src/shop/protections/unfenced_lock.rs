@@ -4,7 +4,7 @@ use super::{StockLocks, distributed_lock};
 use crate::bench::Halt;
 use crate::shop::orders::placement::{Attempt, Placement, Write};
 
-pub async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {
+pub(super) async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {
     let lease = match distributed_lock::acquire(order, locks).await? {
         Ok(lease) => lease,
         Err(attempt) => return Ok(attempt),

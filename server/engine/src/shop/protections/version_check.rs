@@ -9,7 +9,7 @@ use crate::bench::{Bench, Halt, integer};
 use crate::shop::schema::{locking, row, stored, text};
 
 /// The statement that writes an event into its order's row of `order_view`.
-pub fn upsert(order: u64, event: &Message, ordering: Ordering) -> Custom {
+pub(crate) fn upsert(order: u64, event: &Message, ordering: Ordering) -> Custom {
     let check =
         if ordering == Ordering::LastWriteWins { "" } else { " where order_view.version < excluded.version" };
     let upsert = format!(
@@ -22,7 +22,7 @@ pub fn upsert(order: u64, event: &Message, ordering: Ordering) -> Custom {
 }
 
 /// Writes an event into the view, in the consumer's open transaction.
-pub async fn update_view(
+pub(crate) async fn update_view(
     bench: &mut Bench,
     order: u64,
     event: &Message,

@@ -16,10 +16,10 @@ const STEP_MAX: Duration = Duration::from_secs(20);
 const LOOK_EVERY: Duration = Duration::from_millis(5);
 
 /// The reason why a race cannot go on by hand.
-pub type Failure = &'static str;
+pub(super) type Failure = &'static str;
 
 /// One buyer's request. Dropping it lets the request run to its end.
-pub struct HeldBuyer<'a> {
+pub(super) struct HeldBuyer<'a> {
     number: u64,
     order: u64,
     /// The breakpoints that the buyer has not left, each with the step that follows it.
@@ -32,7 +32,7 @@ pub struct HeldBuyer<'a> {
 }
 
 impl<'a> HeldBuyer<'a> {
-    pub fn new(
+    pub(super) fn new(
         breakpoints: &'a Breakpoints,
         stock: Stock,
         number: u64,
@@ -114,7 +114,7 @@ fn is_wait(step: &TraceStep) -> bool {
 }
 
 /// Both buyers, and the report of their race.
-pub struct Buyers<'a> {
+pub(super) struct Buyers<'a> {
     pub held: [HeldBuyer<'a>; 2],
     pub race: &'a mut Race,
     pub journal: &'a Journal,
@@ -122,7 +122,7 @@ pub struct Buyers<'a> {
 
 impl Buyers<'_> {
     /// Has a ready buyer take its step.
-    pub async fn step(&mut self, number: u64) -> Result<(), Failure> {
+    pub(super) async fn step(&mut self, number: u64) -> Result<(), Failure> {
         // The buyer who steps is reported first, because its commit comes before the read of a waiter.
         self.held.sort_by_key(|buyer| buyer.number != number);
         self.held[0].stops.pop_front();
@@ -131,20 +131,20 @@ impl Buyers<'_> {
     }
 
     /// Takes all remaining steps. A buyer who has read writes first, so that this adds no overlap.
-    pub async fn finish(&mut self) -> Result<(), Failure> {
+    pub(super) async fn finish(&mut self) -> Result<(), Failure> {
         while let Some(number) = self.next_to_finish() {
             self.step(number).await?;
         }
         Ok(())
     }
 
-    pub fn next_to_finish(&self) -> Option<u64> {
+    pub(crate) fn next_to_finish(&self) -> Option<u64> {
         let ready = self.race.buyers.iter().filter(|buyer| buyer.state == BuyerState::Ready);
         ready.min_by_key(|buyer| buyer.next != Some(BuyerStep::Write)).map(|buyer| buyer.buyer)
     }
 
     /// Waits until each buyer is stopped, done or seen waiting, and brings the report up to date.
-    pub async fn settle(&mut self) -> Result<(), Failure> {
+    pub(super) async fn settle(&mut self) -> Result<(), Failure> {
         let began = Instant::now();
         while began.elapsed() < STEP_MAX {
             let [one, other] = &self.held;

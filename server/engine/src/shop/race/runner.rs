@@ -20,7 +20,7 @@ use crate::shop::{
 const RENEW_EVERY: Duration = Duration::from_millis(250);
 
 /// The owner of a shop's one running race.
-pub struct Runner {
+pub(crate) struct Runner {
     commands: mpsc::Receiver<(Command, Reply)>,
     /// The caller whose command is being carried out. The last one waits for the verdict.
     caller: Option<Reply>,
@@ -35,14 +35,14 @@ pub struct Runner {
 
 impl Runner {
     /// Fails while another race runs.
-    pub fn new(wiring: &Wiring) -> Result<Self, SystemError> {
+    pub(crate) fn new(wiring: &Wiring) -> Result<Self, SystemError> {
         let Wiring { races, breakpoints, switches, progress, journal, feed, .. } = wiring.clone();
         let (commands, upkeep) = (races.open()?, Upkeep::new(wiring));
         Ok(Self { commands, caller: None, upkeep, races, breakpoints, switches, progress, journal, feed })
     }
 
     /// Places both orders, and returns when both have their responses.
-    pub async fn run(
+    pub(crate) async fn run(
         &mut self,
         action: u64,
         orders: &Arc<OrderService>,
@@ -72,7 +72,7 @@ impl Runner {
     }
 
     /// Publishes the race with its verdict, and answers the last caller.
-    pub fn conclude(mut self, race: Race) {
+    pub(crate) fn conclude(mut self, race: Race) {
         self.commands.close();
         if let Some(reason) = &race.interruption {
             self.feed.notice(NoticeKind::Fault, "hold-writes", reason.clone());

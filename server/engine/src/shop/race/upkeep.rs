@@ -19,7 +19,7 @@ use crate::shop::{Feed, Health, Inspector, Journal, Switches, Wiring};
 const WITHOUT_PAGE_MAX: Duration = Duration::from_secs(10);
 const DATABASE_DOWN: Failure = "The database restarted, or did not answer in time.";
 
-pub struct Upkeep {
+pub(super) struct Upkeep {
     last_step: Instant,
     /// When the feed last had a watcher, if it has had one since the last step.
     last_watched: Option<Instant>,
@@ -34,7 +34,7 @@ pub struct Upkeep {
 }
 
 impl Upkeep {
-    pub fn new(wiring: &Wiring) -> Self {
+    pub(super) fn new(wiring: &Wiring) -> Self {
         let Wiring { engines, switches, inspector, health, journal, feed, .. } = wiring.clone();
         Self {
             last_step: Instant::now(),
@@ -50,17 +50,17 @@ impl Upkeep {
     }
 
     /// Whether all other orders would queue behind a held buyer.
-    pub fn blocks_other_orders(&self, stock: Stock) -> bool {
+    pub(crate) fn blocks_other_orders(&self, stock: Stock) -> bool {
         stock == Stock::RowLock && self.engines.store == "sqlite"
     }
 
-    pub fn note_step(&mut self) {
+    pub(crate) fn note_step(&mut self) {
         self.last_step = Instant::now();
         self.last_watched = self.feed.has_watchers().then(Instant::now);
     }
 
     /// The reason to end a race that the user has left.
-    pub fn abandonment(&mut self) -> Option<String> {
+    pub(crate) fn abandonment(&mut self) -> Option<String> {
         if self.feed.has_watchers() {
             self.last_watched = Some(Instant::now());
         }
@@ -73,7 +73,7 @@ impl Upkeep {
     }
 
     /// Renews the lease and the lock waits, and checks that the race still runs on what it began with.
-    pub async fn renew(&mut self, race: &Race) -> Result<(), Failure> {
+    pub(crate) async fn renew(&mut self, race: &Race) -> Result<(), Failure> {
         if (race.stock, race.replicas)
             != (self.switches.protections().stock, self.switches.traffic().replicas)
         {

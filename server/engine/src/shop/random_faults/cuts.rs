@@ -20,7 +20,7 @@ const APART_MIN: Duration = Duration::from_secs(25);
 const JITTER_MS_MAX: u64 = 10_000;
 
 /// The random outages of one shop.
-pub struct Cuts {
+pub(super) struct Cuts {
     /// This lock may be held while any other is taken.
     schedule: Mutex<Schedule>,
     audit: Arc<Audit>,
@@ -43,7 +43,7 @@ struct Schedule {
 }
 
 impl Cuts {
-    pub fn new(wiring: &Wiring, audit: Arc<Audit>) -> Self {
+    pub(super) fn new(wiring: &Wiring, audit: Arc<Audit>) -> Self {
         let Wiring { network, health, progress, results, switches, feed, .. } = wiring.clone();
         let now = Instant::now();
         let schedule =
@@ -52,7 +52,7 @@ impl Cuts {
     }
 
     /// Begins or ends a cut if its time has come.
-    pub fn advance(&self) {
+    pub(super) fn advance(&self) {
         let (mut schedule, now) = (self.schedule.lock(), Instant::now());
         let is_due = now >= schedule.next.max(schedule.suspended_until);
         match schedule.ends {
@@ -63,21 +63,21 @@ impl Cuts {
     }
 
     /// Ends the cut in progress, and makes the next one a first cut.
-    pub fn restart(&self) {
+    pub(super) fn restart(&self) {
         let mut schedule = self.schedule.lock();
         self.end(&mut schedule);
         schedule.next = Instant::now() + FIRST_AFTER;
     }
 
     /// Ends the cut in progress, and begins none for a while.
-    pub fn suspend_for(&self, calm: Duration) {
+    pub(crate) fn suspend_for(&self, calm: Duration) {
         let mut schedule = self.schedule.lock();
         self.end(&mut schedule);
         schedule.suspended_until = schedule.suspended_until.max(Instant::now() + calm);
     }
 
     /// Makes the cut in progress the user's own, which lasts until the user restores the link.
-    pub fn hand_over(&self) {
+    pub(crate) fn hand_over(&self) {
         let mut schedule = self.schedule.lock();
         if schedule.ends.take().is_some() {
             self.health.set_cut(Link::Broker, true);
@@ -85,7 +85,7 @@ impl Cuts {
     }
 
     /// Makes the next cut due now, unless one is in progress.
-    pub fn bring_forward(&self) {
+    pub(crate) fn bring_forward(&self) {
         let mut schedule = self.schedule.lock();
         if schedule.ends.is_none() {
             schedule.next = Instant::now();

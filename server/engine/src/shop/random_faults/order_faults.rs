@@ -25,7 +25,7 @@ const RIVAL_WAIT_MAX: Duration = Duration::from_millis(250);
 
 /// A fault of a background order.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum OrderFault {
+pub(crate) enum OrderFault {
     /// The next order comes early, and competes for the same stock row.
     Contention,
     Duplicate,
@@ -35,13 +35,13 @@ pub enum OrderFault {
 
 impl OrderFault {
     /// The background orders that the fault takes from the traffic's rate.
-    pub fn orders(self) -> u8 {
+    pub(crate) fn orders(self) -> u8 {
         if self == Self::Contention { 2 } else { 1 }
     }
 }
 
 /// The faults of one shop's background orders.
-pub struct OrderFaults {
+pub(super) struct OrderFaults {
     /// The cards that are left.
     deck: Mutex<Vec<Option<OrderFault>>>,
     /// The order of the latest reordering.
@@ -54,13 +54,13 @@ pub struct OrderFaults {
 }
 
 impl OrderFaults {
-    pub fn new(wiring: &Wiring, orders: Arc<OrderService>) -> Self {
+    pub(super) fn new(wiring: &Wiring, orders: Arc<OrderService>) -> Self {
         let Wiring { progress, journal, .. } = wiring.clone();
         let (deck, reordered, has_aimed) = Default::default();
         Self { deck, reordered, has_aimed, orders, progress, journal }
     }
 
-    pub fn draw(&self) -> Option<OrderFault> {
+    pub(super) fn draw(&self) -> Option<OrderFault> {
         let mut deck = self.deck.lock();
         if deck.is_empty() {
             deck.extend(DECK.into_iter().flat_map(|(card, count)| std::iter::repeat_n(card, count)));
@@ -70,13 +70,13 @@ impl OrderFaults {
     }
 
     /// Spares the orders whose duplicate or reordering is still to come.
-    pub fn withdraw(&self) {
+    pub(crate) fn withdraw(&self) {
         if self.has_aimed.swap(false, Ordering::SeqCst) {
             self.progress.withdraw_random_faults();
         }
     }
 
-    pub async fn strike(&self, fault: OrderFault, request: Request) -> Result<(), SystemError> {
+    pub(crate) async fn strike(&self, fault: OrderFault, request: Request) -> Result<(), SystemError> {
         match fault {
             OrderFault::Contention => self.contend(request).await,
             OrderFault::LostResponse => {

@@ -65,7 +65,7 @@ fn store(result: &mut ActionResult, table: &str, marked: MarkedRows) {
 
 impl Results {
     /// Completes the results whose orders the audit has judged, which must happen before those orders are pruned.
-    pub async fn complete(
+    pub(crate) async fn complete(
         &self,
         audit: &Audit,
         journal: &Journal,
@@ -107,7 +107,7 @@ impl Results {
 
     /// Stores the stock of one product, or of all, in a result. With the level from `before` the trigger, it also
     /// stores the rise of the product's anomalies.
-    pub async fn record_stock(
+    pub(crate) async fn record_stock(
         &self,
         audit: &Audit,
         action: u64,

@@ -41,7 +41,7 @@ pub(super) struct Record {
 }
 
 impl Record {
-    pub fn new(result: ActionResult) -> Self {
+    pub(super) fn new(result: ActionResult) -> Self {
         Self {
             result,
             orders: BTreeMap::new(),
@@ -60,15 +60,15 @@ impl Record {
         }
     }
 
-    pub fn has(&self, order: u64) -> bool {
+    pub(super) fn has(&self, order: u64) -> bool {
         self.orders.contains_key(&order)
     }
 
-    pub fn is_outage_of(&self, target: Link) -> bool {
+    pub(crate) fn is_outage_of(&self, target: Link) -> bool {
         self.result.ongoing && self.result.trigger == Action::Cut { target }
     }
 
-    pub fn add(&mut self, order: u64) {
+    pub(super) fn add(&mut self, order: u64) {
         if self.has(order) {
             return;
         }
@@ -85,7 +85,7 @@ impl Record {
     }
 
     /// Counts a journal entry of one of the result's orders.
-    pub fn count(&mut self, order: u64, entry: &Entry) {
+    pub(super) fn count(&mut self, order: u64, entry: &Entry) {
         self.meter.count(entry);
         if let Event::OperationBegan { row, .. } = &entry.event {
             self.requested.insert(order, row.key.clone());
@@ -98,12 +98,12 @@ impl Record {
     }
 
     /// Ends the result's outage or sale. The audit then reads its rows once more.
-    pub fn end(&mut self) {
+    pub(super) fn end(&mut self) {
         (self.result.ongoing, self.result.settled, self.is_unsent) = (false, false, true);
     }
 
     /// A held event is delivered with these switches. A consumer's protection counts as on only if it always was.
-    pub fn resume(&mut self, was_last: bool, now: Protections) {
+    pub(super) fn resume(&mut self, was_last: bool, now: Protections) {
         let result = &mut self.result;
         if !now.is_on(Protection::Dedup) {
             result.protections.dedup = now.dedup;
@@ -117,7 +117,7 @@ impl Record {
     }
 
     /// Continues with the orders of an outage.
-    pub fn take_over(&mut self, outage: Self) {
+    pub(super) fn take_over(&mut self, outage: Self) {
         let ActionResult { protections, switched, truncated, .. } = outage.result;
         (self.result.protections, self.result.switched, self.result.truncated) =
             (protections, switched, truncated);
@@ -126,7 +126,7 @@ impl Record {
         self.joined = self.orders.keys().copied().collect();
     }
 
-    pub fn switch(&mut self, now: Protections, replicas: u64, changed: &[Protection]) {
+    pub(super) fn switch(&mut self, now: Protections, replicas: u64, changed: &[Protection]) {
         // A burst or a slow consumer may wait for the one before it, a sale for its first order, and a hold for its
         // first delivery.
         let is_untouched_hold = self.result.trigger == Action::Hold {} && self.resumptions == 0;
@@ -142,7 +142,7 @@ impl Record {
     }
 
     /// Brings the orders, the anomalies and the counters up to date, unless the result is final.
-    pub fn follow(&mut self, progress: &Progress) {
+    pub(super) fn follow(&mut self, progress: &Progress) {
         if !self.result.is_open() {
             if !self.has_shipped_again(progress) {
                 return;
@@ -190,7 +190,7 @@ impl Record {
     }
 
     /// At most `limit` of the result's orders: the wrong ones, then the oldest from the trigger's own on.
-    pub fn examples(&self, limit: usize) -> Vec<u64> {
+    pub(super) fn examples(&self, limit: usize) -> Vec<u64> {
         let mut orders = self.result.orders.clone();
         let is_wrong =
             |id: &u64| matches!(self.orders.get(id), Some(OrderState::Settled(it)) if it.is_wrong());
@@ -201,7 +201,7 @@ impl Record {
     }
 
     /// The result with only the orders and rows that a card shows.
-    pub fn brief(&self) -> ActionResult {
+    pub(super) fn brief(&self) -> ActionResult {
         let description = self.result.trigger.description();
         let is_about_several =
             description.is_race() || description.anomalies.contains(&AnomalyKind::DuplicateOrders);

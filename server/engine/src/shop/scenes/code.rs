@@ -9,7 +9,7 @@
 //! correctness does not need.
 
 mod afterwards;
-pub mod by_hand;
+pub(crate) mod by_hand;
 mod consumer;
 mod events;
 mod outbox;
@@ -77,7 +77,7 @@ struct Played<'a> {
 }
 
 /// The listing of a side that has ended with `verdict`; `None` if the traces lack one of its steps or statements.
-pub fn listing(scene: &SceneSpec, verdict: &ActionResult, traces: &[Trace]) -> Option<Listing> {
+pub(super) fn listing(scene: &SceneSpec, verdict: &ActionResult, traces: &[Trace]) -> Option<Listing> {
     let (_, write) = WRITERS.iter().find(|(name, _)| *name == scene.name)?;
     let played =
         Played { verdict, trace: traces.first()?, traces, is_intact: verdict.anomalies.total() == 0 };

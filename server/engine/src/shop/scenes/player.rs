@@ -28,7 +28,7 @@ const CUT_BROKER: Action = Action::Cut { target: Link::Broker };
 type Pressed = (ActionResult, Vec<Trace>);
 
 /// Plays on one shop, and passes all results and traces to `show` each time that it looks at them.
-pub struct SideRunner<Show> {
+pub(crate) struct SideRunner<Show> {
     shop: Arc<Shop>,
     show: Show,
     results: Vec<ActionResult>,
@@ -39,13 +39,13 @@ pub struct SideRunner<Show> {
 }
 
 impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
-    pub fn new(shop: Arc<Shop>, show: Show) -> Self {
+    pub(crate) fn new(shop: Arc<Shop>, show: Show) -> Self {
         let now = Instant::now();
         Self { shop, show, results: Vec::new(), traces: Vec::new(), began: now, engines_answered: now }
     }
 
     /// Plays a side until the audit has judged all its orders. The last trigger gets the traces of them all.
-    pub async fn play(&mut self, side: &SideSpec) -> Result<Vec<Pressed>, SystemError> {
+    pub(crate) async fn play(&mut self, side: &SideSpec) -> Result<Vec<Pressed>, SystemError> {
         let mut pressed = Vec::new();
         for action in side.presses {
             pressed.push(self.press(action, side.adds_order && pressed.is_empty()).await?);
@@ -58,14 +58,14 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
     }
 
     /// Presses one trigger, and waits until its orders have come as far as they can.
-    pub async fn press(&mut self, action: &Action, adds_order: bool) -> Result<Pressed, SystemError> {
+    pub(crate) async fn press(&mut self, action: &Action, adds_order: bool) -> Result<Pressed, SystemError> {
         let shop = self.shop.clone();
         let number = self.during(shop.trigger(action.clone())).await?;
         self.follow(number, adds_order).await
     }
 
     /// Follows a trigger that was pressed.
-    pub async fn follow(&mut self, number: u64, adds_order: bool) -> Result<Pressed, SystemError> {
+    pub(crate) async fn follow(&mut self, number: u64, adds_order: bool) -> Result<Pressed, SystemError> {
         self.results.push(self.shop.results().get(number).ok_or(SystemError::Stopped)?);
         if adds_order {
             self.add_order().await?;
@@ -74,7 +74,7 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
     }
 
     /// Checks that a side has ended as its texts say, and returns its code.
-    pub async fn conclude(self, scene: &SceneSpec, side: &SideSpec) -> Result<Listing, SystemError> {
+    pub(crate) async fn conclude(self, scene: &SceneSpec, side: &SideSpec) -> Result<Listing, SystemError> {
         let verdict = self.results.last().ok_or(SystemError::Stopped)?;
         if let Some(error) = self.results.iter().find_map(|result| result.error.clone()) {
             return Err(SystemError::Unavailable(error));

@@ -21,7 +21,7 @@ const CONSUMER_ACTOR: &str = "consumer-";
 
 /// The trace of one order, and its transactions in progress.
 #[derive(Default)]
-pub struct Steps {
+pub(crate) struct Steps {
     pub done: Vec<TraceStep>,
     /// Whether the events that the network holds back wait for the user.
     pub is_manual: bool,
@@ -75,18 +75,18 @@ fn number<T: TryFrom<i64>>(fields: &Fields, column: &str) -> Option<T> {
 }
 
 /// The version in an event's id; `None` for an order's name.
-pub fn version_of(operation: &str) -> Option<u8> {
+pub(crate) fn version_of(operation: &str) -> Option<u8> {
     operation.split_once('.')?.1.parse().ok()
 }
 
 /// The consumer behind an actor's name, from 0.
-pub fn consumer_of(actor: &str) -> Option<u8> {
+pub(crate) fn consumer_of(actor: &str) -> Option<u8> {
     actor.strip_prefix(CONSUMER_ACTOR)?.parse::<u8>().ok()?.checked_sub(1)
 }
 
 impl Steps {
     /// Takes the order's next entry.
-    pub fn see(&mut self, entry: &Entry) {
+    pub(crate) fn see(&mut self, entry: &Entry) {
         let actor = entry.actor.clone().unwrap_or_default();
         let version = entry.operation.as_deref().and_then(version_of);
         if let Event::Published { offset, .. } = entry.event {
@@ -131,7 +131,7 @@ impl Steps {
     }
 
     /// Adds the statement with which the relay has marked an event as sent to that event's publish.
-    pub fn see_marked(&mut self, event: &str, sql: &[Sql]) {
+    pub(crate) fn see_marked(&mut self, event: &str, sql: &[Sql]) {
         self.add_sql(StepKind::Published, version_of(event), sql);
     }
 
@@ -143,7 +143,7 @@ impl Steps {
         }
     }
 
-    pub fn has(&self, kind: StepKind, version: Option<u8>) -> bool {
+    pub(crate) fn has(&self, kind: StepKind, version: Option<u8>) -> bool {
         self.done.iter().any(|step| step.kind == kind && step.version == version)
     }
 

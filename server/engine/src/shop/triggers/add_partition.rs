@@ -22,7 +22,7 @@ const EVENT_LOOK_EVERY: Duration = Duration::from_millis(10);
 const HASH_SCALE: u64 = 100;
 const PAID: u8 = 2;
 
-pub fn strike(turn: Turn, key_move: KeyMove) -> Result<Strike, SystemError> {
+pub(crate) fn strike(turn: Turn, key_move: KeyMove) -> Result<Strike, SystemError> {
     key_move.check()?;
     Ok(Strike::new("Partition added: keys move", |press| async move {
         let _alone = turn.lock().await;
@@ -39,7 +39,7 @@ pub fn strike(turn: Turn, key_move: KeyMove) -> Result<Strike, SystemError> {
 }
 
 /// Moves an order's key to a new partition.
-pub struct KeyMove {
+pub(super) struct KeyMove {
     network: Arc<ShopNetwork>,
     health: Arc<Health>,
     progress: Arc<Progress>,
@@ -48,7 +48,7 @@ pub struct KeyMove {
 }
 
 impl KeyMove {
-    pub fn new(wiring: &Wiring) -> Self {
+    pub(super) fn new(wiring: &Wiring) -> Self {
         let Wiring { network, health, progress, breakpoints, journal, .. } = wiring.clone();
         Self { network, health, progress, breakpoints, journal }
     }

@@ -15,7 +15,7 @@ use crate::shop::{Inventory, Journal, Request, SystemError};
 /// A burst's wait between read and write is at least this, so that its overlap shows in the evidence.
 const BURST_PAYMENT_CHECK_MIN: Duration = Duration::from_millis(20);
 
-pub fn strike(
+pub(crate) fn strike(
     action: Action,
     inventory: Arc<Inventory>,
     journal: Arc<Journal>,

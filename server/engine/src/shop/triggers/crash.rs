@@ -5,7 +5,7 @@ use lab::shop::Process;
 use super::Strike;
 use crate::shop::TargetedFault;
 
-pub fn strike(target: Process) -> Strike {
+pub(crate) fn strike(target: Process) -> Strike {
     let fault = match target {
         Process::Service => TargetedFault::CrashService,
         Process::Relay => TargetedFault::CrashRelay,

@@ -10,12 +10,12 @@ use crate::shop::reader::Reader;
 use crate::shop::{Audit, ORDERS_KEPT, SystemError};
 
 /// An order whose events are on their way gets this long to settle.
-pub const SETTLE_WAIT_MAX: Duration = Duration::from_secs(2);
+pub(crate) const SETTLE_WAIT_MAX: Duration = Duration::from_secs(2);
 /// The most rows of a check that are looked at: a whole history.
 const ROWS_MAX: u64 = ORDERS_KEPT as u64;
 
 /// The rows of a check that no event will put right.
-pub struct Damage {
+pub(super) struct Damage {
     pub rows: Vec<TableRow>,
     pub reopened: Reopened,
     /// The number of orders that matched both times, and still wait for an event.
@@ -23,12 +23,12 @@ pub struct Damage {
 }
 
 /// The orders that rows of a check belong to, in the rows' order. A row about a product has none.
-pub fn orders_of(rows: &[TableRow]) -> Vec<u64> {
+pub(crate) fn orders_of(rows: &[TableRow]) -> Vec<u64> {
     rows.iter().filter_map(|row| order_of_row(ORDERS, row)).collect()
 }
 
 /// Runs a check twice, and keeps the rows that have stayed although their orders have settled.
-pub async fn find(kind: AnomalyKind, reader: &Reader, audit: &Audit) -> Result<Damage, SystemError> {
+pub(super) async fn find(kind: AnomalyKind, reader: &Reader, audit: &Audit) -> Result<Damage, SystemError> {
     let check = kind.check();
     let suspects = orders_of(&reader.rows(check.sql, check.columns, ROWS_MAX).await?.rows);
     audit.until_judged(&suspects, SETTLE_WAIT_MAX).await;

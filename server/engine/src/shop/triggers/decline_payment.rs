@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::Strike;
 use crate::shop::{Inventory, Request, Results, TargetedFault};
 
-pub fn strike(inventory: Arc<Inventory>, results: Arc<Results>) -> Strike {
+pub(crate) fn strike(inventory: Arc<Inventory>, results: Arc<Results>) -> Strike {
     Strike::new("Payment declined: an order is cancelled", |press| async move {
         let mut name = inventory.reserve_scarce().await;
         inventory.prepare_undamaged(&mut name).await?;

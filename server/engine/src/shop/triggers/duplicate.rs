@@ -3,6 +3,6 @@
 use super::Strike;
 use crate::shop::TargetedFault;
 
-pub fn strike() -> Strike {
+pub(crate) fn strike() -> Strike {
     Strike::aiming("Duplicate: an event is delivered twice", TargetedFault::Duplicate)
 }

@@ -19,7 +19,7 @@ const HANDLING_WAIT_MAX: Duration = Duration::from_secs(20);
 
 /// Carries out the actions on held events.
 #[derive(Clone)]
-pub struct Holds {
+pub(super) struct Holds {
     orders: Arc<OrderService>,
     messaging: Arc<Messaging>,
     health: Arc<Health>,
@@ -30,13 +30,13 @@ pub struct Holds {
 }
 
 impl Holds {
-    pub fn new(wiring: &Wiring, orders: Arc<OrderService>, messaging: Arc<Messaging>) -> Self {
+    pub(super) fn new(wiring: &Wiring, orders: Arc<OrderService>, messaging: Arc<Messaging>) -> Self {
         let Wiring { health, progress, journal, results, tasks, .. } = wiring.clone();
         Self { orders, messaging, health, progress, journal, results, tasks }
     }
 
     /// Runs a `hold`, a `deliver` or a `release` to its end, even if the caller hangs up.
-    pub async fn act(self, action: Action) -> Result<u64, SystemError> {
+    pub(super) async fn act(self, action: Action) -> Result<u64, SystemError> {
         let acting = self.tasks.clone().spawn(async move {
             let number = self.carry_out(action).await?;
             // So that the trace has the delivery when the call returns.

@@ -7,7 +7,7 @@ use super::Strike;
 use crate::shop::race::Runner;
 use crate::shop::{Inventory, SystemError, Wiring};
 
-pub fn strike(wiring: &Wiring, inventory: Arc<Inventory>) -> Result<Strike, SystemError> {
+pub(crate) fn strike(wiring: &Wiring, inventory: Arc<Inventory>) -> Result<Strike, SystemError> {
     let (mut runner, results) = (Runner::new(wiring)?, wiring.results.clone());
     Ok(Strike::new("Hold writes: two buyers wait for you", |press| async move {
         let mut name = inventory.reserve_scarce().await;

@@ -14,7 +14,7 @@ const HOT_PRODUCT: &str = "camera";
 /// Each order takes its writer at least this long, so that the backlog can be seen.
 const PAYMENT_CHECK_MIN: Duration = Duration::from_millis(50);
 
-pub fn strike(turn: Turn, inventory: Arc<Inventory>, journal: Arc<Journal>) -> Strike {
+pub(crate) fn strike(turn: Turn, inventory: Arc<Inventory>, journal: Arc<Journal>) -> Strike {
     let hot = (0..HOT_KEY_ORDERS).map(|_| HOT_PRODUCT);
     let products: Vec<_> = hot.chain((0..WRITERS).filter_map(cold_product)).collect();
     Strike::new(format!("Hot key: {HOT_KEY_ORDERS} orders for {HOT_PRODUCT}"), |press| async move {

@@ -14,7 +14,7 @@ pub(super) fn strike(journal: Arc<Journal>) -> Strike {
 }
 
 /// Places an order, and loses its response.
-pub async fn order_unanswered(
+pub(crate) async fn order_unanswered(
     orders: &Arc<OrderService>,
     journal: &Journal,
     request: &Request,

@@ -8,12 +8,12 @@ use super::Strike;
 use super::press::Press;
 use crate::shop::{Health, Inspector, Results, ShopNetwork, SystemError, TargetedFault, Wiring};
 
-pub fn cut(link: Link, links: Links) -> Strike {
+pub(super) fn cut(link: Link, links: Links) -> Strike {
     let work = move |press| async move { links.cut(link, &press).await };
     Strike::new(format!("Link to the {} cut", link.name()), work).needing_no_link()
 }
 
-pub fn restore(link: Link, links: Links) -> Strike {
+pub(super) fn restore(link: Link, links: Links) -> Strike {
     Strike::new(format!("Link to the {} restored", link.name()), move |press| async move {
         links.restore(link, Some(press.number));
         Ok(())
@@ -22,7 +22,7 @@ pub fn restore(link: Link, links: Links) -> Strike {
 }
 
 /// A shop's links to its broker and its database.
-pub struct Links {
+pub(super) struct Links {
     network: Arc<ShopNetwork>,
     inspector: Arc<Inspector>,
     health: Arc<Health>,
@@ -30,7 +30,7 @@ pub struct Links {
 }
 
 impl Links {
-    pub fn new(wiring: &Wiring) -> Self {
+    pub(super) fn new(wiring: &Wiring) -> Self {
         let Wiring { network, inspector, health, results, .. } = wiring.clone();
         Self { network, inspector, health, results }
     }
@@ -53,7 +53,7 @@ impl Links {
     }
 
     /// Ends an outage; `number` is the trigger that does so.
-    pub fn restore(&self, link: Link, number: Option<u64>) {
+    pub(super) fn restore(&self, link: Link, number: Option<u64>) {
         match link {
             Link::Broker => self.network.set_cut(false),
             Link::Database => self.inspector.restore_link(),

@@ -7,7 +7,11 @@ use tokio::sync::Notify;
 use super::Strike;
 use crate::shop::{Breakpoints, Inventory, OrderService, Point, Progress, Request, SystemError};
 
-pub fn strike(inventory: Arc<Inventory>, progress: Arc<Progress>, breakpoints: Arc<Breakpoints>) -> Strike {
+pub(crate) fn strike(
+    inventory: Arc<Inventory>,
+    progress: Arc<Progress>,
+    breakpoints: Arc<Breakpoints>,
+) -> Strike {
     Strike::new("Pause: a lock's holder outlasts its lease", |press| async move {
         let mut name = inventory.reserve_scarce().await;
         press.check_settings()?;

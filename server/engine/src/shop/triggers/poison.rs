@@ -9,7 +9,7 @@ use crate::shop::{ShopNetwork, SystemError, TargetedFault};
 /// A poison message is refused while this many dead letters wait.
 const DEAD_LETTERS_MAX: u64 = 1_000;
 
-pub fn strike(network: &ShopNetwork) -> Result<Strike, SystemError> {
+pub(crate) fn strike(network: &ShopNetwork) -> Result<Strike, SystemError> {
     if network.dead_letter_count() >= DEAD_LETTERS_MAX {
         return Err(SystemError::NotNow(format!(
             "{DEAD_LETTERS_MAX} dead letters wait, the most that may; redrive them first."

@@ -10,7 +10,7 @@ use crate::shop::workers::RECONNECT_EVERY;
 use crate::shop::{Audit, OrderService, Request, Results, Switches, SystemError, TargetedFault, Wiring};
 
 /// One use of a trigger.
-pub struct Press {
+pub(super) struct Press {
     /// The number of the trigger's result.
     pub number: u64,
     action: Action,
@@ -22,7 +22,7 @@ pub struct Press {
 }
 
 impl Press {
-    pub fn new(
+    pub(super) fn new(
         wiring: &Wiring,
         number: u64,
         action: Action,
@@ -33,32 +33,36 @@ impl Press {
         Self { number, action, orders, audit, engines, switches, results }
     }
 
-    pub fn protections(&self) -> Protections {
+    pub(super) fn protections(&self) -> Protections {
         self.switches.protections()
     }
 
     /// Refuses a trigger that has lost a setting while it waited for its turn.
-    pub fn check_settings(&self) -> Result<(), SystemError> {
+    pub(crate) fn check_settings(&self) -> Result<(), SystemError> {
         check_settings(&self.action, &self.switches, &self.engines)
     }
 
     /// Places one order with a fault aimed at it, and returns the order's id.
-    pub async fn aim(&self, fault: Option<TargetedFault>) -> Result<u64, SystemError> {
+    pub(super) async fn aim(&self, fault: Option<TargetedFault>) -> Result<u64, SystemError> {
         self.orders.aim(self.number, fault).await
     }
 
     /// A request of this trigger, for one product or for any regular one.
-    pub async fn request(&self, product: Option<&str>) -> Result<Request, SystemError> {
+    pub(super) async fn request(&self, product: Option<&str>) -> Result<Request, SystemError> {
         Ok(Request { action: Some(self.number), ..self.orders.own_request(product).await? })
     }
 
     /// Stores the stock of one product, or of all, in the result.
-    pub async fn record_stock(&self, product: Option<&str>) -> Result<(), SystemError> {
+    pub(crate) async fn record_stock(&self, product: Option<&str>) -> Result<(), SystemError> {
         self.results.record_stock(&self.audit, self.number, product, None).await
     }
 
     /// Runs `orders`, and stores the product's row and its new anomalies in the result before anything else changes them.
-    pub async fn record_rise<F: Future>(&self, product: &str, orders: F) -> Result<F::Output, SystemError> {
+    pub(crate) async fn record_rise<F: Future>(
+        &self,
+        product: &str,
+        orders: F,
+    ) -> Result<F::Output, SystemError> {
         let before = self.audit.stock_level(product).await?;
         let outcome = orders.await;
         while self.results.record_stock(&self.audit, self.number, Some(product), Some(before)).await.is_err()

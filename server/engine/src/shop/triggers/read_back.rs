@@ -19,7 +19,7 @@ const LAG: Duration = Duration::from_millis(300);
 /// The buyer reads after this long, even if the event has not reached its consumer.
 const DELIVERY_WAIT_MAX: Duration = Duration::from_secs(5);
 
-pub fn strike(action: Action, turn: Turn, buyer: Buyer) -> Result<Strike, SystemError> {
+pub(crate) fn strike(action: Action, turn: Turn, buyer: Buyer) -> Result<Strike, SystemError> {
     let Action::ReadBack { wait, outage } = action else { return Err(misrouted(&action)) };
     let work = move |press: Press| async move {
         let _alone = turn.lock().await;
@@ -37,7 +37,7 @@ pub fn strike(action: Action, turn: Turn, buyer: Buyer) -> Result<Strike, System
 }
 
 /// A customer who reads their own write.
-pub struct Buyer {
+pub(super) struct Buyer {
     reader: Arc<Reader>,
     network: Arc<ShopNetwork>,
     health: Arc<Health>,
@@ -48,7 +48,7 @@ pub struct Buyer {
 }
 
 impl Buyer {
-    pub fn new(wiring: &Wiring, reader: Arc<Reader>) -> Self {
+    pub(super) fn new(wiring: &Wiring, reader: Arc<Reader>) -> Self {
         let Wiring { network, health, progress, breakpoints, journal, results, .. } = wiring.clone();
         Self { reader, network, health, progress, breakpoints, journal, results }
     }

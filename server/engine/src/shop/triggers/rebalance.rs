@@ -29,7 +29,13 @@ pub(super) fn strike(turn: Turn, progress: Arc<Progress>) -> Strike {
 }
 
 /// Stalls a consumer until another has handled its event.
-pub async fn stall(health: &Health, progress: &Progress, bench: &mut Bench, consumer: u64, order: u64) {
+pub(crate) async fn stall(
+    health: &Health,
+    progress: &Progress,
+    bench: &mut Bench,
+    consumer: u64,
+    order: u64,
+) {
     let text =
         format!("Consumer {} stalls with order {order} in hand, and is about to lose it.", consumer + 1);
     let until = Instant::now() + TAKEOVER_WAIT_MAX;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::{Strike, Turn};
 use crate::shop::{Messaging, SystemError};
 
-pub fn strike(turn: Turn, messaging: Arc<Messaging>) -> Strike {
+pub(crate) fn strike(turn: Turn, messaging: Arc<Messaging>) -> Strike {
     Strike::new("Redrive of the dead letters", |press| async move {
         let _alone = turn.lock().await;
         messaging.redrive(press.number).await.map_err(|error| SystemError::Unavailable(error.into_sentence()))

@@ -26,7 +26,7 @@ const PRODUCT_WAIT_MAX: Duration = Duration::from_secs(20);
 /// How long a repair waits for its effect before it reads the rows again.
 const EFFECT_WAIT_MAX: Duration = Duration::from_secs(20);
 
-pub fn strike(action: Action, turn: Turn, repairer: Repairer) -> Result<Strike, SystemError> {
+pub(crate) fn strike(action: Action, turn: Turn, repairer: Repairer) -> Result<Strike, SystemError> {
     let Action::Repair { anomaly } = action else { return Err(misrouted(&action)) };
     let sql = anomaly.remedy().map_err(|reason| SystemError::NotNow(reason.into()))?;
     let strike =
@@ -38,7 +38,7 @@ pub fn strike(action: Action, turn: Turn, repairer: Repairer) -> Result<Strike, 
 }
 
 /// Runs repairs on one shop.
-pub struct Repairer {
+pub(super) struct Repairer {
     reader: Arc<Reader>,
     audit: Arc<Audit>,
     messaging: Arc<Messaging>,
@@ -51,7 +51,12 @@ pub struct Repairer {
 }
 
 impl Repairer {
-    pub fn new(wiring: &Wiring, reader: Arc<Reader>, audit: Arc<Audit>, messaging: Arc<Messaging>) -> Self {
+    pub(super) fn new(
+        wiring: &Wiring,
+        reader: Arc<Reader>,
+        audit: Arc<Audit>,
+        messaging: Arc<Messaging>,
+    ) -> Self {
         let Wiring { inspector, products, progress, switches, results, feed, .. } = wiring.clone();
         Self { reader, audit, messaging, inspector, products, progress, switches, results, feed }
     }

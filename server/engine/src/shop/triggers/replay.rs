@@ -19,7 +19,7 @@ use crate::shop::{
     Audit, Feed, Health, Inspector, Journal, Mark, Messaging, Progress, Results, SystemError, Wiring,
 };
 
-pub async fn strike(action: Action, turn: Turn, replayer: Replayer) -> Result<Strike, SystemError> {
+pub(crate) async fn strike(action: Action, turn: Turn, replayer: Replayer) -> Result<Strike, SystemError> {
     let Action::Replay { into, order_id } = action else { return Err(misrouted(&action)) };
     replayer.health.check_database()?;
     let alone = turn.lock_owned().await;
@@ -48,7 +48,7 @@ pub async fn strike(action: Action, turn: Turn, replayer: Replayer) -> Result<St
 }
 
 /// Replays the events of one shop.
-pub struct Replayer {
+pub(super) struct Replayer {
     reader: Arc<Reader>,
     audit: Arc<Audit>,
     messaging: Arc<Messaging>,
@@ -61,7 +61,12 @@ pub struct Replayer {
 }
 
 impl Replayer {
-    pub fn new(wiring: &Wiring, reader: Arc<Reader>, audit: Arc<Audit>, messaging: Arc<Messaging>) -> Self {
+    pub(super) fn new(
+        wiring: &Wiring,
+        reader: Arc<Reader>,
+        audit: Arc<Audit>,
+        messaging: Arc<Messaging>,
+    ) -> Self {
         let Wiring { inspector, health, progress, journal, results, feed, .. } = wiring.clone();
         Self { reader, audit, messaging, inspector, health, progress, journal, results, feed }
     }

@@ -10,7 +10,11 @@ use crate::shop::{Inventory, Products, SystemError};
 
 const RESTOCK_DEFAULT: u64 = 100;
 
-pub fn strike(action: Action, products: &Products, inventory: Arc<Inventory>) -> Result<Strike, SystemError> {
+pub(crate) fn strike(
+    action: Action,
+    products: &Products,
+    inventory: Arc<Inventory>,
+) -> Result<Strike, SystemError> {
     let Action::Restock { amount, product: name } = action else { return Err(misrouted(&action)) };
     within("amount", amount, RESTOCK_AMOUNT)?;
     let amount = amount.unwrap_or(RESTOCK_DEFAULT);

@@ -11,7 +11,11 @@ use crate::shop::{Inventory, Products, Results, SystemError};
 const TICKETS_DEFAULT: u64 = 5;
 const COUNTDOWN_S_DEFAULT: u64 = 3;
 
-pub fn open(action: Action, inventory: Arc<Inventory>, results: Arc<Results>) -> Result<Strike, SystemError> {
+pub(super) fn open(
+    action: Action,
+    inventory: Arc<Inventory>,
+    results: Arc<Results>,
+) -> Result<Strike, SystemError> {
     let Action::FlashSale { tickets, countdown_s, payment_check_ms } = action else {
         return Err(misrouted(&action));
     };
@@ -29,7 +33,7 @@ pub fn open(action: Action, inventory: Arc<Inventory>, results: Arc<Results>) ->
     }))
 }
 
-pub fn end(products: Arc<Products>) -> Strike {
+pub(super) fn end(products: Arc<Products>) -> Strike {
     Strike::new("Flash sale ended", |_| async move {
         products.end_sale();
         Ok(())

@@ -25,7 +25,7 @@ pub(super) fn strike(next_start: Turn<Option<Instant>>) -> Strike {
 }
 
 /// The consumer's side of the fault.
-pub async fn stall(health: &Health, bench: &mut Bench, consumer: u64, order: u64) {
+pub(crate) async fn stall(health: &Health, bench: &mut Bench, consumer: u64, order: u64) {
     let text =
         format!("Consumer {} stalls for {} s with order {order} in hand.", consumer + 1, STALL.as_secs());
     health.stall(consumer, "slow-consumer", text, bench.pause(STALL)).await;

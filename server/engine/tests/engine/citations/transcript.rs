@@ -14,13 +14,13 @@ use crate::stories::check;
 
 impl Explained {
     /// Whether one sentence, of any kind, cites all these entries.
-    pub fn cites_anywhere(&self, wanted: &str) -> bool {
+    pub(crate) fn cites_anywhere(&self, wanted: &str) -> bool {
         self.why.iter().any(|sentence| self.cites(sentence.kind, wanted))
     }
 }
 
 /// The stories of a test's runs. Only scheduled runs belong in a snapshot: a live run differs each time.
-pub struct Transcript {
+pub(crate) struct Transcript {
     pub lab: Lab,
     _folder: Folder,
     render: fn(&Explained) -> String,
@@ -29,18 +29,18 @@ pub struct Transcript {
 
 impl Transcript {
     /// Collects the sentences on what happened.
-    pub async fn new() -> Self {
+    pub(crate) async fn new() -> Self {
         let (lab, _folder) = open_lab().await;
         Self { lab, _folder, render: Explained::why_text, stories: Vec::new() }
     }
 
     /// Also collects the guarantees and the suggested runs.
-    pub async fn full() -> Self {
+    pub(crate) async fn full() -> Self {
         Self { render: Explained::full_text, ..Self::new().await }
     }
 
     /// Adds and returns the story of a journal; `label` heads it in the snapshot.
-    pub fn add(&mut self, label: &str, entries: &[Entry]) -> Explained {
+    pub(crate) fn add(&mut self, label: &str, entries: &[Entry]) -> Explained {
         let story = check(label, entries, &self.lab.catalog());
         let story = Explained { entries: entries.to_vec(), story };
         self.stories.push(format!("# {label}\n{}", (self.render)(&story)));
@@ -48,38 +48,38 @@ impl Transcript {
     }
 
     /// Runs an address below `/labs/`. Returns whether every invariant holds, and the story.
-    pub async fn at(&mut self, address: &str) -> (bool, Explained) {
+    pub(crate) async fn at(&mut self, address: &str) -> (bool, Explained) {
         let entries = run_at(&self.lab, &format!("/labs/{address}")).await;
         (verdict(&entries).holds(), self.add(address, &entries))
     }
 
     /// Runs an address, and checks that a sentence of this kind cites these entries; the list may be empty.
-    pub async fn check(&mut self, address: &str, kind: SentenceKind, cited: &str) -> Explained {
+    pub(crate) async fn check(&mut self, address: &str, kind: SentenceKind, cited: &str) -> Explained {
         let (_, story) = self.at(address).await;
         assert!(story.cites(kind, cited), "{address}: no {kind:?} cites {cited}: {story:?}");
         story
     }
 
     /// Runs an address, and checks that a sentence of any kind cites these entries.
-    pub async fn check_anywhere(&mut self, address: &str, cited: &str) {
+    pub(crate) async fn check_anywhere(&mut self, address: &str, cited: &str) {
         let (_, story) = self.at(address).await;
         assert!(story.cites_anywhere(cited), "{address}: nothing cites {cited}: {story:?}");
     }
 
     /// Runs the first suggestion of a story.
-    pub async fn first_fix(&mut self, story: &Explained) -> (bool, Explained) {
+    pub(crate) async fn first_fix(&mut self, story: &Explained) -> (bool, Explained) {
         self.at(&story.next[0].address.trim_start_matches("/labs/").replace("%23", "#")).await
     }
 
     /// Runs a spec at instant pace.
-    pub async fn of_spec(&mut self, spec: Spec) -> Explained {
+    pub(crate) async fn of_spec(&mut self, spec: Spec) -> Explained {
         let label = format!("{}, {}, {}", spec.scenario, spec.strategy, spec.engine.store);
         let entries = run(&self.lab, Spec { pace: Pace::Instant, ..spec }).await;
         self.add(&label, &entries)
     }
 
     /// Runs a spec with these fields on a store; seeded, unless the fields name a schedule.
-    pub async fn on(&mut self, store: &str, mut fields: Value) -> Explained {
+    pub(crate) async fn on(&mut self, store: &str, mut fields: Value) -> Explained {
         if fields.get("schedule").is_none() {
             fields["schedule"] = serde_json::json!({ "kind": "seeded" });
         }
@@ -87,7 +87,7 @@ impl Transcript {
     }
 
     /// Runs a spec with these fields on SQLite.
-    pub async fn of(&mut self, fields: Value) -> Explained {
+    pub(crate) async fn of(&mut self, fields: Value) -> Explained {
         self.on("sqlite", fields).await
     }
 }
@@ -99,13 +99,13 @@ impl fmt::Display for Transcript {
 }
 
 /// Returns the entries that a verdict cites, each like `[10] buyer-1 paused`.
-pub fn evidence(entries: &[Entry], invariant: &str) -> Vec<String> {
+pub(crate) fn evidence(entries: &[Entry], invariant: &str) -> Vec<String> {
     let judged = verdict(entries).on(invariant).expect("it is judged");
     judged.evidence.iter().map(|piece| super::explained::describe(entries, piece.seq)).collect()
 }
 
 /// Renders what a verdict says about each invariant that it has evidence for, for a snapshot.
-pub fn evidence_text(entries: &[Entry]) -> String {
+pub(crate) fn evidence_text(entries: &[Entry]) -> String {
     let mut lines = Vec::new();
     for judged in verdict(entries).judgements.iter().filter(|judged| !judged.evidence.is_empty()) {
         lines.push(format!("{:?} ({}): {}\n", judged.ruling, judged.invariant, judged.found));

@@ -14,7 +14,7 @@ use crate::value::Value;
 
 /// What a statement does to the transaction. sqlx does not pass the server's status on, so it is worked out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Effect {
+pub(crate) enum Effect {
     None,
     Begins,
     Ends,
@@ -26,7 +26,7 @@ pub enum Effect {
 }
 
 impl Effect {
-    pub fn of_kind(kind: Kind) -> Self {
+    pub(crate) fn of_kind(kind: Kind) -> Self {
         match kind {
             Kind::Begin => Self::Begins,
             Kind::Commit | Kind::Rollback => Self::Ends,
@@ -34,7 +34,7 @@ impl Effect {
         }
     }
 
-    pub fn of(statement: &Statement) -> Self {
+    pub(crate) fn of(statement: &Statement) -> Self {
         let starts = |words: &[&str]| statement.tokens[0].is_any(words);
         match statement.kind {
             Kind::Commit | Kind::Rollback if statement.has_pair("and", "chain") => Self::Begins,
@@ -55,7 +55,7 @@ impl Effect {
     }
 }
 
-pub struct Connection {
+pub(crate) struct Connection {
     inner: MySqlConnection,
     pub(super) id: u64,
     pub(super) version: String,
@@ -89,11 +89,11 @@ impl Connection {
     }
 
     /// Releases all that a closed connection would.
-    pub async fn release(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn release(&mut self) -> Result<(), Failure> {
         self.query("rollback; unlock tables; do release_all_locks()").await.map(drop)
     }
 
-    pub async fn close(self) {
+    pub(crate) async fn close(self) {
         // The server also notices a socket that just closes, but it logs a warning then.
         drop(patiently(async { Ok(sqlx::Connection::close(self.inner).await) }).await);
     }
@@ -102,11 +102,11 @@ impl Connection {
         self.version.contains("MariaDB")
     }
 
-    pub fn in_transaction(&self) -> bool {
+    pub(crate) fn in_transaction(&self) -> bool {
         self.in_transaction
     }
 
-    pub fn autocommit(&self) -> bool {
+    pub(crate) fn autocommit(&self) -> bool {
         self.autocommit
     }
 
@@ -115,7 +115,7 @@ impl Connection {
         patiently(self.fetch(sql, Keep::Table)).await?.strings()
     }
 
-    pub async fn execute(&mut self, sql: &str, hints: Hints) -> Result<Answer, Failure> {
+    pub(crate) async fn execute(&mut self, sql: &str, hints: Hints) -> Result<Answer, Failure> {
         let private = self.locks.enter(sql);
         let mut answer = self.fetch(private.as_deref().unwrap_or(sql), hints.keep).await?;
         if private.is_some() {

@@ -10,13 +10,13 @@ use crate::syntax::tokens::tokenize;
 const FUNCTIONS: [&str; 4] = ["get_lock", "release_lock", "is_free_lock", "is_used_lock"];
 
 /// The SQL that is put around the name of a lock.
-pub struct Namespace {
+pub(super) struct Namespace {
     before: String,
     after: String,
 }
 
 impl Namespace {
-    pub fn new(database: &str, is_mariadb: bool) -> Self {
+    pub(super) fn new(database: &str, is_mariadb: bool) -> Self {
         let prefix = database.trim_start_matches(name::PREFIX);
         // MySQL ignores the case of a name, and has no room for a prefix within its 64 characters.
         let (open, close) = if is_mariadb { ("", "") } else { ("md5(lower(", "))") };
@@ -24,7 +24,7 @@ impl Namespace {
     }
 
     /// The statement with private names; none if it names no lock.
-    pub fn enter(&self, sql: &str) -> Option<String> {
+    pub(super) fn enter(&self, sql: &str) -> Option<String> {
         if !sql.to_ascii_lowercase().contains("_lock") {
             return None;
         }
@@ -41,7 +41,7 @@ impl Namespace {
     }
 
     /// A column's name as the script's own statement would have given it.
-    pub fn leave(&self, column: &str) -> String {
+    pub(super) fn leave(&self, column: &str) -> String {
         column.replace(&self.before, "").replace(&self.after, "")
     }
 }

@@ -30,14 +30,14 @@ const CASCADES: &str = "select referenced_table_name, table_name, update_rule in
     delete_rule in ('CASCADE', 'SET NULL') from information_schema.referential_constraints where constraint_schema = database()";
 
 #[derive(Default)]
-pub struct Snapshot {
+pub(crate) struct Snapshot {
     written: BTreeSet<String>,
     /// Query strings. The text of a trigger ends its string, since it may end with a comment.
     queries: Vec<String>,
 }
 
 impl Snapshot {
-    pub async fn take(
+    pub(crate) async fn take(
         keeper: &mut Connection,
         catalog: &Catalog,
         workload: &Workload,
@@ -90,11 +90,11 @@ impl Snapshot {
         Ok(is_possible.then_some(snapshot))
     }
 
-    pub fn written(&self) -> BTreeSet<String> {
+    pub(crate) fn written(&self) -> BTreeSet<String> {
         self.written.clone()
     }
 
-    pub async fn restore(&self, keeper: &mut Connection) -> Result<bool, Failure> {
+    pub(crate) async fn restore(&self, keeper: &mut Connection) -> Result<bool, Failure> {
         for query in &self.queries {
             keeper.query(query).await?;
         }

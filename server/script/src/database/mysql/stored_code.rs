@@ -16,7 +16,7 @@ const NEEDS_ADMINISTRATOR: &str = "1419";
 pattern!(CREATE, r"(?i)\bcreate(\s+or\s+replace)?\b");
 
 /// Whether the server has refused this statement only because it creates or drops a trigger or a routine.
-pub fn needs_administrator(statement: &Statement, error: &SqlError) -> bool {
+pub(crate) fn needs_administrator(statement: &Statement, error: &SqlError) -> bool {
     let tokens = executed_tokens(statement);
     let verb = tokens.first().is_some_and(|verb| verb.is_any(&["create", "drop"]));
     let object = tokens.iter().skip(1).find(|token| !token.is_any(&["or", "replace"]));
@@ -27,7 +27,7 @@ pub fn needs_administrator(statement: &Statement, error: &SqlError) -> bool {
 
 impl Scratch {
     /// Runs a statement for which [`needs_administrator`] is true, with the settings of the setup's connection.
-    pub async fn run_as_administrator(
+    pub(crate) async fn run_as_administrator(
         &mut self,
         statement: &Statement,
         setup: &mut Connection,

@@ -14,7 +14,7 @@ use crate::database::words::Words;
 use crate::database::{Keep, patiently};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Client {
+pub(crate) enum Client {
     Setup,
     Service,
 }
@@ -31,7 +31,7 @@ enum Phase {
     Runs,
 }
 
-pub struct Access {
+pub(crate) struct Access {
     /// The administrator in the scratch database.
     admin: Target,
     is_superuser: bool,
@@ -42,7 +42,7 @@ pub struct Access {
 }
 
 impl Access {
-    pub fn new(scratch: &Scratch) -> Self {
+    pub(crate) fn new(scratch: &Scratch) -> Self {
         Self {
             admin: scratch.target.clone(),
             is_superuser: scratch.is_superuser,
@@ -53,7 +53,11 @@ impl Access {
         }
     }
 
-    pub async fn open(&self, client: Client, parameters: &[(String, String)]) -> Result<Upstream, Failure> {
+    pub(crate) async fn open(
+        &self,
+        client: Client,
+        parameters: &[(String, String)],
+    ) -> Result<Upstream, Failure> {
         let is_off = |value: &str| ["false", "off", "no", "0"].contains(&value.to_lowercase().as_str());
         if parameters.iter().any(|(name, value)| name == "replication" && !is_off(value)) {
             return Err(Failure::Engine(
@@ -77,7 +81,7 @@ impl Access {
     }
 
     /// Judges a query string that is about to be sent. The roles that it creates are dropped with the database.
-    pub async fn admit(&self, client: Client, sql: &str) -> Result<Option<Refusal>, Failure> {
+    pub(crate) async fn admit(&self, client: Client, sql: &str) -> Result<Option<Refusal>, Failure> {
         let application = self.application.as_ref().filter(|_| client == Client::Service);
         let login = application.map_or(Login::Engine, |application| application.login);
         let new_roles = match self.guard.admit(sql, login).await? {
@@ -103,7 +107,7 @@ impl Access {
     }
 
     /// Gives a service that is already connected what the setup's SQL has just created.
-    pub async fn hand_over(&self) -> Result<(), Failure> {
+    pub(crate) async fn hand_over(&self) -> Result<(), Failure> {
         match *self.phase.lock().await {
             Phase::Setup => self.hand_over_with(&mut self.connect().await?).await,
             Phase::Start | Phase::StartWithRoles => self.prepare_start().await,
@@ -112,7 +116,7 @@ impl Access {
     }
 
     /// Hands everything over for the last time, and removes what let the service run migrations.
-    pub async fn end_setup(&self) -> Result<(), Failure> {
+    pub(crate) async fn end_setup(&self) -> Result<(), Failure> {
         *self.phase.lock().await = Phase::Runs;
         let mut inside = self.connect().await?;
         if self.is_superuser {

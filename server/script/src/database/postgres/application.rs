@@ -118,11 +118,11 @@ create event trigger interleave_migration_end on ddl_command_end when tag in ({t
 const MIGRATION_TAGS: &str = "'CREATE EXTENSION', 'ALTER TABLE', 'ALTER SEQUENCE', 'ALTER VIEW', \
     'ALTER MATERIALIZED VIEW', 'ALTER SCHEMA', 'ALTER TYPE', 'ALTER DOMAIN', 'ALTER FUNCTION', 'ALTER PROCEDURE', \
     'ALTER AGGREGATE'";
-pub const END_MIGRATIONS: &str = "drop function if exists pg_catalog.interleave_migration() cascade";
+pub(crate) const END_MIGRATIONS: &str = "drop function if exists pg_catalog.interleave_migration() cascade";
 
 /// How connections get the ordinary role.
 #[derive(Clone)]
-pub struct Application {
+pub(crate) struct Application {
     pub role: String,
     pub target: Target,
     /// With [`Login::Engine`], the connection only starts in the role, and SET ROLE can leave it.
@@ -132,12 +132,12 @@ pub struct Application {
 impl Application {
     /// SQL for the administrator that hands the database's objects over. It commits after each, because the locks on a
     /// large schema do not fit into the server's lock table.
-    pub fn hand_over(&self, created: &BTreeSet<String>) -> String {
+    pub(crate) fn hand_over(&self, created: &BTreeSet<String>) -> String {
         format!("do {}", super::literal(&self.hand_over_block(created, "commit;")))
     }
 
     /// SQL for a superuser; see [`ALLOW_MIGRATIONS`].
-    pub fn allow_migrations(&self, created: &BTreeSet<String>) -> String {
+    pub(crate) fn allow_migrations(&self, created: &BTreeSet<String>) -> String {
         let create = ALLOW_MIGRATIONS.replace("{role}", &self.role).replace("{tags}", MIGRATION_TAGS);
         format!("{END_MIGRATIONS}; {}", create.replace("{hand_over}", &self.hand_over_block(created, "")))
     }
@@ -152,7 +152,7 @@ impl Application {
 
 impl Scratch {
     /// Creates the ordinary role, if the administrator may and does not already run the script under a new login.
-    pub async fn add_application(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn add_application(&mut self) -> Result<(), Failure> {
         // The administrator reads and restores the role's tables as a member that inherits its privileges.
         let may_create = "select 1 from pg_roles where rolname = current_user and (rolsuper or rolcreaterole and rolinherit)";
         if self.has_login || self.admin.query(may_create).await?.is_empty() {
@@ -180,7 +180,7 @@ impl Scratch {
     }
 
     /// Sessions log in as the administrator, and start in the ordinary role.
-    pub fn let_sessions_change_roles(&mut self) {
+    pub(crate) fn let_sessions_change_roles(&mut self) {
         if let Some(application) = &mut self.application {
             application.target = Target { role: Some(application.role.clone()), ..self.target.clone() };
             application.login = Login::Engine;
@@ -188,22 +188,25 @@ impl Scratch {
     }
 
     /// Sessions run as the administrator.
-    pub fn let_sessions_administer(&mut self) {
+    pub(crate) fn let_sessions_administer(&mut self) {
         self.application = None;
     }
 
-    pub fn application(&self) -> Option<&Application> {
+    pub(crate) fn application(&self) -> Option<&Application> {
         self.application.as_ref()
     }
 
     /// Makes the ordinary role the owner of what the setup created. `inside` is a connection of the administrator.
-    pub async fn hand_over(&self, inside: &mut Connection) -> Result<(), Failure> {
+    pub(crate) async fn hand_over(&self, inside: &mut Connection) -> Result<(), Failure> {
         let Some(application) = &self.application else { return Ok(()) };
         inside.query(&application.hand_over(&self.roles.created())).await.map(drop)
     }
 
     /// Why the sessions' results may differ from a deployment's: a table has row security, and their login ignores it.
-    pub async fn row_security_doubt(&self, inside: &mut Connection) -> Result<Option<String>, Failure> {
+    pub(crate) async fn row_security_doubt(
+        &self,
+        inside: &mut Connection,
+    ) -> Result<Option<String>, Failure> {
         if self.application.is_some() {
             return Ok(None);
         }
@@ -222,7 +225,7 @@ impl Scratch {
 impl Connection {
     /// Runs a query on a connection that has `row_security` off. If forced policies refuse it, they are lifted in a
     /// transaction that rolls back.
-    pub async fn read_all_rows(&mut self, sql: &str, keep: Keep) -> Result<Answer, Failure> {
+    pub(crate) async fn read_all_rows(&mut self, sql: &str, keep: Keep) -> Result<Answer, Failure> {
         let answer = self.execute(sql, keep).await?;
         let is_denied = answer.error.as_ref().is_some_and(|error| error.code == INSUFFICIENT_PRIVILEGE);
         if !is_denied || !self.is_idle() {

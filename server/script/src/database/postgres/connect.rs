@@ -19,7 +19,7 @@ type Settings = Vec<(String, String)>;
 
 /// A server, a database and a login. The URL means what it means to the labs.
 #[derive(Clone)]
-pub struct Target {
+pub(crate) struct Target {
     pub options: PgConnectOptions,
     pub user: String,
     pub password: String,
@@ -40,7 +40,7 @@ pub struct Upstream {
 }
 
 impl Target {
-    pub async fn resolve(url: &str) -> Result<Self, Failure> {
+    pub(crate) async fn resolve(url: &str) -> Result<Self, Failure> {
         let options = resolve_url(url).await.map_err(|error| Failure::Engine(error.to_string()))?;
         let url = plain_url(&options);
         let password =
@@ -49,12 +49,12 @@ impl Target {
         Ok(Self { password: password.into_owned(), user, database, search_path: None, role: None, options })
     }
 
-    pub async fn connect(&self) -> Result<Connection, Failure> {
+    pub(crate) async fn connect(&self) -> Result<Connection, Failure> {
         self.connect_with(&[]).await.map(|(connection, _)| connection)
     }
 
     /// Connects with the startup parameters of another client.
-    pub async fn connect_for(&self, parameters: &[(String, String)]) -> Result<Upstream, Failure> {
+    pub(crate) async fn connect_for(&self, parameters: &[(String, String)]) -> Result<Upstream, Failure> {
         let (connection, settings) = self.connect_with(parameters).await?;
         Ok(Upstream { pid: connection.pid, socket: connection.into_socket(), settings })
     }

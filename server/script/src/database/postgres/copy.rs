@@ -14,7 +14,7 @@ const CHUNK_BYTES_MAX: usize = 256 * 1024;
 
 impl Connection {
     /// Each COPY gets the next of `inputs`. The answer has no rows.
-    pub async fn execute_with_input(&mut self, sql: &str, inputs: &[&str]) -> Result<Answer, Failure> {
+    pub(crate) async fn execute_with_input(&mut self, sql: &str, inputs: &[&str]) -> Result<Answer, Failure> {
         if inputs.is_empty() {
             return self.execute(sql, Keep::Nothing).await;
         }

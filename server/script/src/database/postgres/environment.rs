@@ -14,7 +14,7 @@ const TLS: [(&str, &str); 4] = [
 
 impl Scratch {
     /// The variables with which libpq connects to it under the setup's login.
-    pub fn environment(&self) -> Vec<(&'static str, String)> {
+    pub(crate) fn environment(&self) -> Vec<(&'static str, String)> {
         let options = &self.target.options;
         let host = match options.get_socket() {
             Some(folder) => folder.display().to_string(),
@@ -39,7 +39,7 @@ impl Scratch {
     }
 
     /// Whether the setup has created a role that is dropped with the database.
-    pub fn has_created_roles(&self) -> bool {
+    pub(crate) fn has_created_roles(&self) -> bool {
         !self.roles.created().is_empty()
     }
 }

@@ -19,7 +19,7 @@ const ROUTINES_MAX: usize = 1_000;
 
 /// Whose privileges a statement has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Login {
+pub(crate) enum Login {
     /// Those of the login of `--engine`.
     Engine,
     /// Those of the scratch database's own login.
@@ -54,7 +54,7 @@ pub fn refusal(sql: &str) -> Option<Refusal> {
     })
 }
 
-pub struct Guard {
+pub(super) struct Guard {
     /// The administrator's database.
     server: Target,
     /// The name of the scratch database and of its login.
@@ -65,12 +65,16 @@ pub struct Guard {
 }
 
 impl Guard {
-    pub fn new(server: Target, name: String, roles: Roles) -> Self {
+    pub(super) fn new(server: Target, name: String, roles: Roles) -> Self {
         Self { server, name, roles, routines: Mutex::default() }
     }
 
     /// Judges a query string. If it is admitted, the result is the new roles that it may create.
-    pub async fn admit(&self, sql: &str, login: Login) -> Result<Result<Vec<String>, Refusal>, Failure> {
+    pub(super) async fn admit(
+        &self,
+        sql: &str,
+        login: Login,
+    ) -> Result<Result<Vec<String>, Refusal>, Failure> {
         let statements = reach::of(sql);
         let effects = || statements.iter().flat_map(|reach| &reach.effects);
         let strangers = self.strangers(effects().flat_map(named_roles).collect()).await?;

@@ -67,7 +67,7 @@ static FORMAT_SPECIFIER: LazyLock<Regex> =
 
 /// A role or a database, as a statement names it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Name {
+pub(super) enum Name {
     Known(String),
     /// `CURRENT_USER` or `current_database()`.
     Current,
@@ -76,7 +76,7 @@ pub enum Name {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Effect {
+pub(super) enum Effect {
     /// It cannot be undone, whatever it names. The text follows "it".
     Lasting(&'static str),
     CreatesRole(String),
@@ -91,7 +91,7 @@ pub enum Effect {
 
 /// What one statement does beyond its database.
 #[derive(Debug, Default)]
-pub struct Reach {
+pub(super) struct Reach {
     /// Lines of the SQL before the statement.
     pub lines_before: usize,
     pub effects: Vec<Effect>,
@@ -102,7 +102,7 @@ pub struct Reach {
 }
 
 /// The reach of each statement of a query string.
-pub fn of(sql: &str) -> Vec<Reach> {
+pub(super) fn of(sql: &str) -> Vec<Reach> {
     let mut all = Vec::new();
     for_each_statement(sql, |code| {
         let mut reach = Reach {

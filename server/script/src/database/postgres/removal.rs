@@ -16,7 +16,7 @@ const UNUSED: &str = "select name from (
 
 impl Scratch {
     /// Drops as much as it can. The error names all that is left.
-    pub async fn remove(mut self) -> Result<(), Failure> {
+    pub(crate) async fn remove(mut self) -> Result<(), Failure> {
         self.inside = None;
         self.reuse = super::Reuse::default();
         let mut left = Vec::new();
@@ -79,7 +79,7 @@ impl Scratch {
 }
 
 /// Drops what killed checks of this login left behind. Without FORCE, a database that is in use after all stays.
-pub async fn sweep(admin: &mut Connection) -> Result<(), Failure> {
+pub(super) async fn sweep(admin: &mut Connection) -> Result<(), Failure> {
     let unused = patiently(admin.execute(UNUSED, Keep::Table)).await?.strings().unwrap_or_default().concat();
     for name in unused.iter().filter(|name| name::is_ours(name)).take(name::SWEPT_MAX) {
         let dropped =

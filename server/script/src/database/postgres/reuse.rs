@@ -10,7 +10,7 @@ use crate::{Failure, ScriptError};
 const SIZE_INTERVAL: Duration = Duration::from_millis(250);
 
 #[derive(Default)]
-pub struct Reuse {
+pub(super) struct Reuse {
     /// Reset connections of the scratch login. They have the settings that the database had when they were opened.
     pub connections: Vec<Connection>,
     pub keeper: Option<Connection>,
@@ -20,19 +20,19 @@ pub struct Reuse {
 
 impl Scratch {
     /// Whether all its connections are alike, and a reset makes them as good as new.
-    pub fn is_reusable(&self) -> bool {
+    pub(crate) fn is_reusable(&self) -> bool {
         self.application.is_none() && self.target.search_path.is_none() && self.custom_settings.is_empty()
     }
 
     /// Keeps reset connections for the next script.
-    pub fn take_back(&mut self, keeper: Connection, connections: impl Iterator<Item = Connection>) {
+    pub(crate) fn take_back(&mut self, keeper: Connection, connections: impl Iterator<Item = Connection>) {
         self.pids.clear();
         self.reuse.keeper = Some(keeper);
         self.reuse.connections.extend(connections);
     }
 
     /// Makes the lock watch, which looks at every slow statement, also look at the database's size.
-    pub fn limit_size(&mut self) {
+    pub(crate) fn limit_size(&mut self) {
         self.reuse.measured_at = Some(Instant::now());
     }
 

@@ -9,7 +9,7 @@ use super::reach::{self, Effect, Name};
 
 /// All connections of a scratch database share one.
 #[derive(Debug, Default, Clone)]
-pub struct Roles(Arc<Mutex<Names>>);
+pub(super) struct Roles(Arc<Mutex<Names>>);
 
 #[derive(Debug, Default)]
 struct Names {
@@ -25,25 +25,25 @@ impl Roles {
     }
 
     /// Notes absent roles that a later statement may create.
-    pub fn expect(&self, roles: impl IntoIterator<Item = String>) {
+    pub(super) fn expect(&self, roles: impl IntoIterator<Item = String>) {
         self.names().expected.extend(roles);
     }
 
     /// Notes absent roles whose CREATE ROLE is being sent, where its result cannot be seen.
-    pub fn claim(&self, roles: impl IntoIterator<Item = String>) {
+    pub(super) fn claim(&self, roles: impl IntoIterator<Item = String>) {
         self.names().created.extend(roles);
     }
 
-    pub fn forget(&self, role: &str) {
+    pub(super) fn forget(&self, role: &str) {
         self.names().created.remove(role);
     }
 
-    pub fn created(&self) -> BTreeSet<String> {
+    pub(super) fn created(&self) -> BTreeSet<String> {
         self.names().created.clone()
     }
 
     /// Takes note of a query string that has succeeded.
-    pub fn record(&self, sql: &str) {
+    pub(super) fn record(&self, sql: &str) {
         let mut names = self.names();
         if names.expected.is_empty() {
             return;
@@ -59,7 +59,7 @@ impl Roles {
 }
 
 /// The roles that this SQL may create.
-pub fn created_by(sql: &str) -> impl Iterator<Item = String> + use<> {
+pub(crate) fn created_by(sql: &str) -> impl Iterator<Item = String> + use<> {
     reach::of(sql).into_iter().flat_map(|reach| reach.effects).filter_map(|effect| match effect {
         Effect::CreatesRole(name) => Some(name),
         _ => None,

@@ -85,7 +85,7 @@ struct Counters {
 }
 
 /// The most row versions that a statement has written.
-pub enum Written {
+pub(crate) enum Written {
     Rows(usize),
     /// One for each row that the table has.
     EachRow,
@@ -93,7 +93,7 @@ pub enum Written {
 }
 
 #[derive(Default)]
-pub struct Snapshot {
+pub(crate) struct Snapshot {
     tables: Vec<Table>,
     /// The call that sets each sequence back.
     sequences: Vec<String>,
@@ -113,31 +113,31 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    pub async fn take(keeper: &mut Connection, workload: &Workload) -> Result<Option<Self>, Failure> {
+    pub(crate) async fn take(keeper: &mut Connection, workload: &Workload) -> Result<Option<Self>, Failure> {
         Self::take_with(keeper, workload.all.has("ctid")).await
     }
 
     /// For connections of other programs, which stay open. It tolerates a catalog that was written, as by a temporary
     /// table, and statistics that come late.
-    pub async fn take_for_strangers(keeper: &mut Connection) -> Result<Option<Self>, Failure> {
+    pub(crate) async fn take_for_strangers(keeper: &mut Connection) -> Result<Option<Self>, Failure> {
         let layout = Some(keeper.query(LAYOUT).await?);
         Ok(Self::take_with(keeper, false).await?.map(|snapshot| Self { layout, ..snapshot }))
     }
 
     /// From now on the caller tells [`Self::count`] of each write, unless the sequences make that unsafe or slow: a
     /// connection that is not reset keeps the numbers that it has cached.
-    pub async fn rely_on_counts(&mut self, keeper: &mut Connection) -> Result<(), Failure> {
+    pub(crate) async fn rely_on_counts(&mut self, keeper: &mut Connection) -> Result<(), Failure> {
         self.is_counted = self.sequences.is_empty()
             || self.sequences.len() <= COUNTED_SEQUENCES_MAX
                 && keeper.query("select 1 from pg_sequence where seqcache > 1").await?.is_empty();
         Ok(())
     }
 
-    pub fn is_counted(&self) -> bool {
+    pub(crate) fn is_counted(&self) -> bool {
         self.is_counted
     }
 
-    pub fn count(&mut self, table: &str, written: Written) {
+    pub(crate) fn count(&mut self, table: &str, written: Written) {
         let Some(table) = self.tables.iter_mut().find(|known| known.sql == table) else { return };
         match written {
             Written::Rows(rows) => table.written += rows,
@@ -149,13 +149,13 @@ impl Snapshot {
     }
 
     /// Takes every table and sequence for written.
-    pub fn suspect_all(&mut self) {
+    pub(crate) fn suspect_all(&mut self) {
         self.tables.iter_mut().for_each(|table| table.written = table.written.max(1));
         self.used_sequences.extend(0..self.sequences.len());
     }
 
     /// For a caller that keeps a log of row changes, and undoes those of the `large` tables. It uses no statistics.
-    pub async fn take_for_log(
+    pub(crate) async fn take_for_log(
         scratch: &Scratch,
         keeper: &mut Connection,
         large: &[u32],
@@ -181,7 +181,7 @@ impl Snapshot {
     }
 
     /// The tables that were not copied.
-    pub fn undone_tables(&self) -> Vec<u32> {
+    pub(crate) fn undone_tables(&self) -> Vec<u32> {
         self.tables
             .iter()
             .filter(|table| table.is_undone)
@@ -331,7 +331,10 @@ impl Snapshot {
         Ok(self.counters.rest != before.rest)
     }
 
-    pub async fn written(&mut self, keeper: &mut Connection) -> Result<Option<BTreeSet<String>>, Failure> {
+    pub(crate) async fn written(
+        &mut self,
+        keeper: &mut Connection,
+    ) -> Result<Option<BTreeSet<String>>, Failure> {
         if !self.is_counted {
             self.has_schema_changed |= self.look(keeper).await?;
         }
@@ -344,11 +347,15 @@ impl Snapshot {
         Ok((!self.has_schema_changed).then(|| written.collect()))
     }
 
-    pub async fn excuse_catalog(&mut self, keeper: &mut Connection) -> Result<(), Failure> {
+    pub(crate) async fn excuse_catalog(&mut self, keeper: &mut Connection) -> Result<(), Failure> {
         self.look(keeper).await.map(drop)
     }
 
-    pub async fn restore(&mut self, scratch: &mut Scratch, keeper: &mut Connection) -> Result<bool, Failure> {
+    pub(crate) async fn restore(
+        &mut self,
+        scratch: &mut Scratch,
+        keeper: &mut Connection,
+    ) -> Result<bool, Failure> {
         if self.written(keeper).await?.is_none() {
             return Ok(false);
         }
@@ -370,7 +377,7 @@ impl Snapshot {
 
     /// Restores all sequences and the `written` tables, each with its count of changes. `undo` restores those that were
     /// not copied: it runs while the others are empty, and while none of the written tables runs the user's code.
-    pub async fn restore_with_log(
+    pub(crate) async fn restore_with_log(
         &mut self,
         scratch: &mut Scratch,
         keeper: &mut Connection,

@@ -26,7 +26,7 @@ const NOTIFICATION_LAG: std::time::Duration = std::time::Duration::from_millis(2
 
 /// Something that the server sent.
 #[derive(Debug)]
-pub enum Event {
+pub(crate) enum Event {
     Rows(Answer),
     /// A statement without rows has ended.
     Done,
@@ -44,9 +44,9 @@ pub enum Event {
 }
 
 /// Events in the order of their arrival. They can be read while the query is still running.
-pub type Events = Rc<RefCell<Vec<Event>>>;
+pub(crate) type Events = Rc<RefCell<Vec<Event>>>;
 
-pub struct Connection {
+pub(crate) struct Connection {
     socket: BufferedSocket<Box<dyn Socket>>,
     pub pid: i32,
     /// If set, all results, errors and notices go here too, and values keep the server's own text.
@@ -79,7 +79,7 @@ impl Connection {
         self.socket.into_inner()
     }
 
-    pub fn in_transaction(&self) -> bool {
+    pub(crate) fn in_transaction(&self) -> bool {
         matches!(self.status, Some(b'T' | b'E'))
     }
 
@@ -117,14 +117,14 @@ impl Connection {
         patiently(self.execute(sql, Keep::Table)).await?.strings()
     }
 
-    pub async fn report_writes(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn report_writes(&mut self) -> Result<(), Failure> {
         if self.reports_writes {
             self.query(REPORT_WRITES).await?;
         }
         Ok(())
     }
 
-    pub async fn execute(&mut self, sql: &str, keep: Keep) -> Result<Answer, Failure> {
+    pub(crate) async fn execute(&mut self, sql: &str, keep: Keep) -> Result<Answer, Failure> {
         let mut answer = Answer::default();
         match self.exchange(sql, keep, &mut answer).await {
             Ok(()) => {

@@ -10,14 +10,14 @@ const LOCK: &str = "in-use";
 /// Entries of the system's temporary folder that a sweep looks at.
 const ENTRIES_MAX: usize = 10_000;
 
-pub struct Folder {
+pub(super) struct Folder {
     pub path: PathBuf,
     /// None on a file system without locks. The folder is then never swept.
     lock: Option<File>,
 }
 
 impl Folder {
-    pub fn create(path: &Path) -> io::Result<Self> {
+    pub(super) fn create(path: &Path) -> io::Result<Self> {
         let mut builder = std::fs::DirBuilder::new();
         #[cfg(unix)]
         std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
@@ -48,7 +48,7 @@ fn lock(folder: &Path) -> io::Result<File> {
 }
 
 /// Removes the folders of checks that were killed.
-pub fn sweep(parent: &Path) {
+pub(super) fn sweep(parent: &Path) {
     let entries = std::fs::read_dir(parent).into_iter().flatten().take(ENTRIES_MAX).flatten();
     let ours = entries.filter(|entry| {
         entry.file_name().to_str().is_some_and(name::is_ours)

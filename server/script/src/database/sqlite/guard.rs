@@ -8,7 +8,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
 /// Threads that were left behind and still compute. With this many, untrusted scripts are refused.
-pub const ABANDONED_MAX: usize = 4;
+pub(crate) const ABANDONED_MAX: usize = 4;
 /// How often the caller looks at the limits. A statement gets this long to notice them by itself.
 const PAUSE: Duration = Duration::from_millis(100);
 /// Room for SQLite's recursive parser.
@@ -16,13 +16,13 @@ const STACK_BYTES: usize = 8 * 1024 * 1024;
 
 static ABANDONED: AtomicUsize = AtomicUsize::new(0);
 
-pub fn abandoned() -> usize {
+pub(super) fn abandoned() -> usize {
     ABANDONED.load(Ordering::SeqCst)
 }
 
 type Work = Box<dyn FnOnce() + Send>;
 
-pub struct Guard {
+pub(super) struct Guard {
     work: mpsc::SyncSender<Work>,
     state: Arc<State>,
 }
@@ -42,7 +42,7 @@ impl Drop for State {
 }
 
 impl Guard {
-    pub fn start() -> std::io::Result<Self> {
+    pub(super) fn start() -> std::io::Result<Self> {
         let ((work, queue), state) = (mpsc::sync_channel::<Work>(1), Arc::<State>::default());
         let shared = Arc::clone(&state);
         std::thread::Builder::new().name("sqlite".into()).stack_size(STACK_BYTES).spawn(move || {
@@ -53,7 +53,7 @@ impl Guard {
     }
 
     /// Blocks until the work is done. Returns none if `is_over` first, and from then on.
-    pub fn run<T: Send + 'static>(
+    pub(super) fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
         is_over: impl Fn() -> bool,

@@ -13,13 +13,13 @@ const SEQUENCES: &str = "sqlite_sequence";
 
 /// What the statements that were prepared since the snapshot may write. A statement is prepared once for many runs.
 #[derive(Default)]
-pub struct Writes {
+pub(super) struct Writes {
     tables: BTreeSet<String>,
     has_more_than_rows: bool,
 }
 
 impl Writes {
-    pub fn record(&mut self, context: &AuthContext<'_>) {
+    pub(super) fn record(&mut self, context: &AuthContext<'_>) {
         match context.action {
             AuthAction::Pragma { pragma_name, pragma_value: Some(_) } => {
                 self.has_more_than_rows |=
@@ -43,14 +43,14 @@ impl Writes {
     }
 }
 
-pub struct Snapshot {
+pub(crate) struct Snapshot {
     /// By the name of each ordinary table: the SQL that restores it.
     fills: BTreeMap<String, String>,
 }
 
 impl Snapshot {
     /// Copies every table, with its rowids, into the connection's temporary database.
-    pub async fn take(keeper: &mut Connection) -> Result<Self, Failure> {
+    pub(crate) async fn take(keeper: &mut Connection) -> Result<Self, Failure> {
         let list = "select name, wr from pragma_table_list where schema = 'main' and type = 'table'
             and (substr(name, 1, 7) <> 'sqlite_' or name = 'sqlite_sequence')";
         let mut fills = BTreeMap::new();
@@ -82,7 +82,7 @@ impl Snapshot {
         Ok(Self { fills })
     }
 
-    pub fn written(&self, keeper: &Connection) -> Option<BTreeSet<String>> {
+    pub(crate) fn written(&self, keeper: &Connection) -> Option<BTreeSet<String>> {
         Some(self.names(keeper)?.iter().map(|name| identifier(name)).collect())
     }
 
@@ -94,7 +94,7 @@ impl Snapshot {
         is_known.then(|| writes.tables.iter().filter(|name| *name != SEQUENCES).cloned().collect())
     }
 
-    pub async fn restore(&self, keeper: &mut Connection) -> Result<bool, Failure> {
+    pub(crate) async fn restore(&self, keeper: &mut Connection) -> Result<bool, Failure> {
         let Some(names) = self.names(keeper) else { return Ok(false) };
         let fills =
             names.iter().map(String::as_str).chain([SEQUENCES]).filter_map(|name| self.fills.get(name));

@@ -34,7 +34,7 @@ const CLOCK: &str = "the clock";
 
 /// What a value has to do with the clock. Its names are clipped, since they are copied for each use.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Time {
+pub(super) struct Time {
     /// Where its new reading of the clock comes from.
     new: Option<String>,
     /// Where its earlier reading was kept.
@@ -44,7 +44,7 @@ pub struct Time {
 
 impl Time {
     /// The readings of the clock in a list of expressions.
-    pub fn of_clocks(tokens: &[Token]) -> Self {
+    pub(crate) fn of_clocks(tokens: &[Token]) -> Self {
         let mut names = Names::new(HashMap::new());
         let mut reader = Reader::new(&mut names, tokens);
         reader.read();
@@ -75,7 +75,7 @@ impl Time {
 }
 
 /// The columns, aliases, variables and functions that hold a time.
-pub struct Names<'a> {
+pub(super) struct Names<'a> {
     times: HashMap<String, Time>,
     /// The script's functions that read the clock.
     functions: HashMap<&'a str, Time>,
@@ -86,7 +86,7 @@ pub struct Names<'a> {
 }
 
 impl<'a> Names<'a> {
-    pub fn new(columns: HashMap<&'a str, HashSet<&'a str>>) -> Self {
+    pub(super) fn new(columns: HashMap<&'a str, HashSet<&'a str>>) -> Self {
         Self {
             times: HashMap::new(),
             functions: HashMap::new(),
@@ -96,7 +96,7 @@ impl<'a> Names<'a> {
         }
     }
 
-    pub fn add_function(&mut self, name: &'a str, body: &[Token]) {
+    pub(crate) fn add_function(&mut self, name: &'a str, body: &[Token]) {
         if reads_clock(body) {
             let is_shifted = body.iter().any(is_shift);
             self.functions.insert(name, Time { new: Some(CLOCK.into()), stored: None, is_shifted });
@@ -104,7 +104,7 @@ impl<'a> Names<'a> {
     }
 
     /// Notes what these tokens assign, and returns the first deadline that they test. `variable` gets their value.
-    pub fn read(&mut self, tokens: &[Token], variable: Option<&str>) -> Option<String> {
+    pub(super) fn read(&mut self, tokens: &[Token], variable: Option<&str>) -> Option<String> {
         let mut reader = Reader::new(self, tokens);
         reader.read();
         let Reader { total, deadline, .. } = reader;
@@ -113,14 +113,14 @@ impl<'a> Names<'a> {
     }
 
     /// A column gets this value.
-    pub fn store(&mut self, column: &str, time: &Time) {
+    pub(super) fn store(&mut self, column: &str, time: &Time) {
         if time.is_some() {
             self.merge(column, &Time { new: None, stored: Some(clip(column)), is_shifted: time.is_shifted });
         }
     }
 
     /// A computed column holds the times of the columns that its formula names.
-    pub fn compute(&mut self, column: &str, formula: &[Token]) {
+    pub(super) fn compute(&mut self, column: &str, formula: &[Token]) {
         let mut reader = Reader::new(self, formula);
         reader.read();
         let time = reader.total;
@@ -399,7 +399,7 @@ impl<'r, 'a> Reader<'r, 'a> {
 }
 
 /// The index of the table's own name in what follows INSERT or TABLE.
-pub fn table_name(tokens: &[Token]) -> Option<usize> {
+pub(super) fn table_name(tokens: &[Token]) -> Option<usize> {
     const MODIFIERS: [&str; 8] = ["into", "ignore", "or", "replace", "if", "not", "exists", "only"];
     (0..tokens.len()).find(|index| {
         let is_schema = tokens.get(index + 1).is_some_and(|next| next.is("."));

@@ -28,7 +28,7 @@ const IMPATIENT_WORDS: &str = "nowait skip wait deferred deferrable lock_timeout
 
 /// What is known of a script's states. The default knows nothing.
 #[derive(Default)]
-pub struct States {
+pub(crate) struct States {
     pub(super) are_known: bool,
     pub(super) database: Database,
     /// They read what the sessions may have committed, and the sequences.
@@ -49,7 +49,7 @@ pub struct States {
 
 impl States {
     /// Call it before the first run.
-    pub async fn new(harness: &mut Harness<'_>) -> Result<Self, Failure> {
+    pub(crate) async fn new(harness: &mut Harness<'_>) -> Result<Self, Failure> {
         let (script, tables) = (harness.script, written_tables(harness));
         if !harness.options.reduce || has_hidden_state(harness, &tables) {
             return Ok(Self::default());
@@ -167,7 +167,7 @@ impl States {
     }
 }
 
-pub fn locks_rows(statement: &Statement) -> bool {
+pub(super) fn locks_rows(statement: &Statement) -> bool {
     statement.kind == Kind::Write
         || statement.kind == Kind::Read && (statement.has("for") || statement.has("lock"))
 }

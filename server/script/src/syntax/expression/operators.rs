@@ -45,7 +45,7 @@ impl Number {
 }
 
 /// None is NULL.
-pub fn truth(value: &Value) -> Result<Option<bool>, String> {
+pub(super) fn truth(value: &Value) -> Result<Option<bool>, String> {
     match value {
         Value::Null => Ok(None),
         Value::Text(text) if let Some(value) = boolean(text) => Ok(Some(value)),
@@ -140,7 +140,7 @@ fn compare_texts(left: &Value, right: &Value, needs_order: bool) -> Result<Order
 }
 
 /// Applies a comparison or an arithmetic operator.
-pub fn apply(left: &Value, operator: &Binary, right: &Value) -> Result<Value, String> {
+pub(super) fn apply(left: &Value, operator: &Binary, right: &Value) -> Result<Value, String> {
     if *left == Value::Null || *right == Value::Null {
         return Ok(Value::Null);
     }

@@ -35,7 +35,7 @@ pattern!(CLOCK, r"^([+-]?)([0-9]{1,12})(?::([0-9]{2}))?(?::([0-9]{2})(?:\.([0-9]
 pattern!(AMOUNT, r"^([+-]?[0-9]{1,12}(?:\.[0-9]{1,6})?)\s*([a-z]+)\s*");
 
 /// Compares two points in time. One without a time zone is taken to be in the other's.
-pub fn compare_timestamps(left: &str, right: &str) -> Option<Ordering> {
+pub(crate) fn compare_timestamps(left: &str, right: &str) -> Option<Ordering> {
     Some(match (timestamp(left)?, timestamp(right)?) {
         ((left, Some(left_zone)), (right, Some(right_zone))) => (left - left_zone).cmp(&(right - right_zone)),
         ((left, _), (right, _)) => left.cmp(&right),
@@ -43,12 +43,12 @@ pub fn compare_timestamps(left: &str, right: &str) -> Option<Ordering> {
 }
 
 /// Compares two intervals, or two times of day.
-pub fn compare_durations(left: &str, right: &str) -> Option<Ordering> {
+pub(crate) fn compare_durations(left: &str, right: &str) -> Option<Ordering> {
     Some(duration(left)?.cmp(&duration(right)?))
 }
 
 /// Whether a text is a time of day or MySQL's TIME, which can be negative and have three digits of hours.
-pub fn is_clock(text: &str) -> bool {
+pub(super) fn is_clock(text: &str) -> bool {
     text.matches(':').count() == 2 && CLOCK.is_match(text)
 }
 

@@ -6,7 +6,7 @@ use super::conflicts::Pairs;
 use super::run::{Run, is_crash};
 
 /// Adds the pairs of broker steps whose order may matter.
-pub fn find(run: &Run, pairs: &mut Pairs) {
+pub(super) fn find(run: &Run, pairs: &mut Pairs) {
     let all: Vec<_> =
         run.steps.iter_enumerated().filter_map(|(index, step)| Some((index, step.broker()?))).collect();
     for (place, (index, step)) in all.iter().enumerate() {

@@ -6,7 +6,7 @@ use crate::step::StepBody;
 use crate::step::commands::{Command, Reach, commands};
 
 /// Adds the pairs of Redis steps whose order may matter.
-pub fn find(run: &Run, pairs: &mut Pairs) {
+pub(super) fn find(run: &Run, pairs: &mut Pairs) {
     let all: Vec<_> = commands(run.steps).collect();
     let messages = run.steps_where(|step| matches!(run.steps[step].body, StepBody::Notification { .. }));
     for (place, (step, command)) in all.iter().enumerate() {

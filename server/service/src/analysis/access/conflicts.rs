@@ -14,18 +14,18 @@ const CONCURRENCY_ERRORS: [&str; 4] = ["40001", "40P01", "55P03", "57014"];
 const WORD_BITS: usize = u64::BITS as usize;
 
 /// The set of conflicting pairs of steps in a run.
-pub struct Pairs<'a> {
+pub(super) struct Pairs<'a> {
     run: &'a Run<'a>,
     /// One bitset for each step, of the later steps that conflict with it. Allocated on first use.
     later: TiVec<StepId, Vec<u64>>,
 }
 
 impl<'a> Pairs<'a> {
-    pub fn new(run: &'a Run<'a>) -> Self {
+    pub(super) fn new(run: &'a Run<'a>) -> Self {
         Self { run, later: ti_vec![Vec::new(); run.steps.len()] }
     }
 
-    pub fn add(&mut self, one: StepId, other: StepId) {
+    pub(super) fn add(&mut self, one: StepId, other: StepId) {
         for one in self.run.moments(one) {
             for other in self.run.moments(other).filter(|other| self.run.are_concurrent(one, *other)) {
                 let bits = &mut self.later[one.min(other)];
@@ -36,7 +36,7 @@ impl<'a> Pairs<'a> {
         }
     }
 
-    pub fn add_each(&mut self, ones: &[StepId], others: &[StepId]) {
+    pub(crate) fn add_each(&mut self, ones: &[StepId], others: &[StepId]) {
         for one in ones {
             for other in others.iter() {
                 self.add(*one, *other);
@@ -44,7 +44,7 @@ impl<'a> Pairs<'a> {
         }
     }
 
-    pub fn into_sorted(self) -> Vec<(StepId, StepId)> {
+    pub(crate) fn into_sorted(self) -> Vec<(StepId, StepId)> {
         let mut pairs = Vec::new();
         for (step, bits) in self.later.iter_enumerated() {
             for (index, word) in bits.iter().enumerate().filter(|(_, word)| **word != 0) {
@@ -67,7 +67,7 @@ impl Run<'_> {
             || statements.is_some_and(|(one, other)| one.connection != other.connection)
     }
 
-    pub fn steps_where(&self, test: impl Fn(StepId) -> bool) -> Vec<StepId> {
+    pub(crate) fn steps_where(&self, test: impl Fn(StepId) -> bool) -> Vec<StepId> {
         self.steps.keys().filter(|step| test(*step)).collect()
     }
 
@@ -77,7 +77,7 @@ impl Run<'_> {
 }
 
 /// Adds all database conflicts to `pairs`. Returns the pairs that certainly asked for one exclusive lock.
-pub fn find(run: &Run, pairs: &mut Pairs) -> Vec<(StepId, StepId)> {
+pub(super) fn find(run: &Run, pairs: &mut Pairs) -> Vec<(StepId, StepId)> {
     reads_and_commits(run, pairs);
     waits_and_errors(run, pairs);
     serializable(run, pairs);

@@ -40,7 +40,7 @@ const UNKNOWN_STATEMENTS: [&str; 9] =
 
 /// PostgreSQL's row lock modes, weakest first. Other kinds of lock map to the mode with the same conflicts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Mode {
+pub(super) enum Mode {
     KeyShare,
     Share,
     NoKeyUpdate,
@@ -48,7 +48,7 @@ pub enum Mode {
 }
 
 impl Mode {
-    pub fn conflicts_with(self, other: Self) -> bool {
+    pub(super) fn conflicts_with(self, other: Self) -> bool {
         match self.max(other) {
             Self::Update => true,
             Self::NoKeyUpdate => self.min(other) != Self::KeyShare,
@@ -58,14 +58,14 @@ impl Mode {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Event {
+pub(super) enum Event {
     Insert,
     Update,
     Delete,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum AdvisoryAction {
+pub(super) enum AdvisoryAction {
     LockForTransaction,
     LockForSession,
     Unlock,
@@ -73,7 +73,7 @@ pub enum AdvisoryAction {
 
 /// A call of an advisory lock function.
 #[derive(Debug, Clone)]
-pub struct Advisory {
+pub(super) struct Advisory {
     pub action: AdvisoryAction,
     pub mode: Mode,
     /// The lock key's constant arguments, as (column, type, value). Filters see the key as a row with two columns
@@ -111,14 +111,14 @@ impl Advisory {
     }
 
     /// The lock key, if the call certainly holds it exclusively until the transaction ends.
-    pub fn exclusive_key(&self, parameters: &[Option<String>]) -> Option<Filter> {
+    pub(crate) fn exclusive_key(&self, parameters: &[Option<String>]) -> Option<Filter> {
         let is_known = |(_, kind, constant): &(ColumnId, Kind, Constant)| {
             constant.values(*kind, parameters).is_some_and(|values| values.len() == 1)
         };
         (self.is_certain && self.key.iter().all(is_known)).then(|| self.filter(parameters))
     }
 
-    pub fn filter(&self, parameters: &[Option<String>]) -> Filter {
+    pub(super) fn filter(&self, parameters: &[Option<String>]) -> Filter {
         Filter::all(self.key.iter().map(|(slot, kind, constant)| {
             constant.values(*kind, parameters).map_or(Filter::Any, |values| Filter::among(*slot, values))
         }))
@@ -134,7 +134,7 @@ impl Advisory {
 
 /// The possible effects of some SQL at table level, and on sequences, advisory locks and notifications.
 #[derive(Debug, Clone, Default)]
-pub struct Effects {
+pub(super) struct Effects {
     /// The SQL could not be analysed, so it may read, write and lock anything.
     pub is_opaque: bool,
     pub reads: BTreeSet<TableId>,
@@ -154,12 +154,12 @@ pub struct Effects {
 }
 
 impl Effects {
-    pub fn opaque() -> Self {
+    pub(crate) fn opaque() -> Self {
         Self { is_opaque: true, ..Self::default() }
     }
 
     /// Collects the effects of the function calls in `tokens`.
-    pub fn of_calls(schema: &Schema, tokens: &[Token]) -> Self {
+    pub(crate) fn of_calls(schema: &Schema, tokens: &[Token]) -> Self {
         let mut effects = Self { notifies: word_at(tokens, 0) == "notify", ..Self::default() };
         for (index, token) in tokens.iter().enumerate() {
             let Some(name) = tokens::name(token) else { continue };
@@ -203,7 +203,7 @@ impl Effects {
     }
 
     /// Estimates the effects of one unparsed statement from its tokens, at top level or in a function body.
-    pub fn of_statement(schema: &Schema, tokens: &[Token]) -> Self {
+    pub(super) fn of_statement(schema: &Schema, tokens: &[Token]) -> Self {
         let mut effects = Self::of_calls(schema, tokens);
         let first = word_at(tokens, 0);
         effects.is_opaque |= UNKNOWN_STATEMENTS.contains(&first) && temporary_table(tokens).is_none();
@@ -249,7 +249,7 @@ impl Effects {
     }
 
     /// Adds a read of a view or a sequence.
-    pub fn read_other(&mut self, relation: Relation) {
+    pub(crate) fn read_other(&mut self, relation: Relation) {
         match relation {
             Relation::View(body) => self.calls.extend([body]),
             Relation::Sequence(oid) => self.sequences.extend([Some(oid)]),
@@ -258,14 +258,14 @@ impl Effects {
     }
 
     /// Merges in the effects of another statement that has the same parameters.
-    pub fn add(&mut self, other: &Self) {
+    pub(super) fn add(&mut self, other: &Self) {
         self.add_body(other);
         self.advisory.truncate(self.advisory.len() - other.advisory.len());
         self.advisory.extend(other.advisory.iter().cloned());
     }
 
     /// Merges in the effects of called code, whose parameters are not those of the caller.
-    pub fn add_body(&mut self, other: &Self) {
+    pub(crate) fn add_body(&mut self, other: &Self) {
         self.is_opaque |= other.is_opaque;
         self.reads.extend(&other.reads);
         self.locks.extend(&other.locks);
@@ -295,7 +295,7 @@ fn sequences_named(schema: &Schema, call: &[Token]) -> Vec<u32> {
 }
 
 /// The relations that the names in `tokens` may refer to, each with the index of the name's first token.
-pub fn relations_named(schema: &Schema, tokens: &[Token]) -> Vec<(usize, Relation)> {
+pub(crate) fn relations_named(schema: &Schema, tokens: &[Token]) -> Vec<(usize, Relation)> {
     let mut named = Vec::new();
     for (index, token) in tokens.iter().enumerate() {
         let Some(name) = tokens::name(token) else { continue };
@@ -322,7 +322,7 @@ fn may_be_relation(tokens: &[Token], start: usize) -> bool {
 }
 
 /// How the statement writes the table whose name starts at this index.
-pub fn events_at(tokens: &[Token], start: usize) -> &'static [Event] {
+pub(crate) fn events_at(tokens: &[Token], start: usize) -> &'static [Event] {
     let mut before = tokens[..start].iter().rev().map(word).skip_while(|word| *word == "only");
     match (before.next().unwrap_or_default(), before.next().unwrap_or_default()) {
         ("into", "insert") if has(tokens, &["do", "update"]) => &[Event::Insert, Event::Update],
@@ -335,19 +335,19 @@ pub fn events_at(tokens: &[Token], start: usize) -> &'static [Event] {
     }
 }
 
-pub fn has_locking_clause(tokens: &[Token]) -> bool {
+pub(crate) fn has_locking_clause(tokens: &[Token]) -> bool {
     tokens
         .windows(2)
         .any(|pair| matches!(word(&pair[0]), "for" | "key") && matches!(word(&pair[1]), "update" | "share"))
 }
 
 /// The tokens after PL/pgSQL's EXECUTE, if the statement runs dynamic SQL.
-pub fn dynamic_sql(tokens: &[Token]) -> Option<&[Token]> {
+pub(crate) fn dynamic_sql(tokens: &[Token]) -> Option<&[Token]> {
     tokens::position(tokens, &["execute"]).map(|index| &tokens[index + 1..])
 }
 
 /// The name of the temporary table that the statement creates.
-pub fn temporary_table(tokens: &[Token]) -> Option<&str> {
+pub(crate) fn temporary_table(tokens: &[Token]) -> Option<&str> {
     let mut rest =
         tokens.iter().filter(|token| !matches!(word(token), "local" | "global" | "if" | "not" | "exists"));
     match [rest.next()?, rest.next()?, rest.next()?].map(word) {

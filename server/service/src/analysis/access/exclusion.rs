@@ -32,14 +32,14 @@ enum Lockable {
 /// The steps that began while a transaction held a lock.
 type HeldDuring = Range<StepId>;
 
-pub struct Exclusions<'a> {
+pub(super) struct Exclusions<'a> {
     run: &'a Run<'a>,
     /// For two transactions that took the same lock (earlier, later), the step ranges in which each held it.
     turns: HashMap<(TransactionIndex, TransactionIndex), Vec<(HeldDuring, HeldDuring)>>,
 }
 
 impl<'a> Exclusions<'a> {
-    pub fn new(run: &'a Run<'a>) -> Self {
+    pub(super) fn new(run: &'a Run<'a>) -> Self {
         let mut holders: HashMap<Lockable, Vec<(TransactionIndex, HeldDuring)>> = HashMap::new();
         for (number, transaction) in run.transactions.iter_enumerated() {
             for (lock, held) in locks_of(run, transaction) {
@@ -63,7 +63,7 @@ impl<'a> Exclusions<'a> {
     }
 
     /// Whether both steps ran under the same exclusive lock, and so cannot race.
-    pub fn separate(&self, earlier: StepId, later: StepId) -> bool {
+    pub(crate) fn separate(&self, earlier: StepId, later: StepId) -> bool {
         let transactions = self.run.facts[earlier].transaction.zip(self.run.facts[later].transaction);
         let mut turns = transactions.and_then(|both| self.turns.get(&both)).into_iter().flatten();
         turns.any(|(first, second)| first.contains(&earlier) && second.contains(&later))

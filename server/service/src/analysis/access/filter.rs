@@ -15,7 +15,7 @@ use crate::step::ids::ColumnId;
 /// How the values of a column are compared.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Kind {
+pub(super) enum Kind {
     Integer,
     /// A text type with a deterministic collation, so that equal values have equal bytes.
     Text,
@@ -29,7 +29,7 @@ pub enum Kind {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Cell {
+pub(super) enum Cell {
     Null,
     Known(u64),
     NotNull,
@@ -37,7 +37,7 @@ pub enum Cell {
 }
 
 impl Cell {
-    pub fn new(kind: Kind, text: Option<&str>) -> Self {
+    pub(super) fn new(kind: Kind, text: Option<&str>) -> Self {
         let Some(text) = text else { return Self::Null };
         let is_clipped = text.ends_with('…');
         let is_undecoded = text.starts_with("\\x");
@@ -61,7 +61,7 @@ impl Cell {
 }
 
 /// Whether a text contains a clock reading: a date and time, a Unix timestamp, or a time-ordered id.
-pub fn may_hold_a_reading(text: &str) -> bool {
+pub(crate) fn may_hold_a_reading(text: &str) -> bool {
     static READING: LazyLock<Option<Regex>> = LazyLock::new(|| {
         let forms = [
             r"[0-9]{4}-[0-9]{2}-[0-9]{2}[ T][0-9]{2}:[0-9]{2}",
@@ -75,14 +75,14 @@ pub fn may_hold_a_reading(text: &str) -> bool {
     READING.as_ref().is_none_or(|reading| reading.is_match(text))
 }
 
-pub fn hash(value: impl Hash) -> u64 {
+pub(super) fn hash(value: impl Hash) -> u64 {
     let mut hasher = DefaultHasher::new();
     value.hash(&mut hasher);
     hasher.finish()
 }
 
 #[derive(Debug, Clone)]
-pub enum Origin {
+pub(super) enum Origin {
     Literal(Option<String>),
     /// The zero-based index of a bind parameter: `$1` is 0.
     Parameter(usize),
@@ -90,7 +90,7 @@ pub enum Origin {
 
 /// A literal or a bind parameter in a statement, with the effects of its casts.
 #[derive(Debug, Clone)]
-pub struct Constant {
+pub(super) struct Constant {
     pub origin: Origin,
     /// The constant is an array whose elements are compared, as in `= ANY($1)`.
     pub is_array: bool,
@@ -101,12 +101,16 @@ pub struct Constant {
 }
 
 impl Constant {
-    pub fn new(origin: Origin, cast: Option<Kind>) -> Self {
+    pub(super) fn new(origin: Origin, cast: Option<Kind>) -> Self {
         Self { origin, is_array: false, cast, length_max: None }
     }
 
     /// The constant's text for a column of `kind`. None means unknown, and `Some(None)` means NULL.
-    pub fn text<'a>(&'a self, kind: Kind, parameters: &'a [Option<String>]) -> Option<Option<&'a str>> {
+    pub(super) fn text<'a>(
+        &'a self,
+        kind: Kind,
+        parameters: &'a [Option<String>],
+    ) -> Option<Option<&'a str>> {
         let text = match &self.origin {
             Origin::Literal(text) => text.as_deref(),
             Origin::Parameter(index) => parameters.get(*index)?.as_deref(),
@@ -117,7 +121,7 @@ impl Constant {
     }
 
     /// The hashed column values that equal this constant or its array elements; none if unknown.
-    pub fn values(&self, kind: Kind, parameters: &[Option<String>]) -> Option<Vec<u64>> {
+    pub(super) fn values(&self, kind: Kind, parameters: &[Option<String>]) -> Option<Vec<u64>> {
         let Some(text) = self.text(kind, parameters)? else { return Some(Vec::new()) };
         let value = |text: &str| match Cell::new(kind, Some(text)) {
             Cell::Known(value) => Some(value),
@@ -156,7 +160,7 @@ fn array_elements(text: &str) -> Option<Vec<String>> {
 
 /// A statement's predicate on the rows of one table, before its parameters are bound.
 #[derive(Debug, Clone)]
-pub enum Condition {
+pub(super) enum Condition {
     Any,
     In(ColumnId, Vec<Constant>),
     IsNull(ColumnId),
@@ -166,7 +170,7 @@ pub enum Condition {
 
 impl Condition {
     /// Fills in a statement's parameters.
-    pub fn bind(&self, table: &Table, parameters: &[Option<String>]) -> Filter {
+    pub(super) fn bind(&self, table: &Table, parameters: &[Option<String>]) -> Filter {
         let bind = |part: &Self| part.bind(table, parameters);
         match self {
             Self::Any => Filter::Any,
@@ -186,7 +190,7 @@ impl Condition {
 
 /// A predicate with bound values, which matches at least the rows that a statement reads or locks.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum Filter {
+pub(super) enum Filter {
     Any,
     /// The column has one of these hashed values, which are sorted.
     In(ColumnId, Vec<u64>),
@@ -196,18 +200,18 @@ pub enum Filter {
 }
 
 impl Filter {
-    pub fn among(column: ColumnId, mut values: Vec<u64>) -> Self {
+    pub(super) fn among(column: ColumnId, mut values: Vec<u64>) -> Self {
         values.sort_unstable();
         Self::In(column, values)
     }
 
-    pub fn all(parts: impl Iterator<Item = Self>) -> Self {
+    pub(super) fn all(parts: impl Iterator<Item = Self>) -> Self {
         let mut parts: Vec<Self> = parts.filter(|part| *part != Self::Any).collect();
         if parts.len() > 1 { Self::And(parts) } else { parts.pop().unwrap_or(Self::Any) }
     }
 
     /// Builds a filter for the rows that may have the given cell in each given column.
-    pub fn of_cells(cells: impl Iterator<Item = (ColumnId, Cell)>) -> Self {
+    pub(crate) fn of_cells(cells: impl Iterator<Item = (ColumnId, Cell)>) -> Self {
         Self::all(cells.map(|(column, cell)| match cell {
             Cell::Null => Self::IsNull(column),
             Cell::Known(value) => Self::In(column, vec![value]),
@@ -215,7 +219,7 @@ impl Filter {
         }))
     }
 
-    pub fn may_match(&self, row: &TiSlice<ColumnId, Cell>) -> bool {
+    pub(crate) fn may_match(&self, row: &TiSlice<ColumnId, Cell>) -> bool {
         match self {
             Self::Any => true,
             Self::In(column, values) => match row[*column] {
@@ -230,7 +234,7 @@ impl Filter {
     }
 
     /// Whether some row may match both filters.
-    pub fn may_overlap(&self, other: &Self) -> bool {
+    pub(crate) fn may_overlap(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Or(parts), other) | (other, Self::Or(parts)) => {
                 parts.iter().any(|part| part.may_overlap(other))
@@ -249,7 +253,7 @@ impl Filter {
     }
 
     /// Calls `visit` with each column and value that the filter tests for equality.
-    pub fn each_value(&self, visit: &mut impl FnMut(ColumnId, u64)) {
+    pub(crate) fn each_value(&self, visit: &mut impl FnMut(ColumnId, u64)) {
         match self {
             Self::Any | Self::IsNull(_) => {}
             Self::In(column, values) => {

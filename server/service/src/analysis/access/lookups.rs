@@ -9,10 +9,10 @@ use crate::step::ids::ColumnId;
 use crate::step::{Step, Steps};
 
 /// The oid of a table, and the name of one of its columns.
-pub type NamedColumn = (u32, String);
+pub(crate) type NamedColumn = (u32, String);
 
 #[derive(Default)]
-pub struct Lookups {
+pub(crate) struct Lookups {
     /// The columns by which rows may be sorted, or that may be in an inequality or a calculation.
     pub ranked: BTreeSet<NamedColumn>,
     /// The columns tested for equality, each with the constant: an integer as it is, a text as its hash.
@@ -20,7 +20,7 @@ pub struct Lookups {
 }
 
 impl Analysis {
-    pub fn lookups(&mut self, steps: &Steps) -> Lookups {
+    pub(crate) fn lookups(&mut self, steps: &Steps) -> Lookups {
         let mut lookups = Lookups::default();
         for invariant in &self.invariants {
             lookups.add(&self.schema, invariant, &[]);

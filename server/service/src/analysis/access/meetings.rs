@@ -16,14 +16,14 @@ const WRITES_MAX: usize = 100;
 
 /// A statement, and the step of another actor that last wrote a row which the statement may have used.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Meeting {
+pub(crate) struct Meeting {
     pub reader: StepId,
     pub writer: StepId,
     /// Whether the statement changed the row, or selects it by its values. Otherwise they may only share the table.
     pub is_selected: bool,
 }
 
-pub fn find(run: &Run) -> Vec<Meeting> {
+pub(super) fn find(run: &Run) -> Vec<Meeting> {
     let mut meetings = Vec::new();
     for read in &run.reads {
         let Some(statement) = run.steps[read.step].statement() else { continue };

@@ -59,7 +59,7 @@ struct Finder<'a> {
 }
 
 /// Adds the pairs of steps whose order a query can see through row order, generated ids or timestamps.
-pub fn find(run: &Run, invariants: &[Rc<Access>], pairs: &mut Pairs) {
+pub(super) fn find(run: &Run, invariants: &[Rc<Access>], pairs: &mut Pairs) {
     let mut finder = Finder::new(run);
     let bind = |access: &Access, parameters: &[Option<String>]| -> Vec<Filter> {
         access

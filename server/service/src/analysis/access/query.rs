@@ -7,7 +7,7 @@ mod sorting;
 
 use std::collections::BTreeSet;
 
-pub use constants::constant_of_tokens;
+pub(crate) use constants::constant_of_tokens;
 use expressions::Usage;
 use facts::{Fact, Source};
 use sqlparser::ast::{
@@ -28,7 +28,7 @@ use crate::step::ids::{ColumnId, SourceId, TableId};
 use crate::step::tokens::{Token, has, word, word_at};
 
 #[derive(Debug, Clone)]
-pub struct Scan {
+pub(super) struct Scan {
     pub table: TableId,
     pub condition: Condition,
     pub lock: Option<RowLock>,
@@ -39,14 +39,14 @@ pub struct Scan {
 }
 
 #[derive(Debug, Clone, Copy)]
-pub struct RowLock {
+pub(super) struct RowLock {
     pub mode: Mode,
     pub rows: LockedRows,
 }
 
 /// How to tell which rows a scan locked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum LockedRows {
+pub(super) enum LockedRows {
     /// The locked rows are those that the statement returned.
     Returned,
     /// The locked rows are those that the statement updated or deleted.
@@ -58,7 +58,7 @@ pub enum LockedRows {
 }
 
 #[derive(Debug, Clone)]
-pub struct Insertion {
+pub(super) struct Insertion {
     pub table: TableId,
     /// The columns that each inserted row sets, with their value if constant. The others get their default.
     pub rows: Vec<Vec<(ColumnId, Option<Constant>)>>,
@@ -68,7 +68,7 @@ pub struct Insertion {
 
 /// The ways in which a statement's result may depend on the order of rows or of generated values.
 #[derive(Debug, Clone, Default)]
-pub struct Ordering {
+pub(super) struct Ordering {
     /// The statement returns individual rows rather than only aggregates.
     pub returns_rows: bool,
     /// The statement picks, numbers or lists rows by position, as with LIMIT, a window or `array_agg`.
@@ -86,7 +86,7 @@ pub struct Ordering {
 }
 
 #[derive(Debug, Default)]
-pub struct Parsed {
+pub(super) struct Parsed {
     pub scans: Vec<Scan>,
     pub insertions: Vec<Insertion>,
     /// The statement's writes, and its reads of views and sequences.
@@ -99,7 +99,7 @@ pub struct Parsed {
 }
 
 /// Parses a statement into its table scans, inserts and effects. None if any part is not understood.
-pub fn parse(schema: &Schema, tokens: &[Token]) -> Option<Parsed> {
+pub(super) fn parse(schema: &Schema, tokens: &[Token]) -> Option<Parsed> {
     if tokens.len() > PARSED_TOKENS_MAX || has(tokens, &["table"]) {
         return None;
     }

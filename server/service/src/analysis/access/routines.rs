@@ -19,7 +19,7 @@ const MESSAGES: [&str; 5] = ["debug", "log", "info", "notice", "warning"];
 
 /// The writes and lock contention of a run's transactions, used to tell who could interfere with a routine.
 #[derive(Default)]
-pub struct History {
+pub(super) struct History {
     /// The run's transactions, keyed by [`Statement::transaction`].
     transactions: HashMap<TransactionId, Transaction>,
 }
@@ -34,7 +34,7 @@ struct Transaction {
 }
 
 impl History {
-    pub fn new(run: &Run, contentions: &[(StepId, StepId)]) -> Self {
+    pub(super) fn new(run: &Run, contentions: &[(StepId, StepId)]) -> Self {
         let mut transactions = HashMap::new();
         for transaction in &run.transactions {
             let first = &run.steps[transaction.steps[0]];
@@ -79,7 +79,7 @@ impl History {
 }
 
 /// Says why another session could run in the middle of this statement, if it could.
-pub fn hides_steps(
+pub(crate) fn hides_steps(
     schema: &Schema,
     history: &History,
     statement: &Statement,

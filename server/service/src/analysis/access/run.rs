@@ -17,7 +17,7 @@ use crate::step::ids::{ColumnId, DatabaseId, StepId, TableId, TransactionIndex};
 use crate::step::tokens;
 use crate::step::{Fault, Statement, Step, StepBody, Steps, TransactionEnd};
 
-pub struct Run<'a> {
+pub(super) struct Run<'a> {
     pub schema: &'a Schema,
     pub steps: &'a Steps,
     /// The analysis of each step.
@@ -30,7 +30,7 @@ pub struct Run<'a> {
 }
 
 #[derive(Default)]
-pub struct StepFacts {
+pub(super) struct StepFacts {
     pub transaction: Option<TransactionIndex>,
     pub parts: Vec<Part>,
     /// The later steps during which this statement may have resumed after a lock wait.
@@ -42,7 +42,7 @@ pub struct StepFacts {
 
 /// The steps of one database transaction. A fault that changes rows counts as a transaction of its own.
 #[derive(Default)]
-pub struct Transaction {
+pub(super) struct Transaction {
     pub steps: Vec<StepId>,
     /// The steps that may have taken the transaction's snapshot; empty at READ COMMITTED.
     pub snapshot_steps: Vec<StepId>,
@@ -53,13 +53,13 @@ pub struct Transaction {
     pub written: BTreeSet<(TableId, Event)>,
 }
 
-pub struct Write {
+pub(super) struct Write {
     pub step: StepId,
     pub transaction: TransactionIndex,
     pub written: Written,
 }
 
-pub struct Read<'a> {
+pub(super) struct Read<'a> {
     /// The step that made the read.
     pub step: StepId,
     pub table: TableId,
@@ -71,7 +71,7 @@ pub struct Read<'a> {
 
 /// The commits that are visible to a read.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum View {
+pub(super) enum View {
     /// The read sees the commits made before the snapshot of its transaction or statement.
     Snapshot,
     /// The read also sees commits after its snapshot, as locking reads and constraint checks do.
@@ -79,7 +79,7 @@ pub enum View {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Resource {
+pub(super) enum Resource {
     Rows(TableId),
     /// The entries of a table's unique index or exclusion constraint.
     Key(TableId, usize),
@@ -89,7 +89,7 @@ pub enum Resource {
     LargeObjects,
 }
 
-pub struct Lock {
+pub(super) struct Lock {
     pub step: StepId,
     pub mode: Mode,
     pub target: Target,
@@ -98,14 +98,14 @@ pub struct Lock {
     pub is_certain: bool,
 }
 
-pub enum Target {
+pub(super) enum Target {
     /// A row, with the hash of the cells that identify it.
     Row(Rc<TiVec<ColumnId, Cell>>, u64),
     Matching(Filter),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Duration {
+pub(super) enum Duration {
     /// The step holds no lock, but may wait for or skip the locks of others.
     None,
     Transaction,
@@ -115,7 +115,7 @@ pub enum Duration {
 }
 
 impl Target {
-    pub fn may_overlap(&self, other: &Self) -> bool {
+    pub(crate) fn may_overlap(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Row(_, own), Self::Row(_, other)) => own == other,
             (Self::Row(row, _), Self::Matching(filter)) | (Self::Matching(filter), Self::Row(row, _)) => {
@@ -127,7 +127,7 @@ impl Target {
 }
 
 impl<'a> Run<'a> {
-    pub fn new(schema: &'a Schema, statements: &mut Statements, steps: &'a Steps) -> Self {
+    pub(super) fn new(schema: &'a Schema, statements: &mut Statements, steps: &'a Steps) -> Self {
         let mut run = Self {
             schema,
             steps,
@@ -157,12 +157,12 @@ impl<'a> Run<'a> {
         run
     }
 
-    pub fn transaction(&self, step: StepId) -> Option<&Transaction> {
+    pub(super) fn transaction(&self, step: StepId) -> Option<&Transaction> {
         self.facts[step].transaction.map(|index| &self.transactions[index])
     }
 
     /// The steps during which a statement may have executed: its own, and any that ended its lock waits.
-    pub fn moments(&self, step: StepId) -> impl Iterator<Item = StepId> {
+    pub(super) fn moments(&self, step: StepId) -> impl Iterator<Item = StepId> {
         std::iter::once(step).chain(self.facts[step].resumptions.iter().copied())
     }
 
@@ -439,7 +439,7 @@ impl<'a> Run<'a> {
     }
 }
 
-pub fn is_crash(step: &Step) -> bool {
+pub(super) fn is_crash(step: &Step) -> bool {
     matches!(step.body, StepBody::Fault(Fault::Crash { .. }))
 }
 

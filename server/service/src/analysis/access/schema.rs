@@ -35,7 +35,7 @@ const RANDOM_UUIDS: [&str; 5] =
 
 /// The shared catalog of all databases, with the current database in which names are resolved.
 #[derive(Debug, Default)]
-pub struct Schema {
+pub(crate) struct Schema {
     catalog: Rc<Catalog>,
     pub(super) database: DatabaseId,
 }
@@ -49,7 +49,7 @@ impl Deref for Schema {
 }
 
 #[derive(Debug, Default)]
-pub struct Catalog {
+pub(crate) struct Catalog {
     /// The name of each database. An invariant may qualify a table with one, as if it were a schema.
     database_names: TiVec<DatabaseId, String>,
     pub(super) tables: TiVec<TableId, Table>,
@@ -69,7 +69,7 @@ pub struct Catalog {
 }
 
 #[derive(Debug, Clone, Copy)]
-pub enum Relation {
+pub(super) enum Relation {
     Table(TableId),
     /// A view or a foreign table.
     View(BodyId),
@@ -78,7 +78,7 @@ pub enum Relation {
 
 /// A table with all its partitions, parents and children.
 #[derive(Debug, Default)]
-pub struct Table {
+pub(super) struct Table {
     pub name: String,
     pub oids: Vec<u32>,
     pub columns: TiVec<ColumnId, Column>,
@@ -90,7 +90,7 @@ pub struct Table {
 }
 
 #[derive(Debug, Deserialize)]
-pub struct Column {
+pub(super) struct Column {
     pub name: String,
     pub kind: Kind,
     /// The column is NOT NULL.
@@ -102,7 +102,7 @@ pub struct Column {
 
 /// A unique index or an exclusion constraint.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Key {
+pub(super) struct Key {
     /// The key's columns. Two rows can collide only if they are equal in all of them.
     pub parts: Vec<KeyPart>,
     /// `parts` alone decides whether two rows collide; no other column is involved.
@@ -112,14 +112,14 @@ pub struct Key {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct KeyPart {
+pub(super) struct KeyPart {
     pub column: ColumnId,
     /// The index wraps the column in `lower` or `upper`.
     pub ignores_case: bool,
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub struct ForeignKey {
+pub(super) struct ForeignKey {
     pub child: TableId,
     pub parent: TableId,
     pub child_columns: Vec<ColumnId>,
@@ -128,7 +128,7 @@ pub struct ForeignKey {
 }
 
 #[derive(Debug)]
-pub struct Trigger {
+pub(super) struct Trigger {
     pub name: String,
     pub body: BodyId,
     pub events: Vec<Event>,
@@ -137,7 +137,7 @@ pub struct Trigger {
 
 /// The code of a function, a view or a policy.
 #[derive(Debug, Default)]
-pub struct Body {
+pub(super) struct Body {
     database: DatabaseId,
     pub name: String,
     pub tokens: Vec<Token>,
@@ -149,7 +149,7 @@ pub struct Body {
 
 /// A row change with hashed cells, in the column order of its [`Table`].
 #[derive(Debug)]
-pub struct Written {
+pub(super) struct Written {
     pub table: TableId,
     pub old: Option<Rc<TiVec<ColumnId, Cell>>>,
     pub new: Option<Rc<TiVec<ColumnId, Cell>>>,
@@ -202,16 +202,16 @@ struct TriggerEntry {
 
 impl Schema {
     /// The SQL that reads a database's catalog, without the tester's own objects.
-    pub const QUERY: &str = include_str!("schema.sql");
+    pub(crate) const QUERY: &str = include_str!("schema.sql");
 
     /// Builds the schema of a single database from the rows of [`Self::QUERY`].
     #[cfg(test)]
-    pub fn from_rows(rows: Vec<Row>, tables: &[Rc<TableInfo>]) -> Self {
+    pub(crate) fn from_rows(rows: Vec<Row>, tables: &[Rc<TableInfo>]) -> Self {
         Self::of_databases(ti_vec![rows], TiVec::new(), tables)
     }
 
     /// Builds the schema from each database's result of [`Self::QUERY`]. Row changes refer to `tables`.
-    pub fn of_databases(
+    pub(crate) fn of_databases(
         rows: TiVec<DatabaseId, Vec<Row>>,
         names: TiVec<DatabaseId, String>,
         tables: &[Rc<TableInfo>],
@@ -318,16 +318,16 @@ impl Schema {
 }
 
 impl Table {
-    pub fn column(&self, name: &str) -> Option<ColumnId> {
+    pub(super) fn column(&self, name: &str) -> Option<ColumnId> {
         self.columns.position(|column| column.name == name)
     }
 
-    pub fn triggers_on(&self, event: Event) -> impl Iterator<Item = &Trigger> {
+    pub(crate) fn triggers_on(&self, event: Event) -> impl Iterator<Item = &Trigger> {
         self.triggers.iter().filter(move |trigger| trigger.events.contains(&event))
     }
 
     /// Whether a change of this column may change an entry of a unique index.
-    pub fn is_in_key(&self, column: ColumnId) -> bool {
+    pub(crate) fn is_in_key(&self, column: ColumnId) -> bool {
         self.keys.iter().any(|key| key.parts.iter().any(|part| part.column == column))
     }
 
@@ -351,7 +351,7 @@ impl Table {
 
 impl Column {
     /// Whether the column's default is always a new value: a random UUID, or the next of a sequence.
-    pub fn has_fresh_default(&self) -> bool {
+    pub(crate) fn has_fresh_default(&self) -> bool {
         let default = self.default.as_deref().and_then(tokens::tokenize).unwrap_or_default();
         let is_random = match &default[..] {
             [function, Token::LParen, Token::RParen]
@@ -381,15 +381,15 @@ impl Body {
 }
 
 impl Written {
-    pub fn is_update(&self) -> bool {
+    pub(crate) fn is_update(&self) -> bool {
         self.old.is_some() && self.new.is_some()
     }
 
-    pub fn is_unknown(&self) -> bool {
+    pub(super) fn is_unknown(&self) -> bool {
         self.old.is_none() && self.new.is_none()
     }
 
-    pub fn events(&self) -> &'static [Event] {
+    pub(super) fn events(&self) -> &'static [Event] {
         match (&self.old, &self.new) {
             (None, Some(_)) => &[Event::Insert],
             (Some(_), Some(_)) => &[Event::Update],
@@ -398,15 +398,15 @@ impl Written {
         }
     }
 
-    pub fn rows(&self) -> impl Iterator<Item = &Rc<TiVec<ColumnId, Cell>>> {
+    pub(super) fn rows(&self) -> impl Iterator<Item = &Rc<TiVec<ColumnId, Cell>>> {
         self.old.iter().chain(&self.new)
     }
 
-    pub fn may_match(&self, filter: &Filter) -> bool {
+    pub(crate) fn may_match(&self, filter: &Filter) -> bool {
         self.is_unknown() || self.rows().any(|row| filter.may_match(row))
     }
 
-    pub fn changes_any(&self, columns: &[ColumnId]) -> bool {
+    pub(crate) fn changes_any(&self, columns: &[ColumnId]) -> bool {
         columns.iter().any(|column| self.changed.contains(column))
     }
 }

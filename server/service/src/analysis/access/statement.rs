@@ -33,7 +33,7 @@ const CONTROL: [&str; 16] = [
 
 /// The possible reads, writes and locks of one statement, including the functions and triggers that it runs.
 #[derive(Debug, Default)]
-pub struct Access {
+pub(super) struct Access {
     /// All table reads of the statement, including those in [`Self::effects`].
     pub scans: Vec<Scan>,
     pub insertions: Vec<Insertion>,
@@ -52,7 +52,7 @@ pub struct Access {
 
 /// The kinds of statement that need special handling, such as cursors and prepared statements.
 #[derive(Debug, Default)]
-pub enum Command {
+pub(super) enum Command {
     #[default]
     Other,
     /// A statement that takes no snapshot, such as BEGIN, SET or LOCK.
@@ -67,7 +67,7 @@ pub enum Command {
 }
 
 impl Access {
-    pub fn of_source(schema: &Schema, source: &str) -> Vec<Rc<Self>> {
+    pub(crate) fn of_source(schema: &Schema, source: &str) -> Vec<Rc<Self>> {
         let Some(tokens) = tokens::tokenize(source) else { return vec![Rc::new(Self::opaque())] };
         let statements = tokens.split(|token| *token == Token::SemiColon).filter(|tokens| !tokens.is_empty());
         statements.map(|tokens| Rc::new(Self::of_statement(schema, tokens))).collect()
@@ -188,14 +188,14 @@ impl Access {
         }
     }
 
-    pub fn uses(&self, scan: &Scan, column: &str) -> bool {
+    pub(super) fn uses(&self, scan: &Scan, column: &str) -> bool {
         scan.uses_all_columns || self.names.contains(column)
     }
 }
 
 /// One statement of a step's query string, or the triggers that it fires, with the bind parameters.
 #[derive(Clone)]
-pub struct Part {
+pub(super) struct Part {
     pub access: Rc<Access>,
     pub parameters: Rc<[Option<String>]>,
     /// The statement could not be analysed, so it may read, write and lock anything.
@@ -209,7 +209,7 @@ type Source = (DatabaseId, Rc<str>);
 
 /// The analysed statements, and the names that connections gave to cursors, statements and temporary tables.
 #[derive(Default)]
-pub struct Statements {
+pub(super) struct Statements {
     by_source: HashMap<Source, Rc<[Rc<Access>]>>,
     source_bytes: usize,
     by_bodies: HashMap<Vec<BodyId>, Rc<Access>>,
@@ -219,7 +219,7 @@ pub struct Statements {
 }
 
 impl Statements {
-    pub fn accesses(&mut self, schema: &Schema, source: &Rc<str>) -> Rc<[Rc<Access>]> {
+    pub(crate) fn accesses(&mut self, schema: &Schema, source: &Rc<str>) -> Rc<[Rc<Access>]> {
         let key = (schema.database, Rc::clone(source));
         if let Some(known) = self.by_source.get(&key) {
             return known.clone();
@@ -232,18 +232,18 @@ impl Statements {
         self.by_source.entry(key).or_insert(Access::of_source(schema, source).into()).clone()
     }
 
-    pub fn is_opaque(&self, access: &Access) -> bool {
+    pub(crate) fn is_opaque(&self, access: &Access) -> bool {
         access.effects.is_opaque
             || !access.unknown_tables.iter().all(|name| self.temporary_tables.contains(name))
     }
 
     /// Forgets the cursors of the previous run.
-    pub fn start_run(&mut self) {
+    pub(super) fn start_run(&mut self) {
         self.cursors.clear();
     }
 
     /// Wraps the effects of trigger bodies as an extra [`Part`] of the step that fires them.
-    pub fn triggers(&mut self, schema: &Schema, bodies: Vec<BodyId>) -> Part {
+    pub(super) fn triggers(&mut self, schema: &Schema, bodies: Vec<BodyId>) -> Part {
         if self.by_bodies.len() >= CACHED_MAX {
             self.by_bodies.clear();
         }
@@ -261,7 +261,7 @@ impl Statements {
 
     /// The statements that a connection runs with this query string. FETCH and EXECUTE stand for what they
     /// refer to.
-    pub fn parts(
+    pub(super) fn parts(
         &mut self,
         schema: &Schema,
         connection: ChannelId,

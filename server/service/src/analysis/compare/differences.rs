@@ -14,7 +14,7 @@ use crate::step::rows::{Row, TableDifference};
 
 /// One way in which a run's rows differ from those of a serial order.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CellDifference {
+pub(crate) struct CellDifference {
     pub table: String,
     /// The row's primary key, such as `id 1`. Empty if the table has none.
     pub key: String,
@@ -22,7 +22,7 @@ pub struct CellDifference {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Mismatch {
+pub(crate) enum Mismatch {
     /// One cell differs between the runs. A NULL value is None, and `saved` is None if the row is new.
     Cell { column: String, saved: Option<Option<String>>, found: Option<String>, expected: Option<String> },
     /// A row that the run has and the serial order lacks.
@@ -61,7 +61,7 @@ impl fmt::Display for CellDifference {
 type Coloured<'a> = (&'a RenamedRow<'a>, Vec<u64>);
 
 /// Adds the saved rows that only `other` changed, as if `run` had written them unchanged.
-pub fn with_untouched_rows(run: &Ended, other: &Ended) -> Ended {
+pub(crate) fn with_untouched_rows(run: &Ended, other: &Ended) -> Ended {
     let mut run = run.clone();
     for theirs in &other.differences {
         let known = run.differences.iter().position(|own| own.table.name == theirs.table.name);
@@ -83,7 +83,7 @@ pub fn with_untouched_rows(run: &Ended, other: &Ended) -> Ended {
 
 /// Lists the differences between two final states. References are followed only until a difference shows,
 /// since one difference changes the hash of every row that refers to it.
-pub fn between(mut found: Renamed, mut expected: Renamed) -> Vec<CellDifference> {
+pub(super) fn between(mut found: Renamed, mut expected: Renamed) -> Vec<CellDifference> {
     let tables: BTreeSet<_> =
         found.ended.differences.iter().map(|difference| &difference.table.name).collect();
     for _ in 0..=REFERENCE_DEPTH_MAX {

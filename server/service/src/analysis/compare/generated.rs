@@ -15,7 +15,7 @@ const SEQUENCE_OFFSET_MIN: u64 = 100;
 
 /// A token of a cell, normalised for comparison between runs.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum Value {
+pub(super) enum Value {
     Literal(String),
     /// A timestamp, represented by its equivalence class.
     Time(Moment),
@@ -28,7 +28,7 @@ pub enum Value {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum Identity {
+pub(super) enum Identity {
     /// An id from a sequence: the `table.column` that the sequence fills, and the number.
     Id(String, u64),
     Random(String),
@@ -36,27 +36,27 @@ pub enum Identity {
 
 impl Value {
     /// Whether a cell is one random value.
-    pub fn is_only_random(cell: &[Self]) -> bool {
+    pub(crate) fn is_only_random(cell: &[Self]) -> bool {
         matches!(cell, [Self::Noise | Self::Renamed(Identity::Random(_))])
     }
 }
 
 /// A token's position in the data: its column, and the JSON keys or words that precede it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Place {
+pub(super) struct Place {
     pub column: String,
     pub context: String,
 }
 
 impl Place {
-    pub fn new(column: &str, token: &Token) -> Self {
+    pub(super) fn new(column: &str, token: &Token) -> Self {
         Self { column: column.to_owned(), context: token.context.join(" ") }
     }
 }
 
 /// The origin of a number that differs between two runs of the same serial order.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Source {
+pub(super) enum Source {
     /// The number is the id of a newly inserted row, from one of these id columns.
     References(BTreeSet<String>),
     /// The number comes from a sequence that fills no id column of the new rows.
@@ -66,7 +66,7 @@ pub enum Source {
 
 /// Describes which parts of the values at one [`Place`] are generated.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Rule {
+pub(super) struct Rule {
     /// The length of the shortest random word seen at the place; none if no word was random.
     pub random_length: Option<usize>,
     /// Where each generated number in a word such as `order-17` comes from, by its position in the word.
@@ -75,7 +75,7 @@ pub struct Rule {
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Generated {
+pub(super) struct Generated {
     pub rules: BTreeMap<Place, Rule>,
     /// Words that were the same in both runs at a place with generated values. They are compared literally.
     pub constants: BTreeSet<String>,
@@ -95,16 +95,16 @@ struct Sample {
 }
 
 /// The ids of new rows, by column.
-pub type NewIds = BTreeMap<String, BTreeSet<u64>>;
+pub(super) type NewIds = BTreeMap<String, BTreeSet<u64>>;
 
 impl Generated {
-    pub fn columns(&self) -> Vec<String> {
+    pub(super) fn columns(&self) -> Vec<String> {
         let columns = self.rules.keys().map(|place| &place.column).chain(self.first_ids.keys());
         columns.chain(&self.time_columns).collect::<BTreeSet<_>>().into_iter().cloned().collect()
     }
 
     /// Learns generated values from two runs of one serial order. Returns whether the renaming rules changed.
-    pub fn learn(&mut self, first: &Ended, second: &Ended, times: &mut Times) -> bool {
+    pub(crate) fn learn(&mut self, first: &Ended, second: &Ended, times: &mut Times) -> bool {
         let mut before = self.clone();
         let first_ids = new_ids(first);
         let mut second_ids = new_ids(second);
@@ -237,7 +237,7 @@ fn numbers<'a>(words: &[&'a str]) -> BTreeMap<usize, Vec<&'a str>> {
     numbers
 }
 
-pub fn new_ids(run: &Ended) -> NewIds {
+pub(crate) fn new_ids(run: &Ended) -> NewIds {
     let mut ids = NewIds::new();
     for difference in &run.differences {
         for index in sequence_columns(&difference.table) {

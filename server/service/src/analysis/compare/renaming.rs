@@ -16,7 +16,7 @@ use crate::limits::REFERENCE_DEPTH_MAX;
 use crate::step::ids::ColumnId;
 use crate::step::rows::{Row, TableDifference};
 
-pub struct RenamedRow<'a> {
+pub(super) struct RenamedRow<'a> {
     pub difference: &'a TableDifference,
     pub text: &'a Row,
     pub cells: TiVec<ColumnId, Option<Vec<Value>>>,
@@ -24,7 +24,7 @@ pub struct RenamedRow<'a> {
 
 impl<'a> RenamedRow<'a> {
     /// The row's values before the run, if the run updated it.
-    pub fn saved(&self) -> Option<&'a Row> {
+    pub(super) fn saved(&self) -> Option<&'a Row> {
         let TableDifference { table, removed, added, .. } = self.difference;
         if table.key.is_empty() {
             return removed.first().filter(|_| removed.len() == 1 && added.len() == 1);
@@ -32,7 +32,7 @@ impl<'a> RenamedRow<'a> {
         removed.iter().find(|saved| table.key.iter().all(|index| saved[*index] == self.text[*index]))
     }
 
-    pub fn is_renamed(&self, column: ColumnId) -> bool {
+    pub(crate) fn is_renamed(&self, column: ColumnId) -> bool {
         self.cells[column].iter().flatten().any(|value| !matches!(value, Value::Literal(_)))
     }
 
@@ -45,14 +45,14 @@ impl<'a> RenamedRow<'a> {
 }
 
 /// The rows that a run inserted or updated, with generated values replaced by placeholders.
-pub struct Renamed<'a> {
+pub(super) struct Renamed<'a> {
     pub ended: &'a Ended,
     pub rows: Vec<RenamedRow<'a>>,
     colours: HashMap<Identity, u64>,
 }
 
 impl<'a> Renamed<'a> {
-    pub fn new(ended: &'a Ended, generated: &Generated, times: &mut Times) -> Self {
+    pub(super) fn new(ended: &'a Ended, generated: &Generated, times: &mut Times) -> Self {
         let clock = Clock::of(ended);
         let removed = ended.differences.iter().flat_map(|difference| &difference.removed);
         let saved = removed.flatten().flatten().flat_map(|cell| tokens::split(cell, clock.started));
@@ -70,7 +70,7 @@ impl<'a> Renamed<'a> {
         Self { ended, rows, colours: HashMap::new() }
     }
 
-    pub fn hash(mut self) -> u64 {
+    pub(super) fn hash(mut self) -> u64 {
         let mut classes = 0;
         for _ in 0..REFERENCE_DEPTH_MAX {
             let refined = self.refine();
@@ -94,7 +94,7 @@ impl<'a> Renamed<'a> {
     }
 
     /// Rehashes each generated id from the rows that use it (colour refinement). Counts the distinct hashes.
-    pub fn refine(&mut self) -> usize {
+    pub(crate) fn refine(&mut self) -> usize {
         let mut uses: HashMap<Identity, Vec<(u64, usize)>> = HashMap::new();
         for row in &self.rows {
             let colour = self.row_colour(row);
@@ -110,7 +110,7 @@ impl<'a> Renamed<'a> {
     }
 
     /// A hash of each cell, in which a new id counts only by how it is used.
-    pub fn cell_colours(&self, row: &RenamedRow) -> Vec<u64> {
+    pub(crate) fn cell_colours(&self, row: &RenamedRow) -> Vec<u64> {
         let colour = |value: &Value| match value {
             Value::Renamed(identity) => hash_of(self.colours.get(identity)),
             other => hash_of(other),

@@ -9,7 +9,7 @@ use super::Ended;
 use crate::limits::TIMES_KEPT_MAX;
 
 /// Microseconds since 1970.
-pub type Moment = i64;
+pub(super) type Moment = i64;
 
 const SECOND: i64 = 1_000_000;
 const MINUTE: i64 = 60 * SECOND;
@@ -21,13 +21,13 @@ const TOLERANCE: i64 = SECOND;
 const EPOCH_RANGE: i64 = 11 * 366 * DAY;
 
 #[derive(Debug, Clone, Copy)]
-pub struct Clock {
+pub(super) struct Clock {
     pub started: Moment,
     ended: Moment,
 }
 
 impl Clock {
-    pub fn of(run: &Ended) -> Self {
+    pub(super) fn of(run: &Ended) -> Self {
         let moment =
             |time: SystemTime| time.duration_since(UNIX_EPOCH).map_or(0, |since| since.as_micros() as i64);
         Self { started: moment(run.started), ended: moment(run.ended) }
@@ -36,7 +36,7 @@ impl Clock {
 
 /// How a time was written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Notation {
+pub(super) enum Notation {
     Calendar,
     /// A plain number such as a Unix timestamp, which could also be an amount or a counter.
     Number,
@@ -90,14 +90,14 @@ struct Column {
 
 /// The timestamps seen in each column, grouped into classes that count as equal across runs.
 #[derive(Debug, Default)]
-pub struct Times {
+pub(super) struct Times {
     columns: HashMap<String, Column>,
     kept: usize,
 }
 
 impl Times {
     /// Returns a timestamp's equivalence class, which is identified by its first member.
-    pub fn class(&mut self, column: &str, moment: Moment, notation: Notation, clock: Clock) -> Moment {
+    pub(super) fn class(&mut self, column: &str, moment: Moment, notation: Notation, clock: Clock) -> Moment {
         let column = self.columns.entry(column.to_owned()).or_default();
         let seen = ObservedTime { moment, clock };
         let may_follow_clock = notation == Notation::Calendar || seen.has_round_distance();
@@ -123,12 +123,12 @@ impl Times {
 }
 
 /// Whether a time has a fraction of a second, so that two clock readings are unlikely to give it.
-pub fn has_fraction(moment: Moment) -> bool {
+pub(crate) fn has_fraction(moment: Moment) -> bool {
     moment % SECOND != 0
 }
 
 /// Reads a number as seconds, milliseconds, microseconds or nanoseconds since 1970, or as `YYYYMMDDhhmmss`.
-pub fn parse_number(number: &str, clock: Clock) -> Option<Moment> {
+pub(crate) fn parse_number(number: &str, clock: Clock) -> Option<Moment> {
     let mut reader = Reader { rest: number };
     let moment = match number.find('.').unwrap_or(number.len()) {
         10 => reader.digits(10)? * SECOND + reader.fraction(),
@@ -147,7 +147,7 @@ pub fn parse_number(number: &str, clock: Clock) -> Option<Moment> {
 
 /// The date, time of day or both that `text` starts with, as PostgreSQL or ISO 8601 writes them, and their
 /// length.
-pub fn parse(text: &str, today: Moment) -> Option<(Moment, usize)> {
+pub(super) fn parse(text: &str, today: Moment) -> Option<(Moment, usize)> {
     let mut reader = Reader { rest: text };
     let moment = match reader.attempt(|reader| reader.date("-")) {
         Some(date) => {

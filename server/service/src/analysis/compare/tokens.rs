@@ -14,7 +14,7 @@ const WORD_SIGNS: &str = "_-+/=.$~";
 const EPOCH_SECONDS_DIGITS: usize = 10;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
+pub(super) enum Kind {
     Separator,
     Word,
     Uuid,
@@ -22,7 +22,7 @@ pub enum Kind {
 }
 
 #[derive(Debug, Clone)]
-pub struct Token<'a> {
+pub(super) struct Token<'a> {
     pub kind: Kind,
     pub text: &'a str,
     /// The two JSON keys or words before the token. They distinguish, say, an id from an amount in one cell.
@@ -30,7 +30,7 @@ pub struct Token<'a> {
 }
 
 /// Splits a cell into tokens. A time of day without a date gets the date of `today`.
-pub fn split(cell: &str, today: Moment) -> Vec<Token<'_>> {
+pub(super) fn split(cell: &str, today: Moment) -> Vec<Token<'_>> {
     let is_json = cell.starts_with(['{', '[']);
     let mut tokens = Vec::new();
     let mut context = [""; 2];
@@ -80,7 +80,7 @@ fn word_or_separator(text: &str, today: Moment) -> (Kind, usize) {
 }
 
 /// Splits a word into numbers and what lies between them. Seconds since 1970 keep their fraction.
-pub fn parts(word: &str) -> Vec<&str> {
+pub(super) fn parts(word: &str) -> Vec<&str> {
     let digits = |text: &str| text.bytes().take_while(u8::is_ascii_digit).count();
     let mut parts = Vec::new();
     let mut rest = word;
@@ -100,12 +100,12 @@ pub fn parts(word: &str) -> Vec<&str> {
     parts
 }
 
-pub fn is_number(part: &str) -> bool {
+pub(super) fn is_number(part: &str) -> bool {
     part.starts_with(|sign: char| sign.is_ascii_digit())
 }
 
 /// Sorts the members of id-keyed JSON objects by value, since the order of generated ids is arbitrary.
-pub fn with_ordered_members(cell: &str) -> Cow<'_, str> {
+pub(crate) fn with_ordered_members(cell: &str) -> Cow<'_, str> {
     let json = cell.starts_with(['{', '[']).then(|| serde_json::from_str(cell).ok()).flatten();
     json.filter(has_ids_as_keys).map_or(Cow::Borrowed(cell), |json| Cow::Owned(print(&json)))
 }
@@ -143,7 +143,7 @@ fn print(json: &Json) -> String {
 }
 
 /// The items that `all` has more often than `other`.
-pub fn surplus<'a, T: Eq + Hash>(all: &'a [T], other: &'a [T]) -> impl Iterator<Item = &'a T> {
+pub(super) fn surplus<'a, T: Eq + Hash>(all: &'a [T], other: &'a [T]) -> impl Iterator<Item = &'a T> {
     let mut counts: HashMap<&T, usize> = HashMap::new();
     for item in other.iter() {
         *counts.entry(item).or_default() += 1;

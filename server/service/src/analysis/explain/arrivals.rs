@@ -16,7 +16,7 @@ use crate::step::{ActorKind, Statement, StepBody, Steps};
 const FOREIGN_KEY_VIOLATION: &str = "23503";
 
 /// Finds a message whose work is missing, because a row that it needs came later.
-pub fn early_message(history: &History) -> Option<(Pattern, Candidate)> {
+pub(crate) fn early_message(history: &History) -> Option<(Pattern, Candidate)> {
     history.evidence.serial_differences.filter(|_| !history.has_fault())?;
     history.steps.keys().take(STEPS_MAX).find_map(|step| {
         let source = |step: StepId| Some(&history.steps[delivery_of(history, step)?.step].broker()?.subject);
@@ -42,7 +42,7 @@ pub fn early_message(history: &History) -> Option<(Pattern, Candidate)> {
 }
 
 /// If `step` missed a row that it finds in the serial run: an effect that follows it there, and that this run lacks.
-pub fn skipped_work<'h, 'a>(history: &'h History<'a>, step: StepId) -> Option<&'h Effect<'a>> {
+pub(crate) fn skipped_work<'h, 'a>(history: &'h History<'a>, step: StepId) -> Option<&'h Effect<'a>> {
     let sql = history.sql(step);
     let misses = |statement: &Statement| match (
         &statement.error,
@@ -106,7 +106,7 @@ fn arrivals(steps: &Steps) -> Vec<(StepId, String)> {
 }
 
 /// Names two requests or jobs of a run without a race that the passing serial run has in the other order.
-pub fn order_that_works(history: &History) -> Option<Cause> {
+pub(crate) fn order_that_works(history: &History) -> Option<Cause> {
     history.evidence.serial_differences.filter(|_| history.evidence.is_serial)?;
     let passing = arrivals(history.evidence.serial_steps);
     let place =

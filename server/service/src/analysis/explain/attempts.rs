@@ -30,7 +30,7 @@ const MARK_WORDS: [&str; 8] =
     ["sent", "sending", "publish", "relay", "notif", "processed", "attempt", "offset"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
+pub(super) enum Kind {
     Write,
     Publish,
     Call,
@@ -38,7 +38,7 @@ pub enum Kind {
 
 /// An operation that no rollback undoes. Unlike an `Effect`, it may be an enqueue in Redis or a service call.
 #[derive(Clone)]
-pub struct Operation<'a> {
+pub(super) struct Operation<'a> {
     pub kind: Kind,
     pub step: StepId,
     /// The step that made the operation visible.
@@ -52,7 +52,7 @@ pub struct Operation<'a> {
 }
 
 /// Lists the operations of `steps`, which are those of the run or of its serial run.
-pub fn operations<'a>(history: &History<'a>, steps: &'a Steps) -> Vec<Operation<'a>> {
+pub(super) fn operations<'a>(history: &History<'a>, steps: &'a Steps) -> Vec<Operation<'a>> {
     let commits = effects::commits(steps);
     let operation = |(step, own): (StepId, &'a Step)| {
         let noun = |body: EffectBody| body.noun(&history.relevance);
@@ -145,13 +145,13 @@ fn scope(steps: &Steps, step: StepId) -> Scope<'_> {
 }
 
 /// Whether the changes add a row of the application. A relay only claims and marks rows that exist.
-pub fn adds_a_row(changes: &[RowChange]) -> bool {
+pub(crate) fn adds_a_row(changes: &[RowChange]) -> bool {
     changes.iter().any(|change| change.old.is_none() && !is_library_table(&change.table))
 }
 
 /// Whether a poller's change only tracks its progress, so that it may follow the publish. Any other change, such as
 /// an order's expiry, can still fail, and an earlier event about it would then be false. Only names tell the two apart.
-pub fn is_mark(change: &RowChange) -> bool {
+pub(crate) fn is_mark(change: &RowChange) -> bool {
     let has_word = |text: &str, starts: &[&str]| {
         let text = text.to_lowercase();
         let mut words = text.split(|letter: char| !letter.is_alphabetic());
@@ -186,7 +186,7 @@ fn work_of<'a>(history: &History<'a>, steps: &'a Steps, step: StepId, is_poller:
 }
 
 /// An attempt of a request or job that had an effect before a fault struck it.
-pub struct Attempt<'a> {
+pub(super) struct Attempt<'a> {
     pub fault: StepId,
     /// The operations that took effect before the fault.
     pub done: Vec<Operation<'a>>,
@@ -200,7 +200,7 @@ pub struct Attempt<'a> {
 
 impl<'a> Attempt<'a> {
     /// The attempt that the run's fault has struck.
-    pub fn interrupted(history: &History<'a>) -> Option<Self> {
+    pub(super) fn interrupted(history: &History<'a>) -> Option<Self> {
         let (steps, serial) = (history.steps, history.evidence.serial_steps);
         let fault = steps.position(|step| {
             use Fault::{Crash, LostCall, LostResponse, Outage};
@@ -236,21 +236,21 @@ impl<'a> Attempt<'a> {
     }
 
     /// The retry's operation of the same shape as `first`, preferably with the same content.
-    pub fn repeat_of(&self, first: &Operation) -> Option<&Operation<'a>> {
+    pub(crate) fn repeat_of(&self, first: &Operation) -> Option<&Operation<'a>> {
         let alike = self.retry.iter().filter(|again| again.shape == first.shape);
         alike.min_by_key(|again| again.content != first.content)
     }
 
     /// Whether the retry did the omitted work under another id than the one in `first`, so that `first` stays
     /// without its other half.
-    pub fn is_orphan(&self, first: &Operation) -> bool {
+    pub(crate) fn is_orphan(&self, first: &Operation) -> bool {
         let Some(again) = self.repeat_of(first) else { return false };
         let rest = self.retry.iter().filter(|one| one.commit > again.commit && one.shape != again.shape);
         let used: HashSet<&str> = rest.flat_map(|one| tokens(&one.content)).collect();
         tokens(&first.content).zip(tokens(&again.content)).any(|(old, new)| old != new && used.contains(new))
     }
 
-    pub fn has(&self, kind: Kind) -> bool {
+    pub(super) fn has(&self, kind: Kind) -> bool {
         self.whole.iter().any(|one| one.kind == kind)
     }
 
@@ -260,12 +260,12 @@ impl<'a> Attempt<'a> {
         commits().min().zip(commits().max())
     }
 
-    pub fn has_one_commit(&self) -> bool {
+    pub(crate) fn has_one_commit(&self) -> bool {
         self.commits().is_some_and(|(first, last)| first == last)
     }
 
     /// Whether all writes could share a transaction: they use one database, and no call separates them.
-    pub fn fits_one_transaction(&self) -> bool {
+    pub(crate) fn fits_one_transaction(&self) -> bool {
         let Some((first, last)) = self.commits() else { return false };
         let databases: HashSet<DatabaseId> =
             self.whole.iter().flat_map(|one| one.changes).map(|change| change.table.database).collect();
@@ -291,7 +291,7 @@ fn downstream<'a>(history: &History<'a>, step: StepId) -> impl Iterator<Item = &
 impl Operation<'_> {
     /// Whether this inserts into an outbox: a table of that name, or one that a sending worker queries.
     /// `owner` is a step of the request or job that the operation belongs to.
-    pub fn fills_outbox(&self, history: &History, owner: StepId) -> bool {
+    pub(crate) fn fills_outbox(&self, history: &History, owner: StepId) -> bool {
         let senders = downstream(history, owner).filter(|step| step.body.is_outgoing());
         let relays: HashSet<LineNumber> = senders.map(|step| step.line).collect();
         let is_outbox = |table: &TableInfo| {
@@ -303,7 +303,7 @@ impl Operation<'_> {
     }
 
     /// Whether a broken invariant reads this operation, or what the receivers of its event do.
-    pub fn is_checked(&self, history: &History, owner: StepId) -> bool {
+    pub(crate) fn is_checked(&self, history: &History, owner: StepId) -> bool {
         let invariants: Vec<_> = history.evidence.invariants.iter().map(|sql| Sql::new(sql)).collect();
         let reads = |table: &str| invariants.iter().any(|sql| sql.names(table));
         let reads_rows = |changes: &[RowChange]| {
@@ -330,14 +330,14 @@ impl Operation<'_> {
     }
 }
 
-pub struct EndOfAttempt {
+pub(crate) struct EndOfAttempt {
     /// The step that completes the attempt's work.
     pub end: StepId,
     pub response: Option<StepId>,
 }
 
 /// Finds the end of the attempt that contains `step`.
-pub fn end_of_attempt(evidence: &Evidence, step: StepId) -> Option<EndOfAttempt> {
+pub(crate) fn end_of_attempt(evidence: &Evidence, step: StepId) -> Option<EndOfAttempt> {
     evidence.steps.get(step)?;
     let history = History::new(evidence);
     let work = work_of(&history, history.steps, step, is_of_poller(&history, step));
@@ -347,7 +347,7 @@ pub fn end_of_attempt(evidence: &Evidence, step: StepId) -> Option<EndOfAttempt>
 }
 
 /// Whether the run `control` repeats every operation that the retry repeated in the run of `evidence`.
-pub fn repeats_the_same<'a>(evidence: &Evidence<'a>, control: &'a Steps) -> bool {
+pub(crate) fn repeats_the_same<'a>(evidence: &Evidence<'a>, control: &'a Steps) -> bool {
     let history = History::new(evidence);
     let (own, control) = (operations(&history, history.steps), operations(&history, control));
     let serial = operations(&history, evidence.serial_steps);

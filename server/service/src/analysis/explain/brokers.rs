@@ -8,20 +8,20 @@ use crate::step::ids::{MessageId, StepId};
 
 /// The delivery of a message to a consumer.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub struct Delivered {
+pub(super) struct Delivered {
     pub step: StepId,
     pub message: MessageId,
 }
 
 /// The delivery that started the job containing `step`.
-pub fn delivery_of(history: &History, step: StepId) -> Option<Delivered> {
+pub(crate) fn delivery_of(history: &History, step: StepId) -> Option<Delivered> {
     let first = *history.task(step).first()?;
     let delivery = history.steps[first].broker().filter(|step| step.is_delivery())?;
     Some(Delivered { step: first, message: first_message(delivery)? })
 }
 
 /// The message that started the job containing `step`.
-pub fn message_of(history: &History, step: StepId) -> Option<MessageId> {
+pub(crate) fn message_of(history: &History, step: StepId) -> Option<MessageId> {
     Some(delivery_of(history, step)?.message)
 }
 
@@ -30,7 +30,7 @@ fn first_message(step: &broker::Step) -> Option<MessageId> {
 }
 
 /// Whether the step belongs to a job that was started by a poll, or by a timer's message (as in Celery beat).
-pub fn is_of_poller(history: &History, step: StepId) -> bool {
+pub(crate) fn is_of_poller(history: &History, step: StepId) -> bool {
     let Some(delivery) = delivery_of(history, step) else {
         return history.kind(step) == ActorKind::Worker;
     };
@@ -45,19 +45,19 @@ pub fn is_of_poller(history: &History, step: StepId) -> bool {
 }
 
 /// The step that published a message.
-pub fn publish_of(history: &History, message: MessageId) -> Option<StepId> {
+pub(crate) fn publish_of(history: &History, message: MessageId) -> Option<StepId> {
     let publishes = |step: &broker::Step| step.act == Act::Publish && step.messages.contains(&message.get());
     history.steps.position(|step| step.broker().is_some_and(publishes))
 }
 
 /// Whether the broker held a message back until a delay had passed.
-pub fn was_delayed(history: &History, message: MessageId) -> bool {
+pub(crate) fn was_delayed(history: &History, message: MessageId) -> bool {
     let mut steps = history.steps.iter().filter_map(|step| step.broker());
     steps.any(|step| step.act == Act::Due && step.messages.contains(&message.get()))
 }
 
 /// The step in which a job acknowledged its message before `crash`, and a clause that describes it.
-pub fn acknowledgement(history: &History, crash: StepId) -> Option<(StepId, &'static str)> {
+pub(crate) fn acknowledgement(history: &History, crash: StepId) -> Option<(StepId, &'static str)> {
     let message = message_of(history, crash)?;
     history.task(crash).iter().filter(|step| **step < crash).find_map(|index| {
         let step = history.steps[*index].broker().filter(|step| step.messages.contains(&message.get()))?;
@@ -73,7 +73,7 @@ pub fn acknowledgement(history: &History, crash: StepId) -> Option<(StepId, &'st
 }
 
 /// Whether the broker took messages or partitions from a consumer when its lease expired at step `expiry`.
-pub fn is_loss(history: &History, expiry: StepId) -> bool {
+pub(crate) fn is_loss(history: &History, expiry: StepId) -> bool {
     let following = history.steps[expiry..].iter().take_while(|step| step.actor == history.actor(expiry));
     following.filter_map(|step| step.broker()).any(|step| step.act == Act::Lose)
 }

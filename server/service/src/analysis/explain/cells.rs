@@ -21,7 +21,7 @@ const SUMMARY_CELLS_MAX: usize = 3;
 const VALUE_CHARACTERS_MAX: usize = 40;
 
 /// Lists the first rows that each step changed, whether or not they were committed.
-pub fn changed_cells(steps: &Steps, mask: &dyn Fn(&mut String)) -> Vec<Vec<ChangedRow>> {
+pub(crate) fn changed_cells(steps: &Steps, mask: &dyn Fn(&mut String)) -> Vec<Vec<ChangedRow>> {
     let relevance = Relevance::default();
     let rows_of = |step: &Step| {
         let changes = match &step.body {
@@ -42,7 +42,7 @@ pub fn changed_cells(steps: &Steps, mask: &dyn Fn(&mut String)) -> Vec<Vec<Chang
     steps.iter().map(rows_of).collect()
 }
 
-pub fn final_row(changed: &FinalRow, relevance: &Relevance, mask: Mask) -> ChangedRow {
+pub(crate) fn final_row(changed: &FinalRow, relevance: &Relevance, mask: Mask) -> ChangedRow {
     let mut shown = row(changed, relevance, SUMMARY_CELLS_MAX, mask);
     // If some cells differ from the serial run, show only those.
     if shown.cells.iter().any(|cell| cell.serial.is_some()) {
@@ -53,13 +53,13 @@ pub fn final_row(changed: &FinalRow, relevance: &Relevance, mask: Mask) -> Chang
 }
 
 /// A user's text, masked and then shortened to one line.
-pub fn short(text: &str, characters_max: usize, mask: Mask) -> String {
+pub(super) fn short(text: &str, characters_max: usize, mask: Mask) -> String {
     let mut text = text.to_owned();
     mask(&mut text);
     clip_to(&one_line(&text), characters_max)
 }
 
-pub fn value(cell: Option<&str>, mask: Mask) -> String {
+pub(super) fn value(cell: Option<&str>, mask: Mask) -> String {
     match cell {
         None => "NULL".to_owned(),
         Some("") => "''".to_owned(),

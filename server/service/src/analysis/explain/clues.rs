@@ -27,7 +27,7 @@ const ERROR_WORDS: [&str; 12] = [
 ];
 
 /// The clues of a run, each as a sentence with its steps. What a passing serial run has too is no clue.
-pub fn of(history: &History, mask: Mask) -> Vec<Cause> {
+pub(super) fn of(history: &History, mask: Mask) -> Vec<Cause> {
     [unrouted_message(history), failed_statement(history), printed_error(history, mask)]
         .into_iter()
         .flatten()
@@ -35,7 +35,7 @@ pub fn of(history: &History, mask: Mask) -> Vec<Cause> {
 }
 
 /// Whether the step is a publish that matched no binding. Only an exchange of RabbitMQ can drop one.
-pub fn is_unrouted(step: &broker::Step) -> bool {
+pub(crate) fn is_unrouted(step: &broker::Step) -> bool {
     step.act == broker::Act::Publish && step.places.is_empty()
 }
 

@@ -17,7 +17,7 @@ use crate::step::ids::StepId;
 use crate::step::{ActorKind, Fault, StepBody};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Damage {
+pub(super) enum Damage {
     /// A publish announced a write that was never committed.
     FalseEvent,
     FalseCall,
@@ -28,7 +28,7 @@ pub enum Damage {
 }
 
 impl Damage {
-    pub fn name(self) -> &'static str {
+    pub(super) fn name(self) -> &'static str {
         match self {
             Self::FalseEvent => "published before the commit",
             Self::FalseCall => Pattern::CallBeforeCommit.name(),
@@ -57,7 +57,7 @@ impl Damage {
         }
     }
 
-    pub fn is_of_call(self) -> bool {
+    pub(crate) fn is_of_call(self) -> bool {
         matches!(self, Self::FalseCall | Self::LostCall)
     }
 
@@ -94,7 +94,7 @@ fn halves<'t, 'a>(
 }
 
 /// The possible causes that lie in the attempt which a fault interrupted.
-pub fn of_fault(history: &History) -> Option<Vec<(Pattern, Candidate)>> {
+pub(crate) fn of_fault(history: &History) -> Option<Vec<(Pattern, Candidate)>> {
     let attempt = Attempt::interrupted(history).filter(Attempt::fits_one_transaction)?;
     let (damage, done, omitted) = halves(history, &attempt).filter(|_| has_wrong_data(history))?;
     let (fault, step) = (attempt.fault, attempt.done.iter().map(|one| one.commit).min()?);
@@ -139,7 +139,7 @@ pub fn of_fault(history: &History) -> Option<Vec<(Pattern, Candidate)>> {
 
 /// Finds a publish or a call whose write then failed, changed no row or was rolled back. Also tells whether
 /// the causes of a race come first, because a lock or an earlier insert would stop the loser in time.
-pub fn of_rollback(history: &History) -> Option<((Pattern, Candidate), bool)> {
+pub(crate) fn of_rollback(history: &History) -> Option<((Pattern, Candidate), bool)> {
     let all = operations(history, history.steps);
     all.iter().filter(|_| has_wrong_data(history)).find_map(|sent| {
         let (damage, task) = (Damage::between(sent.kind, Kind::Write)?, history.task(sent.step));
@@ -184,7 +184,7 @@ pub fn of_rollback(history: &History) -> Option<((Pattern, Candidate), bool)> {
 }
 
 /// Explains a worker that missed a write because its job was queued in Redis before the commit.
-pub fn early_enqueue(history: &History) -> Option<(Pattern, Candidate)> {
+pub(crate) fn early_enqueue(history: &History) -> Option<(Pattern, Candidate)> {
     let mut all = operations(history, history.steps);
     all.retain(|one| history.steps[one.step].command().is_some());
     history.evidence.missed.iter().find_map(|&MissedWrite { read, write }| {
@@ -204,7 +204,7 @@ pub fn early_enqueue(history: &History) -> Option<(Pattern, Candidate)> {
 }
 
 /// Explains a message that was queued in Redis again after a fault.
-pub fn repeated_enqueue(history: &History) -> Option<Candidate> {
+pub(crate) fn repeated_enqueue(history: &History) -> Option<Candidate> {
     let attempt = Attempt::interrupted(history)?;
     let first = attempt.done.iter().find(|one| history.steps[one.step].command().is_some())?;
     let again = attempt.repeat_of(first).filter(|_| first.is_checked(history, attempt.fault))?;

@@ -13,7 +13,7 @@ use crate::step::{Fault, Http, Statement, StepBody, Steps, TransactionEnd};
 /// The longest call path or publish destination that a sentence quotes.
 const PATH_CHARACTERS_MAX: usize = 40;
 
-pub struct Effect<'a> {
+pub(super) struct Effect<'a> {
     pub step: StepId,
     /// The step that made the effect visible: a write's commit, or the call or publish itself.
     pub commit: StepId,
@@ -23,14 +23,14 @@ pub struct Effect<'a> {
 }
 
 #[derive(Clone, Copy)]
-pub enum EffectBody<'a> {
+pub(super) enum EffectBody<'a> {
     Write { sql: &'a str, changes: &'a [RowChange] },
     Call(&'a Http),
     Publish(&'a broker::Step),
 }
 
 /// Maps each committed transaction to the step that committed it.
-pub fn commits(steps: &Steps) -> HashMap<TransactionId, StepId> {
+pub(super) fn commits(steps: &Steps) -> HashMap<TransactionId, StepId> {
     let statements = steps.iter_enumerated().filter_map(|(index, step)| Some((index, step.statement()?)));
     statements
         .filter(|(_, statement)| statement.end == Some(TransactionEnd::Committed))
@@ -38,7 +38,7 @@ pub fn commits(steps: &Steps) -> HashMap<TransactionId, StepId> {
         .collect()
 }
 
-pub fn of(steps: &Steps) -> Vec<Effect<'_>> {
+pub(super) fn of(steps: &Steps) -> Vec<Effect<'_>> {
     let commits = commits(steps);
     let mut effects = Vec::new();
     for (index, step) in steps.iter_enumerated() {
@@ -68,22 +68,22 @@ pub fn of(steps: &Steps) -> Vec<Effect<'_>> {
 }
 
 /// A call's method and path, without the segments that contain a digit, which are probably ids.
-pub fn shape_of_call(call: &Http) -> String {
+pub(crate) fn shape_of_call(call: &Http) -> String {
     let parts = path(call).split('/').filter(|part| !part.contains(|letter: char| letter.is_ascii_digit()));
     format!("{} {}", call.method, parts.collect::<Vec<_>>().join("/"))
 }
 
-pub fn shape_of_publish(publish: &broker::Step) -> String {
+pub(crate) fn shape_of_publish(publish: &broker::Step) -> String {
     format!("publish {}", publish.subject.replace(|letter: char| letter.is_ascii_digit(), ""))
 }
 
 /// A statement's text without values, after its database index, so that databases are told apart.
-pub fn shape_of(statement: &Statement) -> String {
+pub(crate) fn shape_of(statement: &Statement) -> String {
     format!("{} {}", statement.database, Sql::new(&statement.source).shape())
 }
 
 /// Counts the writes, calls and publishes, grouped by their text without values.
-pub fn counts<'a>(effects: &'a [Effect<'_>]) -> HashMap<&'a str, usize> {
+pub(super) fn counts<'a>(effects: &'a [Effect<'_>]) -> HashMap<&'a str, usize> {
     let mut counts = HashMap::new();
     for effect in effects {
         *counts.entry(effect.shape.as_str()).or_default() += 1;
@@ -95,7 +95,7 @@ fn path(call: &Http) -> &str {
     call.target.split('?').next().unwrap_or_default()
 }
 
-pub fn verb(change: &RowChange) -> &'static str {
+pub(super) fn verb(change: &RowChange) -> &'static str {
     match (&change.old, &change.new) {
         (None, Some(_)) => "insert",
         (Some(_), Some(_)) => "update",
@@ -106,7 +106,7 @@ pub fn verb(change: &RowChange) -> &'static str {
 
 impl EffectBody<'_> {
     /// Names the effect for a sentence, such as "insert into `payment`" or "call `POST /charges`".
-    pub fn noun(self, relevance: &Relevance) -> String {
+    pub(crate) fn noun(self, relevance: &Relevance) -> String {
         match self {
             EffectBody::Call(call) if path(call).chars().count() > PATH_CHARACTERS_MAX => "call".to_owned(),
             EffectBody::Call(call) => format!("call `{} {}`", call.method, path(call)),
@@ -132,11 +132,11 @@ impl EffectBody<'_> {
 }
 
 impl Effect<'_> {
-    pub fn noun(&self, relevance: &Relevance) -> String {
+    pub(crate) fn noun(&self, relevance: &Relevance) -> String {
         self.body.noun(relevance)
     }
 
-    pub fn weight(&self, relevance: &Relevance) -> u32 {
+    pub(super) fn weight(&self, relevance: &Relevance) -> u32 {
         match self.body {
             EffectBody::Call(_) | EffectBody::Publish(_) => relevance.of_calls(),
             EffectBody::Write { changes, .. } => relevance.of_changes(changes),
@@ -144,7 +144,7 @@ impl Effect<'_> {
     }
 
     /// Whether the effect changed anything. An update that only moved timestamps does not count.
-    pub fn makes_a_difference(&self) -> bool {
+    pub(crate) fn makes_a_difference(&self) -> bool {
         match self.body {
             EffectBody::Call(_) | EffectBody::Publish(_) => true,
             EffectBody::Write { changes, .. } => {
@@ -154,7 +154,7 @@ impl Effect<'_> {
     }
 
     /// Whether two effects have the same content, including their values.
-    pub fn is_identical(&self, other: &Self) -> bool {
+    pub(crate) fn is_identical(&self, other: &Self) -> bool {
         match (self.body, other.body) {
             (EffectBody::Call(one), EffectBody::Call(other)) => one == other,
             (EffectBody::Publish(one), EffectBody::Publish(other)) => one.body == other.body,
@@ -163,7 +163,7 @@ impl Effect<'_> {
         }
     }
 
-    pub fn is_call(&self) -> bool {
+    pub(super) fn is_call(&self) -> bool {
         matches!(self.body, EffectBody::Call(_) | EffectBody::Publish(_))
     }
 }

@@ -18,7 +18,7 @@ use crate::step::{ActorKind, Fault, StepBody};
 /// The most writes, calls and publishes that are compared when a fault's consequences are explained.
 const EFFECTS_MAX: usize = 500;
 
-pub fn cause(history: &History) -> Option<Candidate> {
+pub(super) fn cause(history: &History) -> Option<Candidate> {
     let (step, fault) = history.steps.iter_enumerated().find_map(|(index, step)| match &step.body {
         StepBody::Fault(Fault::TimePasses(..)) => None,
         StepBody::Fault(fault) => Some((index, fault)),
@@ -45,7 +45,7 @@ fn may_hold_a_lease(history: &History, expiry: StepId) -> bool {
 }
 
 /// Says what the fault in `step` did, as a clause that can begin a sentence.
-pub fn describe(history: &History, step: StepId) -> String {
+pub(super) fn describe(history: &History, step: StepId) -> String {
     let StepBody::Fault(fault) = &history.steps[step].body else { return String::new() };
     let name = history.crashed_service(step).unwrap_or_else(|| history.name(step));
     match fault {
@@ -60,7 +60,7 @@ pub fn describe(history: &History, step: StepId) -> String {
 }
 
 /// The fallback explanation of a violation: names the injected fault and the last write or call before it.
-pub fn fault_alone(history: &History) -> Option<Candidate> {
+pub(crate) fn fault_alone(history: &History) -> Option<Candidate> {
     let step =
         history.steps.position(|step| matches!(&step.body, StepBody::Fault(fault) if fault.is_injected()))?;
     let event = describe(history, step);
@@ -218,7 +218,7 @@ fn repeated_work(history: &History, step: StepId, fault: &Fault) -> Option<(Weig
 }
 
 /// The most relevant write, call or publish that the crash prevented, judging by the serial run.
-pub fn missing_effect<'h, 'a>(history: &'h History<'a>, crash: StepId) -> Option<&'h Effect<'a>> {
+pub(crate) fn missing_effect<'h, 'a>(history: &'h History<'a>, crash: StepId) -> Option<&'h Effect<'a>> {
     let (counts, serial_counts) =
         (effects::counts(&history.effects), effects::counts(&history.serial_effects));
     let is_missing = |effect: &&Effect| {

@@ -7,7 +7,7 @@ mod atomicity;
 mod ordering;
 mod registry;
 
-pub use registry::ALL as FIXES;
+pub(crate) use registry::ALL as FIXES;
 use registry::Fix;
 use script::{Cause, CauseKind};
 
@@ -24,7 +24,7 @@ use super::sql::Sql;
 use crate::step::ids::StepId;
 use crate::step::{ActorKind, Fault, Step, StepBody};
 
-pub fn choose(history: &History, pattern: Option<Pattern>, candidate: &Candidate) -> Option<Fix> {
+pub(super) fn choose(history: &History, pattern: Option<Pattern>, candidate: &Candidate) -> Option<Fix> {
     let case = Case { history, cause: &candidate.cause };
     if let Some(fix) = atomicity::for_dual_write(history, pattern, candidate) {
         return Some(fix);

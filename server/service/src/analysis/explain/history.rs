@@ -18,19 +18,19 @@ const CHANGES_MAX: usize = 20;
 
 /// Identifies one attempt of a request, or one job.
 #[derive(PartialEq, Eq, Hash)]
-pub struct Task {
+pub(super) struct Task {
     pub actor: ActorId,
     pub line: LineNumber,
     pub attempt: u32,
 }
 
 impl Task {
-    pub fn of(step: &Step) -> Self {
+    pub(super) fn of(step: &Step) -> Self {
         Self { actor: step.actor, line: step.line, attempt: step.attempt }
     }
 }
 
-pub struct History<'a> {
+pub(super) struct History<'a> {
     pub evidence: Evidence<'a>,
     pub steps: &'a Steps,
     pub relevance: Relevance,
@@ -43,7 +43,7 @@ pub struct History<'a> {
 }
 
 impl<'a> History<'a> {
-    pub fn new(evidence: &Evidence<'a>) -> Self {
+    pub(super) fn new(evidence: &Evidence<'a>) -> Self {
         let steps = evidence.steps;
         let mut transactions: HashMap<TransactionId, Vec<StepId>> = HashMap::new();
         let mut tasks: HashMap<Task, Vec<StepId>> = HashMap::new();
@@ -66,67 +66,67 @@ impl<'a> History<'a> {
         }
     }
 
-    pub fn statement(&self, step: StepId) -> Option<&'a Statement> {
+    pub(super) fn statement(&self, step: StepId) -> Option<&'a Statement> {
         self.steps.get(step)?.statement()
     }
 
     /// The row changes of a step, up to `CHANGES_MAX`.
-    pub fn changes(&self, step: StepId) -> &'a [RowChange] {
+    pub(super) fn changes(&self, step: StepId) -> &'a [RowChange] {
         let all = self.statement(step).map_or(&[][..], |statement| &statement.changes);
         &all[..all.len().min(CHANGES_MAX)]
     }
 
     /// The step's tokenized SQL, which is empty unless the step is a statement.
-    pub fn sql(&self, step: StepId) -> &Sql {
+    pub(super) fn sql(&self, step: StepId) -> &Sql {
         self.tokens[step]
             .get_or_init(|| Sql::new(self.statement(step).map_or("", |statement| &statement.source)))
     }
 
-    pub fn error_code(&self, step: StepId) -> Option<&'a str> {
+    pub(super) fn error_code(&self, step: StepId) -> Option<&'a str> {
         Some(&self.statement(step)?.error.as_ref()?.code)
     }
 
-    pub fn actor(&self, step: StepId) -> ActorId {
+    pub(super) fn actor(&self, step: StepId) -> ActorId {
         self.steps[step].actor
     }
 
-    pub fn name(&self, step: StepId) -> &'a str {
+    pub(super) fn name(&self, step: StepId) -> &'a str {
         self.evidence.actors.get(self.actor(step)).map_or("", |actor| &actor.name)
     }
 
     /// The name of the crashed service, if the step is a crash and the test has several services.
-    pub fn crashed_service(&self, step: StepId) -> Option<&str> {
+    pub(crate) fn crashed_service(&self, step: StepId) -> Option<&str> {
         super::transcript::crashed_service(self.evidence.actors, &self.steps[step])
     }
 
-    pub fn kind(&self, step: StepId) -> ActorKind {
+    pub(super) fn kind(&self, step: StepId) -> ActorKind {
         self.evidence.actors.get(self.actor(step)).map_or(ActorKind::Client, |actor| actor.kind)
     }
 
     /// The step that committed the statement's transaction.
-    pub fn commit(&self, step: StepId) -> Option<StepId> {
+    pub(super) fn commit(&self, step: StepId) -> Option<StepId> {
         self.commits.get(&self.statement(step)?.transaction).copied()
     }
 
     /// The steps of the statement's transaction.
-    pub fn transaction(&self, step: StepId) -> &[StepId] {
+    pub(super) fn transaction(&self, step: StepId) -> &[StepId] {
         let steps = self.statement(step).and_then(|statement| self.transactions.get(&statement.transaction));
         steps.map_or(&[], Vec::as_slice)
     }
 
     /// All steps of the request attempt or job that `step` belongs to.
-    pub fn task(&self, step: StepId) -> &[StepId] {
+    pub(super) fn task(&self, step: StepId) -> &[StepId] {
         self.tasks.get(&Task::of(&self.steps[step])).map_or(&[], Vec::as_slice)
     }
 
     /// The steps after `step` in the same request attempt or job.
-    pub fn after(&self, step: StepId) -> &[StepId] {
+    pub(super) fn after(&self, step: StepId) -> &[StepId] {
         let task = self.task(step);
         &task[task.partition_point(|other| *other <= step)..]
     }
 
     /// Whether the job of `step` has no effect, and has the steps and results of the job directly before it.
-    pub fn is_repeated_job(&self, step: StepId) -> bool {
+    pub(crate) fn is_repeated_job(&self, step: StepId) -> bool {
         let job = self.task(step);
         let Some(previous) = self.steps[..job[0]].last_key() else { return false };
         let earlier = self.task(previous);
@@ -140,12 +140,12 @@ impl<'a> History<'a> {
             && earlier.iter().zip(job).all(is_repeat)
     }
 
-    pub fn has_fault(&self) -> bool {
+    pub(crate) fn has_fault(&self) -> bool {
         self.steps.iter().any(|step| matches!(&step.body, StepBody::Fault(fault) if fault.is_injected()))
     }
 
     /// Whether the step is a call, a publish, or a write that was committed.
-    pub fn is_effect(&self, step: StepId) -> bool {
+    pub(crate) fn is_effect(&self, step: StepId) -> bool {
         self.steps[step].body.is_outgoing() || !self.changes(step).is_empty() && self.commit(step).is_some()
     }
 }

@@ -19,7 +19,7 @@ fn stored(command: &Command) -> impl Iterator<Item = &Key> {
 }
 
 /// Finds a Redis lock that expired while its holder still worked, and that another actor then took.
-pub fn lost_lock(history: &History) -> Option<Candidate> {
+pub(crate) fn lost_lock(history: &History) -> Option<Candidate> {
     let fault = history.steps.position(|step| matches!(step.body, StepBody::Fault(Fault::Expire(_))))?;
     let expiry = history.steps.get(fault + 1)?.command().filter(|command| command.is_expiry())?;
     let is_other = |step: &StepId| *step > fault && history.actor(*step) != history.actor(fault);
@@ -38,7 +38,7 @@ pub fn lost_lock(history: &History) -> Option<Candidate> {
 }
 
 /// Finds a Redis lock that was never released, unlike in the serial run, and then blocked another actor.
-pub fn kept_lock(history: &History) -> Option<(Pattern, Candidate)> {
+pub(crate) fn kept_lock(history: &History) -> Option<(Pattern, Candidate)> {
     history.evidence.serial_differences?;
     let last_change = |steps, key: &Key| commands(steps).rfind(|(_, command)| command.has_changed(key));
     let refusals = || {
@@ -69,7 +69,7 @@ pub fn kept_lock(history: &History) -> Option<(Pattern, Candidate)> {
 }
 
 /// Finds a cache fill with stale data: the key was stored after the row's writer had invalidated it.
-pub fn stale_cache(history: &History) -> Option<Candidate> {
+pub(crate) fn stale_cache(history: &History) -> Option<Candidate> {
     let writes = |steps: &[StepId]| {
         let commands = steps.iter().filter_map(|step| Some((*step, history.steps[*step].command()?)));
         commands.filter(|(_, command)| command.may_write).collect::<Vec<_>>()

@@ -6,7 +6,7 @@ use crate::step::{Fault, Step, StepBody};
 
 /// Whether the violation may only be missing work, which waiting could repair. `evidence` has serial steps
 /// only if the serial run does not break the same invariant.
-pub fn may_be_late(evidence: &Evidence) -> bool {
+pub(crate) fn may_be_late(evidence: &Evidence) -> bool {
     let history = History::new(evidence);
     if evidence.serial_steps.is_empty() {
         return messages::duplicate(&history).is_none();

@@ -20,8 +20,8 @@ use crate::step::ids::{ActorId, ColumnId, StepId};
 use crate::step::{ActorKind, Fault, Reply, Statement, StepBody};
 
 /// The most lines in the short transcript, including those for collapsed steps.
-pub const LINES_MAX: usize = 28;
-pub const LANES_MAX: usize = 4;
+pub(super) const LINES_MAX: usize = 28;
+pub(super) const LANES_MAX: usize = 4;
 /// A run of at most this many steps is shown in full.
 const SHORT_RUN: usize = 16;
 /// Characters that are kept at the start and at the end of a long statement.
@@ -65,7 +65,7 @@ enum Entry {
     },
 }
 
-pub struct Lines<'h, 'a> {
+pub(super) struct Lines<'h, 'a> {
     history: &'h History<'a>,
     marked: &'h [StepId],
     /// Whether the marked steps are those of a cause, and not merely evidence.
@@ -80,7 +80,12 @@ pub struct Lines<'h, 'a> {
 }
 
 impl<'h, 'a> Lines<'h, 'a> {
-    pub fn choose(history: &'h History<'a>, marked: &'h [StepId], has_cause: bool, mask: Mask<'h>) -> Self {
+    pub(super) fn choose(
+        history: &'h History<'a>,
+        marked: &'h [StepId],
+        has_cause: bool,
+        mask: Mask<'h>,
+    ) -> Self {
         let weights = history.steps.keys().map(|step| history.relevance.of_changes(history.changes(step)));
         let best_weight = weights.max().unwrap_or(0);
         let mut lines = Self {
@@ -277,7 +282,7 @@ impl<'h, 'a> Lines<'h, 'a> {
             && self.history.statement(next).is_some_and(is_plain_commit)
     }
 
-    pub fn lines(&self) -> Vec<SummaryLine> {
+    pub(super) fn lines(&self) -> Vec<SummaryLine> {
         let lane = |actor: ActorId| self.actors.iter().position(|other| *other == actor).unwrap_or(0);
         let line = |entry: Entry| match entry {
             Entry::Folded { actor, steps } => {

@@ -12,11 +12,11 @@ use super::{Candidate, CauseTest};
 use crate::step::ids::StepId;
 use crate::step::{LOCK_NOT_AVAILABLE, Reply, StepBody};
 
-pub const DEADLOCK: &str = "40P01";
+pub(crate) const DEADLOCK: &str = "40P01";
 const SERIALIZATION_FAILURE: &str = "40001";
 
 /// Explains the last deadlock and the last serialization failure.
-pub fn aborts(history: &History) -> Vec<Candidate> {
+pub(crate) fn aborts(history: &History) -> Vec<Candidate> {
     let last = |code: &str| last_abort(history, code);
     let deadlock = last(DEADLOCK).map(|victim| deadlock(history, victim));
     deadlock
@@ -31,7 +31,7 @@ fn last_abort(history: &History, code: &str) -> Option<StepId> {
 }
 
 /// Finds a deadlock of transactions that had taken the same shared lock, and then needed it exclusively.
-pub fn upgrade(history: &History) -> Option<(Pattern, Candidate)> {
+pub(super) fn upgrade(history: &History) -> Option<(Pattern, Candidate)> {
     let victim = last_abort(history, DEADLOCK)?;
     let [one, other] = cycle(history, victim)[..] else { return None };
     let (first, second) = (held_lock(history, one, other)?, held_lock(history, other, one)?);
@@ -63,7 +63,7 @@ fn failure_after(history: &History, step: StepId) -> Option<(StepId, &'static st
 }
 
 /// Finds a failure after NOWAIT or `lock_timeout`. The cause's steps are the held lock, the refusal and the failure.
-pub fn refused_lock(history: &History) -> Option<(Pattern, Candidate)> {
+pub(crate) fn refused_lock(history: &History) -> Option<(Pattern, Candidate)> {
     let victim = last_abort(history, LOCK_NOT_AVAILABLE)?;
     let ((end, failure), table) = (failure_after(history, victim)?, history.sql(victim).table()?);
     let has_ended =
@@ -87,7 +87,7 @@ pub fn refused_lock(history: &History) -> Option<(Pattern, Candidate)> {
 }
 
 /// Finds a failure after a write whose condition another actor had made false, as in a version check.
-pub fn fatal_conflict(history: &History) -> Option<(Pattern, Candidate)> {
+pub(crate) fn fatal_conflict(history: &History) -> Option<(Pattern, Candidate)> {
     history.evidence.missed.iter().find_map(|&MissedWrite { read, write: winner }| {
         let write = *history.after(read).iter().rfind(|step| history.sql(**step).verb().is_some())?;
         let own = history.statement(write).filter(|own| own.row_count == Some(0) && own.error.is_none())?;
@@ -118,7 +118,7 @@ fn is_retried(history: &History, victim: StepId) -> bool {
     })
 }
 
-pub fn deadlock(history: &History, victim: StepId) -> Candidate {
+pub(super) fn deadlock(history: &History, victim: StepId) -> Candidate {
     let cycle = cycle(history, victim);
     let mut steps = vec![victim];
     for (position, &waiter) in cycle.iter().enumerate() {

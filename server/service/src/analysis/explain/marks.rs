@@ -4,7 +4,7 @@ use script::Cause;
 
 use crate::step::ids::StepId;
 
-pub trait Marks {
+pub(crate) trait Marks {
     /// A cause whose sentence speaks of these steps.
     fn with_steps(sentence: String, steps: Vec<StepId>) -> Self;
 
@@ -23,6 +23,6 @@ impl Marks for Cause {
 }
 
 /// The plain numbers of steps, for the constructors of [`Cause`].
-pub fn numbers(steps: Vec<StepId>) -> Vec<usize> {
+pub(super) fn numbers(steps: Vec<StepId>) -> Vec<usize> {
     steps.into_iter().map(StepId::get).collect()
 }

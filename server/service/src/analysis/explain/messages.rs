@@ -43,7 +43,7 @@ fn rank(history: &History, step: StepId) -> usize {
 }
 
 /// Finds a message that took effect twice. No rerun tests this, so the effect must relate to the violation.
-pub fn duplicate(history: &History) -> Option<Candidate> {
+pub(super) fn duplicate(history: &History) -> Option<Candidate> {
     let (first, again) = pairs(history)
         .into_iter()
         .filter(|(first, again)| {
@@ -61,7 +61,7 @@ pub fn duplicate(history: &History) -> Option<Candidate> {
     Some(Candidate { cause: cause.with_kind(CauseKind::HandledTwice), test: CauseTest::None })
 }
 
-pub fn stale_overwrite(history: &History) -> Option<(Weight, Candidate)> {
+pub(crate) fn stale_overwrite(history: &History) -> Option<(Weight, Candidate)> {
     let mut overwrites = Vec::new();
     for (newer, older) in pairs(history) {
         if rank(history, older.step) >= rank(history, newer.step) {
@@ -116,7 +116,7 @@ pub fn stale_overwrite(history: &History) -> Option<(Weight, Candidate)> {
 }
 
 /// Whether the write `older` builds on the row's old value, or sets a column that the write `newer` leaves alone.
-pub fn carries_change(history: &History, older: StepId, newer: StepId) -> bool {
+pub(crate) fn carries_change(history: &History, older: StepId, newer: StepId) -> bool {
     let (sql, newer_sql) = (history.sql(older), history.sql(newer));
     let is_change = |change: &RowChange, column: ColumnId| {
         let name = &change.table.columns[column].name;
@@ -160,7 +160,7 @@ fn is_in_message(history: &History, step: StepId, value: f64) -> bool {
 }
 
 /// Finds an older message that came to a row after a newer one, and whose change was then skipped or applied late.
-pub fn out_of_sequence(history: &History) -> Option<(Pattern, Candidate)> {
+pub(crate) fn out_of_sequence(history: &History) -> Option<(Pattern, Candidate)> {
     let delivered = || history.steps.keys().filter(|step| is_delivered(history, *step)).take(EFFECTS_MAX);
     let candidate =
         delivered().filter(|newer| !history.has_fault() && history.is_effect(*newer)).find_map(|newer| {

@@ -12,12 +12,12 @@ use crate::step::ids::{MessageId, StepId};
 use crate::step::{ActorKind, Statement, Step, StepBody, Steps};
 
 /// The most steps that are examined in a search for messages handled out of order.
-pub const STEPS_MAX: usize = 200;
+pub(super) const STEPS_MAX: usize = 200;
 /// The length from which a word with a digit is ignored, as a probable timestamp or random id.
 const VOLATILE_CHARACTERS: usize = 8;
 
 /// Whether the work of two requests or jobs was interleaved, or one job had several messages at once.
-pub fn has_overlap(steps: &Steps) -> bool {
+pub(crate) fn has_overlap(steps: &Steps) -> bool {
     let is_delivery = |step: &Step| step.broker().is_some_and(broker::Step::is_delivery);
     let is_work = |step: &&Step| {
         is_delivery(step)
@@ -38,7 +38,7 @@ fn age_of(history: &History, step: StepId) -> Option<(ActorKind, usize)> {
 }
 
 /// Chooses the rerun that confirms that step `early` running before `late` caused the violation, if any can.
-pub fn test_of(history: &History, early: StepId, late: &Effect) -> Option<CauseTest> {
+pub(crate) fn test_of(history: &History, early: StepId, late: &Effect) -> Option<CauseTest> {
     history.evidence.serial_differences?;
     if history.has_fault() {
         Some(CauseTest::WithoutFault)
@@ -51,7 +51,7 @@ pub fn test_of(history: &History, early: StepId, late: &Effect) -> Option<CauseT
 
 /// Chooses the rerun that verifies that the message of step `newer` overtook an older one. If their work
 /// overlaps, a race may be the cause instead, so the same order must also break without that overlap.
-pub fn reorder_test(history: &History, newer: StepId, late: &Effect) -> Option<CauseTest> {
+pub(crate) fn reorder_test(history: &History, newer: StepId, late: &Effect) -> Option<CauseTest> {
     let (step, until) = (*history.task(newer).first()?, late.commit);
     let is_work =
         |step: &StepId| matches!(history.steps[*step].body, StepBody::Statement(_) | StepBody::Command(_));
@@ -70,7 +70,7 @@ fn with_deliveries(history: &History, steps: &[StepId]) -> Vec<StepId> {
 }
 
 /// Finds a message whose handler found no row because it overtook the older message that writes the row.
-pub fn came_early(history: &History) -> Option<Candidate> {
+pub(crate) fn came_early(history: &History) -> Option<Candidate> {
     let is_empty = |statement: &Statement| statement.row_count == Some(0) && statement.error.is_none();
     let is_unusual = |step: &StepId| {
         history.statement(*step).is_some_and(|own| {
@@ -125,7 +125,7 @@ fn content(effect: &Effect) -> Option<Vec<String>> {
 }
 
 /// The words of a text, without probable ids and times.
-pub fn steady_words(text: &str) -> Vec<String> {
+pub(crate) fn steady_words(text: &str) -> Vec<String> {
     let words = text.split(|letter: char| letter.is_whitespace() || "\"',(){}[]/".contains(letter));
     let is_steady = |word: &&str| {
         word.len() < VOLATILE_CHARACTERS || !word.contains(|letter: char| letter.is_ascii_digit())
@@ -134,7 +134,7 @@ pub fn steady_words(text: &str) -> Vec<String> {
 }
 
 /// Finds two jobs that made the same publishes, calls or inserts as in the serial run, but in reverse order.
-pub fn overtaken(history: &History) -> Option<Candidate> {
+pub(crate) fn overtaken(history: &History) -> Option<Candidate> {
     let relevance = &history.relevance;
     if effects::counts(&history.effects) != effects::counts(&history.serial_effects) {
         return None;
@@ -173,7 +173,7 @@ pub fn overtaken(history: &History) -> Option<Candidate> {
 }
 
 /// Blames delivery order if the run has only non-overlapping deliveries, ordered unlike the serial run's.
-pub fn delivered_out_of_order(history: &History) -> Option<Candidate> {
+pub(crate) fn delivered_out_of_order(history: &History) -> Option<Candidate> {
     history.evidence.serial_differences?;
     let messages = |steps: &Steps| {
         let deliveries = steps.iter_enumerated().filter_map(|(index, step)| Some((index, step.broker()?)));

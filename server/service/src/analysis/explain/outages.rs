@@ -31,7 +31,7 @@ fn count(steps: &Steps, shape: &str) -> usize {
 }
 
 /// Names the failed call or publish for a sentence, such as "call `POST /charges`".
-pub fn noun(history: &History, outage: &Outage) -> String {
+pub(crate) fn noun(history: &History, outage: &Outage) -> String {
     match outage {
         Outage::Call(call, ..) => EffectBody::Call(call).noun(&history.relevance),
         Outage::Publish(publish, _) => EffectBody::Publish(publish).noun(&history.relevance),
@@ -39,7 +39,7 @@ pub fn noun(history: &History, outage: &Outage) -> String {
 }
 
 /// The possible explanations of a violation in which a call or publish failed in an outage and was lost.
-pub fn causes(history: &History) -> Vec<(Pattern, Candidate)> {
+pub(super) fn causes(history: &History) -> Vec<(Pattern, Candidate)> {
     let Some(failure) = Failure::find(history) else { return Vec::new() };
     match (failure.outage, failure.retry) {
         (Outage::Publish(_, error), _) if !error.is_reported() => {
@@ -59,12 +59,12 @@ pub fn causes(history: &History) -> Vec<(Pattern, Candidate)> {
 }
 
 /// Whether a call or a publish failed in an injected outage, and never succeeded afterwards.
-pub fn has_left_work(history: &History) -> bool {
+pub(crate) fn has_left_work(history: &History) -> bool {
     Failure::find(history).is_some()
 }
 
 /// Whether the run has an outage, after which no operation like the failed one took effect.
-pub fn has_no_success_after_outage(steps: &Steps) -> bool {
+pub(crate) fn has_no_success_after_outage(steps: &Steps) -> bool {
     let failed = |(index, step): (StepId, &Step)| Some((index, shape_of(&step.outage()?.attempt())?));
     steps.iter_enumerated().find_map(failed).is_some_and(|(fault, shape)| count(&steps[fault..], &shape) == 0)
 }

@@ -23,7 +23,7 @@ const KEY_CHARACTERS_MAX: usize = 40;
 
 /// A specific mistake, which the summary names instead of the cause's general kind of anomaly.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Pattern {
+pub(super) enum Pattern {
     Reordered,
     EarlyWebhook,
     EarlyMessage,
@@ -60,7 +60,7 @@ pub enum Pattern {
 }
 
 impl Pattern {
-    pub fn name(self) -> &'static str {
+    pub(super) fn name(self) -> &'static str {
         match self {
             Self::Reordered | Self::OutOfSequence => "reordering",
             Self::EarlyWebhook | Self::EarlyMessage | Self::EarlyInQueue => Self::Reordered.name(),
@@ -93,7 +93,7 @@ impl Pattern {
 }
 
 /// Narrows a general anomaly, such as a lost update, to a specific mistake, such as an early lock release.
-pub fn refine(history: &History, candidate: &Candidate) -> Option<(Pattern, Cause)> {
+pub(crate) fn refine(history: &History, candidate: &Candidate) -> Option<(Pattern, Cause)> {
     let cause = &candidate.cause;
     let kind = cause.kind?;
     let (pattern, sentence, steps) = match kind {
@@ -119,7 +119,7 @@ pub fn refine(history: &History, candidate: &Candidate) -> Option<(Pattern, Caus
 }
 
 /// A recognised mistake, the sentence that explains it, and the steps that show it.
-pub type Explanation = (Pattern, String, Vec<StepId>);
+pub(super) type Explanation = (Pattern, String, Vec<StepId>);
 
 /// Finds a row that a poller claimed before it crashed, and that nothing released or took over.
 fn endless_claim(history: &History, cause: &Cause) -> Option<Explanation> {
@@ -161,7 +161,7 @@ fn endless_claim(history: &History, cause: &Cause) -> Option<Explanation> {
 }
 
 /// Finds a called service that read stale data because its caller had not committed yet.
-pub fn call_before_commit(history: &History) -> Option<(Pattern, Candidate)> {
+pub(crate) fn call_before_commit(history: &History) -> Option<(Pattern, Candidate)> {
     history.effects.iter().take(CALLS_MAX).filter(|_| history.evidence.serial_differences.is_none()).find_map(
         |write| {
             let mut open = history.after(write.step).iter().copied().take_while(|step| *step < write.commit);
@@ -222,7 +222,7 @@ fn lost_publish(history: &History, cause: &Cause) -> Option<Explanation> {
 }
 
 /// A conditional write that changed nothing, and the same statement of another request or job, which won.
-pub struct Refusal<'a> {
+pub(super) struct Refusal<'a> {
     step: StepId,
     pub winner: StepId,
     pub change: &'a RowChange,
@@ -230,7 +230,7 @@ pub struct Refusal<'a> {
 
 /// Recognises a write that changed no row because a rival won: a failed compare-and-set, or an insert of a
 /// deduplication row that already exists.
-pub fn refusal_at<'a>(history: &History<'a>, step: StepId) -> Option<Refusal<'a>> {
+pub(crate) fn refusal_at<'a>(history: &History<'a>, step: StepId) -> Option<Refusal<'a>> {
     let statement = history.statement(step).filter(|own| own.row_count == Some(0) && own.error.is_none())?;
     let sql = history.sql(step);
     sql.verb()?;
@@ -294,7 +294,7 @@ fn is_retried(history: &History, step: StepId) -> bool {
 }
 
 /// Finds an update that an optimistic lock refused, but whose request or job ended as if it had succeeded.
-pub fn dropped_update(history: &History) -> Option<(Pattern, Candidate)> {
+pub(crate) fn dropped_update(history: &History) -> Option<(Pattern, Candidate)> {
     let gives_up = |step: &StepId| match &history.steps[*step].body {
         StepBody::Response(reply) => !matches!(reply, Reply::Answered { status: ..300, .. }),
         StepBody::Broker(sent) => matches!(sent.act, broker::Act::Requeue | broker::Act::Reject),
@@ -372,7 +372,7 @@ fn explain_key(history: &History, first: Call, again: Call) -> Explanation {
 }
 
 /// Finds a call that was repeated with a new idempotency key, if the broken invariant is about such keys.
-pub fn changing_key(history: &History) -> Option<(Pattern, Candidate)> {
+pub(crate) fn changing_key(history: &History) -> Option<(Pattern, Candidate)> {
     let has_serial_run = history.evidence.serial_differences.is_some();
     let (counts, serial_counts) =
         (effects::counts(&history.effects), effects::counts(&history.serial_effects));

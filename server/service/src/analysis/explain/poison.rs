@@ -17,7 +17,7 @@ use crate::step::{Reply, StepBody};
 const DATA_ERRORS: [&str; 3] = ["22", "23502", "23514"];
 
 /// Finds a message that came again and again, or that ended its consumer, without a race or a fault.
-pub fn poison_message(history: &History) -> Option<(Pattern, Candidate)> {
+pub(crate) fn poison_message(history: &History) -> Option<(Pattern, Candidate)> {
     let steps = history.steps;
     if history.has_fault() {
         return None;

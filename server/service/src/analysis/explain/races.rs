@@ -18,7 +18,7 @@ const UNLOCKS: [&str; 2] = ["pg_advisory_unlock", "pg_advisory_unlock_all"];
 
 /// A read that missed another actor's write.
 #[derive(Clone, Copy)]
-pub struct Race {
+pub(super) struct Race {
     pub read: StepId,
     pub write: StepId,
     /// The step that committed the write.
@@ -27,28 +27,28 @@ pub struct Race {
 
 /// The steps that took and released an exclusive row lock, an advisory lock or a Redis lock.
 #[derive(Clone, Copy)]
-pub struct Lock {
+pub(super) struct Lock {
     pub taken: StepId,
     pub released: StepId,
 }
 
 /// A lock that both the reader and the writer of a race took, with the steps in which each held it.
 #[derive(Clone, Copy)]
-pub struct CommonLock {
+pub(super) struct CommonLock {
     pub reader: Lock,
     pub writer: Lock,
 }
 
 impl Lock {
     /// Whether the lock was held during a step.
-    pub fn covers(self, step: StepId) -> bool {
+    pub(super) fn covers(self, step: StepId) -> bool {
         (self.taken..=self.released).contains(&step)
     }
 }
 
 impl Race {
     /// Finds the stale read and the missed write behind a cause: the pair that its confirming rerun reorders.
-    pub fn of(history: &History, Candidate { cause, test }: &Candidate) -> Option<Self> {
+    pub(super) fn of(history: &History, Candidate { cause, test }: &Candidate) -> Option<Self> {
         let named = history.evidence.missed.iter().filter(|MissedWrite { read, write }| {
             cause.marked().contains(read) && cause.marked().contains(write)
         });
@@ -70,13 +70,13 @@ impl Race {
     }
 
     /// The step that acted on the stale read: the reader's last write, call, publish or error in `cause`.
-    pub fn action(self, history: &History, cause: &Cause) -> Option<StepId> {
+    pub(super) fn action(self, history: &History, cause: &Cause) -> Option<StepId> {
         let acts = |step: &StepId| history.is_effect(*step) || history.error_code(*step).is_some();
         history.after(self.read).iter().copied().filter(|step| cause.marked().contains(step)).rfind(acts)
     }
 
     /// The locks that both the reader and the writer took.
-    pub fn common_locks(self, history: &History) -> Vec<CommonLock> {
+    pub(crate) fn common_locks(self, history: &History) -> Vec<CommonLock> {
         let locks = |step: StepId| {
             history
                 .task(step)
@@ -95,13 +95,13 @@ impl Race {
 }
 
 /// The key that a Redis command tries to acquire with `SET … NX` or `SETNX`.
-pub fn wanted_key(command: &Command) -> Option<&Key> {
+pub(crate) fn wanted_key(command: &Command) -> Option<&Key> {
     let has_option =
         command.name == "SET" && command.text.split(' ').any(|word| word.eq_ignore_ascii_case("NX"));
     command.keys.first().filter(|_| has_option || command.name == "SETNX")
 }
 
-pub fn deletes(command: &Command, key: &Key) -> bool {
+pub(super) fn deletes(command: &Command, key: &Key) -> bool {
     command.changes.iter().any(|change| change.key == *key && change.lifetime == Lifetime::Ended)
 }
 
@@ -114,13 +114,13 @@ fn is_advisory(history: &History, step: StepId) -> bool {
 }
 
 /// Whether the step tried an advisory lock, and did not get it.
-pub fn is_refused_lock(history: &History, step: StepId) -> bool {
+pub(crate) fn is_refused_lock(history: &History, step: StepId) -> bool {
     let result = history.statement(step).and_then(|statement| statement.rows.first()?.first()?.as_deref());
     matches!(result, Some("false" | "f")) && is_advisory(history, step)
 }
 
 /// The last step before `refused` that got the same advisory lock.
-pub fn lock_holder(history: &History, refused: StepId) -> Option<StepId> {
+pub(crate) fn lock_holder(history: &History, refused: StepId) -> Option<StepId> {
     let got_a_lock = |step: StepId| is_advisory(history, step) && !is_refused_lock(history, step);
     refused.earlier().rfind(|step| got_a_lock(*step) && is_same_lock(history, *step, refused))
 }
@@ -162,7 +162,7 @@ fn is_same_lock(history: &History, first: StepId, second: StepId) -> bool {
 }
 
 /// Finds a lock that both actors took, but that the first released before its work had taken effect.
-pub fn early_release(history: &History, candidate: &Candidate) -> Option<Explanation> {
+pub(crate) fn early_release(history: &History, candidate: &Candidate) -> Option<Explanation> {
     let race = Race::of(history, candidate)?;
     let action = race.action(history, &candidate.cause);
     // Count only a lock that covers the read, or that was taken before it with no write in between.

@@ -28,7 +28,7 @@ const DATA_FLOW: u32 = 3;
 const UNIQUE_VIOLATIONS: [&str; 2] = ["23505", "23P01"];
 
 /// The violation's possible causes in which a read missed a write, with their scores, the likeliest first.
-pub fn stale_reads(history: &History) -> Vec<(Weight, Candidate)> {
+pub(crate) fn stale_reads(history: &History) -> Vec<(Weight, Candidate)> {
     let mut pairs: Vec<(StepId, StepId, StepId)> = (history.evidence.missed.iter())
         .filter(|missed| history.statement(missed.read).is_some_and(|statement| statement.error.is_none()))
         .filter_map(|&MissedWrite { read, write }| Some((read, write, history.commit(write)?)))
@@ -59,7 +59,7 @@ pub fn stale_reads(history: &History) -> Vec<(Weight, Candidate)> {
 }
 
 /// Finds a client that read a view after its own write, but before a worker had copied that write to the view.
-pub fn lagging_view(history: &History) -> Option<(Pattern, Candidate)> {
+pub(crate) fn lagging_view(history: &History) -> Option<(Pattern, Candidate)> {
     history.evidence.missed.iter().take(PAIRS_MAX).find_map(|&MissedWrite { read, write: copy }| {
         let only_reads = history.sql(read).verb().is_none()
             && !history.task(read).iter().any(|step| history.is_effect(*step));
@@ -88,7 +88,7 @@ pub fn lagging_view(history: &History) -> Option<(Pattern, Candidate)> {
 }
 
 /// Whether a result column names a table column, perhaps with an ORM's prefix, as in `Stock_id`.
-pub fn is_alias(result: &str, column: &str) -> bool {
+pub(crate) fn is_alias(result: &str, column: &str) -> bool {
     let (result, column) = (result.to_lowercase(), column.to_lowercase());
     result.strip_suffix(&column).is_some_and(|prefix| prefix.is_empty() || prefix.ends_with(['_', '.']))
 }
@@ -99,7 +99,7 @@ fn is_same_value(one: Option<&str>, other: Option<&str>) -> bool {
 }
 
 /// Locates a cell of a table's `row` in the statement's result, as a row index and a column index.
-pub fn find_cell(
+pub(crate) fn find_cell(
     statement: &Statement,
     change: &RowChange,
     row: &Row,

@@ -27,21 +27,21 @@ const EPOCH_RANGES: [std::ops::Range<f64>; 2] = [1.5e9..4e9, 1.5e12..4e12];
 const CHANGES_MAX: usize = 100;
 
 /// A row's net change from the saved state to the end of the run.
-pub struct FinalRow {
+pub(super) struct FinalRow {
     pub change: RowChange,
     /// The row as the serial run left it, if it existed before and neither run deleted it.
     pub serial: Option<Row>,
 }
 
 /// A table in which the run and the serial run end with different numbers of rows.
-pub struct Growth {
+pub(super) struct Growth {
     pub table: Rc<TableInfo>,
     pub rows: isize,
     pub serial_rows: isize,
 }
 
 #[derive(Default)]
-pub struct Relevance {
+pub(super) struct Relevance {
     pub rows: Vec<FinalRow>,
     pub growths: Vec<Growth>,
     /// Whether the violation is a failed request or a process exit.
@@ -56,7 +56,7 @@ pub struct Relevance {
 }
 
 impl Relevance {
-    pub fn new(evidence: &Evidence) -> Self {
+    pub(super) fn new(evidence: &Evidence) -> Self {
         let found = evidence.values.iter().map(|value| &value.found);
         let mut relevance = Self {
             named: found.chain(evidence.cells).flat_map(|text| words(text)).collect(),
@@ -101,7 +101,7 @@ impl Relevance {
     }
 
     /// Whether the violation is known to concern other data, so that a race on this row cannot explain it.
-    pub fn is_beside_the_finding(&self, change: &RowChange) -> bool {
+    pub(crate) fn is_beside_the_finding(&self, change: &RowChange) -> bool {
         self.has_subject && !self.is_named(change)
     }
 
@@ -143,7 +143,7 @@ impl Relevance {
     }
 
     /// How closely a table or column of this name is tied to the broken invariant.
-    pub fn of_name(&self, name: &str) -> u32 {
+    pub(crate) fn of_name(&self, name: &str) -> u32 {
         let name = name.rsplit('.').next().unwrap_or_default().to_lowercase();
         let forms = [format!("{name}s"), name.trim_end_matches('s').to_owned(), name.clone()];
         let is_hinted = forms.iter().any(|form| self.hinted.contains(form));
@@ -151,14 +151,14 @@ impl Relevance {
     }
 
     /// Scores a column's relevance to the violation. Being named does not count for a primary key column.
-    pub fn of_column(&self, table: &TableInfo, column: ColumnId) -> u32 {
+    pub(crate) fn of_column(&self, table: &TableInfo, column: ColumnId) -> u32 {
         let info = table.columns.get(column).filter(|_| !table.key.contains(&column));
         info.map_or(0, |info| self.of_name(&info.name))
             + self.differing.get(&(table.oid, column)).unwrap_or(&0)
     }
 
     /// How closely a row change is tied to the broken invariant.
-    pub fn of_change(&self, change: &RowChange) -> u32 {
+    pub(crate) fn of_change(&self, change: &RowChange) -> u32 {
         let table = &change.table;
         let own = match (&change.old, &change.new) {
             (Some(old), Some(new)) => {
@@ -174,27 +174,27 @@ impl Relevance {
         self.of_name(&table.name) + own
     }
 
-    pub fn of_changes(&self, changes: &[RowChange]) -> u32 {
+    pub(crate) fn of_changes(&self, changes: &[RowChange]) -> u32 {
         changes.iter().take(CHANGES_MAX).map(|change| self.of_change(change)).max().unwrap_or(0)
     }
 
     /// The relevance of calls and publishes, which invariants read as `interleave.calls` and `.published`.
-    pub fn of_calls(&self) -> u32 {
+    pub(crate) fn of_calls(&self) -> u32 {
         self.of_name("calls").max(self.of_name("published")) + DIFFERS * u32::from(self.calls_differ)
     }
 
-    pub fn is_about_keys(&self) -> bool {
+    pub(crate) fn is_about_keys(&self) -> bool {
         self.named.iter().chain(&self.hinted).any(|word| word.starts_with("idempoten"))
             || self.of_name("key") > 0
     }
 
-    pub fn of_row(&self, row: &FinalRow) -> u32 {
+    pub(crate) fn of_row(&self, row: &FinalRow) -> u32 {
         let wrong = row.wrong_columns().into_iter().map(|column| self.of_column(&row.change.table, column));
         self.of_change(&row.change) + wrong.max().unwrap_or(0)
     }
 
     /// Whether the cell is known to end as it does in the serial run.
-    pub fn ends_as_in_serial_run(&self, change: &RowChange, column: ColumnId) -> bool {
+    pub(crate) fn ends_as_in_serial_run(&self, change: &RowChange, column: ColumnId) -> bool {
         let row = self.rows.iter().find(|row| is_same_row(&row.change, change));
         row.is_some_and(|row| row.serial.is_some() && !row.wrong_columns().contains(&column))
     }
@@ -202,13 +202,13 @@ impl Relevance {
 
 impl FinalRow {
     /// The columns that differ from the serial run, apart from times.
-    pub fn wrong_columns(&self) -> Vec<ColumnId> {
+    pub(crate) fn wrong_columns(&self) -> Vec<ColumnId> {
         differing_columns(&self.change.table, self.change.new.as_ref(), self.serial.as_ref())
     }
 }
 
 /// The columns that an update changed, apart from times that only moved.
-pub fn changed_columns(change: &RowChange) -> Vec<ColumnId> {
+pub(crate) fn changed_columns(change: &RowChange) -> Vec<ColumnId> {
     differing_columns(&change.table, change.old.as_ref(), change.new.as_ref())
 }
 
@@ -221,19 +221,19 @@ fn differing_columns(table: &TableInfo, one: Option<&Row>, other: Option<&Row>) 
     table.columns.keys().filter(differs).collect()
 }
 
-pub fn cell(row: &Row, column: ColumnId) -> Option<&str> {
+pub(super) fn cell(row: &Row, column: ColumnId) -> Option<&str> {
     row.get(column)?.as_deref()
 }
 
-pub fn number(row: Option<&Row>, column: ColumnId) -> Option<f64> {
+pub(super) fn number(row: Option<&Row>, column: ColumnId) -> Option<f64> {
     cell(row?, column)?.parse().ok()
 }
 
-pub fn is_number(table: &TableInfo, column: ColumnId) -> bool {
+pub(super) fn is_number(table: &TableInfo, column: ColumnId) -> bool {
     NUMBER_TYPES.contains(&table.columns[column].type_oid)
 }
 
-pub fn is_time(table: &TableInfo, column: ColumnId, value: Option<&str>) -> bool {
+pub(crate) fn is_time(table: &TableInfo, column: ColumnId, value: Option<&str>) -> bool {
     let Some(value) = value else { return false };
     let is_epoch = |number: f64| EPOCH_RANGES.iter().any(|range| range.contains(&number));
     TIME_TYPES.contains(&table.columns[column].type_oid)
@@ -241,7 +241,7 @@ pub fn is_time(table: &TableInfo, column: ColumnId, value: Option<&str>) -> bool
 }
 
 /// Whether two changes hit the same row: by primary key, or else if one's new row is the other's old row.
-pub fn is_same_row(one: &RowChange, other: &RowChange) -> bool {
+pub(crate) fn is_same_row(one: &RowChange, other: &RowChange) -> bool {
     if one.table.oid != other.table.oid {
         return false;
     }

@@ -33,7 +33,7 @@ fn work_of(history: &History, step: StepId) -> Vec<StepId> {
 }
 
 /// Finds work that was given up after it had lost its conflicts.
-pub fn ran_out(history: &History) -> Option<(Pattern, Candidate)> {
+pub(crate) fn ran_out(history: &History) -> Option<(Pattern, Candidate)> {
     let losses = history.steps.keys().rev().filter(|step| has_lost(history, *step));
     let candidate = losses.take(LOSSES_MAX).find_map(|last| given_up_after(history, last))?;
     Some((Pattern::RetriesRanOut, candidate))

@@ -21,7 +21,7 @@ use crate::step::{Reply, StepBody};
 const FAILED_STATES: [&str; 6] = ["cancelled", "canceled", "declined", "rejected", "failed", "aborted"];
 
 /// Finds a write that a failed saga left in place. No rerun tests this, so the broken invariant must read its table.
-pub fn missing_compensation(history: &History) -> Option<(Pattern, Candidate)> {
+pub(crate) fn missing_compensation(history: &History) -> Option<(Pattern, Candidate)> {
     let invariants: Vec<_> = history.evidence.invariants.iter().map(|sql| Sql::new(sql)).collect();
     let is_read = |name: &str| invariants.iter().any(|sql| sql.names(name));
     if history.evidence.serial_differences.is_some() || history.has_fault() || is_read("interleave") {

@@ -65,14 +65,14 @@ impl Token {
 }
 
 #[derive(Debug, Clone, Default)]
-pub struct Sql {
+pub(super) struct Sql {
     tokens: Vec<Token>,
     comments: Vec<String>,
 }
 
 impl Sql {
     /// Tokenizes a statement. An unreadable rest, such as a truncated string, becomes an ellipsis.
-    pub fn new(text: &str) -> Self {
+    pub(super) fn new(text: &str) -> Self {
         let start = &text[..text.floor_char_boundary(SQL_BYTES_MAX)];
         let mut raw = Vec::new();
         let result = Tokenizer::new(&PostgreSqlDialect {}, start)
@@ -107,29 +107,29 @@ impl Sql {
     }
 
     /// The statement's keywords and identifiers, without values, so that repeats of it compare equal.
-    pub fn shape(&self) -> String {
+    pub(crate) fn shape(&self) -> String {
         let is_word =
             |token: &&Token| token.class != Class::Other && !token.is_any(&["null", "true", "false"]);
         self.tokens.iter().filter(is_word).map(|token| token.text.as_str()).collect::<Vec<_>>().join(" ")
     }
 
-    pub fn has(&self, keyword: &str) -> bool {
+    pub(super) fn has(&self, keyword: &str) -> bool {
         self.tokens.iter().any(|token| token.is(keyword))
     }
 
     /// Whether the statement mentions this column or table. A schema prefix in `name` is ignored.
-    pub fn names(&self, name: &str) -> bool {
+    pub(super) fn names(&self, name: &str) -> bool {
         let name = name.rsplit('.').next().unwrap_or_default();
         self.tokens.iter().any(|token| token.is_name(name))
     }
 
     /// Whether the statement mentions the column after a WHERE.
-    pub fn filters_by(&self, column: &str) -> bool {
+    pub(crate) fn filters_by(&self, column: &str) -> bool {
         self.tokens.iter().skip_while(|token| !token.is("where")).any(|token| token.is_name(column))
     }
 
     /// Whether the WHERE clause has a lower bound on the column, as in `id > $1`.
-    pub fn bounds_below(&self, column: &str) -> bool {
+    pub(crate) fn bounds_below(&self, column: &str) -> bool {
         let condition: Vec<_> = self.tokens.iter().skip_while(|token| !token.is("where")).collect();
         // `(created_at, id) > ($1, $2)` compares its first column first.
         let is_bounded = |index: usize| {
@@ -144,12 +144,12 @@ impl Sql {
         (0..condition.len()).any(|index| condition[index].is_name(column) && is_bounded(index))
     }
 
-    pub fn aggregates(&self) -> bool {
+    pub(super) fn aggregates(&self) -> bool {
         self.tokens.windows(2).any(|pair| pair[0].is_any(&AGGREGATES) && pair[1].is("("))
     }
 
     /// The kind of write: `insert`, `update`, `delete` or `merge`; none for a query.
-    pub fn verb(&self) -> Option<&'static str> {
+    pub(super) fn verb(&self) -> Option<&'static str> {
         let verb_at = |index: usize| {
             let is_lock = index > 0 && self.tokens[index - 1].is_any(&["for", "key"]);
             ["insert", "update", "delete", "merge"]
@@ -160,19 +160,19 @@ impl Sql {
     }
 
     /// Whether the statement has a locking clause, such as FOR UPDATE or FOR SHARE.
-    pub fn locks_rows(&self) -> bool {
+    pub(crate) fn locks_rows(&self) -> bool {
         self.tokens
             .windows(2)
             .any(|pair| pair[0].is("for") && pair[1].is_any(&["update", "share", "no", "key"]))
     }
 
     /// Whether the statement has FOR UPDATE or FOR NO KEY UPDATE.
-    pub fn locks_rows_exclusively(&self) -> bool {
+    pub(crate) fn locks_rows_exclusively(&self) -> bool {
         self.tokens.windows(2).any(|pair| pair[0].is("for") && pair[1].is_any(&["update", "no"]))
     }
 
     /// The table name after the statement's first UPDATE, INTO or FROM.
-    pub fn table(&self) -> Option<&str> {
+    pub(super) fn table(&self) -> Option<&str> {
         let keyword = self.tokens.iter().position(|token| token.is_any(&["update", "into", "from"]))?;
         let is_qualified = self.tokens.get(keyword + 2).is_some_and(|token| token.is("."));
         let name = self.tokens.get(keyword + if is_qualified { 3 } else { 1 })?;
@@ -180,7 +180,7 @@ impl Sql {
     }
 
     /// Whether the statement overwrites the column without using its stored value, unlike `n = n + 1`.
-    pub fn replaces(&self, column: &str) -> bool {
+    pub(super) fn replaces(&self, column: &str) -> bool {
         let sets = (0..self.tokens.len()).filter(|index| self.tokens[*index].is("set"));
         sets.flat_map(|set| self.items(self.clause(set))).any(|assignment| {
             let Some((target, value)) = self.tokens[assignment].split_first() else { return false };
@@ -192,7 +192,7 @@ impl Sql {
     }
 
     /// The source file and line that sent the statement, from a comment such as sqlcommenter adds.
-    pub fn origin(&self) -> Option<String> {
+    pub(super) fn origin(&self) -> Option<String> {
         let pairs = self.comments.iter().flat_map(|comment| comment.split(','));
         let pairs: Vec<(&str, String)> = pairs
             .filter_map(|pair| pair.trim().split_once(['=', ':']))
@@ -213,7 +213,7 @@ impl Sql {
 
     /// The statement without comments, quotes around names, and long lists. An update keeps the assignments
     /// to `columns`, of which the first matter most.
-    pub fn folded(&self, columns: &[&str]) -> String {
+    pub(super) fn folded(&self, columns: &[&str]) -> String {
         let all = 0..self.tokens.len();
         if self.length(all.clone()) <= SHORT_STATEMENT {
             return self.text(&[], &[]);

@@ -11,7 +11,7 @@ use crate::step::ids::StepId;
 
 /// A poison message: a row that a worker kept retrying, and that blocked it until the tester deleted it.
 #[derive(Debug, Clone)]
-pub struct Blocker {
+pub(crate) struct Blocker {
     /// A description of the row, such as "the row of `outbox` with id 1".
     pub row: String,
     /// The steps of the worker's first attempts to process the row.
@@ -20,7 +20,7 @@ pub struct Blocker {
     pub error: Option<String>,
 }
 
-pub fn blocked_queue(history: &History) -> Option<(Pattern, Candidate)> {
+pub(crate) fn blocked_queue(history: &History) -> Option<(Pattern, Candidate)> {
     let Blocker { steps, .. } = history.evidence.blocker?;
     let name = history.name(*steps.first()?);
     let sentence = format!(
@@ -33,7 +33,7 @@ pub fn blocked_queue(history: &History) -> Option<(Pattern, Candidate)> {
 }
 
 /// Explains a deadlock that involves a Redis lock, which neither Redis nor PostgreSQL can detect.
-pub fn deadlock(history: &History) -> Option<(Pattern, Candidate)> {
+pub(super) fn deadlock(history: &History) -> Option<(Pattern, Candidate)> {
     let cycle = first_cycle(history.steps)?;
     let clause = |(index, wait): (usize, &Wait)| {
         let held = &cycle[(index + cycle.len() - 1) % cycle.len()];

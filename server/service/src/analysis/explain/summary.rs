@@ -27,7 +27,7 @@ const ROWS_MAX: usize = 4;
 const DIFFERENCES_MAX: usize = 2;
 
 /// Builds the short report of a violation. Its size is bounded, however long the run is.
-pub fn summarize(evidence: &Evidence, cause: Option<&Cause>, mask: &dyn Fn(&mut String)) -> Summary {
+pub(crate) fn summarize(evidence: &Evidence, cause: Option<&Cause>, mask: &dyn Fn(&mut String)) -> Summary {
     let history = History::new(evidence);
     let sentence = |text: &str| short(text, SENTENCE_CHARACTERS_MAX, mask);
     let diagnosis = diagnoses(&history).into_iter().find(|(_, candidate)| Some(&candidate.cause) == cause);

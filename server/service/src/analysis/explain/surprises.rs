@@ -10,7 +10,7 @@ use crate::step::ids::StepId;
 use crate::step::{Reply, StepBody};
 
 /// Whether the step is a write that changed nothing, a query that returned false, or a call that got an error status.
-pub fn is_surprise(history: &History, step: StepId) -> bool {
+pub(crate) fn is_surprise(history: &History, step: StepId) -> bool {
     match &history.steps[step].body {
         StepBody::Statement(statement) => {
             let is_false =
@@ -30,7 +30,7 @@ pub fn is_surprise(history: &History, step: StepId) -> bool {
 
 /// The steps in which other actors wrote the rows or keys that `step` used, or took the lock that it was refused.
 /// Only the latest step of each actor is listed.
-pub fn met_by(history: &History, step: StepId) -> Vec<StepId> {
+pub(crate) fn met_by(history: &History, step: StepId) -> Vec<StepId> {
     let mut writes = Vec::new();
     if let Some(command) = history.steps[step].command().filter(|command| !command.is_expiry()) {
         for key in &command.keys {
@@ -50,7 +50,7 @@ pub fn met_by(history: &History, step: StepId) -> Vec<StepId> {
 }
 
 /// The writes that `step` met after it had waited for their locks.
-pub fn blockers_of(history: &History, step: StepId) -> Vec<StepId> {
+pub(crate) fn blockers_of(history: &History, step: StepId) -> Vec<StepId> {
     let Some(holders) = history.statement(step).and_then(|own| own.waits_for.as_ref()) else {
         return Vec::new();
     };
@@ -58,7 +58,7 @@ pub fn blockers_of(history: &History, step: StepId) -> Vec<StepId> {
 }
 
 /// Names a write that [`met_by`] has found for `step`, such as "ann's insert" or "bob's SET".
-pub fn title(history: &History, step: StepId, write: StepId) -> String {
+pub(super) fn title(history: &History, step: StepId, write: StepId) -> String {
     let operation = match history.steps[write].command() {
         Some(command) => &command.name,
         None if history.changes(write).is_empty() => "lock",
@@ -71,7 +71,7 @@ pub fn title(history: &History, step: StepId, write: StepId) -> String {
 }
 
 /// Rewords a cause which says that a call took effect, if that call got an error status.
-pub fn reword_refused_calls(history: &History, Cause { sentence, steps, .. }: &mut Cause) {
+pub(crate) fn reword_refused_calls(history: &History, Cause { sentence, steps, .. }: &mut Cause) {
     for effect in history.effects.iter().filter(|effect| steps.contains(&effect.step.get())) {
         if matches!(effect.body, EffectBody::Call(call) if call.error_answer.is_some()) {
             let noun = effect.noun(&history.relevance);

@@ -15,7 +15,10 @@ use crate::transport::http::shown_body;
 const PAYLOAD_CHARACTERS_MAX: usize = 8_000;
 
 /// Converts each step to its report form and its kind. Secrets are not masked yet.
-pub fn transcript(actors: &TiSlice<ActorId, Actor>, steps: &Steps) -> (Vec<script::Step>, Vec<StepKind>) {
+pub(crate) fn transcript(
+    actors: &TiSlice<ActorId, Actor>,
+    steps: &Steps,
+) -> (Vec<script::Step>, Vec<StepKind>) {
     let name = |actor: &ActorId| actors.get(*actor).map(|actor| actor.name.clone()).unwrap_or_default();
     let convert = |step: &Step| {
         let mut shown = script::Step {
@@ -46,7 +49,7 @@ pub fn transcript(actors: &TiSlice<ActorId, Actor>, steps: &Steps) -> (Vec<scrip
 }
 
 /// The reply to a command of Redis, or the error with which a stub answered a call.
-pub fn reply_to(body: &StepBody) -> Option<&String> {
+pub(crate) fn reply_to(body: &StepBody) -> Option<&String> {
     match body {
         StepBody::Command(command) => command.reply.as_ref(),
         StepBody::Call(call) => call.error_answer.as_ref(),
@@ -54,7 +57,7 @@ pub fn reply_to(body: &StepBody) -> Option<&String> {
     }
 }
 
-pub fn kind(body: &StepBody) -> StepKind {
+pub(super) fn kind(body: &StepBody) -> StepKind {
     match body {
         StepBody::Request(_) => StepKind::Request,
         StepBody::Statement(_) | StepBody::Command(_) | StepBody::Notification { .. } => StepKind::Statement,
@@ -70,21 +73,21 @@ pub fn kind(body: &StepBody) -> StepKind {
 }
 
 /// The name of the service that a crash step killed, unless it is the only service or the step's own actor.
-pub fn crashed_service<'a>(actors: &'a TiSlice<ActorId, Actor>, step: &Step) -> Option<&'a str> {
+pub(crate) fn crashed_service<'a>(actors: &'a TiSlice<ActorId, Actor>, step: &Step) -> Option<&'a str> {
     let own = actors.position(|actor| actor.kind == ActorKind::Worker && actor.process == step.process)?;
     let is_crash = matches!(step.body, StepBody::Fault(Fault::Crash { .. }));
     let is_named = !actors[own].name.starts_with(BACKGROUND);
     (is_crash && is_named && own != step.actor).then_some(&actors[own].name)
 }
 
-pub fn text_of_step(actors: &TiSlice<ActorId, Actor>, step: &Step) -> String {
+pub(crate) fn text_of_step(actors: &TiSlice<ActorId, Actor>, step: &Step) -> String {
     match crashed_service(actors, step) {
         Some(name) => format!("crash: {name} is killed and restarted"),
         None => text(&step.body),
     }
 }
 
-pub fn text(body: &StepBody) -> String {
+pub(super) fn text(body: &StepBody) -> String {
     match body {
         StepBody::Request(request) => http(request),
         StepBody::Statement(statement) => statement.sql.clone(),

@@ -23,7 +23,12 @@ enum Effect<'a> {
 
 impl FlowMap {
     /// Describes in one sentence the work that a crash lost compared with the `serial` run, if any.
-    pub fn loss(&self, actors: &TiSlice<ActorId, Actor>, steps: &Steps, serial: &Steps) -> Option<String> {
+    pub(crate) fn loss(
+        &self,
+        actors: &TiSlice<ActorId, Actor>,
+        steps: &Steps,
+        serial: &Steps,
+    ) -> Option<String> {
         let crash = steps.position(|step| matches!(step.body, StepBody::Fault(Fault::Crash { .. })))?;
         let actor = steps[crash].actor;
         let begins = |step: &Step| match &step.body {

@@ -5,7 +5,7 @@ use broker::Act;
 use crate::report::StepRole;
 use crate::step::{Fault, Outage, Reply, Step, StepBody, TransactionEnd};
 
-pub fn role_of(step: &Step) -> StepRole {
+pub(crate) fn role_of(step: &Step) -> StepRole {
     match &step.body {
         StepBody::Statement(statement) => StepRole::Statement {
             transaction: statement.transaction.get(),

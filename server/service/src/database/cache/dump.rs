@@ -60,7 +60,7 @@ pub(super) struct Dump {
 
 impl Dump {
     /// Dumps the database, or says why a dump would be incomplete. `old_roles` has the pre-setup role OIDs.
-    pub async fn take(database: &mut Database, old_roles: &str) -> Result<Self, String> {
+    pub(super) async fn take(database: &mut Database, old_roles: &str) -> Result<Self, String> {
         if database.external.has_created_roles() {
             return Err("it creates a role, which is no part of the database".into());
         }

@@ -26,7 +26,7 @@ pub(super) struct Folder {
 }
 
 impl Folder {
-    pub fn of_user() -> Option<Self> {
+    pub(crate) fn of_user() -> Option<Self> {
         let folder =
             |variable| std::env::var_os(variable).map(PathBuf::from).filter(|path| path.is_absolute());
         let caches = folder("XDG_CACHE_HOME").or_else(|| Some(folder("HOME")?.join(".cache")))?;
@@ -38,7 +38,7 @@ impl Folder {
     }
 
     /// Reads the cached dump called `name`, if there is one. The error says why the file is unusable.
-    pub fn read(&self, name: &str) -> Result<Option<Dump>, String> {
+    pub(super) fn read(&self, name: &str) -> Result<Option<Dump>, String> {
         let path = self.file(name);
         if !path.is_file() {
             return Ok(None);
@@ -47,7 +47,7 @@ impl Folder {
         dump.map(Some).map_err(|error| format!("{} cannot be used: {error}", path.display()))
     }
 
-    pub fn write(&self, name: &str, dump: &Dump) -> Result<(), String> {
+    pub(super) fn write(&self, name: &str, dump: &Dump) -> Result<(), String> {
         let write = || -> io::Result<()> {
             DirBuilder::new().recursive(true).mode(0o700).create(&self.path)?;
             // A temporary file is private. With this suffix, one left by a crash is evicted like any dump.
@@ -60,17 +60,17 @@ impl Folder {
     }
 
     /// Writes an empty marker file, which records that the setup called `name` must not be cached.
-    pub fn mark(&self, name: &str) -> Result<(), String> {
+    pub(super) fn mark(&self, name: &str) -> Result<(), String> {
         let folder = DirBuilder::new().recursive(true).mode(0o700).create(&self.path);
         let marked = folder.and_then(|()| fs::write(self.path.join(name).with_extension(MARK_EXTENSION), ""));
         marked.map_err(|error| format!("{} cannot be written: {error}", self.path.display()))
     }
 
-    pub fn mark_of(&self, name: &str) -> Option<PathBuf> {
+    pub(crate) fn mark_of(&self, name: &str) -> Option<PathBuf> {
         Some(self.path.join(name).with_extension(MARK_EXTENSION)).filter(|path| path.exists())
     }
 
-    pub fn remove(&self, name: &str) {
+    pub(super) fn remove(&self, name: &str) {
         // Ignore errors: a damaged file that remains is rejected again next time.
         fs::remove_file(self.file(name)).ok();
     }

@@ -17,7 +17,7 @@ const RULES_VERSION: &str = "2";
 const READ_BYTES_MAX: usize = 64 * 1024;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SetupKey {
+pub(crate) struct SetupKey {
     folder: PathBuf,
     patterns: Vec<String>,
     texts_hash: String,
@@ -28,7 +28,7 @@ pub struct SetupKey {
 impl SetupKey {
     /// Computes the key from `parts` (the setup's text and environment) and the files that match `patterns`.
     /// Patterns are relative to `folder`, and a matching folder includes all its files.
-    pub fn new(folder: &Path, parts: &[&str], patterns: &[String]) -> Result<Self, String> {
+    pub(crate) fn new(folder: &Path, parts: &[&str], patterns: &[String]) -> Result<Self, String> {
         // Join with "." because `folder` is empty if the test file was given by a bare file name.
         let folder =
             Path::new(".").join(folder).canonicalize().map_err(|error| unreadable(folder, &error))?;
@@ -43,7 +43,7 @@ impl SetupKey {
     }
 
     /// Lists the inputs of the cache key, as a phrase for the report.
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         let patterns =
             self.patterns.iter().map(|pattern| format!("{:?}", clip(pattern))).collect::<Vec<_>>().join(", ");
         let setup = "the setup's text and the file's env";
@@ -55,7 +55,7 @@ impl SetupKey {
     }
 
     /// Whether the setup may be cached on disk, which needs `cache` patterns to detect changed migrations.
-    pub fn outlives_command(&self) -> bool {
+    pub(crate) fn outlives_command(&self) -> bool {
         !self.patterns.is_empty()
     }
 

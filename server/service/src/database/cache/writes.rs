@@ -31,7 +31,7 @@ fn has_changed(entry: &DirEntry, since: Duration) -> bool {
 }
 
 /// Finds a file changed after `since` in the project that contains `folder`. Fails on too many files.
-pub fn written_file(folder: &Path, since: SystemTime) -> Result<Option<String>, String> {
+pub(crate) fn written_file(folder: &Path, since: SystemTime) -> Result<Option<String>, String> {
     let project = project_of(folder);
     let since = since.duration_since(UNIX_EPOCH).unwrap_or_default().saturating_sub(CLOCK_LAG);
     let entries = WalkDir::new(project).same_file_system(true).into_iter();

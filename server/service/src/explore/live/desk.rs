@@ -29,7 +29,7 @@ const IDLE_PAUSE: Duration = Duration::from_millis(10);
 const TRIES_MAX: usize = 12;
 const UNREPEATABLE: &str = "Statements keep coming at other times, so no run can be repeated.";
 
-pub struct Desk {
+pub(crate) struct Desk {
     purpose: Purpose,
     requests: mpsc::Receiver<Request>,
     pub(super) updates: mpsc::Sender<Update>,

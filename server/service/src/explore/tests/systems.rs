@@ -3,16 +3,17 @@
 use super::Case;
 use crate::world::driver::scripted::{Process, System};
 
-pub const COUNTER: &str =
+pub(crate) const COUNTER: &str =
     "create table counter (id bigint primary key, n bigint); insert into counter values (1, 0);";
-pub const ADD: &str = "update counter set n = n + 1";
-pub const JOB: &str = "
+pub(super) const ADD: &str = "update counter set n = n + 1";
+pub(crate) const JOB: &str = "
     create table job (id bigint primary key, state text, owner bigint, due bigint, meta text, credits bigint);
     insert into job values (1, 'new', 0, 0, '{\"until\": 0}', 0);";
-pub const CREDITED_ONCE: &str = "select credits = 1 from job";
-pub const CLAIM: &str = "update job set state = 'running', due = now() where state = 'new' returning id";
+pub(crate) const CREDITED_ONCE: &str = "select credits = 1 from job";
+pub(crate) const CLAIM: &str =
+    "update job set state = 'running', due = now() where state = 'new' returning id";
 
-pub async fn add(process: &Process, is_fixed: bool) {
+pub(super) async fn add(process: &Process, is_fixed: bool) {
     if is_fixed {
         process.sql(ADD).await;
     } else {
@@ -22,13 +23,13 @@ pub async fn add(process: &Process, is_fixed: bool) {
 }
 
 /// Completes the job and adds a credit. The fixed version is idempotent.
-pub async fn finish(process: &Process, is_fixed: bool) {
+pub(super) async fn finish(process: &Process, is_fixed: bool) {
     let condition = if is_fixed { " where state <> 'done'" } else { "" };
     process.sql(&format!("update job set state = 'done', credits = credits + 1{condition}")).await;
 }
 
 /// Two requests add to a counter, at once or some milliseconds after their responses.
-pub fn counter(delay: Option<u64>, is_fixed: bool) -> Case {
+pub(super) fn counter(delay: Option<u64>, is_fixed: bool) -> Case {
     let system = System::default().route("/", async move |process: Process| {
         process.sql("select id from counter").await;
         match delay {
@@ -41,7 +42,7 @@ pub fn counter(delay: Option<u64>, is_fixed: bool) -> Case {
 }
 
 /// A test case in which two workers poll for one job with the statement `take`.
-pub fn queue(take: String, is_fixed: bool) -> Case {
+pub(super) fn queue(take: String, is_fixed: bool) -> Case {
     let system = System::default().poller("worker", async move |process: Process| {
         if process.sql(&take).await.is_some() {
             finish(&process, is_fixed).await;
@@ -50,7 +51,7 @@ pub fn queue(take: String, is_fixed: bool) -> Case {
     Case::new(JOB, CREDITED_ONCE, system).workers(2)
 }
 
-pub fn leased(seconds: u64, is_fixed: bool) -> Case {
+pub(crate) fn leased(seconds: u64, is_fixed: bool) -> Case {
     queue(
         format!("update job set due = now() + {seconds} where state = 'new' and due < now() returning id"),
         is_fixed,
@@ -58,7 +59,7 @@ pub fn leased(seconds: u64, is_fixed: bool) -> Case {
 }
 
 /// A worker that retries a failed charge after `seconds`. The buggy version changes the idempotency key.
-pub fn backoff(seconds: u64, is_fixed: bool) -> Case {
+pub(crate) fn backoff(seconds: u64, is_fixed: bool) -> Case {
     let system = System::default().poller("worker", async move |process: Process| {
         let Some(tries) = process.sql("select credits from job where state = 'new' and due <= now()").await
         else {
@@ -76,7 +77,7 @@ pub fn backoff(seconds: u64, is_fixed: bool) -> Case {
 }
 
 /// Two workers compete for a job once it is `seconds` old. The buggy version can credit it twice.
-pub fn undo_window(seconds: u64, is_fixed: bool) -> Case {
+pub(crate) fn undo_window(seconds: u64, is_fixed: bool) -> Case {
     let system = System::default().route("/", async |process: Process| {
         process.sql("update job set state = 'posted', due = now()").await;
         202
@@ -94,7 +95,7 @@ pub fn undo_window(seconds: u64, is_fixed: bool) -> Case {
 }
 
 /// A test case in which a worker owns a job for as long as its heartbeat is fresh.
-pub fn heartbeats(is_fixed: bool) -> Case {
+pub(crate) fn heartbeats(is_fixed: bool) -> Case {
     let system = System::default().command("worker", async move |process: Process| {
         let me = process.id();
         process.sql(&format!("insert into runner values ({me}, now() - 1)")).await;
@@ -121,7 +122,7 @@ pub fn heartbeats(is_fixed: bool) -> Case {
 }
 
 /// Two outbox relays with leader election. The buggy version marks an event as sent before publishing.
-pub fn leader(is_fixed: bool) -> Case {
+pub(super) fn leader(is_fixed: bool) -> Case {
     let system = System::default().command("worker", async move |process: Process| {
         while !process.try_advisory_lock().await {
             process.sleep(100).await;

@@ -19,7 +19,7 @@ pub(in crate::explore) enum Order {
 impl Order {
     /// Picks the next move's index, or `None` to continue serially. `current` is the actor in the middle of a
     /// request or job, and `last` the one that moved last.
-    pub fn choose(
+    pub(crate) fn choose(
         self,
         choices: &[Choice],
         current: Option<ActorId>,

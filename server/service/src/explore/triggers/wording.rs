@@ -10,48 +10,49 @@ use crate::step::{Http, Step, StepBody, Steps};
 const STATEMENT_CHARACTERS_MAX: usize = 48;
 const TABLES_CHARACTERS_MAX: usize = 60;
 
-pub const BURST: &str = "all work runs at once, one step each in turn";
-pub const LAST_MESSAGE_FIRST: &str = "consumers get the last message first, where the broker allows that";
-pub const LAST_REQUEST_FIRST: &str = "the last session sends first";
+pub(super) const BURST: &str = "all work runs at once, one step each in turn";
+pub(crate) const LAST_MESSAGE_FIRST: &str =
+    "consumers get the last message first, where the broker allows that";
+pub(crate) const LAST_REQUEST_FIRST: &str = "the last session sends first";
 
 /// The title for a redelivery caused by a crash just before the step `ack`.
-pub fn redelivery(actor_name: &str, ack: &Step) -> String {
+pub(super) fn redelivery(actor_name: &str, ack: &Step) -> String {
     format!("{actor_name} gets message {} twice, because it crashes before it {}", ack.attempt, action(ack))
 }
 
-pub fn repeated_job(actor_name: &str) -> String {
+pub(crate) fn repeated_job(actor_name: &str) -> String {
     format!("{actor_name} crashes before the last commit of its job, so the job may run again")
 }
 
-pub fn repeated_request(request: &Step) -> String {
+pub(crate) fn repeated_request(request: &Step) -> String {
     format!("`{}` is sent again, because its response is lost", request.body.outline())
 }
 
-pub fn repeated_change(actor_name: &str) -> String {
+pub(crate) fn repeated_change(actor_name: &str) -> String {
     format!("change data capture crashes, and publishes a commit of {actor_name} twice")
 }
 
-pub fn lost_answer(call: &Http) -> String {
+pub(crate) fn lost_answer(call: &Http) -> String {
     format!(
         "the answer to `{}` is lost, so the caller may retry",
         StepBody::ServiceCall(call.clone()).outline()
     )
 }
 
-pub fn overtaken(actor_name: &str) -> String {
+pub(crate) fn overtaken(actor_name: &str) -> String {
     format!("one {actor_name} stalls before it writes, and another goes on with later work")
 }
 
-pub fn replaced(actor_name: &str) -> String {
+pub(super) fn replaced(actor_name: &str) -> String {
     format!("one {actor_name} stalls before it writes, and another takes its work over")
 }
 
-pub fn expiry(actor_name: &str, next: &Step) -> String {
+pub(crate) fn expiry(actor_name: &str, next: &Step) -> String {
     format!("{actor_name} stalls in job {} before it {}, and is taken for dead", next.attempt, action(next))
 }
 
 /// The title for a crash between the last of the `earlier` steps and `next`.
-pub fn crash(actor_name: &str, earlier: &Steps, next: &Step) -> String {
+pub(super) fn crash(actor_name: &str, earlier: &Steps, next: &Step) -> String {
     let tables = tables_of_commit(earlier).into_iter().collect::<Vec<_>>().join(", ");
     let done = match earlier.last() {
         Some(previous) if tables.is_empty() => action(previous),
@@ -60,12 +61,12 @@ pub fn crash(actor_name: &str, earlier: &Steps, next: &Step) -> String {
     format!("{actor_name} dies after it {done}, before it {}", action(next))
 }
 
-pub fn crash_after_auto_commit(actor_name: &str, next: &Step) -> String {
+pub(crate) fn crash_after_auto_commit(actor_name: &str, next: &Step) -> String {
     format!("{actor_name} dies after its timer commits the offset, before it {}", action(next))
 }
 
 /// The tables that the transaction of the last step has written.
-pub fn tables_of_commit(steps: &Steps) -> BTreeSet<&str> {
+pub(crate) fn tables_of_commit(steps: &Steps) -> BTreeSet<&str> {
     let transaction = steps.last().and_then(Step::statement).map(|statement| statement.transaction);
     let statements = steps.iter().filter_map(Step::statement);
     let own = statements.filter(|statement| Some(statement.transaction) == transaction);

@@ -62,7 +62,7 @@ enum Dialect {
 }
 
 /// The servers in a variable's PostgreSQL URLs or connection string. `None` if it contains neither.
-pub fn servers(value: &str) -> Option<Vec<Server>> {
+pub(super) fn servers(value: &str) -> Option<Vec<Server>> {
     let urls = urls(value);
     if urls.is_empty() {
         return Keywords::parse(value).map(|keywords| servers_of("", &keywords.pairs));
@@ -71,7 +71,7 @@ pub fn servers(value: &str) -> Option<Vec<Server>> {
 }
 
 /// The value with each address replaced by that of the scratch database.
-pub fn redirect(value: &str, scratch: &Scratch) -> String {
+pub(crate) fn redirect(value: &str, scratch: &Scratch) -> String {
     let urls = urls(value);
     if urls.is_empty()
         && let Some(keywords) = Keywords::parse(value)
@@ -86,7 +86,7 @@ pub fn redirect(value: &str, scratch: &Scratch) -> String {
 }
 
 /// The database name in the first PostgreSQL URL or connection string of `value`.
-pub fn database(value: &str) -> Option<String> {
+pub(super) fn database(value: &str) -> Option<String> {
     let name = urls(value).first().map(|url| url.database);
     name.or_else(|| Keywords::parse(value).map(|keywords| keywords.database())).map(str::to_owned)
 }

@@ -18,7 +18,7 @@ const REFERENCES_MAX: usize = 64;
 const REPOSITORY_MARKERS: [&str; 3] = [".git", ".hg", ".jj"];
 
 #[derive(Debug, Clone)]
-pub struct Setting {
+pub(crate) struct Setting {
     pub name: String,
     /// The variable's value, with `${NAME}` references expanded if it comes from a `.env*` file.
     pub value: String,
@@ -27,7 +27,7 @@ pub struct Setting {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Origin {
+pub(crate) enum Origin {
     TestFile,
     Environment,
     /// A `.env*` file, with its path relative to the command's working directory.
@@ -46,7 +46,7 @@ impl fmt::Display for Origin {
 
 impl Setting {
     /// Whether a command with this `env` in the test file gets this value, and not another.
-    pub fn applies(&self, env: &[(String, String)]) -> bool {
+    pub(crate) fn applies(&self, env: &[(String, String)]) -> bool {
         match env.iter().find(|(name, _)| *name == self.name) {
             Some((_, value)) => self.origin == Origin::TestFile && *value == self.written,
             None => self.origin != Origin::TestFile,
@@ -54,13 +54,13 @@ impl Setting {
     }
 
     /// The variable's name and source for a message, such as "DB_URL in .env".
-    pub fn label(&self) -> String {
+    pub(crate) fn label(&self) -> String {
         format!("{} in {}", clip(&self.name), self.origin)
     }
 }
 
 /// The environment variables of this program, which the processes under test inherit.
-pub fn inherited() -> Vec<(String, String)> {
+pub(crate) fn inherited() -> Vec<(String, String)> {
     let variables = std::env::vars_os();
     variables
         .filter_map(|(name, value)| Some((name.into_string().ok()?, value.to_string_lossy().into())))
@@ -68,7 +68,7 @@ pub fn inherited() -> Vec<(String, String)> {
 }
 
 /// All variables from the test file, the environment and `.env*` files, by precedence. Names may repeat.
-pub fn settings(
+pub(crate) fn settings(
     folders: &[&Path],
     own_env: &[(String, String)],
     inherited: Vec<(String, String)>,
@@ -134,7 +134,7 @@ fn project_folders(start: &Path) -> Vec<&Path> {
 }
 
 /// The nearest folder that has a project's manifest, or else the folder itself.
-pub fn project_of(folder: &Path) -> &Path {
+pub(crate) fn project_of(folder: &Path) -> &Path {
     project_folders(folder).into_iter().find(|folder| is_project(folder)).unwrap_or(folder)
 }
 

@@ -24,7 +24,7 @@ static SCHEME: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 #[derive(Default)]
-pub struct OtherServers {
+pub(crate) struct OtherServers {
     /// The variables that name a Redis server or a broker, highest precedence first.
     found: Vec<Found>,
     /// Whether a variable's name or `{{sqs_url}}` suggests that the project uses AWS.
@@ -63,7 +63,7 @@ struct Url<'a> {
 
 impl OtherServers {
     /// Finds the Redis and broker addresses in `settings`. `uses_sqs` is whether the file has `{{sqs_url}}`.
-    pub fn among(settings: &[Setting], uses_sqs: bool) -> Self {
+    pub(crate) fn among(settings: &[Setting], uses_sqs: bool) -> Self {
         let is_address = |setting: &&Setting| !setting.name.starts_with("INTERLEAVE_");
         let found = settings.iter().filter(is_address).filter_map(|setting| {
             let (kind, form, servers) = by_value(setting, uses_sqs).or_else(|| by_name(setting, settings))?;
@@ -77,12 +77,12 @@ impl OtherServers {
     }
 
     /// Whether a variable names a server of this kind that must be redirected.
-    pub fn has(&self, kind: ServerKind) -> bool {
+    pub(crate) fn has(&self, kind: ServerKind) -> bool {
         self.redirected().any(|found| found.kind == kind)
     }
 
     /// If a variable names `peer`, returns the kind of server and a label such as "REDIS_URL in .env".
-    pub fn server_of(&self, peer: &Peer) -> Option<(ServerKind, String)> {
+    pub(crate) fn server_of(&self, peer: &Peer) -> Option<(ServerKind, String)> {
         self.found.iter().find(|found| found.is(peer)).map(|found| (found.kind, found.setting.label()))
     }
 
@@ -96,7 +96,7 @@ impl OtherServers {
 
     /// The overrides that point Redis and broker variables at `ports`. `env` is the command's `env` in the test
     /// file; apply the result on top of it.
-    pub fn redirect_for(
+    pub(crate) fn redirect_for(
         &self,
         ports: &BTreeMap<ServerKind, u16>,
         env: &[(String, String)],
@@ -128,7 +128,7 @@ impl OtherServers {
     }
 
     /// A message that names the redirected variables. Omits their values, which may be secret.
-    pub fn notice(&self) -> Option<String> {
+    pub(crate) fn notice(&self) -> Option<String> {
         redirect_notice("the test's Redis and stand-ins", self.redirected().map(|found| &found.setting))
     }
 }

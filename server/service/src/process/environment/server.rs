@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use crate::process::Peer;
 
-pub const DEFAULT_PORT: u16 = 5432;
+pub(crate) const DEFAULT_PORT: u16 = 5432;
 const RESOLVE_TIMEOUT: Duration = Duration::from_millis(500);
 /// The folders in which PostgreSQL clients look for a Unix socket if no host is given.
 const SOCKET_FOLDERS: [&str; 4] = ["/var/run/postgresql", "/run/postgresql", "/tmp", "/private/tmp"];
 
 #[derive(PartialEq, Eq)]
-pub struct Server {
+pub(crate) struct Server {
     host: Host,
     port: u16,
 }
@@ -32,7 +32,7 @@ enum Host {
 
 impl Server {
     /// Parses a host and a port. An empty host means this machine, and an invalid port means 5432.
-    pub fn new(host: &str, port: &str) -> Self {
+    pub(crate) fn new(host: &str, port: &str) -> Self {
         let host = host.trim().trim_start_matches('[').trim_end_matches(']');
         let is_local =
             host.is_empty() || host.eq_ignore_ascii_case("localhost") || host.parse().is_ok_and(is_local);
@@ -45,12 +45,12 @@ impl Server {
     }
 
     /// Parses an address of the form `host`, `host:port` or `[address]:port`.
-    pub fn at(address: &str, default_port: &str) -> Self {
+    pub(crate) fn at(address: &str, default_port: &str) -> Self {
         let (host, port) = split_port(address);
         Self::new(host, port.unwrap_or(default_port))
     }
 
-    pub fn is(&self, peer: &Peer) -> bool {
+    pub(crate) fn is(&self, peer: &Peer) -> bool {
         match peer {
             Peer::Tcp(address) => address.port() == self.port && self.has_address(address.ip()),
             Peer::Unix(path) => {
@@ -80,7 +80,7 @@ impl Server {
     }
 }
 
-pub fn split_port(address: &str) -> (&str, Option<&str>) {
+pub(crate) fn split_port(address: &str) -> (&str, Option<&str>) {
     match address.rsplit_once(':') {
         Some((host, port)) if host.ends_with(']') || !host.contains(':') => (host, Some(port)),
         _ => (address, None),

@@ -23,7 +23,7 @@ const LIBPQ: &str = "PG";
 const ALTERNATIVES_MAX: usize = 16;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Field {
+pub(super) enum Field {
     Host,
     Port,
     Name,
@@ -47,7 +47,7 @@ impl Field {
         })
     }
 
-    pub fn redirect(self, value: &str, scratch: &Scratch) -> String {
+    pub(crate) fn redirect(self, value: &str, scratch: &Scratch) -> String {
         match self {
             Self::Host if split_port(value).1.is_some() => format!("{}:{}", scratch.host, scratch.port),
             Self::Host => scratch.host.clone(),
@@ -65,7 +65,7 @@ impl Field {
 }
 
 /// The variables that share a prefix and together configure one database, such as `DB_HOST` and `DB_PORT`.
-pub struct Group<'a> {
+pub(super) struct Group<'a> {
     /// The common prefix of the variables' names, such as `DB_` or `PG`.
     prefix: String,
     /// Each variable and the field it sets, except those that the test file points at the scratch database.
@@ -75,7 +75,7 @@ pub struct Group<'a> {
 }
 
 /// Groups variables by prefix, and returns the groups that may configure a PostgreSQL connection.
-pub fn groups<'a>(settings: &[&'a Setting]) -> Vec<Group<'a>> {
+pub(super) fn groups<'a>(settings: &[&'a Setting]) -> Vec<Group<'a>> {
     let mut by_prefix = BTreeMap::<String, Vec<(&Setting, String)>>::new();
     for setting in settings {
         let name = setting.name.to_uppercase().replace("SSL_MODE", "SSLMODE");
@@ -137,7 +137,7 @@ impl<'a> Group<'a> {
     }
 
     /// Every combination of the group's hosts and ports, with a label, since any file may override another.
-    pub fn servers(&self) -> Vec<(Server, String)> {
+    pub(super) fn servers(&self) -> Vec<(Server, String)> {
         let mut hosts: Vec<_> =
             self.having(Field::Host).map(|host| (host.value.as_str(), host.label())).collect();
         if hosts.is_empty() && self.is_postgres {
@@ -157,7 +157,7 @@ impl<'a> Group<'a> {
     }
 
     /// The conventional variables for the fields that the group lacks. Empty if it has no host, port or name.
-    pub fn missing(&self) -> Vec<(String, Field)> {
+    pub(super) fn missing(&self) -> Vec<(String, Field)> {
         let name_word = match self.prefix.as_str() {
             LIBPQ => "DATABASE",
             "POSTGRES_" => "DB",

@@ -8,7 +8,7 @@ use crate::limits::{JOBS_MAX, STEPS_MAX};
 
 /// The way in which an actor got stuck. Displays as the rest of a sentence that starts with the actor.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Stall {
+pub(crate) enum Stall {
     TooManySteps,
     TooManyJobs,
     SlowStatement(Duration),
@@ -33,7 +33,7 @@ pub enum Stall {
 
 /// Whether we had paused other work, and in which process, while a request hung. Selects the report's advice.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Silence {
+pub(crate) enum Silence {
     Alone,
     PausedWorkInSameProcess,
     PausedWorkElsewhere,

@@ -10,7 +10,7 @@ use crate::limits::waits;
 use crate::limits::{BATCH_PAIRS_MAX, CALLS_MAX, JOBS_MAX, PAUSES_MAX, TRIES_MAX};
 
 /// Formats a duration, rounded to its largest fitting unit, such as `3 hours`.
-pub fn span(time: Duration) -> String {
+pub(crate) fn span(time: Duration) -> String {
     const UNITS: [(&str, f64); 3] = [("days", 86_400.0), ("hours", 3_600.0), ("minutes", 60.0)];
     let seconds = time.as_secs_f64();
     match UNITS.iter().find(|(_, length)| seconds >= 1.9 * length) {

@@ -56,7 +56,7 @@ const SUSPECT_PARTS: [&str; 10] =
     ["secret", "token", "key", "pass", "auth", "cookie", "credential", "signature", "session", "private"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
+pub(super) enum Kind {
     /// A secret chosen by a person, which may look like any word or number.
     Password,
     Token,
@@ -77,7 +77,7 @@ fn words(name: &str) -> Vec<String> {
 }
 
 /// The kind of secret that a name suggests, if any. The last word decides, so `token_id` is not a secret.
-pub fn kind(name: &str) -> Option<Kind> {
+pub(super) fn kind(name: &str) -> Option<Kind> {
     let words = words(name);
     if words.iter().any(|word| PUBLIC_WORDS.contains(&word.as_str())) {
         return None;
@@ -103,7 +103,7 @@ pub fn kind(name: &str) -> Option<Kind> {
 }
 
 /// Whether a named value is a secret. Booleans never are; numbers and times are only as passwords.
-pub fn is_secret(name: &str, value: &str) -> bool {
+pub(super) fn is_secret(name: &str, value: &str) -> bool {
     let is_constant =
         ["", "t", "f", "true", "false", "null", "none", "{}", "[]"].contains(&value.to_lowercase().as_str());
     let is_number_or_time =
@@ -116,36 +116,36 @@ pub fn is_secret(name: &str, value: &str) -> bool {
 }
 
 /// Like [`is_secret`] for a name stored as data, as in a settings table. Free text is not taken as a name.
-pub fn is_secret_setting(name: &str, value: &str) -> bool {
+pub(crate) fn is_secret_setting(name: &str, value: &str) -> bool {
     name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-.:/".contains(&byte))
         && is_secret(name, value)
 }
 
 /// Whether a column may hold the names in a table of settings.
-pub fn holds_names(column: &str) -> bool {
+pub(crate) fn holds_names(column: &str) -> bool {
     words(column).last().is_some_and(|word| SETTING_WORDS.contains(&word.as_str()))
 }
 
 /// Whether a column may hold the values in a table of settings.
-pub fn holds_values(column: &str) -> bool {
+pub(crate) fn holds_values(column: &str) -> bool {
     words(column).iter().any(|word| ["value", "val"].contains(&word.as_str()))
 }
 
 /// Whether an environment variable holds a secret. Unlike for other names, the ending `_KEY` is enough.
-pub fn is_secret_variable(name: &str, value: &str) -> bool {
+pub(crate) fn is_secret_variable(name: &str, value: &str) -> bool {
     let is_folder = ["PWD", "OLDPWD"].contains(&name);
     !is_folder && is_secret(name, value)
         || is_suspect(name) && words(name).last().is_some_and(|word| word == "key")
 }
 
 /// Whether a header, capture or variable name hints at a secret, by substring. Idempotency keys are exempt.
-pub fn is_suspect(name: &str) -> bool {
+pub(crate) fn is_suspect(name: &str) -> bool {
     let name = name.to_lowercase();
     SUSPECT_PARTS.iter().any(|part| name.contains(part)) && !name.contains("idempot")
 }
 
 /// The name by which a column is judged: `key` is a secret in the table `api_token`.
-pub fn of_column(table: &str, column: &str) -> String {
+pub(crate) fn of_column(table: &str, column: &str) -> String {
     match column {
         "key" | "value" | "hash" => format!("{} {column}", table.trim_end_matches('s')),
         _ => column.to_owned(),

@@ -57,7 +57,7 @@ impl Secrets {
     }
 
     /// Records which secrets are also the name of a table, column, queue or topic in these steps.
-    pub fn learn_names(&mut self, steps: &Steps) {
+    pub(crate) fn learn_names(&mut self, steps: &Steps) {
         if !self.known.keys().any(|secret| may_be_name(secret)) {
             return;
         }

@@ -52,7 +52,7 @@ static COMPILED: LazyLock<[Regex; PATTERNS.len()]> = LazyLock::new(|| {
 });
 
 /// Returns the byte ranges in `text` that look like secrets. They may overlap.
-pub fn find(text: &str) -> Vec<Range<usize>> {
+pub(super) fn find(text: &str) -> Vec<Range<usize>> {
     let mut found = Vec::new();
     for (index, (hints, _)) in PATTERNS.iter().enumerate() {
         if hints.iter().any(|hint| text.contains(hint)) {
@@ -76,7 +76,7 @@ pub fn find(text: &str) -> Vec<Range<usize>> {
     found
 }
 
-pub fn is_masked(value: &str) -> bool {
+pub(crate) fn is_masked(value: &str) -> bool {
     let value = value.strip_prefix("Bearer ").unwrap_or(value);
     let is_number = |rest: &str| rest.bytes().all(|byte| byte.is_ascii_digit());
     value.strip_prefix(MASK).is_some_and(is_number) || value.starts_with("{{") && value.ends_with("}}")
@@ -157,7 +157,7 @@ fn named_value(text: &str, separator: usize) -> Option<Range<usize>> {
 }
 
 /// The range from `start` to the closing quote. A backslash or a doubled quote is an escape.
-pub fn quoted(text: &str, start: usize, quote: char) -> Range<usize> {
+pub(super) fn quoted(text: &str, start: usize, quote: char) -> Range<usize> {
     let mut letters = text[start..].char_indices().peekable();
     while let Some((at, letter)) = letters.next() {
         let is_doubled = letter == '\'' && letters.peek().is_some_and(|(_, next)| *next == '\'');

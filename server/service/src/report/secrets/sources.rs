@@ -22,7 +22,7 @@ fn tokens_in_url(value: &str) -> impl Iterator<Item = &str> {
 
 impl Secrets {
     /// Collects the secrets of the test file, the inherited environment and the project's `.env*` files.
-    pub fn of(file: &Parts) -> Self {
+    pub(crate) fn of(file: &Parts) -> Self {
         let folders = file.launches().map(|launch| &launch.folder).chain([&file.folder, &file.setup.folder]);
         let folders: Vec<_> = folders.map(AsRef::as_ref).collect();
         let own_env: Vec<_> = file.launches().flat_map(|launch| launch.env.clone()).collect();

@@ -43,7 +43,7 @@ const LAST_ATTEMPT: &str = "1";
 /// How often we try to update or delete a row that the worker keeps locking.
 const EDIT_TRIES_MAX: usize = 40;
 
-pub struct Suspect {
+pub(crate) struct Suspect {
     table: Rc<TableInfo>,
     /// The rows that the worker last fetched, with only their key columns filled.
     rows: Vec<Row>,
@@ -54,7 +54,7 @@ pub struct Suspect {
 }
 
 /// The results of the experiments on a row that may block its queue.
-pub enum Finding {
+pub(super) enum Finding {
     Blocks(Blocker),
     /// The worker eventually moved past the row.
     GivenUp(Blocker),
@@ -63,7 +63,7 @@ pub enum Finding {
 }
 
 /// Returns the table and keys of the rows that a statement fetched, if its result includes a full key.
-pub fn taken_rows(rig: &mut Rig, statement: &Statement) -> Option<(Rc<TableInfo>, Vec<Row>)> {
+pub(crate) fn taken_rows(rig: &mut Rig, statement: &Statement) -> Option<(Rc<TableInfo>, Vec<Row>)> {
     statement.rows.first()?;
     let mut used = rig.analysis.tables_read(statement.database, &statement.source).unwrap_or_default();
     used.extend(statement.changes.iter().map(|change| change.table.oid));
@@ -91,7 +91,7 @@ pub fn taken_rows(rig: &mut Rig, statement: &Statement) -> Option<(Rc<TableInfo>
 }
 
 /// Finds rows that a worker fetched repeatedly during a sampled run. `time` is the run's idle time.
-pub fn suspects(rig: &mut Rig, record: &Record, time: Duration) -> Vec<Suspect> {
+pub(crate) fn suspects(rig: &mut Rig, record: &Record, time: Duration) -> Vec<Suspect> {
     let mut by_statement: BTreeMap<u64, Suspect> = BTreeMap::new();
     for (index, step) in record.steps().iter_enumerated() {
         let Some(statement) =
@@ -162,7 +162,7 @@ struct Experiment<'a> {
 }
 
 /// Tests each suspect row for blocking its queue, using the processes left running by a sampled run.
-pub async fn examine(
+pub(crate) async fn examine(
     rig: &mut Rig,
     record: &Record,
     suspects: &[Suspect],

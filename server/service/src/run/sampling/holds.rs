@@ -21,7 +21,7 @@ const IDLE_WAITS_MAX: usize = 1;
 
 /// The state of the single step that a sampled run delays.
 #[derive(Default)]
-pub struct Hold {
+pub(super) struct Hold {
     /// How often the operation at which this run injects its delay or fault has occurred so far.
     passed: usize,
     held: Option<Held>,
@@ -37,7 +37,7 @@ struct Held {
 }
 
 impl Hold {
-    pub fn was_on(&self, channel: ChannelId) -> bool {
+    pub(crate) fn was_on(&self, channel: ChannelId) -> bool {
         self.held.as_ref().is_some_and(|held| held.channel == channel)
     }
 
@@ -54,7 +54,7 @@ impl Hold {
 
 /// Serializes jobs in the first sampled run. A repeated operation is taken as a new job, and is delayed.
 #[derive(Default)]
-pub struct Spacing {
+pub(super) struct Spacing {
     shapes: BTreeSet<u64>,
     last_step: Duration,
     has_effect: bool,
@@ -64,11 +64,11 @@ pub struct Spacing {
 }
 
 impl Spacing {
-    pub fn note_step(&mut self, now: Duration) {
+    pub(crate) fn note_step(&mut self, now: Duration) {
         self.last_step = now;
     }
 
-    pub fn note_effect(&mut self) {
+    pub(crate) fn note_effect(&mut self) {
         self.has_effect = true;
     }
 

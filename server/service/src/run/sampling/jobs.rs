@@ -17,7 +17,7 @@ struct Job {
 }
 
 /// Assigns a job number to each worker step. `shapes` maps invariant-related steps to operation hashes.
-pub fn number(record: &mut Record, shapes: &BTreeMap<StepId, u64>) {
+pub(super) fn number(record: &mut Record, shapes: &BTreeMap<StepId, u64>) {
     let (mut jobs, mut latest) = (Vec::<Job>::new(), BTreeMap::<ActorId, u32>::new());
     let mut of_transaction = BTreeMap::<TransactionId, u32>::new();
     let is_of_worker =

@@ -13,13 +13,13 @@ const NEIGHBOURS: usize = 2;
 
 /// Identifies a step by its operation hash and the number of earlier occurrences to skip.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Point {
+pub(crate) struct Point {
     pub shape: u64,
     pub skipped: usize,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Plan {
+pub(crate) enum Plan {
     /// One copy of each worker, and one request or job at a time.
     Serial,
     /// Delays the step until another connection has made a conflicting step.
@@ -36,7 +36,7 @@ pub enum Plan {
 
 /// A write or a call that took effect in the first run.
 #[derive(Debug, Clone, Copy)]
-pub struct Seen {
+pub(super) struct Seen {
     pub shape: u64,
     /// The step is a call, or changed what an invariant reads.
     pub is_effect: bool,
@@ -51,13 +51,18 @@ pub struct Seen {
 impl Plan {
     /// Whether the plan provokes a race, for which all worker instances start together. In fault plans, the
     /// others start after the fault, since most libraries recover abandoned jobs at startup.
-    pub fn is_race(self) -> bool {
+    pub(crate) fn is_race(self) -> bool {
         matches!(self, Self::Hold(_) | Self::HoldCommit(_))
     }
 }
 
 /// Lists the delays and faults to try, one per run, with the likeliest to violate an invariant first.
-pub fn plans(seen: &[Seen], counts: &Counts, faults: &[FaultKind], sessions: Ids<ActorId>) -> Vec<Plan> {
+pub(crate) fn plans(
+    seen: &[Seen],
+    counts: &Counts,
+    faults: &[FaultKind],
+    sessions: Ids<ActorId>,
+) -> Vec<Plan> {
     let first = |seen: &Seen| Point { shape: seen.shape, skipped: 0 };
     let effects = || seen.iter().filter(|seen| seen.is_effect);
     let mut by_risk: Vec<_> = effects().collect();

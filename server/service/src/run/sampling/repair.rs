@@ -17,7 +17,11 @@ use crate::world::router::Mode;
 use crate::world::{Readiness, Rig};
 
 /// Reports what repairs the violation: a timer within `wait`, or else a process restart. `None` if neither.
-pub async fn find_repair(rig: &mut Rig, record: &Record, wait: Duration) -> Result<Option<Reason>, Failure> {
+pub(crate) async fn find_repair(
+    rig: &mut Rig,
+    record: &Record,
+    wait: Duration,
+) -> Result<Option<Reason>, Failure> {
     rig.gate().set_mode(Mode::Free);
     let since = Instant::now();
     let mut is_last_look = wait.is_zero();

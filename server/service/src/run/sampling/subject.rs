@@ -10,13 +10,13 @@ use crate::step::tokens::words;
 use crate::world::Rig;
 
 #[derive(Clone, Default)]
-pub struct Subject {
+pub(super) struct Subject {
     tables: BTreeSet<u32>,
     /// Maps a statement hash to the invariants' tables that it uses, also through functions or triggers.
     used: HashMap<u64, BTreeSet<u32>>,
 }
 
-pub fn tables_named(rig: &Rig, words: impl Iterator<Item = String>) -> BTreeSet<u32> {
+pub(crate) fn tables_named(rig: &Rig, words: impl Iterator<Item = String>) -> BTreeSet<u32> {
     let words: BTreeSet<_> = words.map(|word| word.to_lowercase()).collect();
     let is_named = |name: &str| {
         words.contains(&name.rsplit('.').next().unwrap_or(name).trim_matches('"').to_lowercase())
@@ -30,7 +30,7 @@ fn tables_in(rig: &mut Rig, database: DatabaseId, sql: &Rc<str>) -> BTreeSet<u32
 }
 
 impl Subject {
-    pub fn of(rig: &mut Rig) -> Self {
+    pub(super) fn of(rig: &mut Rig) -> Self {
         let mut subject = Self::default();
         for invariant in &rig.file.clone().invariants {
             subject.tables.extend(tables_in(rig, invariant.database, &invariant.sql.text.as_str().into()));
@@ -38,16 +38,16 @@ impl Subject {
         subject
     }
 
-    pub fn has(&self, table: u32) -> bool {
+    pub(super) fn has(&self, table: u32) -> bool {
         self.tables.contains(&table)
     }
 
     /// The oids of the tables that the statements of this shape use.
-    pub fn tables_of(&self, shape: u64) -> impl Iterator<Item = u32> {
+    pub(super) fn tables_of(&self, shape: u64) -> impl Iterator<Item = u32> {
         self.used.get(&shape).into_iter().flatten().copied()
     }
 
-    pub fn is_touched(&mut self, rig: &mut Rig, shape: u64, step: &StepBody) -> bool {
+    pub(crate) fn is_touched(&mut self, rig: &mut Rig, shape: u64, step: &StepBody) -> bool {
         let StepBody::Statement(statement) = step else { return step.is_outgoing() };
         if self.used.len() >= CACHED_MAX {
             self.used.clear();

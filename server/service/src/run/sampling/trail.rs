@@ -20,10 +20,10 @@ const MARKS_MAX: usize = 5_000;
 
 type State = u64;
 /// Occurrence counts, keyed by operation hash.
-pub type Counts = BTreeMap<u64, usize>;
+pub(super) type Counts = BTreeMap<u64, usize>;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Place {
+pub(super) enum Place {
     /// A row, identified by table OID and row key.
     Row(u32, Row),
     Key(Key),
@@ -31,14 +31,14 @@ pub enum Place {
 
 /// One incarnation of a process: its id, and how often it has been started.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub struct Writer {
+pub(super) struct Writer {
     pub process: ProcessId,
     pub start: u32,
 }
 
 /// The last write of a row or a key.
 #[derive(Default)]
-pub struct Mark {
+pub(super) struct Mark {
     state: State,
     /// The states that the row has had in this run, each a hash of the table and the statement that wrote it.
     visited: BTreeSet<State>,
@@ -62,7 +62,7 @@ pub struct Mark {
 
 /// The row and key states, and their transitions, seen in the first, fault-free run.
 #[derive(Default)]
-pub struct Usual {
+pub(super) struct Usual {
     states: BTreeSet<State>,
     passing: BTreeSet<State>,
     transitions: BTreeSet<(State, State)>,
@@ -70,13 +70,13 @@ pub struct Usual {
 }
 
 #[derive(Clone, Copy)]
-pub struct Write {
+pub(super) struct Write {
     pub shape: u64,
     pub writer: Writer,
 }
 
 #[derive(Default)]
-pub struct Trail {
+pub(super) struct Trail {
     pub marks: BTreeMap<Place, Mark>,
     seen: Usual,
     /// The processes hit by an injected fault, whose leases are expected to expire.
@@ -88,7 +88,7 @@ pub struct Trail {
 }
 
 /// Whether a row change is a heartbeat: it only advances timestamps, and starts no new lease.
-pub fn is_renewal(change: &RowChange) -> bool {
+pub(crate) fn is_renewal(change: &RowChange) -> bool {
     let (Some(old), Some(new)) = (&change.old, &change.new) else { return false };
     change.changed_columns().all(|column| {
         let ahead = |row: &Row| {
@@ -117,17 +117,17 @@ impl Mark {
     }
 
     /// The time until the row's latest future timestamp.
-    pub fn deadline(&self) -> Option<Duration> {
+    pub(super) fn deadline(&self) -> Option<Duration> {
         let (table, row, columns) = self.row.as_ref()?;
         let times = columns.iter().flat_map(|column| table.times_in(row, *column));
         times.filter_map(|time| Duration::try_from_secs_f64(time.seconds_ahead()).ok()).max()
     }
 
-    pub fn is_unfinished(&self, usual: &Usual) -> bool {
+    pub(super) fn is_unfinished(&self, usual: &Usual) -> bool {
         self.is_detour || usual.passing.contains(&self.state)
     }
 
-    pub fn name(&self, place: &Place) -> String {
+    pub(super) fn name(&self, place: &Place) -> String {
         match (place, &self.row) {
             (Place::Key(key), _) => format!("the key {key}"),
             (_, row) => format!("the table {}", row.as_ref().map_or("", |(table, ..)| &table.name)),
@@ -137,7 +137,7 @@ impl Mark {
 
 impl Trail {
     /// Records a row change. `has_effect` means that its transaction wrote a table that invariants read.
-    pub fn add_row(&mut self, usual: &Usual, change: &RowChange, write: Write, has_effect: bool) {
+    pub(crate) fn add_row(&mut self, usual: &Usual, change: &RowChange, write: Write, has_effect: bool) {
         let RowChange { table, old, new } = change;
         let place = |row: &Row| Place::Row(table.oid, table.identity(row));
         let before = old.as_ref().and_then(|old| self.marks.remove_entry(&place(old)));
@@ -179,7 +179,7 @@ impl Trail {
     }
 
     /// Records the key changes of one Redis command, ignoring heartbeat renewals.
-    pub fn add_keys(
+    pub(crate) fn add_keys(
         &mut self,
         usual: &Usual,
         changes: &[KeyChange],
@@ -240,13 +240,13 @@ impl Trail {
     }
 
     /// Names a table or key with unfinished work. `only_claims` ignores plain inserts, such as log rows.
-    pub fn unfinished(&self, usual: &Usual, only_claims: bool) -> Option<String> {
+    pub(super) fn unfinished(&self, usual: &Usual, only_claims: bool) -> Option<String> {
         let counts =
             |mark: &Mark| mark.is_unfinished(usual) && !(only_claims && mark.is_insert && !mark.is_detour);
         self.marks.iter().find(|(_, mark)| counts(mark)).map(|(place, mark)| mark.name(place))
     }
 
-    pub fn note_aged(&mut self, changes: &[RowChange]) {
+    pub(crate) fn note_aged(&mut self, changes: &[RowChange]) {
         for (table, new) in changes.iter().filter_map(|change| Some((&change.table, change.new.as_ref()?))) {
             if let Some(Mark { row: Some((_, row, _)), .. }) =
                 self.marks.get_mut(&Place::Row(table.oid, table.identity(new)))
@@ -256,7 +256,7 @@ impl Trail {
         }
     }
 
-    pub fn into_usual(mut self) -> Usual {
+    pub(crate) fn into_usual(mut self) -> Usual {
         for mark in self.marks.values() {
             self.seen.passing.remove(&mark.state);
         }

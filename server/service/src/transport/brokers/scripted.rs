@@ -11,7 +11,12 @@ use super::{Brokers, Connection};
 use crate::transport::{Event, Reporter};
 
 /// Sends one request on a connection of its own, and returns the body of the response.
-pub async fn call_sqs(brokers: &Rc<Brokers>, reporter: &Reporter, operation: &str, body: &Json) -> Json {
+pub(crate) async fn call_sqs(
+    brokers: &Rc<Brokers>,
+    reporter: &Reporter,
+    operation: &str,
+    body: &Json,
+) -> Json {
     let (body, channel) = (body.to_string(), reporter.new_channel());
     let head = format!("x-amz-target: AmazonSQS.{operation}\r\ncontent-length: {}", body.len());
     brokers.protocols.borrow_mut().insert(Protocol::Sqs);

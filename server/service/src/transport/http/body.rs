@@ -9,14 +9,14 @@ use crate::file::{Body, Content, Part};
 const BOUNDARY: &str = "interleave-7d1c40e9b35a4f68";
 
 #[derive(Default)]
-pub struct Encoded {
+pub(super) struct Encoded {
     pub content_type: Option<String>,
     pub bytes: Vec<u8>,
     /// A short text that transcripts show instead of a multipart body.
     pub summary: Option<String>,
 }
 
-pub fn encode(body: &Body, variables: &Variables) -> Encoded {
+pub(super) fn encode(body: &Body, variables: &Variables) -> Encoded {
     let (content_type, text) = match body {
         Body::None => return Encoded::default(),
         Body::Multipart(parts) => return multipart(parts, variables),

@@ -5,23 +5,23 @@ use std::net::TcpStream;
 use std::rc::{Rc, Weak};
 
 /// A duplicate of a socket, for detecting a disconnect. Drop it with the original, or the socket stays open.
-pub struct Watch(Option<Rc<TcpStream>>);
+pub(crate) struct Watch(Option<Rc<TcpStream>>);
 
 #[derive(Clone)]
-pub struct Caller(Option<Weak<TcpStream>>);
+pub(crate) struct Caller(Option<Weak<TcpStream>>);
 
 impl Watch {
-    pub fn of(stream: &tokio::net::TcpStream) -> Self {
+    pub(crate) fn of(stream: &tokio::net::TcpStream) -> Self {
         Self(socket2::SockRef::from(stream).try_clone().ok().map(|socket| Rc::new(socket.into())))
     }
 
-    pub fn caller(&self) -> Caller {
+    pub(crate) fn caller(&self) -> Caller {
         Caller(self.0.as_ref().map(Rc::downgrade))
     }
 }
 
 impl Caller {
-    pub fn has_hung_up(&self) -> bool {
+    pub(crate) fn has_hung_up(&self) -> bool {
         let is_closed = |stream: Rc<TcpStream>| match stream.peek(&mut [0]) {
             Ok(length) => length == 0,
             Err(error) => error.kind() != ErrorKind::WouldBlock,

@@ -15,7 +15,7 @@ const MONTHS: [&str; 12] =
 /// A session's cookie jar. Ignores `Secure` and `Domain`, since the service is local and uses plain HTTP.
 /// Expiry is checked only on arrival, so that every run starts with the same cookies from the setup.
 #[derive(Debug, Clone, Default)]
-pub struct Jar(Vec<Cookie>);
+pub(crate) struct Jar(Vec<Cookie>);
 
 #[derive(Debug, Clone)]
 struct Cookie {
@@ -26,7 +26,7 @@ struct Cookie {
 
 impl Jar {
     /// Applies the `Set-Cookie` headers of the response to a request for `uri`.
-    pub fn store(&mut self, uri: &Uri, response: &Response) {
+    pub(crate) fn store(&mut self, uri: &Uri, response: &Response) {
         for line in response.headers.get_all(header::SET_COOKIE) {
             self.store_line(uri.path(), &String::from_utf8_lossy(line.as_bytes()));
         }

@@ -11,7 +11,7 @@ use sha2::Sha256;
 use crate::file::{Scheme, Sign};
 
 /// Adds webhook signature headers. The default `webhook-id` comes from `number`, so redeliveries share it.
-pub fn add(request: &mut hyper::Request<Bytes>, sign: &Sign, number: usize) {
+pub(super) fn add(request: &mut hyper::Request<Bytes>, sign: &Sign, number: usize) {
     let time = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
     let digest = |prefix: String| {
         let mac = Hmac::<Sha256>::new_from_slice(&sign.key)

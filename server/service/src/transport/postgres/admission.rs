@@ -13,7 +13,7 @@ const INSUFFICIENT_PRIVILEGE: &str = "42501";
 const DUPLICATE_DATABASE: &str = "42P04";
 
 /// Returns `frame` unchanged if its SQL is allowed, or else a statement that raises an explanatory error.
-pub async fn admit(frame: Frame, connector: &Connector, proxy: &Proxy) -> Frame {
+pub(super) async fn admit(frame: Frame, connector: &Connector, proxy: &Proxy) -> Frame {
     let mut fields = frame.fields();
     let name = match frame.request() {
         ClientMessage::Parse => fields.string(),

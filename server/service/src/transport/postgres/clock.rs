@@ -22,7 +22,7 @@ static TIMES: LazyLock<Option<Regex>> = LazyLock::new(|| {
 });
 
 /// Adds `by` to each timestamp in `text` that is close to now. `None` if there is no such timestamp.
-pub fn shift_text(text: &str, by: Duration) -> Option<String> {
+pub(crate) fn shift_text(text: &str, by: Duration) -> Option<String> {
     let mut has_time = false;
     let shifted = TIMES.as_ref()?.replace_all(text, |found: &Captures<'_>| {
         let shifted = shift_match(found, by);
@@ -47,7 +47,7 @@ fn date_and_time(found: &Captures<'_>) -> Option<PrimitiveDateTime> {
 }
 
 /// Adds `by` to a binary parameter, if it is a timestamp or Unix milliseconds close to now.
-pub fn shift_binary(bytes: &[u8], by: Duration) -> Option<Vec<u8>> {
+pub(crate) fn shift_binary(bytes: &[u8], by: Duration) -> Option<Vec<u8>> {
     let number = i128::from(i64::from_be_bytes(bytes.try_into().ok()?));
     let microseconds = POSTGRES_EPOCH * 1_000_000;
     let shifted = shift_count(number + microseconds, 1_000, by).map(|count| count - microseconds);

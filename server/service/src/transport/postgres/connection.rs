@@ -40,7 +40,7 @@ use crate::transport::queue::SendQueue;
 const SETTINGS_MAX: usize = 20;
 
 /// The client and server sides of a proxied connection. Dropping it closes both sockets.
-pub struct Link {
+pub(super) struct Link {
     pub id: ChannelId,
     pub pid: i32,
     /// The parameters of the client's startup message, such as `user` and `options`.
@@ -59,7 +59,7 @@ enum State {
     Closed,
 }
 
-pub struct Connection {
+pub(super) struct Connection {
     link: Link,
     proxy: Rc<Proxy>,
     pub notifications: Weak<RefCell<Notifications>>,
@@ -120,7 +120,7 @@ impl Settings {
 }
 
 impl Connection {
-    pub fn new(link: Link, proxy: Rc<Proxy>) -> Self {
+    pub(super) fn new(link: Link, proxy: Rc<Proxy>) -> Self {
         Self {
             settings: Settings::at_login(&link.parameters),
             link,
@@ -139,21 +139,21 @@ impl Connection {
     }
 
     /// Whether so much client input is buffered that reading must pause, as backpressure.
-    pub fn is_full(&self) -> bool {
+    pub(super) fn is_full(&self) -> bool {
         self.inbox.bytes() > BACKLOG_BYTES_MAX && self.unit().is_some()
     }
 
-    pub fn send_to_client(&self, frame: Frame) {
+    pub(crate) fn send_to_client(&self, frame: Frame) {
         self.link.to_client.send(frame);
     }
 
-    pub fn receive_from_client(&mut self, frames: Vec<Frame>) {
+    pub(crate) fn receive_from_client(&mut self, frames: Vec<Frame>) {
         self.inbox.extend(frames);
         self.forward_copy_data();
         self.advance();
     }
 
-    pub fn receive_from_server(&mut self, frames: Vec<Frame>) {
+    pub(crate) fn receive_from_server(&mut self, frames: Vec<Frame>) {
         for frame in frames {
             let State::Running(unit) = &self.state else {
                 self.send_to_client(frame);
@@ -174,7 +174,7 @@ impl Connection {
     }
 
     /// Handles a disconnect by the server, and forwards any held replies, such as a fatal error.
-    pub fn close(&mut self) {
+    pub(super) fn close(&mut self) {
         self.replies.flush(&self.link.to_client);
         self.state = State::Closed;
     }

@@ -3,7 +3,7 @@
 use crate::step::tokens::{self, Token, tokenize};
 
 /// The sequence of `select nextval('name')`, without its schema.
-pub fn sequence_of(sql: &str) -> Option<String> {
+pub(crate) fn sequence_of(sql: &str) -> Option<String> {
     let all = tokenize(sql)?;
     let [select, nextval, Token::LParen, Token::SingleQuotedString(name), cast @ .., Token::RParen] =
         &all[..]

@@ -23,11 +23,11 @@ const NEEDS_REPLICATION: &str = "The service opens a replication connection, whi
 const WRONG_PASSWORD: &str = "The service logs in with another password than the test's; take it from DATABASE_URL, \
     PGPASSWORD or {{database_password}}.";
 
-pub type Parameters = Vec<(String, String)>;
+pub(super) type Parameters = Vec<(String, String)>;
 /// Why a login failed, if the user should know.
-pub type Refusal = Option<String>;
+pub(super) type Refusal = Option<String>;
 
-pub enum Startup {
+pub(super) enum Startup {
     Cancel {
         pid: i32,
         secret: u32,
@@ -37,7 +37,7 @@ pub enum Startup {
 }
 
 /// Handles a client's startup packets and checks its password. With `None`, any client is accepted.
-pub async fn log_in(client: &mut TcpStream, password: Option<&str>) -> Result<Startup, Refusal> {
+pub(crate) async fn log_in(client: &mut TcpStream, password: Option<&str>) -> Result<Startup, Refusal> {
     let mut refusal = None;
     for _ in 0..STARTUP_PACKETS_MAX {
         let packet = read_packet(client).await.map_err(|_| refusal.take())?;
@@ -98,7 +98,7 @@ async fn read_packet(client: &mut TcpStream) -> io::Result<Vec<u8>> {
     client.read_exact(&mut packet).await.map(|_| packet)
 }
 
-pub async fn refuse(client: &mut TcpStream, code: &str, cause: &str) -> Refusal {
+pub(crate) async fn refuse(client: &mut TcpStream, code: &str, cause: &str) -> Refusal {
     drop(client.write_all(Frame::error("FATAL", code, cause).bytes()).await);
     Some(cause.to_owned())
 }

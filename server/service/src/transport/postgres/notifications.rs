@@ -12,7 +12,7 @@ use crate::step::{StepBody, hash};
 use crate::transport::{Channel, Effect, Finished, Operation, OperationKind, Recording, Stage, is_steady};
 
 /// The NOTIFY messages held for one connection, as a scheduler channel that closes when it is empty.
-pub struct Notifications {
+pub(super) struct Notifications {
     pub id: ChannelId,
     connection: Weak<RefCell<Connection>>,
     frames: VecDeque<Frame>,
@@ -21,11 +21,11 @@ pub struct Notifications {
 }
 
 impl Notifications {
-    pub fn new(id: ChannelId, connection: Weak<RefCell<Connection>>) -> Self {
+    pub(super) fn new(id: ChannelId, connection: Weak<RefCell<Connection>>) -> Self {
         Self { id, connection, frames: VecDeque::new(), delivered: 0, is_started: false }
     }
 
-    pub fn add(&mut self, frames: Vec<Frame>) {
+    pub(super) fn add(&mut self, frames: Vec<Frame>) {
         let room = CACHED_MAX.saturating_sub(self.frames.len());
         self.frames.extend(frames.into_iter().take(room));
     }

@@ -17,7 +17,7 @@ const RECORDED_FRAMES_MAX: usize = 1_000;
 
 /// The result of one unit of work, parsed from the server's replies.
 #[derive(Debug, Default)]
-pub struct Outcome {
+pub(super) struct Outcome {
     pub columns: Vec<String>,
     /// The first rows of the result, up to `ROWS_KEPT`.
     pub rows: Vec<Row>,
@@ -33,14 +33,14 @@ pub struct Outcome {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
-pub enum Status {
+pub(super) enum Status {
     Idle = b'I',
     InTransaction = b'T',
     Failed = b'E',
 }
 
 #[derive(Default)]
-pub struct Replies {
+pub(super) struct Replies {
     held: Vec<Bytes>,
     held_bytes: usize,
     /// The place in `held` of the last CommandComplete.
@@ -57,7 +57,7 @@ pub struct Replies {
 
 impl Replies {
     /// Prepares for the server's replies to a unit that is about to be sent.
-    pub fn expect(&mut self, unit: &Unit) {
+    pub(super) fn expect(&mut self, unit: &Unit) {
         self.missing = if unit.kind == Kind::Own { 1 } else { unit.frames.len() + usize::from(unit.begins) };
         self.descriptions = 0;
         self.columns =
@@ -65,7 +65,13 @@ impl Replies {
     }
 
     /// Parses and buffers a frame from the server. Returns whether the reply to `unit` is now complete.
-    pub fn receive(&mut self, frame: Frame, unit: &Unit, proxy: &Proxy, to_client: &SendQueue) -> bool {
+    pub(super) fn receive(
+        &mut self,
+        frame: Frame,
+        unit: &Unit,
+        proxy: &Proxy,
+        to_client: &SendQueue,
+    ) -> bool {
         let message = frame.reply();
         if let Some(changes) = proxy.read_changes(&frame) {
             self.outcome.changes.extend(changes);
@@ -200,11 +206,11 @@ impl Replies {
     }
 
     /// Takes the parsed result of the completed unit of work, and resets it for the next.
-    pub fn take_outcome(&mut self) -> Outcome {
+    pub(crate) fn take_outcome(&mut self) -> Outcome {
         std::mem::take(&mut self.outcome)
     }
 
-    pub fn flush(&mut self, to_client: &SendQueue) {
+    pub(super) fn flush(&mut self, to_client: &SendQueue) {
         for bytes in self.held.drain(..) {
             to_client.send(bytes);
         }
@@ -213,7 +219,7 @@ impl Replies {
     }
 
     /// Sends the held replies, and the ReadyForQuery that ends them.
-    pub fn end(&mut self, status: Option<Status>, to_client: &SendQueue) {
+    pub(super) fn end(&mut self, status: Option<Status>, to_client: &SendQueue) {
         self.held.extend(status.map(|status| ServerMessage::ReadyForQuery.frame(&[status as u8]).into()));
         self.flush(to_client);
     }

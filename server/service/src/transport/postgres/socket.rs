@@ -25,7 +25,7 @@ const LOGIN_TIMEOUT: Duration = Duration::from_secs(40);
 const LOGGED_IN: [u8; 4] = [0; 4];
 
 /// The scratch database to which a client's connection is forwarded.
-pub struct Route {
+pub(crate) struct Route {
     pub connector: Connector,
     pub proxy: Rc<Proxy>,
     /// Whether the test file assigns this database to the client, rather than it being the default.
@@ -35,7 +35,7 @@ pub struct Route {
 /// Proxies one connection until it closes. `route` picks the scratch database for the requested name, and
 /// `first` supplies the password and cancel keys. `asked` is the original destination of a connection that
 /// the guard redirected, which needs no password.
-pub async fn serve(
+pub(crate) async fn serve(
     mut client: TcpStream,
     reporter: Reporter,
     first: Rc<Proxy>,

@@ -12,7 +12,7 @@ use crate::step::ids::TransactionId;
 const BEGIN_CHARACTERS_MAX: usize = 200;
 
 #[derive(Default)]
-pub struct Transaction {
+pub(super) struct Transaction {
     /// The transaction's id within the test, assigned at its first scheduled statement.
     pub number: Option<TransactionId>,
     /// Whether this is a transaction block opened by BEGIN, rather than an implicit transaction.
@@ -32,14 +32,14 @@ pub struct Transaction {
 }
 
 /// How a transaction ended, and whether it had changed rows.
-pub struct Ended {
+pub(super) struct Ended {
     pub end: TransactionEnd,
     pub has_changes: bool,
 }
 
 impl Transaction {
     /// Updates the state after a completed unit of work. Returns how the transaction ended, if it did.
-    pub fn record(&mut self, unit: &Unit, outcome: &Outcome) -> Option<Ended> {
+    pub(super) fn record(&mut self, unit: &Unit, outcome: &Outcome) -> Option<Ended> {
         let has_failed = outcome.error.is_some();
         let mut ended = None;
         self.has_steps |= unit.is_step;

@@ -24,7 +24,7 @@ const LOCK_TIMEOUT: &str = "55P03";
 const NULL_LENGTH: i32 = -1;
 
 /// A process's statement with its parameters and session settings, captured for dry runs.
-pub struct SqlProbe {
+pub(crate) struct SqlProbe {
     pub database: DatabaseId,
     pub source: Rc<str>,
     pub(super) parameter_types: Vec<u32>,
@@ -37,7 +37,7 @@ pub struct SqlProbe {
 
 impl SqlProbe {
     #[cfg(test)]
-    pub fn of_text(source: Rc<str>) -> Self {
+    pub(crate) fn of_text(source: Rc<str>) -> Self {
         let (parameter_types, settings) = Default::default();
         Self {
             database: DatabaseId::FIRST,
@@ -59,7 +59,7 @@ impl SqlProbe {
             || self.bind.as_ref().and_then(Bind::read).is_some_and(has_time)
     }
 
-    pub fn has_other_values(&self, other: &Self) -> bool {
+    pub(crate) fn has_other_values(&self, other: &Self) -> bool {
         let values = |probe: &'_ Self| {
             let bind = probe.bind.as_ref().and_then(Bind::read);
             hash((&probe.source, bind.map(|bind| bind.parameters)))
@@ -111,7 +111,7 @@ fn shifted_parameter(bind: &Bind<'_>, index: usize, by: Duration) -> Option<Vec<
 
 /// The result of a poll's dry run, as hashes to compare with its result when there is no work.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Trial {
+pub(crate) struct Trial {
     /// A hash of each statement's returned and changed row counts, and of its error code.
     pub counts: u64,
     /// A hash of the returned rows' contents, combined with `counts`.
@@ -119,20 +119,20 @@ pub struct Trial {
 }
 
 /// Why the server refused a statement of ours.
-pub struct Refusal {
+pub(crate) struct Refusal {
     pub message: String,
     pub is_lock_timeout: bool,
 }
 
 /// Our own connection for dry runs and row edits, with the role and login parameters of a process.
-pub struct TrialConnection {
+pub(crate) struct TrialConnection {
     socket: Duplex,
     buffer: BytesMut,
     proxy: Rc<Proxy>,
 }
 
 impl TrialConnection {
-    pub async fn open(
+    pub(crate) async fn open(
         connector: &Connector,
         login: &[(String, String)],
         proxy: Rc<Proxy>,
@@ -142,7 +142,11 @@ impl TrialConnection {
     }
 
     /// Dry-runs the polling queries `probes` after the SQL in `prelude`, and hashes their results.
-    pub async fn try_out(&mut self, prelude: &[String], probes: &[Rc<SqlProbe>]) -> Result<Trial, Failure> {
+    pub(crate) async fn try_out(
+        &mut self,
+        prelude: &[String],
+        probes: &[Rc<SqlProbe>],
+    ) -> Result<Trial, Failure> {
         let settings = probes.first().map_or(&[][..], |probe| &probe.settings);
         // Apply the client's settings inside the transaction, so that the rollback undoes them too.
         let before = [settings, &[TIMEOUTS.to_owned()], prelude].concat().join(";\n");
@@ -172,7 +176,7 @@ impl TrialConnection {
 
     /// Commits `statements` in one transaction, and returns the changed rows. Rolls back instead, and returns
     /// no rows, if more than `changes_max` changed.
-    pub async fn commit(
+    pub(crate) async fn commit(
         &mut self,
         statements: &[String],
         changes_max: usize,

@@ -21,7 +21,7 @@ const CACHED_BYTES_MAX: usize = 8 * 1024;
 
 /// Analyses SQL strings, and caches the results.
 #[derive(Default)]
-pub struct Analyses {
+pub(super) struct Analyses {
     analyzer: Analyzer,
     known: HashMap<Rc<str>, Rc<[StatementFacts]>>,
     /// The block-allocating sequences, whose `nextval` calls bypass the scheduler.
@@ -31,18 +31,18 @@ pub struct Analyses {
 }
 
 impl Analyses {
-    pub fn new(analyzer: Analyzer) -> Self {
+    pub(super) fn new(analyzer: Analyzer) -> Self {
         Self { analyzer, ..Self::default() }
     }
 
-    pub fn pass_draws_from(&mut self, sequences: Vec<String>) {
+    pub(crate) fn pass_draws_from(&mut self, sequences: Vec<String>) {
         if self.unscheduled != sequences {
             self.unscheduled = sequences;
             self.known.clear();
         }
     }
 
-    pub fn takes_snapshots(&self) -> bool {
+    pub(crate) fn takes_snapshots(&self) -> bool {
         self.analyzer.takes_snapshots()
     }
 
@@ -70,7 +70,7 @@ impl Analyses {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
+pub(super) enum Kind {
     /// A query of the simple protocol, or one of its statements.
     Query,
     /// Parse, Bind, Describe and Close frames, and at most one Execute at their end.
@@ -87,7 +87,7 @@ pub enum Kind {
 
 /// A prepared statement, with what the server has said about it.
 #[derive(Default)]
-pub struct Prepared {
+pub(super) struct Prepared {
     sql: Rc<str>,
     pub parameter_types: Vec<u32>,
     pub columns: Vec<Column>,
@@ -102,7 +102,7 @@ struct Portal {
     has_run: bool,
 }
 
-pub struct Unit {
+pub(super) struct Unit {
     pub kind: Kind,
     pub frames: Vec<Frame>,
     pub sql: Option<Rc<str>>,
@@ -153,13 +153,13 @@ impl Unit {
     }
 
     /// A unit of one frame.
-    pub fn bare(kind: Kind, frame: Frame) -> Self {
+    pub(super) fn bare(kind: Kind, frame: Frame) -> Self {
         Self::new(kind, vec![frame])
     }
 
     /// Builds the proxy's own queries as a named statement. A simple query would destroy the client's unnamed
     /// statement and portal, which a driver may prepare in one round trip and use in the next.
-    pub fn own(queries: &[&str]) -> Self {
+    pub(super) fn own(queries: &[&str]) -> Self {
         const NAME: &str = "interleave_own\0";
         let frames = |sql: &&str| {
             [
@@ -178,7 +178,7 @@ impl Unit {
     }
 
     /// Builds a unit from a simple Query, or from another frame that the server answers with ReadyForQuery.
-    pub fn query(frame: Frame, analyses: &mut Analyses) -> Self {
+    pub(super) fn query(frame: Frame, analyses: &mut Analyses) -> Self {
         let sql = frame.fields().string().filter(|_| frame.request() == ClientMessage::Query);
         let mut unit = Self::bare(Kind::Query, frame);
         if let Some(sql) = sql {
@@ -193,12 +193,12 @@ impl Unit {
         self.sql = Some(sql);
     }
 
-    pub fn statements(&self) -> &[StatementFacts] {
+    pub(super) fn statements(&self) -> &[StatementFacts] {
         &self.facts[self.part.clone()]
     }
 
     /// The analysis of the unit's main statement: the first that accesses data, or else the last.
-    pub fn facts(&self) -> Option<&StatementFacts> {
+    pub(super) fn facts(&self) -> Option<&StatementFacts> {
         let statements = self.statements();
         statements
             .iter()
@@ -206,12 +206,12 @@ impl Unit {
             .or(statements.last())
     }
 
-    pub fn result_formats(&self) -> Vec<u16> {
+    pub(crate) fn result_formats(&self) -> Vec<u16> {
         self.bind.as_ref().and_then(Bind::read).map(|bind| bind.result_formats).unwrap_or_default()
     }
 
     /// The unit's SQL as the client wrote it, without the parameter values.
-    pub fn source(&self) -> Rc<str> {
+    pub(super) fn source(&self) -> Rc<str> {
         match &self.sql {
             Some(sql) if self.part.len() == self.facts.len() => Rc::clone(sql),
             _ => self.statements_text().into(),
@@ -222,7 +222,7 @@ impl Unit {
         self.statements().iter().map(|facts| &*facts.sql).collect::<Vec<_>>().join("; ")
     }
 
-    pub fn parameter_types(&self) -> Vec<u32> {
+    pub(crate) fn parameter_types(&self) -> Vec<u32> {
         self.prepared.as_ref().map(|prepared| prepared.borrow().parameter_types.clone()).unwrap_or_default()
     }
 
@@ -237,12 +237,12 @@ impl Unit {
             .collect()
     }
 
-    pub fn parameters(&self) -> Vec<Option<String>> {
+    pub(super) fn parameters(&self) -> Vec<Option<String>> {
         self.show_parameters(|value, type_oid, is_binary| Some(values::text(value?, type_oid, is_binary)))
     }
 
     /// The unit's SQL with the parameter values filled in, shortened for a transcript.
-    pub fn text(&self) -> &str {
+    pub(super) fn text(&self) -> &str {
         self.text.get_or_init(|| {
             let literals = self.show_parameters(values::literal);
             clip_to(&fill_parameters(&self.statements_text(), &literals), TEXT_CHARACTERS_MAX)
@@ -250,7 +250,7 @@ impl Unit {
     }
 
     /// Hashes the parameters and string literals that stay the same between polls, such as a queue's name.
-    pub fn steady_values(&self) -> u64 {
+    pub(crate) fn steady_values(&self) -> u64 {
         let parameters = self.parameters();
         let quoted = self.statements().iter().flat_map(|facts| facts.sql.split('\'').skip(1).step_by(2));
         let values = parameters.iter().flatten().map(String::as_str).chain(quoted);
@@ -258,7 +258,7 @@ impl Unit {
     }
 
     /// Replaces the statement with a no-op, and arranges for the client to get `reply` as its result.
-    pub fn replace_result(&mut self, reply: Recording) {
+    pub(crate) fn replace_result(&mut self, reply: Recording) {
         let placeholder = match self.kind {
             Kind::Query => Frame::query(""),
             Kind::Extended if self.executes => ClientMessage::Close.frame(b"Pinterleave_none\0"),
@@ -270,7 +270,7 @@ impl Unit {
     }
 
     /// Splits a simple query into statements and a commit, if safe. Becomes the first part; returns the rest.
-    pub fn split(&mut self, is_in_block: bool) -> Vec<Self> {
+    pub(super) fn split(&mut self, is_in_block: bool) -> Vec<Self> {
         let all = Rc::clone(&self.facts);
         let is_whole_query = self.kind == Kind::Query && !self.is_part;
         let is_text = self.sql.as_ref().is_some_and(|sql| !sql.contains(char::REPLACEMENT_CHARACTER));
@@ -314,14 +314,14 @@ impl Unit {
 
 /// The prepared statements and portals of one connection.
 #[derive(Default)]
-pub struct Statements {
+pub(super) struct Statements {
     prepared: HashMap<String, Rc<RefCell<Prepared>>>,
     portals: HashMap<String, Portal>,
 }
 
 impl Statements {
     /// Makes a unit from frames of the extended query protocol.
-    pub fn extended(&mut self, frames: Vec<Frame>, analyses: &mut Analyses) -> Unit {
+    pub(super) fn extended(&mut self, frames: Vec<Frame>, analyses: &mut Analyses) -> Unit {
         let mut unit = Unit::new(Kind::Extended, Vec::new());
         for frame in frames {
             // Forward a malformed frame anyway, and let the server report the error.

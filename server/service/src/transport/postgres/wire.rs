@@ -1,10 +1,10 @@
 //! Splits PostgreSQL's wire protocol into frames, and parses the fields that the proxy needs.
 
 mod messages;
-pub mod values;
+pub(crate) mod values;
 
 use bytes::{BufMut, Bytes, BytesMut};
-pub use messages::{ClientMessage, ServerMessage};
+pub(crate) use messages::{ClientMessage, ServerMessage};
 
 use crate::limits::FRAME_BYTES_MAX;
 
@@ -47,7 +47,7 @@ impl Frame {
         Ok((buffer.len() > length).then(|| Self(buffer.split_to(length + 1).freeze())))
     }
 
-    pub fn take_all(buffer: &mut BytesMut) -> Result<Vec<Self>, BadLength> {
+    pub(crate) fn take_all(buffer: &mut BytesMut) -> Result<Vec<Self>, BadLength> {
         std::iter::from_fn(|| Self::take(buffer).transpose()).collect()
     }
 
@@ -129,13 +129,13 @@ impl<'a> Fields<'a> {
 
 /// A column of a RowDescription.
 #[derive(Debug, Clone)]
-pub struct Column {
+pub(crate) struct Column {
     pub name: String,
     pub type_oid: u32,
     pub is_binary: bool,
 }
 
-pub fn columns(description: &Frame) -> Vec<Column> {
+pub(crate) fn columns(description: &Frame) -> Vec<Column> {
     let column = |fields: &mut Fields<'_>| {
         let (name, _table) = (fields.string()?, fields.bytes(6)?);
         let (type_oid, _size) = (fields.u32()?, fields.bytes(6)?);
@@ -145,7 +145,7 @@ pub fn columns(description: &Frame) -> Vec<Column> {
 }
 
 /// A parsed Bind message, which supplies the parameters of a prepared statement.
-pub struct Bind<'a> {
+pub(crate) struct Bind<'a> {
     pub portal: String,
     pub statement: String,
     pub formats: Vec<u16>,
@@ -154,7 +154,7 @@ pub struct Bind<'a> {
 }
 
 impl<'a> Bind<'a> {
-    pub fn read(frame: &'a Frame) -> Option<Self> {
+    pub(crate) fn read(frame: &'a Frame) -> Option<Self> {
         let mut fields = frame.fields();
         Some(Self {
             portal: fields.string()?,
@@ -167,7 +167,7 @@ impl<'a> Bind<'a> {
 }
 
 /// Whether the value at `index` is binary. A single format applies to all values.
-pub fn is_binary(formats: &[u16], index: usize) -> bool {
+pub(crate) fn is_binary(formats: &[u16], index: usize) -> bool {
     formats.get(if formats.len() == 1 { 0 } else { index }) == Some(&1)
 }
 

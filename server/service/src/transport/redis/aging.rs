@@ -13,13 +13,13 @@ use crate::step::times;
 
 impl Server {
     /// Whether the value of a Redis key contains a timestamp within `reach` of now.
-    pub fn has_times(&self, key: &Key, reach: Duration) -> bool {
+    pub(crate) fn has_times(&self, key: &Key, reach: Duration) -> bool {
         self.attempt(|| self.aging_commands(key, Duration::ZERO, reach))
             .is_some_and(|commands| !commands.is_empty())
     }
 
     /// Backdates the timestamps in a key that lie within `reach` of now, and returns the changes.
-    pub fn age_times(&self, key: &Key, by: Duration, reach: Duration) -> Vec<KeyChange> {
+    pub(crate) fn age_times(&self, key: &Key, by: Duration, reach: Duration) -> Vec<KeyChange> {
         let changes = self.attempt(|| {
             self.run_in(key.database, self.aging_commands(key, by, reach)?)?;
             self.survey(key)
@@ -28,7 +28,7 @@ impl Server {
     }
 
     /// Reduces a key's simulated TTL by `by`. Returns whether it has reached zero.
-    pub fn shorten(&self, key: &Key, by: Duration) -> bool {
+    pub(crate) fn shorten(&self, key: &Key, by: Duration) -> bool {
         self.keyspace.borrow_mut().shorten(key, by)
     }
 

@@ -26,7 +26,7 @@ const FENCE: &str = "interleave-fence";
 
 /// The kind of process that opened a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Role {
+pub(crate) enum Role {
     Service,
     Worker,
     Setup,
@@ -45,7 +45,7 @@ enum State {
     Closed,
 }
 
-pub struct Connection {
+pub(super) struct Connection {
     id: ChannelId,
     pub process: ProcessId,
     role: Role,
@@ -78,7 +78,7 @@ fn message_of(value: &Value) -> Option<(Bytes, Bytes)> {
 }
 
 impl Connection {
-    pub fn open(
+    pub(super) fn open(
         id: ChannelId,
         process: ProcessId,
         role: Role,
@@ -108,7 +108,7 @@ impl Connection {
         })
     }
 
-    pub fn receive(&mut self, commands: Vec<Words>) {
+    pub(super) fn receive(&mut self, commands: Vec<Words>) {
         self.inbox.extend(commands);
         if matches!(self.state, State::Message) {
             self.state = State::Free;
@@ -117,12 +117,12 @@ impl Connection {
     }
 
     /// Handles the client's disconnect. Commands that it has already sent are still processed.
-    pub fn note_departure(&mut self) {
+    pub(crate) fn note_departure(&mut self) {
         self.has_departed = true;
         self.receive(Vec::new());
     }
 
-    pub fn watches(&self, keys: &[Key]) -> bool {
+    pub(super) fn watches(&self, keys: &[Key]) -> bool {
         // A held EXEC now owns the list of watched keys, so check its keys too.
         let executed = match &self.state {
             State::Held(request) if request.is_watching => &request.command.keys[..],
@@ -131,12 +131,12 @@ impl Connection {
         self.watched.iter().chain(executed).any(|key| keys.contains(key))
     }
 
-    pub fn is_popping(&self) -> bool {
+    pub(crate) fn is_popping(&self) -> bool {
         matches!(&self.state, State::Parked(request, _) | State::Offered(request, _) if !libraries::is_noise(request))
     }
 
     /// Makes a blocked pop schedulable if its key now exists, or else the next pending pub/sub message.
-    pub fn offer(&mut self) -> ChannelId {
+    pub(super) fn offer(&mut self) -> ChannelId {
         self.attempt(Self::fetch_messages);
         let has_work = |request: &Request| {
             let keyspace = self.server.keyspace.borrow();
@@ -161,14 +161,14 @@ impl Connection {
 
     /// How long a blocked pop has yet to wait, with its timeout capped at `longest`. `None` if there is no pop, or if it
     /// has no timeout.
-    pub fn time_left_in_pop(&self, longest: Duration) -> Option<Duration> {
+    pub(crate) fn time_left_in_pop(&self, longest: Duration) -> Option<Duration> {
         let State::Parked(request, since) = &self.state else { return None };
         let timeout = (request.class == Class::Pop).then(|| request.timeout())??;
         Some(timeout.min(longest).saturating_sub(since.elapsed()))
     }
 
     /// Answers a blocking pop with nil after its timeout or `longest`, and then returns the channel's id.
-    pub fn time_out(&mut self, longest: Duration) -> Option<ChannelId> {
+    pub(crate) fn time_out(&mut self, longest: Duration) -> Option<ChannelId> {
         if !self.time_left_in_pop(longest)?.is_zero() {
             return None;
         }
@@ -183,7 +183,7 @@ impl Connection {
     }
 
     /// Times out a blocking pop on Celery's control keys in real time, since no run ever pushes to them.
-    pub fn time_out_noise(&mut self) -> Option<ChannelId> {
+    pub(crate) fn time_out_noise(&mut self) -> Option<ChannelId> {
         let is_noise = matches!(&self.state, State::Parked(request, _) if libraries::is_noise(request));
         if is_noise { self.time_out(waits::PARKED_POP) } else { None }
     }

@@ -14,7 +14,7 @@ use super::wire::{Value, Words, number, words};
 use crate::limits::{DUMP_BYTES_MAX, REDIS_KEYS_MAX};
 use crate::step::commands::{Key, KeyChange, Lifetime};
 
-pub const CENTURY: Duration = Duration::from_secs(100 * 365 * 24 * 60 * 60);
+pub(crate) const CENTURY: Duration = Duration::from_secs(100 * 365 * 24 * 60 * 60);
 /// A Lua script that returns the name, digest and TTL of the given keys (or all), and extends each new TTL.
 const SURVEY: &str = "
 local century, limit, found = tonumber(ARGV[1]), tonumber(ARGV[2]), {}
@@ -38,7 +38,7 @@ struct Entry {
 }
 
 #[derive(Default)]
-pub struct Keyspace {
+pub(super) struct Keyspace {
     entries: BTreeMap<Key, Entry>,
     /// The saved state: each key's digest and TTL, and its value as serialized by DUMP.
     saved: BTreeMap<Key, (Entry, Bytes)>,
@@ -50,12 +50,12 @@ fn milliseconds(time: Duration) -> Bytes {
     time.as_millis().max(1).to_string().into()
 }
 
-pub fn select(database: u32) -> Words {
+pub(super) fn select(database: u32) -> Words {
     words(&["SELECT", &database.to_string()])
 }
 
 /// Builds the EVAL that reports these keys after a write and freezes their TTLs. Empty `keys` means all.
-pub fn survey(keys: &[Key]) -> Words {
+pub(crate) fn survey(keys: &[Key]) -> Words {
     let mut survey = words(&["EVAL", SURVEY, &keys.len().to_string()]);
     survey.extend(keys.iter().map(|key| key.name.clone()));
     survey.extend([milliseconds(CENTURY), REDIS_KEYS_MAX.to_string().into()]);
@@ -63,20 +63,20 @@ pub fn survey(keys: &[Key]) -> Words {
 }
 
 impl Keyspace {
-    pub fn keys(&self) -> impl Iterator<Item = &Key> {
+    pub(super) fn keys(&self) -> impl Iterator<Item = &Key> {
         self.entries.keys()
     }
 
-    pub fn has(&self, key: &Key) -> bool {
+    pub(super) fn has(&self, key: &Key) -> bool {
         self.entries.contains_key(key)
     }
 
-    pub fn time_to_live(&self, key: &Key) -> Option<Duration> {
+    pub(crate) fn time_to_live(&self, key: &Key) -> Option<Duration> {
         self.entries.get(key)?.time_to_live
     }
 
     /// Reduces a key's simulated TTL by `by`. Returns whether it has reached zero.
-    pub fn shorten(&mut self, key: &Key, by: Duration) -> bool {
+    pub(crate) fn shorten(&mut self, key: &Key, by: Duration) -> bool {
         let Some(left) = self.entries.get_mut(key).and_then(|entry| entry.time_to_live.as_mut()) else {
             return false;
         };
@@ -86,7 +86,7 @@ impl Keyspace {
     }
 
     /// Finds a key that was added, changed or deleted since the state was saved.
-    pub fn first_difference(&self) -> Option<&Key> {
+    pub(super) fn first_difference(&self) -> Option<&Key> {
         let differs = |key: &&Key| {
             let saved = self.saved.get(key).map(|(entry, _)| &entry.digest);
             self.entries.get(key).map(|entry| &entry.digest) != saved
@@ -95,14 +95,20 @@ impl Keyspace {
     }
 
     /// The PEXPIRE commands that undo our TTL extension, to run before a command that reads these keys' TTLs.
-    pub fn thaw(&self, keys: &[Key]) -> Vec<Words> {
+    pub(crate) fn thaw(&self, keys: &[Key]) -> Vec<Words> {
         let thaw =
             |key: &Key| Some(vec!["PEXPIRE".into(), key.name.clone(), milliseconds(self.time_to_live(key)?)]);
         keys.iter().filter_map(thaw).collect()
     }
 
     /// Updates the tracked keys from the reply to the [`survey`] script, and returns the changes.
-    pub fn update(&mut self, database: u32, keys: &[Key], thawed: &[Key], reply: &Value) -> Vec<KeyChange> {
+    pub(super) fn update(
+        &mut self,
+        database: u32,
+        keys: &[Key],
+        thawed: &[Key],
+        reply: &Value,
+    ) -> Vec<KeyChange> {
         self.is_written = true;
         let is_surveyed = |key: &Key| key.database == database && (keys.is_empty() || keys.contains(key));
         let mut before: BTreeMap<_, _> = self.entries.extract_if(.., |key, _| is_surveyed(key)).collect();
@@ -134,13 +140,13 @@ impl Keyspace {
     }
 
     /// Forgets all tracked keys after a FLUSHALL, and returns them as deletions.
-    pub fn clear(&mut self) -> Vec<KeyChange> {
+    pub(super) fn clear(&mut self) -> Vec<KeyChange> {
         self.is_written = true;
         let keys = std::mem::take(&mut self.entries).into_keys();
         keys.map(|key| KeyChange { key, lifetime: Lifetime::Ended }).collect()
     }
 
-    pub fn save(&mut self, link: &mut Link) -> io::Result<()> {
+    pub(super) fn save(&mut self, link: &mut Link) -> io::Result<()> {
         self.saved.clear();
         let mut size = 0;
         for (key, entry) in &self.entries {
@@ -155,12 +161,12 @@ impl Keyspace {
         Ok(())
     }
 
-    pub fn forget_saved(&mut self) {
+    pub(crate) fn forget_saved(&mut self) {
         self.saved.clear();
         self.is_written = true;
     }
 
-    pub fn restore(&mut self, link: &mut Link) -> io::Result<()> {
+    pub(super) fn restore(&mut self, link: &mut Link) -> io::Result<()> {
         if !std::mem::take(&mut self.is_written) {
             return Ok(());
         }

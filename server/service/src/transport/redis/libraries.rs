@@ -13,14 +13,14 @@ const BULLMQ_MARKER: &[u8] = b":marker";
 const CELERY_UNACKED: &[u8] = b"unacked";
 
 /// Whether a key or a channel carries only Celery's bindings, remote control or events.
-pub fn is_celery_noise(name: &[u8]) -> bool {
+pub(crate) fn is_celery_noise(name: &[u8]) -> bool {
     let name = String::from_utf8_lossy(name);
     let is_control = |part: &str| matches!(part, "pidbox" | "celeryev");
     name.starts_with("_kombu.") || name == "unacked_mutex" || name.split(['.', '/', '\u{6}']).any(is_control)
 }
 
 /// Whether a command is Celery's housekeeping, which concerns no job and needs no scheduling.
-pub fn is_noise(request: &Request) -> bool {
+pub(super) fn is_noise(request: &Request) -> bool {
     let keys = &request.command.keys;
     let channels = &request.words[1..];
     match request.command.name.as_str() {
@@ -34,23 +34,23 @@ pub fn is_noise(request: &Request) -> bool {
     }
 }
 
-pub fn is_celery(request: &Request) -> bool {
+pub(crate) fn is_celery(request: &Request) -> bool {
     request.command.keys.iter().any(|key| key.name.starts_with(b"_kombu."))
 }
 
 /// Returns the key that throttles BullMQ's stalled-job check, if `request` runs that script.
-pub fn stalled_check(request: &Request) -> Option<&Key> {
+pub(crate) fn stalled_check(request: &Request) -> Option<&Key> {
     let keys = &request.command.keys;
     let is_sweep = request.command.name == "EVAL" && keys.first()?.name.ends_with(b":stalled");
     keys.iter().find(|key| is_sweep && key.name.ends_with(b":stalled-check"))
 }
 
-pub fn is_bullmq_marker(key: &Key) -> bool {
+pub(crate) fn is_bullmq_marker(key: &Key) -> bool {
     key.name.ends_with(BULLMQ_MARKER)
 }
 
 /// The BullMQ and Celery keys that hold unfinished jobs of the queue whose worker blocks on `popped`.
-pub fn open_jobs(popped: &Key) -> Vec<Key> {
+pub(crate) fn open_jobs(popped: &Key) -> Vec<Key> {
     let key = |name: Bytes| Key { database: popped.database, name };
     let of_bullmq =
         popped.name.strip_suffix(BULLMQ_MARKER).into_iter().flat_map(|queue| {

@@ -12,7 +12,7 @@ use super::wire::{Decoder, Value, Words};
 const REPLY_TIMEOUT: Duration = Duration::from_secs(10);
 const READ_BYTES: usize = 16 * 1024;
 
-pub struct Link {
+pub(super) struct Link {
     socket: TcpStream,
     buffer: BytesMut,
     decoder: Decoder,
@@ -21,7 +21,7 @@ pub struct Link {
 }
 
 impl Link {
-    pub fn open(port: u16) -> io::Result<Self> {
+    pub(super) fn open(port: u16) -> io::Result<Self> {
         let socket = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
         socket.set_nodelay(true)?;
         socket.set_read_timeout(Some(REPLY_TIMEOUT))?;
@@ -29,7 +29,7 @@ impl Link {
         Ok(Self { socket, buffer: BytesMut::new(), decoder: Decoder::default(), pushed: Vec::new() })
     }
 
-    pub fn send(&mut self, commands: &[Words]) -> io::Result<()> {
+    pub(super) fn send(&mut self, commands: &[Words]) -> io::Result<()> {
         let mut bytes = BytesMut::new();
         for words in commands.iter() {
             Value::command(words).write(&mut bytes);
@@ -37,7 +37,7 @@ impl Link {
         self.socket.write_all(&bytes)
     }
 
-    pub fn read(&mut self) -> io::Result<Value> {
+    pub(super) fn read(&mut self) -> io::Result<Value> {
         let mut piece = [0; READ_BYTES];
         loop {
             if let Some(value) = self.decoder.take(&mut self.buffer)? {
@@ -59,7 +59,7 @@ impl Link {
     }
 
     /// Reads the next command reply, and sets aside any push messages before it.
-    pub fn reply(&mut self) -> io::Result<Value> {
+    pub(super) fn reply(&mut self) -> io::Result<Value> {
         loop {
             match self.read()? {
                 push if push.is_push() => self.pushed.push(push),
@@ -68,17 +68,17 @@ impl Link {
         }
     }
 
-    pub fn call(&mut self, words: Words) -> io::Result<Value> {
+    pub(super) fn call(&mut self, words: Words) -> io::Result<Value> {
         self.send(&[words])?;
         self.reply()
     }
 
     /// Runs a command, and turns an error reply from Redis into an `Err`.
-    pub fn require(&mut self, words: Words) -> io::Result<Value> {
+    pub(super) fn require(&mut self, words: Words) -> io::Result<Value> {
         succeeded(self.call(words)?)
     }
 }
 
-pub fn succeeded(reply: Value) -> io::Result<Value> {
+pub(super) fn succeeded(reply: Value) -> io::Result<Value> {
     if reply.is_error() { Err(io::Error::other(reply.to_string())) } else { Ok(reply) }
 }

@@ -7,11 +7,11 @@ use super::wire::number;
 use crate::step::commands::Key;
 
 /// Keys that were temporarily removed from Redis, each with its value as serialized by DUMP.
-pub type Hidden = Vec<(Key, Bytes)>;
+pub(super) type Hidden = Vec<(Key, Bytes)>;
 
 impl Server {
     /// The keys that may be job queues (all lists and sorted sets), with their lengths.
-    pub fn queues(&self) -> Vec<(Key, u64)> {
+    pub(crate) fn queues(&self) -> Vec<(Key, u64)> {
         let length = |key: &Key| {
             let ask = |name: &'static str| {
                 self.attempt(|| self.ask(key.database, vec![name.into(), key.name.clone()]))
@@ -27,7 +27,7 @@ impl Server {
         keys.into_iter().filter_map(|key| length(&key).map(|length| (key, length))).collect()
     }
 
-    pub fn take_out(&self, keys: &[Key]) -> Hidden {
+    pub(crate) fn take_out(&self, keys: &[Key]) -> Hidden {
         let take = |key: &Key| {
             self.attempt(|| {
                 let dump = self.ask(key.database, vec!["DUMP".into(), key.name.clone()])?.bytes();
@@ -38,7 +38,7 @@ impl Server {
         keys.iter().filter_map(take).filter(|(_, dump)| !dump.is_empty()).collect()
     }
 
-    pub fn put_back(&self, hidden: Hidden) {
+    pub(crate) fn put_back(&self, hidden: Hidden) {
         for (key, dump) in hidden {
             let restore = vec!["RESTORE".into(), key.name.clone(), "0".into(), dump, "REPLACE".into()];
             self.attempt(|| self.ask(key.database, restore).and_then(|_| self.survey(&key)));

@@ -18,9 +18,9 @@ use crate::transport::is_steady;
 const NAME_CHARACTERS_MAX: usize = 40;
 /// Characters of a script's digest that a transcript shows.
 const DIGEST_CHARACTERS: usize = 8;
-pub const LIFETIME_READS: [&str; 4] = ["TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME"];
+pub(crate) const LIFETIME_READS: [&str; 4] = ["TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME"];
 /// Commands whose result depends on chance or on the clock.
-pub const UNFORESEEABLE: [&str; 13] = [
+pub(crate) const UNFORESEEABLE: [&str; 13] = [
     "SPOP",
     "SRANDMEMBER",
     "HRANDFIELD",
@@ -37,7 +37,7 @@ pub const UNFORESEEABLE: [&str; 13] = [
 ];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Class {
+pub(super) enum Class {
     /// A command that touches no key, such as PING, and is forwarded without scheduling.
     Passes,
     Step,
@@ -54,7 +54,7 @@ pub enum Class {
 }
 
 #[derive(Clone)]
-pub struct Request {
+pub(super) struct Request {
     pub words: Words,
     pub class: Class,
     /// The command as a step for the transcript, without its reply.
@@ -76,7 +76,7 @@ fn capitals(word: Option<&Bytes>) -> String {
 }
 
 /// A command's name in upper case, including any subcommand, as in `SCRIPT LOAD`.
-pub fn name_of(words: &[Bytes]) -> String {
+pub(super) fn name_of(words: &[Bytes]) -> String {
     let name = capitals(words.first());
     match name.as_str() {
         "ACL" | "CLIENT" | "CLUSTER" | "CONFIG" | "FUNCTION" | "SCRIPT" => {
@@ -116,7 +116,12 @@ fn class_by_name(name: &str, words: &[Bytes]) -> Option<Class> {
 }
 
 impl Request {
-    pub fn read(words: Words, database: u32, connection: ChannelId, server: &Server) -> io::Result<Self> {
+    pub(super) fn read(
+        words: Words,
+        database: u32,
+        connection: ChannelId,
+        server: &Server,
+    ) -> io::Result<Self> {
         let name = name_of(&words);
         let flags = server.flags(&words[0])?;
         let has_flag = |flag: &str| flags.iter().flatten().any(|known| known == flag);
@@ -189,7 +194,7 @@ impl Request {
     }
 
     /// Merges a transaction's queued commands and watched keys into its EXEC, which is scheduled as one step.
-    pub fn absorb(&mut self, queued: &[Self], watched: Vec<Key>) {
+    pub(crate) fn absorb(&mut self, queued: &[Self], watched: Vec<Key>) {
         self.is_watching = !watched.is_empty();
         self.queued = queued.iter().map(|request| request.words.clone()).collect();
         let queued: Vec<_> = queued.iter().filter(|request| request.class != Class::Passes).collect();
@@ -208,7 +213,11 @@ impl Request {
     }
 
     /// Replaces our artificially extended TTLs with the real ones in the TTL and PTTL results of an EXEC.
-    pub fn correct_lifetimes(&self, reply: &mut Value, time_to_live: impl Fn(&Bytes) -> Option<Duration>) {
+    pub(crate) fn correct_lifetimes(
+        &self,
+        reply: &mut Value,
+        time_to_live: impl Fn(&Bytes) -> Option<Duration>,
+    ) {
         let Value::List(_, replies) = reply else { return };
         for (words, reply) in self.queued.iter().zip(replies) {
             let unit = match name_of(words).as_str() {
@@ -225,20 +234,20 @@ impl Request {
     }
 
     /// Pairs each value in `reply` with its key or hash field, so that reports can mask secrets.
-    pub fn values_in(&self, reply: &Value) -> Vec<(Bytes, Bytes)> {
+    pub(crate) fn values_in(&self, reply: &Value) -> Vec<(Bytes, Bytes)> {
         let commands = self.queued.iter().zip(reply.items()).chain([(&self.words, reply)]);
         commands.flat_map(|(words, reply)| values::in_reply(words, reply)).collect()
     }
 
     /// Hashes the command and its key names without their id-like parts, to recognize it when it repeats.
-    pub fn key(&self) -> u64 {
+    pub(super) fn key(&self) -> u64 {
         let parts = self.command.keys.iter().flat_map(|key| key.name.split(|byte| *byte == b':'));
         let steady = parts.filter(|part| str::from_utf8(part).is_ok_and(is_steady));
         hash((self.shape, steady.collect::<Vec<_>>()))
     }
 
     /// The keys from which a pop takes, and the key to which it moves what it took.
-    pub fn sources_and_target(&self) -> (&[Key], Option<&Key>) {
+    pub(crate) fn sources_and_target(&self) -> (&[Key], Option<&Key>) {
         match (self.command.name.as_str(), &self.command.keys[..]) {
             ("BRPOPLPUSH" | "BLMOVE", keys @ [_, target]) => (&keys[..1], Some(target)),
             (_, keys) => (keys, None),
@@ -246,7 +255,7 @@ impl Request {
     }
 
     /// The timeout argument of a blocking pop. `None` if the pop waits forever.
-    pub fn timeout(&self) -> Option<Duration> {
+    pub(super) fn timeout(&self) -> Option<Duration> {
         let is_first = matches!(self.command.name.as_str(), "BLMPOP" | "BZMPOP");
         let seconds = number(if is_first { self.words.get(1)? } else { self.words.last()? })?;
         Duration::try_from_secs_f64(seconds).ok().filter(|timeout| !timeout.is_zero())

@@ -10,7 +10,7 @@ use super::{Connection, Role, Server};
 use crate::transport::{Event, Reporter};
 
 /// Sends one command on a connection of its own, and returns the last line of the reply.
-pub async fn call_redis(server: &Rc<Server>, reporter: &Reporter, command: &str) -> Option<String> {
+pub(crate) async fn call_redis(server: &Rc<Server>, reporter: &Reporter, command: &str) -> Option<String> {
     let (to_client, mut replies) = mpsc::channel(1);
     let (id, process) = (reporter.new_channel(), reporter.origin.process);
     let mut connection = Connection::open(id, process, Role::Worker, server, to_client, Box::new(|| true))?;

@@ -4,14 +4,14 @@ use super::request::{LIFETIME_READS, UNFORESEEABLE};
 
 /// The result of scanning a Lua script's source for commands that need special handling.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Script {
+pub(super) struct Script {
     /// Whether the script may read its keys' TTLs, so that the real TTLs must be restored first.
     pub reads_lifetimes: bool,
     pub doubt: Option<String>,
 }
 
 impl Script {
-    pub fn read(source: &[u8]) -> Self {
+    pub(super) fn read(source: &[u8]) -> Self {
         let source = String::from_utf8_lossy(source).to_ascii_uppercase().replace('\'', "\"");
         // Returns the argument text of each call of the Redis command `name` in the script.
         let calls = |name: &str| {

@@ -29,7 +29,7 @@ const START_TIMEOUT: Duration = Duration::from_secs(20);
 const START_PAUSE: Duration = Duration::from_millis(3);
 const DOUBTS_MAX: usize = 5;
 
-pub struct Server {
+pub(crate) struct Server {
     pub password: String,
     port: u16,
     process: RefCell<Option<Process>>,
@@ -57,7 +57,7 @@ pub struct Server {
 
 impl Server {
     /// Starts Redis on `port`, and waits until it accepts our login. The error is a message for the user.
-    pub async fn start(port: u16, password: String, folder: &Path) -> Result<Self, String> {
+    pub(crate) async fn start(port: u16, password: String, folder: &Path) -> Result<Self, String> {
         // Use a random `dbfilename`, or Redis would load any `dump.rdb` in the user's folder.
         let settings = format!(
             "bind 127.0.0.1\nport {port}\nrequirepass {password}\nsave \"\"\nappendonly no\nloglevel warning\n\
@@ -106,7 +106,7 @@ impl Server {
         })
     }
 
-    pub async fn stop(&self) {
+    pub(crate) async fn stop(&self) {
         if let Some(process) = self.process.take() {
             process.kill().await;
         }
@@ -139,7 +139,7 @@ impl Server {
         work().inspect_err(|error| drop(self.failure.replace(Some(error.to_string())))).ok()
     }
 
-    pub fn failure(&self) -> Option<String> {
+    pub(crate) fn failure(&self) -> Option<String> {
         self.failure.borrow().clone()
     }
 
@@ -152,7 +152,7 @@ impl Server {
     }
 
     /// Messages about Redis commands that could not be scheduled, which make the test inconclusive.
-    pub fn doubts(&self) -> Vec<String> {
+    pub(crate) fn doubts(&self) -> Vec<String> {
         self.doubts.borrow().iter().cloned().collect()
     }
 
@@ -239,38 +239,38 @@ impl Server {
     }
 
     /// The name of the Redis command with the hash `key`. `None` if no such command was seen.
-    pub fn name_of(&self, key: u64) -> Option<String> {
+    pub(crate) fn name_of(&self, key: u64) -> Option<String> {
         self.names.borrow().get(&key).cloned()
     }
 
-    pub fn has_celery(&self) -> bool {
+    pub(crate) fn has_celery(&self) -> bool {
         self.has_celery.get()
     }
 
     /// Whether Celery or BullMQ keeps its jobs here.
-    pub fn has_job_library(&self) -> bool {
+    pub(crate) fn has_job_library(&self) -> bool {
         self.has_celery() || self.has_bullmq.get()
     }
 
     /// Finds a Redis key that still holds a waiting, delayed or unfinished job.
-    pub fn open_job(&self) -> Option<Key> {
+    pub(crate) fn open_job(&self) -> Option<Key> {
         self.open_jobs.borrow().iter().find(|key| self.keyspace.borrow().has(key)).cloned()
     }
 
-    pub fn changed_key(&self) -> Option<Key> {
+    pub(crate) fn changed_key(&self) -> Option<Key> {
         self.keyspace.borrow().first_difference().cloned()
     }
 
-    pub fn time_to_live(&self, key: &Key) -> Option<Duration> {
+    pub(crate) fn time_to_live(&self, key: &Key) -> Option<Duration> {
         self.keyspace.borrow().time_to_live(key)
     }
 
-    pub fn has_keys(&self) -> bool {
+    pub(crate) fn has_keys(&self) -> bool {
         self.keyspace.borrow().keys().next().is_some()
     }
 
     /// Whether a worker that gets jobs by a blocking pop has yet to send its next pop.
-    pub fn owes_a_pop(&self, process: ProcessId) -> bool {
+    pub(crate) fn owes_a_pop(&self, process: ProcessId) -> bool {
         let is_parked = |connection: &Rc<RefCell<Connection>>| {
             let connection = connection.borrow();
             connection.process == process && connection.is_popping()
@@ -279,7 +279,7 @@ impl Server {
     }
 
     /// Updates which pops and pub/sub messages the ready processes can receive. Returns their channels.
-    pub fn offer(&self, is_ready: impl Fn(ProcessId) -> bool) -> Vec<ChannelId> {
+    pub(crate) fn offer(&self, is_ready: impl Fn(ProcessId) -> bool) -> Vec<ChannelId> {
         let offer = |connection: &Rc<RefCell<Connection>>| {
             let mut connection = connection.borrow_mut();
             is_ready(connection.process).then(|| connection.offer())
@@ -287,11 +287,11 @@ impl Server {
         self.connections().iter().filter_map(offer).collect()
     }
 
-    pub fn has_timed_pop(&self, process: ProcessId) -> bool {
+    pub(crate) fn has_timed_pop(&self, process: ProcessId) -> bool {
         self.time_left_in_pops(process, Duration::MAX).is_some()
     }
 
-    pub fn has_overdue_pop(&self, process: ProcessId, longest: Duration) -> bool {
+    pub(crate) fn has_overdue_pop(&self, process: ProcessId, longest: Duration) -> bool {
         self.time_left_in_pops(process, longest) == Some(Duration::ZERO)
     }
 
@@ -301,12 +301,12 @@ impl Server {
     }
 
     /// Times out the pops that have waited for their own timeout or for `longest`. Returns their channels.
-    pub fn time_out_pops(&self, longest: Duration) -> Vec<ChannelId> {
+    pub(crate) fn time_out_pops(&self, longest: Duration) -> Vec<ChannelId> {
         self.connections().iter().filter_map(|connection| connection.borrow_mut().time_out(longest)).collect()
     }
 
     /// Deletes keys as if their TTL had expired, and has BullMQ requeue the jobs that lost their locks.
-    pub fn expire(&self, keys: &[Key]) -> Vec<KeyChange> {
+    pub(crate) fn expire(&self, keys: &[Key]) -> Vec<KeyChange> {
         let delete = |key: &Key| vec!["DEL".into(), key.name.clone()];
         let mut commands: Vec<_> = keys.iter().map(|key| (key.database, delete(key))).collect();
         for (check, sweep) in self.sweeps.borrow().iter() {
@@ -329,21 +329,21 @@ impl Server {
         changes.into_iter().flatten().filter(|change| !is_check(change)).collect()
     }
 
-    pub fn clear(&self) {
+    pub(crate) fn clear(&self) {
         self.keyspace.borrow_mut().forget_saved();
         self.restore();
     }
 
-    pub fn save(&self) {
+    pub(crate) fn save(&self) {
         self.attempt(|| self.keyspace.borrow_mut().save(&mut self.control.borrow_mut()));
     }
 
-    pub fn restore(&self) {
+    pub(crate) fn restore(&self) {
         self.attempt(|| self.keyspace.borrow_mut().restore(&mut self.control.borrow_mut()));
     }
 
     /// Whether any key really expired, in the short gap between its write and our extension of its TTL.
-    pub fn has_lost_a_key(&self) -> bool {
+    pub(crate) fn has_lost_a_key(&self) -> bool {
         let stats = self.attempt(|| self.control.borrow_mut().require(words(&["INFO", "stats"])));
         let stats = stats.map(|stats| stats.to_string()).unwrap_or_default();
         stats.lines().filter_map(|line| line.strip_prefix("expired_keys:")).any(|count| count != "0")

@@ -16,7 +16,7 @@ fn alternating(words: &[Bytes]) -> Pairs {
     zip(words.iter().step_by(2), words.iter().skip(1).step_by(2))
 }
 
-pub fn in_command(words: &[Bytes]) -> Pairs {
+pub(crate) fn in_command(words: &[Bytes]) -> Pairs {
     let [_, key, rest @ ..] = words else { return Vec::new() };
     match name_of(words).as_str() {
         "SET" | "SETNX" | "GETSET" | "APPEND" => zip([key], rest),
@@ -30,7 +30,7 @@ pub fn in_command(words: &[Bytes]) -> Pairs {
     }
 }
 
-pub fn in_reply(words: &[Bytes], reply: &Value) -> Pairs {
+pub(crate) fn in_reply(words: &[Bytes], reply: &Value) -> Pairs {
     let [_, key, rest @ ..] = words else { return Vec::new() };
     let values = match reply.items() {
         _ if reply.is_error() => return Vec::new(),

@@ -26,11 +26,11 @@ const END: &[u8] = b"\r\n";
 const NO_LENGTH: &[u8] = b"-1";
 
 /// A command's name and its arguments. It is never empty.
-pub type Words = Vec<Bytes>;
+pub(super) type Words = Vec<Bytes>;
 
 /// A RESP value. Each variant keeps its type byte, so that the value is encoded exactly as it was read.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum Value {
+pub(super) enum Value {
     Line(u8, Bytes),
     Blob(u8, Bytes),
     /// An array, set, push or map. A map's keys and values alternate.
@@ -38,27 +38,27 @@ pub enum Value {
 }
 
 impl Value {
-    pub fn ok() -> Self {
+    pub(super) fn ok() -> Self {
         Self::Line(SIMPLE, "OK".into())
     }
 
-    pub fn error(message: &str) -> Self {
+    pub(super) fn error(message: &str) -> Self {
         Self::Line(ERROR, format!("ERR {}", message.replace(['\r', '\n'], " ")).into())
     }
 
-    pub fn integer(number: u128) -> Self {
+    pub(super) fn integer(number: u128) -> Self {
         Self::Line(INTEGER, number.to_string().into())
     }
 
-    pub fn command(words: &[Bytes]) -> Self {
+    pub(super) fn command(words: &[Bytes]) -> Self {
         Self::List(ARRAY, words.iter().map(|word| Self::Blob(BULK, word.clone())).collect())
     }
 
-    pub fn is_error(&self) -> bool {
+    pub(super) fn is_error(&self) -> bool {
         matches!(self, Self::Line(ERROR, _) | Self::Blob(BULK_ERROR, _))
     }
 
-    pub fn is_push(&self) -> bool {
+    pub(crate) fn is_push(&self) -> bool {
         matches!(self, Self::List(PUSH, _))
     }
 
@@ -67,7 +67,7 @@ impl Value {
     }
 
     /// The payload of a string, number or error. Empty for a list or a null.
-    pub fn bytes(&self) -> Bytes {
+    pub(super) fn bytes(&self) -> Bytes {
         match self {
             Self::Line(_, bytes) | Self::Blob(_, bytes) if !self.is_null() => bytes.clone(),
             _ => Bytes::new(),
@@ -75,20 +75,20 @@ impl Value {
     }
 
     /// The elements of an array, set, push or map. Empty for any other value.
-    pub fn items(&self) -> &[Self] {
+    pub(super) fn items(&self) -> &[Self] {
         match self {
             Self::List(_, items) => items,
             _ => &[],
         }
     }
 
-    pub fn encode(&self) -> Bytes {
+    pub(super) fn encode(&self) -> Bytes {
         let mut buffer = BytesMut::new();
         self.write(&mut buffer);
         buffer.freeze()
     }
 
-    pub fn write(&self, buffer: &mut BytesMut) {
+    pub(super) fn write(&self, buffer: &mut BytesMut) {
         let mut line = |tag: u8, text: &[u8]| {
             buffer.put_u8(tag);
             buffer.put_slice(text);
@@ -125,7 +125,7 @@ impl fmt::Display for Value {
 }
 
 /// Formats bytes for display: printable text as it is, and binary data as its size.
-pub fn shown(bytes: &[u8]) -> String {
+pub(super) fn shown(bytes: &[u8]) -> String {
     match str::from_utf8(bytes) {
         Ok("") => "\"\"".into(),
         Ok(text) if !text.contains(|letter: char| letter.is_control() && !letter.is_whitespace()) => {
@@ -135,11 +135,11 @@ pub fn shown(bytes: &[u8]) -> String {
     }
 }
 
-pub fn number<T: std::str::FromStr>(bytes: &[u8]) -> Option<T> {
+pub(super) fn number<T: std::str::FromStr>(bytes: &[u8]) -> Option<T> {
     str::from_utf8(bytes).ok()?.parse().ok()
 }
 
-pub fn words(words: &[&str]) -> Words {
+pub(super) fn words(words: &[&str]) -> Words {
     words.iter().map(|word| Bytes::copy_from_slice(word.as_bytes())).collect()
 }
 
@@ -149,7 +149,7 @@ fn invalid(cause: &str) -> io::Error {
 
 /// An incremental RESP parser, for input that arrives in arbitrary chunks.
 #[derive(Default)]
-pub struct Decoder {
+pub(super) struct Decoder {
     /// The stack of lists whose items have not all arrived, innermost last.
     open: Vec<OpenList>,
     /// The number of bytes consumed for the incomplete value, to enforce the size limit.
@@ -164,7 +164,7 @@ struct OpenList {
 
 impl Decoder {
     /// Consumes the next RESP value from `buffer`. `None` until all of it has arrived.
-    pub fn take(&mut self, buffer: &mut BytesMut) -> io::Result<Option<Value>> {
+    pub(super) fn take(&mut self, buffer: &mut BytesMut) -> io::Result<Option<Value>> {
         loop {
             let before = buffer.len();
             let item = self.take_item(buffer)?;
@@ -180,7 +180,7 @@ impl Decoder {
         }
     }
 
-    pub fn take_commands(&mut self, buffer: &mut BytesMut) -> io::Result<Vec<Words>> {
+    pub(crate) fn take_commands(&mut self, buffer: &mut BytesMut) -> io::Result<Vec<Words>> {
         let mut commands = Vec::new();
         while let Some(value) = self.take(buffer)? {
             let items = value.items();

@@ -8,7 +8,7 @@ const NAMED_TYPES: [&str; 4] = ["record", "error", "enum", "fixed"];
 /// Qualifies each name, and shortens `{"type": "int"}` to `"int"`. Keeps defaults, docs and logical types.
 ///
 /// The JSON parser's nesting limit bounds the recursion.
-pub fn normalize(schema: &mut Json, namespace: &str) {
+pub(super) fn normalize(schema: &mut Json, namespace: &str) {
     match schema {
         Json::String(name) if !PRIMITIVES.contains(&name.as_str()) => *name = full_name(name, namespace),
         Json::Array(union) => {

@@ -17,12 +17,12 @@ const CREDENTIAL_PREFIXES: [&str; 11] = [
 const REGION: &str = "us-east-1";
 const NO_FILE: &str = "/dev/null";
 
-pub fn inherited_credentials() -> Vec<String> {
+pub(crate) fn inherited_credentials() -> Vec<String> {
     let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
     names.filter(|name| CREDENTIAL_PREFIXES.iter().any(|prefix| name.starts_with(prefix))).collect()
 }
 
-pub fn variables(sqs_url: Option<&str>) -> impl Iterator<Item = (String, String)> {
+pub(super) fn variables(sqs_url: Option<&str>) -> impl Iterator<Item = (String, String)> {
     let variables = [
         ("AWS_ACCESS_KEY_ID", "interleave"),
         ("AWS_SECRET_ACCESS_KEY", "interleave"),

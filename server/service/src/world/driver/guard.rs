@@ -13,7 +13,7 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
-pub use redirect::Redirector;
+pub(crate) use redirect::Redirector;
 use refusals::{Refusal, Refusals};
 
 use crate::file::cast::Cast;
@@ -57,7 +57,7 @@ fn notice_for(obstacle: Option<String>, can_watch: bool) -> String {
 }
 
 /// Connections that the guard has refused.
-pub struct Refused {
+pub(crate) struct Refused {
     /// The first of the processes that were refused.
     pub process: ProcessId,
     /// Text for the report, of the form "PROCESS tried to reach ADDRESS".
@@ -65,7 +65,7 @@ pub struct Refused {
 }
 
 /// Connections that were made without the guard, to servers that the test neither schedules nor resets.
-pub struct OtherConnections {
+pub(crate) struct OtherConnections {
     /// The first of the processes that connected to an external server.
     pub process: ProcessId,
     /// Text for the report, of the form "PROCESS connects to ADDRESS".
@@ -74,7 +74,7 @@ pub struct OtherConnections {
     pub addresses: Vec<String>,
 }
 
-pub struct Guard {
+pub(crate) struct Guard {
     pub databases: OtherDatabases,
     pub servers: OtherServers,
     /// Whether the guard intercepts each `connect`, rather than only monitoring open sockets.
@@ -114,7 +114,7 @@ struct Seen {
 }
 
 impl Guard {
-    pub fn new(file: &Parts, cast: &Cast, postgres: &str) -> Self {
+    pub(crate) fn new(file: &Parts, cast: &Cast, postgres: &str) -> Self {
         let mut folders: Vec<_> = file.setups().map(|(_, setup)| setup.folder.as_path()).collect();
         let mut env = Vec::new();
         for launch in file.launches() {
@@ -148,7 +148,7 @@ impl Guard {
     }
 
     #[cfg(test)]
-    pub fn without_servers(cast: &Cast) -> Self {
+    pub(crate) fn without_servers(cast: &Cast) -> Self {
         let (databases, servers) = (OtherDatabases::default(), OtherServers::among(&[], false));
         Self {
             databases,
@@ -162,7 +162,7 @@ impl Guard {
     }
 
     /// Warns if this test file lets the processes reach the user's own Redis and brokers.
-    pub fn exception_notice(&self) -> Option<&'static str> {
+    pub(crate) fn exception_notice(&self) -> Option<&'static str> {
         self.allows_others.then_some(
             "Not guarded: this test reaches your own Redis and brokers, because of assume = \
              [\"other-connections\"]. Data there may change.",
@@ -170,25 +170,25 @@ impl Guard {
     }
 
     /// Whether Redis and broker variables are rewritten, as a fallback where `connect` is not intercepted.
-    pub fn changes_variables(&self) -> bool {
+    pub(crate) fn changes_variables(&self) -> bool {
         !self.decides && !self.allows_others
     }
 
-    pub fn note_start(&self, process: ProcessId, ports: Vec<u16>, members: Members) {
+    pub(crate) fn note_start(&self, process: ProcessId, ports: Vec<u16>, members: Members) {
         let mut seen = self.seen.borrow_mut();
         seen.starts.insert(process, (ports, members));
         seen.starting.insert(process);
     }
 
-    pub fn note_ready(&self, process: ProcessId) {
+    pub(crate) fn note_ready(&self, process: ProcessId) {
         self.seen.borrow_mut().starting.remove(&process);
     }
 
-    pub fn note_setup(&self) {
+    pub(crate) fn note_setup(&self) {
         self.seen.borrow_mut().have_runs_begun = false;
     }
 
-    pub fn note_run(&self) {
+    pub(crate) fn note_run(&self) {
         self.seen.borrow_mut().have_runs_begun = true;
     }
 
@@ -199,14 +199,14 @@ impl Guard {
     }
 
     /// The ports on which a process listens, other than those that the test gave it.
-    pub fn unknown_ports(&self, process: ProcessId) -> Vec<u16> {
+    pub(crate) fn unknown_ports(&self, process: ProcessId) -> Vec<u16> {
         let seen = self.seen.borrow();
         let Some((given, members)) = seen.starts.get(&process) else { return Vec::new() };
         members.ports().into_iter().filter(|port| !given.contains(port)).collect()
     }
 
     /// Aborts the test because of `process`. The error message is the process's name followed by `cause`.
-    pub fn stop(&self, process: ProcessId, cause: String) {
+    pub(crate) fn stop(&self, process: ProcessId, cause: String) {
         self.seen.borrow_mut().stop.get_or_insert((process, cause));
     }
 
@@ -270,7 +270,7 @@ impl Guard {
         self.seen.borrow().redirects.iter().find(|(_, known)| *known == address).map(|(kind, _)| *kind)
     }
 
-    pub fn note_redis_address(&self, asked: Option<SocketAddr>) {
+    pub(crate) fn note_redis_address(&self, asked: Option<SocketAddr>) {
         let asked = asked.filter(|address| !self.is_ours(&Peer::Tcp(*address)));
         let addresses = &mut self.seen.borrow_mut().redis_addresses;
         if addresses.len() < REDIRECTS_MAX {
@@ -279,7 +279,7 @@ impl Guard {
     }
 
     /// Checks an established connection, and aborts the test if it reaches one of the user's real servers.
-    pub fn watch(&self, process: ProcessId, peer: &Peer) {
+    pub(crate) fn watch(&self, process: ProcessId, peer: &Peer) {
         let cause = match self.server_of(peer).filter(|(kind, _)| !self.allows(*kind)) {
             _ if self.is_ours(peer) => return,
             None if self.decides => return,
@@ -306,17 +306,17 @@ fn is_local(address: SocketAddr) -> bool {
 
 impl Guard {
     /// If the guard aborted the test, returns the offending process and the error text to follow its name.
-    pub fn stopped(&self) -> Option<(ProcessId, String)> {
+    pub(crate) fn stopped(&self) -> Option<(ProcessId, String)> {
         self.seen.borrow().stop.clone()
     }
 
     /// Whether the guard can neither intercept nor monitor connections, as on a system without `/proc`.
-    pub fn is_blind(&self) -> bool {
+    pub(crate) fn is_blind(&self) -> bool {
         !self.decides && !can_watch_sockets()
     }
 
     /// A hint to append to a process's failure if its output suggests that the test harness caused it.
-    pub fn failure_hint(&self, output: &str) -> String {
+    pub(crate) fn failure_hint(&self, output: &str) -> String {
         match self.side_effect_behind(output) {
             Some((_, clause)) => format!(" Note that {clause}."),
             None => hints::of_output(output, self.decides).map(|hint| format!(" {hint}")).unwrap_or_default(),
@@ -324,7 +324,7 @@ impl Guard {
     }
 
     /// Finds a side effect of the guard that may explain this error output. Returns the process and advice.
-    pub fn side_effect_behind(&self, output: &str) -> Option<(ProcessId, String)> {
+    pub(crate) fn side_effect_behind(&self, output: &str) -> Option<(ProcessId, String)> {
         let seen = self.seen.borrow();
         let &(process, effect) =
             seen.side_effects.iter().find(|(_, effect)| hints::may_explain(*effect, output))?;
@@ -336,26 +336,26 @@ impl Guard {
     }
 
     /// The refusals during runs, which leave the verdict undecided.
-    pub fn refused_in_runs(&self) -> Option<Refused> {
+    pub(crate) fn refused_in_runs(&self) -> Option<Refused> {
         self.refused(|refusal| refusal.is_in_run)
     }
 
     /// Whether a copy of this process's program was refused a connection.
-    pub fn has_refused(&self, process: ProcessId) -> bool {
+    pub(crate) fn has_refused(&self, process: ProcessId) -> bool {
         let is_copy =
             |other: ProcessId| other != self.cast.setup_process() && self.cast.are_twins(other, process);
         self.seen.borrow().refusals.iter().any(|refusal| is_copy(refusal.process))
     }
 
     /// A sentence on all refusals with their remedy, to append to an error that they may have caused.
-    pub fn refusal_hint(&self) -> String {
+    pub(crate) fn refusal_hint(&self) -> String {
         let hint =
             |refused: Refused| format!(" The guard refused a connection: {}. {START_REMEDY}", refused.clause);
         self.refused(|_| true).map(hint).unwrap_or_default()
     }
 
     /// The refused addresses, which a report must show even if they are the value of a variable.
-    pub fn refused_addresses(&self) -> Vec<String> {
+    pub(crate) fn refused_addresses(&self) -> Vec<String> {
         let seen = self.seen.borrow();
         let spellings = |refusal: &Refusal| [Some(refusal.to_string()), refusal.host.clone()];
         seen.refusals.iter().flat_map(spellings).flatten().collect()
@@ -377,7 +377,7 @@ impl Guard {
     }
 
     /// The connections to external servers that were seen without the guard, except those in `ignore_connections`.
-    pub fn other_connections(&self) -> Option<OtherConnections> {
+    pub(crate) fn other_connections(&self) -> Option<OtherConnections> {
         let all = &self.seen.borrow().others;
         let others: Vec<_> = all
             .iter()
@@ -393,7 +393,7 @@ impl Guard {
     }
 
     /// Lists the addresses of distinct Redis servers, if several were redirected to the test's single one.
-    pub fn merged_redis_servers(&self) -> Option<String> {
+    pub(crate) fn merged_redis_servers(&self) -> Option<String> {
         let seen = self.seen.borrow();
         let mut servers = BTreeMap::new();
         for address in &seen.redis_addresses {
@@ -404,7 +404,7 @@ impl Guard {
     }
 
     /// The report's notes on which connections were refused, redirected, ignored or left unguarded.
-    pub fn notes(&self, is_refusal_reported: bool) -> Vec<String> {
+    pub(crate) fn notes(&self, is_refusal_reported: bool) -> Vec<String> {
         let name = |(kind, address): &(ServerKind, SocketAddr)| format!("{} at {address}", kind.name());
         let redirects = self.seen.borrow().redirects.iter().map(name).collect::<Vec<_>>().join(", ");
         let ignored = self.ignored.iter().map(|(written, _)| written.as_str()).collect::<Vec<_>>().join(", ");

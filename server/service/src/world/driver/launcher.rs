@@ -17,13 +17,17 @@ use crate::transport::Ports;
 use crate::transport::http::Outgoing;
 use crate::transport::redis::Server;
 
-pub struct Launcher {
+pub(super) struct Launcher {
     slots: TiVec<ProcessId, Slot>,
     shared: Shared,
 }
 
 impl Launcher {
-    pub async fn listen(shared: Shared, cast: &Cast, ports: &TiSlice<ProcessId, Ports>) -> io::Result<Self> {
+    pub(super) async fn listen(
+        shared: Shared,
+        cast: &Cast,
+        ports: &TiSlice<ProcessId, Ports>,
+    ) -> io::Result<Self> {
         let mut slots = TiVec::new();
         for ports in ports {
             slots.push(Slot::listen(ports.clone(), cast, &shared).await?);

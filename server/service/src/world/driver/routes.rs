@@ -37,7 +37,7 @@ struct RequestedName {
     is_in_file: bool,
 }
 
-pub struct Routes {
+pub(super) struct Routes {
     /// The proxy of each scratch database, in the order of the test file.
     pub proxies: TiVec<DatabaseId, Rc<Proxy>>,
     /// The names of the test file's `[[database]]` entries. Empty if it declares none.
@@ -52,7 +52,7 @@ pub struct Routes {
 }
 
 impl Routes {
-    pub fn new(names: TiVec<DatabaseId, String>) -> Self {
+    pub(super) fn new(names: TiVec<DatabaseId, String>) -> Self {
         let first = Proxy::new();
         Self {
             proxies: DatabaseId::up_to(names.len().max(1))
@@ -67,26 +67,26 @@ impl Routes {
     }
 
     /// Sends new connections for the database `index` to this scratch database.
-    pub fn lead_to(&self, index: DatabaseId, database: &ExternalDatabase) {
+    pub(crate) fn lead_to(&self, index: DatabaseId, database: &ExternalDatabase) {
         let (service, setup) = (database.connector(), database.setup_connector());
         self.connectors
             .borrow_mut()
             .insert(index, Connectors { service, setup, database: database.name().into() });
     }
 
-    pub fn connector(&self, database: DatabaseId, role: Role) -> Connector {
+    pub(super) fn connector(&self, database: DatabaseId, role: Role) -> Connector {
         let own = &self.connectors.borrow()[&database];
         if role == Role::Setup { own.setup.clone() } else { own.service.clone() }
     }
 
     /// Records how a process is launched, and returns the name of its scratch database.
-    pub fn note_start(&self, process: ProcessId, launch: &Launch) -> String {
+    pub(crate) fn note_start(&self, process: ProcessId, launch: &Launch) -> String {
         self.launches.borrow_mut().insert(process, launch.clone());
         self.connectors.borrow()[&launch.database.unwrap_or(DatabaseId::FIRST)].database.clone()
     }
 
     /// Picks the scratch database for a login to `name`. Also returns an error text if the test must abort.
-    pub fn route(&self, process: ProcessId, role: Role, name: &str) -> (Route, Option<String>) {
+    pub(super) fn route(&self, process: ProcessId, role: Role, name: &str) -> (Route, Option<String>) {
         let launches = self.launches.borrow();
         let launch = launches.get(&process);
         let given = self.connectors.borrow().iter().find(|(_, own)| own.database == name).map(|(id, _)| *id);

@@ -26,7 +26,7 @@ use crate::transport::Probe;
 use crate::transport::postgres::{Refusal, Trial, TrialConnection};
 use crate::transport::redis::Role;
 
-pub struct Scratch {
+pub(super) struct Scratch {
     pub routes: Rc<Routes>,
     file: Arc<Parts>,
     postgres: String,
@@ -41,7 +41,7 @@ pub struct Scratch {
 }
 
 impl Scratch {
-    pub async fn create(file: &Arc<Parts>, options: &Options) -> Result<Self, Failure> {
+    pub(super) async fn create(file: &Arc<Parts>, options: &Options) -> Result<Self, Failure> {
         let mut scratch = Self {
             routes: Rc::new(Routes::new(file.database_names())),
             file: Arc::clone(file),
@@ -74,7 +74,7 @@ impl Scratch {
         Ok(database)
     }
 
-    pub fn server(&mut self) -> String {
+    pub(super) fn server(&mut self) -> String {
         self.databases[DatabaseId::FIRST].external().version().to_owned()
     }
 

@@ -14,7 +14,7 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-pub use process::Process;
+pub(crate) use process::Process;
 
 use super::slot::free_port;
 use super::{Driver, Guard, Links};
@@ -25,7 +25,7 @@ use crate::transport::redis::Server;
 type Program = Rc<dyn Fn(Process) -> Pin<Box<dyn Future<Output = u16>>>>;
 
 #[derive(Default)]
-pub struct System {
+pub(crate) struct System {
     /// The async functions that act as programs, keyed by command or by request path.
     programs: BTreeMap<String, Program>,
     load: Rc<Load>,
@@ -63,7 +63,11 @@ impl Load {
 
 impl System {
     /// Registers the handler for HTTP requests to `path`. `handle` returns the status code.
-    pub fn route(mut self, path: &str, handle: impl AsyncFn(Process) -> u16 + Clone + 'static) -> Self {
+    pub(crate) fn route(
+        mut self,
+        path: &str,
+        handle: impl AsyncFn(Process) -> u16 + Clone + 'static,
+    ) -> Self {
         let program = move |process| {
             let handle = handle.clone();
             Box::pin(async move { handle(process).await }) as Pin<Box<dyn Future<Output = u16>>>
@@ -73,7 +77,7 @@ impl System {
     }
 
     /// Registers the main function that a process runs when it is started with the command `name`.
-    pub fn command(self, name: &str, main: impl AsyncFn(Process) + Clone + 'static) -> Self {
+    pub(crate) fn command(self, name: &str, main: impl AsyncFn(Process) + Clone + 'static) -> Self {
         self.route(name, async move |process| {
             main(process).await;
             0
@@ -81,22 +85,22 @@ impl System {
     }
 
     /// Registers a command that runs `round` in a loop, with a pause of 50 ms between iterations.
-    pub fn poller(self, name: &str, round: impl AsyncFn(Process) + Clone + 'static) -> Self {
+    pub(crate) fn poller(self, name: &str, round: impl AsyncFn(Process) + Clone + 'static) -> Self {
         self.command(name, async move |process: Process| process.every(50, &round).await)
     }
 
-    pub fn under_load(self, seed: u64) -> Self {
+    pub(crate) fn under_load(self, seed: u64) -> Self {
         self.load.seed.set(Some(seed));
         self
     }
 
-    pub async fn start_redis(&mut self) {
+    pub(crate) async fn start_redis(&mut self) {
         let server =
             Server::start(free_port().unwrap(), uuid::Uuid::new_v4().to_string(), ".".as_ref()).await;
         self.redis = Some(Rc::new(server.unwrap()));
     }
 
-    pub fn driver(self, cast: &Cast, links: &Links) -> Driver {
+    pub(crate) fn driver(self, cast: &Cast, links: &Links) -> Driver {
         let memory = Rc::new(database::Memory::new());
         Driver {
             store: Box::new(database::Database { memory: Rc::clone(&memory), load: Rc::clone(&self.load) }),

@@ -19,7 +19,7 @@ use crate::transport::{Event, Reporter, brokers, postgres, server_at};
 type BrokerAddresses = HashMap<(Option<IpAddr>, u16), Protocol>;
 
 #[derive(Clone)]
-pub struct Servers {
+pub(super) struct Servers {
     pub shared: Shared,
     pub process: ProcessId,
     pub role: Role,
@@ -28,7 +28,7 @@ pub struct Servers {
 
 impl Servers {
     /// Serves a connection. `asked` is its original destination if it was redirected; any login then works.
-    pub async fn serve(
+    pub(super) async fn serve(
         self,
         kind: ServerKind,
         stream: TcpStream,
@@ -68,14 +68,14 @@ impl Servers {
     }
 
     /// Whether `address` leads to a broker that an outage has stopped for this process.
-    pub fn is_down(&self, address: SocketAddr) -> bool {
+    pub(crate) fn is_down(&self, address: SocketAddr) -> bool {
         let protocol = self.broker_addresses.borrow().get(&server_at(address)).copied();
         protocol.is_some_and(|protocol| self.shared.brokers.read().is_down(self.process.get(), protocol))
     }
 
     /// Waits until this process's outage of the server has begun or ended. Under the guard, which refuses the
     /// connections itself, none begins.
-    pub async fn await_outage(&self, kind: ServerKind, is_down: bool) {
+    pub(crate) async fn await_outage(&self, kind: ServerKind, is_down: bool) {
         let protocol = match (kind, self.shared.guard.decides) {
             (ServerKind::Amqp, false) => Protocol::Amqp,
             (ServerKind::Kafka, false) => Protocol::Kafka,

@@ -46,7 +46,7 @@ const NPM_SETTINGS: [(&str, &str); 3] = [
 
 /// The servers and settings that the listeners of all processes share.
 #[derive(Clone)]
-pub struct Shared {
+pub(super) struct Shared {
     pub file: Arc<Parts>,
     pub routes: Rc<Routes>,
     /// The address on which each process serves HTTP.
@@ -77,7 +77,7 @@ struct HttpPort {
     prefix: &'static str,
 }
 
-pub struct Slot {
+pub(super) struct Slot {
     ports: Ports,
     outside_port: u16,
     /// The port of each proxy or simulated broker for this process. Always includes PostgreSQL.
@@ -93,7 +93,7 @@ pub struct Slot {
 }
 
 impl Slot {
-    pub async fn listen(ports: Ports, cast: &Cast, shared: &Shared) -> io::Result<Self> {
+    pub(super) async fn listen(ports: Ports, cast: &Cast, shared: &Shared) -> io::Result<Self> {
         let process = ports.origin().process;
         let Shared { file, calls, .. } = shared.clone();
         let outside = ports.listen(move |stream, reporter| {
@@ -132,16 +132,16 @@ impl Slot {
         Ok(slot)
     }
 
-    pub fn address(&self) -> SocketAddr {
+    pub(super) fn address(&self) -> SocketAddr {
         self.address.get()
     }
 
-    pub fn outside(&self) -> String {
+    pub(super) fn outside(&self) -> String {
         format!("http://{HOST}:{}", self.outside_port)
     }
 
     /// The process's own port, and the ports of all proxies and stubs that serve it.
-    pub fn port_numbers(&self) -> Vec<u16> {
+    pub(crate) fn port_numbers(&self) -> Vec<u16> {
         let moved = self.redirector.iter().flat_map(|redirector| redirector.moved_ports().into_values());
         let redirected = self.redirector.iter().map(|redirector| redirector.port());
         let ports = self.server_ports.values().copied().chain(redirected).chain(moved);
@@ -193,7 +193,7 @@ impl Slot {
         )))
     }
 
-    pub fn start(&mut self, launch: &Launch, shared: &Shared) -> io::Result<()> {
+    pub(super) fn start(&mut self, launch: &Launch, shared: &Shared) -> io::Result<()> {
         let database = &*shared.routes.note_start(self.ports.origin().process, launch);
         self.address.set((Ipv4Addr::LOCALHOST, self.port_for(launch, &shared.file)?).into());
         let (password, port) =
@@ -257,7 +257,7 @@ impl Slot {
     }
 
     /// Whether the process accepts connections, on IPv4 or IPv6 loopback. Remembers the address that worked.
-    pub async fn accepts(&mut self) -> bool {
+    pub(super) async fn accepts(&mut self) -> bool {
         for address in loopback(self.address().port()) {
             if TcpStream::connect(address).await.is_ok() {
                 self.address.set(address);
@@ -301,7 +301,7 @@ fn loopback(port: u16) -> [SocketAddr; 2] {
 }
 
 /// A port on which no one listens, so that our requests reach only the process that we start.
-pub fn free_port() -> io::Result<u16> {
+pub(crate) fn free_port() -> io::Result<u16> {
     let random = || PORTS.start + uuid::Uuid::new_v4().as_fields().1 % (PORTS.end - PORTS.start);
     let is_taken = |address| {
         std::net::TcpListener::bind(address).is_err_and(|error| error.kind() == io::ErrorKind::AddrInUse)

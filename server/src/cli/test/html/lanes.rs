@@ -17,7 +17,7 @@ pub(in crate::cli::test) struct Lanes<'a> {
 }
 
 impl Lanes<'_> {
-    pub fn trace(&self) -> Trace {
+    pub(crate) fn trace(&self) -> Trace {
         let cause = self.explanation.and_then(|explanation| explanation.cause.as_ref());
         let mut trace = Trace::of(self.sessions, self.steps, cause);
         for line in &mut trace.lines {
@@ -34,7 +34,7 @@ impl Lanes<'_> {
     }
 
     /// The invariants and the final rows.
-    pub fn ending(&self, ending: &Ending) -> Rows {
+    pub(crate) fn ending(&self, ending: &Ending) -> Rows {
         // The ending has only the tables that changed.
         let mut explanation = self.explanation.cloned().unwrap_or_default();
         explanation.written_tables.clear();
@@ -42,7 +42,7 @@ impl Lanes<'_> {
     }
 
     /// The rows that the latest step changed, if any.
-    pub fn latest_rows(&self) -> Option<Rows> {
+    pub(crate) fn latest_rows(&self) -> Option<Rows> {
         let changed = self.changes.get(self.steps.len().checked_sub(1)?).filter(|rows| !rows.is_empty())?;
         Some(rows(format!("Changed by step {}", self.steps.len()), changed))
     }

@@ -50,7 +50,7 @@ enum Target<'a> {
 
 impl Network<'_> {
     /// `own` is the program that has these settings.
-    pub fn wire(&self, own: Option<usize>, settings: &Env, names: &Names<'_>) -> Wiring {
+    pub(super) fn wire(&self, own: Option<usize>, settings: &Env, names: &Names<'_>) -> Wiring {
         let mut rewriter = Rewriter { network: self, own, settings, names, wiring: Wiring::default() };
         // The usual names come first, so that they decide which database is the program's own.
         let is_usual = |name: &str| pattern!(r"^(DATABASE_URL|SPRING_DATASOURCE_URL|DB_\w+)$").is_match(name);
@@ -87,12 +87,12 @@ impl Network<'_> {
         program.or_else(|| self.containers.iter().find(|container| is_it(container)).map(Target::Server))
     }
 
-    pub fn postgres_servers(&self) -> impl Iterator<Item = &Container> {
+    pub(crate) fn postgres_servers(&self) -> impl Iterator<Item = &Container> {
         self.containers.iter().filter(|container| container.kind() == Kind::Postgres)
     }
 
     /// Without a name, it is the server's default.
-    pub fn database(&self, host: &str, port: Option<u16>, name: Option<&str>) -> Database {
+    pub(super) fn database(&self, host: &str, port: Option<u16>, name: Option<&str>) -> Database {
         let name = name.filter(|name| !name.is_empty());
         let servers = Vec::from_iter(self.postgres_servers());
         let only = |found: Vec<_>| if let [server] = found[..] { Some(server) } else { None };

@@ -53,7 +53,7 @@ pub(super) struct Place {
 pub(super) struct Problem(pub Place, pub String);
 
 impl Place {
-    pub fn shown(&self, from: &Path) -> String {
+    pub(super) fn shown(&self, from: &Path) -> String {
         let file = one_line(&files::relative(from, &self.file));
         if self.line == 0 { file } else { format!("{file}, line {}", self.line) }
     }
@@ -61,7 +61,7 @@ impl Place {
 
 impl Compose {
     /// Searches from an absolute folder upwards, but not beyond `limit` or the repository.
-    pub fn find(start: &Path, limit: Option<&Path>) -> Option<Self> {
+    pub(super) fn find(start: &Path, limit: Option<&Path>) -> Option<Self> {
         for root in start.ancestors().take(LEVELS_MAX + 1) {
             let mut paths = FOLDERS.iter().flat_map(|folder| NAMES.map(|name| root.join(folder).join(name)));
             if let Some(file) = paths.find(|path| path.is_file()) {
@@ -80,13 +80,13 @@ impl Compose {
     }
 
     /// Files that the user has named, by their absolute paths. The project is the folder that they share with `start`.
-    pub fn of_files(start: &Path, files: Vec<PathBuf>) -> Self {
+    pub(crate) fn of_files(start: &Path, files: Vec<PathBuf>) -> Self {
         let root = start.ancestors().find(|root| files.iter().all(|file| file.starts_with(root)));
         let first = files.first().map_or(start, |file| files::parent(file));
         Self { root: root.filter(|root| root.parent().is_some()).unwrap_or(first).to_owned(), files }
     }
 
-    pub fn containers(&self) -> Result<Vec<Container>, Problem> {
+    pub(crate) fn containers(&self) -> Result<Vec<Container>, Problem> {
         let Some(first) = self.files.first() else { return Ok(Vec::new()) };
         let folder = files::parent(first);
         let mut variables = Env::from([("PWD".into(), folder.to_string_lossy().into_owned())]);

@@ -40,7 +40,7 @@ pub(super) struct Build {
 
 impl Build {
     /// Drops what earlier files gave a key of `build`.
-    pub fn discard(&mut self, key: &str) {
+    pub(crate) fn discard(&mut self, key: &str) {
         match key {
             "context" => self.context.clear(),
             "dockerfile" => self.dockerfile = None,
@@ -84,7 +84,7 @@ pub(super) struct Container {
 }
 
 impl Container {
-    pub fn kind(&self) -> Kind {
+    pub(super) fn kind(&self) -> Kind {
         let image = self.image_name();
         let last = image.rsplit('/').next().unwrap_or_default();
         match last {
@@ -106,14 +106,14 @@ impl Container {
     }
 
     /// Without its tag. For a build, it is the image that the build starts from.
-    pub fn image_name(&self) -> String {
+    pub(crate) fn image_name(&self) -> String {
         let image =
             if self.build.is_some() { &self.built.base } else { self.image.as_deref().unwrap_or_default() };
         pattern!(r"(:[^/]*)?(@.*)?$").replace(image, "").to_lowercase()
     }
 
     /// Drops what earlier files gave a key of the service.
-    pub fn discard(&mut self, key: &str) {
+    pub(crate) fn discard(&mut self, key: &str) {
         match key {
             "image" => self.image = None,
             "build" => self.build = None,
@@ -130,12 +130,12 @@ impl Container {
         }
     }
 
-    pub fn has_host(&self, host: &str) -> bool {
+    pub(crate) fn has_host(&self, host: &str) -> bool {
         std::iter::once(&self.name).chain(&self.aliases).any(|own| own.eq_ignore_ascii_case(host))
     }
 
     /// What its process gets, without what only makes sense inside the image.
-    pub fn variables(&self) -> Env {
+    pub(super) fn variables(&self) -> Env {
         let of_image = pattern!(
             r"^(\w*PATH|\w*HOME|LANG|LC_\w+|GO[A-Z0-9]+|CGO_\w+|(PIP|POETRY|UV|DEBIAN)_\w+|VIRTUAL_ENV)$"
         );
@@ -149,18 +149,18 @@ impl Container {
     }
 
     /// Its entry point and its command.
-    pub fn words(&self) -> Vec<String> {
+    pub(super) fn words(&self) -> Vec<String> {
         let inherited = if self.entrypoint.is_some() { &[][..] } else { &self.built.command };
         let entrypoint = self.entrypoint.as_ref().unwrap_or(&self.built.entrypoint);
         [entrypoint, self.command.as_deref().unwrap_or(inherited)].concat()
     }
 
-    pub fn places(&self) -> Vec<(PathBuf, PathBuf)> {
+    pub(crate) fn places(&self) -> Vec<(PathBuf, PathBuf)> {
         [&self.built.copies[..], &self.mounts].concat()
     }
 
     /// Where the project has a path of the container.
-    pub fn local(&self, path: impl AsRef<Path>) -> Option<PathBuf> {
+    pub(super) fn local(&self, path: impl AsRef<Path>) -> Option<PathBuf> {
         let workdir = self.workdir.as_deref().map_or(&*self.built.workdir, Path::new);
         dockerfile::local_path(&self.places(), &files::join(&Path::new("/").join(workdir), path))
     }

@@ -84,12 +84,12 @@ fn in_text(file: &Path, text: &str) -> Vec<Connector> {
 }
 
 impl Connector {
-    pub fn option(&self, key: &str) -> Option<&str> {
+    pub(crate) fn option(&self, key: &str) -> Option<&str> {
         self.options.get(&spring::variable_of(key)).map(String::as_str)
     }
 
     /// The names and the regular expressions in its list of tables.
-    pub fn table_patterns(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn table_patterns(&self) -> impl Iterator<Item = String> {
         let list = self.option("table.include.list").or(self.option("table.whitelist")).unwrap_or("outbox");
         list.split(',').map(|pattern| pattern.trim().replace(r"\\", r"\"))
     }
@@ -105,7 +105,7 @@ impl Connector {
     }
 
     /// The connector's differences from `[[cdc]]`, each as the rest of a sentence about it.
-    pub fn differences(&self) -> Vec<String> {
+    pub(crate) fn differences(&self) -> Vec<String> {
         let mut all = Vec::new();
         if self.uses_registry() {
             all.push("encodes by a schema registry; [[cdc]] publishes the payload as it is".to_owned());
@@ -152,7 +152,7 @@ _ => {}
     }
 
     /// The keys of `[[cdc]]` besides `database` and `table`, with their values in TOML. None without the outbox router.
-    pub fn keys(&self, containers: &[Container]) -> Option<Vec<(&'static str, String)>> {
+    pub(super) fn keys(&self, containers: &[Container]) -> Option<Vec<(&'static str, String)>> {
         self.router()?;
         let option = |key: &str| self.router_option(key);
         let text = |value: &str| super::render::string(value);

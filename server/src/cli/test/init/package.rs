@@ -16,17 +16,17 @@ pub(super) struct Package {
 }
 
 impl Package {
-    pub fn of(folder: &Path) -> Self {
+    pub(super) fn of(folder: &Path) -> Self {
         let manifest = serde_json::from_str(&files::read(&folder.join("package.json"))).unwrap_or_default();
         Self { folder: folder.to_owned(), manifest }
     }
 
-    pub fn script(&self, name: &str) -> Option<&str> {
+    pub(super) fn script(&self, name: &str) -> Option<&str> {
         self.manifest["scripts"][name].as_str()
     }
 
     /// The names of the scripts, the shortest first, so that `worker` comes before `dev:worker`.
-    pub fn script_names(&self) -> Vec<&str> {
+    pub(crate) fn script_names(&self) -> Vec<&str> {
         let scripts = self.manifest["scripts"].as_object().into_iter().flatten();
         let mut names = Vec::from_iter(scripts.map(|(name, _)| name.as_str()));
         names.sort_by_key(|name| name.len());
@@ -34,13 +34,13 @@ impl Package {
     }
 
     /// The name of the script that a command such as `yarn dev` runs.
-    pub fn script_in<'c>(&self, command: &'c str) -> Option<&'c str> {
+    pub(crate) fn script_in<'c>(&self, command: &'c str) -> Option<&'c str> {
         let parts = pattern!(r"^(?:npm|yarn|pnpm|bun)(?: run| run-script)? ([\w:.-]+)").captures(command)?;
         Some(parts.get(1)?.as_str()).filter(|name| self.script(name).is_some())
     }
 
     /// The command, with the text of the script that it runs in place of the script's name.
-    pub fn expand(&self, command: &str) -> String {
+    pub(crate) fn expand(&self, command: &str) -> String {
         let mut command = command.to_owned();
         for _ in 0..NESTING_MAX {
             let Some(name) = self.script_in(&command) else { break };
@@ -52,13 +52,13 @@ impl Package {
     }
 
     /// Whether `npx` finds this tool among the project's packages, once they are installed.
-    pub fn has_tool(&self, name: &str) -> bool {
+    pub(crate) fn has_tool(&self, name: &str) -> bool {
         ["dependencies", "devDependencies"].iter().any(|list| self.manifest[list][name].is_string())
             || self.has_file(&format!("node_modules/.bin/{name}"))
     }
 
     /// The package manager whose lock file the project has.
-    pub fn manager(&self) -> &'static str {
+    pub(crate) fn manager(&self) -> &'static str {
         let tools = [("pnpm-lock.yaml", "pnpm"), ("yarn.lock", "yarn"), ("bun.lock", "bun")];
         tools.into_iter().find(|(lock, _)| self.has_file(lock)).map_or("npm", |(_, tool)| tool)
     }
@@ -69,7 +69,7 @@ impl Package {
     }
 
     /// Whether a command may run what the script `build` writes.
-    pub fn needs_build(&self, command: &str) -> bool {
+    pub(crate) fn needs_build(&self, command: &str) -> bool {
         let output = pattern!(r"\b(dist|build|lib|out)/|\bdist$|\bnext start");
         // A script may reach the output through the key `main`, or through a further script.
         let is_indirect = self.script_in(command).is_some()
@@ -78,7 +78,7 @@ impl Package {
     }
 
     /// A note for the user, if the package is invalid or not installed. `from` is the test file's folder.
-    pub fn install_note(&self, from: &Path) -> Option<String> {
+    pub(crate) fn install_note(&self, from: &Path) -> Option<String> {
         let file = self.folder.join("package.json");
         if self.manifest.is_null() && file.is_file() {
             return Some(format!(

@@ -103,20 +103,20 @@ impl<'a> Program<'a> {
         }
     }
 
-    pub fn is_java(&self) -> bool {
+    pub(crate) fn is_java(&self) -> bool {
         matches!(self.module.toolchain, Toolchain::Maven | Toolchain::Gradle)
     }
 
-    pub fn is_spring(&self) -> bool {
+    pub(crate) fn is_spring(&self) -> bool {
         self.is_java() && self.manifests.contains("springframework")
     }
 
-    pub fn settings(&self) -> Env {
+    pub(super) fn settings(&self) -> Env {
         self.defaults.clone().into_iter().chain(self.env.clone()).collect()
     }
 
     /// Its variables, as far as a test file may have them.
-    pub fn public_env(&self) -> Env {
+    pub(crate) fn public_env(&self) -> Env {
         let mut env = self.env.clone();
         let compose = self.container.map(|container| files::read(&container.place.file)).unwrap_or_default();
         env::hide_addresses(&mut env, &self.env_files, &compose);
@@ -124,7 +124,7 @@ impl<'a> Program<'a> {
     }
 
     /// Why a test does not need it.
-    pub fn needless(&self) -> Option<&'static str> {
+    pub(crate) fn needless(&self) -> Option<&'static str> {
         let package = files::read(&self.module.folder.join("package.json"));
         let has_server = pattern!(r#""(express|fastify|koa|hono|pg|postgres|prisma|@nestjs/core)"\s*:"#)
             .is_match(&package);
@@ -140,7 +140,7 @@ impl<'a> Program<'a> {
     }
 
     /// The port on which it serves HTTP today.
-    pub fn port(&self) -> Option<u16> {
+    pub(super) fn port(&self) -> Option<u16> {
         let settings = self.settings();
         let named = settings.iter().filter(|(name, _)| is_http_port(name));
         let named =
@@ -158,12 +158,12 @@ impl<'a> Program<'a> {
     }
 
     /// Whether its name says that it relays an outbox.
-    pub fn is_named_relay(&self) -> bool {
+    pub(crate) fn is_named_relay(&self) -> bool {
         pattern!(r"(?i)relay|poller|outbox.?(worker|publisher|processor|dispatcher|sender|forwarder)|(^|[-_])outbox$").is_match(&self.name)
     }
 
     /// Whether it seems to take rows from an outbox or a job table. A scheduler is meant to run alone.
-    pub fn polls_a_table(&self) -> bool {
+    pub(crate) fn polls_a_table(&self) -> bool {
         let is_scheduler = pattern!(r"(?i)scheduler|cron|beat").is_match(&self.name);
         let is_publisher = pattern!(r"(?i)outbox|publisher|dispatcher").is_match(&self.name);
         self.is_named_relay()
@@ -171,11 +171,11 @@ impl<'a> Program<'a> {
     }
 
     /// The profiles of its container, if none of them is chosen.
-    pub fn unchosen_profiles(&self) -> &[String] {
+    pub(crate) fn unchosen_profiles(&self) -> &[String] {
         self.container.filter(|container| container.is_off).map_or(&[], |container| &container.profiles)
     }
 
-    pub fn serves_http(&self) -> bool {
+    pub(crate) fn serves_http(&self) -> bool {
         let listens = pattern!(r#"ListenAndServe|gofiber/fiber|gin-gonic/gin|labstack/echo|go-chi/chi|\.(Run|Start|Listen)\((":|fmt\.Sprintf\(":)|\.listen\("#)
             .is_match(&self.code);
         let is_named_worker =
@@ -237,7 +237,7 @@ impl Module {
     }
 
     /// The folder of `go.mod`.
-    pub fn go_root(&self) -> &Path {
+    pub(crate) fn go_root(&self) -> &Path {
         self.folder.ancestors().find(|folder| folder.join("go.mod").is_file()).unwrap_or(&self.folder)
     }
 

@@ -41,12 +41,12 @@ pub(super) struct System {
 
 impl System {
     /// The files that the plan comes from, for a sentence.
-    pub fn origin(&self) -> String {
+    pub(super) fn origin(&self) -> String {
         if self.sources.is_empty() { "this project".into() } else { self.sources.join(" and ") }
     }
 
     /// The faults that have something to strike.
-    pub fn faults(&self) -> Vec<&'static str> {
+    pub(super) fn faults(&self) -> Vec<&'static str> {
         let enabled = || self.processes.iter().filter(|process| process.is_enabled);
         let uses = |starts: &[&str]| {
             enabled()

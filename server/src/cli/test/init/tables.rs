@@ -19,12 +19,12 @@ pub(super) enum Sql {
 }
 
 impl Sql {
-    pub fn file(&self) -> &Path {
+    pub(super) fn file(&self) -> &Path {
         let (Self::File(file) | Self::Part(file, _) | Self::Until(file, _)) = self;
         file
     }
 
-    pub fn text(&self) -> String {
+    pub(super) fn text(&self) -> String {
         match self {
             Self::File(file) | Self::Until(file, _) => files::read(file),
             Self::Part(_, text) => text.clone(),

@@ -87,7 +87,7 @@ pub(super) struct Worker {
 }
 
 impl Worker {
-    pub fn of(folder: &Path) -> Option<Self> {
+    pub(super) fn of(folder: &Path) -> Option<Self> {
         let read = |name: &str| text_file::read(&folder.join(name), MANIFEST_BYTES_MAX).unwrap_or_default();
         let node: Value = serde_json::from_str(&read("package.json")).unwrap_or_default();
         let python = PYTHON_MANIFESTS.map(read).join("\n");

@@ -60,16 +60,16 @@ pub(super) struct Error {
 }
 
 impl Node {
-    pub fn text(&self) -> Option<&str> {
+    pub(super) fn text(&self) -> Option<&str> {
         if let Value::Text(text) = &self.value { Some(text) } else { None }
     }
 
-    pub fn entries(&self) -> &[(String, Self)] {
+    pub(super) fn entries(&self) -> &[(String, Self)] {
         if let Value::Map(entries) = &self.value { entries } else { &[] }
     }
 
     /// A single value counts as a list of one.
-    pub fn items(&self) -> &[Self] {
+    pub(super) fn items(&self) -> &[Self] {
         match &self.value {
             Value::Null => &[],
             Value::List(items) => items,
@@ -77,22 +77,22 @@ impl Node {
         }
     }
 
-    pub fn get(&self, key: &str) -> Option<&Self> {
+    pub(super) fn get(&self, key: &str) -> Option<&Self> {
         let (_, node) = self.entries().iter().find(|(own, _)| own == key)?;
         (!matches!(node.value, Value::Null) && node.merge != Merge::Remove).then_some(node)
     }
 
     /// The items of a key, which may be missing.
-    pub fn list(&self, key: &str) -> &[Self] {
+    pub(super) fn list(&self, key: &str) -> &[Self] {
         self.get(key).map_or(&[], Self::items)
     }
 
     /// The keys whose earlier values it replaces or removes.
-    pub fn discarded_keys(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn discarded_keys(&self) -> impl Iterator<Item = &str> {
         self.entries().iter().filter(|(_, node)| node.merge != Merge::Extend).map(|(key, _)| key.as_str())
     }
 
-    pub fn is_map(&self) -> bool {
+    pub(crate) fn is_map(&self) -> bool {
         matches!(self.value, Value::Map(_))
     }
 }

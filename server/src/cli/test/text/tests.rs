@@ -30,12 +30,12 @@ fn row(column: &str, serial: Option<&str>) -> Value {
     json!({ "table": "stock", "key": "id 1", "kind": "updated", "cells": [cell], "more_cells": 0 })
 }
 
-pub fn outcome(tested: Tested) -> Outcome {
+pub(crate) fn outcome(tested: Tested) -> Outcome {
     let saved_to = Some("stock.run".to_owned());
     Outcome { file: "stock.toml".into(), result: Ok(tested), duration: Duration::ZERO, saved_to }
 }
 
-pub fn lost_update() -> Tested {
+pub(crate) fn lost_update() -> Tested {
     let mut tested = holds();
     let select = "SELECT … FROM stock_level WHERE variant_id = 1 AND location_id = 1 LIMIT 1";
     let mut lines = Vec::new();
@@ -89,7 +89,7 @@ pub fn lost_update() -> Tested {
 }
 
 /// As much of everything as a summary can have, with `text` in each place.
-pub fn largest(text: &str) -> Tested {
+pub(crate) fn largest(text: &str) -> Tested {
     let mut tested = lost_update();
     let line = |index: usize| json!({ "lane": index % 4, "step": index, "kind": "statement", "is_marked": true, "text": text, "outcome": text, "origin": text });
     let summary = tested.details.summary.as_mut().unwrap();

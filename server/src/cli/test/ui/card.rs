@@ -36,7 +36,7 @@ pub(super) struct Side {
 }
 
 impl Side {
-    pub fn of(run: &Watched) -> Self {
+    pub(super) fn of(run: &Watched) -> Self {
         let mut side = match run.stepped.played.verdict {
             Some(Verdict::Broken) => Self::broken(run),
             Some(Verdict::Holds) => run.loss.as_deref().map_or_else(|| Self::intact(run), Self::lost),
@@ -59,13 +59,13 @@ impl Side {
         side
     }
 
-    pub fn of_failure(failure: &Failure) -> Self {
+    pub(crate) fn of_failure(failure: &Failure) -> Self {
         Self::new(Outcome::Undecided, "No result".into(), vec![first_line(&failure.sentence).to_owned()])
     }
 
     /// A run that passes is a success only once the search holds: an edit may only have moved the bug. `search` is none
     /// while it runs, and has no verdict if it failed.
-    pub fn beside(&self, search: Option<Option<Verdict>>) -> Self {
+    pub(crate) fn beside(&self, search: Option<Option<Verdict>>) -> Self {
         let (outcome, rest) = match (self.outcome, search) {
             (Outcome::Intact, None) => (Outcome::Waiting, "The search is still trying other runs."),
             (Outcome::Intact, Some(Some(Verdict::Broken))) => {
@@ -92,7 +92,7 @@ impl Side {
         }
     }
 
-    pub fn waiting(text: &str) -> Self {
+    pub(super) fn waiting(text: &str) -> Self {
         Self::new(Outcome::Waiting, text.into(), Vec::new())
     }
 

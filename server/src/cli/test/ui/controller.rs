@@ -69,7 +69,7 @@ pub(super) struct Controller {
 }
 
 impl Controller {
-    pub fn new(
+    pub(super) fn new(
         target: Target,
         paths: Vec<PathBuf>,
         folder: PathBuf,
@@ -95,7 +95,7 @@ impl Controller {
     }
 
     /// Returns after a signal, once the processes have ended and their databases are dropped.
-    pub async fn run(mut self) {
+    pub(super) async fn run(mut self) {
         self.restart(None).await;
         while let Some(event) = self.next_event().await {
             match event {

@@ -124,28 +124,28 @@ impl Playback {
         Self { run, shown: 1, shown_before: 0, origin }
     }
 
-    pub fn steps(&self) -> usize {
+    pub(super) fn steps(&self) -> usize {
         self.run.as_ref().map_or(0, |run| run.stepped.played.interleaving.steps.len())
     }
 
     /// The run, once it has ended and all its steps are shown.
-    pub fn ended(&self) -> Option<&Watched> {
+    pub(super) fn ended(&self) -> Option<&Watched> {
         self.run.as_deref().filter(|run| run.stepped.played.verdict.is_some() && self.shown > self.steps())
     }
 
     /// Whether the next picture is known.
-    pub fn can_advance(&self) -> bool {
+    pub(crate) fn can_advance(&self) -> bool {
         let has_verdict = self.run.as_ref().is_some_and(|run| run.stepped.played.verdict.is_some());
         self.shown < self.steps() + usize::from(has_verdict)
     }
 
-    pub fn skip(&mut self) {
+    pub(super) fn skip(&mut self) {
         self.shown = usize::MAX;
         self.shown_before = usize::MAX;
     }
 
     /// The picture after that of the last step has the verdict.
-    pub fn advance(&mut self) {
+    pub(crate) fn advance(&mut self) {
         let stride = self.steps().div_ceil(PICTURES_MAX).max(1);
         self.shown_before = self.shown;
         self.shown = (self.shown + stride).min(self.steps().max(self.shown + 1));
@@ -153,7 +153,7 @@ impl Playback {
 }
 
 impl Screen {
-    pub fn new(names: impl Iterator<Item = String>) -> Self {
+    pub(super) fn new(names: impl Iterator<Item = String>) -> Self {
         Self {
             files: names.map(|name| Listed { name, verdict: None }).collect(),
             selected: 0,
@@ -172,7 +172,7 @@ impl Screen {
         }
     }
 
-    pub fn result(&self) -> Option<&Result<Tested, Failure>> {
+    pub(super) fn result(&self) -> Option<&Result<Tested, Failure>> {
         match &self.search {
             Search::Running(_) => None,
             Search::Ended(result) => Some(result),
@@ -180,12 +180,12 @@ impl Screen {
     }
 
     /// None while the search runs, and no verdict if it failed.
-    pub fn verdict(&self) -> Option<Option<Verdict>> {
+    pub(super) fn verdict(&self) -> Option<Option<Verdict>> {
         self.result().map(|result| result.as_ref().ok().map(|tested| tested.report.verdict))
     }
 
     /// Why a search that holds is no success: the latest run has shown something that it does not.
-    pub fn reservation(&self) -> Option<&'static str> {
+    pub(crate) fn reservation(&self) -> Option<&'static str> {
         let now = self.card.as_ref()?.now.as_ref().filter(|_| !self.is_card_early())?;
         match now.outcome {
             Outcome::Broken => Some("only for the runs that were searched. Your last run breaks it"),
@@ -193,7 +193,7 @@ impl Screen {
         }
     }
 
-    pub fn playback(&mut self) -> Option<&mut Playback> {
+    pub(crate) fn playback(&mut self) -> Option<&mut Playback> {
         match &mut self.focus {
             Focus::Run(playback) => Some(playback),
             Focus::Search | Focus::Manual(_) => None,
@@ -201,17 +201,17 @@ impl Screen {
     }
 
     /// Whether the card must keep its verdict back, because its run is still being shown.
-    pub fn is_card_early(&self) -> bool {
+    pub(crate) fn is_card_early(&self) -> bool {
         matches!(&self.focus, Focus::Run(playback) if playback.origin == Origin::Trigger && playback.ended().is_none())
     }
 
-    pub fn select(&mut self, index: usize) {
+    pub(super) fn select(&mut self, index: usize) {
         *self =
             Self { files: std::mem::take(&mut self.files), selected: index, ..Self::new(std::iter::empty()) };
     }
 
     /// The system is started anew. After an edit, this returns the run to repeat.
-    pub fn restart(&mut self, edited: Option<String>) -> Option<RunPlan> {
+    pub(super) fn restart(&mut self, edited: Option<String>) -> Option<RunPlan> {
         self.phase = Phase::Starting;
         self.search = Search::Running(None);
         self.counterexample = None;
@@ -233,7 +233,7 @@ impl Screen {
     }
 
     /// Returns the run to make.
-    pub fn press_trigger(&mut self, index: usize) -> Option<RunPlan> {
+    pub(crate) fn press_trigger(&mut self, index: usize) -> Option<RunPlan> {
         let trigger = self.triggers.get(index)?;
         self.card = Some(Card { title: title_of(trigger), before: None, now: None });
         self.focus = Focus::Run(Playback::of(Origin::Trigger, None));
@@ -241,14 +241,14 @@ impl Screen {
         Some(trigger.plan.clone())
     }
 
-    pub fn step_manually(&mut self) {
+    pub(crate) fn step_manually(&mut self) {
         if !matches!(self.focus, Focus::Manual(_)) {
             self.focus = Focus::Manual(Manual::default());
         }
         self.is_busy = true;
     }
 
-    pub fn rewind(&mut self) {
+    pub(crate) fn rewind(&mut self) {
         let run = match &self.focus {
             Focus::Run(playback) => playback.run.clone(),
             Focus::Search => self.counterexample.clone(),
@@ -260,7 +260,7 @@ impl Screen {
     }
 
     /// `explain` turns the system's failures into sentences.
-    pub fn take(&mut self, update: Update, explain: impl Fn(script::Failure) -> Failure) {
+    pub(super) fn take(&mut self, update: Update, explain: impl Fn(script::Failure) -> Failure) {
         match update {
             Update::Ready(parts, triggers) => {
                 self.phase = Phase::Live;
@@ -281,7 +281,7 @@ impl Screen {
     }
 
     /// The system has ended, or could not be started.
-    pub fn fail(&mut self, failure: Failure) {
+    pub(super) fn fail(&mut self, failure: Failure) {
         self.phase = Phase::Stopped;
         if self.is_busy {
             // The search's result has the whole reason.

@@ -47,7 +47,7 @@ pub(super) enum Part {
 }
 
 impl Part {
-    pub const ALL: [Self; 10] = [
+    pub(super) const ALL: [Self; 10] = [
         Self::Header,
         Self::Head,
         Self::Progress,

@@ -58,7 +58,7 @@ pub(super) struct Watch {
 }
 
 impl Watch {
-    pub fn new(folder: PathBuf, test_files: &[PathBuf]) -> Self {
+    pub(super) fn new(folder: PathBuf, test_files: &[PathBuf]) -> Self {
         Self {
             folder,
             test_files: test_files
@@ -74,7 +74,7 @@ impl Watch {
     }
 
     /// Takes the files as they are now.
-    pub async fn reset(&mut self) {
+    pub(super) async fn reset(&mut self) {
         self.last = self.scan().await;
         self.contents.iter_mut().for_each(|(path, content)| *content = content_of(path));
         self.passed_over.clear();
@@ -83,7 +83,7 @@ impl Watch {
     /// Waits until [`Self::edited`] should be called. It is cancel safe.
     ///
     /// With `has_new_writer` no change is awaited, so that later changes are not put down to the earlier writer.
-    pub async fn scan_due(&self, has_new_writer: bool) {
+    pub(crate) async fn scan_due(&self, has_new_writer: bool) {
         sleep_until(self.scanned_at + SCAN_GAP_MIN).await;
         if !has_new_writer {
             _ = timeout_at(self.scanned_at + SCAN_GAP_MAX, self.last.outdated()).await;
@@ -91,7 +91,7 @@ impl Watch {
     }
 
     /// Returns the name of a file that was edited since the last call. It is cancel safe.
-    pub async fn edited(&mut self, writer: Writer) -> Option<String> {
+    pub(super) async fn edited(&mut self, writer: Writer) -> Option<String> {
         let now = self.scan().await;
         let before = std::mem::replace(&mut self.last, now);
         let (before, now) = (&before.files, &self.last.files);
@@ -129,17 +129,17 @@ impl Watch {
 
     /// The names of the files that changed since [`Self::reset`], and were taken to be the service's own
     /// although a user might have edited them.
-    pub fn passed_over(&self) -> Vec<String> {
+    pub(crate) fn passed_over(&self) -> Vec<String> {
         self.passed_over.iter().map(|path| self.name(path)).filter(|name| !is_built(name)).collect()
     }
 
     /// The first of them that is a source. The service may be running an older version of it.
-    pub fn passed_over_source(&self) -> Option<String> {
+    pub(crate) fn passed_over_source(&self) -> Option<String> {
         self.passed_over().into_iter().find(|name| is_source(Path::new(name)))
     }
 
     /// Whether the folder has more than [`ENTRIES_MAX`] entries.
-    pub fn is_partial(&self) -> bool {
+    pub(crate) fn is_partial(&self) -> bool {
         self.last.is_partial
     }
 

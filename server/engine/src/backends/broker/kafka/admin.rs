@@ -73,7 +73,7 @@ impl Admin {
     }
 
     /// Raises the number of a topic's partitions.
-    pub async fn grow_topic(&self, name: &str, partitions: usize) -> Result<(), BackendError> {
+    pub(crate) async fn grow_topic(&self, name: &str, partitions: usize) -> Result<(), BackendError> {
         let request = [NewPartitions::new(name, partitions)];
         let results = self.client.create_partitions(&request, &options()).await;
         match results.map_err(|it| self.silence(&it))?.into_iter().find_map(Result::err) {
@@ -87,7 +87,7 @@ impl Admin {
     }
 
     /// The shortest session that a broker allows; Kafka's default if this user may not ask.
-    pub async fn shortest_session(&self, broker: i32) -> Duration {
+    pub(crate) async fn shortest_session(&self, broker: i32) -> Duration {
         let options = AdminOptions::new().request_timeout(Some(ANSWER_MAX));
         let described = self.client.describe_configs(&[ResourceSpecifier::Broker(broker)], &options).await;
         let configs = described.into_iter().flatten().flatten();
@@ -97,7 +97,7 @@ impl Admin {
     }
 
     /// Deletes a system's groups. False if one has members, or Kafka refuses for another reason.
-    pub async fn delete_groups(&self, name: &str) -> Result<bool, BackendError> {
+    pub(crate) async fn delete_groups(&self, name: &str) -> Result<bool, BackendError> {
         for group in [&dead_letters_name(name), name] {
             let options = AdminOptions::new().request_timeout(Some(ANSWER_MAX));
             let results =

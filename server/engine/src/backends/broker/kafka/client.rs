@@ -131,7 +131,7 @@ impl Cluster {
     }
 
     /// The settings of a consumer that commits its offsets itself.
-    pub fn consumer_config(&self, id: &str, group: &str) -> ClientConfig {
+    pub(crate) fn consumer_config(&self, id: &str, group: &str) -> ClientConfig {
         let mut config = self.config(id);
         config.set("group.id", group).set("enable.auto.commit", "false").set("auto.offset.reset", "earliest");
         config

@@ -118,7 +118,7 @@ impl Group {
         self.changed.iter().for_each(Condvar::notify_all);
     }
 
-    pub fn set_cut(&self, is_cut: bool) {
+    pub(crate) fn set_cut(&self, is_cut: bool) {
         self.change(|state| state.is_cut = is_cut);
     }
 
@@ -126,11 +126,11 @@ impl Group {
         self.change(|state| state.is_closed = true);
     }
 
-    pub fn is_closed(&self) -> bool {
+    pub(crate) fn is_closed(&self) -> bool {
         self.state.lock().is_closed
     }
 
-    pub fn must_leave(&self) -> bool {
+    pub(crate) fn must_leave(&self) -> bool {
         let state = self.state.lock();
         state.is_cut || state.is_closed
     }
@@ -139,7 +139,7 @@ impl Group {
         self.state.lock().partitions.clone()
     }
 
-    pub fn partition_count(&self) -> usize {
+    pub(crate) fn partition_count(&self) -> usize {
         self.state.lock().partitions.len()
     }
 
@@ -152,7 +152,7 @@ impl Group {
         self.state.lock().refusal.clone()
     }
 
-    pub fn set_refusal(&self, refusal: String) {
+    pub(crate) fn set_refusal(&self, refusal: String) {
         self.state.lock().refusal = Some(refusal);
     }
 
@@ -188,7 +188,7 @@ impl Group {
     }
 
     /// Starts the countdown on a consumer's partitions.
-    pub fn expect_reassignment(&self, consumer: u64, after: Duration) {
+    pub(crate) fn expect_reassignment(&self, consumer: u64, after: Duration) {
         for partition in self.state.lock().partitions.iter_mut().filter(|it| it.owner == Some(consumer)) {
             partition.reassigned_at = Some(Instant::now() + after);
         }
@@ -218,7 +218,7 @@ impl Group {
     }
 
     /// Waits for the shop's answer to an offered record. In a cut, a record that was taken is still answered.
-    pub fn wait_for_answer(&self, consumer: u64, wait_max: Duration) -> Answer {
+    pub(crate) fn wait_for_answer(&self, consumer: u64, wait_max: Duration) -> Answer {
         let has_ended = |state: &State| match state.slots[index(consumer)] {
             Slot::Answered(..) => true,
             Slot::Taken(..) => state.is_closed,

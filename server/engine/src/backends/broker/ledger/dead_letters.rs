@@ -40,7 +40,7 @@ impl Ledger {
     ///
     /// # Errors
     /// When there is none, or the ledger has no room to redrive it.
-    pub fn letter_on(&self, card: &str) -> Result<DeadLetter, MessageActionRefused> {
+    pub(crate) fn letter_on(&self, card: &str) -> Result<DeadLetter, MessageActionRefused> {
         let named = self.messages.iter().filter(|kept| kept.name() == card);
         let Some(letter) = named.filter_map(StoredMessage::letter).next() else {
             let sentence = format!("{card:?} is no dead letter, so there is nothing to redrive.");

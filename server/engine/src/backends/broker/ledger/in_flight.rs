@@ -51,7 +51,7 @@ impl Ledger {
     ///
     /// # Errors
     /// When no such message is in flight, or the broker's ordering forbids the action.
-    pub fn interfere(
+    pub(crate) fn interfere(
         &mut self,
         asked: &InFlightMove,
         now_us: u64,
@@ -103,7 +103,7 @@ impl Ledger {
     }
 
     /// Whether the user dropped this delivery's ack. Called once for each delivery.
-    pub fn loses_ack(&mut self, delivery: &Delivery) -> bool {
+    pub(crate) fn loses_ack(&mut self, delivery: &Delivery) -> bool {
         // A consumer that has lost the partition and its lease can still acknowledge.
         let marked = |at: &usize| self.messages[*at].number == delivery.card && self.messages[*at].loses_ack;
         let found = self.all_at(delivery.place).into_iter().find(marked);
@@ -125,7 +125,7 @@ impl Ledger {
     }
 
     /// Marks a delivery as lost in the network. Returns the time of the redelivery.
-    pub fn lose_delivery(&mut self, place: MessagePosition) -> u64 {
+    pub(crate) fn lose_delivery(&mut self, place: MessagePosition) -> u64 {
         self.at(place).map_or(0, |kept| {
             kept.lost = true;
             kept.from_us
@@ -133,7 +133,7 @@ impl Ledger {
     }
 
     /// Duplicates a delivery in the network. The copy is due at once.
-    pub fn double_delivery(&mut self, place: MessagePosition, now_us: u64) {
+    pub(crate) fn double_delivery(&mut self, place: MessagePosition, now_us: u64) {
         if let Some(at) = self.slot(place) {
             self.double(at, now_us);
         }

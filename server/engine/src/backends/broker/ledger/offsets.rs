@@ -33,7 +33,7 @@ impl Ledger {
     }
 
     /// Takes a delivered message out of the queue without committing it, so that the next one can be read.
-    pub fn read_on(&mut self, delivery: &Delivery, is_processed: bool) {
+    pub(crate) fn read_on(&mut self, delivery: &Delivery, is_processed: bool) {
         if !self.is_current(delivery) {
             return;
         }

@@ -24,18 +24,18 @@ struct Entry {
 
 impl DeliveryQueue {
     /// Returns all slots, in order.
-    pub fn slots(&self) -> impl Iterator<Item = usize> + '_ {
+    pub(super) fn slots(&self) -> impl Iterator<Item = usize> + '_ {
         self.all.values().map(|entry| entry.slot)
     }
 
     /// Returns the slots strictly between two ranks, in order.
-    pub fn between(&self, from: u64, to: u64) -> impl Iterator<Item = usize> + '_ {
+    pub(super) fn between(&self, from: u64, to: u64) -> impl Iterator<Item = usize> + '_ {
         let inner = (from < to).then(|| self.all.range((Bound::Excluded(from), Bound::Excluded(to))));
         inner.into_iter().flatten().map(|(_, entry)| entry.slot)
     }
 
     /// Returns the first slot of each partition, in queue order.
-    pub fn firsts(&self) -> Vec<usize> {
+    pub(super) fn firsts(&self) -> Vec<usize> {
         let firsts = self.partitions.values().filter_map(BTreeMap::first_key_value);
         let mut firsts: Vec<(u64, usize)> = firsts.map(|(rank, slot)| (*rank, *slot)).collect();
         firsts.sort_unstable();
@@ -43,7 +43,7 @@ impl DeliveryQueue {
     }
 
     /// Returns a partition's slots after this rank, in order.
-    pub fn behind(&self, partition: u64, rank: u64) -> impl Iterator<Item = usize> + '_ {
+    pub(super) fn behind(&self, partition: u64, rank: u64) -> impl Iterator<Item = usize> + '_ {
         let behind = (Bound::Excluded(rank), Bound::Unbounded);
         self.partitions
             .get(&partition)
@@ -53,31 +53,31 @@ impl DeliveryQueue {
     }
 
     /// Returns the rank after the last entry.
-    pub fn end(&self) -> u64 {
+    pub(super) fn end(&self) -> u64 {
         self.all.last_key_value().map_or(0, |(rank, _)| *rank) + GAP
     }
 
     /// Returns a free rank directly after this one, if there is one.
-    pub fn room_behind(&self, rank: u64) -> Option<u64> {
+    pub(crate) fn room_behind(&self, rank: u64) -> Option<u64> {
         let next = self.all.range((Bound::Excluded(rank), Bound::Unbounded)).next();
         let next = next.map_or(rank + 2 * GAP, |(next, _)| *next);
         (next - rank > 1).then(|| rank + (next - rank) / 2)
     }
 
     /// Returns a free rank directly before this one, if there is one.
-    pub fn room_before(&self, rank: u64) -> Option<u64> {
+    pub(crate) fn room_before(&self, rank: u64) -> Option<u64> {
         let previous = self.all.range(..rank).next_back().map_or(0, |(previous, _)| *previous);
         (rank - previous > 1).then(|| previous + (rank - previous) / 2)
     }
 
     /// Inserts an entry at a free rank.
-    pub fn join(&mut self, rank: u64, slot: usize, partition: u64) {
+    pub(super) fn join(&mut self, rank: u64, slot: usize, partition: u64) {
         self.all.insert(rank, Entry { slot, partition });
         self.partitions.entry(partition).or_default().insert(rank, slot);
     }
 
     /// Removes the entry at this rank, if there is one.
-    pub fn leave(&mut self, rank: u64) {
+    pub(super) fn leave(&mut self, rank: u64) {
         let Some(Entry { partition, .. }) = self.all.remove(&rank) else { return };
         if let Some(queue) = self.partitions.get_mut(&partition) {
             queue.remove(&rank);
@@ -85,7 +85,7 @@ impl DeliveryQueue {
     }
 
     /// Renumbers all entries with gaps between them. Returns the slots with their ranks.
-    pub fn spread(&mut self) -> Vec<(usize, u64)> {
+    pub(super) fn spread(&mut self) -> Vec<(usize, u64)> {
         let all = std::mem::take(&mut self.all);
         self.partitions.clear();
         let mut ranks = Vec::with_capacity(all.len());

@@ -54,7 +54,7 @@ pub(super) enum State {
 }
 
 impl StoredMessage {
-    pub fn new(message: Message, place: MessagePosition, from_us: u64) -> Self {
+    pub(super) fn new(message: Message, place: MessagePosition, from_us: u64) -> Self {
         Self {
             message,
             seq: 0,
@@ -77,22 +77,22 @@ impl StoredMessage {
     }
 
     /// Whether it is still in the queue.
-    pub fn is_queued(&self) -> bool {
+    pub(super) fn is_queued(&self) -> bool {
         matches!(self.state, State::Open | State::Stuck)
     }
 
     /// Whether an ack finishes it. The broker cannot distinguish a lost delivery from one that arrived.
-    pub fn awaits_ack(&self) -> bool {
+    pub(crate) fn awaits_ack(&self) -> bool {
         self.is_queued() && (self.by.is_some() || self.lost)
     }
 
     /// Whether it can join the batch of the message before it: it is due, and has attempts left.
-    pub fn can_join_batch(&self, now_us: u64, attempts_max: u64) -> bool {
+    pub(crate) fn can_join_batch(&self, now_us: u64, attempts_max: u64) -> bool {
         self.state == State::Open && !self.held && self.from_us <= now_us && !self.is_used_up(attempts_max)
     }
 
     /// Whether it has been delivered or rejected too often.
-    pub fn is_used_up(&self, attempts_max: u64) -> bool {
+    pub(crate) fn is_used_up(&self, attempts_max: u64) -> bool {
         if attempts_max > 0 {
             self.deliveries - self.uncounted_deliveries >= attempts_max
         } else {
@@ -100,14 +100,14 @@ impl StoredMessage {
         }
     }
 
-    pub fn letter(&self) -> Option<DeadLetter> {
+    pub(super) fn letter(&self) -> Option<DeadLetter> {
         match &self.state {
             State::Dead(reason) => Some(self.letter_for(reason.clone())),
             _ => None,
         }
     }
 
-    pub fn letter_for(&self, reason: String) -> DeadLetter {
+    pub(crate) fn letter_for(&self, reason: String) -> DeadLetter {
         DeadLetter {
             message: self.message.clone(),
             place: self.place,

@@ -19,7 +19,7 @@ pub(super) struct Address {
 
 impl Address {
     /// An error never contains the login.
-    pub fn parse(url: &str) -> Result<Self, String> {
+    pub(super) fn parse(url: &str) -> Result<Self, String> {
         let (mut address, mut queries) = (Self::default(), Vec::new());
         for part in split_at_schemes(url) {
             let (part, query) = part.split_once('?').unwrap_or((part, ""));
@@ -52,7 +52,7 @@ impl Address {
     }
 
     /// The client's options for the login and for TLS, which it does not take from a URL.
-    pub fn options(&self) -> ConnectOptions {
+    pub(super) fn options(&self) -> ConnectOptions {
         let mut options = match self.login.as_deref().map(|login| (login, login.split_once(':'))) {
             Some((_, Some((user, password)))) => {
                 ConnectOptions::with_user_and_password(decoded(user), decoded(password))
@@ -70,12 +70,12 @@ impl Address {
     }
 
     /// Each server as a URL without the login.
-    pub fn servers(&self) -> Vec<String> {
+    pub(super) fn servers(&self) -> Vec<String> {
         self.shown().split(',').map(|server| format!("{PLAIN}{server}")).collect()
     }
 
     /// Hosts and ports, without secrets.
-    pub fn shown(&self) -> String {
+    pub(super) fn shown(&self) -> String {
         self.common.shown()
     }
 }

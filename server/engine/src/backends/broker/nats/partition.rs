@@ -44,7 +44,7 @@ pub(super) struct Partition {
 
 impl Partition {
     /// Creates a durable consumer of the messages under `filter_subject`.
-    pub async fn open(
+    pub(super) async fn open(
         stream: &Stream,
         number: u64,
         filter_subject: String,
@@ -70,7 +70,7 @@ impl Partition {
 
     /// The next message from NATS, or `None` when this turn is over. After an error, the next call starts a new
     /// request. One request is always pending, so the next message is sent as soon as the last is acknowledged.
-    pub async fn next(
+    pub(super) async fn next(
         &self,
         pending: &mut Option<PendingPull>,
     ) -> Result<Option<NatsMessage>, Box<dyn Error + Send + Sync>> {

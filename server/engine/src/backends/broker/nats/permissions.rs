@@ -36,7 +36,7 @@ const PUBLISHED: [&str; 11] = [
 pub(super) struct Denials(watch::Sender<Vec<String>>);
 
 impl Denials {
-    pub fn record(&self, event: &Event) {
+    pub(super) fn record(&self, event: &Event) {
         let Event::ServerError(ServerError::Other(message)) = event else { return };
         let Some((_, denied)) = message.split_once("Permissions Violation for ") else { return };
         self.0.send_modify(|denials| {
@@ -47,18 +47,18 @@ impl Denials {
     }
 
     /// Returns when a publish or a subscription to this subject has been denied.
-    pub async fn wait_for(&self, subject: &str) {
+    pub(super) async fn wait_for(&self, subject: &str) {
         // The sender is `self`, so the channel stays open.
         let _ = self.0.subscribe().wait_for(|denials| denials.iter().any(|it| it.contains(subject))).await;
     }
 
     /// Returns the denials so far, and forgets them.
-    pub fn take(&self) -> Vec<String> {
+    pub(super) fn take(&self) -> Vec<String> {
         self.0.send_replace(Vec::new())
     }
 
     /// The end of an error message that names the latest denial, if there is one.
-    pub fn hint(&self) -> String {
+    pub(super) fn hint(&self) -> String {
         let latest = self.0.borrow().last().cloned();
         latest.map(|denied| format!("; the user lacks a permission: {denied}")).unwrap_or_default()
     }

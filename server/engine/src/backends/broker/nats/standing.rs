@@ -45,7 +45,7 @@ const UNREACHED_SEQUENCE: u64 = 1 << 60;
 const SHARED_IN_FLIGHT_MAX: i64 = 64;
 
 /// One system's stream.
-pub struct NatsTopic {
+pub(crate) struct NatsTopic {
     nats: Nats,
     stream: Stream,
     subject: String,
@@ -72,7 +72,7 @@ impl Nats {
     ///
     /// # Errors
     /// When the server does not answer or refuses.
-    pub async fn open_topic(
+    pub(crate) async fn open_topic(
         &self,
         id: &str,
         partitions: u64,

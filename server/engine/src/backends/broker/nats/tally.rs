@@ -17,13 +17,13 @@ pub(super) struct Tally {
 
 impl Tally {
     /// Records that NATS made this delivery.
-    pub fn fetched(&mut self, place: MessagePosition, number: u64) {
+    pub(crate) fn fetched(&mut self, place: MessagePosition, number: u64) {
         let (fetched, _) = self.numbers.entry(place).or_default();
         *fetched = number.max(*fetched);
     }
 
     /// Records that a consumer received this delivery. Earlier ones that no consumer received were set aside.
-    pub fn receive(&mut self, place: MessagePosition, number: u64) {
+    pub(super) fn receive(&mut self, place: MessagePosition, number: u64) {
         let (_, accounted) = self.numbers.entry(place).or_default();
         self.set_aside.extend((*accounted + 1..number).map(|unused| (place, unused)));
         *accounted = number.max(*accounted);
@@ -31,14 +31,14 @@ impl Tally {
     }
 
     /// Ends the count when the run is over: every delivery that is left was set aside.
-    pub fn close(&mut self) {
+    pub(super) fn close(&mut self) {
         for (place, (fetched, accounted)) in std::mem::take(&mut self.numbers) {
             self.set_aside.extend((accounted + 1..=fetched).map(|unused| (place, unused)));
         }
     }
 
     /// The deliveries that were set aside since the last call.
-    pub fn take_set_aside(&mut self) -> Vec<(MessagePosition, u64)> {
+    pub(crate) fn take_set_aside(&mut self) -> Vec<(MessagePosition, u64)> {
         std::mem::take(&mut self.set_aside)
     }
 }

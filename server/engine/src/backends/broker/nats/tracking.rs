@@ -29,7 +29,7 @@ pub(super) struct Tracker {
 }
 
 impl Tracker {
-    pub fn new(terms: BrokerSettings) -> Self {
+    pub(super) fn new(terms: BrokerSettings) -> Self {
         Self {
             ledger: Ledger::new(terms),
             tally: Tally::default(),
@@ -44,12 +44,12 @@ impl Tracker {
     }
 
     /// The position of a message that has this id and was published within the duplicate window.
-    pub fn known_at(&self, id: &str, now_us: u64) -> Option<MessagePosition> {
+    pub(crate) fn known_at(&self, id: &str, now_us: u64) -> Option<MessagePosition> {
         self.latest.get(id).copied().filter(|_| self.ledger.knows(id, now_us))
     }
 
     /// Records that NATS has stored a message under this sequence number.
-    pub fn record_stored(
+    pub(crate) fn record_stored(
         &mut self,
         message: &Message,
         place: MessagePosition,
@@ -65,7 +65,10 @@ impl Tracker {
     }
 
     /// Holds a delivery of NATS until it is due. Returns it if the run has already finished with its message.
-    pub fn hold_until_due(&mut self, delivered: NatsMessage) -> Result<Option<NatsMessage>, BackendError> {
+    pub(crate) fn hold_until_due(
+        &mut self,
+        delivered: NatsMessage,
+    ) -> Result<Option<NatsMessage>, BackendError> {
         let info = delivered.info().map_err(|error| BackendError::Broken(format!("NATS: {error}")))?;
         let place = self.places.get(&info.stream_sequence).copied();
         let place = place.ok_or_else(|| {
@@ -80,13 +83,13 @@ impl Tracker {
     }
 
     /// A consumer receives this delivery.
-    pub fn receive(&mut self, place: MessagePosition, delivered: NatsMessage) {
+    pub(super) fn receive(&mut self, place: MessagePosition, delivered: NatsMessage) {
         self.tally.receive(place, delivered.info().map_or(0, |info| info.delivered.unsigned_abs()));
         self.in_progress.insert(place, delivered);
     }
 
     /// Removes and returns the latest delivery of a message.
-    pub fn take_latest(&mut self, place: &MessagePosition) -> Option<NatsMessage> {
+    pub(crate) fn take_latest(&mut self, place: &MessagePosition) -> Option<NatsMessage> {
         let in_progress = self.in_progress.remove(place);
         self.early.remove(place).or(in_progress)
     }

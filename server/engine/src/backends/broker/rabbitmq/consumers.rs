@@ -101,7 +101,7 @@ impl State {
 }
 
 impl Consumers {
-    pub fn new(server: Server, topology: Topology, arrivals: Arc<Notify>) -> Self {
+    pub(super) fn new(server: Server, topology: Topology, arrivals: Arc<Notify>) -> Self {
         let sessions = (0..topology.partitions()).map(|_| Session::default()).collect();
         let state =
             State { sessions, owners: Owners::new(topology.partitions()), is_cut: false, received: 0 };
@@ -109,7 +109,7 @@ impl Consumers {
     }
 
     /// Runs all consumers, and never returns.
-    pub async fn run_all(&self) {
+    pub(super) async fn run_all(&self) {
         let consumers = self.state.lock().sessions.len() as u64;
         futures::future::join_all((0..consumers).map(|consumer| self.run(consumer))).await;
     }
@@ -220,11 +220,11 @@ impl Consumers {
         self.changed.notify_waiters();
     }
 
-    pub fn is_ready(&self, consumer: u64) -> bool {
+    pub(super) fn is_ready(&self, consumer: u64) -> bool {
         !self.state.lock().session(consumer).prefetched.is_empty()
     }
 
-    pub fn take(&self, consumer: u64) -> Option<Delivery> {
+    pub(super) fn take(&self, consumer: u64) -> Option<Delivery> {
         let mut state = self.state.lock();
         let session = state.session(consumer);
         let next = session.prefetched.pop_front()?;
@@ -234,21 +234,21 @@ impl Consumers {
     }
 
     /// The consumer's handle for settling a delivery; `None` if its connection has ended.
-    pub fn acker(&self, is_meant: impl Fn(&Delivery) -> bool) -> Option<Acker> {
+    pub(crate) fn acker(&self, is_meant: impl Fn(&Delivery) -> bool) -> Option<Acker> {
         let state = self.state.lock();
         let mut taken = state.sessions.iter().flat_map(|session| &session.taken);
         taken.find(|it| is_meant(&it.delivery)).map(|it| it.acker.clone())
     }
 
     /// Forgets a delivery that was settled.
-    pub fn forget(&self, is_meant: impl Fn(&Delivery) -> bool) {
+    pub(super) fn forget(&self, is_meant: impl Fn(&Delivery) -> bool) {
         for session in &mut self.state.lock().sessions {
             session.taken.retain(|it| !is_meant(&it.delivery));
         }
     }
 
     /// Kills the consumer that has a delivery.
-    pub fn crash(&self, is_meant: impl Fn(&Delivery) -> bool) {
+    pub(super) fn crash(&self, is_meant: impl Fn(&Delivery) -> bool) {
         let has_it = |session: &Session| session.taken.iter().any(|it| is_meant(&it.delivery));
         let consumer = self.state.lock().sessions.iter().position(has_it);
         if let Some(consumer) = consumer {
@@ -256,36 +256,36 @@ impl Consumers {
         }
     }
 
-    pub fn stall(&self, consumer: u64, delivery: &Delivery) {
+    pub(super) fn stall(&self, consumer: u64, delivery: &Delivery) {
         self.state.lock().owners.stall(consumer, delivery, Duration::ZERO);
         self.disconnect(consumer, None);
     }
 
-    pub fn rejoin(&self, consumer: u64) {
+    pub(crate) fn rejoin(&self, consumer: u64) {
         self.state.lock().owners.rejoin(consumer);
         self.changed.notify_waiters();
     }
 
-    pub fn set_cut(&self, is_cut: bool) {
+    pub(crate) fn set_cut(&self, is_cut: bool) {
         self.state.lock().is_cut = is_cut;
         self.changed.notify_waiters();
     }
 
-    pub fn is_cut(&self) -> bool {
+    pub(super) fn is_cut(&self) -> bool {
         self.state.lock().is_cut
     }
 
-    pub fn unacknowledged(&self, queue: Queue) -> u64 {
+    pub(super) fn unacknowledged(&self, queue: Queue) -> u64 {
         self.state.lock().sessions.iter().map(|session| session.holds(queue) as u64).sum()
     }
 
     /// The consumer that subscribes to a partition's queue.
-    pub fn subscriber(&self, partition: u64) -> Option<usize> {
+    pub(crate) fn subscriber(&self, partition: u64) -> Option<usize> {
         self.state.lock().sessions.iter().position(|session| session.partitions.contains(&partition))
     }
 
     /// Closes all connections, once the loops have ended.
-    pub async fn close(&self) {
+    pub(super) async fn close(&self) {
         let links: Vec<_> =
             self.state.lock().sessions.iter_mut().filter_map(|it| std::mem::take(it).link).collect();
         futures::future::join_all(links.iter().map(|link| link.close())).await;

@@ -19,12 +19,12 @@ pub(super) struct DeadLetters {
 }
 
 impl DeadLetters {
-    pub fn list(&self) -> Vec<DeadLetter> {
+    pub(super) fn list(&self) -> Vec<DeadLetter> {
         self.seen.lock().clone()
     }
 
     /// Reads the queue, if its length has changed.
-    pub async fn refresh(&self, topology: &Topology, channel: &Channel) -> lapin::Result<()> {
+    pub(super) async fn refresh(&self, topology: &Topology, channel: &Channel) -> lapin::Result<()> {
         let mut known = self.length.lock().await;
         let length = topology.ready(channel, Queue::DeadLetters).await?;
         if length == *known {
@@ -45,7 +45,7 @@ impl DeadLetters {
     }
 
     /// Takes a letter out of the queue. A redrive goes oldest first, so it is usually the first.
-    pub async fn remove(
+    pub(super) async fn remove(
         &self,
         topology: &Topology,
         channel: &Channel,

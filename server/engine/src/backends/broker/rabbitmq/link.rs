@@ -50,13 +50,13 @@ impl Drop for Socket {
 }
 
 impl Server {
-    pub fn new(address: Address) -> Result<Self, String> {
+    pub(super) fn new(address: Address) -> Result<Self, String> {
         let tls = address.is_tls.then(|| socket::tls(&address)).transpose()?;
         Ok(Self { address: Arc::new(address), tls })
     }
 
     /// Connects to the first server that answers. RabbitMQ's tools show the connection under `name`.
-    pub async fn connect(&self, name: &str) -> Result<Link, BackendError> {
+    pub(super) async fn connect(&self, name: &str) -> Result<Link, BackendError> {
         let mut failure = self.error("has no address");
         for server in &self.address.servers {
             match timeout(ANSWER_MAX, socket::connect(server, self.tls.as_ref())).await {
@@ -93,7 +93,10 @@ impl Server {
     }
 
     /// Waits for the answer to a request.
-    pub async fn call<T>(&self, request: impl Future<Output = lapin::Result<T>>) -> Result<T, BackendError> {
+    pub(super) async fn call<T>(
+        &self,
+        request: impl Future<Output = lapin::Result<T>>,
+    ) -> Result<T, BackendError> {
         let answer = timeout(ANSWER_MAX, request).await.map_err(|_| self.silence())?;
         answer.map_err(|error| match error.kind() {
             ErrorKind::ProtocolError(refusal) if refusal.get_id() == NOT_FOUND => self.error(&format!(
@@ -109,7 +112,7 @@ impl Server {
         self.error(&format!("does not answer within {} s", ANSWER_MAX.as_secs()))
     }
 
-    pub fn error(&self, predicate: &str) -> BackendError {
+    pub(super) fn error(&self, predicate: &str) -> BackendError {
         BackendError::Lost(format!(
             "RabbitMQ at {} {}.",
             self.address.shown(),
@@ -119,18 +122,18 @@ impl Server {
 }
 
 impl Link {
-    pub fn is_open(&self) -> bool {
+    pub(super) fn is_open(&self) -> bool {
         self.channel.status().connected() && self.connection.status().connected()
     }
 
     /// Closes the connection as a client should.
-    pub async fn close(&self) {
+    pub(super) async fn close(&self) {
         // If this fails, dropping the socket ends the connection.
         let _ = timeout(CLOSE_MAX, self.connection.close(REPLY_SUCCESS, "".into())).await;
     }
 
     /// Ends the connection as the death of its process would.
-    pub fn break_off(&self) {
+    pub(super) fn break_off(&self) {
         let _ = self.socket.0.shutdown(Shutdown::Both);
     }
 }
@@ -145,12 +148,12 @@ pub(super) struct LazyLink {
 }
 
 impl LazyLink {
-    pub fn new(server: Server, name: String) -> Self {
+    pub(super) fn new(server: Server, name: String) -> Self {
         Self { server, name, link: None.into(), failure: Mutex::default() }
     }
 
     /// Returns the open connection, or a new one. Callers who wait during an attempt to connect share its outcome.
-    pub async fn get(&self) -> Result<Arc<Link>, BackendError> {
+    pub(super) async fn get(&self) -> Result<Arc<Link>, BackendError> {
         let asked = Instant::now();
         let mut slot = self.link.lock().await;
         if let Some(link) = slot.take().filter(|link| link.is_open()) {
@@ -166,7 +169,7 @@ impl LazyLink {
     }
 
     /// Closes the connection. Requests in flight end first, and the last of them drops it.
-    pub async fn close(&self) {
+    pub(super) async fn close(&self) {
         let link = self.link.lock().await.take();
         if let Some(link) = link.and_then(Arc::into_inner) {
             link.close().await;

@@ -40,7 +40,7 @@ pub(super) struct Returns {
 
 impl Returns {
     /// Runs the publish of the message with this number.
-    pub async fn fate_of(
+    pub(crate) async fn fate_of(
         &self,
         number: u64,
         publish: impl Future<Output = Result<Confirm, BackendError>>,

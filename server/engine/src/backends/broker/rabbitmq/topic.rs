@@ -61,7 +61,7 @@ enum Answer {
 }
 
 impl RabbitTopic {
-    pub async fn open(
+    pub(super) async fn open(
         server: Server,
         name: String,
         partitions: u64,

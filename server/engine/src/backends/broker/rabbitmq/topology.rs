@@ -31,7 +31,7 @@ pub(super) enum Queue {
 }
 
 impl Queue {
-    pub fn routing_key(self) -> String {
+    pub(crate) fn routing_key(self) -> String {
         match self {
             Self::Partition(number) => format!("partition-{number}"),
             Self::Shared => "shared".into(),
@@ -52,20 +52,20 @@ fn long(number: impl TryInto<i64>) -> AMQPValue {
 }
 
 impl Topology {
-    pub fn new(exchange: String, partitions: u64) -> Self {
+    pub(super) fn new(exchange: String, partitions: u64) -> Self {
         Self { exchange, partitions: Arc::new(partitions.into()) }
     }
 
-    pub fn partitions(&self) -> u64 {
+    pub(super) fn partitions(&self) -> u64 {
         self.partitions.load(Ordering::SeqCst)
     }
 
-    pub fn name(&self, queue: Queue) -> String {
+    pub(super) fn name(&self, queue: Queue) -> String {
         format!("{}-{}", self.exchange, queue.routing_key())
     }
 
     /// The queues from which consumers take messages.
-    pub fn work_queues(&self) -> impl Iterator<Item = Queue> + use<> {
+    pub(crate) fn work_queues(&self) -> impl Iterator<Item = Queue> + use<> {
         (0..self.partitions()).map(Queue::Partition).chain([Queue::Shared])
     }
 
@@ -102,7 +102,7 @@ impl Topology {
         table
     }
 
-    pub async fn declare_queue(&self, channel: &Channel, queue: Queue) -> lapin::Result<()> {
+    pub(crate) async fn declare_queue(&self, channel: &Channel, queue: Queue) -> lapin::Result<()> {
         let (name, arguments) = (self.name(queue).into(), self.arguments(queue));
         channel.queue_declare(name, QueueDeclareOptions::durable(), arguments).await.map(drop)
     }
@@ -114,7 +114,7 @@ impl Topology {
     }
 
     /// Creates the queues and the exchange.
-    pub async fn declare(&self, channel: &Channel) -> lapin::Result<()> {
+    pub(super) async fn declare(&self, channel: &Channel) -> lapin::Result<()> {
         // The queues come first: an exchange that has never had a binding would not be deleted automatically.
         for queue in self.queues() {
             self.declare_queue(channel, queue).await?;
@@ -129,7 +129,7 @@ impl Topology {
     }
 
     /// Creates the queue of the next partition.
-    pub async fn add_partition(&self, channel: &Channel) -> lapin::Result<()> {
+    pub(crate) async fn add_partition(&self, channel: &Channel) -> lapin::Result<()> {
         let number = self.partitions();
         self.declare_queue(channel, Queue::Partition(number)).await?;
         self.bind(channel, Queue::Partition(number)).await?;
@@ -137,7 +137,7 @@ impl Topology {
         Ok(())
     }
 
-    pub async fn delete(&self, channel: &Channel) -> lapin::Result<()> {
+    pub(super) async fn delete(&self, channel: &Channel) -> lapin::Result<()> {
         // An interrupted addition may have left a queue that is not counted. Deleting a missing queue succeeds.
         let uncounted = (self.partitions()..PARTITIONS_MAX).map(Queue::Partition);
         for queue in self.work_queues().chain(uncounted).chain([Queue::DeadLetters]) {
@@ -147,7 +147,7 @@ impl Topology {
     }
 
     /// The number of a queue's messages that no consumer has.
-    pub async fn ready(&self, channel: &Channel, queue: Queue) -> lapin::Result<u64> {
+    pub(super) async fn ready(&self, channel: &Channel, queue: Queue) -> lapin::Result<u64> {
         let options = QueueDeclareOptions::default().passive();
         let declared = channel.queue_declare(self.name(queue).into(), options, FieldTable::default()).await?;
         Ok(declared.message_count().into())

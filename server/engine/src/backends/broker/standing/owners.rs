@@ -11,7 +11,7 @@ use super::Ack;
 use crate::backends::broker::{Delivery, MessagePosition};
 
 /// For each consumer, its stall.
-pub struct Owners(Vec<Option<Stall>>);
+pub(crate) struct Owners(Vec<Option<Stall>>);
 
 #[derive(Clone)]
 struct Stall {
@@ -21,7 +21,7 @@ struct Stall {
 }
 
 impl Owners {
-    pub fn new(consumers: u64) -> Self {
+    pub(crate) fn new(consumers: u64) -> Self {
         Self((0..consumers).map(|_| None).collect())
     }
 
@@ -36,16 +36,16 @@ impl Owners {
     }
 
     /// Starts a stall, which costs the consumer its partition after `timeout`.
-    pub fn stall(&mut self, consumer: u64, delivery: &Delivery, timeout: Duration) {
+    pub(crate) fn stall(&mut self, consumer: u64, delivery: &Delivery, timeout: Duration) {
         let stall = Stall { delivery: (delivery.place, delivery.number), loses_at: Instant::now() + timeout };
         self.set(consumer, Some(stall));
     }
 
-    pub fn rejoin(&mut self, consumer: u64) {
+    pub(crate) fn rejoin(&mut self, consumer: u64) {
         self.set(consumer, None);
     }
 
-    pub fn is_stalled(&self, consumer: u64) -> bool {
+    pub(crate) fn is_stalled(&self, consumer: u64) -> bool {
         self.stall_of(consumer).is_some()
     }
 
@@ -55,7 +55,7 @@ impl Owners {
     }
 
     /// The partition's owner; `None` if all consumers are stalled.
-    pub fn owner(&self, partition: u64) -> Option<u64> {
+    pub(crate) fn owner(&self, partition: u64) -> Option<u64> {
         let usual = self.usual_owner(partition);
         if self.stall_of(usual).is_none_or(|stall| Instant::now() < stall.loses_at) {
             return Some(usual);
@@ -65,13 +65,13 @@ impl Owners {
     }
 
     /// The answer to the ack of a delivery that a stalled consumer has lost.
-    pub fn refusal(&self, delivery: &Delivery) -> Option<Ack> {
+    pub(crate) fn refusal(&self, delivery: &Delivery) -> Option<Ack> {
         let is_lost =
             self.0.iter().flatten().any(|stall| stall.delivery == (delivery.place, delivery.number));
         is_lost.then(|| Ack::Refused("its ack timeout had passed".into()))
     }
 
-    pub fn state(&self, partitions: u64) -> BrokerState {
+    pub(crate) fn state(&self, partitions: u64) -> BrokerState {
         let mut state = BrokerState::default();
         for partition in 0..partitions {
             let stall = self.stall_of(self.usual_owner(partition));

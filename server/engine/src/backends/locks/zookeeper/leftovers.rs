@@ -35,7 +35,7 @@ pub(super) struct Owner {
 
 impl Owner {
     /// Creates the folder and its owner node in this session.
-    pub async fn create(session: Client, folder: &str) -> Result<Arc<Self>, ClientError> {
+    pub(super) async fn create(session: Client, folder: &str) -> Result<Arc<Self>, ClientError> {
         create_folder(&session, folder).await?;
         Ok(Arc::new(Self {
             folder: folder.to_owned(),
@@ -45,12 +45,12 @@ impl Owner {
     }
 
     /// Returns the current session.
-    pub fn session(&self) -> Client {
+    pub(super) fn session(&self) -> Client {
         self.session.lock().clone()
     }
 
     /// Stops restoring the node, and returns the session with which to remove the folder.
-    pub async fn retire(&self) -> Client {
+    pub(crate) async fn retire(&self) -> Client {
         *self.is_retired.lock().await = true;
         self.session()
     }

@@ -34,13 +34,13 @@ pub(super) struct Backend {
 
 impl Backend {
     /// Returns the backend of this connection.
-    pub async fn of(connection: &mut PgConnection) -> Result<Self, BackendError> {
+    pub(super) async fn of(connection: &mut PgConnection) -> Result<Self, BackendError> {
         let row = sqlx::query(IDENTIFY).fetch_one(connection).await.map_err(lost)?;
         Ok(Self { pid: row.try_get(0).map_err(lost)?, started_us: row.try_get(1).map_err(lost)? })
     }
 
     /// Terminates the backend if it still runs, and waits until it has exited: only then are its locks free.
-    pub async fn terminate(self, through: &mut PgConnection) -> Result<(), BackendError> {
+    pub(super) async fn terminate(self, through: &mut PgConnection) -> Result<(), BackendError> {
         let query = |text: &'static str| sqlx::query(text).bind(self.pid).bind(self.started_us);
         query(TERMINATE).execute(&mut *through).await.map_err(lost)?;
         for _ in 0..POLLS_MAX {

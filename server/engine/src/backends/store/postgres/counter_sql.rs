@@ -23,7 +23,7 @@ enum Form {
 pub(super) struct CounterSql(Vec<(Form, Text, Text)>);
 
 impl CounterSql {
-    pub fn read(&mut self, row: &RowRef, locking: Locking) -> Sql {
+    pub(super) fn read(&mut self, row: &RowRef, locking: Locking) -> Sql {
         let by_name = locking == Locking::ByName;
         let text = self.text(Form::Read(discriminant(&locking)), row, |counters| {
             let Counters { table, key, .. } = counters;
@@ -41,7 +41,7 @@ impl CounterSql {
     }
 
     /// Sets the row and records the sale in one statement, which PostgreSQL runs as one transaction.
-    pub fn write(&mut self, row: &RowRef, amount: i64, guard: Guard, sale: &Sale) -> Sql {
+    pub(super) fn write(&mut self, row: &RowRef, amount: i64, guard: Guard, sale: &Sale) -> Sql {
         let text = self.text(Form::Write(discriminant(&guard)), row, |counters| {
             with_sale(
                 counters,
@@ -53,7 +53,7 @@ impl CounterSql {
     }
 
     /// Subtracts the quantity inside the statement, and records the sale with it.
-    pub fn take(&mut self, row: &RowRef, guarded: bool, sale: &Sale) -> Sql {
+    pub(super) fn take(&mut self, row: &RowRef, guarded: bool, sale: &Sale) -> Sql {
         let text = self.text(Form::Take { guarded }, row, |counters| {
             let amount = counters.amount;
             let guard = if guarded { format!(" and {amount} >= $1") } else { String::new() };

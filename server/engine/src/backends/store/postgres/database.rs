@@ -122,7 +122,7 @@ impl Database {
     }
 
     /// Returns why no run can read this server's WAL, as the end of a sentence that begins with "because".
-    pub fn why_no_log(&self) -> Option<&str> {
+    pub(crate) fn why_no_log(&self) -> Option<&str> {
         self.slots.as_ref().err().map(String::as_str)
     }
 
@@ -216,7 +216,7 @@ impl Database {
     }
 
     /// Like [`Self::reserve`], but from the share of the connections that manual runs may use.
-    pub async fn reserve_by_hand(&self, connections: u64) -> Option<OwnedSemaphorePermit> {
+    pub(crate) async fn reserve_by_hand(&self, connections: u64) -> Option<OwnedSemaphorePermit> {
         take(&self.manual, self.manual_max, connections).await
     }
 

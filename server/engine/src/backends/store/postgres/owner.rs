@@ -34,12 +34,12 @@ pub(super) enum Tenant {
 pub(super) struct Owners(parking_lot::Mutex<HashMap<String, Weak<Owner>>>);
 
 impl Owners {
-    pub fn contains(&self, schema: &str) -> bool {
+    pub(super) fn contains(&self, schema: &str) -> bool {
         self.by_schema().contains_key(schema)
     }
 
     /// Returns the number of connections that dashboard systems have reserved.
-    pub fn system_connections(&self) -> u32 {
+    pub(crate) fn system_connections(&self) -> u32 {
         let connections = |owner: &Arc<Owner>| match owner.tenant {
             Tenant::Run => 0,
             Tenant::System { connections } => connections,
@@ -48,7 +48,7 @@ impl Owners {
     }
 
     /// Takes the lock of each dashboard system again if it was lost. A run's watchdog does that for the run.
-    pub async fn restore_system_locks(&self) {
+    pub(crate) async fn restore_system_locks(&self) {
         let owners = self.all();
         let systems = owners.iter().filter(|owner| owner.is_system());
         futures::future::join_all(systems.map(|owner| owner.restore_lock())).await;
@@ -80,7 +80,11 @@ struct LockSession {
 
 impl Owner {
     /// Locks the name of a schema that is about to be created.
-    pub async fn claim(database: &Database, schema: &str, tenant: Tenant) -> Result<Arc<Self>, BackendError> {
+    pub(super) async fn claim(
+        database: &Database,
+        schema: &str,
+        tenant: Tenant,
+    ) -> Result<Arc<Self>, BackendError> {
         let mut connection = database.checkout().await.map_err(lost)?;
         let lock = sqlx::query("select pg_advisory_lock(hashtextextended($1, 0))").bind(schema);
         lock.execute(&mut *connection).await.map_err(lost)?;
@@ -90,12 +94,12 @@ impl Owner {
         Ok(owner)
     }
 
-    pub fn is_system(&self) -> bool {
+    pub(super) fn is_system(&self) -> bool {
         self.tenant != Tenant::Run
     }
 
     /// Returns the connection, after replacing it and taking the lock again if it was lost.
-    pub async fn connection(&self) -> Result<MappedMutexGuard<'_, PooledConnection>, BackendError> {
+    pub(super) async fn connection(&self) -> Result<MappedMutexGuard<'_, PooledConnection>, BackendError> {
         let mut session = self.session.lock().await;
         let is_alive = session.connection.ping().await.is_ok();
         self.repair(&mut session, is_alive).await.map_err(lost)?;

@@ -30,12 +30,12 @@ pub(super) struct Pool {
 
 impl Pool {
     /// Creates an empty pool that never holds more connections than there are free permits.
-    pub fn new(free: Arc<Semaphore>) -> Self {
+    pub(super) fn new(free: Arc<Semaphore>) -> Self {
         Self { idle: Mutex::default(), free }
     }
 
     /// Returns an idle connection after resetting it, or a new one.
-    pub async fn checkout(
+    pub(super) async fn checkout(
         self: &Arc<Self>,
         options: &PgConnectOptions,
     ) -> Result<PooledConnection, sqlx::Error> {
@@ -63,19 +63,19 @@ impl Pool {
     }
 
     /// Closes the idle connections beyond the free permits, because a run is about to connect.
-    pub fn make_room(&self) {
+    pub(crate) fn make_room(&self) {
         let most = self.free.available_permits();
         self.idle().truncate(most);
     }
 
     /// Moves the connections of another pool into this one.
-    pub fn take_over(&self, other: &Self) {
+    pub(super) fn take_over(&self, other: &Self) {
         let connections = std::mem::take(&mut *other.idle());
         connections.into_iter().for_each(|connection| self.keep(connection));
     }
 
     /// Closes all idle connections.
-    pub fn close(&self) {
+    pub(super) fn close(&self) {
         self.idle().clear();
     }
 
@@ -108,25 +108,25 @@ pub(super) struct PooledConnection {
 
 impl PooledConnection {
     /// Opens a connection that cannot be pooled: it leads to a run's own database, or through its proxy.
-    pub async fn unpooled(options: &PgConnectOptions) -> Result<Self, sqlx::Error> {
+    pub(crate) async fn unpooled(options: &PgConnectOptions) -> Result<Self, sqlx::Error> {
         let connection = PgConnection::connect_with(options).await?;
         Ok(Self { connection: Some(connection), is_idle: false, pool: None })
     }
 
     /// Marks the connection as idle: the last statement was answered, and no transaction is open. Any use clears the
     /// mark.
-    pub fn mark_idle(&mut self) {
+    pub(crate) fn mark_idle(&mut self) {
         self.is_idle = true;
     }
 
     /// Returns the connection to this pool instead of the one that it came from.
-    pub fn return_to(&mut self, pool: &Arc<Pool>) {
+    pub(crate) fn return_to(&mut self, pool: &Arc<Pool>) {
         self.pool = self.pool.is_some().then(|| pool.clone());
     }
 
     /// Closes the socket without notice, as a killed process does. The driver's `close_hard` is no substitute: under
     /// TLS it waits for the server's reply, which may never come.
-    pub fn close_hard(mut self) {
+    pub(crate) fn close_hard(mut self) {
         self.connection = None;
     }
 }

@@ -22,7 +22,7 @@ pub(super) struct SocketFolder {
 }
 
 impl SocketFolder {
-    pub fn create() -> io::Result<Self> {
+    pub(super) fn create() -> io::Result<Self> {
         Self::create_in(&parent())
     }
 

@@ -49,7 +49,7 @@ pub(super) struct Row {
 
 impl Row {
     /// Returns the integer in this column, counted from 0.
-    pub fn integer(&self, column: usize) -> std::result::Result<i64, BackendError> {
+    pub(super) fn integer(&self, column: usize) -> std::result::Result<i64, BackendError> {
         match self.values.get(column) {
             Some(Value::Integer(number)) => Ok(*number),
             other => Err(BackendError::Broken(format!("SQLite: column {column} is {other:?}, no number"))),
@@ -57,7 +57,7 @@ impl Row {
     }
 
     /// Returns the text in this column, counted from 0.
-    pub fn text(&self, column: usize) -> std::result::Result<Text, BackendError> {
+    pub(super) fn text(&self, column: usize) -> std::result::Result<Text, BackendError> {
         match self.values.get(column) {
             Some(Value::Text(text)) => Ok(text.clone()),
             other => Err(BackendError::Broken(format!("SQLite: column {column} is {other:?}, no text"))),
@@ -67,13 +67,13 @@ impl Row {
 
 impl FileConnection {
     /// Opens or creates the file. A statement waits up to `busy_timeout` for a lock.
-    pub fn open(path: &Path, busy_timeout: Duration, owner: ConnectionOwner) -> Result<Self> {
+    pub(super) fn open(path: &Path, busy_timeout: Duration, owner: ConnectionOwner) -> Result<Self> {
         Self::with(Connection::open(path)?, busy_timeout, owner)
     }
 
     /// Like [`Self::open`], but shares one cache with the other connections that are opened this way
     /// (<https://sqlite.org/sharedcache.html>).
-    pub fn open_shared(path: &Path, busy_timeout: Duration, owner: ConnectionOwner) -> Result<Self> {
+    pub(crate) fn open_shared(path: &Path, busy_timeout: Duration, owner: ConnectionOwner) -> Result<Self> {
         let flags = OpenFlags::default() | OpenFlags::SQLITE_OPEN_SHARED_CACHE;
         Self::with(Connection::open_with_flags(path, flags)?, busy_timeout, owner)
     }
@@ -91,7 +91,7 @@ impl FileConnection {
     }
 
     /// Runs a statement, and returns all its rows. If it `may_wait`, it retries until the write lock is free.
-    pub async fn fetch(&self, sql: &Sql, may_wait: bool) -> Result<Vec<Row>> {
+    pub(crate) async fn fetch(&self, sql: &Sql, may_wait: bool) -> Result<Vec<Row>> {
         // Yields between two statements, as a round trip to a server would. It yields first, so that the answer is
         // recorded at once. While this connection holds the lock, others could do little, and each yield wakes a
         // sleeping thread.
@@ -126,7 +126,7 @@ impl FileConnection {
     }
 
     /// Notes that the open transaction has the write lock.
-    pub fn took_lock(&self) {
+    pub(crate) fn took_lock(&self) {
         self.has_lock.store(true, Ordering::Relaxed);
         self.owner.write_lock.enter(self.owner.actor);
     }

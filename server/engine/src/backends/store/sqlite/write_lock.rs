@@ -37,36 +37,36 @@ impl WriteLock {
     }
 
     /// Notes that an actor's open transaction has the lock.
-    pub fn enter(&self, actor: usize) {
+    pub(super) fn enter(&self, actor: usize) {
         self.lock().holder = Some(actor);
     }
 
     /// Notes that an actor has no open transaction, and wakes one waiter.
-    pub fn leave(&self, actor: usize) {
+    pub(super) fn leave(&self, actor: usize) {
         let mut state = self.lock();
         state.holder = state.holder.filter(|holder| *holder != actor);
         drop(state);
         self.freed.notify_one();
     }
 
-    pub fn restart_timeouts(&self) {
+    pub(crate) fn restart_timeouts(&self) {
         self.lock().timeouts_restarted = Some(Instant::now());
     }
 
     /// The part of a wait that counts towards its timeout.
-    pub fn timed_wait(&self, begun: Instant) -> Duration {
+    pub(crate) fn timed_wait(&self, begun: Instant) -> Duration {
         self.lock().timeouts_restarted.map_or(begun, |restarted| restarted.max(begun)).elapsed()
     }
 
     /// Waits until a retry may succeed.
-    pub async fn wait(&self) {
+    pub(super) async fn wait(&self) {
         let is_known = self.lock().holder.is_some();
         let at_most = if is_known { RETRY_KNOWN_HOLDER } else { RETRY_UNKNOWN_HOLDER };
         let _ = timeout(at_most, self.freed.notified()).await;
     }
 
     /// Registers an actor as waiting until the result is dropped.
-    pub fn queue(&self, actor: usize) -> WaitGuard<'_> {
+    pub(super) fn queue(&self, actor: usize) -> WaitGuard<'_> {
         self.lock().waiting.insert(actor, Instant::now());
         WaitGuard { write_lock: self, actor }
     }

@@ -10,7 +10,7 @@ use crate::bench::Bench;
 
 /// The events that a publisher has sent without a confirmation.
 #[derive(Debug, Default)]
-pub struct InFlight {
+pub(crate) struct InFlight {
     /// Each event with its publish number, oldest first. Bounded by the spec's in-flight limit.
     unconfirmed: VecDeque<(u64, Message)>,
     published: u64,
@@ -19,7 +19,7 @@ pub struct InFlight {
 impl InFlight {
     /// Publishes an event with at most `in_flight_max` in flight, including this one. An unconfirmed event is resent
     /// when the window is full, so it lands behind newer ones.
-    pub async fn publish(
+    pub(crate) async fn publish(
         &mut self,
         bench: &mut Bench,
         event: &Message,
@@ -52,7 +52,7 @@ impl InFlight {
     }
 
     /// Resends all unconfirmed events.
-    pub async fn flush(mut self, bench: &mut Bench) -> Result<(), Error> {
+    pub(crate) async fn flush(mut self, bench: &mut Bench) -> Result<(), Error> {
         while !self.unconfirmed.is_empty() {
             self.send_oldest(bench).await?;
         }

@@ -24,7 +24,7 @@ const TAKEOVER_WAIT_MAX: Duration = Duration::from_secs(12);
 const READ: &str = "select amount, version, last_op from stock where product = $1";
 
 /// Makes the orders of a burst overlap, however busy the machine is.
-pub struct Overlap {
+pub(crate) struct Overlap {
     all_have_read: Barrier,
     has_held_lock: AtomicBool,
     /// The clients that have read the stock under a mutex.
@@ -34,7 +34,7 @@ pub struct Overlap {
 }
 
 impl Overlap {
-    pub fn new(clients: usize, lock_waits_before: u64) -> Self {
+    pub(crate) fn new(clients: usize, lock_waits_before: u64) -> Self {
         Self {
             all_have_read: Barrier::new(clients),
             has_held_lock: AtomicBool::new(false),
@@ -45,12 +45,12 @@ impl Overlap {
     }
 
     /// Sets how long a client waits for the others.
-    pub fn waiting_at_most(self, wait_max: Duration) -> Self {
+    pub(crate) fn waiting_at_most(self, wait_max: Duration) -> Self {
         Self { wait_max, ..self }
     }
 
     /// Keeps the first holder of a mutex from writing until a second client has read, which only the other replica's can.
-    pub async fn until_both_replicas_have_read(&self) {
+    pub(crate) async fn until_both_replicas_have_read(&self) {
         self.readers.send_modify(|readers| *readers += 1);
         let _ = timeout(self.wait_max, self.readers.subscribe().wait_for(|readers| *readers > 1)).await;
     }
@@ -58,7 +58,7 @@ impl Overlap {
 
 /// The new amount of a stock write, and its condition.
 #[derive(Clone, Copy)]
-pub enum Write {
+pub(crate) enum Write {
     /// The amount that was read, less one.
     Blind {
         amount: i64,
@@ -77,7 +77,7 @@ pub enum Write {
 
 impl Placement<'_> {
     /// Reads the row, if it has a unit, outside a transaction. Inside one, SQLite's write lock would serialise the buyers.
-    pub async fn read_without_lock(&mut self) -> Result<Option<Counter>, Halt> {
+    pub(crate) async fn read_without_lock(&mut self) -> Result<Option<Counter>, Halt> {
         let seen = self.read(false).await?;
         self.worker = None;
         if let Some(overlap) = self.request.overlap.as_ref().filter(|_| self.attempt == 1) {
@@ -87,7 +87,7 @@ impl Placement<'_> {
     }
 
     /// Commits the key, the stock write, the order and its outbox row together.
-    pub async fn transaction(&mut self, write: Write) -> Result<Attempt, Halt> {
+    pub(crate) async fn transaction(&mut self, write: Write) -> Result<Attempt, Halt> {
         let attempt = if idempotency_key::begin(self, Isolation::Standard).await? {
             self.write(write).await?
         } else {
@@ -96,7 +96,7 @@ impl Placement<'_> {
         self.end(attempt).await
     }
 
-    pub async fn read(&mut self, for_update: bool) -> Result<Option<Counter>, Halt> {
+    pub(crate) async fn read(&mut self, for_update: bool) -> Result<Option<Counter>, Halt> {
         let row = self.request.product.row.clone();
         // SQLite has no row locks: BEGIN IMMEDIATE has locked the whole database.
         let select = if for_update && self.service.engines.store == "postgres" {
@@ -109,7 +109,7 @@ impl Placement<'_> {
         Ok(counter(&self.bench().await.run_sql("read", select, read).await?))
     }
 
-    pub async fn write(&mut self, write: Write) -> Result<Attempt, Halt> {
+    pub(crate) async fn write(&mut self, write: Write) -> Result<Attempt, Halt> {
         let row = self.request.product.row.clone();
         let (amount, condition, numbers) = match write {
             Write::Blind { amount } => ("$3", "", vec![amount]),
@@ -145,7 +145,7 @@ impl Placement<'_> {
     }
 
     /// The simulated wait between the read and the write.
-    pub async fn check_payment(&mut self) {
+    pub(crate) async fn check_payment(&mut self) {
         self.pass(Point::BeforeWrite(self.attempt)).await;
         let (wait, began_us) = (self.request.payment_check, self.service.journal.now_us());
         if !wait.is_zero() {
@@ -156,7 +156,7 @@ impl Placement<'_> {
     }
 
     /// The payment check of a lease's holder, before which a trigger can pause the process.
-    pub async fn check_payment_under_lease(&mut self) -> Result<(), Halt> {
+    pub(crate) async fn check_payment_under_lease(&mut self) -> Result<(), Halt> {
         if let Some(stop) = self.service.breakpoints.take(self.id, Point::AfterLeasedRead) {
             let bench = self.bench().await;
             bench.record(Event::PauseBegan { for_us: LEASE_MS * 1_000 }).await?;
@@ -170,7 +170,7 @@ impl Placement<'_> {
     }
 
     /// The payment check of a lock's holder. In a burst, the first holder keeps it until another client is seen waiting.
-    pub async fn check_payment_under_lock(&mut self) {
+    pub(crate) async fn check_payment_under_lock(&mut self) {
         let (journal, overlap) = (&self.service.journal, self.request.overlap.as_ref());
         if let Some(overlap) = overlap.filter(|overlap| !overlap.has_held_lock.swap(true, Ordering::Relaxed))
         {

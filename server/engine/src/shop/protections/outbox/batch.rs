@@ -5,16 +5,16 @@ use std::collections::VecDeque;
 use lab::journal::event::Message;
 
 /// The events of a batch that are still to be published, oldest first.
-pub struct Batch<'a>(VecDeque<&'a Message>);
+pub(super) struct Batch<'a>(VecDeque<&'a Message>);
 
 impl<'a> Batch<'a> {
-    pub fn new(events: &'a [Message]) -> Self {
+    pub(super) fn new(events: &'a [Message]) -> Self {
         Self(events.iter().collect())
     }
 
     /// Takes the oldest events, up to the first that repeats a key. Events thus leave in the outbox's order, as the
     /// stage draws them.
-    pub fn next_wave(&mut self) -> Option<Vec<&'a Message>> {
+    pub(crate) fn next_wave(&mut self) -> Option<Vec<&'a Message>> {
         let mut wave = vec![self.0.pop_front()?];
         while let Some(event) = self.0.pop_front_if(|next| wave.iter().all(|other| other.key != next.key)) {
             wave.push(event);
@@ -23,7 +23,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Drops the later events of each key whose publish has failed. They would overtake its retry.
-    pub fn stop_failed_keys(&mut self, wave: &[&Message], confirmed: &[&Message]) {
+    pub(crate) fn stop_failed_keys(&mut self, wave: &[&Message], confirmed: &[&Message]) {
         for failed in wave.iter().filter(|sent| confirmed.iter().all(|event| event.id != sent.id)) {
             self.0.retain(|event| event.key != failed.key);
         }

@@ -7,7 +7,7 @@ use super::consumer::{
 };
 use super::{Code, Played, SHIPPED, first, step, steps};
 
-pub fn read_back(&Played { verdict, trace, .. }: &Played<'_>) -> Option<Code> {
+pub(crate) fn read_back(&Played { verdict, trace, .. }: &Played<'_>) -> Option<Code> {
     const READ: &[&str] = &[
         " > select status, version from order_view",
         " >   where order_id = ?",
@@ -40,7 +40,7 @@ pub fn read_back(&Played { verdict, trace, .. }: &Played<'_>) -> Option<Code> {
     Some(code)
 }
 
-pub fn replay(&Played { verdict, trace, .. }: &Played<'_>) -> Option<Code> {
+pub(super) fn replay(&Played { verdict, trace, .. }: &Played<'_>) -> Option<Code> {
     let began = first(trace, StepKind::ReplayBegan)?;
     let replayed = |kind| steps(trace, kind, SHIPPED).find(|step| step.seq > began.seq);
     if matches!(verdict.trigger, Action::Replay { into: ReplayTarget::View, .. }) {

@@ -9,7 +9,7 @@ use super::writes::{
 };
 
 /// The listing up to the buyer's latest event; `None` if the trace lacks one of its statements.
-pub fn latest_attempt(race: &Race, buyer: u64, trace: &Trace) -> Option<Listing> {
+pub(crate) fn latest_attempt(race: &Race, buyer: u64, trace: &Trace) -> Option<Listing> {
     let events = race.events.iter().filter(|event| event.buyer == buyer);
     let steps: Vec<&TraceStep> = events.map(|event| &event.step).collect();
     let attempt = steps.split_inclusive(|step| step.kind == StepKind::Conflict).next_back()?;

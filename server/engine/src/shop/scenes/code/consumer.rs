@@ -4,20 +4,20 @@ use lab::shop::{StepKind, Trace, TraceStep};
 
 use super::{Code, SHIPPED, step, steps};
 
-pub const SHIP: &[&str] = &[" > insert into shipments (order_id, event)", " >   values (?, ?)"];
+pub(crate) const SHIP: &[&str] = &[" > insert into shipments (order_id, event)", " >   values (?, ?)"];
 /// The write of the view in which the last write wins. A version check is one more line.
-pub const UPSERT: &[&str] = &[
+pub(crate) const UPSERT: &[&str] = &[
     " > insert into order_view (order_id, status, version)",
     " >   values (?, ?, ?)",
     " >   on conflict (order_id) do update",
     " >   set status = excluded.status,",
     " >     version = excluded.version, …",
 ];
-pub const VERSION_CHECK: &str = " >   where order_view.version < excluded.version";
-pub const ADDED_VERSION_CHECK: &str = "+>   where order_view.version < excluded.version";
+pub(crate) const VERSION_CHECK: &str = " >   where order_view.version < excluded.version";
+pub(crate) const ADDED_VERSION_CHECK: &str = "+>   where order_view.version < excluded.version";
 
 /// Begins a transaction that the inbox guards. `margin` is that of the inbox's lines.
-pub fn begin_with_inbox(code: &mut Code, handled: &TraceStep, margin: &str) -> Option<()> {
+pub(crate) fn begin_with_inbox(code: &mut Code, handled: &TraceStep, margin: &str) -> Option<()> {
     let [insert, on_conflict, branch] = [
         "insert into inbox (id, …) values (?, …)",
         "  on conflict (id) do nothing",
@@ -32,20 +32,20 @@ pub fn begin_with_inbox(code: &mut Code, handled: &TraceStep, margin: &str) -> O
     Some(())
 }
 
-pub fn commit_and_acknowledge(code: &mut Code, handled: &TraceStep) -> Option<()> {
+pub(crate) fn commit_and_acknowledge(code: &mut Code, handled: &TraceStep) -> Option<()> {
     code.sql(handled, &["   commit"])?
         .comment(handled, "   -- acknowledge the message, only after the commit");
     Some(())
 }
 
 /// Writes an event into the view, with the line of a version check if there is one.
-pub fn write_view(code: &mut Code, handled: &TraceStep, check: Option<&str>) -> Option<()> {
+pub(crate) fn write_view(code: &mut Code, handled: &TraceStep, check: Option<&str>) -> Option<()> {
     view_result(code.sql(handled, &[UPSERT, check.as_slice()].concat())?, handled);
     Some(())
 }
 
 /// Gives the last line the view's change as its outcome.
-pub fn view_result(code: &mut Code, handled: &TraceStep) {
+pub(crate) fn view_result(code: &mut Code, handled: &TraceStep) {
     match handled.view {
         None => code.result("0 rows: the view is newer"),
         Some(view) if view.to < view.from => {
@@ -56,7 +56,7 @@ pub fn view_result(code: &mut Code, handled: &TraceStep) {
 }
 
 /// The transaction for the second copy of "shipped".
-pub fn handle_copy(code: &mut Code, trace: &Trace) -> Option<()> {
+pub(crate) fn handle_copy(code: &mut Code, trace: &Trace) -> Option<()> {
     let dropped = step(trace, StepKind::DuplicateDropped, SHIPPED);
     let copy = dropped.or_else(|| steps(trace, StepKind::Applied, SHIPPED).nth(1))?;
     begin_with_inbox(code, copy, "+>")?;

@@ -22,7 +22,7 @@ fn project(code: &mut Code, trace: &Trace, version: u8, check: &str) -> Option<(
     commit_and_acknowledge(code, handled)
 }
 
-pub fn cancellation(&Played { trace, is_intact: has_saga, .. }: &Played<'_>) -> Option<Code> {
+pub(super) fn cancellation(&Played { trace, is_intact: has_saga, .. }: &Played<'_>) -> Option<Code> {
     const CANCELLED: u8 = 2;
     const RETURN_UNIT: &[&str] = &[
         "+> update stock set amount = amount + 1, …",
@@ -45,13 +45,13 @@ pub fn cancellation(&Played { trace, is_intact: has_saga, .. }: &Played<'_>) -> 
     commit_and_acknowledge(&mut code, handled).map(|()| code)
 }
 
-pub fn late_event(&Played { trace, is_intact: has_check, .. }: &Played<'_>) -> Option<Code> {
+pub(crate) fn late_event(&Played { trace, is_intact: has_check, .. }: &Played<'_>) -> Option<Code> {
     let mut code = Code::new("The consumer, on the late event", trace, has_check);
     code.comment(step(trace, StepKind::Applied, SHIPPED)?, "   -- the view has “shipped”, version 3");
     project(&mut code, trace, PAID, ADDED_VERSION_CHECK).map(|()| code)
 }
 
-pub fn moved_key(&Played { trace, is_intact: has_check, .. }: &Played<'_>) -> Option<Code> {
+pub(crate) fn moved_key(&Played { trace, is_intact: has_check, .. }: &Played<'_>) -> Option<Code> {
     let mut code = Code::new("The consumer of the old partition", trace, has_check);
     let (paid, shipped) =
         (step(trace, StepKind::Published, PAID)?, step(trace, StepKind::Published, SHIPPED)?);
@@ -61,7 +61,7 @@ pub fn moved_key(&Played { trace, is_intact: has_check, .. }: &Played<'_>) -> Op
     project(&mut code, trace, PAID, ADDED_VERSION_CHECK).map(|()| code)
 }
 
-pub fn gap(&Played { trace, .. }: &Played<'_>) -> Option<Code> {
+pub(super) fn gap(&Played { trace, .. }: &Played<'_>) -> Option<Code> {
     let (paid, shipped) = (handling(trace, PAID)?, handling(trace, SHIPPED)?);
     let mut code = Code::new("Each consumer, on “shipped” and then on “paid”", trace, true);
     let Some(buffered) = step(trace, StepKind::Buffered, SHIPPED) else {
@@ -88,7 +88,7 @@ pub fn gap(&Played { trace, .. }: &Played<'_>) -> Option<Code> {
     Some(code)
 }
 
-pub fn slow_consumer(&Played { trace, is_intact: is_partitioned, .. }: &Played<'_>) -> Option<Code> {
+pub(crate) fn slow_consumer(&Played { trace, is_intact: is_partitioned, .. }: &Played<'_>) -> Option<Code> {
     let (published, taken) =
         (step(trace, StepKind::Published, PAID)?, step(trace, StepKind::Delivered, PAID)?);
     let (paid, shipped) = (handling(trace, PAID)?, handling(trace, SHIPPED)?);
@@ -113,7 +113,7 @@ pub fn slow_consumer(&Played { trace, is_intact: is_partitioned, .. }: &Played<'
     Some(code)
 }
 
-pub fn dead_letter(&Played { trace, traces, .. }: &Played<'_>) -> Option<Code> {
+pub(super) fn dead_letter(&Played { trace, traces, .. }: &Played<'_>) -> Option<Code> {
     let (next, dead) = (traces.get(1)?, first(trace, StepKind::DeadLettered)?);
     let mut code = Code::new("The consumer, on a bad event and on the next", trace, true);
     code.comment(step(trace, StepKind::Delivered, SHIPPED)?, "   -- receive “shipped”, version 3");
@@ -142,7 +142,7 @@ pub fn dead_letter(&Played { trace, traces, .. }: &Played<'_>) -> Option<Code> {
     Some(code)
 }
 
-pub fn second_delivery(&Played { trace, is_intact: has_inbox, .. }: &Played<'_>) -> Option<Code> {
+pub(crate) fn second_delivery(&Played { trace, is_intact: has_inbox, .. }: &Played<'_>) -> Option<Code> {
     let mut code = Code::new("The consumer, on the second delivery", trace, has_inbox);
     code.comment(
         steps(trace, StepKind::Delivered, SHIPPED).nth(1)?,

@@ -29,7 +29,7 @@ fn mark_sent(code: &mut Code, published: &TraceStep) -> Option<()> {
     .map(drop)
 }
 
-pub fn service_crash(&Played { trace, is_intact: has_outbox, .. }: &Played<'_>) -> Option<Code> {
+pub(crate) fn service_crash(&Played { trace, is_intact: has_outbox, .. }: &Played<'_>) -> Option<Code> {
     let (commit, crash) = (step(trace, StepKind::Committed, SHIPPED)?, first(trace, StepKind::Crashed)?);
     let mut code = begin(trace, commit, has_outbox)?;
     code.sql(
@@ -53,7 +53,7 @@ pub fn service_crash(&Played { trace, is_intact: has_outbox, .. }: &Played<'_>) 
     Some(code)
 }
 
-pub fn outage(&Played { trace, is_intact: has_outbox, .. }: &Played<'_>) -> Option<Code> {
+pub(super) fn outage(&Played { trace, is_intact: has_outbox, .. }: &Played<'_>) -> Option<Code> {
     let (commit, failed) =
         (step(trace, StepKind::Committed, PLACED)?, step(trace, StepKind::PublishFailed, PLACED)?);
     let mut code = begin(trace, commit, has_outbox)?;
@@ -69,7 +69,7 @@ pub fn outage(&Played { trace, is_intact: has_outbox, .. }: &Played<'_>) -> Opti
     Some(code)
 }
 
-pub fn relay_crash(&Played { trace, is_intact: has_inbox, .. }: &Played<'_>) -> Option<Code> {
+pub(crate) fn relay_crash(&Played { trace, is_intact: has_inbox, .. }: &Played<'_>) -> Option<Code> {
     let again = steps(trace, StepKind::Published, SHIPPED).skip(1).last()?;
     let mut code = Code::new("The relay, and then the consumer", trace, has_inbox);
     code.comment(step(trace, StepKind::Published, SHIPPED)?, "   -- the relay publishes “shipped”");

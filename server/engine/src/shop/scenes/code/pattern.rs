@@ -8,14 +8,14 @@ const VALUE: &str = "?";
 const HIDDEN: &str = "…";
 
 /// A statement with its values filled in.
-pub struct Shown {
+pub(super) struct Shown {
     /// The statement in the pattern's layout.
     pub short: String,
     pub whole: String,
 }
 
 /// Shows a statement, if it matches the pattern token by token.
-pub fn show(pattern: &str, sql: &Sql) -> Option<Shown> {
+pub(super) fn show(pattern: &str, sql: &Sql) -> Option<Shown> {
     let fill = |token: Token| match token {
         Token::Placeholder(name) => {
             let index = name.strip_prefix('$')?.parse::<usize>().ok()?.checked_sub(1)?;

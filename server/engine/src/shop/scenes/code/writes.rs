@@ -4,32 +4,33 @@ use lab::shop::{StepKind, Stock, Trace, TraceStep};
 
 use super::{Code, Played, first};
 
-pub const READ: &[&str] = &[" > select amount, … from stock", " >   where product = ?"];
-pub const READ_VERSION: &[&str] = &[" > select amount, version, … from stock", " >   where product = ?"];
-pub const WRITE: &[&str] =
+pub(super) const READ: &[&str] = &[" > select amount, … from stock", " >   where product = ?"];
+pub(crate) const READ_VERSION: &[&str] =
+    &[" > select amount, version, … from stock", " >   where product = ?"];
+pub(super) const WRITE: &[&str] =
     &[" > update stock set amount = ?, … -- as read, minus 1", " >   where product = ?"];
-pub const CHECKED_WRITE: &[&str] = &[
+pub(crate) const CHECKED_WRITE: &[&str] = &[
     " > update stock set amount = ?, -- as read, minus 1",
     "+>   version = version + 1, …",
     " >   where product = ?",
     "+>   and version = ? -- as read",
 ];
-pub const RAISE_FENCE: &[&str] = &[
+pub(crate) const RAISE_FENCE: &[&str] = &[
     "+> update stock set fence = ? -- commits on its own",
     "+>   where product = ? and fence < ? -- token",
     "+>   returning amount, …",
 ];
-pub const FENCED_WRITE: &[&str] = &[WRITE[0], WRITE[1], "+>   and fence = ?"];
-pub const IF_FENCED_OUT: &str = "+  -- if 0 rows: start again with a new lease";
-pub const IF_CONFLICT: &str = "+> -- if 0 rows: roll back, and start again";
-pub const IF_SOLD_OUT: &str = "   -- if amount < 1: stop, sold out";
-pub const UNLOCK: &str = "   -- unlock the mutex, also after a stop or an error";
-pub const RELEASE: &str = "   -- always release the lease, if it is still yours";
-pub const TRANSACTION_ALONE: &str =
+pub(crate) const FENCED_WRITE: &[&str] = &[WRITE[0], WRITE[1], "+>   and fence = ?"];
+pub(crate) const IF_FENCED_OUT: &str = "+  -- if 0 rows: start again with a new lease";
+pub(crate) const IF_CONFLICT: &str = "+> -- if 0 rows: roll back, and start again";
+pub(crate) const IF_SOLD_OUT: &str = "   -- if amount < 1: stop, sold out";
+pub(crate) const UNLOCK: &str = "   -- unlock the mutex, also after a stop or an error";
+pub(crate) const RELEASE: &str = "   -- always release the lease, if it is still yours";
+pub(crate) const TRANSACTION_ALONE: &str =
     "A transaction alone is no fix: a plain select after “begin” still loses the update at READ COMMITTED.";
 
 /// The second order to commit, which meets the write of the first.
-pub fn race(&Played { verdict, traces, .. }: &Played<'_>) -> Option<Code> {
+pub(super) fn race(&Played { verdict, traces, .. }: &Played<'_>) -> Option<Code> {
     let written = |trace: &&Trace| first(trace, StepKind::Committed)?.stock.map(|row| row.version);
     let trace = traces.iter().find(|trace| written(trace) == Some(2))?;
     let (read, commit) = (first(trace, StepKind::Read)?, first(trace, StepKind::Committed)?);
@@ -72,7 +73,7 @@ fn write(code: &mut Code, commit: &TraceStep) -> Option<()> {
     Some(())
 }
 
-pub fn commit_order(code: &mut Code, commit: &TraceStep) -> Option<()> {
+pub(crate) fn commit_order(code: &mut Code, commit: &TraceStep) -> Option<()> {
     code.sql(commit, &["   insert into orders …"])?.sql(commit, &["   commit"]).map(drop)
 }
 
@@ -94,7 +95,7 @@ fn retry_of(trace: &Trace, commit: &TraceStep) -> Option<String> {
 }
 
 /// Begins a transaction, and reads under a lock. SQLite locks with its `begin`, and PostgreSQL with the read.
-pub fn locking_read(code: &mut Code, trace: &Trace, read: &TraceStep, outcome: String) -> Option<()> {
+pub(crate) fn locking_read(code: &mut Code, trace: &Trace, read: &TraceStep, outcome: String) -> Option<()> {
     if code.sql(read, &["+  begin immediate -- SQLite's lock; PostgreSQL: begin"]).is_some() {
         code.sql(read, READ)?.result(outcome);
         code.comment(read, "+>   for update -- PostgreSQL's lock; not run on SQLite");
@@ -113,7 +114,7 @@ fn lock_row(code: &mut Code, trace: &Trace, read: &TraceStep, commit: &TraceStep
     commit_order(code, commit)
 }
 
-pub fn paused_holder(&Played { trace, is_intact: is_fenced, .. }: &Played<'_>) -> Option<Code> {
+pub(crate) fn paused_holder(&Played { trace, is_intact: is_fenced, .. }: &Played<'_>) -> Option<Code> {
     let (read, commit) = (first(trace, StepKind::Read)?, first(trace, StepKind::Committed)?);
     let locked = first(trace, StepKind::Locked)?;
     let mut code = Code::new(format!("Buyer {}, the holder that pauses", trace.order_id), trace, is_fenced);
@@ -140,7 +141,7 @@ pub fn paused_holder(&Played { trace, is_intact: is_fenced, .. }: &Played<'_>) -
 }
 
 /// The order at the end of the longest queue.
-pub fn queued_order(&Played { verdict, traces, .. }: &Played<'_>) -> Option<Code> {
+pub(crate) fn queued_order(&Played { verdict, traces, .. }: &Played<'_>) -> Option<Code> {
     let trace = traces.iter().max_by_key(|trace| first(trace, StepKind::Queued)?.ahead)?;
     let (queued, product) = (first(trace, StepKind::Queued)?, trace.steps.first()?.product.as_deref()?);
     let writer = queued.writer? + 1;
@@ -153,7 +154,7 @@ pub fn queued_order(&Played { verdict, traces, .. }: &Played<'_>) -> Option<Code
     Some(code)
 }
 
-pub fn retried_request(played: &Played<'_>) -> Option<Code> {
+pub(crate) fn retried_request(played: &Played<'_>) -> Option<Code> {
     const CLAIM_KEY: &[&str] = &[
         "+> insert into requests (id, order_id, request)",
         "+>   values (?, ?, …)",

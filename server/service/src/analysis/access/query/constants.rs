@@ -13,7 +13,7 @@ use crate::limits::PARSED_NESTING_MAX;
 use crate::step::ids::ColumnId;
 use crate::step::tokens::Token;
 
-pub fn constant_of_tokens(tokens: &[Token]) -> Option<Constant> {
+pub(crate) fn constant_of_tokens(tokens: &[Token]) -> Option<Constant> {
     if tokens.len() > PARSED_NESTING_MAX {
         return None;
     }
@@ -22,7 +22,7 @@ pub fn constant_of_tokens(tokens: &[Token]) -> Option<Constant> {
     constant(&expression).filter(|_| parser.peek_token().token == Token::EOF)
 }
 
-pub fn constant(expression: &Expr) -> Option<Constant> {
+pub(crate) fn constant(expression: &Expr) -> Option<Constant> {
     let literal = |text: String, kind| Some(Constant::new(Origin::Literal(Some(text)), kind));
     match expression {
         Expr::Nested(inner) => constant(inner),
@@ -49,7 +49,7 @@ pub fn constant(expression: &Expr) -> Option<Constant> {
 }
 
 /// The constants that `= ANY` compares with.
-pub fn elements(array: &Expr) -> Option<Vec<Constant>> {
+pub(crate) fn elements(array: &Expr) -> Option<Vec<Constant>> {
     match array {
         Expr::Nested(inner) => elements(inner),
         Expr::Array(array) => array.elem.iter().map(constant).collect(),
@@ -78,7 +78,7 @@ fn cast(mut constant: Constant, data_type: &DataType) -> Option<Constant> {
 }
 
 /// The kind of a cast's target type, if the cast preserves equality. A custom type is taken as an enum.
-pub fn kind(data_type: &DataType) -> Option<Kind> {
+pub(super) fn kind(data_type: &DataType) -> Option<Kind> {
     use DataType::{BigInt, Int, Int2, Int4, Int8, Integer, SmallInt};
     match data_type {
         DataType::Text | DataType::Varchar(None) | DataType::CharacterVarying(None) => Some(Kind::Text),
@@ -91,7 +91,7 @@ pub fn kind(data_type: &DataType) -> Option<Kind> {
 }
 
 /// The columns that each row of an INSERT sets, with their value if it is constant.
-pub fn inserted_rows(table: &Table, insert: &Insert) -> Vec<Vec<(ColumnId, Option<Constant>)>> {
+pub(crate) fn inserted_rows(table: &Table, insert: &Insert) -> Vec<Vec<(ColumnId, Option<Constant>)>> {
     let Some(source) = &insert.source else { return vec![Vec::new()] };
     let unknown = |columns: &[ColumnId]| vec![columns.iter().map(|column| (*column, None)).collect()];
     let all: Vec<ColumnId> = table.columns.keys().collect();

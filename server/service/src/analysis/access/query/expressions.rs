@@ -28,7 +28,7 @@ const LISTING: [&str; 10] = [
 
 /// How an expression uses a column. Later variants reveal more about the order of the column's values.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Usage {
+pub(super) enum Usage {
     /// The value is passed on, counted, or tested for equality with another column.
     Plain,
     Sorted,
@@ -236,7 +236,7 @@ fn operands(expression: &Expr) -> Option<Vec<&Expr>> {
 }
 
 /// The names of the columns in an expression, except those inside `count(…)`.
-pub fn column_names(expression: &Expr) -> Vec<String> {
+pub(crate) fn column_names(expression: &Expr) -> Vec<String> {
     let mut names = Vec::new();
     let mut pending = vec![expression];
     while let Some(expression) = pending.pop() {
@@ -251,7 +251,7 @@ pub fn column_names(expression: &Expr) -> Vec<String> {
 }
 
 /// Whether a select list item may expose individual rows, as `price` does and `sum(price)` does not.
-pub fn shows_row(expression: &Expr) -> bool {
+pub(crate) fn shows_row(expression: &Expr) -> bool {
     let mut pending = vec![expression];
     while let Some(expression) = pending.pop() {
         match expression {

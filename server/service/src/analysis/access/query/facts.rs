@@ -12,7 +12,7 @@ use crate::limits::JOIN_STEPS_MAX;
 use crate::step::ids::{ColumnId, SourceId, TableId};
 
 /// An item of a FROM clause.
-pub struct Source {
+pub(super) struct Source {
     pub name: String,
     /// The tables that the item's name may refer to; empty for a subquery, a view or a function.
     pub tables: Vec<TableId>,
@@ -29,7 +29,7 @@ pub struct Source {
 }
 
 impl Source {
-    pub fn named(name: &str) -> Self {
+    pub(super) fn named(name: &str) -> Self {
         Self {
             name: name.to_owned(),
             tables: Vec::new(),
@@ -44,13 +44,13 @@ impl Source {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub struct ColumnReference {
+pub(super) struct ColumnReference {
     source: SourceId,
     column: ColumnId,
     kind: Kind,
 }
 
-pub enum Fact {
+pub(super) enum Fact {
     Unknown,
     In(ColumnReference, Vec<Constant>),
     IsNull(ColumnReference),
@@ -171,7 +171,7 @@ impl Walker<'_> {
 }
 
 /// The predicate that the statement puts on the rows of one FROM item.
-pub fn condition(sources: &TiSlice<SourceId, Source>, source: SourceId) -> Condition {
+pub(super) fn condition(sources: &TiSlice<SourceId, Source>, source: SourceId) -> Condition {
     Condition::And(sources[source].facts.iter().map(|fact| project(sources, source, fact)).collect())
 }
 

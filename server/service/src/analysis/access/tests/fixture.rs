@@ -50,7 +50,7 @@ async fn read_catalog() -> (Vec<Row>, Vec<TableInfo>) {
     (entries.into_iter().map(|entry| ti_vec![Some(entry)]).collect(), tables.collect())
 }
 
-pub fn analysis(invariants: &[&str]) -> Analysis {
+pub(crate) fn analysis(invariants: &[&str]) -> Analysis {
     let tables: Vec<_> = CATALOG.1.iter().cloned().map(Rc::new).collect();
     Analysis::new(
         Schema::from_rows(CATALOG.0.clone(), &tables),
@@ -58,7 +58,7 @@ pub fn analysis(invariants: &[&str]) -> Analysis {
     )
 }
 
-pub fn table(name: &str) -> Rc<TableInfo> {
+pub(super) fn table(name: &str) -> Rc<TableInfo> {
     Rc::new(CATALOG.1.iter().find(|table| table.name == name).unwrap().clone())
 }
 
@@ -68,7 +68,7 @@ fn row(text: &str) -> Row {
 }
 
 /// Builds a change in the table `name`. An empty `old` makes an insert, and an empty `new` a delete.
-pub fn change(name: &str, old: &str, new: &str) -> RowChange {
+pub(super) fn change(name: &str, old: &str, new: &str) -> RowChange {
     let [old, new] = [old, new].map(|text| (!text.is_empty()).then(|| row(text)));
     RowChange { table: table(name), old, new }
 }
@@ -79,13 +79,13 @@ fn numbers(pairs: Vec<(StepId, StepId)>) -> Vec<(usize, usize)> {
 }
 
 #[derive(Default)]
-pub struct Script {
+pub(super) struct Script {
     pub steps: Vec<Step>,
     ended: [usize; 4],
 }
 
 impl Script {
-    pub fn push(&mut self, actor: usize, body: StepBody) -> &mut Self {
+    pub(super) fn push(&mut self, actor: usize, body: StepBody) -> &mut Self {
         self.steps.push(Step {
             actor: actor.into(),
             line: LineNumber::FIRST,
@@ -96,7 +96,7 @@ impl Script {
         self
     }
 
-    pub fn sql(&mut self, actor: usize, sql: &str) -> &mut Self {
+    pub(super) fn sql(&mut self, actor: usize, sql: &str) -> &mut Self {
         let (role, end) = match sql {
             "commit" => (Role::Commit, Some(TransactionEnd::Committed)),
             "rollback" => (Role::Rollback, Some(TransactionEnd::RolledBack)),
@@ -127,7 +127,7 @@ impl Script {
         self.push(actor, StepBody::Statement(Box::new(statement)))
     }
 
-    pub fn edit(&mut self, edit: impl FnOnce(&mut Statement)) -> &mut Self {
+    pub(super) fn edit(&mut self, edit: impl FnOnce(&mut Statement)) -> &mut Self {
         let StepBody::Statement(statement) = &mut self.steps.last_mut().unwrap().body else {
             panic!("no statement")
         };
@@ -135,42 +135,42 @@ impl Script {
         self
     }
 
-    pub fn with(&mut self, parameters: &[&str]) -> &mut Self {
+    pub(super) fn with(&mut self, parameters: &[&str]) -> &mut Self {
         self.edit(|statement| {
             statement.parameters = parameters.iter().map(|text| Some((*text).to_owned())).collect()
         })
     }
 
-    pub fn wrote(&mut self, table: &str, old: &str, new: &str) -> &mut Self {
+    pub(super) fn wrote(&mut self, table: &str, old: &str, new: &str) -> &mut Self {
         self.edit(|statement| {
             statement.changes.push(change(table, old, new));
             statement.row_count = Some(1);
         })
     }
 
-    pub fn returned(&mut self, cells: &str) -> &mut Self {
+    pub(super) fn returned(&mut self, cells: &str) -> &mut Self {
         self.edit(|statement| statement.rows.push(row(cells)))
     }
 
-    pub fn failed(&mut self, code: &str) -> &mut Self {
+    pub(super) fn failed(&mut self, code: &str) -> &mut Self {
         self.edit(|statement| {
             statement.error = Some(StepError { code: code.to_owned(), message: String::new() })
         })
     }
 
-    pub fn conflicts(&self) -> Vec<(usize, usize)> {
+    pub(super) fn conflicts(&self) -> Vec<(usize, usize)> {
         self.conflicts_in(&mut analysis(&[]))
     }
 
-    pub fn conflicts_in(&self, analysis: &mut Analysis) -> Vec<(usize, usize)> {
+    pub(crate) fn conflicts_in(&self, analysis: &mut Analysis) -> Vec<(usize, usize)> {
         numbers(analysis.conflicts(TiSlice::from_ref(&self.steps)))
     }
 
-    pub fn races_in(&self, analysis: &mut Analysis) -> Vec<(usize, usize)> {
+    pub(crate) fn races_in(&self, analysis: &mut Analysis) -> Vec<(usize, usize)> {
         numbers(analysis.races(TiSlice::from_ref(&self.steps)))
     }
 
-    pub fn statement(&self, step: usize) -> &Statement {
+    pub(super) fn statement(&self, step: usize) -> &Statement {
         self.steps[step].statement().unwrap()
     }
 }

@@ -17,7 +17,7 @@ use crate::step::ActorKind;
 use crate::step::ids::StepId;
 
 /// The fix for the damage that an attempt did before any retry.
-pub fn for_damage(history: &History, damage: Damage, candidate: &Candidate) -> Fix {
+pub(crate) fn for_damage(history: &History, damage: Damage, candidate: &Candidate) -> Fix {
     let changes_no_row = |step: &StepId| history.commit(*step).is_some() && history.changes(*step).is_empty();
     if candidate.test == CauseTest::None && candidate.cause.marked().iter().any(changes_no_row) {
         return if damage.is_of_call() { registry::CALL_IF_CHANGED } else { registry::OUTBOX_IF_CHANGED };
@@ -44,7 +44,11 @@ pub fn for_damage(history: &History, damage: Damage, candidate: &Candidate) -> F
 }
 
 /// The fix for any other cause, if its usual fix would leave a dual write behind.
-pub fn for_dual_write(history: &History, pattern: Option<Pattern>, candidate: &Candidate) -> Option<Fix> {
+pub(crate) fn for_dual_write(
+    history: &History,
+    pattern: Option<Pattern>,
+    candidate: &Candidate,
+) -> Option<Fix> {
     let marked = || candidate.cause.marked().into_iter().map(|step| &history.steps[step]);
     match (pattern, candidate.cause.kind?) {
         (None, CauseKind::QueuedBeforeCommit) => {

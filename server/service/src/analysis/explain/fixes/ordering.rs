@@ -17,13 +17,13 @@ fn split_records<'a>(history: &History<'a>, cause: &Cause) -> Option<(&'a broker
 }
 
 /// Advises a common key if the lack of one has put the records into different partitions.
-pub fn common_key(history: &History, cause: &Cause) -> Option<Fix> {
+pub(crate) fn common_key(history: &History, cause: &Cause) -> Option<Fix> {
     let (one, other) = split_records(history, cause)?;
     (one.key.is_none() || one.key != other.key).then_some(registry::PARTITION_BY_KEY)
 }
 
 /// A version check drops the older message, so it is advised only if the newer one replaces all that it writes.
-pub fn for_overwrite(history: &History, cause: &Cause) -> Option<Fix> {
+pub(crate) fn for_overwrite(history: &History, cause: &Cause) -> Option<Fix> {
     let mut writes = history.effects.iter().filter(|effect| cause.marked().contains(&effect.step));
     let (one, other) = (writes.next()?, writes.next_back()?);
     let (newer, older) = if one.commit < other.commit { (one, other) } else { (other, one) };
@@ -35,7 +35,7 @@ pub fn for_overwrite(history: &History, cause: &Cause) -> Option<Fix> {
 }
 
 /// Whether the event that overtook an older one was sent by a job that had gone on after an outage.
-pub fn skips_failure(history: &History, cause: &Cause) -> bool {
+pub(crate) fn skips_failure(history: &History, cause: &Cause) -> bool {
     let first_sent =
         cause.marked().iter().copied().filter(|step| history.steps[*step].body.is_outgoing()).min();
     first_sent.is_some_and(|sent| {

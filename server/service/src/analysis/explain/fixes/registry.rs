@@ -6,7 +6,7 @@
 use serde::Serialize;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-pub struct Fix {
+pub(crate) struct Fix {
     /// The advice, as a sentence that follows "Fix:".
     pub text: &'static str,
     /// The name of the recipe that demonstrates the fix.
@@ -31,61 +31,61 @@ impl Fix {
 
 /// Defines the fixes, and lists them in `ALL`.
 macro_rules! fixes {
-    ($(pub const $name:ident: Fix = $fix:expr;)+) => {
-        $(pub const $name: Fix = $fix;)+
+    ($(pub(crate) const $name:ident: Fix = $fix:expr;)+) => {
+        $(pub(crate) const $name: Fix = $fix;)+
 
         /// Every fix, with the name of its constant.
-        pub const ALL: &[(&str, Fix)] = &[$((stringify!($name), $name)),+];
+        pub(crate) const ALL: &[(&str, Fix)] = &[$((stringify!($name), $name)),+];
     };
 }
 
 fixes! {
 // Stale reads
 
-pub const LOCK_OR_ONE_UPDATE: Fix =
+pub(crate) const LOCK_OR_ONE_UPDATE: Fix =
     fix("lock the row when you read it (FOR UPDATE), or compute the new value in the UPDATE itself.")
         .recipe("row-locks")
         .scene("row-lock");
-pub const VERSION_OR_LOCK: Fix = fix(
+pub(crate) const VERSION_OR_LOCK: Fix = fix(
     "check and raise a version in the UPDATE; if no row changes, roll back and read again. Or read the row \
      with FOR UPDATE, in the transaction of the write.",
 )
 .recipe("optimistic-locking")
 .scene("lost-update");
-pub const READ_THE_SOURCE: Fix = fix(
+pub(crate) const READ_THE_SOURCE: Fix = fix(
     "read the client's own write from the table that it wrote. Or wait until the view has the version that \
      it wrote, and answer 503 if that takes too long.",
 )
 .scene("read-your-write");
-pub const LOCK_OR_CHECK_AGAIN: Fix = fix(
+pub(crate) const LOCK_OR_CHECK_AGAIN: Fix = fix(
     "lock the row before you check it, or repeat the check in the write's WHERE and roll back if no row \
      changes.",
 )
 .recipe("row-locks")
 .scene("row-lock");
-pub const LOCK_IN_TRANSACTION: Fix =
+pub(crate) const LOCK_IN_TRANSACTION: Fix =
     fix("read the row with FOR UPDATE, and keep that transaction open until the work is done.")
         .recipe("row-locks")
         .scene("row-lock");
-pub const HOLD_LOCK: Fix =
+pub(crate) const HOLD_LOCK: Fix =
     fix("hold the lock until the work is done and its writes are committed.").recipe("row-locks");
-pub const READ_UNDER_LOCK: Fix =
+pub(crate) const READ_UNDER_LOCK: Fix =
     fix("take the lock before the read, or read again once you hold it.").recipe("row-locks");
-pub const COMMON_LOCK: Fix =
+pub(crate) const COMMON_LOCK: Fix =
     fix("check and write in one READ COMMITTED transaction, and begin each with the same \
      pg_advisory_xact_lock.")
     .recipe("row-locks")
     .scene("mutex");
-pub const SERIALIZABLE: Fix =
+pub(crate) const SERIALIZABLE: Fix =
     fix("check and write in one SERIALIZABLE transaction, and retry it after error 40001.");
-pub const ONE_SNAPSHOT: Fix = fix("read both in one statement, or in one REPEATABLE READ transaction.");
-pub const CHECK_ROW_COUNT: Fix =
+pub(crate) const ONE_SNAPSHOT: Fix = fix("read both in one statement, or in one REPEATABLE READ transaction.");
+pub(crate) const CHECK_ROW_COUNT: Fix =
     fix("check how many rows the statement changed. If none, roll back and skip the rest of the work.");
-pub const RETRY_IF_NO_ROW: Fix =
+pub(crate) const RETRY_IF_NO_ROW: Fix =
     fix("check how many rows the update changed. If none, roll back and start again from the read.")
         .recipe("optimistic-locking")
         .scene("lost-update");
-pub const CACHE_GENERATION: Fix = fix(
+pub(crate) const CACHE_GENERATION: Fix = fix(
     "put a generation into the cache key, and keep it in the cache too. Get it once, before you read the \
      database, and set a new random one after each commit.",
 )
@@ -93,53 +93,53 @@ pub const CACHE_GENERATION: Fix = fix(
 
 // Inserts
 
-pub const CONSTRAINT: Fix = fix(
+pub(crate) const CONSTRAINT: Fix = fix(
     "add a unique or exclusion constraint, and insert with ON CONFLICT DO NOTHING. If that inserts no row, \
      roll back and start again from the read.",
 );
-pub const ON_CONFLICT: Fix = fix(
+pub(crate) const ON_CONFLICT: Fix = fix(
     "insert with ON CONFLICT DO NOTHING. If that inserts no row, roll back and start again from the read.",
 );
-pub const INSERT_FIRST: Fix =
+pub(crate) const INSERT_FIRST: Fix =
     fix("insert that row first, under a unique key, and only if it was new do the other work, in the same \
      transaction.")
     .recipe("inbox");
 
 // Deadlocks and conflicts
 
-pub const PLAIN_FOR_UPDATE: Fix =
+pub(crate) const PLAIN_FOR_UPDATE: Fix =
     fix("lock the row with FOR UPDATE, and use neither FOR SHARE nor NOWAIT.").recipe("row-locks");
-pub const RESTART_ON_CONFLICT: Fix =
+pub(crate) const RESTART_ON_CONFLICT: Fix =
     fix("if that write changes no row, do not fail: roll back, and start again from the read.");
-pub const LOCK_ORDER: Fix = fix("take the locks in the same order everywhere.").recipe("row-locks");
-pub const LOCK_ORDER_OR_RETRY: Fix =
+pub(crate) const LOCK_ORDER: Fix = fix("take the locks in the same order everywhere.").recipe("row-locks");
+pub(crate) const LOCK_ORDER_OR_RETRY: Fix =
     fix("take the locks in the same order everywhere, or retry the whole transaction after error 40P01.")
         .recipe("row-locks");
-pub const RETRY_DEADLOCK: Fix = fix("retry the whole transaction after error 40P01.");
-pub const RETRY_SERIALIZATION: Fix = fix("retry the whole transaction after error 40001.");
-pub const OUTBOX_AND_RETRY: Fix = fix(
+pub(crate) const RETRY_DEADLOCK: Fix = fix("retry the whole transaction after error 40P01.");
+pub(crate) const RETRY_SERIALIZATION: Fix = fix("retry the whole transaction after error 40001.");
+pub(crate) const OUTBOX_AND_RETRY: Fix = fix(
     "replace the call or publish with an outbox row, and retry the whole transaction after error 40001 or \
      40P01. Relay the row with a fixed id, by which receivers drop repeats. If a receiver may refuse, \
      commit the work as pending, and let the relay confirm or undo it.",
 )
 .recipe("outbox");
-pub const KEEP_RETRYING: Fix = fix("after a conflict, read again and retry until the write succeeds.");
+pub(crate) const KEEP_RETRYING: Fix = fix("after a conflict, read again and retry until the write succeeds.");
 
 // Locks and claims that outlive their holder
 
-pub const RELEASE_LOCKS: Fix =
+pub(crate) const RELEASE_LOCKS: Fix =
     fix("release each lock on every path, also when a later step is refused or fails.");
-pub const EXPIRE_LOCK: Fix = fix(
+pub(crate) const EXPIRE_LOCK: Fix = fix(
     "give the lock a time to live that outlasts the work, in the command that takes it. Make the work safe \
      to repeat.",
 )
 .recipe("fenced-lease");
-pub const EXPIRE_CLAIM: Fix = fix(
+pub(crate) const EXPIRE_CLAIM: Fix = fix(
     "make the claim a lease: store its time, and let a worker take over a claim that is too old. Make the \
      work safe to repeat.",
 )
 .recipe("fenced-lease");
-pub const FENCING_TOKEN: Fix =
+pub(crate) const FENCING_TOKEN: Fix =
     fix("increment a fencing token in the row when you take the lease, before you read. In the work's \
      transaction, update that row WHERE the token is still yours, or else roll back and fail. Make calls \
      safe to repeat.")
@@ -148,106 +148,106 @@ pub const FENCING_TOKEN: Fix =
 
 // Repeated work
 
-pub const STORE_KEY: Fix = fix(
+pub(crate) const STORE_KEY: Fix = fix(
     "store the request's idempotency key in a unique column, in the transaction of its work, and skip a \
      known key. Send each call with a key derived from it.",
 )
 .recipe("idempotency-keys")
 .scene("retried-request");
-pub const SEND_KEY: Fix =
+pub(crate) const SEND_KEY: Fix =
     fix("send an idempotency key derived from the work, so that the receiver can drop the repeat. The \
      invariant must then count distinct keys, not calls.")
     .recipe("idempotency-keys")
     .scene("retried-request");
-pub const SAME_KEY: Fix =
+pub(crate) const SAME_KEY: Fix =
     fix("derive the idempotency key from the work, so that every attempt sends the same key.")
         .recipe("idempotency-keys")
         .scene("retried-request");
-pub const RECORD_PROGRESS: Fix =
+pub(crate) const RECORD_PROGRESS: Fix =
     fix("commit a record of each call that succeeded, and skip those calls on the retry. Also send an \
      idempotency key derived from the work, since a crash can still repeat one.")
     .recipe("idempotency-keys");
-pub const INBOX: Fix =
+pub(crate) const INBOX: Fix =
     fix("record the message's id under a unique key, in the transaction of its work, and skip a known id.")
         .recipe("inbox")
         .scene("second-delivery");
-pub const JOB_ONCE: Fix = fix(
+pub(crate) const JOB_ONCE: Fix = fix(
     "a job runs again after its lease expires. Record the job's id under a unique key, in the transaction of \
      its work, and skip a known id. Make calls safe to repeat.",
 )
 .recipe("inbox")
 .scene("second-delivery");
-pub const CONSUME_ONCE: Fix =
+pub(crate) const CONSUME_ONCE: Fix =
     fix("give the event a fixed id. Each consumer records it under a unique key, in the transaction of its \
      work, and skips a known id.")
     .recipe("inbox")
     .scene("relay-crash");
-pub const CLAIM_ROWS: Fix =
+pub(crate) const CLAIM_ROWS: Fix =
     fix("in one transaction, poll with FOR UPDATE SKIP LOCKED, do the work, and mark the row as done.")
         .recipe("outbox");
 
 // Order of messages
 
-pub const VERSION_CHECK: Fix =
+pub(crate) const VERSION_CHECK: Fix =
     fix("store each message's version, and write only if it is newer. Compare the two in the write's WHERE.")
         .recipe("version-check")
         .scene("late-event");
-pub const VERSION_ACROSS_PARTITIONS: Fix = fix(
+pub(crate) const VERSION_ACROSS_PARTITIONS: Fix = fix(
     "this key is in two partitions, which have no common order. Store each message's version, and write \
      only if it is newer. Compare the two in the write's WHERE.",
 )
 .recipe("version-check")
 .scene("new-partition");
-pub const PARTITION_BY_KEY: Fix =
+pub(crate) const PARTITION_BY_KEY: Fix =
     fix("publish the events of one entity in order and with one key, such as its id, so that they share a \
      partition. A rebalance can repeat an event, so write only WHERE its version is newer.")
     .recipe("version-check")
     .scene("partitioning");
-pub const APPLY_IN_SEQUENCE: Fix =
+pub(crate) const APPLY_IN_SEQUENCE: Fix =
     fix("each event carries a change, so skip none. Number an entity's events, lock its row at READ \
      COMMITTED, and apply only the next number. Keep an early event in a table until its turn, and drop a \
      repeat.")
     .recipe("early-events")
     .scene("gap");
-pub const STOP_AT_FAILURE: Fix =
+pub(crate) const STOP_AT_FAILURE: Fix =
     fix("stop the batch at the first event that fails, and send that event again before any later one.")
         .recipe("outbox");
-pub const KEEP_ORDER: Fix = fix(
+pub(crate) const KEEP_ORDER: Fix = fix(
     "handle the events of one key one at a time and in order. A consumer may instead keep one that comes \
      early in a table, and retry it from there once the older one is done.",
 )
 .recipe("early-events")
 .scene("gap");
-pub const REFUSE_EARLY: Fix =
+pub(crate) const REFUSE_EARLY: Fix =
     fix("handle each message in one transaction. If it comes early, roll back and answer 503, so that its \
      sender delivers it again; the test then needs allow_status = [503]. If the sender does not retry, as \
      with GitHub, store the message and apply it later.")
     .recipe("early-events")
     .scene("gap");
-pub const RETRY_EARLY: Fix = fix(
+pub(crate) const RETRY_EARLY: Fix = fix(
     "handle each message in one transaction. If it comes early, roll back, pause, and let it come again: \
      requeue it (RabbitMQ), seek back to it without a commit (Kafka), or do not delete it (SQS). Lift any \
      limit on attempts: by default, a quorum queue drops it after 20, and Spring Kafka after 10.",
 )
 .recipe("early-events")
 .scene("gap");
-pub const STORE_EARLY: Fix = fix(
+pub(crate) const STORE_EARLY: Fix = fix(
     "store an early message in a table and acknowledge it, since a retry can block the one that it waits \
      for. Apply it in the transaction that writes the missing row. Run both transactions at READ \
      COMMITTED, and begin them with the same pg_advisory_xact_lock.",
 )
 .recipe("early-events")
 .scene("gap");
-pub const MARK_EACH_ROW: Fix = fix(
+pub(crate) const MARK_EACH_ROW: Fix = fix(
     "drop the cursor, because ids do not commit in order. Poll for all rows that are not done, and mark or \
      delete each after its work.",
 )
 .recipe("outbox");
-pub const DEAD_LETTER: Fix =
+pub(crate) const DEAD_LETTER: Fix =
     fix("if the message is invalid, catch the error, and after a few attempts move the message to a \
      dead-letter queue or topic. Do not count an outage.")
     .scene("dead-letter");
-pub const SET_ASIDE: Fix = fix(
+pub(crate) const SET_ASIDE: Fix = fix(
     "count each row's failed attempts outside the transaction that fails, and after a few set it aside as \
      a dead letter. Do not count an outage.",
 )
@@ -255,75 +255,75 @@ pub const SET_ASIDE: Fix = fix(
 
 // Work that is lost or half done
 
-pub const ONE_TRANSACTION: Fix = fix("commit both in one transaction.");
-pub const COMPENSATE: Fix = fix(
+pub(crate) const ONE_TRANSACTION: Fix = fix("commit both in one transaction.");
+pub(crate) const COMPENSATE: Fix = fix(
     "when a later step is refused, undo the committed step in a new transaction. Record the undo in that \
      transaction, and skip it if it is already recorded.",
 )
 .recipe("saga")
 .scene("compensation");
-pub const FINISH_ON_RETRY: Fix =
+pub(crate) const FINISH_ON_RETRY: Fix =
     fix("let the retry finish the rest, and make each step safe to repeat.").recipe("saga");
-pub const OUTBOX: Fix =
+pub(crate) const OUTBOX: Fix =
     fix("write the event to an outbox in the same transaction, and relay it from there with a fixed id, by \
      which receivers drop repeats.")
     .recipe("outbox")
     .scene("dual-write");
-pub const OUTBOX_ROW_WITH_WORK: Fix =
+pub(crate) const OUTBOX_ROW_WITH_WORK: Fix =
     fix("insert the outbox row in the same transaction as the work, on the same connection.")
         .recipe("outbox")
         .scene("dual-write");
-pub const OUTBOX_FOR_OUTAGE: Fix =
+pub(crate) const OUTBOX_FOR_OUTAGE: Fix =
     fix("write the event to an outbox in the same transaction. Let a relay publish it until the broker \
      confirms it, with a fixed id by which receivers drop repeats.")
     .recipe("outbox")
     .scene("broker-outage");
-pub const CALL_FROM_OUTBOX: Fix =
+pub(crate) const CALL_FROM_OUTBOX: Fix =
     fix("commit the work and an outbox row in one transaction. Let a relay repeat the call until it \
      succeeds, with that row's id as its idempotency key, while the receiver keeps that key. If the receiver may refuse, as with a payment, \
      commit the work as pending, and let the relay confirm or undo it.")
     .recipe("outbox")
     .scene("dual-write");
-pub const CALL_IF_CHANGED: Fix = fix(
+pub(crate) const CALL_IF_CHANGED: Fix = fix(
     "write first, and only if a row changed, add an outbox row in the same transaction. Let a relay make \
      the call, with that row's id as its idempotency key. If the receiver may refuse, as with a payment, \
      commit the work as pending, and let the relay confirm or undo it.",
 )
 .recipe("saga");
-pub const KEY_AND_OUTBOX: Fix =
+pub(crate) const KEY_AND_OUTBOX: Fix =
     fix("commit the work, an outbox row and the request's unique idempotency key in one transaction, and \
      skip a known key. Relay the event with a fixed id, by which receivers drop repeats.")
     .recipe("idempotency-keys")
     .scene("retried-request");
-pub const INBOX_AND_OUTBOX: Fix = fix(
+pub(crate) const INBOX_AND_OUTBOX: Fix = fix(
     "commit the work, an outbox row and the message's unique id (an inbox) in one transaction, and skip \
      a known id. Relay the event with a fixed id, by which receivers drop repeats.",
 )
 .recipe("inbox")
 .scene("second-delivery");
-pub const OUTBOX_IF_CHANGED: Fix = fix(
+pub(crate) const OUTBOX_IF_CHANGED: Fix = fix(
     "write first, and only if a row changed, add the event to an outbox in the same transaction. Relay it \
      with a fixed id, by which receivers drop repeats.",
 )
 .recipe("outbox")
 .scene("dual-write");
-pub const COMMIT_FIRST: Fix =
+pub(crate) const COMMIT_FIRST: Fix =
     fix("commit first and call afterwards, through an outbox if the call must not be lost. If the \
      receiver may refuse, commit the work as pending, and then confirm or undo it.")
     .recipe("outbox")
     .scene("dual-write");
-pub const ENQUEUE_WITH_COMMIT: Fix = fix(
+pub(crate) const ENQUEUE_WITH_COMMIT: Fix = fix(
     "enqueue the job in the same transaction, or write it to an outbox in that transaction and relay it \
      from there.",
 )
 .recipe("outbox");
-pub const ACKNOWLEDGE_LAST: Fix =
+pub(crate) const ACKNOWLEDGE_LAST: Fix =
     fix("acknowledge or commit after the work, not automatically, and make the work safe to repeat.")
         .recipe("inbox");
-pub const MARK_LAST: Fix =
+pub(crate) const MARK_LAST: Fix =
     fix("answer the client, or mark the row as done, only after the work, and make the work safe to repeat.")
         .recipe("outbox");
-pub const AWAIT_PUBLISH: Fix = fix(
+pub(crate) const AWAIT_PUBLISH: Fix = fix(
     "publish, wait for the broker's confirmation, and only then mark the work as done. Check the result \
      of each send, since a flush also returns after a failure. Consumers must drop repeats.",
 )
@@ -331,32 +331,32 @@ pub const AWAIT_PUBLISH: Fix = fix(
 
 // Outages
 
-pub const REPEAT_CALL: Fix =
+pub(crate) const REPEAT_CALL: Fix =
     fix("after an error status or no answer, keep the work pending and repeat the call, with the same \
      idempotency key, until it succeeds. An outage outlasts a few tries.")
     .recipe("saga");
-pub const REPEAT_PUBLISH: Fix = fix(
+pub(crate) const REPEAT_PUBLISH: Fix = fix(
     "check the result of the publish, and repeat it until it succeeds, reconnecting if needed. Only then \
      mark, ack or commit the work.",
 )
 .recipe("outbox")
 .scene("broker-outage");
-pub const CONFIRM_PUBLISH: Fix = fix(
+pub(crate) const CONFIRM_PUBLISH: Fix = fix(
     "ask for confirmations (publisher confirms, or acks=all). Until one has come, keep the event pending \
      and repeat the publish, reconnecting if needed.",
 )
 .recipe("outbox");
-pub const STORE_NO_FAILURE: Fix = fix(
+pub(crate) const STORE_NO_FAILURE: Fix = fix(
     "roll back after a failure that may pass, and store only a final result, so that the retry does the \
      work.",
 )
 .recipe("idempotency-keys");
-pub const RECORD_LAST: Fix = fix(
+pub(crate) const RECORD_LAST: Fix = fix(
     "commit that row only after the work has succeeded, or together with an outbox row from which a relay \
      does the work. Make the work safe to repeat.",
 )
 .recipe("outbox");
-pub const RECONNECT: Fix = fix(
+pub(crate) const RECONNECT: Fix = fix(
     "after a lost connection, exit and be restarted; or connect again, open a new channel and retry the \
      failed work.",
 );

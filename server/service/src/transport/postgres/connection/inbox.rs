@@ -5,33 +5,33 @@ use std::collections::VecDeque;
 use crate::transport::postgres::wire::{ClientMessage, Frame};
 
 #[derive(Default)]
-pub struct Inbox {
+pub(super) struct Inbox {
     frames: VecDeque<Frame>,
     bytes: usize,
 }
 
 impl Inbox {
-    pub fn bytes(&self) -> usize {
+    pub(super) fn bytes(&self) -> usize {
         self.bytes
     }
 
-    pub fn extend(&mut self, frames: Vec<Frame>) {
+    pub(super) fn extend(&mut self, frames: Vec<Frame>) {
         self.bytes += frames.iter().map(|frame| frame.bytes().len()).sum::<usize>();
         self.frames.extend(frames);
     }
 
-    pub fn next(&self) -> Option<ClientMessage> {
+    pub(super) fn next(&self) -> Option<ClientMessage> {
         self.frames.front().map(Frame::request)
     }
 
-    pub fn pop(&mut self) -> Option<Frame> {
+    pub(super) fn pop(&mut self) -> Option<Frame> {
         let frame = self.frames.pop_front()?;
         self.bytes -= frame.bytes().len();
         Some(frame)
     }
 
     /// Takes the Parse, Bind, Describe and Close frames and their Execute, if any. `None` while incomplete.
-    pub fn pop_to_execute(&mut self) -> Option<Vec<Frame>> {
+    pub(crate) fn pop_to_execute(&mut self) -> Option<Vec<Frame>> {
         use ClientMessage::{Bind, Close, Describe, Execute, Parse};
         let end = self
             .frames

@@ -73,7 +73,7 @@ messages! {
 
 impl ServerMessage {
     /// Whether this reply is the server's last one to a Parse, Bind, Describe, Execute or Close.
-    pub fn ends_message(self) -> bool {
+    pub(crate) fn ends_message(self) -> bool {
         matches!(
             self,
             Self::ParseComplete

@@ -26,7 +26,7 @@ const RANGES: [(u32, u32); 6] =
 const EPOCH: i64 = 946_684_800;
 
 /// Formats a parameter or column value for display. `type_oid` is 0 if the type is unknown.
-pub fn text(bytes: &[u8], type_oid: u32, is_binary: bool) -> String {
+pub(crate) fn text(bytes: &[u8], type_oid: u32, is_binary: bool) -> String {
     let decoded = match type_oid {
         BOOL if !is_binary => Some(matches!(bytes.first(), Some(b't' | b'T' | b'1')).to_string()),
         _ if !is_binary => None,
@@ -43,7 +43,7 @@ pub fn text(bytes: &[u8], type_oid: u32, is_binary: bool) -> String {
 }
 
 /// Formats a parameter as a SQL literal, quoted unless it is a number, a boolean or NULL.
-pub fn literal(bytes: Option<&[u8]>, type_oid: u32, is_binary: bool) -> String {
+pub(crate) fn literal(bytes: Option<&[u8]>, type_oid: u32, is_binary: bool) -> String {
     let Some(text) = bytes.map(|bytes| text(bytes, type_oid, is_binary)) else { return "NULL".into() };
     let is_number = (type_oid == 0 || NUMBERS.contains(&type_oid))
         && text.parse::<f64>().is_ok()
@@ -60,7 +60,7 @@ fn unknown(bytes: &[u8]) -> String {
     text.map_or_else(|| format!("\\x{}", hex(bytes)), str::to_owned)
 }
 
-pub fn hex(bytes: &[u8]) -> String {
+pub(crate) fn hex(bytes: &[u8]) -> String {
     let digits = bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]);
     digits.filter_map(|digit| char::from_digit(digit.into(), 16)).collect()
 }

@@ -14,7 +14,7 @@ fn has_any(output: &str, errors: &[&str]) -> bool {
 }
 
 /// Returns advice if a failed process's output shows an error that the test harness is known to cause.
-pub fn of_output(output: &str, is_guarded: bool) -> Option<&'static str> {
+pub(crate) fn of_output(output: &str, is_guarded: bool) -> Option<&'static str> {
     if is_guarded && has_any(output, &PRIVILEGE_ERRORS) {
         Some("A guarded command cannot gain privileges; do that work before the test.")
     } else if has_any(output, &TAKEN_PORT_ERRORS) {
@@ -33,7 +33,7 @@ pub fn of_output(output: &str, is_guarded: bool) -> Option<&'static str> {
 }
 
 /// Describes a side effect of the guard and its fix, as text to follow the process's name.
-pub fn of_side_effect(effect: SideEffect) -> &'static str {
+pub(crate) fn of_side_effect(effect: SideEffect) -> &'static str {
     match effect {
         SideEffect::InterruptedCall => {
             "got a signal while the guard examined a connection, which fails in some clients, such as Python's; switch \
@@ -47,6 +47,6 @@ pub fn of_side_effect(effect: SideEffect) -> &'static str {
 }
 
 /// Whether `effect` may explain this error output. Most clients survive an interrupted `connect` by retrying.
-pub fn may_explain(effect: SideEffect, output: &str) -> bool {
+pub(crate) fn may_explain(effect: SideEffect, output: &str) -> bool {
     effect == SideEffect::LostRegistration || has_any(output, &UNCONNECTED_ERRORS)
 }

@@ -44,7 +44,7 @@ const SILENCE: Duration = Duration::from_millis(100);
 const LONG_SILENCE: Duration = Duration::from_secs(1);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
-pub struct Redirector {
+pub(crate) struct Redirector {
     servers: Servers,
     ports: Ports,
     /// The loopback port that accepts redirected connections.
@@ -83,7 +83,7 @@ fn is_of_this_machine(address: SocketAddr) -> bool {
 }
 
 impl Redirector {
-    pub async fn listen(servers: Servers, ports: &Ports) -> io::Result<Rc<Self>> {
+    pub(crate) async fn listen(servers: Servers, ports: &Ports) -> io::Result<Rc<Self>> {
         let redirector = Rc::new(Self {
             servers,
             ports: ports.clone(),
@@ -102,7 +102,7 @@ impl Redirector {
         Ok(redirector)
     }
 
-    pub fn port(&self) -> u16 {
+    pub(crate) fn port(&self) -> u16 {
         self.port.get()
     }
 

@@ -11,7 +11,7 @@ use crate::transport::server_at;
 const REFUSALS_MAX: usize = 10;
 
 #[derive(Clone)]
-pub struct Refusal {
+pub(super) struct Refusal {
     pub process: ProcessId,
     pub peer: Peer,
     /// The host name in the client's HTTP request or TLS handshake.
@@ -23,7 +23,7 @@ pub struct Refusal {
 }
 
 #[derive(Default)]
-pub struct Refusals(Vec<Refusal>);
+pub(super) struct Refusals(Vec<Refusal>);
 
 impl Refusal {
     /// Whether both went to one server. A host name may have many addresses.
@@ -52,7 +52,7 @@ impl fmt::Display for Refusal {
 }
 
 impl Refusals {
-    pub fn add(&mut self, new: Refusal) {
+    pub(super) fn add(&mut self, new: Refusal) {
         let count = self.0.iter().filter(|known| known.is_in_run == new.is_in_run).count();
         match self.0.iter_mut().find(|known| known.has_server_of(&new)) {
             Some(known) => {
@@ -68,12 +68,12 @@ impl Refusals {
     }
 
     /// Forgets the silent connections to `address`, which has turned out to lead to one of the test's servers.
-    pub fn withdraw_silent(&mut self, address: SocketAddr) {
+    pub(crate) fn withdraw_silent(&mut self, address: SocketAddr) {
         let is_there = |peer: &Peer| matches!(peer, Peer::Tcp(own) if server_at(*own) == server_at(address));
         self.0.retain(|refusal| !(refusal.is_silent && is_there(&refusal.peer)));
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = &Refusal> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Refusal> {
         self.0.iter()
     }
 }

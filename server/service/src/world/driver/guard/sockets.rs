@@ -19,12 +19,12 @@ const SYSTEM_SOCKETS: [&str; 8] = [
 ];
 
 /// `real` is the socket's path without symbolic links.
-pub fn is_of_system(real: &Path) -> bool {
+pub(crate) fn is_of_system(real: &Path) -> bool {
     SYSTEM_SOCKETS.iter().any(|known| real.starts_with(known))
 }
 
 /// Recognizes PostgreSQL or Redis by the socket's path or its process.
-pub fn server_at(path: &Path, real: &Path) -> Option<ServerKind> {
+pub(crate) fn server_at(path: &Path, real: &Path) -> Option<ServerKind> {
     let names = [path, real].map(|path| path.file_name().unwrap_or_default().to_string_lossy());
     if names.iter().any(|name| name.starts_with(".s.PGSQL.")) {
         return Some(ServerKind::Postgres);

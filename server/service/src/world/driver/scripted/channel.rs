@@ -18,7 +18,7 @@ use crate::transport::{
     Backend, Channel, Effect, Finished, Operation, OperationKind, Probe, Recording, Reporter, Stage,
 };
 
-pub struct Exchange {
+pub(super) struct Exchange {
     pub id: ChannelId,
     pub process: ProcessId,
     /// The SQL of a statement, or the URL path of an HTTP call.

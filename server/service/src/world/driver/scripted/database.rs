@@ -32,7 +32,7 @@ const TEXT: u32 = 25;
 /// Stands for the tester, whose own statements come from no process.
 const NO_PROCESS: ProcessId = ProcessId::new(usize::MAX);
 
-pub struct Memory {
+pub(super) struct Memory {
     connection: RefCell<Connection>,
     /// The tables, whose first column counts as the primary key. Empty until the state is saved.
     tables: RefCell<Tables>,
@@ -44,7 +44,7 @@ pub struct Memory {
 }
 
 #[derive(Default)]
-pub struct Outcome {
+pub(super) struct Outcome {
     pub columns: Vec<String>,
     pub rows: Vec<Row>,
     pub changes: Vec<RowChange>,
@@ -69,7 +69,7 @@ fn text(value: ValueRef<'_>) -> Option<String> {
 }
 
 impl Memory {
-    pub fn new() -> Self {
+    pub(super) fn new() -> Self {
         let (tables, saved, written, leader, lock) = Default::default();
         Self { connection: RefCell::new(connect()), tables, saved, written, leader, lock }
     }
@@ -116,7 +116,7 @@ impl Memory {
         changes
     }
 
-    pub fn run(&self, sql: &str, process: ProcessId) -> Outcome {
+    pub(super) fn run(&self, sql: &str, process: ProcessId) -> Outcome {
         if sql.contains("pg_try_advisory_lock") {
             self.leader.update(|leader| leader.or(Some(process)));
             return Outcome {
@@ -188,7 +188,7 @@ fn catalog_entries(table: &TableInfo) -> [Json; 2] {
     ]
 }
 
-pub struct Database {
+pub(super) struct Database {
     pub memory: Rc<Memory>,
     pub load: Rc<Load>,
 }

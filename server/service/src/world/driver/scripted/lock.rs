@@ -6,12 +6,12 @@ use crate::step::ids::{ChannelId, ProcessId};
 use crate::transport::{Event, Reporter};
 use crate::world::driver::Waits;
 
-pub const LOCK: &str = "select pg_advisory_lock(2)";
-pub const UNLOCK: &str = "select pg_advisory_unlock(2)";
+pub(super) const LOCK: &str = "select pg_advisory_lock(2)";
+pub(crate) const UNLOCK: &str = "select pg_advisory_unlock(2)";
 
 /// The queue of a fake advisory lock: the holder first, then the waiters in order of arrival.
 #[derive(Default)]
-pub struct Lock(RefCell<Vec<Request>>);
+pub(super) struct Lock(RefCell<Vec<Request>>);
 
 struct Request {
     channel: ChannelId,
@@ -20,21 +20,21 @@ struct Request {
 }
 
 impl Lock {
-    pub fn request(&self, channel: ChannelId, process: ProcessId, reporter: Reporter) {
+    pub(super) fn request(&self, channel: ChannelId, process: ProcessId, reporter: Reporter) {
         self.0.borrow_mut().push(Request { channel, process, reporter });
     }
 
     /// The channel's place in the queue, which is 0 for the holder.
-    pub fn place_of(&self, channel: ChannelId) -> Option<usize> {
+    pub(crate) fn place_of(&self, channel: ChannelId) -> Option<usize> {
         self.0.borrow().iter().position(|request| request.channel == channel)
     }
 
-    pub fn unlock(&self) {
+    pub(super) fn unlock(&self) {
         self.announce_change();
         self.0.borrow_mut().remove(0);
     }
 
-    pub fn end_process(&self, process: ProcessId) {
+    pub(crate) fn end_process(&self, process: ProcessId) {
         self.announce_change();
         self.0.borrow_mut().retain(|request| request.process != process);
     }
@@ -46,7 +46,7 @@ impl Lock {
         }
     }
 
-    pub fn waits(&self) -> Waits {
+    pub(super) fn waits(&self) -> Waits {
         let queue = self.0.borrow();
         queue.iter().skip(1).map(|waiter| (waiter.channel, vec![queue[0].channel])).collect()
     }

@@ -33,7 +33,7 @@ use crate::world::driver::{Addresses, Links, Processes, Sending};
 
 /// The handle through which a fake process's program sends SQL, makes calls and sleeps.
 #[derive(Clone)]
-pub struct Process(Rc<Start>);
+pub(crate) struct Process(Rc<Start>);
 
 struct Start {
     process: ProcessId,
@@ -52,55 +52,55 @@ struct Start {
 }
 
 impl Process {
-    pub fn id(&self) -> usize {
+    pub(crate) fn id(&self) -> usize {
         self.0.id
     }
 
     /// Runs a statement, and returns the first cell of its result if that is a number.
-    pub async fn sql(&self, sql: &str) -> Option<i64> {
+    pub(crate) async fn sql(&self, sql: &str) -> Option<i64> {
         self.send(sql).await?.first()?.first()?.as_ref()?.parse().ok()
     }
 
     /// Sends an HTTP call to the stub for external APIs. Returns whether a response arrived.
-    pub async fn call(&self, path: &str) -> bool {
+    pub(crate) async fn call(&self, path: &str) -> bool {
         self.send(path).await.is_some()
     }
 
-    pub async fn try_advisory_lock(&self) -> bool {
+    pub(crate) async fn try_advisory_lock(&self) -> bool {
         self.send("select pg_try_advisory_lock(1)").await == Some(vec![ti_vec![Some("true".into())]])
     }
 
-    pub async fn lock(&self) {
+    pub(crate) async fn lock(&self) {
         self.send(LOCK).await;
     }
 
-    pub async fn unlock(&self) {
+    pub(crate) async fn unlock(&self) {
         self.send(UNLOCK).await;
     }
 
-    pub async fn sqs(&self, operation: &str, request: Json) -> Json {
+    pub(crate) async fn sqs(&self, operation: &str, request: Json) -> Json {
         let response = call_sqs(&self.0.brokers, &self.0.reporter, operation, &request).await;
         self.run().await;
         response
     }
 
     /// Runs a Redis command, and returns the last line of the reply, such as `+OK` or a value.
-    pub async fn redis(&self, command: &str) -> String {
+    pub(crate) async fn redis(&self, command: &str) -> String {
         let reply = call_redis(self.0.redis.as_ref().unwrap(), &self.0.reporter, command).await;
         self.run().await;
         reply.unwrap()
     }
 
-    pub fn exit(&self) {
+    pub(crate) fn exit(&self) {
         self.0.killed.cancel();
     }
 
-    pub async fn sleep(&self, milliseconds: u64) {
+    pub(crate) async fn sleep(&self, milliseconds: u64) {
         tokio::time::sleep(Duration::from_millis(milliseconds)).await;
         self.run().await;
     }
 
-    pub async fn every(&self, milliseconds: u64, round: impl AsyncFn(Self)) {
+    pub(crate) async fn every(&self, milliseconds: u64, round: impl AsyncFn(Self)) {
         loop {
             round(self.clone()).await;
             self.sleep(milliseconds).await;
@@ -108,7 +108,7 @@ impl Process {
     }
 
     /// Starts a thread that does some work after a pause.
-    pub fn later(&self, milliseconds: u64, work: impl AsyncFnOnce(Self) + 'static) {
+    pub(crate) fn later(&self, milliseconds: u64, work: impl AsyncFnOnce(Self) + 'static) {
         let process = self.clone();
         self.spawn(async move {
             process.sleep(milliseconds).await;
@@ -163,7 +163,7 @@ impl Process {
     }
 }
 
-pub struct Scripted {
+pub(super) struct Scripted {
     system: System,
     memory: Rc<Memory>,
     ports: TiVec<ProcessId, Ports>,
@@ -175,7 +175,7 @@ pub struct Scripted {
 }
 
 impl Scripted {
-    pub fn new(system: System, memory: Rc<Memory>, links: &Links) -> Self {
+    pub(super) fn new(system: System, memory: Rc<Memory>, links: &Links) -> Self {
         let (ports, calls, running) =
             (links.ports.clone(), Rc::clone(&links.calls), ti_vec![None; links.ports.len()]);
         let brokers = Rc::clone(&links.brokers);

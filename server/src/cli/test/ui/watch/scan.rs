@@ -11,7 +11,7 @@ use notify::{Event, RecommendedWatcher, RecursiveMode, Watcher};
 use tokio::sync::Notify;
 
 /// The most files and folders that one scan looks at, the nearest first.
-pub const ENTRIES_MAX: usize = 20_000;
+pub(crate) const ENTRIES_MAX: usize = 20_000;
 /// Hidden folders and Python's virtual environments are skipped too.
 const SKIPPED_FOLDERS: [&str; 10] =
     ["node_modules", "__pycache__", "target", "vendor", "_build", "deps", "coverage", "log", "logs", "tmp"];
@@ -39,7 +39,7 @@ pub(super) struct Scan {
 
 impl Scan {
     /// Reads the folder and the test files. Follows links to files, but not to folders.
-    pub fn read(folder: PathBuf, test_files: Vec<PathBuf>) -> Self {
+    pub(super) fn read(folder: PathBuf, test_files: Vec<PathBuf>) -> Self {
         let change = Arc::new(Notify::new());
         let signal = Arc::clone(&change);
         let watcher = notify::recommended_watcher(move |event: notify::Result<Event>| {
@@ -60,7 +60,7 @@ impl Scan {
     }
 
     /// Waits until a change since this scan is reported.
-    pub async fn outdated(&self) {
+    pub(crate) async fn outdated(&self) {
         self.change.notified().await;
     }
 
