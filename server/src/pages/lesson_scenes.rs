@@ -35,7 +35,7 @@ pub(super) struct LessonScenes(Mutex<HashMap<String, watch::Receiver<Option<Outc
 
 impl LessonScenes {
     /// Returns the recording for a lesson's document, if it is ready in time.
-    pub async fn of_page(&self, lab: &Lab, page: Route, name: &str) -> Option<Recording> {
+    pub(super) async fn of_page(&self, lab: &Lab, page: Route, name: &str) -> Option<Recording> {
         let lessons = lab.lessons();
         let lesson = lessons.get(name).filter(|lesson| page == Route::Lesson && lesson.scene.is_some())?;
         self.wait(lab, lesson, PAGE_WAIT_MAX).await.ok()

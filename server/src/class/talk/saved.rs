@@ -45,7 +45,7 @@ pub(in crate::class) struct SavedStop<'a> {
 
 impl<'a> SavedStop<'a> {
     /// The stop's title. Released workshops differ in their last stops, which the activity tells apart.
-    pub fn title_in(self, talk: &Talk) -> Option<&'a str> {
+    pub(crate) fn title_in(self, talk: &Talk) -> Option<&'a str> {
         if self.title.is_some() || !talk.is_built_in_workshop() {
             return self.title;
         }
@@ -55,7 +55,7 @@ impl<'a> SavedStop<'a> {
     }
 
     /// The number that the stop has now, or else that of the next stop that remains.
-    pub fn number_in(self, talk: &Talk) -> usize {
+    pub(crate) fn number_in(self, talk: &Talk) -> usize {
         let find = |title: &str| {
             let titled = talk.stops.iter().zip(1_usize..).filter(|(stop, _)| stop.title == title);
             titled.map(|(_, number)| number).min_by_key(|number| number.abs_diff(self.number))
