@@ -17,13 +17,13 @@ pub struct EncodingError {
     pub line: u64,
 }
 
-/// Decodes a file, and normalizes its line ends.
+/// Decodes a file, and turns its line ends into LF. Beside LF line ends a lone CR stays: it may be data, as in a dump.
 ///
 /// # Errors
 /// The file is in another encoding, or is not text.
 pub fn decode(bytes: &[u8]) -> Result<String, EncodingError> {
     let (text, _, is_malformed) = UTF_8.decode(bytes);
-    let text = normalize(&text);
+    let text = if text.contains('\n') { text.replace("\r\n", "\n") } else { text.replace('\r', "\n") };
     match text.find(|letter| letter == '\0' || is_malformed && letter == char::REPLACEMENT_CHARACTER) {
         Some(at) => Err(EncodingError { line: text[..at].matches('\n').count() as u64 + 1 }),
         None => Ok(text),
@@ -60,6 +60,12 @@ mod tests {
             assert_eq!(decode_lossy(bytes), decode(bytes).unwrap());
             assert_eq!(std::io::read_to_string(decode_stream(bytes)).unwrap(), plain);
         }
+    }
+
+    #[test]
+    fn cr_ends_a_line_only_in_a_file_without_lf() {
+        assert_eq!(decode(b"a\rb\r").unwrap(), "a\nb\n");
+        assert_eq!(decode(b"'a\rb'\n").unwrap(), "'a\rb'\n");
     }
 
     #[test]

@@ -27,7 +27,7 @@ pub(super) use pattern;
 pub(super) fn read(path: &Path) -> String {
     // Opening a pipe would wait for its writer.
     let text = path.is_file().then(|| text_file::read(path, BYTES_MAX).ok());
-    text.flatten().unwrap_or_default()
+    text.flatten().unwrap_or_default().replace('\r', "\n")
 }
 
 /// In the order of their names, without dependencies, tests and what was built.
