@@ -21,7 +21,16 @@ import scripted
 import tomli_w
 import tomllib
 from development import free_port
-from harness import IN_STOCK, SAFE_SALE, WITHOUT_SECCOMP, file_of, node, post, python, session
+from harness import (
+    IN_STOCK,
+    SAFE_SALE,
+    WITHOUT_SECCOMP,
+    file_of,
+    node,
+    post,
+    python,
+    session,
+)
 from unscheduled import POSTGRES, Shop, Table, database
 
 HERE = Path(__file__).resolve().parent

@@ -2,9 +2,30 @@
 
 import json
 
-from harness import BAD_FILE, HOLDS, SHORT_GRACE, UNDECIDED, WITHOUT_SECCOMP, Table, full_tier
+from harness import (
+    BAD_FILE,
+    HOLDS,
+    SHORT_GRACE,
+    UNDECIDED,
+    WITHOUT_SECCOMP,
+    Table,
+    full_tier,
+)
 from outsiders import Outsider, OutsiderCase, in_python
-from scripted import ADD, COUNTER, READ, SERVICE, WRITE, Step, attempt, call, checked_call, scripted, service, two
+from scripted import (
+    ADD,
+    COUNTER,
+    READ,
+    SERVICE,
+    WRITE,
+    Step,
+    attempt,
+    call,
+    checked_call,
+    scripted,
+    service,
+    two,
+)
 
 QUICK: Table = {"settle_ms": 100, "preemptions": 1}
 
