@@ -33,11 +33,11 @@ QUICK: Table = {"settle_ms": 100, "preemptions": 1}
 def calling(outsider: Outsider, *steps: Step, **keys: object) -> Table:
     program = service(OUTSIDE=f"http://ann:made-up-password@{outsider.address}")
     program["command"] = f"OUTSIDE=http://{outsider.address} {SERVICE}"
-    return scripted(two(*steps), service=program, **QUICK, **keys)
+    return scripted(two(*steps), service=program, **QUICK) | keys
 
 
 def with_setup(code: str, **keys: object) -> Table:
-    return scripted(two(ADD), setup={"command": in_python(code), "sql": COUNTER}, **QUICK, **keys)
+    return scripted(two(ADD), setup={"command": in_python(code), "sql": COUNTER}, **QUICK) | keys
 
 
 def ask(outsider: Outsider) -> str:
