@@ -50,7 +50,7 @@ impl Drop for InUse {
 }
 
 impl Kafka {
-    pub fn at(url: &str) -> Result<Self, String> {
+    pub(crate) fn at(url: &str) -> Result<Self, String> {
         Ok(Self { cluster: Cluster::new(Address::parse(url, &SCHEMES)?)?, in_use: Arc::default() })
     }
 

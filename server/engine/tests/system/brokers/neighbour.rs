@@ -27,7 +27,7 @@ const QUEUES: [&str; 8] = [
     "dead-letters",
 ];
 
-pub struct Neighbour {
+pub(crate) struct Neighbour {
     is_kafka: bool,
     url: String,
 }
@@ -39,7 +39,7 @@ async fn channel(url: &str) -> (Connection, Channel) {
 }
 
 /// `None` if there is no such queue.
-pub async fn ready_messages(url: &str, queue: &str) -> Option<u32> {
+pub(crate) async fn ready_messages(url: &str, queue: &str) -> Option<u32> {
     let ((_connection, channel), passive) = (channel(url).await, QueueDeclareOptions::default().passive());
     channel
         .queue_declare(queue.into(), passive, FieldTable::default())
@@ -56,7 +56,7 @@ fn first_partition(topic: &str, offset: Offset) -> TopicPartitionList {
 
 impl Neighbour {
     /// Stores one message; on Kafka, with a group that has committed it and has no members.
-    pub async fn move_in(broker: &str, url: &str) -> Self {
+    pub(crate) async fn move_in(broker: &str, url: &str) -> Self {
         let neighbour = Self { is_kafka: broker == KAFKA, url: url.to_owned() };
         if neighbour.is_kafka {
             neighbour.leave_behind(NAME, "mine").await;
@@ -90,7 +90,7 @@ impl Neighbour {
     }
 
     /// Creates a topic and an empty group of this name on Kafka, whose committed offset has this metadata.
-    pub async fn leave_behind(&self, name: &str, metadata: &str) {
+    pub(crate) async fn leave_behind(&self, name: &str, metadata: &str) {
         let topic = NewTopic::new(name, 1, TopicReplication::Fixed(1));
         assert!(
             self.admin().create_topics([&topic], &AdminOptions::new()).await.expect("an answer")[0].is_ok()
@@ -113,14 +113,14 @@ impl Neighbour {
     }
 
     /// The metadata that the group of this name has committed for the topic of this name.
-    pub fn committed_metadata(&self, name: &str) -> String {
+    pub(crate) fn committed_metadata(&self, name: &str) -> String {
         let committed =
             self.consumer(name).committed_offsets(first_partition(name, Offset::Invalid), WAIT_MAX);
         committed.expect("the group").elements()[0].metadata().to_owned()
     }
 
     /// The partitions of a system's topic, or the queues that stand for them.
-    pub async fn partitions_of(&self, name: &str) -> usize {
+    pub(crate) async fn partitions_of(&self, name: &str) -> usize {
         if !self.is_kafka {
             return self.things_of(name).await.iter().filter(|thing| thing.contains("-partition-")).count();
         }
@@ -128,7 +128,7 @@ impl Neighbour {
         metadata.topics()[0].partitions().len()
     }
 
-    pub async fn assert_unchanged(&self) {
+    pub(crate) async fn assert_unchanged(&self) {
         if !self.is_kafka {
             return assert_eq!(ready_messages(&self.url, NAME).await, Some(1));
         }
@@ -139,7 +139,7 @@ impl Neighbour {
     }
 
     /// The topics and groups, or the queues and the exchange, of the system with this name.
-    pub async fn things_of(&self, name: &str) -> Vec<String> {
+    pub(crate) async fn things_of(&self, name: &str) -> Vec<String> {
         let mut things = Vec::new();
         if self.is_kafka {
             let consumer = self.consumer(NAME);
@@ -162,7 +162,7 @@ impl Neighbour {
     }
 
     /// Deletes a system's topic, or its first queue, as an operator might.
-    pub async fn delete_first_partition_of(&self, name: &str) {
+    pub(crate) async fn delete_first_partition_of(&self, name: &str) {
         if self.is_kafka {
             return assert!(
                 self.admin().delete_topics(&[name], &AdminOptions::new()).await.expect("an answer")[0]

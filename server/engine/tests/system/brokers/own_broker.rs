@@ -14,7 +14,7 @@ const START_MAX: Duration = Duration::from_mins(5);
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 
 /// A broker that is removed when this value is dropped.
-pub struct OwnBroker {
+pub(crate) struct OwnBroker {
     pub url: String,
     pub tls_address: String,
     folder: PathBuf,
@@ -23,7 +23,7 @@ pub struct OwnBroker {
 }
 
 impl OwnBroker {
-    pub async fn start(name: &str, has_tls: bool) -> Self {
+    pub(crate) async fn start(name: &str, has_tls: bool) -> Self {
         let certificates = test_support::certificates();
         let tls_variable = format!("{}_TLS", name.to_uppercase());
         let tls_folder = if has_tls { certificates.path().to_str().expect("a path in UTF-8") } else { "" };
@@ -38,12 +38,12 @@ impl OwnBroker {
         }
     }
 
-    pub fn ca(&self) -> PathBuf {
+    pub(crate) fn ca(&self) -> PathBuf {
         self.certificates.path().join("ca.pem")
     }
 
     /// Returns when the broker's process has ended.
-    pub fn kill(&self) {
+    pub(crate) fn kill(&self) {
         let kill = r#"pid=$(cat pid); kill -KILL "$pid"; while kill -0 "$pid" 2>/dev/null; do sleep 0.1; done; rm pid"#;
         assert!(
             Command::new("sh")
@@ -57,7 +57,7 @@ impl OwnBroker {
 
     /// Starts it with its data, and does not wait for it.
     /// Returns when the broker listens.
-    pub async fn start_again(&self) {
+    pub(crate) async fn start_again(&self) {
         let started = Command::new("sh").args(["-c", "./run &"]).current_dir(&self.folder).status();
         assert!(started.expect("a shell").success());
         let address = self.url.split(['/', '@']).find(|part| part.starts_with("127.0.0.1:")).expect("a port");

@@ -41,7 +41,7 @@ fn options() -> AdminOptions {
 }
 
 impl Admin {
-    pub fn new(cluster: &Cluster) -> Result<Self, BackendError> {
+    pub(crate) fn new(cluster: &Cluster) -> Result<Self, BackendError> {
         Ok(Self { cluster: cluster.clone(), client: cluster.client(&cluster.config("interleave-admin"))? })
     }
 
@@ -49,7 +49,7 @@ impl Admin {
         self.cluster.error(&format!("does not answer: {error}"))
     }
 
-    pub async fn create_topics(&self, name: &str, partitions: i32) -> Result<(), BackendError> {
+    pub(crate) async fn create_topics(&self, name: &str, partitions: i32) -> Result<(), BackendError> {
         let dead_letters = dead_letters_name(name);
         let topics = [(name, partitions), (&dead_letters, 1)].map(|(name, partitions)| {
             let topic = NewTopic::new(name, partitions, TopicReplication::Fixed(DEFAULT_REPLICAS));
@@ -109,7 +109,7 @@ impl Admin {
         Ok(true)
     }
 
-    pub async fn delete_topics(&self, name: &str) -> Result<(), BackendError> {
+    pub(crate) async fn delete_topics(&self, name: &str) -> Result<(), BackendError> {
         let deleted = self.client.delete_topics(&[name, &dead_letters_name(name)], &options()).await;
         let mut failures = deleted.map_err(|it| self.silence(&it))?.into_iter().filter_map(Result::err);
         match failures.find(|(_, code)| *code != RDKafkaErrorCode::UnknownTopicOrPartition) {

@@ -84,7 +84,7 @@ impl<T: Send> Drop for Client<T> {
 }
 
 impl Cluster {
-    pub fn new(address: Address) -> Result<Self, String> {
+    pub(crate) fn new(address: Address) -> Result<Self, String> {
         if address.path.is_some() {
             return Err("it must have no path".into());
         }
@@ -98,7 +98,7 @@ impl Cluster {
     }
 
     /// The settings of every client. Kafka's tools show it under `id`.
-    pub fn config(&self, id: &str) -> ClientConfig {
+    pub(crate) fn config(&self, id: &str) -> ClientConfig {
         let (address, mut config) = (&self.address, ClientConfig::new());
         let protocol = match (address.login.is_some(), address.is_tls) {
             (false, false) => "plaintext",
@@ -137,7 +137,7 @@ impl Cluster {
         config
     }
 
-    pub fn create<C: ClientContext, T: FromClientConfigAndContext<C>>(
+    pub(crate) fn create<C: ClientContext, T: FromClientConfigAndContext<C>>(
         &self,
         config: &ClientConfig,
         context: C,
@@ -152,7 +152,7 @@ impl Cluster {
     }
 
     /// The same for a client that async code uses.
-    pub fn client<T: FromClientConfigAndContext<Causes> + Send>(
+    pub(crate) fn client<T: FromClientConfigAndContext<Causes> + Send>(
         &self,
         config: &ClientConfig,
     ) -> Result<Client<T>, BackendError> {
@@ -160,7 +160,7 @@ impl Cluster {
     }
 
     /// Connects and logs in.
-    pub async fn check(&self) -> Result<(), BackendError> {
+    pub(crate) async fn check(&self) -> Result<(), BackendError> {
         let cluster = self.clone();
         blocking(move || {
             let client: Client<BaseConsumer<Causes>> = cluster.client(&cluster.config("interleave-check"))?;
@@ -177,7 +177,7 @@ impl Cluster {
     }
 
     /// Words a failed request, with the connection's error if there is one.
-    pub fn failure(&self, client: &BaseConsumer<Causes>, error: &KafkaError) -> BackendError {
+    pub(crate) fn failure(&self, client: &BaseConsumer<Causes>, error: &KafkaError) -> BackendError {
         read_errors(client);
         match client.context().0.lock().as_ref() {
             Some((_, cause)) => self.error(&format!("cannot be used: {cause}")),
@@ -185,7 +185,7 @@ impl Cluster {
         }
     }
 
-    pub fn error(&self, predicate: &str) -> BackendError {
+    pub(crate) fn error(&self, predicate: &str) -> BackendError {
         BackendError::Lost(format!("Kafka at {} {}.", self.address.shown(), predicate.trim_end_matches('.')))
     }
 }

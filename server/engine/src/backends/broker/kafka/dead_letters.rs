@@ -74,16 +74,16 @@ fn commit_with_heartbeat(client: &BaseConsumer<Causes>, topic: &str, offset: i64
 }
 
 impl DeadLetters {
-    pub fn list(&self) -> Vec<DeadLetter> {
+    pub(crate) fn list(&self) -> Vec<DeadLetter> {
         self.0.lock().waiting.values().cloned().collect()
     }
 
-    pub fn remove(&self, place: MessagePosition) {
+    pub(crate) fn remove(&self, place: MessagePosition) {
         self.0.lock().waiting.retain(|_, letter| letter.place != place);
     }
 
     /// Reads and commits until the system's group closes.
-    pub fn read(&self, client: &BaseConsumer<Causes>, group: &Group) {
+    pub(crate) fn read(&self, client: &BaseConsumer<Causes>, group: &Group) {
         let (name, mut committed) = (dead_letters_name(&group.name), 0);
         let mut heartbeat_due = Instant::now();
         while !group.is_closed() {

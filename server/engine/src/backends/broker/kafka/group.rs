@@ -98,7 +98,12 @@ fn index(number: u64) -> usize {
 
 impl Group {
     /// A group with a consumer for each partition.
-    pub fn new(name: String, partitions: u64, shortest_session: Duration, arrivals: Arc<Notify>) -> Self {
+    pub(crate) fn new(
+        name: String,
+        partitions: u64,
+        shortest_session: Duration,
+        arrivals: Arc<Notify>,
+    ) -> Self {
         let session = shortest_session.max(SESSION_MIN);
         let state = State {
             slots: (0..partitions).map(|_| Slot::Empty).collect(),
@@ -115,14 +120,16 @@ impl Group {
 
     fn change(&self, change: impl FnOnce(&mut State)) {
         change(&mut self.state.lock());
-        self.changed.iter().for_each(Condvar::notify_all);
+        for changed in &self.changed {
+            changed.notify_all();
+        }
     }
 
     pub(crate) fn set_cut(&self, is_cut: bool) {
         self.change(|state| state.is_cut = is_cut);
     }
 
-    pub fn close(&self) {
+    pub(crate) fn close(&self) {
         self.change(|state| state.is_closed = true);
     }
 
@@ -135,7 +142,7 @@ impl Group {
         state.is_cut || state.is_closed
     }
 
-    pub fn partitions(&self) -> Vec<Partition> {
+    pub(crate) fn partitions(&self) -> Vec<Partition> {
         self.state.lock().partitions.clone()
     }
 
@@ -144,11 +151,11 @@ impl Group {
     }
 
     /// Tells the members that the topic has this many partitions.
-    pub fn grow(&self, partitions: usize) {
+    pub(crate) fn grow(&self, partitions: usize) {
         self.state.lock().grow(partitions);
     }
 
-    pub fn refusal(&self) -> Option<String> {
+    pub(crate) fn refusal(&self) -> Option<String> {
         self.state.lock().refusal.clone()
     }
 
@@ -156,11 +163,11 @@ impl Group {
         self.state.lock().refusal = Some(refusal);
     }
 
-    pub fn is_ready(&self, consumer: u64) -> bool {
+    pub(crate) fn is_ready(&self, consumer: u64) -> bool {
         matches!(self.state.lock().slots.get(index(consumer)), Some(Slot::Offered(..)))
     }
 
-    pub fn take(&self, consumer: u64) -> Option<Delivery> {
+    pub(crate) fn take(&self, consumer: u64) -> Option<Delivery> {
         let state = &mut *self.state.lock();
         let slot = state.slots.get_mut(index(consumer))?;
         let Slot::Offered(message, place) = slot else { return None };
@@ -172,7 +179,7 @@ impl Group {
     }
 
     /// Tells a consumer what became of its record, which is named by its position and, if known, its `generation`.
-    pub fn answer(
+    pub(crate) fn answer(
         &self,
         place: MessagePosition,
         generation: Option<u64>,
@@ -194,7 +201,7 @@ impl Group {
         }
     }
 
-    pub fn assign(&self, consumer: u64, partitions: impl Iterator<Item = u64>) {
+    pub(crate) fn assign(&self, consumer: u64, partitions: impl Iterator<Item = u64>) {
         let mut state = self.state.lock();
         state.refusal = None;
         for number in partitions {
@@ -206,13 +213,13 @@ impl Group {
         }
     }
 
-    pub fn revoke(&self, consumer: u64) {
+    pub(crate) fn revoke(&self, consumer: u64) {
         for partition in &mut self.state.lock().partitions {
             partition.owner.take_if(|owner| *owner == consumer);
         }
     }
 
-    pub fn offer(&self, consumer: u64, message: Message, place: MessagePosition) {
+    pub(crate) fn offer(&self, consumer: u64, message: Message, place: MessagePosition) {
         self.state.lock().slots[index(consumer)] = Slot::Offered(message, place);
         self.arrivals.notify_waiters();
     }
@@ -235,7 +242,7 @@ impl Group {
     }
 
     /// Sleeps, unless the group closes.
-    pub fn sleep(&self, consumer: u64, duration: Duration) {
+    pub(crate) fn sleep(&self, consumer: u64, duration: Duration) {
         drop(self.wait(consumer, duration, |state| state.is_closed));
     }
 

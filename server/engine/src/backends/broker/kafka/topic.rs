@@ -68,7 +68,7 @@ impl Offsets {
 
 impl KafkaTopic {
     /// Creates the topics, and returns when each member has its partition.
-    pub async fn open(
+    pub(crate) async fn open(
         cluster: Cluster,
         in_use: InUse,
         partitions: u64,
