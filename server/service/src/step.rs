@@ -1,5 +1,6 @@
 //! The actors of a run and their steps.
 
+mod actors;
 pub(crate) mod commands;
 pub(crate) mod edits;
 pub(crate) mod ids;
@@ -18,6 +19,7 @@ use text::{clip_to, one_line};
 use typed_index_collections::{TiSlice, TiVec};
 use xxhash_rust::xxh3::Xxh3Default;
 
+pub(crate) use crate::step::actors::{AFTER, Actor, ActorKind, BACKGROUND};
 use crate::step::commands::Command;
 use crate::step::ids::{
     ActorId, ChannelId, ColumnId, DatabaseId, LineNumber, ProcessId, StepId, TransactionId,
@@ -25,31 +27,6 @@ use crate::step::ids::{
 use crate::step::rows::{Row, RowChange};
 
 const TITLE_CHARACTERS_MAX: usize = 120;
-
-/// The name of the actor that sends the `[[after]]` requests. The test file does not declare it.
-pub(crate) const AFTER: &str = "after";
-pub(crate) const BACKGROUND: &str = "background";
-
-/// One concurrent participant of a run, such as a client or a worker. Each has a lane in the transcript.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Actor {
-    pub name: String,
-    pub kind: ActorKind,
-    /// The process that does the actor's work.
-    pub process: ProcessId,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ActorKind {
-    /// A copy of a `[[session]]`.
-    Client,
-    /// A delivery of a `[[message]]`.
-    Delivery,
-    /// A replica of a `[[worker]]`, or the pollers and listeners in a process of the service.
-    Worker,
-    /// The requests of `[[after]]`.
-    After,
-}
 
 /// The steps of a run, in the order of their start.
 pub(crate) type Steps = TiSlice<StepId, Step>;

@@ -1,6 +1,6 @@
 //! Compiles the two parsers of `service` alone. They are private there, and the rest would take minutes to instrument.
 
-#![expect(dead_code, reason = "the targets only parse")]
+#![expect(dead_code, unused_imports, reason = "the targets only parse")]
 
 // They take only these few items from `script`.
 extern crate self as script;
@@ -21,9 +21,12 @@ mod service {
 
 #[path = "../../src/step"]
 mod step {
+    mod actors;
     pub mod ids;
     pub mod rows;
     pub mod times;
+
+    pub(crate) use actors::{AFTER, Actor, ActorKind, BACKGROUND};
 }
 
 #[path = "../../src/transport/postgres"]
