@@ -95,7 +95,7 @@ pub(crate) struct Parts {
     pub external_tables: Vec<ExternalTable>,
     /// The first GRANT, REVOKE or OWNER TO that the setup skips.
     pub skipped_privilege: Option<Place>,
-    /// It comes from a journal, and runs as it did when that was written.
+    /// Whether the script comes from a journal, and so runs as it did when that was written.
     pub is_stored: bool,
     /// The included files, which are part of `text`.
     files: Vec<includes::File>,

@@ -76,7 +76,7 @@ pub(crate) enum Reason {
     QueueNotTakenUp {
         table: String,
         invariant: String,
-        /// What the invariant reads and no run has changed.
+        /// The data that the invariant reads and no run has changed.
         subject: String,
     },
     NoStatement,

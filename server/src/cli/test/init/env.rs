@@ -63,7 +63,7 @@ pub(super) fn is_hidden(value: &str) -> bool {
     value.contains(NOT_COPIED)
 }
 
-/// What the plan may know of a value.
+/// The part of a value that the plan may know.
 fn without_secret(name: &str, value: &str) -> String {
     let secret =
         pattern!(r"(?i)SECRET|PASSWORD|PRIVATE|WEBHOOK|(PASS|PWD|TOKEN|KEY|KEY_ID|SALT|CREDENTIALS|AUTH)$");

@@ -115,7 +115,7 @@ impl<'a> Program<'a> {
         self.defaults.clone().into_iter().chain(self.env.clone()).collect()
     }
 
-    /// Its variables, as far as a test file may have them.
+    /// The variables that a test file may show.
     pub(crate) fn public_env(&self) -> Env {
         let mut env = self.env.clone();
         let compose = self.container.map(|container| files::read(&container.place.file)).unwrap_or_default();
