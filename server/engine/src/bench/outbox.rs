@@ -190,7 +190,7 @@ impl Tools {
     /// Returns up to `limit` pending outbox rows, oldest first, except those behind a parked row of their key.
     ///
     /// # Errors
-    /// As [`Tools::write_order`].
+    /// As `Tools::write_order`.
     pub async fn unsent(&mut self, limit: u64) -> Result<Vec<Record>, Halt> {
         let which = self.sendable(None);
         self.rows_of_outbox(which, limit, Locking::None).await
@@ -295,7 +295,7 @@ impl Tools {
     /// Publishes an outbox row's event, or parks the row if it is unreadable.
     ///
     /// # Errors
-    /// As [`Tools::write_order`].
+    /// As `Tools::write_order`.
     pub async fn send(&mut self, event: &Message) -> Result<Sent, Halt> {
         self.set_operation(&event.id);
         if self.outbox.is_blocked(event) {
@@ -358,7 +358,7 @@ impl Tools {
     /// Marks all deferred rows as sent, in one statement.
     ///
     /// # Errors
-    /// As [`Tools::write_order`].
+    /// As `Tools::write_order`.
     pub async fn mark_together(&mut self) -> Result<(), Halt> {
         let keys = self.outbox.take_unmarked();
         if keys.is_empty() {

@@ -77,7 +77,7 @@ pub enum OnExisting {
     Overwrite(Overwrite),
     /// Update the row; a missing row is not inserted.
     Change,
-    /// Update the row as [`Overwrite`] says, ignoring its conditions; a missing row is not inserted.
+    /// Update the row as `Overwrite` says, ignoring its conditions; a missing row is not inserted.
     Revise(Overwrite),
     /// Update the row only if this column holds this value.
     ChangeIf(&'static str, Value),
