@@ -27,7 +27,7 @@ const RESPONSES_TIMEOUT: Duration = Duration::from_secs(3);
 /// removed before that.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// What a server offers beside its lab.
+/// The features that a server offers beside its lab.
 pub struct ServerConfig {
     /// The files that browsers load.
     pub site: Site,

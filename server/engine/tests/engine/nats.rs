@@ -162,7 +162,7 @@ async fn only_streams_of_dead_servers_are_removed() {
     assert!(context.get_stream(format!("INTERLEAVE-{living}")).await.is_err());
     engine::backends::broker::Broker::tear_down(&used)
         .await
-        .expect("that somebody else removed it is as good");
+        .expect("a removal by another process also counts");
 }
 
 #[tokio::test]
