@@ -7,17 +7,17 @@ readonly WITH_KAFKA=(--features server/kafka)
 readonly BROKER_TESTS_AT_ONCE=3
 
 need_rabbitmq() {
-    server/engine/throwaway-rabbitmq.sh --find && return
+    crates/test-support/throwaway-rabbitmq.sh --find && return
     can_install || fail "RabbitMQ was not found: install it, or set RABBITMQ_BIN to the folder of rabbitmq-server"
     say "unpacking Erlang and RabbitMQ into the cache"
     update_package_lists
-    server/engine/throwaway-rabbitmq.sh --fetch
+    crates/test-support/throwaway-rabbitmq.sh --fetch
 }
 
 need_kafka() {
-    server/engine/throwaway-kafka.sh --find && return
+    crates/test-support/throwaway-kafka.sh --find && return
     need_java
-    server/engine/throwaway-kafka.sh --fetch
+    crates/test-support/throwaway-kafka.sh --fetch
 }
 
 need_kafka_compilers() { { have make && have c++ && have perl; } || install_packages "the client for Kafka" make g++ perl; }
@@ -33,14 +33,14 @@ need_for_broker_tests() {
 }
 
 lint_with_kafka() {
-    cargo clippy "${WITH_KAFKA[@]}" --lib --test system -- -D warnings
+    cargo clippy "${WITH_KAFKA[@]}" --lib --test shop -- -D warnings
 }
 
-compile_broker_tests() { cargo test "${WITH_KAFKA[@]}" --test system --no-run; }
+compile_broker_tests() { cargo test "${WITH_KAFKA[@]}" --test shop --no-run; }
 
 run_broker_tests() {
-    RUST_BACKTRACE=0 recording_failures server/engine/throwaway-kafka.sh server/engine/throwaway-rabbitmq.sh \
-        cargo test "${WITH_KAFKA[@]}" --test system -- --include-ignored --test-threads "$BROKER_TESTS_AT_ONCE" ::kafka:: ::rabbitmq::
+    RUST_BACKTRACE=0 recording_failures crates/test-support/throwaway-kafka.sh crates/test-support/throwaway-rabbitmq.sh \
+        cargo test "${WITH_KAFKA[@]}" --test shop -- --include-ignored --test-threads "$BROKER_TESTS_AT_ONCE" ::kafka:: ::rabbitmq::
 }
 
 test_brokers() {

@@ -29,7 +29,7 @@ need_casbin() (
 run_corpus_tests() {
     # shellcheck disable=SC2154 # ./dev sets `program`.
     INTERLEAVE_BIN=$program PYTHONPATH=$PWD/$SERVICES PYTHONDONTWRITEBYTECODE=1 \
-        recording_failures server/engine/throwaway-postgres.sh \
+        recording_failures crates/test-support/throwaway-postgres.sh \
         "$SERVICES_PYTHON/bin/python" -m unittest discover --start-directory "$CORPUS"
 }
 

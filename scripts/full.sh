@@ -30,7 +30,7 @@ try_to_get() {
 # get_server NAME: installs the server of throwaway-NAME.sh, and checks that it starts.
 get_server() {
     "need_$1"
-    "server/engine/throwaway-$1.sh" true
+    "crates/test-support/throwaway-$1.sh" true
 }
 
 get_kafka() {
@@ -42,7 +42,7 @@ get_kafka() {
 add_server() {
     try_to_get "$1" get_server "$2"
     if "$got"; then
-        with_servers+=("server/engine/throwaway-$2.sh")
+        with_servers+=("crates/test-support/throwaway-$2.sh")
         engine_flags+=" --engine \"$3=\$$4\""
     fi
 }

@@ -18,7 +18,7 @@ package() {
     need_kafka_compilers
     site=$target/package/site
     start_wasm wasm-release
-    step "builder" cargo build --locked --bin builder
+    step "builder" cargo build --locked --bin site-builder
     step "page (wasm)" finish_wasm
     step "site" fill_site
     step "release program" env INTERLEAVE_EMBED_SITE="$site" \

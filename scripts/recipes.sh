@@ -56,7 +56,7 @@ lint_go_recipes() (
 run_recipe_tests() (
     keep_in_memory
     export PYTHONDONTWRITEBYTECODE=1
-    recording_failures server/engine/throwaway-postgres.sh "$RECIPES_PYTHON/bin/python" "$RECIPES/tests/test_recipes.py"
+    recording_failures crates/test-support/throwaway-postgres.sh "$RECIPES_PYTHON/bin/python" "$RECIPES/tests/test_recipes.py"
 )
 
 check_recipes() {

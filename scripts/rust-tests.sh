@@ -10,7 +10,7 @@ readonly CHILD_REASON='only a child process of the other tests'
 # A run waits for its engine more than it computes: with one test for each core, the cores would often be idle.
 readonly TESTS_PER_CORE=3
 # Each script starts a server for the command that follows it.
-readonly WITH_ALL_SERVERS=(server/engine/throwaway-{nats,zookeeper,postgres,mariadb}.sh)
+readonly WITH_ALL_SERVERS=(crates/test-support/throwaway-{nats,zookeeper,postgres,mariadb}.sh)
 
 need_openssl() { have openssl || install_packages "the tests' certificates" openssl; }
 
@@ -63,7 +63,7 @@ run_rust_tests() {
         servers=(env)
         ;;
     first)
-        servers=(server/engine/throwaway-postgres.sh)
+        servers=(crates/test-support/throwaway-postgres.sh)
         selection+=(--include-ignored)
         leave_tests_to "$MORE_COMMAND"
         leave_tests_to "$FULL_COMMAND"

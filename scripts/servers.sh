@@ -17,7 +17,7 @@ unpack_package() {
     (cd "$UNPACKED" && apt-get download -qq "$2" && dpkg-deb --extract "$2"_*.deb . && rm "$2"_*.deb)
 }
 
-need_nats() { server/engine/throwaway-nats.sh --find >/dev/null 2>&1 || unpack_package NATS nats-server; }
+need_nats() { crates/test-support/throwaway-nats.sh --find >/dev/null 2>&1 || unpack_package NATS nats-server; }
 
 # The package redis-server adds only the service and this link to redis-tools, whose program acts by its name.
 need_redis() {
@@ -29,7 +29,7 @@ need_redis() {
 }
 
 need_postgres() {
-    if server/engine/throwaway-postgres.sh --find >/dev/null 2>&1; then return; fi
+    if crates/test-support/throwaway-postgres.sh --find >/dev/null 2>&1; then return; fi
     can_install || fail "PostgreSQL was not found: install it, or set PG_BIN to the folder of its programs"
     without_main_cluster install_packages PostgreSQL postgresql
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Sourced by ./dev: type-checks the examples, and tests `interleave test` against them and other services.
 
-readonly SERVICES=server/service/tests
+readonly SERVICES=crates/service-test/tests
 readonly SERVICES_PYTHON=$TOOLS/services-python
 readonly TOOLKITS_PYTHON=$TOOLS/toolkits-python
 readonly LIBRARIES_PYTHON=$TOOLS/libraries-python
@@ -95,7 +95,7 @@ run_service_tests_in() (
     # shellcheck disable=SC2154 # ./dev sets `program`.
     export INTERLEAVE_BIN=$program INTERLEAVE_TEST_TOOLKITS=$TOOLKITS_PYTHON INTERLEAVE_TEST_LIBRARIES=$LIBRARIES_PYTHON
     export PYTHONPATH=$PWD/$SERVICES PYTHONDONTWRITEBYTECODE=1
-    recording_failures server/engine/throwaway-postgres.sh "$SERVICES_PYTHON/bin/unittest-parallel" \
+    recording_failures crates/test-support/throwaway-postgres.sh "$SERVICES_PYTHON/bin/unittest-parallel" \
         --start-directory "$1" --level test --jobs $(($(count_cores) * SERVICE_TESTS_PER_CORE))
 )
 

@@ -4,7 +4,7 @@
 # install, and costs a few milliseconds. The server is started with INTERLEAVE_RELOAD=1; its pages then
 # carry /pkg/reload.js, which asks for /pkg/reload.txt and reloads the page when its content changes.
 
-readonly WATCHED=(app server style public Cargo.toml Cargo.lock)
+readonly WATCHED=(app server crates style public Cargo.toml Cargo.lock)
 readonly LOOK_SECONDS=0.2
 # An editor that saves several files at once is given the time to finish.
 readonly SETTLE_SECONDS=0.05
@@ -43,7 +43,7 @@ optimize_builder() {
     for crate in wasmparser walrus wasm_split_cli_support; do
         settings+=(--config "profile.dev.package.$crate.opt-level=1")
     done
-    cargo build --bin builder "${settings[@]}"
+    cargo build --bin site-builder "${settings[@]}"
     cp "$builder" "$target/watch-builder"
     builder=$target/watch-builder
 }

@@ -44,7 +44,7 @@ jobs:
       - uses: actions/setup-go@v7
         if: env.INTERLEAVE_TEST_TIER == 'full'
         with:
-          go-version-file: server/service/tests/full/brokers/go/go.mod
+          go-version-file: crates/service-test/tests/full/brokers/go/go.mod
           cache: false
       - uses: actions/cache@v6
         with:

@@ -51,7 +51,7 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
         embedded::script::<pages::path::LearningPath>(),
         embedded::script::<pages::lesson::plan::LessonPage>(),
         embedded::script::<pages::lesson::plan::Recording>(),
-        embedded::script::<lab::shop::TourRecording>(),
+        embedded::script::<model::shop::TourRecording>(),
     ];
     let has_teachers_system = use_context::<pages::dashboard::TeachersSystem>().is_some();
     let visit_json = visit.to_json();

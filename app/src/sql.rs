@@ -1,6 +1,6 @@
 //! Fills the parameters into SQL statements and marks their important parts for display.
 
-use lab::journal::event::{Sql, Value};
+use model::journal::event::{Sql, Value};
 
 /// The command that makes psql listen like a relay. No entry has it, because the relay's driver sends it on a separate
 /// connection. The channel is named after the run's schema.

@@ -11,8 +11,8 @@ pub(crate) mod lessons;
 pub mod manual;
 pub mod replay;
 
-use lab::spec::catalog::Catalog;
 use leptos::prelude::StoredValue;
+use model::spec::catalog::Catalog;
 
 /// A cheap, copyable handle to the page's catalog.
 pub type CatalogHandle = StoredValue<Catalog>;

@@ -65,7 +65,7 @@ pub mod waits;
 pub mod what_if;
 pub mod workbench;
 
-use lab::journal::verdict::Ruling;
+use model::journal::verdict::Ruling;
 
 /// The product.
 pub const NAME: &str = "Interleave";

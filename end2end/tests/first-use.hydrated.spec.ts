@@ -12,7 +12,7 @@ import { isLive } from './shop.js';
 /** A server whose `initdb` waits for the test. `finishStart` expects the notice, and then lets it run or fail. */
 type Held = { url: string; finishStart: (outcome: 'run' | 'fail') => Promise<void> };
 
-const FINDER: string = fileURLToPath(new URL('../../server/engine/throwaway-postgres.sh', import.meta.url));
+const FINDER: string = fileURLToPath(new URL('../../crates/test-support/throwaway-postgres.sh', import.meta.url));
 
 const test = base.extend<{ held: Held }>({
   held: async ({ page }, use) => {

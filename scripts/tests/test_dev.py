@@ -14,7 +14,7 @@ DISPATCH = "\ncommand=${1:-serve}\n"
 RUNNERS = """
 test engine::holds ... ok
 test engine::breaks ... FAILED
-error: test failed, to rerun pass `-p engine --test engine`
+error: test failed, to rerun pass `-p lab-runner --test engine`
 FAIL: test_sale (test_shop.Shop.test_sale) (copies=2)
 ERROR: test_refund (test_shop.Shop.test_refund)
   ✓   1 [ssr] › tests/home.ssr.spec.ts:3:1 › has a title (1.0s)
@@ -65,7 +65,7 @@ class Steps(unittest.TestCase):
             [line.removeprefix("  a step: ").strip() for line in ran.stdout.split("Failed tests:\n")[1].splitlines()],
             [
                 "engine::breaks",
-                "(in -p engine --test engine)",
+                "(in -p lab-runner --test engine)",
                 "test_shop.Shop.test_sale",
                 "test_shop.Shop.test_refund",
                 "[ssr] › tests/home.ssr.spec.ts:9:1 › has links (all of them)",
@@ -153,9 +153,9 @@ class Servers(unittest.TestCase):
         can_install() { true; }
         update_package_lists() { :; }
         need_openssl() { :; }
-        server/engine/throwaway-nats.sh() { false; }
-        server/engine/throwaway-postgres.sh() { false; }
-        server/engine/throwaway-rabbitmq.sh() { [ "$1" = --fetch ] && echo "unpacked rabbitmq"; }
+        crates/test-support/throwaway-nats.sh() { false; }
+        crates/test-support/throwaway-postgres.sh() { false; }
+        crates/test-support/throwaway-rabbitmq.sh() { [ "$1" = --fetch ] && echo "unpacked rabbitmq"; }
         apt-get() { [ "$1" = download ] && touch "$3_1.deb"; }
         dpkg-deb() { echo "unpacked ${2%_*}"; }
         as_root() { "${@/#\\/etc/$XDG_CACHE_HOME/etc}"; }
@@ -206,7 +206,7 @@ class Progress(unittest.TestCase):
             need_cargo() {{ :; }}
             need_wasm() {{ :; }}
             wasm_job= target=$1 host_log=$1/build.log site=$1/site
-            has_linked_builder() {{ echo '{{"reason":"compiler-artifact","executable":"/debug/builder"}}'; }}
+            has_linked_builder() {{ echo '{{"reason":"compiler-artifact","executable":"/debug/site-builder"}}'; }}
             compile_host() {{ {compile_host}; }}
             compile_wasm() {{ {compile_wasm}; }}
             fill_site() {{ touch "$site"; echo "site $*"; }}

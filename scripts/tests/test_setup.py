@@ -25,7 +25,7 @@ def get_wasm_target(programs: dict[str, str]) -> tuple[subprocess.CompletedProce
             Path(folder, name).write_text(f'#!/bin/sh\necho "{name} $*" >>"{folder}/calls"\n{script}\n')
             Path(folder, name).chmod(0o755)
         ran = shell(
-            "app/builder/wasm-toolchain.sh unattended",
+            "crates/site-builder/wasm-toolchain.sh unattended",
             PATH=f"{folder}:{os.environ['PATH']}",
             XDG_CACHE_HOME=folder,
             INTERLEAVE_WASM="",

@@ -16,8 +16,8 @@ readonly LOAD_SECONDS=4
 readonly PRESSES=20
 readonly IDLE_SECONDS=5
 readonly FRAMES_SECONDS=15
-readonly WITH_POSTGRES=server/engine/throwaway-postgres.sh
-readonly WITH_MARIADB=server/engine/throwaway-mariadb.sh
+readonly WITH_POSTGRES=crates/test-support/throwaway-postgres.sh
+readonly WITH_MARIADB=crates/test-support/throwaway-mariadb.sh
 
 fail() {
     echo "all.sh: $*" >&2
@@ -76,8 +76,8 @@ measure_faults() { with_server 'http://[0-9.:]*' drive_faults; }
 measure_flow() { with_server 'http://[0-9.:]*' drive_flow; }
 measure_locks() { with_server 'http://[0-9.:]*' drive_locks; }
 measure_repair() { with_server 'http://[0-9.:]*' drive_repair; }
-measure_check() { repeat "$WITH_POSTGRES" "$WITH_MARIADB" server/engine/benches/scripts.sh; }
-measure_dumps() { RUNS=320 repeat "$WITH_POSTGRES" "$WITH_MARIADB" server/engine/benches/dumped-schema.sh; }
+measure_check() { repeat "$WITH_POSTGRES" "$WITH_MARIADB" crates/lab-runner/benches/scripts.sh; }
+measure_dumps() { RUNS=320 repeat "$WITH_POSTGRES" "$WITH_MARIADB" crates/lab-runner/benches/dumped-schema.sh; }
 measure_desk() { with_server 'http://[0-9.:]*/teach/[[:alnum:]]*' drive_desk --share --playlist workshop; }
 measure_room() { with_server 'http://[0-9.:]*/teach/[[:alnum:]]*' drive_room --share; }
 measure_live() { with_chromium "$WITH_POSTGRES" node server/benches/live.mjs "$INTERLEAVE_BIN" --rounds "$ROUNDS"; }
@@ -86,14 +86,14 @@ measure_lessons() { repeat with_chromium node server/benches/lessons.mjs "$INTER
 measure_incidents() { repeat with_chromium npm --prefix end2end run incident-speed; }
 measure_frames() { DASHBOARD_SECONDS=$FRAMES_SECONDS repeat with_chromium npm --prefix end2end run dashboard-frames; }
 measure_site() { repeat with_chromium npm --prefix end2end run site-speed; }
-measure_pgbench() { UNRECORDED=no server/engine/benches/against-pgbench.sh "$ROUNDS"; }
+measure_pgbench() { UNRECORDED=no crates/lab-runner/benches/against-pgbench.sh "$ROUNDS"; }
 measure_idle() { repeat server/benches/idle.sh "$IDLE_SECONDS"; }
 
 # Each broker is measured beside NATS alone, because an idle one takes processor time too.
 measure_brokers() {
     local broker status=0
     if [ -z "${INTERLEAVE_TEST_NATS:-}" ]; then
-        server/engine/throwaway-nats.sh server/benches/all.sh "$INTERLEAVE_BIN" brokers
+        crates/test-support/throwaway-nats.sh server/benches/all.sh "$INTERLEAVE_BIN" brokers
         return
     fi
     for broker in kafka rabbitmq; do
@@ -104,7 +104,7 @@ measure_brokers() {
 
 check_scene_scripts() {
     local script status=0 TIMEFORMAT
-    for script in server/script/src/examples/scene-*-fixed.sql; do
+    for script in crates/sql-check/src/examples/scene-*-fixed.sql; do
         TIMEFORMAT="${script##*/}: %R s"
         time "$INTERLEAVE_BIN" check --engine "postgres=$INTERLEAVE_TEST_POSTGRES" --store postgres "$script" || status=1
     done
@@ -120,7 +120,7 @@ measure_scenes() {
 }
 
 measure_test() {
-    local status=0 targets=("$WITH_POSTGRES" server/service/benches/targets.sh "$INTERLEAVE_BIN")
+    local status=0 targets=("$WITH_POSTGRES" crates/service-test/benches/targets.sh "$INTERLEAVE_BIN")
     "${targets[@]}" "$ROUNDS" --only bugs frontrun run seeded cache outbox jvms || status=1
     repeat "${targets[@]}" 1 --only workers consumers || status=1
     return "$status"

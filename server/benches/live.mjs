@@ -1,6 +1,6 @@
 // Measures the page of `interleave test --ui` in Chromium.
 //
-//   server/engine/throwaway-postgres.sh node server/benches/live.mjs PROGRAM [--rounds 3] [--picture docs/live.png]
+//   crates/test-support/throwaway-postgres.sh node server/benches/live.mjs PROGRAM [--rounds 3] [--picture docs/live.png]
 //
 // On a copy of examples/events it measures the time from a trigger to its first step on screen, and from a save to the new
 // card. The baseline of the save is the time until the page says that the system is live. Then it watches a counterexample

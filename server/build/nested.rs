@@ -8,7 +8,7 @@ use std::{env, fs};
 const WASM_TARGET: &str = "wasm32-unknown-unknown";
 const WASM_PROFILE: &str = "wasm-release";
 /// The site's inputs that cargo does not list among the page's sources.
-const OTHER_INPUTS: [&str; 5] = ["app/builder", "style", "public", "Cargo.toml", "Cargo.lock"];
+const OTHER_INPUTS: [&str; 5] = ["crates/site-builder", "style", "public", "Cargo.toml", "Cargo.lock"];
 
 /// Prefixes of the variables that describe the outer build. They would misdirect the nested one.
 const OUTER_PREFIXES: [&str; 6] = ["CARGO_", "RUSTC", "RUSTDOC", "RUSTFLAGS", "CLIPPY_", "DEP_"];
@@ -35,7 +35,7 @@ pub(crate) fn build_site(root: &Path, out: &Path) -> Result<PathBuf, String> {
     }
 
     let mut builder = host_cargo(root);
-    builder.args(["run", "--locked", "-p", "builder", "--target-dir"]).arg(&host);
+    builder.args(["run", "--locked", "-p", "site-builder", "--target-dir"]).arg(&host);
     builder.args(["--", "--site"]).arg(&site);
     builder.arg("--wasm").arg(compiled.join("app.wasm"));
     run(builder.env("CARGO_ENCODED_RUSTFLAGS", ""), "assemble the site")?;
@@ -83,7 +83,7 @@ fn wasm_flags() -> &'static str {
 
 /// Returns a cargo command that can compile for wasm. If there is none, the error says how to install one.
 fn wasm_cargo(root: &Path) -> Result<Command, String> {
-    let found = command("bash", root).args(["app/builder/wasm-toolchain.sh", "find"]).output();
+    let found = command("bash", root).args(["crates/site-builder/wasm-toolchain.sh", "find"]).output();
     let found = found.map_err(|error| format!("Cannot run bash to find a wasm toolchain: {error}"))?;
     match String::from_utf8_lossy(&found.stdout).trim() {
         "own" => Ok(host_cargo(root)),

@@ -13,8 +13,8 @@ mod redelivery;
 
 use std::path::{Path, PathBuf};
 
-use script::{Database, Failure, Options};
-use script_report::exercise::About;
+use check_report::exercise::About;
+use sql_check::{Database, Failure, Options};
 
 use self::file::{Block, StartingState};
 pub(crate) use self::grade::BOUNDED_RUNS_MAX;

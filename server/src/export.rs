@@ -17,7 +17,7 @@ use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::http::{Request, StatusCode};
 use indicatif::ProgressBar;
-use lab::spec::catalog::Catalog;
+use model::spec::catalog::Catalog;
 use tower::ServiceExt;
 
 use self::contents::Page;

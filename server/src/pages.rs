@@ -30,8 +30,8 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{MethodRouter, get};
 use axum::{Extension, Json, RequestExt, Router};
-use lab::journal::event::Entry;
 use leptos::context::{provide_context, use_context};
+use model::journal::event::Entry;
 use tower_http::compression::CompressionLayer;
 
 use self::page_data::page_data;

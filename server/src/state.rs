@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 
 use axum::http::HeaderMap;
-use engine::Lab;
-use engine::shop::Systems;
+use lab_runner::Lab;
+use shop::Systems;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 

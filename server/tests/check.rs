@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use script::examples;
+use sql_check::examples;
 
 /// A folder that is the command's working and temporary folder.
 struct Folder(PathBuf);

@@ -28,9 +28,9 @@ mod routes;
 #[path = "exercises/workshop.rs"]
 mod workshop;
 
-use script::{Failure, Options};
-use script_report::exercise::Grade;
+use check_report::exercise::Grade;
 use server::exercises::Library;
+use sql_check::{Failure, Options};
 
 fn options() -> Options {
     Options { postgres: test_support::POSTGRES.optional_url(), untrusted: true, ..Options::default() }

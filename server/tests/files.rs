@@ -180,7 +180,7 @@ fn damaged_journal_never_holds() {
 fn journal_cannot_forge_an_output_line() {
     let folder = Folder::new();
     let journal = lines(&folder.journal("unprotected", 1));
-    let catalog = format!("\"catalog\":\"{}", engine::content::catalog::VERSION);
+    let catalog = format!("\"catalog\":\"{}", lab_runner::content::catalog::VERSION);
     for name in ["\"unprotected", "\"stock", "\"SQLite", "\"sku-001", "\"no-oversell", "\"buyer-1", &catalog]
     {
         assert!(journal.contains(name), "{name}");

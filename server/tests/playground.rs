@@ -11,12 +11,12 @@ use std::time::Duration;
 
 use client::{Folder, PATIENCE, Server, TestResponse};
 use futures::future::join_all;
-use script::examples;
-use script::limits::SCRIPT_BYTES_MAX;
 use serde_json::{Value, json};
 use server::api::scripts::ROWS_SENT_MAX;
 use server::api::scripts::runner::{ADMITTED_MAX, GUEST_TIME_MAX, GUESTS_RUNNING_MAX};
 use server::http::share::{JOIN, Share, TEACHER};
+use sql_check::examples;
+use sql_check::limits::SCRIPT_BYTES_MAX;
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::{Child, Command};
 use tokio::time::{sleep, timeout};
@@ -296,7 +296,7 @@ async fn on_database_servers_a_script_runs_under_a_scratch_login() {
         let report = ok(caller.post("check", json!({ "script": example(broken) })).await);
         assert_eq!((&report["verdict"], &report["database"]), (&json!("broken"), &json!(database)));
     }
-    let spec = include_str!("../script/tests/script/specs/write-skew.spec");
+    let spec = include_str!("../../crates/sql-check/tests/script/specs/write-skew.spec");
     let report = ok(caller.post("check", json!({ "script": spec })).await);
     assert_eq!(report["database"], "postgres");
     assert!(has_run(&report));

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use app::pages::search::index::{Document, documents};
 use app::pages::search::rank::search;
 use app::words::glossary;
-use engine::content::catalog::{Missing, catalog};
+use lab_runner::content::catalog::{Missing, catalog};
 use regex::Regex;
 
 /// The least share of the reports, in per cent, whose symptom is the first result.
@@ -121,7 +121,7 @@ fn one_typo_is_tolerated() {
 fn search_finds_sql_examples() {
     assert_eq!(found("exclusion constraint")[0], "/sql?example=double-booking-exclusion");
     assert!(found("database is locked")[..3].contains(&"/sql?example=database-is-locked".to_owned()));
-    for problem in script::examples::problems() {
+    for problem in sql_check::examples::problems() {
         let address = format!("/sql?example={}", problem.examples[0].name);
         assert!(found(problem.title).contains(&address), "{}", problem.title);
     }

@@ -13,13 +13,13 @@ use app::words::recipes::{RECIPES, find};
 use app::words::symptoms;
 use axum::extract::Query;
 use axum::http::Uri;
-use engine::content::catalog::{Missing, catalog};
-use engine::{Config, Lab};
-use lab::journal::event::Event;
-use lab::journal::verdict::{Ruling, Verdict};
-use lab::spec::{Pace, Spec};
-use lab::teaching::lesson_file::Lessons;
-use script::examples::{self, Role};
+use lab_runner::content::catalog::{Missing, catalog};
+use lab_runner::{Config, Lab};
+use model::journal::event::Event;
+use model::journal::verdict::{Ruling, Verdict};
+use model::spec::{Pace, Spec};
+use model::teaching::lesson_file::Lessons;
+use sql_check::examples::{self, Role};
 
 /// Runs the spec in a lab's address, as the page reads it.
 async fn verdict(lab: &Lab, address: &str) -> Verdict {

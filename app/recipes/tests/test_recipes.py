@@ -3,7 +3,7 @@
 `./dev test recipes` runs this, and `./dev test full recipes` adds Java and Go, every isolation level, and pgx's modes
 for poolers. Afterwards, this runs the tests of one recipe:
 
-    server/engine/throwaway-postgres.sh ~/.cache/interleave/recipes-python/bin/python -B app/recipes/tests/test_recipes.py -k outbox
+    crates/test-support/throwaway-postgres.sh ~/.cache/interleave/recipes-python/bin/python -B app/recipes/tests/test_recipes.py -k outbox
 """
 
 import importlib

@@ -1,7 +1,7 @@
 //! Calls the routes under `/api/v1/exercises`.
 
-use script_report::Played;
-use script_report::exercise::{About, Grade, QueuePlace};
+use check_report::Played;
+use check_report::exercise::{About, Grade, QueuePlace};
 use serde::Serialize;
 
 use super::transport::{Failure, Method, call, json};

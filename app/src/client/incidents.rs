@@ -1,6 +1,6 @@
 //! Fetches the runs of an incident's cases.
 
-use lab::shop::incidents::{Attempt, CaseFile, Choice, Incident, QueryRequest, QueryResult, Seed};
+use model::shop::incidents::{Attempt, CaseFile, Choice, Incident, QueryRequest, QueryResult, Seed};
 
 use super::transport::{Failure, Method, call, json};
 use crate::platform::static_site::StaticSite;

@@ -2,13 +2,13 @@
 //!
 //! These calls fail with a whole [`Problem`], because the form shows its errors beside the fields.
 
-use lab::journal::event::Entry;
-use lab::journal::hand::{ManualMove, Offer};
-use lab::journal::wire::{Followed, Problem, RunSummary};
-use lab::search::explore::Reduced;
-use lab::search::matrix::Matrix;
-use lab::search::sweep::Sweep;
-use lab::spec::{FieldError, Spec};
+use model::journal::event::Entry;
+use model::journal::hand::{ManualMove, Offer};
+use model::journal::wire::{Followed, Problem, RunSummary};
+use model::search::explore::Reduced;
+use model::search::matrix::Matrix;
+use model::search::sweep::Sweep;
+use model::spec::{FieldError, Spec};
 use serde::de::DeserializeOwned;
 
 use super::transport::Method::{self, Delete, Get, Post, Put};

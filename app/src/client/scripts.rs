@@ -1,6 +1,6 @@
 //! Calls the routes under `/api/v1/scripts`.
 
-use script_report::{Played, Report};
+use check_report::{Played, Report};
 use serde::{Deserialize, Serialize};
 
 use super::transport::{Failure, Method, call, json};

@@ -1,7 +1,7 @@
 //! Calls the routes under `/api/v1/systems`.
 
-use lab::shop::comparison::Comparison;
-use lab::shop::{
+use model::shop::comparison::Comparison;
+use model::shop::{
     Accepted, Action, AnomalyKind, Check, Evidence, MarkedRows, OrderPlaced, OrderRequest, Patch, RowFilter,
     ScenePlay, SceneRequest, Settings, Status, Trace,
 };

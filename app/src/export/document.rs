@@ -1,13 +1,13 @@
 //! Exports a run as one printable HTML document that needs no server, script or network.
 
 use crate::platform::reactive::Each;
-use lab::journal::event::Entry;
-use lab::journal::verdict::{Judgement, Ruling, Verdict};
-use lab::journal::wire::RunSummary;
-use lab::spec::catalog::Catalog;
-use lab::story::Story;
-use lab::view::fold::Stage;
 use leptos::prelude::*;
+use model::journal::event::Entry;
+use model::journal::verdict::{Judgement, Ruling, Verdict};
+use model::journal::wire::RunSummary;
+use model::spec::catalog::Catalog;
+use model::story::Story;
+use model::view::fold::Stage;
 
 use crate::parts::stage_view::LegendItems;
 use crate::parts::story::render::{headline, pieces};
@@ -223,7 +223,9 @@ mod tests {
         let text = std::fs::read_to_string(path).expect("the golden journal");
         let mut entries: Vec<Entry> =
             text.lines().map(|line| serde_json::from_str(line).expect("an entry")).collect();
-        let lab::journal::event::Event::Header(header) = &entries[0].event else { panic!("a header first") };
+        let model::journal::event::Event::Header(header) = &entries[0].event else {
+            panic!("a header first")
+        };
         let spec = header.spec.clone();
         entries[2].actor = Some("<script>alert(1)</script>".into());
         let run: RunSummary = serde_json::from_value(serde_json::json!({
@@ -234,7 +236,7 @@ mod tests {
             "version": "1", "labs": [], "scenarios": [], "strategies": [], "invariants": [], "engines": []
         }))
         .expect("a catalog");
-        let html = document(&run, &entries, lab::story::explain(&entries, &catalog).as_ref(), &catalog);
+        let html = document(&run, &entries, model::story::explain(&entries, &catalog).as_ref(), &catalog);
         assert!(html.starts_with("<!DOCTYPE html>\n<html"), "{}", &html[..60]);
         for entry in &entries {
             assert!(html.contains(&format!("id=\"entry-{}\"", entry.seq)), "{}", entry.seq);

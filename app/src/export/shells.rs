@@ -6,9 +6,9 @@
 use std::collections::{BTreeMap, HashSet};
 use std::fmt::Write;
 
-use lab::journal::event::{Entry, Event, Header, Refusal, Sql};
-use lab::spec::{FaultKind, InjectedFault};
-use lab::view::fold::Stage;
+use model::journal::event::{Entry, Event, Header, Refusal, Sql};
+use model::spec::{FaultKind, InjectedFault};
+use model::view::fold::Stage;
 
 use crate::sql::{LISTEN, filled};
 use crate::words::{ruling, sentence, shells as words};

@@ -10,8 +10,8 @@ mod state;
 mod stepper;
 mod subject;
 
-use lab::teaching::challenge::{Challenge, Goal};
 use leptos::prelude::*;
+use model::teaching::challenge::{Challenge, Goal};
 
 use self::goal::GoalBar;
 use self::options::Options;

@@ -1,8 +1,8 @@
 //! Lists the challenges by lab and marks those solved in this browser.
 
-use lab::spec::catalog::LabCard;
-use lab::teaching::challenge::Challenge;
 use leptos::prelude::*;
+use model::spec::catalog::LabCard;
+use model::teaching::challenge::Challenge;
 
 use super::frame::set_title;
 use super::lost::unreadable;

@@ -9,8 +9,8 @@ mod verdicts;
 
 use std::rc::Rc;
 
-use lab::spec::{FaultKind, InjectedFault};
 use leptos::prelude::*;
+use model::spec::{FaultKind, InjectedFault};
 use web_sys::KeyboardEvent;
 
 pub use self::state::address_of;

@@ -1,14 +1,14 @@
 //! Lists a run's crash points, each as a link to the same run with a crash there.
 
-use lab::journal::choices;
-use lab::journal::event::Event;
-use lab::journal::wire::RunState;
-use lab::search::matrix;
-use lab::search::what_if;
-use lab::spec::catalog::ScenarioCard;
-use lab::spec::schedule::Schedule;
-use lab::spec::{FaultKind, InjectedFault, Spec};
 use leptos::prelude::*;
+use model::journal::choices;
+use model::journal::event::Event;
+use model::journal::wire::RunState;
+use model::search::matrix;
+use model::search::what_if;
+use model::spec::catalog::ScenarioCard;
+use model::spec::schedule::Schedule;
+use model::spec::{FaultKind, InjectedFault, Spec};
 
 use crate::parts::play::{Play, RunStarter};
 use crate::platform::reactive::{Each, piece};

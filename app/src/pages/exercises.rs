@@ -6,8 +6,8 @@ mod given;
 mod result;
 mod state;
 
+use check_report::exercise::About;
 use leptos::prelude::*;
-use script_report::exercise::About;
 
 use self::breaking::Breaking;
 use self::fixing::Fixing;

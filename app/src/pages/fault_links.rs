@@ -1,12 +1,12 @@
 //! Offers to repeat the current run with a fault injected at the selected entry.
 
-use lab::journal::choices;
-use lab::journal::event::Entry;
-use lab::search::what_if;
-use lab::spec::knobs::RELAY_KILLED_MS;
-use lab::spec::schedule::{Choice, Schedule};
-use lab::spec::{FaultKind, InjectedFault, Spec};
 use leptos::prelude::*;
+use model::journal::choices;
+use model::journal::event::Entry;
+use model::search::what_if;
+use model::spec::knobs::RELAY_KILLED_MS;
+use model::spec::schedule::{Choice, Schedule};
+use model::spec::{FaultKind, InjectedFault, Spec};
 
 use crate::parts::play::{Play, RunStarter};
 use crate::platform::reactive::{Each, piece};

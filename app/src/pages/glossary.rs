@@ -1,8 +1,8 @@
 //! Renders the glossary on the server.
 
-use lab::shop::scenes::SceneSpec;
-use lab::spec::catalog::Catalog;
 use leptos::prelude::*;
+use model::shop::scenes::SceneSpec;
+use model::spec::catalog::Catalog;
 
 use super::dashboard::scene_link::scene_address;
 use super::frame::set_title;

@@ -4,11 +4,11 @@ mod animation;
 mod doors;
 pub(crate) mod tour;
 
-use lab::shop::scenes::SceneSpec;
-use lab::spec::Spec;
-use lab::spec::catalog::{Catalog, ScenarioCard};
-use lab::spec::schedule::Schedule;
 use leptos::prelude::*;
+use model::shop::scenes::SceneSpec;
+use model::spec::Spec;
+use model::spec::catalog::{Catalog, ScenarioCard};
+use model::spec::schedule::Schedule;
 
 use super::frame::set_title;
 use super::lazy::{LazyPart, lazy};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use lab::spec::Spec;
-use lab::spec::catalog::Catalog;
+use model::spec::Spec;
+use model::spec::catalog::Catalog;
 use serde::{Deserialize, Serialize};
 
 use super::recording::Recording;
@@ -92,7 +92,7 @@ impl IdeaRun {
         assumptions: Vec<String>,
         catalog: &Catalog,
     ) -> Self {
-        let query = encode(&lab::spec::query::pairs(&spec, catalog));
+        let query = encode(&model::spec::query::pairs(&spec, catalog));
         let store = catalog.engines_of("store").find(|card| card.name == spec.engine.store);
         let mut picture = recording.picture.map(RunPicture::without_idle_lanes);
         for level in picture.iter_mut().flat_map(|picture| &mut picture.levels) {

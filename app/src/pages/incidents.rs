@@ -9,8 +9,8 @@ mod scope;
 mod solution;
 mod state;
 
-use lab::shop::incidents::{CASE_KEY, CaseFile, INCIDENTS, Incident, SEED_KEY, Seed};
 use leptos::prelude::*;
+use model::shop::incidents::{CASE_KEY, CaseFile, INCIDENTS, Incident, SEED_KEY, Seed};
 
 use self::state::Investigation;
 use super::frame::set_title;

@@ -1,8 +1,8 @@
 //! Renders the list of labs on the server, and a lab's card, which the home page has too.
 
-use lab::spec::catalog::{Catalog, LabCard, ScenarioCard};
-use lab::spec::query::{compare_address, workbench_address};
 use leptos::prelude::*;
+use model::spec::catalog::{Catalog, LabCard, ScenarioCard};
+use model::spec::query::{compare_address, workbench_address};
 
 use super::frame::set_title;
 use crate::pages::page_data::{EmbeddedRun, PageData};

@@ -4,7 +4,7 @@
 //! Run, then fetches the rest as a second wasm module. Until then, the lazy parts keep their server-rendered HTML.
 //!
 //! A lazy part is one variant of [`LazyPart`] and one arm of `show`. Code that only `show` calls goes into the second
-//! module (`app/builder/src/split.rs`); code that both halves call stays in the first.
+//! module (`crates/site-builder/src/split.rs`); code that both halves call stays in the first.
 
 use leptos::prelude::*;
 

@@ -9,10 +9,10 @@ mod scene;
 
 use std::rc::Rc;
 
-use lab::shop::scenes::SceneSpec;
-use lab::spec::catalog::Catalog;
-use lab::teaching::lesson::Lesson;
 use leptos::prelude::*;
+use model::shop::scenes::SceneSpec;
+use model::spec::catalog::Catalog;
+use model::teaching::lesson::Lesson;
 
 use self::plan::LessonPage;
 pub use self::quiz::answer_order;

@@ -2,10 +2,10 @@
 
 mod essentials;
 
-use lab::shop::incidents::INCIDENTS;
-use lab::spec::catalog::LabCard;
-use lab::teaching::lesson::Lesson;
 use leptos::prelude::*;
+use model::shop::incidents::INCIDENTS;
+use model::spec::catalog::LabCard;
+use model::teaching::lesson::Lesson;
 
 use super::frame::set_title;
 use super::lost::unreadable;

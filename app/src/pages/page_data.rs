@@ -3,9 +3,9 @@
 //! Every navigation loads a new document, so only the server parses paths. The browser needs no router and no request
 //! before it hydrates.
 
-use lab::journal::event::Entry;
-use lab::journal::wire::RunSummary;
-use lab::spec::catalog::Catalog;
+use model::journal::event::Entry;
+use model::journal::wire::RunSummary;
+use model::spec::catalog::Catalog;
 use serde::{Deserialize, Serialize};
 
 /// The most runs in a comparison. Each needs a diagram that is still readable.

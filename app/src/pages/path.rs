@@ -8,10 +8,10 @@ pub(crate) mod progress;
 pub mod summary;
 mod track;
 
-use lab::shop::incidents::{self, INCIDENTS};
-use lab::shop::scenes::SceneSpec;
-use lab::spec::catalog::Catalog;
-use lab::teaching::lesson_file::{Lessons, Next, NextKind};
+use model::shop::incidents::{self, INCIDENTS};
+use model::shop::scenes::SceneSpec;
+use model::spec::catalog::Catalog;
+use model::teaching::lesson_file::{Lessons, Next, NextKind};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::track::Track;

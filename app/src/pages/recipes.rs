@@ -3,9 +3,9 @@
 mod highlight;
 pub mod links;
 
-use lab::shop::scenes::SceneSpec;
-use lab::spec::catalog::Catalog;
 use leptos::prelude::*;
+use model::shop::scenes::SceneSpec;
+use model::spec::catalog::Catalog;
 
 use self::highlight::{Language, highlighted};
 use super::dashboard::scene_link::scene_address;

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::Ruling;
-use lab::spec::catalog::Catalog;
-use lab::teaching::lesson_file::Question;
 use leptos::prelude::*;
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::Ruling;
+use model::spec::catalog::Catalog;
+use model::teaching::lesson_file::Question;
 use serde::{Deserialize, Serialize};
 
 use crate::client::transport::{self, Failure, Method};
@@ -97,7 +97,7 @@ pub fn deciding_seq(entries: &[Entry], catalog: &Catalog) -> Option<u64> {
     for judgement in verdict.judgements.iter().filter(|judgement| judgement.ruling == Ruling::Broken) {
         seqs.extend(decisive(judgement, entries));
     }
-    if let Some(story) = lab::story::explain(entries, catalog) {
+    if let Some(story) = model::story::explain(entries, catalog) {
         for saved in story.saves() {
             seqs.push(saved.seq);
         }

@@ -105,7 +105,7 @@ pub(crate) async fn read_visit() -> Result<Visit, serde_json::Error> {
 
 #[cfg(all(test, feature = "ssr"))]
 mod tests {
-    use lab::spec::catalog::Catalog;
+    use model::spec::catalog::Catalog;
 
     use super::*;
 

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::journal::event::{Entry, Event};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::journal::event::{Entry, Event};
 
 use super::frame::set_title;
 use super::lost::{Lost, unreadable};
@@ -57,7 +57,7 @@ fn RunBody(shown: EmbeddedRun, shelf: CatalogHandle) -> impl IntoView {
     let (spec, created) = (run.spec.clone(), units::moment(run.created_ms));
     let names = (spec.scenario.clone(), spec.strategy.clone());
     let facts = shelf.with_value(|catalog| summary::spec(&spec, catalog));
-    let query = shelf.with_value(|catalog| encode(&lab::spec::query::pairs(&spec, catalog)));
+    let query = shelf.with_value(|catalog| encode(&model::spec::query::pairs(&spec, catalog)));
     let title = facts.iter().take(2).map(|(_, value)| value.as_str()).collect::<Vec<_>>().join(": ");
     let replay = Replay::of(run, entries);
     replay.story.set(story);
@@ -225,7 +225,7 @@ pub fn start_feed(replay: Replay) {
         };
         let over = matches!(
             replay.state.get_untracked(),
-            Some(lab::journal::wire::RunState::Finished | lab::journal::wire::RunState::Interrupted)
+            Some(model::journal::wire::RunState::Finished | model::journal::wire::RunState::Interrupted)
         );
         if over && replay.last_seq() >= entries {
             replay.connection.set(Connection::Over);

@@ -1,9 +1,9 @@
 //! Lists the latest runs.
 
-use lab::journal::verdict::Verdict;
-use lab::journal::wire::{RunState, RunSummary};
-use lab::spec::catalog::Catalog;
 use leptos::prelude::*;
+use model::journal::verdict::Verdict;
+use model::journal::wire::{RunState, RunSummary};
+use model::spec::catalog::Catalog;
 
 use super::frame::set_title;
 use super::lost::unreadable;

@@ -3,10 +3,10 @@
 mod key_sql;
 mod live_metrics;
 
-use lab::journal::wire::RunState;
-use lab::spec::catalog::StrategyCard;
-use lab::view::fold::Stage;
 use leptos::prelude::*;
+use model::journal::wire::RunState;
+use model::spec::catalog::StrategyCard;
+use model::view::fold::Stage;
 
 use self::key_sql::KeySql;
 use self::live_metrics::LiveMetrics;

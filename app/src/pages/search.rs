@@ -8,9 +8,9 @@ mod terms;
 
 use std::sync::Arc;
 
-use lab::spec::catalog::Catalog;
-use lab::spec::query::encode;
 use leptos::prelude::*;
+use model::spec::catalog::Catalog;
+use model::spec::query::encode;
 
 use self::index::{Document, Gallery};
 use super::frame::set_title;

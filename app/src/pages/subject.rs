@@ -2,8 +2,8 @@
 //!
 //! A page that several subjects share belongs to the first of them, unless its address names another.
 
-use lab::shop::scenes::SceneSpec;
 use leptos::prelude::*;
+use model::shop::scenes::SceneSpec;
 
 use super::route::EXERCISES;
 use super::{dashboard, labs, lessons, recipes};

@@ -1,8 +1,8 @@
 //! Renders the symptoms on the server, each with links to its run, its fix and its recipe.
 
-use lab::spec::catalog::Catalog;
-use lab::spec::query::encode;
 use leptos::prelude::*;
+use model::spec::catalog::Catalog;
+use model::spec::query::encode;
 
 use super::dashboard::scene_link::scene_address;
 use super::frame::set_title;

@@ -1,7 +1,7 @@
 //! Renders a lab's workbench, with the controls beside the run.
 
-use lab::journal::verdict::Verdict;
 use leptos::prelude::*;
+use model::journal::verdict::Verdict;
 
 use super::compare;
 use super::frame::set_title;

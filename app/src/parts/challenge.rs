@@ -14,6 +14,6 @@ pub fn play_address(name: &str) -> String {
 
 /// Returns an invariant's title.
 pub fn invariant_title(invariant: &str, shelf: CatalogHandle) -> String {
-    let title = |card: &lab::spec::catalog::InvariantCard| card.title.clone();
+    let title = |card: &model::spec::catalog::InvariantCard| card.title.clone();
     shelf.with_value(|catalog| catalog.invariant(invariant).map_or_else(|| invariant.to_owned(), title))
 }

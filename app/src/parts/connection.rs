@@ -1,10 +1,10 @@
 //! Shows the connection status, and a banner when the connection is lost.
 
-use lab::journal::hand::{Mover, Offer};
-use lab::journal::verdict::{Judgement, Ruling, Verdict};
-use lab::journal::wire::RunState;
-use lab::spec::catalog::Catalog;
 use leptos::prelude::*;
+use model::journal::hand::{Mover, Offer};
+use model::journal::verdict::{Judgement, Ruling, Verdict};
+use model::journal::wire::RunState;
+use model::spec::catalog::Catalog;
 
 use super::story::Headline;
 use super::verdict::headline;

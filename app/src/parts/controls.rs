@@ -5,11 +5,11 @@ mod field;
 mod group;
 mod number;
 
-use lab::spec::Pace;
-use lab::spec::catalog::{EngineCard, StrategyCard};
-use lab::spec::retry::{ATTEMPTS_MAX, BASE_MS_MAX, Policy};
-use lab::spec::schedule::Schedule;
 use leptos::prelude::*;
+use model::spec::Pace;
+use model::spec::catalog::{EngineCard, StrategyCard};
+use model::spec::retry::{ATTEMPTS_MAX, BASE_MS_MAX, Policy};
+use model::spec::schedule::Schedule;
 
 use self::faults::FaultFields;
 use self::field::{SelectField, SelectOption, TextField};
@@ -279,7 +279,7 @@ pub fn SeedField(
                 label=crate::words::SEED
                 help=words::SEED_HELP
                 unit=""
-                range=(0, lab::spec::dice::SEED_MAX)
+                range=(0, model::spec::dice::SEED_MAX)
             />
             <button
                 type="button"

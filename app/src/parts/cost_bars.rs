@@ -2,9 +2,9 @@
 //!
 //! The comparison may be in progress or recorded. The style is `style/parts/cost-bars.css`.
 
-use lab::shop::Stock;
-use lab::shop::comparison::{CHECK_MS, CLIENTS, Comparison, STOCKS, WORKLOADS};
 use leptos::prelude::*;
+use model::shop::Stock;
+use model::shop::comparison::{CHECK_MS, CLIENTS, Comparison, STOCKS, WORKLOADS};
 
 use crate::platform::reactive::{Each, piece, text};
 use crate::words::dashboard::costs::{self as words, Statement};

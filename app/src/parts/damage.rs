@@ -2,9 +2,9 @@
 //!
 //! The style is in `style/pages/scene-code.css`.
 
-use lab::journal::event::Value;
-use lab::shop::{ActionResult, AnomalyKind, Check, TableRow};
 use leptos::prelude::*;
+use model::journal::event::Value;
+use model::shop::{ActionResult, AnomalyKind, Check, TableRow};
 
 use super::highlight;
 use super::widgets::Button;

@@ -1,12 +1,12 @@
 //! Shows the controls of manual mode: a button for each actor, why others are blocked, and the schedule's actions.
 
-use lab::journal::hand::{ActorState, ActorStatus, MoveAction, Offer};
-use lab::journal::wire::RunSummary;
-use lab::spec::catalog::{Catalog, Guarantee, GuaranteeValue, ScenarioCard};
-use lab::spec::knobs;
-use lab::spec::{FaultKind, InjectedFault, LEASE_TABLE, Spec};
-use lab::view::fold::MarkKind;
 use leptos::prelude::*;
+use model::journal::hand::{ActorState, ActorStatus, MoveAction, Offer};
+use model::journal::wire::RunSummary;
+use model::spec::catalog::{Catalog, Guarantee, GuaranteeValue, ScenarioCard};
+use model::spec::knobs;
+use model::spec::{FaultKind, InjectedFault, LEASE_TABLE, Spec};
+use model::view::fold::MarkKind;
 
 use super::icon::{Icon, Sign};
 use super::tray::Tray;
@@ -332,7 +332,7 @@ fn PausedTools(hand: ManualMode, on_anew: Option<Callback<Restart>>, may_kill: b
         let is_first = attribute(move || {
             hand.replay.count.track();
             hand.replay
-                .with_entries(|entries| lab::journal::choices::of_journal(entries).is_empty())
+                .with_entries(|entries| model::journal::choices::of_journal(entries).is_empty())
                 .then_some("true")
         });
         let step_back = press(move || {

@@ -1,8 +1,8 @@
 //! Shows all details of the selected entry.
 
-use lab::journal::event::{Entry, Event, Request, RowRef};
-use lab::view::tables::is_rolled_back;
 use leptos::prelude::*;
+use model::journal::event::{Entry, Event, Request, RowRef};
+use model::view::tables::is_rolled_back;
 
 use crate::platform::reactive::{Each, piece, press};
 use crate::state::replay::Replay;

@@ -1,8 +1,8 @@
 //! Shows a slider for each kind of actor that changes a live run's load immediately.
 
-use lab::journal::event::{Load, Text};
-use lab::journal::hand::{LOAD_FULL, LOAD_MIN, MoveAction};
 use leptos::prelude::*;
+use model::journal::event::{Load, Text};
+use model::journal::hand::{LOAD_FULL, LOAD_MIN, MoveAction};
 
 use crate::platform::reactive::{Each, effect, piece, text};
 use crate::state::manual::ManualMode;

@@ -1,8 +1,8 @@
 //! Shows the buttons that inject outages and crashes into a live run, and what is currently down.
 
-use lab::journal::event::{Entry, Event, OutageMode, OutageTarget, Text};
-use lab::journal::hand::MoveAction;
 use leptos::prelude::*;
+use model::journal::event::{Entry, Event, OutageMode, OutageTarget, Text};
+use model::journal::hand::MoveAction;
 
 use super::load_sliders::LoadSliders;
 use crate::platform::browser;

@@ -1,8 +1,8 @@
 //! Renders a link that starts a run, or opens the workbench with its spec if JavaScript is off.
 
-use lab::spec::Spec;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::spec::Spec;
 
 use crate::client::runs;
 use crate::platform::browser;
@@ -30,7 +30,7 @@ impl RunStarter {
         spawn_local(async move {
             match runs::start(&spec).await {
                 Ok(run) => {
-                    let mut pairs = shelf.with_value(|catalog| lab::spec::query::pairs(&spec, catalog));
+                    let mut pairs = shelf.with_value(|catalog| model::spec::query::pairs(&spec, catalog));
                     pairs.push((RUN_KEY.to_owned(), run.id));
                     // The browser may restore this page from its back-forward cache.
                     window_event_listener_untyped("pageshow", move |_| {
@@ -77,6 +77,6 @@ pub fn Play(
 
 /// Returns the URL of the workbench with this spec.
 pub fn workbench_of(spec: &Spec, shelf: CatalogHandle) -> String {
-    let query = shelf.with_value(|catalog| encode(&lab::spec::query::pairs(spec, catalog)));
+    let query = shelf.with_value(|catalog| encode(&model::spec::query::pairs(spec, catalog)));
     format!("/labs/{}{query}", spec.lab)
 }

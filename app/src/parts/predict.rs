@@ -1,8 +1,8 @@
 //! Asks the reader to predict a run and then shows the entry that decides the answer.
 
-use lab::journal::event::Entry;
-use lab::journal::verdict::{Evidence, Ruling, Verdict};
 use leptos::prelude::*;
+use model::journal::event::Entry;
+use model::journal::verdict::{Evidence, Ruling, Verdict};
 
 use super::story;
 use crate::platform::browser;
@@ -134,7 +134,7 @@ fn answer(guess: Guess, verdict: &Verdict, entries: &[Entry]) -> (String, Option
 
 #[cfg(test)]
 mod tests {
-    use lab::journal::verdict::Judgement;
+    use model::journal::verdict::Judgement;
 
     use super::*;
 

@@ -1,9 +1,9 @@
 //! Shows a run's metrics.
 
-use lab::journal::price::Metrics;
-use lab::spec::Pace;
-use lab::view::fold::Stage;
 use leptos::prelude::*;
+use model::journal::price::Metrics;
+use model::spec::Pace;
+use model::view::fold::Stage;
 
 use crate::platform::reactive::{Each, piece};
 use crate::state::replay::Replay;

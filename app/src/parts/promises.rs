@@ -1,7 +1,7 @@
 //! Shows a strategy's guarantees with their assumptions.
 
-use lab::spec::catalog::{Guarantee, GuaranteeValue, StrategyCard};
 use leptos::prelude::*;
+use model::spec::catalog::{Guarantee, GuaranteeValue, StrategyCard};
 
 use super::icon::{Icon, Sign};
 use crate::parts::play::{Play, RunStarter};

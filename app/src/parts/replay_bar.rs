@@ -1,9 +1,9 @@
 //! Shows the replay controls: play, pause, step, scrub, jump to the next problem, and speed.
 
-use lab::journal::hand::MoveAction;
-use lab::journal::wire::RunSummary;
-use lab::spec::Pace;
 use leptos::prelude::*;
+use model::journal::hand::MoveAction;
+use model::journal::wire::RunSummary;
+use model::spec::Pace;
 
 use super::icon::{Icon, Sign};
 use crate::platform::reactive::{Each, Live, Press, attribute, flag, piece, piece_when, press, text};

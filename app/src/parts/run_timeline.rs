@@ -9,10 +9,10 @@ mod gauges;
 #[cfg(test)]
 mod tests;
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::{Judgement, Ruling, Verdict};
-use lab::spec::catalog::Catalog;
 use leptos::prelude::*;
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::{Judgement, Ruling, Verdict};
+use model::spec::catalog::Catalog;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::focus::{Emphasis, Focus};

@@ -25,8 +25,8 @@ mod player;
 
 use std::sync::Arc;
 
-use lab::shop::Race;
 use leptos::prelude::*;
+use model::shop::Race;
 
 pub use self::head::{Extras, Verdict, head, step_buttons};
 pub use self::layer::LAYER;

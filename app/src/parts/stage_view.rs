@@ -10,12 +10,12 @@ mod screen_reader;
 
 use std::sync::Arc;
 
-use lab::journal::wire::RunState;
-use lab::spec::Spec;
-use lab::spec::names::SHIPMENTS;
-use lab::view::fold::Stage;
 use leptos::html::Canvas;
 use leptos::prelude::*;
+use model::journal::wire::RunState;
+use model::spec::Spec;
+use model::spec::names::SHIPMENTS;
+use model::view::fold::Stage;
 
 pub use self::canvas::Painter;
 use self::canvas::{LivePicture, watch};

@@ -3,9 +3,9 @@
 #[cfg(feature = "ssr")]
 pub mod render;
 
-use lab::journal::wire::RunState;
-use lab::spec::Spec;
 use leptos::prelude::*;
+use model::journal::wire::RunState;
+use model::spec::Spec;
 use web_sys::wasm_bindgen::JsCast;
 use web_sys::{Element, MouseEvent};
 
@@ -94,7 +94,7 @@ pub fn takes_more(replay: Replay, invariant: &str) -> bool {
     let name = [" ", invariant, " "].concat();
     luck(replay)
         .split("</p>")
-        .any(|line| line.contains(&name) && line.contains(lab::spec::names::CONDITIONS_NOT_MET))
+        .any(|line| line.contains(&name) && line.contains(model::spec::names::CONDITIONS_NOT_MET))
 }
 
 /// Returns the cause of the violation whose evidence is highlighted (tracked).

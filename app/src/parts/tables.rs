@@ -1,10 +1,10 @@
 //! Shows the contents of the tables and partitions at the current position of the replay.
 
-use lab::journal::event::{Fields, RowRef, Text, Value};
-use lab::spec::names::OUTBOX;
-use lab::view::fold::partition_name;
-use lab::view::tables::{Partition, Tables, key_of};
 use leptos::prelude::*;
+use model::journal::event::{Fields, RowRef, Text, Value};
+use model::spec::names::OUTBOX;
+use model::view::fold::partition_name;
+use model::view::tables::{Partition, Tables, key_of};
 use web_sys::MouseEvent;
 
 use crate::platform::reactive::{flag, piece_when, text};
@@ -139,7 +139,7 @@ fn write(output: &mut String, title: &str, lines: &[Line]) {
 
 #[cfg(test)]
 mod tests {
-    use lab::journal::event::Entry;
+    use model::journal::event::Entry;
     use serde_json::json;
 
     use super::*;

@@ -1,9 +1,9 @@
 //! Shows in-flight messages as cards that can be reordered by pointer, touch or keyboard.
 
-use lab::journal::hand::{
+use leptos::prelude::*;
+use model::journal::hand::{
     InFlightActionKind, InFlightMessage, InFlightMove, InFlightPosition, MoveAction, Mover, Offer,
 };
-use leptos::prelude::*;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, PointerEvent};
 

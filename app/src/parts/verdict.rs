@@ -1,8 +1,8 @@
 //! Shows the verdict for each invariant, with the expected value, the actual value and the evidence.
 
-use lab::journal::verdict::{Evidence, Judgement, Ruling, Verdict};
-use lab::journal::wire::RunState;
 use leptos::prelude::*;
+use model::journal::verdict::{Evidence, Judgement, Ruling, Verdict};
+use model::journal::wire::RunState;
 
 use super::icon::{Icon, Sign};
 use crate::platform::reactive::{Each, flag, piece, press};

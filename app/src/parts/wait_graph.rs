@@ -2,9 +2,9 @@
 
 use std::f64::consts::TAU;
 
-use lab::journal::event::Text;
-use lab::view::fold::{Wait, Waits};
 use leptos::prelude::*;
+use model::journal::event::Text;
+use model::view::fold::{Wait, Waits};
 
 use crate::platform::reactive::{Each, piece, text};
 use crate::stage::svg::coordinate;

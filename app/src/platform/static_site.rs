@@ -3,7 +3,7 @@
 //! Components write links and requests as for a server. The export redirects the links in its HTML, `static-site.js`
 //! those that the browser renders, and the client's transport reads files. The class `live-only` hides a control.
 
-use lab::shop::EngineNames;
+use model::shop::EngineNames;
 use serde::{Deserialize, Serialize};
 
 use super::embedded::{self, Embedded};

@@ -2,7 +2,7 @@
 
 mod slices;
 
-use lab::view::fold::{Mark, Span, Stage};
+use model::view::fold::{Mark, Span, Stage};
 
 pub use slices::Slices;
 
@@ -264,7 +264,7 @@ fn at_us(stage: &Stage, seq: u64) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use lab::view::fold::MarkKind;
+    use model::view::fold::MarkKind;
 
     use super::*;
 

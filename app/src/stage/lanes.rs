@@ -1,6 +1,6 @@
 //! Computes the vertical position of each lane, and of a row's amount within its lane.
 
-use lab::view::fold::{Lane, LaneKind, Stage};
+use model::view::fold::{Lane, LaneKind, Stage};
 
 /// The margin above the first lane, for the labels of bars.
 const TOP: f64 = 14.0;
@@ -190,7 +190,7 @@ fn amounts(lane: &Lane) -> (i64, i64) {
 
 #[cfg(test)]
 mod tests {
-    use lab::view::fold::Level;
+    use model::view::fold::Level;
 
     use super::*;
 

@@ -12,8 +12,8 @@ mod text;
 
 pub(super) use boxes::is_partition;
 
-use lab::spec::names::OUTBOX;
-use lab::view::fold::{Lane, LaneKind, Mark, MarkKind, SpanKind, Stage};
+use model::spec::names::OUTBOX;
+use model::view::fold::{Lane, LaneKind, Mark, MarkKind, SpanKind, Stage};
 
 pub use self::boxes::key;
 use self::columns::{Column, grouped};

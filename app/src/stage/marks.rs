@@ -1,6 +1,6 @@
 //! Gives each kind of mark its own shape, so that colour is never the only cue.
 
-use lab::view::fold::{Mark, MarkKind};
+use model::view::fold::{Mark, MarkKind};
 
 use super::shape::{Anchor, Fill, Ink, Point, Shape};
 use crate::words::stage::amount;

@@ -15,12 +15,12 @@ mod rows;
 mod spans;
 mod violations;
 
-use lab::spec::names::{ACCOUNTS, BUFFER, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS, SHIPMENTS, STOCK, VIEW};
-use lab::view::fold::{LaneKind, PROVIDER, Stage};
+use model::spec::names::{ACCOUNTS, BUFFER, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS, SHIPMENTS, STOCK, VIEW};
+use model::view::fold::{LaneKind, PROVIDER, Stage};
 
 pub use columns::{HistogramExtent, stands_alone};
-pub use lab::journal::wire::View;
 pub use look::DiagramOptions;
+pub use model::journal::wire::View;
 pub use violations::{Badge, Violation, decisive};
 
 use self::columns::{Columns, Key};

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::journal::wire::{View, ViewState};
 use leptos::prelude::*;
+use model::journal::wire::{View, ViewState};
 
 use crate::platform::browser;
 use crate::platform::reactive::effect;

@@ -3,12 +3,12 @@
 //! A spec cannot hold an invalid value, so the form edits a draft. The draft is parsed by the same code as on the server,
 //! so the fields show the server's error messages.
 
-use lab::spec::catalog::Catalog;
-use lab::spec::query;
-pub use lab::spec::query::encode;
-use lab::spec::retry::Retry;
-use lab::spec::schedule::Schedule;
-use lab::spec::{Engines, FieldError, FieldErrors, InjectedFault, Pace, SEED_DEFAULT, Spec};
+use model::spec::catalog::Catalog;
+use model::spec::query;
+pub use model::spec::query::encode;
+use model::spec::retry::Retry;
+use model::spec::schedule::Schedule;
+use model::spec::{Engines, FieldError, FieldErrors, InjectedFault, Pace, SEED_DEFAULT, Spec};
 
 pub use crate::platform::browser::PRESENTED;
 

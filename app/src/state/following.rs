@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use lab::journal::wire::{Followed, Problem, ViewState};
 use leptos::ev::Custom;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::journal::wire::{Followed, Problem, ViewState};
 
 use crate::client::runs;
 use crate::platform::browser;

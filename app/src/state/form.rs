@@ -1,8 +1,8 @@
 //! Holds the form's state: the draft, its validation errors and the server's response.
 
-use lab::spec::catalog::Setting;
-use lab::spec::{FieldError, FieldErrors, InjectedFault, RAFT, Spec};
 use leptos::prelude::*;
+use model::spec::catalog::Setting;
+use model::spec::{FieldError, FieldErrors, InjectedFault, RAFT, Spec};
 
 use crate::state::CatalogHandle;
 use crate::state::draft::{Draft, key_of};

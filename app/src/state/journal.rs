@@ -3,9 +3,9 @@
 mod checkpoints;
 mod timeline;
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::Verdict;
-use lab::view::fold::Stage;
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::Verdict;
+use model::view::fold::Stage;
 
 use self::checkpoints::Checkpoints;
 use self::timeline::{Incident, violations};

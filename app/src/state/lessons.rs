@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use lab::teaching::lesson_file::Lessons;
 use leptos::prelude::use_context;
+use model::teaching::lesson_file::Lessons;
 
 /// The server's lessons; none in the browser, which reads what it needs of them from the page.
 pub(crate) fn served_lessons() -> Arc<Lessons> {

@@ -1,9 +1,9 @@
 //! Sends the user's actions in manual mode, one at a time, and reports why one was refused.
 
-use lab::journal::hand::{ManualMove, MoveAction, Mover, Offer};
-use lab::spec::{Pace, Spec};
 use leptos::prelude::*;
 use leptos::task::{spawn_local, tick};
+use model::journal::hand::{ManualMove, MoveAction, Mover, Offer};
+use model::spec::{Pace, Spec};
 
 use crate::client::runs;
 use crate::platform::browser;

@@ -8,13 +8,13 @@ mod playback;
 mod rerun;
 mod view_state;
 
-use lab::journal::event::Entry;
-use lab::journal::hand::Offer;
-use lab::journal::verdict::{Evidence, Verdict};
-use lab::journal::wire::{RunState, RunSummary};
-use lab::view::fold::Stage;
 use leptos::prelude::*;
 use leptos::reactive::graph::Source;
+use model::journal::event::Entry;
+use model::journal::hand::Offer;
+use model::journal::verdict::{Evidence, Verdict};
+use model::journal::wire::{RunState, RunSummary};
+use model::view::fold::Stage;
 
 use crate::platform::browser;
 use crate::platform::reactive::clear_subscribers;

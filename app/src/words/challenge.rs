@@ -1,6 +1,6 @@
 //! Texts for the list of challenges and for a challenge's goal and result.
 
-use lab::teaching::challenge::{Challenge, ChallengeResult, Goal, Means};
+use model::teaching::challenge::{Challenge, ChallengeResult, Goal, Means};
 
 use super::units::count;
 

@@ -1,11 +1,11 @@
 //! Holds the texts of a challenge's own page.
 
-use lab::journal::event::{Effect, Entry, Event};
-use lab::journal::verdict::{Ruling, Verdict};
-use lab::spec::catalog::Catalog;
-use lab::spec::names::RESERVATIONS;
-use lab::spec::{FaultKind, Spec};
-use lab::teaching::challenge::{Challenge, ChallengeResult, Goal, Means};
+use model::journal::event::{Effect, Entry, Event};
+use model::journal::verdict::{Ruling, Verdict};
+use model::spec::catalog::Catalog;
+use model::spec::names::RESERVATIONS;
+use model::spec::{FaultKind, Spec};
+use model::teaching::challenge::{Challenge, ChallengeResult, Goal, Means};
 
 use super::challenge::outcome;
 use super::units::count;

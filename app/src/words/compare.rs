@@ -1,7 +1,7 @@
 //! Texts for the comparison page.
 
-use lab::journal::price::Metrics;
-use lab::spec::FieldError;
+use model::journal::price::Metrics;
+use model::spec::FieldError;
 
 use super::NAME;
 use super::units::duration;

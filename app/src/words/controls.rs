@@ -1,7 +1,7 @@
 //! Labels and help texts for the form controls.
 
-use lab::spec::Pace;
-use lab::spec::retry::Policy;
+use model::spec::Pace;
+use model::spec::retry::Policy;
 
 /// The value of a switch that is off.
 pub const NO: &str = "No";
@@ -173,7 +173,7 @@ pub fn schedule(kind: &str) -> &'static str {
 pub fn schedule_help(kind: &str) -> String {
     let help = match kind {
         "by-hand" => {
-            let minutes = lab::journal::hand::IDLE_S_MAX / 60;
+            let minutes = model::journal::hand::IDLE_S_MAX / 60;
             return format!(
                 "Each actor has a button that runs its next step. The run ends after {minutes} idle minutes."
             );

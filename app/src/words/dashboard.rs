@@ -21,7 +21,7 @@ pub(crate) mod why;
 
 use std::ops::RangeInclusive;
 
-use lab::shop::{EngineNames, Notice, NoticeKind, Ordering, Protection, Protections, Stock};
+use model::shop::{EngineNames, Notice, NoticeKind, Ordering, Protection, Protections, Stock};
 
 /// Declares public text constants. Each text is its own documentation.
 macro_rules! texts {

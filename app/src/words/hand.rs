@@ -1,9 +1,9 @@
 //! Texts for manual mode: each actor's state, its next step and the schedule's actions.
 
-use lab::journal::event::InFlightAction;
-use lab::journal::hand::{ActorState, InFlightActionKind};
-use lab::spec::FaultKind;
-use lab::view::fold::Wait;
+use model::journal::event::InFlightAction;
+use model::journal::hand::{ActorState, InFlightActionKind};
+use model::spec::FaultKind;
+use model::view::fold::Wait;
 
 use super::units::duration;
 

@@ -1,7 +1,7 @@
 //! Holds the texts of the incidents' pages, and the notes on symptoms that look alike.
 
-use lab::shop::incidents::{Scope, ScopeGrade, Ticket};
-use lab::spec::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
+use model::shop::incidents::{Scope, ScopeGrade, Ticket};
+use model::spec::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 
 pub const TITLE: &str = "Incidents";
 pub const ABOUT: &str =

@@ -1,6 +1,6 @@
 //! Texts for the panel that injects outages.
 
-use lab::journal::event::{OutageMode, OutageTarget};
+use model::journal::event::{OutageMode, OutageTarget};
 
 /// The heading.
 pub const TITLE: &str = "Inject a fault";

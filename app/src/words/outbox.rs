@@ -1,7 +1,7 @@
 //! Texts for the outbox panel.
 
-use lab::journal::event::Record;
-use lab::view::fold::OutboxRowStatus;
+use model::journal::event::Record;
+use model::view::fold::OutboxRowStatus;
 
 use super::units::{count, duration};
 

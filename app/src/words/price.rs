@@ -1,7 +1,7 @@
 //! Texts for a run's metrics.
 
-use lab::journal::price::Metrics;
-use lab::spec::Pace;
+use model::journal::price::Metrics;
+use model::spec::Pace;
 
 use super::units::{count, duration};
 

@@ -1,6 +1,6 @@
 //! Texts for a strategy's guarantees.
 
-use lab::spec::catalog::GuaranteeValue;
+use model::spec::catalog::GuaranteeValue;
 
 /// Shown if the strategy has no guarantees here.
 pub const EMPTY: &str = "This strategy has no guarantees here.";

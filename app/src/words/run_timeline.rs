@@ -4,7 +4,7 @@ pub(crate) mod levels;
 mod run;
 mod steps;
 
-use lab::journal::event::{Entry, Event};
+use model::journal::event::{Entry, Event};
 
 pub(crate) use self::run::{Run, is_declined, number, step_name, text};
 pub(crate) use self::steps::label;

@@ -9,12 +9,14 @@ mod lease;
 mod outage;
 mod refusal;
 
-use lab::journal::event::{
+use model::journal::event::{
     Counter, CounterRow, DeadLettered, Effect, Entry, Event, Fields, Marked, OperationKind, Rebalanced,
     Record, Redriven, RowRef, Stuck, Value,
 };
-use lab::spec::names::{ACCOUNTS, CANCELLED, INBOX, LEDGER, OPEN, ORDERS, OUTBOX, SAGAS, SENT, SETUP, TEST};
-use lab::view::fold::{MarkKind, Stage};
+use model::spec::names::{
+    ACCOUNTS, CANCELLED, INBOX, LEDGER, OPEN, ORDERS, OUTBOX, SAGAS, SENT, SETUP, TEST,
+};
+use model::view::fold::{MarkKind, Stage};
 
 use self::answer::answered;
 use self::fields::describe;
@@ -271,7 +273,7 @@ fn crashed(entry: &Entry) -> String {
     let point = failure_point(actor, step).map_or("", |point| point.then);
     format!(
         "crashes {}: committed data stays, and everything else is lost.{point}",
-        lab::story::step::before(step, "can")
+        model::story::step::before(step, "can")
     )
 }
 

@@ -4,8 +4,8 @@ mod map;
 
 pub use map::*;
 
-use lab::journal::wire::View;
-use lab::view::fold::MarkKind;
+use model::journal::wire::View;
+use model::view::fold::MarkKind;
 
 use super::units::{count, duration};
 

@@ -1,12 +1,12 @@
 //! Summarises specs, diagrams and runs in words.
 
-use lab::journal::verdict::{Ruling, Verdict};
-use lab::journal::wire::RunState;
-use lab::spec::Spec;
-use lab::spec::catalog::{Catalog, Setting};
-use lab::spec::query;
-use lab::spec::schedule::Schedule;
-use lab::view::fold::{LaneKind, MarkKind, Stage};
+use model::journal::verdict::{Ruling, Verdict};
+use model::journal::wire::RunState;
+use model::spec::Spec;
+use model::spec::catalog::{Catalog, Setting};
+use model::spec::query;
+use model::spec::schedule::Schedule;
+use model::view::fold::{LaneKind, MarkKind, Stage};
 
 use super::controls;
 use super::units::count;

@@ -6,7 +6,7 @@ mod in_sql;
 mod list;
 mod without_run;
 
-use lab::shop::scenes::SceneSpec;
+use model::shop::scenes::SceneSpec;
 
 pub use errors::{DatabaseError, ERRORS};
 pub use list::{EXAMPLES, GROUPS};

@@ -1,6 +1,6 @@
 //! Texts for the SQL statements beside a run's diagram.
 
-use lab::journal::event::{Entry, Event};
+use model::journal::event::{Entry, Event};
 
 use super::sentence;
 

@@ -1,6 +1,6 @@
 //! Texts for the panel of in-flight messages.
 
-use lab::journal::hand::InFlightPosition;
+use model::journal::hand::InFlightPosition;
 
 use super::units::duration;
 

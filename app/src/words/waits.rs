@@ -1,7 +1,7 @@
 //! Texts for the wait-for graph.
 
-use lab::journal::event::Lock;
-use lab::view::fold::{Awaited, Wait};
+use model::journal::event::Lock;
+use model::view::fold::{Awaited, Wait};
 
 /// The heading.
 pub const TITLE: &str = "Wait-for graph";

@@ -1,6 +1,6 @@
 //! Texts for the faults that can be injected at the selected entry.
 
-use lab::spec::{FaultKind, InjectedFault};
+use model::spec::{FaultKind, InjectedFault};
 
 /// Precedes the links.
 pub const WHAT_IF: &str = "What if";

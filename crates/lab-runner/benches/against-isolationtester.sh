@@ -2,7 +2,7 @@
 # Runs every spec of a folder with `interleave isolation` and with PostgreSQL's isolationtester, on the same server, and
 # reports which outputs match and how long each tool took.
 #
-#   server/engine/throwaway-postgres.sh server/engine/benches/against-isolationtester.sh FOLDER
+#   crates/test-support/throwaway-postgres.sh crates/lab-runner/benches/against-isolationtester.sh FOLDER
 #
 # Both times include creating and dropping a database for each spec. INTERLEAVE_BIN and ISOLATIONTESTER name the two
 # programs; KEEP names a folder that receives the outputs. The exit status is 1 if any output differs.

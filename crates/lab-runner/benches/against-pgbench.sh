@@ -2,8 +2,8 @@
 # Live runs with everything recorded, against pgbench and against our own driver with nothing recorded (unrecorded.rs): the
 # same SQL on the same PostgreSQL, round by round.
 #
-#   server/engine/benches/against-pgbench.sh [ROUNDS]     prints a table; needs PostgreSQL with pgbench
-#   PG_FSYNC=on server/engine/benches/against-pgbench.sh  the same with commits that are flushed to disk
+#   crates/lab-runner/benches/against-pgbench.sh [ROUNDS]     prints a table; needs PostgreSQL with pgbench
+#   PG_FSYNC=on crates/lab-runner/benches/against-pgbench.sh  the same with commits that are flushed to disk
 #
 # INTERLEAVE_BIN names the program; without it, a release build is made. UNRECORDED=no leaves our own driver out, whose
 # build takes minutes.
@@ -21,14 +21,14 @@ readonly WAIT_S=60
 
 if [ -z "${INTERLEAVE_TEST_POSTGRES:-}" ]; then
     [ -n "${INTERLEAVE_BIN:-}" ] || cargo build --release --quiet -p server
-    exec server/engine/throwaway-postgres.sh "$0" "$ROUNDS"
+    exec crates/test-support/throwaway-postgres.sh "$0" "$ROUNDS"
 fi
 program=$(cargo metadata --no-deps --format-version 1 | sed 's/.*"target_directory":"\([^"]*\)".*/\1/')/release/interleave
 program=${INTERLEAVE_BIN:-$program}
 bare=
-[ "${UNRECORDED:-}" = no ] || bare=$(cargo bench -p engine --bench unrecorded --no-run 2>&1 | sed -n 's/.*(\(.*\/unrecorded-[^)]*\))/\1/p')
+[ "${UNRECORDED:-}" = no ] || bare=$(cargo bench -p lab-runner --bench unrecorded --no-run 2>&1 | sed -n 's/.*(\(.*\/unrecorded-[^)]*\))/\1/p')
 url=$INTERLEAVE_TEST_POSTGRES
-here=server/engine/benches
+here=crates/lab-runner/benches
 command -v pgbench >/dev/null || { echo "pgbench is missing; it comes with PostgreSQL's contrib programs" >&2; exit 1; }
 
 # pgbench gets a database of its own: the lab refuses one that holds somebody else's tables.

@@ -2,7 +2,7 @@
 # An outbox on PostgreSQL, round by round: who fills it how fast, our services or pgbench with the same SQL; and who empties
 # it, our relays, job queues or bare SQL.
 #
-#   server/engine/benches/against-queues.sh [ROUNDS] [ROWS]     needs PostgreSQL with pgbench, npm and Node 20 or newer
+#   crates/lab-runner/benches/against-queues.sh [ROUNDS] [ROWS]     needs PostgreSQL with pgbench, npm and Node 20 or newer
 #
 # Only the ratios mean anything: all sides share the machine, the cluster and whatever else goes on. The rivals are
 # installed into a folder that goes afterwards: graphile-worker with its local queue and batched completion, pg-boss with
@@ -15,9 +15,9 @@ readonly ROUNDS=${1:-3} ROWS=${2:-20000} SENT=1000000 RATE=1000 EACH=5000
 here=$PWD/server/engine/benches
 
 if [ -z "${INTERLEAVE_TEST_POSTGRES:-}" ]; then
-    exec server/engine/throwaway-postgres.sh "$0" "$ROUNDS" "$ROWS"
+    exec crates/test-support/throwaway-postgres.sh "$0" "$ROUNDS" "$ROWS"
 fi
-drain=${DRAIN:-$(cargo bench -p engine --bench drain --no-run 2>&1 | sed -n 's/.*(\(.*\/drain-[^)]*\))/\1/p')}
+drain=${DRAIN:-$(cargo bench -p lab-runner --bench drain --no-run 2>&1 | sed -n 's/.*(\(.*\/drain-[^)]*\))/\1/p')}
 url=$INTERLEAVE_TEST_POSTGRES
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT

@@ -11,10 +11,10 @@ use std::time::{Duration, Instant};
 
 use async_nats::jetstream;
 use async_nats::jetstream::consumer::{AckPolicy, pull};
-use engine::{Config, Lab};
 use futures::StreamExt;
-use lab::journal::event::{Entry, Event};
-use lab::spec::Spec;
+use lab_runner::{Config, Lab};
+use model::journal::event::{Entry, Event};
+use model::spec::Spec;
 
 /// The number of events of each order.
 const STEPS: u64 = 5;
@@ -37,7 +37,7 @@ async fn main() -> Result<(), Failure> {
         }
         // A plain `cargo bench` runs only the benchmarks that need no server.
         [] => {
-            println!("nothing to do: see server/engine/benches/through-brokers.sh");
+            println!("nothing to do: see crates/lab-runner/benches/through-brokers.sh");
             Ok(())
         }
         _ => Err("usage: broker STORE BROKER MESSAGES PARTITIONS TOGETHER | broker bare MESSAGES".into()),

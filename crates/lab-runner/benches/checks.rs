@@ -7,10 +7,10 @@
 
 use std::time::{Duration, Instant};
 
-use engine::{Config, Lab};
-use lab::checks::Judge;
-use lab::journal::event::Entry;
-use lab::spec::Spec;
+use lab_runner::{Config, Lab};
+use model::checks::Judge;
+use model::journal::event::Entry;
+use model::spec::Spec;
 use serde_json::json;
 
 /// The default number of entries.

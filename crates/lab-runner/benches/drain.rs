@@ -13,22 +13,22 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use engine::backends::broker::embedded::Embedded;
-use engine::backends::broker::network::{FaultRates, Network};
-use engine::backends::broker::{BrokerSettings, LEASE_US, Topology};
-use engine::backends::outages::Outages;
-use engine::backends::store::postgres::{Database, PostgresRunDatabase, Reserved};
-use engine::backends::store::{ChangeCapture, Layout, RunDatabase};
-use engine::bench::{ActorContext, Bench, CausalOrder, Replies, Requests};
-use engine::content::scenarios;
-use engine::journal::recorder::{Entries, QUEUE_MAX, Recorder, queue};
-use engine::schedule::live::{Crashes, LockWaitSampler};
-use engine::schedule::quiet::IdleDetector;
-use engine::schedule::turn::Turn;
-use engine::strategies::{self, Place, Play, Relay, RelayResource};
-use lab::journal::event::{Event, Message, Text, Value};
-use lab::spec::Spec;
-use lab::spec::dice::NamedRng;
+use lab_runner::backends::broker::embedded::Embedded;
+use lab_runner::backends::broker::network::{FaultRates, Network};
+use lab_runner::backends::broker::{BrokerSettings, LEASE_US, Topology};
+use lab_runner::backends::outages::Outages;
+use lab_runner::backends::store::postgres::{Database, PostgresRunDatabase, Reserved};
+use lab_runner::backends::store::{ChangeCapture, Layout, RunDatabase};
+use lab_runner::bench::{ActorContext, Bench, CausalOrder, Replies, Requests};
+use lab_runner::content::scenarios;
+use lab_runner::journal::recorder::{Entries, QUEUE_MAX, Recorder, queue};
+use lab_runner::schedule::live::{Crashes, LockWaitSampler};
+use lab_runner::schedule::quiet::IdleDetector;
+use lab_runner::schedule::turn::Turn;
+use lab_runner::strategies::{self, Place, Play, Relay, RelayResource};
+use model::journal::event::{Event, Message, Text, Value};
+use model::spec::Spec;
+use model::spec::dice::NamedRng;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 
 /// The number of rows that a relay reads at once, and marks together.
@@ -61,7 +61,7 @@ async fn main() -> Result<(), Failure> {
         [strategy, rows, sent] => drain(&url, strategy, rows.parse()?, sent.parse()?).await,
         // A plain `cargo bench` runs only the benchmarks that need no server.
         [] => {
-            println!("nothing to do: see server/engine/benches/against-queues.sh");
+            println!("nothing to do: see crates/lab-runner/benches/against-queues.sh");
             Ok(())
         }
         _ => {
@@ -97,7 +97,7 @@ impl OutboxRun {
             "engine": { "store": "postgres" }, "schedule": { "kind": "live" },
             "workload": { "relay_batch": batch, "mark_together": 1 },
         });
-        let spec = Spec::read(&asked, &engine::content::catalog::catalog(Default::default()))?;
+        let spec = Spec::read(&asked, &lab_runner::content::catalog::catalog(Default::default()))?;
         let database = Database::reach(url).await?;
         let connections = database.reserve(SERVICES as u64 + 2).await.ok_or("too few connections")?;
         let reads_log = *beside == RelayResource::Slot;
@@ -201,8 +201,8 @@ fn network(outages: &Arc<Outages>) -> Arc<Network> {
     Arc::new(Network::new(broker, topology, FaultRates::default(), outages.clone(), NamedRng::new(1), 1))
 }
 
-fn outbox(scenario: &scenarios::Scenario) -> Result<&'static engine::backends::store::Table, Failure> {
-    let found = scenario.tables.iter().find(|table| table.name == lab::spec::names::OUTBOX);
+fn outbox(scenario: &scenarios::Scenario) -> Result<&'static lab_runner::backends::store::Table, Failure> {
+    let found = scenario.tables.iter().find(|table| table.name == model::spec::names::OUTBOX);
     Ok(found.ok_or("no outbox")?)
 }
 

@@ -2,7 +2,7 @@
 # Measures one run of `interleave check` behind a dumped schema of 100 tables, beside the same sessions on only the
 # tables that they use. The target is a ratio of at most 2.
 #
-#   server/engine/throwaway-postgres.sh server/engine/throwaway-mariadb.sh server/engine/benches/dumped-schema.sh
+#   crates/test-support/throwaway-postgres.sh crates/test-support/throwaway-mariadb.sh crates/lab-runner/benches/dumped-schema.sh
 #
 # The schema has foreign keys, triggers, views, sequences and rows. On PostgreSQL it goes through pg_dump. A run's cost is
 # the time between a short search and a long one, so the setup does not count. INTERLEAVE_BIN names the program, RUNS is

@@ -12,10 +12,10 @@ use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use engine::journal::{Durability, Journal};
-use lab::journal::event::{Basis, Counter, Entry, Event, RowRef, Sql};
-use lab::journal::wire::{RunState, RunSummary};
-use lab::spec::Spec;
+use lab_runner::journal::{Durability, Journal};
+use model::journal::event::{Basis, Counter, Entry, Event, RowRef, Sql};
+use model::journal::wire::{RunState, RunSummary};
+use model::spec::Spec;
 use rusqlite::{Connection, TransactionBehavior, params};
 
 /// The number of concurrent writers.
@@ -147,7 +147,8 @@ fn write_alone(file: &Path, sync: &str, writer: usize, until: Instant) -> Result
 /// Opens a journal with a run for each writer.
 async fn open(folder: &Path, durability: Durability) -> Result<Journal, Failure> {
     let journal = Journal::open(folder, durability).await?;
-    let spec = Spec::read(&serde_json::json!({}), &engine::content::catalog::catalog(Default::default()))?;
+    let spec =
+        Spec::read(&serde_json::json!({}), &lab_runner::content::catalog::catalog(Default::default()))?;
     for writer in 0..WRITERS {
         let run = RunSummary {
             id: name(writer),

@@ -3,7 +3,7 @@
 # runs that pruning leaves, two jobs beside one, and the slowest example of the gallery. All times are those of whole
 # commands.
 #
-#   server/engine/throwaway-postgres.sh server/engine/throwaway-mariadb.sh server/engine/benches/scripts.sh
+#   crates/test-support/throwaway-postgres.sh crates/test-support/throwaway-mariadb.sh crates/lab-runner/benches/scripts.sh
 #
 # INTERLEAVE_BIN and ISOLATIONTESTER name the two programs. Use an optimised build.
 set -euo pipefail
@@ -41,7 +41,7 @@ rate "SQLite, explore with four buyers" "$explored"
 timed "$interleave" check "$here/four-buyers.sql" --no-reduce --all --json
 rate "SQLite, check --no-reduce with four buyers" "$(runs)"
 
-for script in "$here/four-buyers.sql" "$here/../../script/tests/script/cases/independent-tables.sql"; do
+for script in "$here/four-buyers.sql" "$here/../../sql-check/tests/script/cases/independent-tables.sql"; do
     timed "$interleave" check "$script" --all --json
     rate "pruned: $(basename "$script")" "$(runs)"
 done
@@ -58,7 +58,7 @@ for jobs in 1 2; do
 done
 
 slowest=0
-for script in "$here"/../../script/src/examples/*.sql; do
+for script in "$here"/../../sql-check/src/examples/*.sql; do
     timed "$interleave" check "$script" --untrusted
     if [ "$took" -gt "$slowest" ]; then slowest=$took name=$(basename "$script"); fi
 done

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # How many messages a second go through the lab's brokers, everything recorded, and through NATS with a bare client.
 #
-#   server/engine/benches/through-brokers.sh [ROUNDS] [MESSAGES] [PARTITIONS] [TOGETHER]     needs nats-server
+#   crates/lab-runner/benches/through-brokers.sh [ROUNDS] [MESSAGES] [PARTITIONS] [TOGETHER]     needs nats-server
 #
 # Each partition has a consumer, who takes up to TOGETHER messages at once.
 #
@@ -12,10 +12,10 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 readonly ROUNDS=${1:-3} MESSAGES=${2:-50000} PARTITIONS=${3:-2} TOGETHER=${4:-200}
 
 if [ -z "${INTERLEAVE_TEST_NATS:-}" ]; then
-    cargo bench --quiet -p engine --bench broker --no-run
-    exec server/engine/throwaway-nats.sh "$0" "$ROUNDS" "$MESSAGES" "$PARTITIONS" "$TOGETHER"
+    cargo bench --quiet -p lab-runner --bench broker --no-run
+    exec crates/test-support/throwaway-nats.sh "$0" "$ROUNDS" "$MESSAGES" "$PARTITIONS" "$TOGETHER"
 fi
-run() { cargo bench --quiet -p engine --bench broker -- "$@"; }
+run() { cargo bench --quiet -p lab-runner --bench broker -- "$@"; }
 
 echo "round  embedded      nats  bare nats  ratio"
 for round in $(seq "$ROUNDS"); do

@@ -7,7 +7,7 @@
 
 use std::time::Instant;
 
-use lab::spec::dice::NamedRng;
+use model::spec::dice::NamedRng;
 use sqlx::postgres::PgConnectOptions;
 use sqlx::{ConnectOptions, PgConnection, query, query_as, raw_sql};
 use tokio::task::JoinSet;

@@ -39,9 +39,9 @@ mod units;
 
 use std::sync::Arc;
 
-use lab::journal::event::{RowRef, Text};
-use lab::spec::Spec;
-use lab::spec::dice::NamedRng;
+use model::journal::event::{RowRef, Text};
+use model::spec::Spec;
+use model::spec::dice::NamedRng;
 
 use self::batch::Batch;
 use self::crash::Process;
@@ -64,7 +64,7 @@ use crate::schedule::turn::Turn;
 pub(crate) use batch::{ACKNOWLEDGED_KNOB, TOGETHER_KNOB};
 pub(crate) use buffer::BUFFER_TABLE;
 pub use buffer::Buffered;
-pub(crate) use causal_order::wait_for_send_entry;
+pub use causal_order::wait_for_send_entry;
 pub(crate) use checkout::SAGAS_TABLE;
 pub use checkout::{End, Service};
 
@@ -79,17 +79,18 @@ pub use commands::{Command, Replies};
 pub use context::ActorContext;
 pub(crate) use custom_purchase::{NO_ROW_KNOB, READING_KNOB, TRANSACTION_KNOB, WRITING_KNOB};
 pub(crate) use custom_purchase::{Own, Writing};
-pub(crate) use deduplication::INBOX_TABLE;
+pub use deduplication::INBOX_TABLE;
 pub(crate) use deduplication::{ONE_SNAPSHOT_KNOB, RETENTION_KNOB, kept_us};
-pub(crate) use halt::Halt;
-pub(crate) use leases::Lease;
-pub(crate) use leases::{LEASE_KNOB, LEASE_TABLE};
+pub use halt::Halt;
+pub use leases::Lease;
+pub use leases::{LEASE_KNOB, LEASE_TABLE};
 pub(crate) use messages::{Precheck, SECOND_HOP_KNOB, STAMP};
 pub(crate) use notifications::ALSO_POLLS_SETTING;
+pub use outbox::OUTBOX_TABLE;
 pub use outbox::Sent;
-pub(crate) use outbox::{MARK_TOGETHER_KNOB, OUTBOX_TABLE, OUTBOX_WITH_XID_TABLE, REMOVES_SENT_KNOB};
-pub(crate) use outbox::{event_of, is_parked, is_readable, order_of, place_of};
-pub(crate) use records::{PROGRESS_TABLE, fields, integer};
+pub(crate) use outbox::{MARK_TOGETHER_KNOB, OUTBOX_WITH_XID_TABLE, REMOVES_SENT_KNOB};
+pub use outbox::{event_of, is_parked, is_readable, order_of, place_of};
+pub use records::{PROGRESS_TABLE, fields, integer};
 pub(crate) use requests::REQUESTS_TABLE;
 pub(crate) use requests::Reply;
 pub use requests::{CustomerRequest, Requests};
@@ -97,7 +98,7 @@ pub use source::Source;
 pub use source_lines::Bench;
 pub(crate) use stages::{HANDED_ON_KNOB, QUEUE_KNOB, RECEIPT_KNOB, REQUEST_KNOB, SEQUENCE_KNOB};
 pub(crate) use stages::{HandsOn, Recognises};
-pub(crate) use standing::StandingSettings;
+pub use standing::StandingSettings;
 pub use transactions::Written;
 pub(crate) use transactions::{LOCK_TIMEOUT_KNOB, OPENED_KNOB};
 

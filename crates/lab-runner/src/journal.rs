@@ -24,10 +24,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use futures::TryStreamExt;
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::Verdict;
-use lab::journal::wire::{RunState, RunSummary};
-use lab::spec::Spec;
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::Verdict;
+use model::journal::wire::{RunState, RunSummary};
+use model::spec::Spec;
 use sqlx::sqlite::{SqliteConnectOptions, SqliteJournalMode, SqlitePoolOptions, SqliteRow};
 use sqlx::{Connection, Row, SqliteConnection, SqlitePool};
 use tokio::sync::{mpsc, oneshot};

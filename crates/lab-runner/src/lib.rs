@@ -5,7 +5,7 @@
 //! | layer | job |
 //! |---|---|
 //! | [`search`] | many runs for one answer |
-//! | [`runs`], [`shop`] | admit and execute a run, and the dashboard's shop |
+//! | [`runs`] | admit and execute a run |
 //! | [`content`] | scenarios, lessons, challenges, the catalog |
 //! | [`strategies`] | the code under test, one file each |
 //! | [`mod@bench`] | the steps that an actor can take |
@@ -18,8 +18,8 @@
 //! [`Lab`] is the entry point. This lets two buyers read the stock before either writes, on the embedded SQLite:
 //!
 //! ```
-//! use engine::{Config, Lab};
-//! use lab::spec::Spec;
+//! use lab_runner::{Config, Lab};
+//! use model::spec::Spec;
 //!
 //! # #[tokio::main]
 //! # async fn main() -> Result<(), Box<dyn std::error::Error>> {
@@ -34,7 +34,7 @@
 //! let spec = Spec::read(&json, &engine.catalog()).expect("a valid spec");
 //! let journal = engine.run_headless(spec, |entry| println!("{:?}", entry.event)).await?;
 //!
-//! let broken = lab::checks::judge(&journal).broken();
+//! let broken = model::checks::judge(&journal).broken();
 //! assert!(broken.iter().any(|(invariant, _)| invariant == "no-lost-update"));
 //! engine.close().await;
 //! # std::fs::remove_dir_all(data)?;
@@ -49,12 +49,11 @@ pub mod journal;
 pub mod runs;
 pub mod schedule;
 pub mod search;
-pub mod shop;
 pub mod strategies;
 
 use std::path::PathBuf;
 
-use lab::spec::FieldError;
+use model::spec::FieldError;
 
 use backends::broker::shop_brokers::ShopBrokers;
 use runs::PostgresStarter;

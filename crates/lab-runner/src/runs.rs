@@ -17,12 +17,12 @@ use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use lab::journal::event::Entry;
-use lab::journal::verdict::Verdict;
-use lab::journal::wire::{RunState, RunSummary};
-use lab::spec::Spec;
-use lab::spec::catalog::Catalog;
-use lab::teaching::lesson_file::Lessons;
+use model::journal::event::Entry;
+use model::journal::verdict::Verdict;
+use model::journal::wire::{RunState, RunSummary};
+use model::spec::Spec;
+use model::spec::catalog::Catalog;
+use model::teaching::lesson_file::Lessons;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
@@ -42,7 +42,7 @@ pub use postgres::{PostgresStarter, PostgresState};
 pub use provisioning::LOCK_FILE;
 use provisioning::{ByHand, Provisioner, Reserved};
 use slots::{RunSlots, SlotRequest};
-pub(crate) use standing::StandingEngines;
+pub use standing::StandingEngines;
 
 /// The reason recorded for a run that the user cancelled.
 const CANCELLED: &str = "cancelled";

@@ -7,10 +7,10 @@ mod about;
 mod registry;
 
 use futures::future::BoxFuture;
-use lab::journal::event::{Message, Outcome};
-use lab::spec::catalog::{Guarantee, GuaranteeValue, StrategyCard};
-use lab::spec::schedule::{Choice, Schedule};
-use lab::spec::{InjectedFault, Spec};
+use model::journal::event::{Message, Outcome};
+use model::spec::catalog::{Guarantee, GuaranteeValue, StrategyCard};
+use model::spec::schedule::{Choice, Schedule};
+use model::spec::{InjectedFault, Spec};
 
 pub use about::{About, GuaranteeDecl};
 

@@ -1,18 +1,18 @@
 //! Tests the grants of three ZooKeeper servers before and after their leader is killed. The kill is permanent, so there
 //! is only one test, and it needs its own servers:
-//! `server/engine/throwaway-zookeeper-ensemble.sh cargo test -p engine --test leader`.
+//! `crates/test-support/throwaway-zookeeper-ensemble.sh cargo test -p lab-runner --test leader`.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::process::Command;
 use std::time::Duration;
 
-use engine::backends::locks::LockService;
-use engine::backends::locks::zookeeper::ZooKeeper;
-use engine::{Config, Lab};
-use lab::checks;
-use lab::journal::event::{Entry, Event};
-use lab::spec::Spec;
+use lab_runner::backends::locks::LockService;
+use lab_runner::backends::locks::zookeeper::ZooKeeper;
+use lab_runner::{Config, Lab};
+use model::checks;
+use model::journal::event::{Entry, Event};
+use model::spec::Spec;
 use serde_json::json;
 
 /// Longer than the servers take to elect a new leader, so that a session outlives the old one.
@@ -22,7 +22,7 @@ const SEEDS: u64 = 10;
 
 fn variable(name: &str) -> String {
     std::env::var(name).unwrap_or_else(|_| {
-        panic!("{name} is not set; run server/engine/throwaway-zookeeper-ensemble.sh cargo test -p engine --test leader")
+        panic!("{name} is not set; run crates/test-support/throwaway-zookeeper-ensemble.sh cargo test -p lab-runner --test leader")
     })
 }
 

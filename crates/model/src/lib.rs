@@ -21,18 +21,18 @@
 //! `interleave catalog --json` prints:
 //!
 //! ```
-//! use lab::spec::catalog::Catalog;
-//! use lab::journal::event::Entry;
+//! use model::spec::catalog::Catalog;
+//! use model::journal::event::Entry;
 //!
 //! # let journal = include_str!("../tests/golden/unprotected-sqlite.jsonl");
 //! # let catalog = include_str!("../tests/excerpts/promises.json");
 //! let entries: Vec<Entry> = journal.lines().map(serde_json::from_str).collect::<Result<_, _>>()?;
 //! let catalog: Catalog = serde_json::from_str(catalog)?;
 //!
-//! let verdict = lab::checks::judge(&entries);
+//! let verdict = model::checks::judge(&entries);
 //! assert_eq!(verdict.broken()[0].0, "no-lost-update");
 //!
-//! let story = lab::story::explain(&entries, &catalog).expect("the journal has a header");
+//! let story = model::story::explain(&entries, &catalog).expect("the journal has a header");
 //! assert!(story.why[0].text.starts_with("Lost update"));
 //! # Ok::<(), serde_json::Error>(())
 //! ```

@@ -1,11 +1,11 @@
 //! Tests the verdicts and diagrams of recorded journals.
 
-use lab::checks;
-use lab::journal::canon;
-use lab::journal::choices;
-use lab::journal::event::{CounterRow, Entry, Event, RowRef, Sale};
-use lab::journal::verdict::{Ruling, Verdict};
-use lab::view::fold::{MarkKind, SpanKind, Stage};
+use model::checks;
+use model::journal::canon;
+use model::journal::choices;
+use model::journal::event::{CounterRow, Entry, Event, RowRef, Sale};
+use model::journal::verdict::{Ruling, Verdict};
+use model::view::fold::{MarkKind, SpanKind, Stage};
 
 fn journal(name: &str) -> Vec<Entry> {
     let path = format!("{}/tests/golden/{name}.jsonl", env!("CARGO_MANIFEST_DIR"));
@@ -98,8 +98,8 @@ fn cut_journal_cites_only_its_own_entries() {
 fn empty_fields_serialize_as_an_object() {
     let stored = Event::Stored {
         row: RowRef { table: "inbox".into(), key: "a".into() },
-        effect: lab::journal::event::Effect::Unchanged,
-        now: lab::journal::event::Fields::new(),
+        effect: model::journal::event::Effect::Unchanged,
+        now: model::journal::event::Fields::new(),
         committed: true,
     };
     let json = serde_json::to_value(&stored).expect("JSON");

@@ -32,7 +32,7 @@ fn files(folder: &str, ending: &str) -> Vec<(String, String)> {
 
 /// Returns the workspace's Rust files, except for these tests, which quote what they forbid.
 fn sources() -> Vec<(String, String)> {
-    let all = ["app", "server"].into_iter().flat_map(|folder| files(folder, ".rs"));
+    let all = ["app", "server", "crates"].into_iter().flat_map(|folder| files(folder, ".rs"));
     all.filter(|(path, _)| !path.contains("house_rules")).collect()
 }
 
@@ -62,14 +62,14 @@ fn banned_uses(prefix: &str, banned: &[&str]) -> Vec<String> {
 #[test]
 fn lab_uses_no_clock_file_socket_or_task() {
     let banned = ["std::time", "std::fs", "std::net", ".await"];
-    assert_none(banned_uses("app/lab/src", &banned));
+    assert_none(banned_uses("crates/model/src", &banned));
 }
 
 #[test]
 fn strategies_use_only_the_bench_and_lab() {
     let banned =
         ["sqlx", "tokio", "crate::backends", "crate::journal", "crate::schedule", "crate::content", "spawn("];
-    assert_none(banned_uses("server/engine/src/strategies/", &banned));
+    assert_none(banned_uses("crates/lab-runner/src/strategies/", &banned));
 }
 
 /// The folders of strategies, one for each scenario.
@@ -80,21 +80,20 @@ const STRATEGIES: [&str; 8] =
 fn scenarios_import_no_strategy() {
     let banned = STRATEGIES.map(|folder| format!("strategies::{folder}"));
     let banned: Vec<&str> = banned.iter().map(String::as_str).collect();
-    assert_none(banned_uses("server/engine/src/content/scenarios/", &banned));
+    assert_none(banned_uses("crates/lab-runner/src/content/scenarios/", &banned));
 }
 
 #[test]
 fn only_adapters_use_drivers() {
     let adapters = [
-        "server/engine/src/backends/store/",
-        "server/engine/src/backends/broker/nats",
-        "server/engine/src/backends/locks/",
-        "server/engine/src/journal",
-        "server/engine/src/lib.rs",
-        "server/engine/src/shop",
+        "crates/lab-runner/src/backends/store/",
+        "crates/lab-runner/src/backends/broker/nats",
+        "crates/lab-runner/src/backends/locks/",
+        "crates/lab-runner/src/journal",
+        "crates/lab-runner/src/lib.rs",
     ];
     let drivers = ["sqlx::", "rusqlite::", "async_nats::", "openraft::", "zookeeper_client::"];
-    let violations = banned_uses("server/engine/src", &drivers);
+    let violations = banned_uses("crates/lab-runner/src", &drivers);
     assert_none(
         violations
             .into_iter()
@@ -115,15 +114,15 @@ fn names_in(folder: &str) -> impl Iterator<Item = String> + use<> {
 #[test]
 fn every_strategy_scenario_and_check_is_registered() {
     let strategies = |folder: &str| {
-        let path = format!("server/engine/src/strategies/{folder}");
+        let path = format!("crates/lab-runner/src/strategies/{folder}");
         (path.clone(), format!("{path}.rs"), "    {},")
     };
     let in_files = |folder: &str, line: &'static str| (folder.to_owned(), format!("{folder}.rs"), line);
     let mut registries = STRATEGIES.map(strategies).to_vec();
     registries.extend([
-        in_files("server/engine/src/strategies", "{}::ALL"),
-        in_files("server/engine/src/content/scenarios", "&{}::SCENARIO"),
-        in_files("app/lab/src/checks", "&{}::CHECK"),
+        in_files("crates/lab-runner/src/strategies", "{}::ALL"),
+        in_files("crates/lab-runner/src/content/scenarios", "&{}::SCENARIO"),
+        in_files("crates/model/src/checks", "&{}::CHECK"),
     ]);
     let mut violations = Vec::new();
     for (folder, registry, line) in registries {
@@ -160,7 +159,7 @@ fn paths_in_documents_exist() {
         // Every second piece between backticks is code.
         for code in text.split('`').skip(1).step_by(2) {
             let looks_like_a_path = code.contains('/')
-                && ["app/", "server/", "style/", "public/", "end2end/", ".ci/"]
+                && ["app/", "server/", "crates/", "style/", "public/", "end2end/", ".ci/"]
                     .iter()
                     .any(|top| code.starts_with(top))
                 && !code.contains([' ', '*', '{', '<']);

@@ -10,8 +10,8 @@ const MODULES_MAX: usize = 12;
 const LAB: [&str; 8] = ["shop", "teaching", "search", "story", "view", "checks", "journal", "spec"];
 
 /// The layers of `engine`, top first.
-const ENGINE: [&str; 9] =
-    ["search", "shop", "runs", "content", "strategies", "bench", "schedule", "backends", "journal"];
+const ENGINE: [&str; 8] =
+    ["search", "runs", "content", "strategies", "bench", "schedule", "backends", "journal"];
 
 /// The layers of `server`, top first.
 const SERVER: [&str; 11] =
@@ -62,27 +62,27 @@ fn server_imports_only_lower_layers() {
 
 #[test]
 fn engine_imports_only_lower_layers() {
-    check_crate("server/engine/src", &ENGINE);
+    check_crate("crates/lab-runner/src", &ENGINE);
 }
 
 #[test]
 fn service_imports_only_lower_layers() {
-    check_crate("server/service/src", &SERVICE);
+    check_crate("crates/service-test/src", &SERVICE);
 }
 
 #[test]
 fn lab_imports_only_lower_layers() {
-    check_crate("app/lab/src", &LAB);
+    check_crate("crates/model/src", &LAB);
 }
 
 #[test]
 fn text_imports_no_crate_of_ours() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let manifest = |path: &str| fs::read_to_string(root.join(path)).expect("the manifest is readable");
-    let (workspace, text) = (manifest("Cargo.toml"), manifest("server/text/Cargo.toml"));
+    let (workspace, text) = (manifest("Cargo.toml"), manifest("crates/text/Cargo.toml"));
     let ours: Vec<&str> =
         workspace.lines().filter_map(|line| Some(line.split_once(" = { path")?.0)).collect();
-    assert!(ours.contains(&"lab"), "{ours:?}");
+    assert!(ours.contains(&"model"), "{ours:?}");
     for key in text.lines().filter_map(|line| line.split([' ', '.']).next()) {
         assert!(!ours.contains(&key), "`text` is the lowest crate, but imports `{key}`");
     }
@@ -90,7 +90,7 @@ fn text_imports_no_crate_of_ours() {
 
 #[test]
 fn dashboard_imports_only_lower_layers() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../src/pages/dashboard");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../app/src/pages/dashboard");
     let mut errors = Vec::new();
     for file in rust_files(&folder) {
         let source = fs::read_to_string(&file).expect("the source is readable");

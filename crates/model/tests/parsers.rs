@@ -5,8 +5,8 @@ mod properties;
 
 use std::cell::Cell;
 
-use lab::spec::query;
-use lab::spec::{FieldErrors, Spec};
+use model::spec::query;
+use model::spec::{FieldErrors, Spec};
 use properties::CATALOG;
 use proptest::collection::vec;
 use proptest::prelude::*;

@@ -21,9 +21,9 @@ mod tests;
 
 use std::collections::BTreeMap;
 
-use script::external::{Analyzer, ExternalDatabase, SetupError};
-use script::{Failure, InvariantResult, InvariantValue, Table};
 use serde_json::Value as Json;
+use sql_check::external::{Analyzer, ExternalDatabase, SetupError};
+use sql_check::{Failure, InvariantResult, InvariantValue, Table};
 
 use crate::file::Cdc;
 use crate::step::ids::{CdcId, DatabaseId};

@@ -41,19 +41,19 @@ pub(crate) mod triggers;
 use std::sync::Arc;
 
 use announcer::Announcer;
-use broker::{Act, Broker};
 use budget::Budget;
 use confirmation::Confirmation;
 use evaluator::RunEvaluator;
+use fake_brokers::{Act, Broker};
 use findings::{Finding, Findings};
 use live::Desk;
 use observations::Observations;
 use report::Report;
 use sampling::Sampled;
 use saved::SavedRun;
-use script::external::run_on_thread;
-use script::{Failure, Progress};
-use search::{End, Limits, Outcome, Plan, Search};
+use schedule_search::{End, Limits, Outcome, Plan, Search};
+use sql_check::external::run_on_thread;
+use sql_check::{Failure, Progress};
 use tokio::task::LocalSet;
 use tokio::time::Instant;
 use tracing::{debug, info};
@@ -133,11 +133,11 @@ impl Attempt {
     }
 
     fn has_diverged(&self) -> bool {
-        matches!(self.end(), Some(End::Stopped(search::Reason::Diverged(_))))
+        matches!(self.end(), Some(End::Stopped(schedule_search::Reason::Diverged(_))))
     }
 
     fn has_stalled(&self) -> bool {
-        matches!(self.end(), Some(End::Stopped(search::Reason::Stalled(_))))
+        matches!(self.end(), Some(End::Stopped(schedule_search::Reason::Stalled(_))))
     }
 
     fn has_late_work(&self) -> bool {
@@ -201,7 +201,7 @@ pub(crate) async fn with_world<T: Send + 'static>(
     work: impl AsyncFnOnce(&mut World, &Options, Instant) -> Result<T, Failure> + Send + 'static,
 ) -> Result<(T, Vec<String>), Failure> {
     let (file, options) = (Arc::clone(&file.0), options.clone());
-    let thread = script::Options { cancel: options.cancel.clone(), ..script::Options::default() };
+    let thread = sql_check::Options { cancel: options.cancel.clone(), ..sql_check::Options::default() };
     run_on_thread(&thread, async move |thread| {
         let (options, started) = (Options { cancel: thread.cancel, ..options }, Instant::now());
         let test = async {
@@ -241,13 +241,13 @@ pub(crate) async fn explore(
         Some(None) => {
             explorer.attempt.was_cut_off = true;
             if let Some(search) = &mut explorer.attempt.search {
-                search.stop(search::Reason::Time);
+                search.stop(schedule_search::Reason::Time);
             }
         }
         None if explorer.budget.runs() == 0 => return Err(Failure::Cancelled),
         None => {
             if let Some(search) = &mut explorer.attempt.search {
-                search.stop(search::Reason::Cancelled);
+                search.stop(schedule_search::Reason::Cancelled);
             }
         }
     }
@@ -429,11 +429,11 @@ impl<'w> Explorer<'w> {
         if is_found {
             search.found();
         } else if is_stop_asked {
-            search.stop(search::Reason::Cancelled);
+            search.stop(schedule_search::Reason::Cancelled);
         } else if search.pending() > 0 && self.budget.is_out_of_runs() {
-            search.stop(search::Reason::Runs);
+            search.stop(schedule_search::Reason::Runs);
         } else if search.pending() > 0 && self.budget.is_out_of_time() {
-            search.stop(search::Reason::Time);
+            search.stop(schedule_search::Reason::Time);
         }
         search.next_run()
     }

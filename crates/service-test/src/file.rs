@@ -22,7 +22,7 @@ pub(crate) use cdc::{Cdc, Converter};
 pub(crate) use messages::{Destination, Message, Topic};
 pub(crate) use multipart::{Content, Part};
 pub(crate) use request::{Body, Request, Scheme, Sign};
-use script::{Failure, ScriptError};
+use sql_check::{Failure, ScriptError};
 use typed_index_collections::TiVec;
 
 use crate::step::ids::{ActorId, CdcId, ClientId, DatabaseId, InvariantId, LineNumber, ServiceId};

@@ -12,8 +12,8 @@ pub(crate) mod takeovers;
 pub(crate) mod verdict;
 mod work;
 
-use script::{Ending, Failure};
 use serial::Serial;
+use sql_check::{Ending, Failure};
 use text::clip;
 
 use crate::analysis::access::Meeting;

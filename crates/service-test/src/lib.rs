@@ -45,7 +45,7 @@ pub use report::{
     FlowNode, Method, Move, NodeKind, Output, Replayed, STATUS_INVARIANT, STATUSES_INVARIANT,
     STUCK_INVARIANT, StepKind, StepRole, Stepped, Summary, SummaryLine, Tested,
 };
-use script::{Failure, Progress};
+use sql_check::{Failure, Progress};
 use tokio_util::sync::CancellationToken;
 use world::World;
 pub use world::driver::{guard_notice, guard_obstacle};
@@ -94,7 +94,7 @@ impl Options {
 
     /// Creates options with the default limits. `postgres` is the server's URL.
     pub fn new(postgres: String, cancel: CancellationToken) -> Self {
-        let (max_runs, max_time) = (script::limits::RUNS_DEFAULT, Duration::from_secs(Self::MAX_SECONDS));
+        let (max_runs, max_time) = (sql_check::limits::RUNS_DEFAULT, Duration::from_secs(Self::MAX_SECONDS));
         Self {
             postgres,
             preemptions: Self::PREEMPTIONS,

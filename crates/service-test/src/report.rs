@@ -6,8 +6,8 @@ pub(crate) mod secrets;
 mod summary;
 
 pub use flow::{Flow, FlowChange, FlowEvent, FlowNode, NodeKind, StepRole};
-use script::{Played, Report};
 use serde::{Deserialize, Serialize};
+use sql_check::{Played, Report};
 pub use summary::{ChangeKind, ChangedCell, ChangedRow, Summary, SummaryLine};
 
 /// The name of the built-in invariant that a 5xx response violates.
@@ -132,7 +132,7 @@ pub struct Details {
     pub step_roles: Vec<StepRole>,
 }
 
-/// The kind of a [`script::Step`], whose `sql` field holds the step's text even if that is not SQL.
+/// The kind of a [`sql_check::Step`], whose `sql` field holds the step's text even if that is not SQL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum StepKind {

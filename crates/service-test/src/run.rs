@@ -69,7 +69,6 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use backoff::Backoff;
-use broker::Broker;
 use cdc::Connector;
 pub(crate) use choice::{Action, Choice};
 use clients::Clients;
@@ -79,6 +78,7 @@ use deadlocks::Deadlocks;
 use delays::Delay;
 use deliveries::Deliveries;
 pub(crate) use ending::Reading;
+use fake_brokers::Broker;
 use inbox::Inbox;
 use keys::KeyLeases;
 pub(crate) use leases::Claim;
@@ -89,8 +89,8 @@ pub(crate) use outages::OutageTrial;
 use record::Record;
 use repeated_calls::RepeatedCalls;
 use retries::Loops;
-use script::Failure;
-use search::Offer;
+use schedule_search::Offer;
+use sql_check::Failure;
 use state::RunState;
 use statements::Statements;
 pub(crate) use timing::Timing;
@@ -460,7 +460,7 @@ impl<'r> Run<'r> {
 
     /// Runs on to the end without a preemption or a fault.
     pub(crate) async fn complete(&mut self) -> Result<(), Halt> {
-        let mut plan = search::Plan::serial();
+        let mut plan = schedule_search::Plan::serial();
         self.follow(|_, offer| plan.choose(offer)).await
     }
 

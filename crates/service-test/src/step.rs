@@ -13,8 +13,8 @@ use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 use std::time::Duration;
 
-use script::StepError;
-use script::external::Role;
+use sql_check::StepError;
+use sql_check::external::Role;
 use text::{clip_to, one_line};
 use typed_index_collections::{TiSlice, TiVec};
 use xxhash_rust::xxh3::Xxh3Default;
@@ -52,7 +52,7 @@ pub(crate) enum StepBody {
     /// The process sent a Redis command.
     Command(Box<Command>),
     /// A publish, a delivery, an ack or an offset commit.
-    Broker(Box<broker::Step>),
+    Broker(Box<fake_brokers::Step>),
     /// The process called `{{outside}}`, and the call took effect.
     Call(Http),
     /// The process calls another service of the test.
@@ -120,7 +120,7 @@ pub(crate) enum Fault {
 pub(crate) enum Outage {
     /// A call to `{{outside}}` or to another service, and the number of its tries.
     Call(Http, CallError, u32),
-    Publish(broker::Step, broker::PublishError),
+    Publish(fake_brokers::Step, fake_brokers::PublishError),
 }
 
 /// How a call fails in an outage. Code that handles one of these may still miss the other.
@@ -203,8 +203,8 @@ impl Outage {
     }
 }
 
-impl From<broker::Step> for StepBody {
-    fn from(step: broker::Step) -> Self {
+impl From<fake_brokers::Step> for StepBody {
+    fn from(step: fake_brokers::Step) -> Self {
         Self::Broker(Box::new(step))
     }
 }
@@ -224,7 +224,7 @@ impl StepBody {
     pub(crate) fn is_outgoing(&self) -> bool {
         match self {
             Self::Call(_) | Self::Fault(Fault::LostCall(_)) => true,
-            Self::Broker(step) => step.act == broker::Act::Publish,
+            Self::Broker(step) => step.act == fake_brokers::Act::Publish,
             _ => false,
         }
     }
@@ -259,7 +259,7 @@ impl StepBody {
 }
 
 impl Step {
-    pub(crate) fn broker(&self) -> Option<&broker::Step> {
+    pub(crate) fn broker(&self) -> Option<&fake_brokers::Step> {
         match &self.body {
             StepBody::Broker(step) => Some(step),
             _ => None,

@@ -70,7 +70,7 @@ pub(crate) trait Channel {
     }
 
     /// The broker protocol that this connection speaks. `None` if it does not lead to a broker.
-    fn protocol(&self) -> Option<broker::Protocol> {
+    fn protocol(&self) -> Option<fake_brokers::Protocol> {
         None
     }
 

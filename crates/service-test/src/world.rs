@@ -43,8 +43,8 @@ pub(crate) use renewal::Renewal;
 pub(crate) use rig::{Judgement, Rig};
 pub(crate) use router::Phase;
 use saved::{QueuedWork, TimedRows};
-use script::{Failure, ScriptError};
 use seeding::Remarks;
+use sql_check::{Failure, ScriptError};
 pub(crate) use study::Study;
 use tokio::time::Instant;
 

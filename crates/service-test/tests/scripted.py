@@ -272,7 +272,7 @@ class ScriptedCase(Case):
 
     def start_postgres(self) -> str:
         """Starts a server for this test alone, and returns a superuser's URL. It ends when its input is closed."""
-        script = TESTS.parents[1] / "engine/throwaway-postgres.sh"
+        script = TESTS.parents[1] / "test-support/throwaway-postgres.sh"
         command = [str(script), "sh", "-c", "echo $INTERLEAVE_TEST_POSTGRES; cat"]
         server = self.enterContext(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
         assert server.stdout

@@ -17,7 +17,7 @@ from harness import (
     session,
 )
 
-ENGINE = TESTS.parents[1] / "engine"
+SUPPORT = TESTS.parents[1] / "test-support"
 
 
 class Managed(Case):
@@ -25,9 +25,9 @@ class Managed(Case):
         super().setUp()
         certificates = self.folder.parent / "certificates"
         certificates.mkdir()
-        subprocess.run([ENGINE / "throwaway-certificates.sh", certificates], check=True)
+        subprocess.run([SUPPORT / "throwaway-certificates.sh", certificates], check=True)
         # The server ends when we close its input.
-        command = [str(ENGINE / "throwaway-postgres.sh"), "sh", "-c", "echo $INTERLEAVE_TEST_POSTGRES; cat"]
+        command = [str(SUPPORT / "throwaway-postgres.sh"), "sh", "-c", "echo $INTERLEAVE_TEST_POSTGRES; cat"]
         env = {**os.environ, "PG_TLS": str(certificates)}
         server = self.enterContext(
             subprocess.Popen(command, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)

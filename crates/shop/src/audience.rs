@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 
 /// The users of one system.
-pub(super) struct Audience(Mutex<State>);
+pub(crate) struct Audience(Mutex<State>);
 
 struct State {
     /// The watchers, without the pages that are hidden.
@@ -20,10 +20,10 @@ struct State {
 }
 
 /// Counts as a viewer until it is dropped.
-pub(super) struct Viewer(Arc<Audience>);
+pub(crate) struct Viewer(Arc<Audience>);
 
 impl Audience {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self(Mutex::new(State {
             viewers: 0,
             has_had_page: false,
@@ -32,7 +32,7 @@ impl Audience {
         }))
     }
 
-    pub(super) fn join(self: &Arc<Self>) -> Viewer {
+    pub(crate) fn join(self: &Arc<Self>) -> Viewer {
         let mut state = self.0.lock();
         state.viewers += 1;
         state.has_lost_watcher = false;
@@ -43,7 +43,7 @@ impl Audience {
         self.0.lock().has_had_page = true;
     }
 
-    pub(super) fn note_lost_watcher(&self) {
+    pub(crate) fn note_lost_watcher(&self) {
         self.0.lock().has_lost_watcher = true;
     }
 

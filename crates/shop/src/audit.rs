@@ -11,7 +11,7 @@ mod stock;
 use std::ops::Deref;
 use std::sync::Arc;
 
-use lab::shop::{Anomalies, AuditSummary, Evidence, Fix, Gauges, Protection};
+use model::shop::{Anomalies, AuditSummary, Evidence, Fix, Gauges, Protection};
 use parking_lot::Mutex;
 
 use self::ledger::Ledger;
@@ -22,12 +22,12 @@ use super::{
     Feed, Health, Inspector, Journal, Limits, Products, Progress, Results, ShopNetwork, SystemError, Wiring,
 };
 
-pub(super) use reopening::Reopened;
-pub(super) use stock::Level;
+pub(crate) use reopening::Reopened;
+pub(crate) use stock::Level;
 
 /// The result of the latest audit.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Findings {
+pub(crate) struct Findings {
     pub orders: u64,
     pub compensations: u64,
     pub gauges: Gauges,
@@ -61,7 +61,7 @@ impl Findings {
 }
 
 /// The audit of one shop.
-pub(super) struct Audit {
+pub(crate) struct Audit {
     findings: Mutex<Findings>,
     stock: tokio::sync::Mutex<StockAudit>,
     ledger: Mutex<Ledger>,
@@ -79,7 +79,7 @@ pub(super) struct Audit {
 }
 
 impl Audit {
-    pub(super) fn new(wiring: &Wiring) -> Self {
+    pub(crate) fn new(wiring: &Wiring) -> Self {
         let Wiring { limits, inspector, network, products, progress, health, journal, results, feed, .. } =
             wiring.clone();
         let (findings, stock, ledger) = Default::default();
@@ -101,30 +101,30 @@ impl Audit {
     }
 
     /// Audits the tables for as long as the shop runs.
-    pub(super) async fn run(self: Arc<Self>, tempo: Arc<super::Tempo>) {
+    pub(crate) async fn run(self: Arc<Self>, tempo: Arc<super::Tempo>) {
         rounds::run(&self, &tempo).await;
     }
 
-    pub(super) fn findings(&self) -> impl Deref<Target = Findings> {
+    pub(crate) fn findings(&self) -> impl Deref<Target = Findings> {
         self.findings.lock()
     }
 
-    pub(super) fn summary(&self) -> AuditSummary {
+    pub(crate) fn summary(&self) -> AuditSummary {
         self.ledger.lock().summary()
     }
 
     /// The damage that repairs and replays have removed.
-    pub(super) fn repaired(&self) -> Anomalies {
+    pub(crate) fn repaired(&self) -> Anomalies {
         self.ledger.lock().repaired
     }
 
-    pub(super) fn pages(&self) -> Pages<'_> {
+    pub(crate) fn pages(&self) -> Pages<'_> {
         let Self { inspector, network, products, progress, stock, .. } = self;
         Pages { inspector, network, products, progress, stock }
     }
 
     /// One product's level now.
-    pub(super) async fn stock_level(&self, product: &str) -> Result<Level, SystemError> {
+    pub(crate) async fn stock_level(&self, product: &str) -> Result<Level, SystemError> {
         self.stock.lock().await.level(&self.inspector, product).await
     }
 

@@ -7,7 +7,7 @@ use tokio_util::sync::CancellationToken;
 
 /// A place at which an actor asks for a breakpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) enum Point {
+pub(crate) enum Point {
     /// The request is about to begin the attempt with this number, and holds no lock.
     BeforeAttempt(u64),
     /// The attempt with this number has read the stock, and is about to write.
@@ -26,17 +26,17 @@ pub(super) enum Point {
 
 /// The breakpoints that no actor has reached, by order and point.
 #[derive(Default)]
-pub(super) struct Breakpoints(Mutex<HashMap<(u64, Point), Stop>>);
+pub(crate) struct Breakpoints(Mutex<HashMap<(u64, Point), Stop>>);
 
 /// The actor's side of a breakpoint.
 #[derive(Clone, Default)]
-pub(super) struct Stop {
+pub(crate) struct Stop {
     reached: CancellationToken,
     released: CancellationToken,
 }
 
 /// The trigger's side of a breakpoint. Dropping it lets the actor go on.
-pub(super) struct Breakpoint<'a> {
+pub(crate) struct Breakpoint<'a> {
     all: &'a Breakpoints,
     order: u64,
     point: Point,
@@ -44,7 +44,7 @@ pub(super) struct Breakpoint<'a> {
 }
 
 impl Breakpoints {
-    pub(super) fn set(&self, order: u64, point: Point) -> Breakpoint<'_> {
+    pub(crate) fn set(&self, order: u64, point: Point) -> Breakpoint<'_> {
         let stop = Stop::default();
         self.0.lock().insert((order, point), stop.clone());
         Breakpoint { all: self, order, point, stop }
@@ -56,12 +56,12 @@ impl Breakpoints {
     }
 
     /// Removes a breakpoint, so that it stops an actor only once.
-    pub(super) fn take(&self, order: u64, point: Point) -> Option<Stop> {
+    pub(crate) fn take(&self, order: u64, point: Point) -> Option<Stop> {
         self.0.lock().remove(&(order, point))
     }
 
     /// Waits here if a trigger has set a breakpoint.
-    pub(super) async fn pass(&self, order: u64, point: Point) {
+    pub(crate) async fn pass(&self, order: u64, point: Point) {
         if let Some(stop) = self.take(order, point) {
             stop.reach().await;
         }
@@ -70,18 +70,18 @@ impl Breakpoints {
 
 impl Stop {
     /// Tells the trigger at once that the actor has stopped. The future ends when the actor may go on.
-    pub(super) fn reach(self) -> impl Future<Output = ()> {
+    pub(crate) fn reach(self) -> impl Future<Output = ()> {
         self.reached.cancel();
         self.released.cancelled_owned()
     }
 }
 
 impl Breakpoint<'_> {
-    pub(super) fn is_reached(&self) -> bool {
+    pub(crate) fn is_reached(&self) -> bool {
         self.stop.reached.is_cancelled()
     }
 
-    pub(super) async fn reached(&self) {
+    pub(crate) async fn reached(&self) {
         self.stop.reached.cancelled().await;
     }
 }

@@ -6,12 +6,12 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use lab::shop::Traffic;
-use lab::shop::load::Throttle;
+use model::shop::Traffic;
+use model::shop::load::Throttle;
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
 
-use crate::runs::Priority;
+use lab_runner::runs::Priority;
 
 /// The default rate.
 const FULL_PER_MIN: u64 = Traffic::DEFAULT.orders_per_s * 60;
@@ -31,25 +31,25 @@ const MEASURE_EVERY: Duration = Duration::from_secs(1);
 
 /// The background orders that one server can afford.
 #[derive(Default)]
-pub(super) struct Budget {
+pub(crate) struct Budget {
     shares: Mutex<Shares>,
     load: Mutex<Load>,
 }
 
 /// One shop's part in the budget, which goes to the others when it is dropped.
-pub(super) struct Claim {
+pub(crate) struct Claim {
     budget: Arc<Budget>,
     rank: Priority,
 }
 
 impl Budget {
-    pub(super) fn claim(self: &Arc<Self>, rank: Priority) -> Claim {
+    pub(crate) fn claim(self: &Arc<Self>, rank: Priority) -> Claim {
         *self.shares.lock().shops_of(rank) += 1;
         Claim { budget: self.clone(), rank }
     }
 
     /// Adapts the budget to the load, if a measurement is due. Every running shop calls this with each sample.
-    pub(super) fn update(&self) {
+    pub(crate) fn update(&self) {
         if let Some(busy_percent) = self.load.lock().measure() {
             self.shares.lock().adapt(busy_percent);
         }
@@ -62,7 +62,7 @@ impl Budget {
 
 impl Claim {
     /// The shop's share, if that is less than the default rate.
-    pub(super) fn throttle(&self) -> Option<Throttle> {
+    pub(crate) fn throttle(&self) -> Option<Throttle> {
         let orders_per_min = self.budget.shares.lock().share_of(self.rank);
         (orders_per_min < FULL_PER_MIN).then_some(Throttle::Busy { orders_per_min })
     }

@@ -8,8 +8,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::shop::comparison::{Comparison, KEPT};
-use lab::shop::{Engines, WRITERS};
+use model::shop::comparison::{Comparison, KEPT};
+use model::shop::{Engines, WRITERS};
 use parking_lot::Mutex;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -17,10 +17,10 @@ use tokio_util::sync::CancellationToken;
 use self::workload::ScratchShop;
 use super::state::SERVICE_CONNECTIONS;
 use super::{Registry, SystemError};
-use crate::runs::Priority;
+use lab_runner::runs::Priority;
 
-pub(super) use self::admission::Admission;
-pub(super) use self::workload::Workload;
+pub(crate) use self::admission::Admission;
+pub(crate) use self::workload::Workload;
 
 /// How long the clients order for each row of a full comparison. Their last orders take up to as long again.
 pub const COMPARISON_ROW_TIME: Duration = Duration::from_millis(1_500);
@@ -29,7 +29,7 @@ const COMPARISON_MAX: Duration = Duration::from_secs(90);
 
 /// One system's newest comparisons, oldest first.
 #[derive(Default)]
-pub(super) struct Comparisons(Mutex<VecDeque<RunningComparison>>);
+pub(crate) struct Comparisons(Mutex<VecDeque<RunningComparison>>);
 
 /// The handle of a comparison that was started.
 #[derive(Clone)]
@@ -43,7 +43,7 @@ impl RunningComparison {
 }
 
 /// The settings that a comparison takes from its system and its caller.
-pub(super) struct Plan {
+pub(crate) struct Plan {
     pub registry: Arc<Registry>,
     pub engines: Engines,
     pub owner_stopped: CancellationToken,
@@ -52,12 +52,12 @@ pub(super) struct Plan {
 }
 
 impl Comparisons {
-    pub(super) fn get(&self, id: u64) -> Option<Comparison> {
+    pub(crate) fn get(&self, id: u64) -> Option<Comparison> {
         self.0.lock().iter().map(RunningComparison::report).find(|kept| kept.id == id)
     }
 
     /// Starts a comparison in the background, and keeps it.
-    pub(super) fn start(&self, plan: Plan) -> Result<Comparison, SystemError> {
+    pub(crate) fn start(&self, plan: Plan) -> Result<Comparison, SystemError> {
         let mut kept = self.0.lock();
         let running = plan.start(kept.back().map_or(0, |newest| newest.report().id) + 1)?;
         if kept.len() >= KEPT {
@@ -70,7 +70,7 @@ impl Comparisons {
 
 impl Plan {
     /// Starts the comparison in the background, unless another one runs on the server.
-    pub(super) fn start(self, id: u64) -> Result<RunningComparison, SystemError> {
+    pub(crate) fn start(self, id: u64) -> Result<RunningComparison, SystemError> {
         let ended = self.owner_stopped.child_token();
         self.registry.comparing.admit(self.rank, ended.clone())?;
         let comparison = Comparison {

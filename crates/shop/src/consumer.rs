@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use lab::journal::event::{Effect, Event, Message, Record, UNREADABLE};
-use lab::shop::{NoticeKind, Ordering, Process};
-use lab::spec::names::SHIPMENTS;
+use model::journal::event::{Effect, Event, Message, Record, UNREADABLE};
+use model::shop::{NoticeKind, Ordering, Process};
+use model::spec::names::SHIPMENTS;
 use tokio::time::sleep;
 
 use super::network::POISON;
@@ -17,9 +17,9 @@ use super::workers::{RECONNECT_EVERY, recover};
 use super::{
     Breakpoints, Feed, Health, Point, Progress, Results, ShopNetwork, Switches, TargetedFault, Wiring,
 };
-use crate::backends::broker::Broker;
-use crate::backends::store::StatementResult;
-use crate::bench::{Bench, Delivery, Halt, Isolation, integer};
+use lab_runner::backends::broker::Broker;
+use lab_runner::backends::store::StatementResult;
+use lab_runner::bench::{Bench, Delivery, Halt, Isolation, integer};
 
 /// The place from which a consumer has an event.
 #[derive(Clone, Copy)]
@@ -29,7 +29,7 @@ enum Source {
 }
 
 /// The consumers of one shop.
-pub(super) struct Consumers {
+pub(crate) struct Consumers {
     flush: buffer::Flush,
     saga: Saga,
     network: Arc<ShopNetwork>,
@@ -42,7 +42,7 @@ pub(super) struct Consumers {
 }
 
 impl Consumers {
-    pub(super) fn new(wiring: &Wiring, saga: Saga) -> Self {
+    pub(crate) fn new(wiring: &Wiring, saga: Saga) -> Self {
         let Wiring { network, switches, progress, health, breakpoints, results, feed, .. } = wiring.clone();
         let flush = buffer::Flush::default();
         Self { flush, saga, network, switches, progress, health, breakpoints, results, feed }
@@ -53,7 +53,7 @@ impl Consumers {
         self.flush.request(self.progress.work());
     }
 
-    pub(super) async fn consume(self: Arc<Self>, mut bench: Bench, consumer: u64) {
+    pub(crate) async fn consume(self: Arc<Self>, mut bench: Bench, consumer: u64) {
         loop {
             tokio::select! {
                 () = self.network.wait(consumer) => {}

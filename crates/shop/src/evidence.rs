@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
-use lab::journal::event::{Entry, Event, Outcome, Text};
-use lab::journal::hand::InFlightActionKind;
-use lab::shop::{AnomalyKind, Evidence, Protection};
+use model::journal::event::{Entry, Event, Outcome, Text};
+use model::journal::hand::InFlightActionKind;
+use model::shop::{AnomalyKind, Evidence, Protection};
 use smol_str::format_smolstr;
 
 use super::orders::SERVICE_ACTOR;
@@ -18,7 +18,7 @@ const ENTRIES_MAX: usize = 120;
 const SETTLED_MAX: usize = 32;
 
 #[derive(Default)]
-pub(super) struct EvidenceLog {
+pub(crate) struct EvidenceLog {
     by_order: BTreeMap<u64, Vec<Entry>>,
     settled: VecDeque<u64>,
     /// For each product, the first lost update since the audit last asked.
@@ -33,7 +33,7 @@ struct Overwrite {
 }
 
 impl EvidenceLog {
-    pub(super) fn see(&mut self, entry: Entry) {
+    pub(crate) fn see(&mut self, entry: Entry) {
         let Some(order) = entry.operation.as_deref().and_then(order_of) else { return };
         let outcome =
             if let Event::OperationEnded { outcome } = &entry.event { Some(outcome.clone()) } else { None };
@@ -79,7 +79,7 @@ impl EvidenceLog {
         Some(())
     }
 
-    pub(super) fn settle(&mut self, order: u64) {
+    pub(crate) fn settle(&mut self, order: u64) {
         self.settled.push_back(order);
         if self.settled.len() > SETTLED_MAX {
             self.settled.pop_front().and_then(|oldest| self.by_order.remove(&oldest));
@@ -87,7 +87,7 @@ impl EvidenceLog {
     }
 
     /// The entries of an order that are still kept.
-    pub(super) fn entries(&self, order: u64) -> &[Entry] {
+    pub(crate) fn entries(&self, order: u64) -> &[Entry] {
         self.by_order.get(&order).map_or(&[], Vec::as_slice)
     }
 
@@ -116,7 +116,7 @@ impl EvidenceLog {
     }
 
     /// The evidence for lost updates, and for the oversell that follows from them.
-    pub(super) fn of_stock(&mut self, kind: AnomalyKind, product: &str, text: String) -> Evidence {
+    pub(crate) fn of_stock(&mut self, kind: AnomalyKind, product: &str, text: String) -> Evidence {
         let (orders, entries) = self.overwrites.get_mut(product).map_or_else(Default::default, |overwrite| {
             overwrite.is_reported = true;
             (overwrite.orders.clone(), overwrite.entries.clone())

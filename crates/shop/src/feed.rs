@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Instant;
 
-use lab::shop::{
+use model::shop::{
     AuditSummary, Evidence, FlowFrame, Frame, FrameDetails, Notice, NoticeKind, Sample, Status, TraceFrame,
 };
 use parking_lot::Mutex;
@@ -27,7 +27,7 @@ const NOTICES_MAX: usize = 100;
 const FRAMES_BEHIND_MAX: usize = 256;
 
 /// A system's recent samples, notices and evidence, and the channel to its watchers.
-pub(super) struct Feed {
+pub(crate) struct Feed {
     started: Instant,
     history: Mutex<History>,
     /// Asks for the next sample to be sent early.
@@ -55,7 +55,7 @@ enum Channel {
 
 /// The frames that a watcher wants besides samples and notices.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Wanted {
+pub(crate) struct Wanted {
     pub traces: bool,
     pub flow: bool,
 }
@@ -115,7 +115,7 @@ impl History {
 }
 
 impl Feed {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let history = History {
             frames: Some(broadcast::Sender::new(FRAMES_BEHIND_MAX)),
             last_frame: None,
@@ -140,7 +140,7 @@ impl Feed {
     }
 
     /// Milliseconds since the system was created.
-    pub(super) fn now_ms(&self) -> u64 {
+    pub(crate) fn now_ms(&self) -> u64 {
         u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
@@ -172,7 +172,7 @@ impl Feed {
     }
 
     /// Publishes the current status. It is read under the feed's lock, so that samples never go back.
-    pub(super) fn sample(&self, status: impl FnOnce() -> (Status, FrameDetails)) {
+    pub(crate) fn sample(&self, status: impl FnOnce() -> (Status, FrameDetails)) {
         let mut history = self.history.lock();
         let (status, mut details) = status();
         if details.audit == history.audit {
@@ -188,7 +188,7 @@ impl Feed {
         history.send(|| Frame::Sample { status: Box::new(status), details: Box::new(details) });
     }
 
-    pub(super) fn notice(&self, kind: NoticeKind, name: &str, text: String) {
+    pub(crate) fn notice(&self, kind: NoticeKind, name: &str, text: String) {
         self.notice_with_id(kind, name, text);
     }
 
@@ -198,7 +198,7 @@ impl Feed {
     }
 
     /// Announces an anomaly, and keeps its evidence under the notice's id, which it returns.
-    pub(super) fn anomaly(&self, mut evidence: Evidence) -> u64 {
+    pub(crate) fn anomaly(&self, mut evidence: Evidence) -> u64 {
         let mut history = self.history.lock();
         let id =
             history.notice(self.now_ms(), NoticeKind::Anomaly, evidence.kind.name(), evidence.text.clone());
@@ -207,7 +207,7 @@ impl Feed {
         id
     }
 
-    pub(super) fn evidence(&self, id: u64) -> Option<Evidence> {
+    pub(crate) fn evidence(&self, id: u64) -> Option<Evidence> {
         self.history.lock().evidence.iter().find(|evidence| evidence.id == id).cloned()
     }
 
@@ -217,7 +217,7 @@ impl Feed {
     }
 
     /// Clears the history, after a reset.
-    pub(super) fn restart(&self, status: impl FnOnce() -> (Status, FrameDetails)) {
+    pub(crate) fn restart(&self, status: impl FnOnce() -> (Status, FrameDetails)) {
         let mut history = self.history.lock();
         history.samples.clear();
         history.notices.clear();
@@ -227,7 +227,7 @@ impl Feed {
     }
 
     /// Sends the last frame.
-    pub(super) fn end(&self, reason: &str) {
+    pub(crate) fn end(&self, reason: &str) {
         let mut history = self.history.lock();
         let frame = Frame::Stopped { reason: reason.to_owned() };
         history.last_frame = Some(json(&frame));
@@ -267,7 +267,7 @@ pub struct Watcher {
 }
 
 impl Watcher {
-    pub(super) fn new(system: System, wanted: Wanted) -> Self {
+    pub(crate) fn new(system: System, wanted: Wanted) -> Self {
         let trace_watcher = wanted.traces.then(|| system.feed().trace_watchers.clone());
         let flow_watcher = wanted.flow.then(|| system.feed().flow_watchers.clone());
         let join = || system.feed().join(|| system.snapshot());

@@ -5,8 +5,8 @@ mod selection;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use lab::journal::event::Entry;
-use lab::shop::{AnomalyKind, Counters, FlowMark, FlowTables, MarkKind, StepKind, Trace, TraceStep};
+use model::journal::event::Entry;
+use model::shop::{AnomalyKind, Counters, FlowMark, FlowTables, MarkKind, StepKind, Trace, TraceStep};
 
 use self::selection::Selection;
 use super::Feed;
@@ -22,7 +22,7 @@ const ORDERS_MAX: usize = 2_000;
 const WITH_SQL_MAX: usize = 800;
 
 /// The flow of one shop. Its lock may be held while any other is taken.
-pub(super) struct Flow {
+pub(crate) struct Flow {
     feed: Arc<Feed>,
     /// The start of the journal's clock, on that of the feed.
     journal_began_ms: u64,
@@ -40,7 +40,7 @@ struct Expiry {
 }
 
 /// The step that has raised one of the cards' counters. Its mark comes from the meter, so that the two always agree.
-pub(super) fn counted_step(before: &Counters, after: &Counters) -> Option<StepKind> {
+pub(crate) fn counted_step(before: &Counters, after: &Counters) -> Option<StepKind> {
     if after.conflicts > before.conflicts {
         Some(StepKind::Conflict)
     } else if after.duplicates_dropped > before.duplicates_dropped {
@@ -53,7 +53,7 @@ pub(super) fn counted_step(before: &Counters, after: &Counters) -> Option<StepKi
 }
 
 impl Flow {
-    pub(super) fn new(feed: Arc<Feed>, journal_now_us: u64) -> Self {
+    pub(crate) fn new(feed: Arc<Feed>, journal_now_us: u64) -> Self {
         Self {
             journal_began_ms: feed.now_ms().saturating_sub(journal_now_us / 1_000),
             feed,
@@ -66,7 +66,7 @@ impl Flow {
     }
 
     /// Takes the journal's next entry, with its [`counted_step`].
-    pub(super) fn see(&mut self, entry: &Entry, counted: Option<StepKind>) {
+    pub(crate) fn see(&mut self, entry: &Entry, counted: Option<StepKind>) {
         if !self.feed.has_flow_watchers() {
             return self.forget_all();
         }
@@ -130,7 +130,7 @@ impl Flow {
     }
 
     /// Sends what has happened since the last frame, if anything has.
-    pub(super) fn send(&mut self) {
+    pub(crate) fn send(&mut self) {
         let now_ms = self.feed.now_ms();
         self.forget_old(now_ms);
         let mut frame = self.selection.take(now_ms);
@@ -150,7 +150,7 @@ impl Flow {
     }
 
     /// The steps of a recent order, if they are known from its request on.
-    pub(super) fn trace(&self, order: u64) -> Option<Trace> {
+    pub(crate) fn trace(&self, order: u64) -> Option<Trace> {
         let Steps { done, request_key, .. } = self.orders.get(&order)?;
         let mut steps = done.clone();
         if let Some(commit) = steps.iter_mut().find(|step| step.kind == StepKind::Committed) {

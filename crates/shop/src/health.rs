@@ -4,17 +4,17 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use lab::shop::{Down, Link, NoticeKind, Process};
+use model::shop::{Down, Link, NoticeKind, Process};
 use parking_lot::Mutex;
 
 use super::{Feed, SystemError};
 
 /// The name of the lock service among the engines that do not answer.
-pub(super) const LOCKS: &str = "locks";
+pub(crate) const LOCKS: &str = "locks";
 /// How long a crashed process takes to restart: long enough to be seen.
 const RESTART: Duration = Duration::from_secs(1);
 
-pub(super) struct Health {
+pub(crate) struct Health {
     down: Mutex<Down>,
     /// Whether the broker's cut is a random fault. It is read and written under the lock of `down`.
     is_cut_random: AtomicBool,
@@ -22,11 +22,11 @@ pub(super) struct Health {
 }
 
 impl Health {
-    pub(super) fn new(feed: Arc<Feed>) -> Self {
+    pub(crate) fn new(feed: Arc<Feed>) -> Self {
         Self { down: Mutex::default(), is_cut_random: AtomicBool::new(false), feed }
     }
 
-    pub(super) fn down(&self) -> Down {
+    pub(crate) fn down(&self) -> Down {
         self.down.lock().clone()
     }
 
@@ -36,7 +36,7 @@ impl Health {
         (down.clone(), self.is_cut_random.load(Ordering::Relaxed))
     }
 
-    pub(super) fn is_cut(&self, link: Link) -> bool {
+    pub(crate) fn is_cut(&self, link: Link) -> bool {
         self.down.lock().cut.contains(&link)
     }
 
@@ -71,7 +71,7 @@ impl Health {
     }
 
     /// Refuses work that needs both the broker and the database while one is down.
-    pub(super) fn check_links(&self) -> Result<(), SystemError> {
+    pub(crate) fn check_links(&self) -> Result<(), SystemError> {
         if self.is_cut(Link::Broker) {
             return Err(SystemError::NotNow("The link to the broker is cut; restore it first.".into()));
         }
@@ -79,7 +79,7 @@ impl Health {
     }
 
     /// Records whether an engine answered, and announces a change.
-    pub(super) fn report(&self, engine: &str, error: Option<String>) {
+    pub(crate) fn report(&self, engine: &str, error: Option<String>) {
         let mut down = self.down.lock();
         let shown = engine_in_words(engine);
         let change = match error {
@@ -96,12 +96,12 @@ impl Health {
     }
 
     /// Stops reporting an engine that is no longer in use.
-    pub(super) fn forget(&self, engine: &str) {
+    pub(crate) fn forget(&self, engine: &str) {
         self.down.lock().unreachable.remove(engine);
     }
 
     /// Shows a process as crashed, and returns when it has restarted.
-    pub(super) async fn restart(&self, process: Process, text: String) {
+    pub(crate) async fn restart(&self, process: Process, text: String) {
         self.down.lock().crashed.push(process);
         self.feed.notice(NoticeKind::Fault, "crash", text);
         tokio::time::sleep(RESTART).await;
@@ -112,7 +112,7 @@ impl Health {
     }
 
     /// Announces that a consumer stalls, and shows it as stalled until `pause` ends.
-    pub(super) async fn stall(&self, consumer: u64, trigger: &str, text: String, pause: impl Future) {
+    pub(crate) async fn stall(&self, consumer: u64, trigger: &str, text: String, pause: impl Future) {
         self.feed.notice(NoticeKind::Fault, trigger, text);
         self.down.lock().stalled.push(consumer);
         pause.await;
@@ -120,6 +120,6 @@ impl Health {
     }
 }
 
-pub(super) fn engine_in_words(engine: &str) -> &str {
+pub(crate) fn engine_in_words(engine: &str) -> &str {
     if engine == LOCKS { "lock service" } else { engine }
 }

@@ -5,20 +5,20 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use lab::shop::{HELD_ORDERS_MAX, HeldEvent};
+use model::shop::{HELD_ORDERS_MAX, HeldEvent};
 
 use super::schema::{LAST_VERSION, order_of};
 use super::validation::echo;
-use crate::backends::broker::Delivery;
+use lab_runner::backends::broker::Delivery;
 
 /// Held events are released after this long without a hold or a delivery.
-pub(super) const UNATTENDED_MAX: Duration = Duration::from_mins(5);
+pub(crate) const UNATTENDED_MAX: Duration = Duration::from_mins(5);
 /// The most times that one event is delivered and kept.
 const COPIES_MAX: u64 = 16;
 
 /// The held orders of one shop.
 #[derive(Default)]
-pub(super) struct HeldEvents {
+pub(crate) struct HeldEvents {
     /// By the number of the hold.
     holds: BTreeMap<u64, Hold>,
     attended: Option<Instant>,
@@ -35,7 +35,7 @@ struct Hold {
 }
 
 /// A held event that is to be delivered now.
-pub(super) struct Taken {
+pub(crate) struct Taken {
     pub action: u64,
     pub delivery: Delivery,
     /// Whether its hold has nothing more to deliver.
@@ -43,18 +43,18 @@ pub(super) struct Taken {
 }
 
 /// A hold that has ended, with what it still held.
-pub(super) struct Released {
+pub(crate) struct Released {
     pub action: u64,
     pub order: Option<u64>,
     pub deliveries: Vec<Delivery>,
 }
 
 impl HeldEvents {
-    pub(super) fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         self.holds.len() >= HELD_ORDERS_MAX
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.holds.is_empty()
     }
 
@@ -65,29 +65,29 @@ impl HeldEvents {
         }
     }
 
-    pub(super) fn begin(&mut self, action: u64, now: Instant) {
+    pub(crate) fn begin(&mut self, action: u64, now: Instant) {
         self.holds.insert(action, Hold::default());
         self.attended = Some(now);
     }
 
     /// Names the order of a hold. Another trigger's number is ignored.
-    pub(super) fn assign(&mut self, action: u64, order: u64) {
+    pub(crate) fn assign(&mut self, action: u64, order: u64) {
         if let Some(hold) = self.holds.get_mut(&action) {
             hold.order = Some(order);
         }
     }
 
-    pub(super) fn cancel(&mut self, action: u64) {
+    pub(crate) fn cancel(&mut self, action: u64) {
         self.holds.remove(&action);
     }
 
     /// Whether this event is to be held when the broker delivers it.
-    pub(super) fn wants(&self, order: u64, version: u64) -> bool {
+    pub(crate) fn wants(&self, order: u64, version: u64) -> bool {
         self.holds.values().any(|hold| hold.order == Some(order) && !hold.arrived.contains(&version))
     }
 
     /// Holds an event; false if its hold has ended meanwhile.
-    pub(super) fn hold(&mut self, order: u64, delivery: &Delivery) -> bool {
+    pub(crate) fn hold(&mut self, order: u64, delivery: &Delivery) -> bool {
         let Some(hold) = self.holds.values_mut().find(|hold| hold.order == Some(order)) else { return false };
         hold.arrived.push(delivery.message.version);
         hold.waiting.insert(delivery.message.version, Delivery { number: 0, ..delivery.clone() });
@@ -112,7 +112,7 @@ impl HeldEvents {
         self.holds.get(&action).is_some_and(|hold| (hold.arrived.len() as u64) < LAST_VERSION)
     }
 
-    pub(super) fn list(&self) -> Vec<HeldEvent> {
+    pub(crate) fn list(&self) -> Vec<HeldEvent> {
         let mut events = Vec::new();
         for hold in self.holds.values() {
             let Some(order) = hold.order else { continue };
@@ -123,7 +123,7 @@ impl HeldEvents {
     }
 
     /// Takes an event for delivery, or says in a sentence why it cannot.
-    pub(super) fn take(&mut self, event: &str, keep: bool, now: Instant) -> Result<Taken, String> {
+    pub(crate) fn take(&mut self, event: &str, keep: bool, now: Instant) -> Result<Taken, String> {
         let not_held = || {
             format!("The event {} is not held: it is unknown, or has been delivered already.", echo(event))
         };
@@ -151,7 +151,7 @@ impl HeldEvents {
     }
 
     /// Ends all holds.
-    pub(super) fn release(&mut self) -> Vec<Released> {
+    pub(crate) fn release(&mut self) -> Vec<Released> {
         let release = |(action, mut hold): (u64, Hold)| Released {
             action,
             order: hold.order,
@@ -161,7 +161,7 @@ impl HeldEvents {
     }
 
     /// Whether something is held that nobody has attended to for too long.
-    pub(super) fn is_abandoned(&self, now: Instant) -> bool {
+    pub(crate) fn is_abandoned(&self, now: Instant) -> bool {
         !self.holds.is_empty() && self.attended.is_some_and(|at| now.duration_since(at) >= UNATTENDED_MAX)
     }
 }
@@ -174,8 +174,8 @@ fn next_delivery(held: &mut Delivery) -> Delivery {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::backends::broker::MessagePosition;
-    use crate::shop::orders::event;
+    use crate::orders::event;
+    use lab_runner::backends::broker::MessagePosition;
 
     fn holding(versions: &[u64], now: Instant) -> HeldEvents {
         let mut held = HeldEvents::default();

@@ -7,14 +7,16 @@ mod history;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use lab::shop::incidents::{Attempt, Case, CaseFile, Choice, Incident, Plan, Seed, Solution, TABLES, Tables};
-use lab::shop::{Action, ActionResult, AnomalyKind, DEAD_LETTERS, Settings, TABLE_ROWS_MAX};
+use model::shop::incidents::{
+    Attempt, Case, CaseFile, Choice, Incident, Plan, Seed, Solution, TABLES, Tables,
+};
+use model::shop::{Action, ActionResult, AnomalyKind, DEAD_LETTERS, Settings, TABLE_ROWS_MAX};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::products::SCARCE;
 use super::tour::on_new_system;
 use super::{System, SystemError};
-use crate::runs::Lab;
+use lab_runner::runs::Lab;
 
 /// The orders in a shop without a seed, at the time of the ticket.
 const ORDERS: u64 = 20;

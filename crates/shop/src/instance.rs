@@ -4,10 +4,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use lab::shop::comparison::Comparison;
-use lab::shop::load::Throttle;
-use lab::shop::scenes::SideSpec;
-use lab::shop::{
+use model::shop::comparison::Comparison;
+use model::shop::load::Throttle;
+use model::shop::scenes::SideSpec;
+use model::shop::{
     Accepted, Action, ActionResult, AnomalyKind, AuditSummary, BrokerState, Check, EngineNames, Engines,
     Evidence, FrameDetails, Held, MarkedRows, OrderPlaced, OrderRequest, OrderView, Patch, PlayState,
     Protections, RowFilter, Rows, ScenePlay, SceneRequest, Settings, State, Status, Trace, Traffic,
@@ -23,8 +23,8 @@ use super::feed::{Wanted, Watcher};
 use super::scenes::{Plays, SCENE_LEASE_MS};
 use super::state::{CONNECTIONS, Resources, Shop};
 use super::{Feed, Limits, Registry, Switches, SystemError, Tempo, detached, validation};
-use crate::StartError;
-use crate::runs::Priority;
+use lab_runner::StartError;
+use lab_runner::runs::Priority;
 
 /// The time between two samples right after a trigger or a switch, so that its effect shows at once.
 const EAGER_SAMPLE_EVERY: Duration = Duration::from_millis(50);
@@ -36,7 +36,7 @@ const RESPONSE_WAIT_MAX: Duration = Duration::from_secs(30);
 /// the processor from the orders that it has accepted.
 const BUSY_DELAY: Duration = Duration::from_secs(1);
 /// How long the engines may take to remove a system.
-pub(super) const TEAR_DOWN_MAX: Duration = Duration::from_secs(10);
+pub(crate) const TEAR_DOWN_MAX: Duration = Duration::from_secs(10);
 
 /// One standing shop; cheap to clone.
 #[derive(Clone)]
@@ -65,14 +65,14 @@ struct Inner {
 }
 
 impl System {
-    pub(super) async fn start(
+    pub(crate) async fn start(
         id: String,
         settings: Settings,
         rank: Priority,
         registry: &Arc<Registry>,
     ) -> Result<Self, SystemError> {
         let Engines { store, broker, locks } = settings.engine.clone();
-        let engine_names = lab::spec::Engines { store, broker, locks };
+        let engine_names = model::spec::Engines { store, broker, locks };
         let lease = Duration::from_millis(registry.lease_ms);
         let engines = registry.lab.standing_engines(&id, &engine_names, CONNECTIONS, lease).await;
         let engines = engines.map_err(|error| match error {
@@ -101,8 +101,8 @@ impl System {
             }
         };
         let locks = match resources.engine_names.locks.as_str() {
-            lab::spec::RAFT => "Raft, three nodes in this process",
-            lab::spec::ZOOKEEPER => "ZooKeeper",
+            model::spec::RAFT => "Raft, three nodes in this process",
+            model::spec::ZOOKEEPER => "ZooKeeper",
             _ => "lease table",
         };
         let (store, broker) = (resources.engines.ground.version(), shop.topic().version());
@@ -345,7 +345,7 @@ impl System {
     }
 
     /// Whether all pages of the system have been closed for a while, and no program uses it.
-    pub(super) fn is_abandoned(&self) -> bool {
+    pub(crate) fn is_abandoned(&self) -> bool {
         let duration = self.0.limits.abandoned_after();
         let audience = &self.0.audience;
         audience.has_left_for(duration)
@@ -394,7 +394,7 @@ impl System {
         self.shop().topic().broker_state()
     }
 
-    pub(super) fn resend_ongoing_traces(&self) {
+    pub(crate) fn resend_ongoing_traces(&self) {
         let shop = self.shop();
         shop.journal().tracer().resend(|action| shop.results().is_ongoing(action));
     }
@@ -404,7 +404,7 @@ impl System {
         self.stop_because("The system was deleted.").await;
     }
 
-    pub(super) async fn stop_because(&self, reason: &str) {
+    pub(crate) async fn stop_because(&self, reason: &str) {
         if let Some(registry) = self.0.registry.upgrade() {
             registry.places().remove(self.id());
         }
@@ -439,7 +439,7 @@ impl System {
     }
 
     /// The content of a feed's snapshot.
-    pub(super) fn snapshot(&self) -> (Status, FrameDetails) {
+    pub(crate) fn snapshot(&self) -> (Status, FrameDetails) {
         self.with_details(self.shop().results().newest(), self.scene())
     }
 
@@ -452,16 +452,16 @@ impl System {
         (status, details)
     }
 
-    pub(super) fn feed(&self) -> &Feed {
+    pub(crate) fn feed(&self) -> &Feed {
         &self.0.feed
     }
 
-    pub(super) fn audience(&self) -> &Arc<Audience> {
+    pub(crate) fn audience(&self) -> &Arc<Audience> {
         &self.0.audience
     }
 
     /// Counts a request, which keeps the system and its traffic running.
-    pub(super) fn touch(&self) {
+    pub(crate) fn touch(&self) {
         self.0.audience.note_request();
         self.keep_running();
     }
@@ -470,11 +470,11 @@ impl System {
         self.0.last_used_ms.store(self.0.feed.now_ms(), Ordering::Relaxed);
     }
 
-    pub(super) fn plays(&self) -> &Plays {
+    pub(crate) fn plays(&self) -> &Plays {
         &self.0.plays
     }
 
-    pub(super) fn shop(&self) -> Arc<Shop> {
+    pub(crate) fn shop(&self) -> Arc<Shop> {
         self.0.shop.lock().clone()
     }
 
@@ -487,7 +487,7 @@ impl System {
     }
 
     /// Returns a shop with the first rows and a side's settings. An untouched shop needs no reset.
-    pub(super) async fn prepare(&self, side: &SideSpec) -> Result<Arc<Shop>, SystemError> {
+    pub(crate) async fn prepare(&self, side: &SideSpec) -> Result<Arc<Shop>, SystemError> {
         let (resources, shop) = (self.0.resources.lock().await, self.shop());
         let lease_ms = self.lease_ms(Some(side))?;
         if shop.is_untouched() && resources.as_ref().is_some_and(|it| it.lease_ms == lease_ms) {
@@ -500,7 +500,7 @@ impl System {
     /// The lease of the next shop. Only the lease table can shorten it; a lock service keeps the one from its start.
     fn lease_ms(&self, side: Option<&SideSpec>) -> Result<u64, SystemError> {
         let expires = side.is_some_and(|side| side.presses.iter().any(|it| it.description().expires_lease()));
-        let is_short = expires && self.0.engine.locks == lab::spec::LEASE_TABLE;
+        let is_short = expires && self.0.engine.locks == model::spec::LEASE_TABLE;
         Ok(if is_short { SCENE_LEASE_MS } else { self.registry()?.lease_ms })
     }
 

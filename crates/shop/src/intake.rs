@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::shop::{OrderPlaced, OrderRequest};
+use model::shop::{OrderPlaced, OrderRequest};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, timeout};
@@ -31,7 +31,7 @@ struct Queued {
 }
 
 /// The queue in front of the order service.
-pub(super) struct Intake {
+pub(crate) struct Intake {
     /// Places for orders that wait for their response.
     queue: Arc<Semaphore>,
     orders: Arc<OrderService>,
@@ -47,7 +47,7 @@ pub(super) struct Intake {
 }
 
 impl Intake {
-    pub(super) fn new(
+    pub(crate) fn new(
         wiring: &Wiring,
         orders: Arc<OrderService>,
         audit: Arc<Audit>,
@@ -90,7 +90,7 @@ impl Intake {
     }
 
     /// Places a prepared order, and waits for its response.
-    pub(super) async fn place(&self, request: Request) -> Result<OrderPlaced, SystemError> {
+    pub(crate) async fn place(&self, request: Request) -> Result<OrderPlaced, SystemError> {
         let (_queued, orders) = (self.enqueue()?, self.orders.clone());
         let placed = self.tasks.spawn(async move { orders.order(&request).await }).await;
         placed.ok().flatten().ok_or(SystemError::Stopped)?

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::journal::event::{Entry, Event, RowRef, Sql};
-use lab::shop::{Action, Counters, Latency, NoticeKind};
+use model::journal::event::{Entry, Event, RowRef, Sql};
+use model::shop::{Action, Counters, Latency, NoticeKind};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, watch};
 use tokio::time::sleep;
@@ -16,13 +16,13 @@ use super::orders::actor;
 use super::schema::order_name;
 use super::tracer::Tracer;
 use super::{Feed, Mark, Results};
-use crate::journal::recorder::{Draft, QUEUE_MAX, Recorder};
+use lab_runner::journal::recorder::{Draft, QUEUE_MAX, Recorder};
 
 /// Entries are read in batches this far apart: waking for each would cost more than reading it.
 const READ_EVERY: Duration = Duration::from_millis(2);
 
 /// One shop's journal. Entries are dropped once they have been read.
-pub(super) struct Journal {
+pub(crate) struct Journal {
     recorder: Recorder,
     meter: Mutex<Meter>,
     flow: Mutex<Flow>,
@@ -35,19 +35,19 @@ pub(super) struct Journal {
 }
 
 impl Journal {
-    pub(super) fn new(recorder: Recorder, results: Arc<Results>, feed: Arc<Feed>) -> Self {
+    pub(crate) fn new(recorder: Recorder, results: Arc<Results>, feed: Arc<Feed>) -> Self {
         let (meter, tracer, evidence, last_read) = Default::default();
         let flow = Mutex::new(Flow::new(feed.clone(), recorder.elapsed_us()));
         Self { recorder, meter, flow, tracer, evidence, last_read, results, feed }
     }
 
     /// The time on the journal's clock.
-    pub(super) fn now_us(&self) -> u64 {
+    pub(crate) fn now_us(&self) -> u64 {
         self.recorder.elapsed_us()
     }
 
     /// Records an event of an order's request that needs no connection.
-    pub(super) async fn note(&self, order: u64, began_us: Option<u64>, event: Event) {
+    pub(crate) async fn note(&self, order: u64, began_us: Option<u64>, event: Event) {
         self.write(order, Draft { began_us, ..Draft::of_run(0, event) }).await;
     }
 
@@ -58,7 +58,7 @@ impl Journal {
         self.write(order, Draft { raw, ..Draft::of_run(0, began) }).await;
     }
 
-    pub(super) async fn mark(&self, order: u64, mark: Mark) {
+    pub(crate) async fn mark(&self, order: u64, mark: Mark) {
         self.write(order, mark.draft()).await;
     }
 
@@ -92,19 +92,19 @@ impl Journal {
         number
     }
 
-    pub(super) fn counters(&self) -> Counters {
+    pub(crate) fn counters(&self) -> Counters {
         self.meter.lock().counters
     }
 
-    pub(super) fn latency(&self) -> Latency {
+    pub(crate) fn latency(&self) -> Latency {
         self.meter.lock().latency(self.now_us())
     }
 
-    pub(super) fn evidence(&self) -> MutexGuard<'_, EvidenceLog> {
+    pub(crate) fn evidence(&self) -> MutexGuard<'_, EvidenceLog> {
         self.evidence.lock()
     }
 
-    pub(super) fn flow(&self) -> MutexGuard<'_, Flow> {
+    pub(crate) fn flow(&self) -> MutexGuard<'_, Flow> {
         self.flow.lock()
     }
 
@@ -136,7 +136,7 @@ impl Journal {
     }
 
     /// Reads the entries for as long as the shop runs.
-    pub(super) async fn read(self: Arc<Self>, mut journal: mpsc::Receiver<Entry>) {
+    pub(crate) async fn read(self: Arc<Self>, mut journal: mpsc::Receiver<Entry>) {
         let mut entries = Vec::new();
         while journal.recv_many(&mut entries, QUEUE_MAX).await > 0 {
             let last = entries.last().map_or(0, |entry| entry.seq);

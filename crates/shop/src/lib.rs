@@ -51,8 +51,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use lab::shop::{Engines, ORDERS_PER_S, Settings, Traffic};
-use lab::spec::FieldError;
+use model::shop::{Engines, ORDERS_PER_S, Settings, Traffic};
+use model::spec::FieldError;
 use parking_lot::{Mutex, MutexGuard};
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
@@ -73,12 +73,12 @@ use self::switches::{Pinned, Switches};
 use self::tables::Inspector;
 use self::tempo::Tempo;
 use self::wiring::{Tasks, Wiring};
-use crate::StartError;
-use crate::runs::{Lab, Priority};
 pub use comparison::{COMPARISON_ROW_TIME, RunningComparison};
 pub use feed::Watcher;
 pub use incidents::{record_attempt, record_case, record_seeded_attempt, record_seeded_case};
 pub use instance::System;
+use lab_runner::StartError;
+use lab_runner::runs::{Lab, Priority};
 pub use tour::{record_side, record_tour};
 
 /// The most systems on one server. One place is reserved for the teacher.

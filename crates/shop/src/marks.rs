@@ -1,10 +1,10 @@
 //! Records what happens only in the shop, and so has no event in the labs' journals, as a note with data.
 
-use lab::journal::event::{Entry, Event};
-use lab::shop::ReadOutcome;
+use model::journal::event::{Entry, Event};
+use model::shop::ReadOutcome;
 use serde::{Deserialize, Serialize};
 
-use crate::journal::recorder::Draft;
+use lab_runner::journal::recorder::Draft;
 
 /// The key of a mark among an entry's `raw` fields.
 const RAW_KEY: &str = "shop";
@@ -12,7 +12,7 @@ const RAW_KEY: &str = "shop";
 /// A step of an order. Replicas, writers and partitions count from 0.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum Mark {
+pub(crate) enum Mark {
     /// One of several replicas serves the request. The entry that begins the request has this mark.
     Routed {
         replica: u8,
@@ -52,12 +52,12 @@ pub(super) enum Mark {
 
 impl Mark {
     /// The mark in an entry, if it has one.
-    pub(super) fn of(entry: &Entry) -> Option<Self> {
+    pub(crate) fn of(entry: &Entry) -> Option<Self> {
         serde_json::from_str(entry.raw.get(RAW_KEY)?).ok()
     }
 
     /// The journal entry for this mark.
-    pub(super) fn draft(self) -> Draft {
+    pub(crate) fn draft(self) -> Draft {
         let mut draft = Draft::of_run(0, Event::Note { text: self.sentence() });
         draft.raw.insert(RAW_KEY.into(), serde_json::to_string(&self).unwrap_or_default());
         draft

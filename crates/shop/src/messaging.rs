@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use lab::journal::event::Message;
-use lab::shop::{Action, HELD_ORDERS_MAX, NoticeKind, Publishing};
+use model::journal::event::Message;
+use model::shop::{Action, HELD_ORDERS_MAX, NoticeKind, Publishing};
 use parking_lot::MutexGuard;
 use tokio::sync::oneshot;
 use tokio::time::sleep;
@@ -14,9 +14,9 @@ use super::orders::actor;
 use super::protections::outbox::Outbox;
 use super::schema::order_of;
 use super::{Feed, Journal, Results, ShopNetwork, SystemError, Wiring};
-use crate::backends::broker::Broker;
-use crate::backends::store::BackendError;
-use crate::bench::{Bench, Halt};
+use lab_runner::backends::broker::Broker;
+use lab_runner::backends::store::BackendError;
+use lab_runner::bench::{Bench, Halt};
 
 /// How often the shop looks for abandoned holds.
 const ABANDONED_LOOK_EVERY: Duration = Duration::from_secs(5);
@@ -25,7 +25,7 @@ const ABANDONED_LOOK_EVERY: Duration = Duration::from_secs(5);
 type Handled = oneshot::Receiver<()>;
 
 /// The way of one shop's events, from the order service to the consumers.
-pub(super) struct Messaging {
+pub(crate) struct Messaging {
     outbox: Arc<Outbox>,
     network: Arc<ShopNetwork>,
     journal: Arc<Journal>,
@@ -34,7 +34,7 @@ pub(super) struct Messaging {
 }
 
 impl Messaging {
-    pub(super) fn new(wiring: &Wiring, outbox: Arc<Outbox>) -> Self {
+    pub(crate) fn new(wiring: &Wiring, outbox: Arc<Outbox>) -> Self {
         let Wiring { network, journal, results, feed, .. } = wiring.clone();
         Self { outbox, network, journal, results, feed }
     }
@@ -77,7 +77,7 @@ impl Messaging {
     }
 
     /// Publishes the dead letters again, and adds their orders to the result of the trigger `action`.
-    pub(super) async fn redrive(&self, action: u64) -> Result<(), BackendError> {
+    pub(crate) async fn redrive(&self, action: u64) -> Result<(), BackendError> {
         for letter in self.network.dead_letters().await? {
             self.results.add(action, order_of(&letter.message.key));
             self.network.redrive(&letter, 0).await?;
@@ -100,7 +100,7 @@ impl Messaging {
     }
 
     /// The events that wait for the user.
-    pub(super) fn held(&self) -> MutexGuard<'_, HeldEvents> {
+    pub(crate) fn held(&self) -> MutexGuard<'_, HeldEvents> {
         self.network.held.lock()
     }
 

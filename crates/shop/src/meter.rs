@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
 
-use lab::journal::event::{Effect, Entry, Event, Outcome, Text};
-use lab::shop::{BUFFER, COMPENSATIONS, Counters, Latency, NoticeKind};
-use lab::spec::names::{INBOX, VIEW};
+use model::journal::event::{Effect, Entry, Event, Outcome, Text};
+use model::shop::{BUFFER, COMPENSATIONS, Counters, Latency, NoticeKind};
+use model::spec::names::{INBOX, VIEW};
 
 use super::marks::Mark;
 use super::schema::order_of;
@@ -21,10 +21,10 @@ const RANDOM_NOTICES_APART_US: u64 = 10_000_000;
 const APPLIED_MAX: usize = 8_192;
 
 /// A notice's kind, name and sentence.
-pub(super) type NoticeDraft = (NoticeKind, &'static str, String);
+pub(crate) type NoticeDraft = (NoticeKind, &'static str, String);
 
 #[derive(Clone, Default)]
-pub(super) struct Meter {
+pub(crate) struct Meter {
     pub counters: Counters,
     /// When each recent order was answered, and how long it took.
     latencies: VecDeque<(u64, u64)>,
@@ -38,7 +38,7 @@ pub(super) struct Meter {
 
 impl Meter {
     /// Counts an entry, and returns a notice if it deserves one. `is_random` tells the orders of random faults.
-    pub(super) fn see(&mut self, entry: &Entry, is_random: impl Fn(u64) -> bool) -> Option<NoticeDraft> {
+    pub(crate) fn see(&mut self, entry: &Entry, is_random: impl Fn(u64) -> bool) -> Option<NoticeDraft> {
         let name = self.count(entry)?;
         let order = order_of(entry.operation.as_ref()?)?;
         let (last_notice_us, apart_us) = if is_random(order) {
@@ -98,7 +98,7 @@ impl Meter {
     }
 
     /// Raises the counter that the entry belongs to. Returns its name if it is worth a notice.
-    pub(super) fn count(&mut self, entry: &Entry) -> Option<&'static str> {
+    pub(crate) fn count(&mut self, entry: &Entry) -> Option<&'static str> {
         let (counters, operation) = (&mut self.counters, entry.operation.clone().unwrap_or_default());
         let (counter, name) = match &entry.event {
             Event::Published { .. } => (&mut counters.published, None),
@@ -168,7 +168,7 @@ impl Meter {
             .extend(entry.began_us.map(|began_us| (entry.at_us, entry.at_us.saturating_sub(began_us))));
     }
 
-    pub(super) fn latency(&self, now_us: u64) -> Latency {
+    pub(crate) fn latency(&self, now_us: u64) -> Latency {
         let recent = self.latencies.iter().filter(|(at_us, _)| at_us + LATENCY_WINDOW_US >= now_us);
         let mut recent: Vec<u64> = recent.map(|(_, took_us)| *took_us).collect();
         recent.sort_unstable();

@@ -1,6 +1,6 @@
 //! Simulates the network in front of the shop's topic: outages, reordering, duplicates, poison messages and held events.
 //!
-//! What the broker can do itself, it does: see its [`Abilities`](crate::backends::broker::standing::Abilities).
+//! What the broker can do itself, it does: see its [`Abilities`](lab_runner::backends::broker::standing::Abilities).
 
 use std::collections::{BTreeSet, HashMap};
 use std::pin::pin;
@@ -9,8 +9,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use futures::future::{BoxFuture, ready};
-use lab::journal::event::{Event, InFlightAction, Message, Value};
-use lab::journal::hand::{InFlightActionKind, NETWORK};
+use model::journal::event::{Event, InFlightAction, Message, Value};
+use model::journal::hand::{InFlightActionKind, NETWORK};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
 use tokio::time::sleep;
@@ -20,16 +20,16 @@ use super::held::HeldEvents;
 use super::progress::{Progress, TargetedFault};
 use super::schema::{LAST_VERSION, order_of};
 use super::workers::{IDLE_POLL_EVERY, RECONNECT_EVERY};
-use crate::backends::broker::standing::{Ack, DELIVERIES_MAX, Topic};
-use crate::backends::broker::{
+use lab_runner::backends::broker::standing::{Ack, DELIVERIES_MAX, Topic};
+use lab_runner::backends::broker::{
     Availability, Broker, DeadLetter, Delivery, MessagePosition, PollResult, PublishError, Topology,
 };
-use crate::backends::store::BackendError;
-use crate::bench::wait_for_send_entry;
-use crate::journal::recorder::{Draft, Recorder};
+use lab_runner::backends::store::BackendError;
+use lab_runner::bench::wait_for_send_entry;
+use lab_runner::journal::recorder::{Draft, Recorder};
 
 /// The field that makes a message unreadable.
-pub(super) const POISON: &str = "poison";
+pub(crate) const POISON: &str = "poison";
 /// A failed publish is reported for this long, unless a later one succeeds.
 const PUBLISH_ERROR_SHOWN: Duration = Duration::from_secs(10);
 /// A delayed event goes on after this, even if the event that should overtake it never came.
@@ -42,7 +42,7 @@ const UNKNOWN_SEQ: u64 = 1;
 const EXTRA_CARD: u64 = 2;
 
 /// The [`Broker`] that the shop's actors see.
-pub(super) struct ShopNetwork {
+pub(crate) struct ShopNetwork {
     pub topic: Arc<dyn Topic>,
     /// Its lock may be held while any other is taken.
     pub held: Mutex<HeldEvents>,
@@ -90,7 +90,7 @@ fn order(message: &Message) -> u64 {
 }
 
 /// The partition of a key in a topic with this many.
-pub(super) fn partition_of(key: &str, partitions: u64) -> u64 {
+pub(crate) fn partition_of(key: &str, partitions: u64) -> u64 {
     Topology::Partitioned { partitions, consumers: PARTITIONS, second_hop: false }.partition(key, 0)
 }
 
@@ -100,7 +100,7 @@ const fn identity(delivery: &Delivery) -> (MessagePosition, u64, u64) {
 }
 
 impl ShopNetwork {
-    pub(super) fn new(
+    pub(crate) fn new(
         topic: Arc<dyn Topic>,
         arrivals: Arc<Notify>,
         progress: Arc<Progress>,
@@ -166,7 +166,7 @@ impl ShopNetwork {
     }
 
     /// Waits until there is a message for this consumer.
-    pub(super) async fn wait(&self, consumer: u64) {
+    pub(crate) async fn wait(&self, consumer: u64) {
         loop {
             let mut arrival = pin!(self.arrivals.notified());
             arrival.as_mut().enable();
@@ -214,7 +214,7 @@ impl ShopNetwork {
     }
 
     /// Has the broker deliver a handled event again, if a duplicate is aimed at it. False if it is to be acknowledged.
-    pub(super) async fn repeat(&self, delivery: &Delivery) -> bool {
+    pub(crate) async fn repeat(&self, delivery: &Delivery) -> bool {
         let is_meant = self.topic.abilities().repeats
             && delivery.message.version == LAST_VERSION
             && self.progress.take_fault(order(&delivery.message), TargetedFault::Duplicate);

@@ -1,15 +1,15 @@
 //! Takes an order from its request to its last version: placed, paid and shipped, or placed and cancelled.
 
-pub(super) mod placement;
+pub(crate) mod placement;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use lab::journal::event::{Effect, Event, Message, Outcome, Reason, Text};
-use lab::shop::{Compensation, Engines, OrderPlaced, OrderRequest, Process, Publishing};
-use lab::spec::dice::NamedRng;
-use lab::spec::names::ORDERS;
+use model::journal::event::{Effect, Event, Message, Outcome, Reason, Text};
+use model::shop::{Compensation, Engines, OrderPlaced, OrderRequest, Process, Publishing};
+use model::spec::dice::NamedRng;
+use model::spec::names::ORDERS;
 use smol_str::format_smolstr;
 use tokio::time::sleep;
 use uuid::Uuid;
@@ -27,18 +27,18 @@ use super::{
     Breakpoints, Health, Inventory, Journal, Mark, Messaging, Pinned, Point, Product, Products, Progress,
     Results, Switches, SystemError, TargetedFault, Tasks, Wiring,
 };
-use crate::bench::{Bench, Halt, Isolation, fields, integer};
+use lab_runner::bench::{Bench, Halt, Isolation, fields, integer};
 
 /// The time from one version of an order to the next.
 const NEXT_VERSION: Duration = Duration::from_millis(150);
 /// The time between the versions of an order that a trigger has placed, whose effect should show at once.
 const NEXT_VERSION_AIMED: Duration = Duration::from_millis(20);
 /// The actors of the order service are named after the order that they work on.
-pub(super) const SERVICE_ACTOR: &str = "request-";
+pub(crate) const SERVICE_ACTOR: &str = "request-";
 
 /// One request for one unit.
 #[derive(Clone)]
-pub(super) struct Request {
+pub(crate) struct Request {
     pub body: OrderRequest,
     pub key: Option<String>,
     pub product: Arc<Product>,
@@ -55,18 +55,18 @@ pub(super) struct Request {
     pub client: Option<u64>,
 }
 
-pub(super) fn actor(order: u64) -> Text {
+pub(crate) fn actor(order: u64) -> Text {
     format_smolstr!("{SERVICE_ACTOR}{order}")
 }
 
 /// The event of an order's version.
-pub(super) fn event(order: u64, version: u64, status: &str) -> Message {
+pub(crate) fn event(order: u64, version: u64, status: &str) -> Message {
     let body = fields([("status", text(status))]);
     Message { id: event_id(order, version), key: order_name(order), version, body }
 }
 
 /// The order service of one shop.
-pub(super) struct OrderService {
+pub(crate) struct OrderService {
     /// Every shop has the same seed, so that both sides of a scene order the same product.
     dice: NamedRng,
     /// Keeps the shop's own idempotency keys apart from those of callers.
@@ -91,7 +91,7 @@ pub(super) struct OrderService {
 }
 
 impl OrderService {
-    pub(super) fn new(
+    pub(crate) fn new(
         wiring: &Wiring,
         scope: Scope,
         pool: Pool,
@@ -179,7 +179,7 @@ impl OrderService {
     }
 
     /// Resolves the product of a request.
-    pub(super) async fn request(
+    pub(crate) async fn request(
         &self,
         body: OrderRequest,
         key: Option<String>,
@@ -219,7 +219,7 @@ impl OrderService {
     }
 
     /// Places one order for the trigger `action`, with a fault aimed at it, and returns the order's id.
-    pub(super) async fn aim(
+    pub(crate) async fn aim(
         self: &Arc<Self>,
         action: u64,
         aim: Option<TargetedFault>,
@@ -228,14 +228,14 @@ impl OrderService {
     }
 
     /// Places an order, whose later versions follow in the background.
-    pub(super) async fn order(self: &Arc<Self>, request: &Request) -> Result<OrderPlaced, SystemError> {
+    pub(crate) async fn order(self: &Arc<Self>, request: &Request) -> Result<OrderPlaced, SystemError> {
         let began_us = self.journal.now_us();
         let _no_restock = request.product.orders.read().await;
         self.respond(request, began_us).await
     }
 
     /// Places an order for a caller that already holds [`Product::orders`].
-    pub(super) async fn place(self: &Arc<Self>, request: &Request) -> Result<OrderPlaced, SystemError> {
+    pub(crate) async fn place(self: &Arc<Self>, request: &Request) -> Result<OrderPlaced, SystemError> {
         self.respond(request, self.journal.now_us()).await
     }
 

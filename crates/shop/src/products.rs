@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use lab::journal::event::{RowRef, Text};
-use lab::shop::{Sale, Stock};
-use lab::spec::names::STOCK;
+use model::journal::event::{RowRef, Text};
+use model::shop::{Sale, Stock};
+use model::spec::names::STOCK;
 use parking_lot::Mutex;
 use tokio::sync::RwLock;
 
@@ -15,22 +15,22 @@ use super::protections::mutex::Mutexes;
 use super::schema::{query, row, text};
 use super::tables::unavailable;
 use super::{Audit, Feed, Inspector, Switches, SystemError, Wiring, validation};
-use crate::bench::integer;
+use lab_runner::bench::integer;
 
-pub(super) use lab::shop::REGULAR_PRODUCTS as REGULAR;
+pub(crate) use model::shop::REGULAR_PRODUCTS as REGULAR;
 
 /// Units of a regular product at the start, and in each automatic restock.
 const REGULAR_UNITS: u64 = 1_000;
 /// A regular product with fewer units is restocked when the shop picks it next.
-pub(super) const LOW_UNITS: u64 = 500;
+pub(crate) const LOW_UNITS: u64 = 500;
 /// The first product of bursts.
-pub(super) const SCARCE: &str = "console";
+pub(crate) const SCARCE: &str = "console";
 /// The scarce product's units: fewer than the orders of a default burst, so that an unprotected one oversells.
-pub(super) const SCARCE_UNITS: u64 = 10;
+pub(crate) const SCARCE_UNITS: u64 = 10;
 /// The most products. Each flash sale or race by hand adds one, and so does a burst after one that lost updates.
 const PRODUCTS_MAX: usize = 500;
 
-pub(super) struct Product {
+pub(crate) struct Product {
     pub row: RowRef,
     /// Each order holds this for reading until it has committed, and a restock for writing.
     pub orders: Arc<RwLock<()>>,
@@ -45,17 +45,17 @@ pub(super) struct Product {
 }
 
 #[derive(Default)]
-pub(super) struct Products {
+pub(crate) struct Products {
     by_name: Mutex<BTreeMap<Text, Arc<Product>>>,
     sale: Mutex<Option<Sale>>,
 }
 
 impl Products {
-    pub(super) fn get(&self, name: &str) -> Option<Arc<Product>> {
+    pub(crate) fn get(&self, name: &str) -> Option<Arc<Product>> {
         self.by_name.lock().get(name).cloned()
     }
 
-    pub(super) fn sale(&self) -> Option<Sale> {
+    pub(crate) fn sale(&self) -> Option<Sale> {
         self.sale.lock().clone()
     }
 
@@ -71,12 +71,12 @@ impl Products {
     }
 
     /// The stock of a sale's product at the last audit.
-    pub(super) fn tickets_left(&self, sale: &Sale) -> Option<u64> {
+    pub(crate) fn tickets_left(&self, sale: &Sale) -> Option<u64> {
         self.get(&sale.product).map(|product| product.amount.load(Ordering::Relaxed))
     }
 
     /// The product that a caller has named.
-    pub(super) fn named(&self, name: &str) -> Result<Arc<Product>, SystemError> {
+    pub(crate) fn named(&self, name: &str) -> Result<Arc<Product>, SystemError> {
         self.get(name).ok_or_else(|| {
             let name = validation::echo(name);
             let message =
@@ -85,7 +85,7 @@ impl Products {
         })
     }
 
-    pub(super) fn all(&self) -> Vec<Arc<Product>> {
+    pub(crate) fn all(&self) -> Vec<Arc<Product>> {
         self.by_name.lock().values().cloned().collect()
     }
 
@@ -97,7 +97,7 @@ impl Products {
 }
 
 /// Adds products and units to the `stock` table, and decides what is on sale.
-pub(super) struct Inventory {
+pub(crate) struct Inventory {
     /// The name of the product with few units, which background orders leave alone.
     scarce: tokio::sync::Mutex<String>,
     audit: Arc<Audit>,
@@ -108,7 +108,7 @@ pub(super) struct Inventory {
 }
 
 impl Inventory {
-    pub(super) fn new(wiring: &Wiring, audit: Arc<Audit>) -> Self {
+    pub(crate) fn new(wiring: &Wiring, audit: Arc<Audit>) -> Self {
         let Wiring { products, inspector, switches, feed, .. } = wiring.clone();
         Self { scarce: SCARCE.to_owned().into(), audit, products, inspector, switches, feed }
     }
@@ -147,7 +147,7 @@ impl Inventory {
     }
 
     /// Adds units once the product's orders in flight have ended, so that no stale write replaces them.
-    pub(super) async fn restock(&self, product: &Product, units: u64) -> Result<(), SystemError> {
+    pub(crate) async fn restock(&self, product: &Product, units: u64) -> Result<(), SystemError> {
         let _no_orders = product.orders.write().await;
         let update = "update stock set amount = amount + $1, supplied = supplied + $1, version = version + 1, \
                       previous_op = last_op, last_op = 'restock' where product = $2";

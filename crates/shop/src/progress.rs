@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use lab::shop::{AnomalyKind, COMPENSATIONS};
-use lab::spec::names::{ORDERS, SHIPMENTS, VIEW};
+use model::shop::{AnomalyKind, COMPENSATIONS};
+use model::spec::names::{ORDERS, SHIPMENTS, VIEW};
 use parking_lot::Mutex;
 
 use super::schema::STATUSES;
@@ -15,7 +15,7 @@ const SKIPPED_IDS_MAX: u64 = 1_000;
 
 /// A fault that a trigger has aimed at one order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum TargetedFault {
+pub(crate) enum TargetedFault {
     CrashService,
     CrashRelay,
     CrashConsumer,
@@ -34,7 +34,7 @@ pub(super) enum TargetedFault {
 
 /// The anomalies that the audit has found in one order.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct OrderFindings {
+pub(crate) struct OrderFindings {
     pub lost_events: u32,
     /// Whether the lost events have left the order without its effect or its latest view.
     pub misses_events: bool,
@@ -56,7 +56,7 @@ impl OrderFindings {
     }
 
     /// The number of anomalies of each kind.
-    pub(super) fn counts(self) -> [(AnomalyKind, u64); 5] {
+    pub(crate) fn counts(self) -> [(AnomalyKind, u64); 5] {
         [
             (AnomalyKind::LostEvents, self.lost_events.into()),
             (AnomalyKind::DoubleShipments, self.surplus_shipments.into()),
@@ -69,7 +69,7 @@ impl OrderFindings {
 
 /// One order's progress through the service and the broker.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct Order {
+pub(crate) struct Order {
     aim: Option<TargetedFault>,
     /// Whether a random fault is aimed at the order, or has struck it.
     has_random_fault: bool,
@@ -100,7 +100,7 @@ pub(super) struct Order {
 
 /// The state of an order, as a trigger's result sees it.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum OrderState {
+pub(crate) enum OrderState {
     /// Its first transaction has not ended.
     Placing,
     /// It has no row: it was refused, or it got a stored response.
@@ -112,13 +112,13 @@ pub(super) enum OrderState {
 }
 
 impl OrderState {
-    pub(super) fn is_placed(&self) -> bool {
+    pub(crate) fn is_placed(&self) -> bool {
         !matches!(self, Self::Placing | Self::Refused)
     }
 }
 
 impl Order {
-    pub(super) fn is_wrong(&self) -> bool {
+    pub(crate) fn is_wrong(&self) -> bool {
         self.is_duplicate || self.found != OrderFindings::default()
     }
 
@@ -158,7 +158,7 @@ fn index(version: u64) -> usize {
 
 /// The orders that are not yet pruned, and the work in flight.
 #[derive(Debug, Default)]
-pub(super) struct Progress(Mutex<State>);
+pub(crate) struct Progress(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
@@ -176,7 +176,7 @@ struct State {
 }
 
 /// Keeps the system from being idle until it is dropped.
-pub(super) struct Work(Arc<Progress>);
+pub(crate) struct Work(Arc<Progress>);
 
 impl Drop for Work {
     fn drop(&mut self) {
@@ -202,13 +202,13 @@ impl Progress {
         });
     }
 
-    pub(super) fn work(self: &Arc<Self>) -> Work {
+    pub(crate) fn work(self: &Arc<Self>) -> Work {
         self.change(|state| state.work += 1);
         Work(self.clone())
     }
 
     /// Allots the id of a new order. As with a sequence, a refused order leaves a gap.
-    pub(super) fn begin(&self, aim: Option<TargetedFault>) -> u64 {
+    pub(crate) fn begin(&self, aim: Option<TargetedFault>) -> u64 {
         self.begin_where(aim, |_| true)
     }
 
@@ -258,13 +258,13 @@ impl Progress {
     }
 
     /// The service has done all that it will for this order.
-    pub(super) fn finish(&self, id: u64) {
+    pub(crate) fn finish(&self, id: u64) {
         self.change_order(id, |order| order.is_done = true);
         self.change(|state| state.unfinished -= 1);
     }
 
     /// An event goes into the outbox.
-    pub(super) fn queued(&self, id: u64, version: u64, at_ms: u64) {
+    pub(crate) fn queued(&self, id: u64, version: u64, at_ms: u64) {
         self.change_order(id, |order| {
             if let Some(queued) = order.queued_ms.get_mut(index(version)) {
                 *queued = Some(u32::try_from(at_ms).unwrap_or(u32::MAX));
@@ -278,7 +278,7 @@ impl Progress {
 
     /// The broker has one message with this event more, or one less. A broker that has lost an ack delivers a message
     /// that no longer counts, and its second ack then changes nothing.
-    pub(super) fn stored(&self, id: u64, version: u64, change: i16) {
+    pub(crate) fn stored(&self, id: u64, version: u64, change: i16) {
         self.change_order(id, |order| {
             if let Some(stored) = order.stored.get_mut(index(version)) {
                 *stored = stored.saturating_add_signed(change);
@@ -287,17 +287,17 @@ impl Progress {
     }
 
     /// One more delivery of the order is on its way.
-    pub(super) fn opened(&self, id: u64) {
+    pub(crate) fn opened(&self, id: u64) {
         self.change_order(id, |order| order.open = order.open.saturating_add(1));
     }
 
     /// The broker has stored, or delivered, this event.
-    pub(super) fn reached(&self, id: u64, version: u64) {
+    pub(crate) fn reached(&self, id: u64, version: u64) {
         self.change_order(id, |order| order.reach(version));
     }
 
     /// A delivery has ended; `handled` is its version if a consumer has handled it.
-    pub(super) fn closed(&self, id: u64, handled: Option<u64>) {
+    pub(crate) fn closed(&self, id: u64, handled: Option<u64>) {
         self.change_order(id, |order| {
             order.open = order.open.saturating_sub(1);
             order.handled = order.handled.max(handled.and_then(|it| it.try_into().ok()).unwrap_or(0));
@@ -334,7 +334,7 @@ impl Progress {
     }
 
     /// Whether the service took this order. Pruned orders are forgotten.
-    pub(super) fn is_placed(&self, id: u64) -> bool {
+    pub(crate) fn is_placed(&self, id: u64) -> bool {
         self.0.lock().orders.contains_key(&id)
     }
 
@@ -343,7 +343,7 @@ impl Progress {
         self.change_order(id, |order| order.parked = order.parked.saturating_add_signed(change));
     }
 
-    pub(super) fn handled(&self, id: u64) -> u64 {
+    pub(crate) fn handled(&self, id: u64) -> u64 {
         self.0.lock().orders.get(&id).map_or(0, |order| order.handled.into())
     }
 
@@ -389,7 +389,7 @@ impl Progress {
     }
 
     /// The orders on which the service, the relay or a consumer still has work to do.
-    pub(super) fn in_flight(&self) -> Vec<u64> {
+    pub(crate) fn in_flight(&self) -> Vec<u64> {
         let state = self.0.lock();
         let is_busy = |id: &u64| state.orders.get(id).is_some_and(|it| !it.is_at_rest() || it.awaits_relay());
         state.unsettled.iter().copied().filter(is_busy).collect()
@@ -410,16 +410,16 @@ impl Progress {
         self.0.lock().last_id
     }
 
-    pub(super) fn unfinished(&self) -> usize {
+    pub(crate) fn unfinished(&self) -> usize {
         self.0.lock().unfinished
     }
 
-    pub(super) fn revision(&self) -> u64 {
+    pub(crate) fn revision(&self) -> u64 {
         self.0.lock().revision
     }
 
     /// Whether every order has settled, and no other work is in progress.
-    pub(super) fn is_settled(&self) -> bool {
+    pub(crate) fn is_settled(&self) -> bool {
         let state = self.0.lock();
         state.work == 0 && state.unsettled.is_empty()
     }
@@ -440,7 +440,7 @@ impl Progress {
     }
 
     /// Stores what the audit found; false if the order has changed since `seen`.
-    pub(super) fn settle(&self, id: u64, seen: &Order, found: OrderFindings) -> bool {
+    pub(crate) fn settle(&self, id: u64, seen: &Order, found: OrderFindings) -> bool {
         let mut state = self.0.lock();
         let Some(order) = state.orders.get_mut(&id).filter(|order| order.changes == seen.changes) else {
             return false;
@@ -459,7 +459,7 @@ impl Progress {
     }
 
     /// The oldest unbroken range of settled orders beyond the newest `kept`: at most `limit`, none above `up_to`.
-    pub(super) fn surplus(&self, kept: usize, up_to: u64, limit: usize) -> Option<RangeInclusive<u64>> {
+    pub(crate) fn surplus(&self, kept: usize, up_to: u64, limit: usize) -> Option<RangeInclusive<u64>> {
         let state = self.0.lock();
         let surplus = (state.orders.len() - state.unsettled.len()).saturating_sub(kept);
         let ids = state.orders.range(..=up_to).map(|(id, _)| *id);
@@ -470,7 +470,7 @@ impl Progress {
     }
 
     /// Forgets orders whose rows are gone, and returns them.
-    pub(super) fn forget(&self, ids: RangeInclusive<u64>) -> Vec<Order> {
+    pub(crate) fn forget(&self, ids: RangeInclusive<u64>) -> Vec<Order> {
         let mut state = self.0.lock();
         let forget = |id| {
             state.unsettled.remove(&id);

@@ -17,15 +17,15 @@ pub(crate) mod version_check;
 
 use std::sync::Arc;
 
-use lab::shop::Stock;
+use model::shop::Stock;
 use tokio::sync::OwnedMutexGuard;
 
 use super::orders::placement::{Attempt, Placement};
 use super::{Health, Journal, Pinned, Product, Switches, Wiring};
-use crate::bench::Halt;
+use lab_runner::bench::Halt;
 
 /// Makes one attempt at an order, from its first read to its commit, as the `stock` switch says.
-pub(super) async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {
+pub(crate) async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {
     match order.protections.stock {
         Stock::Optimistic => optimistic::buy(order).await,
         Stock::RowLock => row_lock::buy(order).await,
@@ -41,7 +41,7 @@ pub(super) async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result
 /// The mutex or the place at a writer that a write to the stock needs, if its protection has one.
 ///
 /// A permit is awaited before the switches are pinned, so that a switch does not wait for the whole queue.
-pub(super) struct Permit {
+pub(crate) struct Permit {
     stock: Stock,
     replicas: u64,
     _mutex: Option<OwnedMutexGuard<()>>,
@@ -49,7 +49,7 @@ pub(super) struct Permit {
 }
 
 /// The locks on the stock that are not the database's own: mutexes, writers and leases.
-pub(super) struct StockLocks {
+pub(crate) struct StockLocks {
     writers: single_writer::Writers,
     has_lock_service: bool,
     switches: Arc<Switches>,
@@ -58,17 +58,17 @@ pub(super) struct StockLocks {
 }
 
 impl StockLocks {
-    pub(super) fn new(wiring: &Wiring, has_lock_service: bool) -> Self {
+    pub(crate) fn new(wiring: &Wiring, has_lock_service: bool) -> Self {
         let Wiring { switches, health, journal, .. } = wiring.clone();
         Self { writers: Default::default(), has_lock_service, switches, health, journal }
     }
 
-    pub(super) fn writers(&self) -> &single_writer::Writers {
+    pub(crate) fn writers(&self) -> &single_writer::Writers {
         &self.writers
     }
 
     /// Waits for the permit.
-    pub(super) async fn permit(&self, product: &Product, client: u64, order: Option<u64>) -> Permit {
+    pub(crate) async fn permit(&self, product: &Product, client: u64, order: Option<u64>) -> Permit {
         let (stock, replicas) = (self.switches.protections().stock, self.switches.traffic().replicas);
         let replica = replica_of(client, replicas);
         let (mutex, writer) = match stock {
@@ -82,7 +82,7 @@ impl StockLocks {
 
 impl Permit {
     /// False if the protection was switched during the wait.
-    pub(super) fn is_valid(&self, pinned: &Pinned) -> bool {
+    pub(crate) fn is_valid(&self, pinned: &Pinned) -> bool {
         self.stock == pinned.protections.stock
             && (self.stock != Stock::Mutex || self.replicas == pinned.replicas)
     }

@@ -6,12 +6,12 @@ mod upkeep;
 
 use std::time::Duration;
 
-use lab::shop::{BuyerStep, Race, Stock, writer_of};
+use model::shop::{BuyerStep, Race, Stock, writer_of};
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::timeout;
 
-pub(super) use self::runner::Runner;
+pub(crate) use self::runner::Runner;
 use super::{SystemError, validation};
 
 /// The most commands that wait for the runner.
@@ -30,14 +30,14 @@ enum Command {
 
 /// The latest race of one shop.
 #[derive(Default)]
-pub(super) struct Races {
+pub(crate) struct Races {
     /// The channel to the runner, which closes it when the race has ended.
     commands: Mutex<Option<mpsc::Sender<(Command, Reply)>>>,
     report: watch::Sender<Option<Race>>,
 }
 
 impl Races {
-    pub(super) fn report(&self) -> Option<Race> {
+    pub(crate) fn report(&self) -> Option<Race> {
         self.report.borrow().clone()
     }
 
@@ -63,7 +63,7 @@ impl Races {
     }
 
     /// Whether an order for this product would change the row of the race, or queue behind its buyers.
-    pub(super) fn reserves(&self, product: &str) -> bool {
+    pub(crate) fn reserves(&self, product: &str) -> bool {
         self.report.borrow().iter().filter(|race| race.is_running()).any(|race| {
             let shares_writer =
                 race.stock == Stock::SingleWriter && writer_of(product) == writer_of(&race.product);
@@ -82,7 +82,7 @@ impl Races {
     }
 
     /// Waits until the buyers of this trigger have stopped; false if the trigger fails first, or takes too long.
-    pub(super) async fn has_begun(&self, action: u64) -> bool {
+    pub(crate) async fn has_begun(&self, action: u64) -> bool {
         let Some(commands) = self.commands.lock().clone() else { return false };
         let mut reports = self.report.subscribe();
         let is_own = |report: &Option<Race>| report.as_ref().is_some_and(|race| race.action == action);
@@ -93,7 +93,7 @@ impl Races {
         }
     }
 
-    pub(super) async fn step(&self, buyer: u64) -> Result<u64, SystemError> {
+    pub(crate) async fn step(&self, buyer: u64) -> Result<u64, SystemError> {
         validation::within("buyer", Some(buyer), 1..=2)?;
         self.ask(Command::Step { buyer }).await.unwrap_or_else(|| {
             let ending =
@@ -104,12 +104,12 @@ impl Races {
     }
 
     /// Lets both buyers finish, and returns the number of their race if one was running.
-    pub(super) async fn release(&self) -> Option<u64> {
+    pub(crate) async fn release(&self) -> Option<u64> {
         self.ask(Command::Release).await?.ok()
     }
 
     /// Lets both buyers finish, because the shop is about to change.
-    pub(super) async fn interrupt(&self, reason: &'static str) {
+    pub(crate) async fn interrupt(&self, reason: &'static str) {
         self.ask(Command::Interrupt { reason }).await;
     }
 

@@ -8,10 +8,10 @@ mod order_faults;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::shop::{Action, Link};
+use model::shop::{Action, Link};
 
 use self::cuts::Cuts;
-pub(super) use self::order_faults::OrderFault;
+pub(crate) use self::order_faults::OrderFault;
 use self::order_faults::OrderFaults;
 use super::{Audit, Health, OrderService, Request, Results, Switches, SystemError, Tempo, Wiring};
 
@@ -30,7 +30,7 @@ enum Rest {
 }
 
 /// The random faults of one shop.
-pub(super) struct RandomFaults {
+pub(crate) struct RandomFaults {
     cuts: Cuts,
     order_faults: OrderFaults,
     switches: Arc<Switches>,
@@ -39,7 +39,7 @@ pub(super) struct RandomFaults {
 }
 
 impl RandomFaults {
-    pub(super) fn new(wiring: &Wiring, orders: Arc<OrderService>, audit: Arc<Audit>) -> Self {
+    pub(crate) fn new(wiring: &Wiring, orders: Arc<OrderService>, audit: Arc<Audit>) -> Self {
         let Wiring { switches, results, health, .. } = wiring.clone();
         Self {
             cuts: Cuts::new(wiring, audit),
@@ -51,7 +51,7 @@ impl RandomFaults {
     }
 
     /// Follows the clock for as long as the shop runs.
-    pub(super) async fn run(self: Arc<Self>, tempo: Arc<Tempo>) {
+    pub(crate) async fn run(self: Arc<Self>, tempo: Arc<Tempo>) {
         loop {
             tempo.until_next_sample().await;
             self.update();
@@ -59,7 +59,7 @@ impl RandomFaults {
     }
 
     /// Begins or ends a cut if that is due. During a rest, the faults that have not struck yet are withdrawn.
-    pub(super) fn update(&self) {
+    pub(crate) fn update(&self) {
         let Some(rest) = self.rest() else { return self.cuts.advance() };
         self.order_faults.withdraw();
         match rest {
@@ -82,7 +82,7 @@ impl RandomFaults {
     }
 
     /// The fault for the next background order, if it gets one.
-    pub(super) fn draw(&self) -> Option<OrderFault> {
+    pub(crate) fn draw(&self) -> Option<OrderFault> {
         if self.rest().is_some() { None } else { self.order_faults.draw() }
     }
 
@@ -92,7 +92,7 @@ impl RandomFaults {
     }
 
     /// The sentence that says why no fault strikes although random faults are on.
-    pub(super) fn note(&self) -> Option<&'static str> {
+    pub(crate) fn note(&self) -> Option<&'static str> {
         match self.rest()? {
             Rest::SwitchedOff => None,
             Rest::NoTraffic => Some("Random faults need traffic, because they strike background orders."),
@@ -117,5 +117,5 @@ impl RandomFaults {
 
 /// A random number below `bound`. The last bits of a version 7 UUID are random.
 fn random_below(bound: u64) -> u64 {
-    lab::spec::dice::NamedRng::new(uuid::Uuid::now_v7().as_u64_pair().1).below(&[], bound)
+    model::spec::dice::NamedRng::new(uuid::Uuid::now_v7().as_u64_pair().1).below(&[], bound)
 }

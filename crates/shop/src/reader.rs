@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::journal::event::Record;
-use lab::shop::{
+use model::journal::event::Record;
+use model::shop::{
     AnomalyKind, Check, OrderView, Query, READ_WAIT_MS_MAX, READS_MAX, Rows, TABLE_ROWS_MAX, TableRow,
 };
 use tokio::sync::{Mutex, Semaphore, SemaphorePermit};
@@ -13,14 +13,14 @@ use tokio::time::{Instant, sleep};
 use super::schema::{count, query};
 use super::tables::unavailable;
 use super::{Health, Inspector, Progress, SystemError, Wiring};
-use crate::backends::store::Custom;
-use crate::bench::integer;
+use lab_runner::backends::store::Custom;
+use lab_runner::bench::integer;
 
 /// How often a waiting read looks at the view.
 const VIEW_LOOK_EVERY: Duration = Duration::from_millis(50);
 
 /// The reader of one shop's tables.
-pub(super) struct Reader {
+pub(crate) struct Reader {
     places: Semaphore,
     /// Checks scan whole tables on the audit's connection. They take turns, so the audit waits for one at most.
     scanning: Mutex<()>,
@@ -30,7 +30,7 @@ pub(super) struct Reader {
 }
 
 /// The statement that reads an order's row of the view, if that has at least `min_version`.
-pub(super) fn select_view(order: u64, min_version: Option<u64>) -> Custom {
+pub(crate) fn select_view(order: u64, min_version: Option<u64>) -> Custom {
     const SELECT: &str = "select status, version from order_view where order_id = $1";
     match min_version {
         None => query(SELECT, [integer(order)]),
@@ -39,18 +39,18 @@ pub(super) fn select_view(order: u64, min_version: Option<u64>) -> Custom {
 }
 
 /// The error for a read whose shop has closed.
-pub(super) fn interrupted() -> SystemError {
+pub(crate) fn interrupted() -> SystemError {
     SystemError::Unavailable("The system was reset or stopped during this call.".into())
 }
 
 impl Reader {
-    pub(super) fn new(wiring: &Wiring) -> Self {
+    pub(crate) fn new(wiring: &Wiring) -> Self {
         let Wiring { inspector, health, progress, .. } = wiring.clone();
         Self { places: Semaphore::new(READS_MAX), scanning: Mutex::default(), inspector, health, progress }
     }
 
     /// Runs the query for one kind of anomaly.
-    pub(super) async fn check(&self, kind: AnomalyKind) -> Result<Check, SystemError> {
+    pub(crate) async fn check(&self, kind: AnomalyKind) -> Result<Check, SystemError> {
         let _place = self.admit()?;
         let Query { sql, columns, .. } = kind.check();
         let Rows { columns, mut rows, .. } = self.rows(sql, columns, TABLE_ROWS_MAX + 1).await?;
@@ -62,7 +62,7 @@ impl Reader {
     }
 
     /// The first rows of a query, by its first column.
-    pub(super) async fn rows(&self, sql: &str, columns: &[&str], limit: u64) -> Result<Rows, SystemError> {
+    pub(crate) async fn rows(&self, sql: &str, columns: &[&str], limit: u64) -> Result<Rows, SystemError> {
         let _turn = self.scanning.lock().await;
         let select = query(format!("{sql} order by 1 limit {limit}"), []);
         let records = self.inspector.run(select).await.map_err(unavailable)?;
@@ -78,7 +78,7 @@ impl Reader {
     }
 
     /// Serves a caller's read of the view. A read of an order that does not exist does not wait.
-    pub(super) async fn read(
+    pub(crate) async fn read(
         &self,
         order: u64,
         min_version: Option<u64>,
@@ -96,7 +96,7 @@ impl Reader {
     }
 
     /// Reads the view once.
-    pub(super) async fn look(
+    pub(crate) async fn look(
         &self,
         order: u64,
         min_version: Option<u64>,
@@ -110,7 +110,7 @@ impl Reader {
     }
 
     /// Reads the view until it has a version; `None` after the time limit.
-    pub(super) async fn wait_for(&self, order: u64, version: u64) -> Result<Option<OrderView>, SystemError> {
+    pub(crate) async fn wait_for(&self, order: u64, version: u64) -> Result<Option<OrderView>, SystemError> {
         let deadline = Instant::now() + Duration::from_millis(READ_WAIT_MS_MAX);
         loop {
             let view = self.look(order, Some(version)).await?;

@@ -6,8 +6,8 @@ mod record;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use lab::journal::event::Entry;
-use lab::shop::{Action, ActionResult, Evidence, Link, Protection, Protections, RESULTS_KEPT};
+use model::journal::event::Entry;
+use model::shop::{Action, ActionResult, Evidence, Link, Protection, Protections, RESULTS_KEPT};
 use parking_lot::Mutex;
 
 use self::record::Record;
@@ -18,7 +18,7 @@ use super::{Progress, Switches};
 const SNAPSHOT_RESULTS_MAX: usize = 24;
 
 /// The results of one shop.
-pub(super) struct Results {
+pub(crate) struct Results {
     /// The records, oldest first. This lock may be held while that of [`Progress`] is taken.
     records: Mutex<VecDeque<Record>>,
     progress: Arc<Progress>,
@@ -26,7 +26,7 @@ pub(super) struct Results {
 }
 
 impl Results {
-    pub(super) fn new(progress: Arc<Progress>, switches: Arc<Switches>) -> Self {
+    pub(crate) fn new(progress: Arc<Progress>, switches: Arc<Switches>) -> Self {
         Self { records: Mutex::default(), progress, switches }
     }
 
@@ -43,7 +43,7 @@ impl Results {
     }
 
     /// Starts the result of a trigger that was accepted.
-    pub(super) fn begin(&self, action: u64, trigger: &Action) {
+    pub(crate) fn begin(&self, action: u64, trigger: &Action) {
         let (protections, replicas) = (self.switches.protections(), self.switches.traffic().replicas);
         let mut records = self.records.lock();
         let mut record = Record::new(ActionResult::new(action, trigger.clone(), protections));
@@ -67,7 +67,7 @@ impl Results {
     }
 
     /// The trigger has placed all the orders that it will, or has failed.
-    pub(super) fn finish(&self, action: u64, error: Option<String>) {
+    pub(crate) fn finish(&self, action: u64, error: Option<String>) {
         self.change(action, |record| {
             record.is_running = false;
             record.result.ongoing &= error.is_none();
@@ -76,12 +76,12 @@ impl Results {
     }
 
     /// Lets a trigger write what only it knows into its result.
-    pub(super) fn report(&self, action: u64, write: impl FnOnce(&mut ActionResult)) {
+    pub(crate) fn report(&self, action: u64, write: impl FnOnce(&mut ActionResult)) {
         self.change(action, |record| write(&mut record.result));
     }
 
     /// Adds orders to a trigger's result.
-    pub(super) fn add(&self, action: u64, orders: impl IntoIterator<Item = u64>) {
+    pub(crate) fn add(&self, action: u64, orders: impl IntoIterator<Item = u64>) {
         self.change(action, |record| orders.into_iter().for_each(|order| record.add(order)));
     }
 
@@ -204,14 +204,14 @@ impl Results {
     }
 
     /// Notes a switch in the results that have not settled.
-    pub(super) fn switch(&self, now: Protections, replicas: u64, changed: &[Protection]) {
+    pub(crate) fn switch(&self, now: Protections, replicas: u64, changed: &[Protection]) {
         for record in self.records.lock().iter_mut().filter(|record| record.result.is_open()) {
             record.switch(now, replicas, changed);
         }
     }
 
     /// Counts journal entries for the results of their orders.
-    pub(super) fn count(&self, entries: &[Entry]) {
+    pub(crate) fn count(&self, entries: &[Entry]) {
         for record in self.records.lock().iter_mut().filter(|record| record.result.is_open()) {
             for entry in entries {
                 if let Some(order) = entry.operation.as_deref().and_then(order_of)
@@ -234,7 +234,7 @@ impl Results {
         }
     }
 
-    pub(super) fn evidence(&self, id: u64) -> Option<Evidence> {
+    pub(crate) fn evidence(&self, id: u64) -> Option<Evidence> {
         self.records
             .lock()
             .iter()
@@ -244,7 +244,7 @@ impl Results {
     }
 
     /// The complete result of one trigger.
-    pub(super) fn get(&self, action: u64) -> Option<ActionResult> {
+    pub(crate) fn get(&self, action: u64) -> Option<ActionResult> {
         let mut records = self.records.lock();
         let record = records.iter_mut().find(|record| record.result.action == action)?;
         record.follow(&self.progress);
@@ -252,7 +252,7 @@ impl Results {
     }
 
     /// The short form of the newest results, for a snapshot.
-    pub(super) fn newest(&self) -> Vec<ActionResult> {
+    pub(crate) fn newest(&self) -> Vec<ActionResult> {
         let records = self.records.lock();
         records.iter().skip(records.len().saturating_sub(SNAPSHOT_RESULTS_MAX)).map(Record::brief).collect()
     }

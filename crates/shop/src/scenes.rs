@@ -5,24 +5,24 @@ mod player;
 
 use std::time::Duration;
 
-use lab::shop::scenes::SceneSpec;
-use lab::shop::{PlayState, ScenePlay};
+use model::shop::scenes::SceneSpec;
+use model::shop::{PlayState, ScenePlay};
 use parking_lot::Mutex;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
-pub(super) use self::code::by_hand::latest_attempt;
-pub(super) use self::player::SideRunner;
+pub(crate) use self::code::by_hand::latest_attempt;
+pub(crate) use self::player::SideRunner;
 use super::{System, SystemError};
 
 /// The lease in a scene whose viewer waits for a lease to expire.
-pub(super) const SCENE_LEASE_MS: u64 = 800;
+pub(crate) const SCENE_LEASE_MS: u64 = 800;
 /// A play fails if its reset takes longer. New topics on a busy Kafka need the most time.
 const PREPARE_MAX: Duration = Duration::from_secs(45);
 
 /// The plays of one system.
 #[derive(Default)]
-pub(super) struct Plays {
+pub(crate) struct Plays {
     /// The feed's lock may be held while this one is taken.
     current: Mutex<Option<Current>>,
     /// Locked while a play prepares the shop.
@@ -45,7 +45,7 @@ struct Signals {
 }
 
 impl Plays {
-    pub(super) fn current(&self) -> Option<ScenePlay> {
+    pub(crate) fn current(&self) -> Option<ScenePlay> {
         self.current.lock().as_ref().map(|current| current.play.clone())
     }
 
@@ -57,7 +57,7 @@ impl Plays {
     }
 
     /// Replaces the current play with one of this side, which must exist, and runs it in the background.
-    pub(super) fn start(
+    pub(crate) fn start(
         &self,
         system: System,
         scene: &'static SceneSpec,
@@ -74,7 +74,7 @@ impl Plays {
     }
 
     /// Fails a play in progress, because a caller is about to change its shop. Returns once the shop is prepared.
-    pub(super) async fn interrupt(&self, change: &str) {
+    pub(crate) async fn interrupt(&self, change: &str) {
         let prepared = {
             let mut current = self.current.lock();
             let Some(Current { play, signals, is_unsent }) = current.as_mut() else { return };

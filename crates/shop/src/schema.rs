@@ -1,21 +1,21 @@
 //! Defines the shop's tables, and builds and reads the statements on them. The SQL runs unchanged on both databases.
 
-use lab::journal::event::{Counter, Effect, Event, Record, RowRef, Sql, Text, Value};
-use lab::shop::{BUFFER, COMPENSATIONS};
-use lab::spec::names::{INBOX, ORDERS, OUTBOX, PARKED, SHIPMENTS, STOCK, VIEW, WAITS};
+use model::journal::event::{Counter, Effect, Event, Record, RowRef, Sql, Text, Value};
+use model::shop::{BUFFER, COMPENSATIONS};
+use model::spec::names::{INBOX, ORDERS, OUTBOX, PARKED, SHIPMENTS, STOCK, VIEW, WAITS};
 use smol_str::format_smolstr;
 
-use crate::backends::store::{Custom, Layout, StatementResult, Table};
-use crate::bench::{INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE};
+use lab_runner::backends::store::{Custom, Layout, StatementResult, Table};
+use lab_runner::bench::{INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE};
 
 /// The table of idempotency keys.
-pub(super) const REQUESTS: &str = "requests";
+pub(crate) const REQUESTS: &str = "requests";
 /// An order's status at each of its versions.
-pub(super) const STATUSES: [&str; 3] = ["placed", "paid", "shipped"];
+pub(crate) const STATUSES: [&str; 3] = ["placed", "paid", "shipped"];
 /// The status of an order whose payment was declined. It takes the place of "paid", and no version follows.
-pub(super) const CANCELLED: &str = "cancelled";
+pub(crate) const CANCELLED: &str = "cancelled";
 /// The version whose event creates the shipment.
-pub(super) const LAST_VERSION: u64 = 3;
+pub(crate) const LAST_VERSION: u64 = 3;
 
 /// The labs' inbox, numbered so that it can be paged.
 static NUMBERED_INBOX: Table = Table { numbered: true, ..INBOX_TABLE };
@@ -23,12 +23,12 @@ static NUMBERED_INBOX: Table = Table { numbered: true, ..INBOX_TABLE };
 static NUMBERED_LEASES: Table = Table { numbered: true, ..LEASE_TABLE };
 
 /// The tables that the labs have too.
-pub(super) fn layout() -> Layout {
+pub(crate) fn layout() -> Layout {
     Layout { tables: vec![&OUTBOX_TABLE, &NUMBERED_INBOX, &NUMBERED_LEASES], ..Layout::default() }
 }
 
 /// Drops every table, for a reset.
-pub(super) fn drop_all() -> impl Iterator<Item = String> {
+pub(crate) fn drop_all() -> impl Iterator<Item = String> {
     let tables = [
         STOCK,
         ORDERS,
@@ -46,7 +46,7 @@ pub(super) fn drop_all() -> impl Iterator<Item = String> {
 }
 
 /// Creates the rest of the schema, after [`layout`].
-pub(super) fn create(is_postgres: bool) -> Vec<String> {
+pub(crate) fn create(is_postgres: bool) -> Vec<String> {
     let (number, serial) = if is_postgres {
         ("bigint", "bigint generated always as identity primary key")
     } else {
@@ -99,51 +99,51 @@ pub(super) fn create(is_postgres: bool) -> Vec<String> {
 }
 
 /// A statement that locks no row.
-pub(super) fn query(text: impl Into<Text>, values: impl Into<Vec<Value>>) -> Custom {
+pub(crate) fn query(text: impl Into<Text>, values: impl Into<Vec<Value>>) -> Custom {
     Custom { sql: Sql { text: text.into(), values: values.into() }, locks: None, otherwise: None }
 }
 
 /// A statement that writes or locks this row.
-pub(super) fn locking(row: &RowRef, text: impl Into<Text>, values: impl Into<Vec<Value>>) -> Custom {
+pub(crate) fn locking(row: &RowRef, text: impl Into<Text>, values: impl Into<Vec<Value>>) -> Custom {
     Custom { locks: Some(row.clone()), ..query(text, values) }
 }
 
-pub(super) fn text(text: &str) -> Value {
+pub(crate) fn text(text: &str) -> Value {
     Value::Text(text.into())
 }
 
-pub(super) fn row(table: &str, key: impl Into<Text>) -> RowRef {
+pub(crate) fn row(table: &str, key: impl Into<Text>) -> RowRef {
     RowRef { table: table.into(), key: key.into() }
 }
 
 /// A column that holds a count or an id.
-pub(super) fn count(record: &Record, column: &str) -> u64 {
+pub(crate) fn count(record: &Record, column: &str) -> u64 {
     u64::try_from(record.number(column)).unwrap_or(0)
 }
 
 /// The name of an order in the journal, and the key of its events.
-pub(super) fn order_name(order: u64) -> Text {
+pub(crate) fn order_name(order: u64) -> Text {
     format_smolstr!("order-{order}")
 }
 
 /// The id of an order's event.
-pub(super) fn event_id(order: u64, version: u64) -> Text {
+pub(crate) fn event_id(order: u64, version: u64) -> Text {
     format_smolstr!("order-{order}.{version}")
 }
 
 /// The order behind an order's name or an event's id.
-pub(super) fn order_of(name: &str) -> Option<u64> {
+pub(crate) fn order_of(name: &str) -> Option<u64> {
     name.strip_prefix("order-")?.split('.').next()?.parse().ok()
 }
 
 /// The status at a version.
-pub(super) fn status(version: u64) -> &'static str {
+pub(crate) fn status(version: u64) -> &'static str {
     let index = usize::try_from(version).ok().and_then(|version| version.checked_sub(1));
     index.and_then(|index| STATUSES.get(index)).copied().unwrap_or("missing")
 }
 
 /// The stock row that a statement returned.
-pub(super) fn counter(answer: &StatementResult) -> Option<Counter> {
+pub(crate) fn counter(answer: &StatementResult) -> Option<Counter> {
     let found = answer.records.first()?;
     Some(Counter {
         amount: found.number("amount"),
@@ -153,15 +153,15 @@ pub(super) fn counter(answer: &StatementResult) -> Option<Counter> {
 }
 
 /// The event for a write inside a transaction: `effect` if it returned a row, and unchanged if not.
-pub(super) fn stored(row: RowRef, effect: Effect, answer: &StatementResult) -> Event {
+pub(crate) fn stored(row: RowRef, effect: Effect, answer: &StatementResult) -> Event {
     let (effect, now) = match answer.records.first() {
         Some(record) => (effect, record.fields.clone()),
-        None => (Effect::Unchanged, lab::journal::event::Fields::new()),
+        None => (Effect::Unchanged, model::journal::event::Fields::new()),
     };
     Event::Stored { row, effect, now, committed: false }
 }
 
 /// The event for a read of one row.
-pub(super) fn looked(row: RowRef, answer: &StatementResult) -> Event {
+pub(crate) fn looked(row: RowRef, answer: &StatementResult) -> Event {
     Event::Looked { row, found: answer.records.first().map(|record| record.fields.clone()) }
 }

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use lab::journal::event::{Entry, Text};
-use lab::shop::{
+use model::journal::event::{Entry, Text};
+use model::shop::{
     Action, Down, Engines, FrameDetails, NoticeKind, Protection, Protections, RANDOM_FAULTS, Routing, Sale,
     Status, Stock, Traffic,
 };
@@ -31,28 +31,28 @@ use super::{
     Audit, Feed, Health, Inspector, Inventory, Journal, Limits, Messaging, OrderService, PARTITIONS,
     Progress, Results, ShopNetwork, Switches, SystemError, Tasks, Tempo, Wiring, schema, switches,
 };
-use crate::backends::broker::shop_brokers::topic_name;
-use crate::backends::broker::standing::{MemoryTopic, Topic};
-use crate::backends::store::{BackendError, RunDatabase};
-use crate::bench::{Bench, StandingSettings};
-use crate::journal::recorder::{QUEUE_MAX, Recorder};
-use crate::runs::StandingEngines;
-use crate::schedule::live::LockWaitSampler;
+use lab_runner::backends::broker::shop_brokers::topic_name;
+use lab_runner::backends::broker::standing::{MemoryTopic, Topic};
+use lab_runner::backends::store::{BackendError, RunDatabase};
+use lab_runner::bench::{Bench, StandingSettings};
+use lab_runner::journal::recorder::{QUEUE_MAX, Recorder};
+use lab_runner::runs::StandingEngines;
+use lab_runner::schedule::live::LockWaitSampler;
 
 /// Connections of the order service.
-pub(super) const SERVICE_CONNECTIONS: u64 = 6;
+pub(crate) const SERVICE_CONNECTIONS: u64 = 6;
 /// All connections of a shop: the audit, the relay, the consumers and the service.
-pub(super) const CONNECTIONS: u64 = 2 + PARTITIONS + SERVICE_CONNECTIONS;
+pub(crate) const CONNECTIONS: u64 = 2 + PARTITIONS + SERVICE_CONNECTIONS;
 /// A lease outlasts the longest payment check.
-pub(super) const LEASE_MS: u64 = 5_000;
+pub(crate) const LEASE_MS: u64 = 5_000;
 
 /// The engines and shared state that a system gives its shop, and that outlast a reset.
-pub(super) struct Resources {
+pub(crate) struct Resources {
     pub system_id: String,
     /// The shops that the system has opened so far.
     pub shops: AtomicU64,
     pub engines: StandingEngines,
-    pub engine_names: lab::spec::Engines,
+    pub engine_names: model::spec::Engines,
     pub switches: Arc<Switches>,
     pub tempo: Arc<Tempo>,
     pub feed: Arc<Feed>,
@@ -62,14 +62,14 @@ pub(super) struct Resources {
 
 /// How much of a shop runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Scope {
+pub(crate) enum Scope {
     Whole,
     /// Orders are placed, and nothing follows.
     OrderService,
 }
 
 /// The parts of one shop. Each part owns its state, and none of them knows the shop.
-pub(super) struct Shop {
+pub(crate) struct Shop {
     wiring: Wiring,
     intake: Arc<Intake>,
     orders: Arc<OrderService>,
@@ -94,7 +94,7 @@ struct Actors {
 
 impl Shop {
     /// Creates empty tables and a topic, and starts the actors.
-    pub(super) async fn open(resources: &Resources) -> Result<Arc<Self>, SystemError> {
+    pub(crate) async fn open(resources: &Resources) -> Result<Arc<Self>, SystemError> {
         let (shop, actors) = Self::set_up(resources, Scope::Whole).await?;
         let (ground, names) = (resources.engines.ground.clone(), actor_names(Scope::Whole));
         let Wiring { tasks, journal, network, .. } = &shop.wiring;
@@ -147,7 +147,7 @@ impl Shop {
             Scope::Whole => (benches.next(), (0..PARTITIONS).zip(benches.by_ref()).collect()),
             Scope::OrderService => (None, Vec::new()),
         };
-        let lab::spec::Engines { store, broker, locks } = resources.engine_names.clone();
+        let model::spec::Engines { store, broker, locks } = resources.engine_names.clone();
         let results = Arc::new(Results::new(progress.clone(), resources.switches.clone()));
         let wiring = Wiring {
             limits: resources.limits,
@@ -214,7 +214,7 @@ impl Shop {
         &self.intake
     }
 
-    pub(super) fn orders(&self) -> &OrderService {
+    pub(crate) fn orders(&self) -> &OrderService {
         &self.orders
     }
 
@@ -222,27 +222,27 @@ impl Shop {
         &self.messaging
     }
 
-    pub(super) fn audit(&self) -> &Audit {
+    pub(crate) fn audit(&self) -> &Audit {
         &self.audit
     }
 
-    pub(super) fn journal(&self) -> &Journal {
+    pub(crate) fn journal(&self) -> &Journal {
         &self.wiring.journal
     }
 
-    pub(super) fn results(&self) -> &Results {
+    pub(crate) fn results(&self) -> &Results {
         &self.wiring.results
     }
 
-    pub(super) fn races(&self) -> &Races {
+    pub(crate) fn races(&self) -> &Races {
         &self.wiring.races
     }
 
-    pub(super) fn topic(&self) -> &dyn Topic {
+    pub(crate) fn topic(&self) -> &dyn Topic {
         &*self.wiring.network.topic
     }
 
-    pub(super) fn down(&self) -> Down {
+    pub(crate) fn down(&self) -> Down {
         self.wiring.health.down()
     }
 
@@ -252,12 +252,12 @@ impl Shop {
         switches.traffic().orders_per_s == 0 && progress.last_id() == 0 && !results.has_trigger()
     }
 
-    pub(super) fn tickets_left(&self, sale: &Sale) -> Option<u64> {
+    pub(crate) fn tickets_left(&self, sale: &Sale) -> Option<u64> {
         self.wiring.products.tickets_left(sale)
     }
 
     /// Runs a read that ends with the shop, and that a caller who hangs up does not cut off in mid-statement.
-    pub(super) async fn read<T: Send + 'static, F>(
+    pub(crate) async fn read<T: Send + 'static, F>(
         &self,
         read: impl FnOnce(Arc<Reader>) -> F,
     ) -> Result<T, SystemError>
@@ -267,12 +267,12 @@ impl Shop {
         self.wiring.tasks.spawn(read(self.triggers.reader())).await.ok().flatten().ok_or_else(interrupted)?
     }
 
-    pub(super) async fn trigger(&self, action: Action) -> Result<u64, SystemError> {
+    pub(crate) async fn trigger(&self, action: Action) -> Result<u64, SystemError> {
         self.triggers.start(action).await
     }
 
     /// Writes the shop's settings, health and latest sample into a status.
-    pub(super) fn report(&self, status: &mut Status) {
+    pub(crate) fn report(&self, status: &mut Status) {
         let Wiring { engines, switches, feed, journal, progress, health, products, .. } = &self.wiring;
         // In this order, an idle system's counters are never older than its audit.
         let findings = self.audit.findings().clone();
@@ -300,14 +300,14 @@ impl Shop {
     }
 
     /// Changes the settings once the operations in flight have ended, and announces the change.
-    pub(super) async fn switch(&self, protections: Protections, traffic: Traffic) -> Result<(), SystemError> {
+    pub(crate) async fn switch(&self, protections: Protections, traffic: Traffic) -> Result<(), SystemError> {
         let Wiring { switches, feed, results, health, .. } = &self.wiring;
         let (old, before) = (switches.traffic(), switches.protections());
         if (protections, traffic.replicas) != (before, old.replicas) {
             self.races().interrupt("A switch ended the race.").await;
         }
         let switched = switches.switch(protections, traffic, self.topic()).await?;
-        if before.ordering == lab::shop::Ordering::Buffer && protections.ordering != before.ordering {
+        if before.ordering == model::shop::Ordering::Buffer && protections.ordering != before.ordering {
             self.consumers.flush_buffer();
         }
         let mut affected = switched.clone();
@@ -363,7 +363,7 @@ impl Shop {
     }
 
     /// Stops every actor, closes the connections and removes the topic. The tables stay.
-    pub(super) async fn close(&self) {
+    pub(crate) async fn close(&self) {
         if self.stop_actors().await {
             self.remove_topic().await;
         }

@@ -3,20 +3,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::shop::load::Throttle;
-use lab::shop::{Ordering, Protection, Protections, Routing, Traffic};
+use model::shop::load::Throttle;
+use model::shop::{Ordering, Protection, Protections, Routing, Traffic};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, OwnedRwLockReadGuard, RwLock, watch};
 use tokio::time::timeout;
 
 use super::SystemError;
-use crate::backends::broker::standing::Topic;
+use lab_runner::backends::broker::standing::Topic;
 
 /// How long a switch waits for the operations in flight. Under one lock, the service's connections may each have to
 /// sit out the longest payment check in turn.
 const SWITCH_WAIT_MAX: Duration = Duration::from_secs(20);
 
-pub(super) struct Switches {
+pub(crate) struct Switches {
     settings: Mutex<(Protections, Traffic)>,
     throttle: Mutex<Option<Throttle>>,
     /// Wakes the generator of the background orders.
@@ -30,14 +30,14 @@ pub(super) struct Switches {
 }
 
 /// The protections of one operation. Those of its stage cannot be switched while it exists.
-pub(super) struct Pinned {
+pub(crate) struct Pinned {
     pub protections: Protections,
     pub replicas: u64,
     _stage: OwnedRwLockReadGuard<()>,
 }
 
 impl Switches {
-    pub(super) fn new(protections: Protections, traffic: Traffic) -> Self {
+    pub(crate) fn new(protections: Protections, traffic: Traffic) -> Self {
         Self {
             settings: Mutex::new((protections, traffic)),
             throttle: Mutex::default(),
@@ -48,16 +48,16 @@ impl Switches {
         }
     }
 
-    pub(super) fn protections(&self) -> Protections {
+    pub(crate) fn protections(&self) -> Protections {
         self.settings.lock().0
     }
 
-    pub(super) fn traffic(&self) -> Traffic {
+    pub(crate) fn traffic(&self) -> Traffic {
         self.settings.lock().1
     }
 
     /// The server's limit on the background traffic, if that applies to the current settings.
-    pub(super) fn throttle(&self) -> Option<Throttle> {
+    pub(crate) fn throttle(&self) -> Option<Throttle> {
         let traffic = self.traffic();
         self.throttle.lock().filter(|throttle| match throttle {
             Throttle::Unwatched => traffic.orders_per_s > 0,
@@ -72,7 +72,7 @@ impl Switches {
     }
 
     /// The rate of background orders that is in force.
-    pub(super) fn orders_per_min(&self) -> u64 {
+    pub(crate) fn orders_per_min(&self) -> u64 {
         self.throttle().map_or(self.traffic().orders_per_s * 60, Throttle::orders_per_min)
     }
 
@@ -81,7 +81,7 @@ impl Switches {
     }
 
     /// Replaces the settings between two shops, when no operation is in flight.
-    pub(super) fn replace(&self, protections: Protections, traffic: Traffic) {
+    pub(crate) fn replace(&self, protections: Protections, traffic: Traffic) {
         *self.settings.lock() = (protections, traffic);
     }
 
@@ -105,7 +105,7 @@ impl Switches {
     }
 
     /// Switches once the operations in flight at the stages concerned have ended. Returns what changed.
-    pub(super) async fn switch(
+    pub(crate) async fn switch(
         &self,
         new: Protections,
         traffic: Traffic,
@@ -144,7 +144,7 @@ impl Switches {
 }
 
 /// The sentence that announces a switch.
-pub(super) fn announcement(protections: Protections, switched: Protection) -> String {
+pub(crate) fn announcement(protections: Protections, switched: Protection) -> String {
     let name = match switched {
         Protection::Stock if protections.is_on(switched) => {
             return format!("Stock protection on: {}", protections.value(switched).replace('-', " "));

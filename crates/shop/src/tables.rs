@@ -3,36 +3,36 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::journal::event::Record;
+use model::journal::event::Record;
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 
 use super::SystemError;
-use crate::backends::store::{BackendError, Custom, Isolation, RunDatabase, Session, Statement};
+use lab_runner::backends::store::{BackendError, Custom, Isolation, RunDatabase, Session, Statement};
 
 /// A database that has not answered for this long counts as down.
 const ANSWER_WAIT_MAX: Duration = Duration::from_secs(8);
 /// The number of the inspector's connection among the shop's.
-pub(super) const INSPECTOR: usize = 0;
+pub(crate) const INSPECTOR: usize = 0;
 
 /// The connection of the audit and of table views.
-pub(super) struct Inspector {
+pub(crate) struct Inspector {
     ground: Arc<dyn RunDatabase>,
     session: Mutex<Option<Box<dyn Session>>>,
 }
 
 impl Inspector {
-    pub(super) fn new(ground: Arc<dyn RunDatabase>) -> Self {
+    pub(crate) fn new(ground: Arc<dyn RunDatabase>) -> Self {
         Self { ground, session: Mutex::default() }
     }
 
     /// Runs one statement outside any transaction, and connects first if it has to.
-    pub(super) async fn run(&self, statement: Custom) -> Result<Vec<Record>, BackendError> {
+    pub(crate) async fn run(&self, statement: Custom) -> Result<Vec<Record>, BackendError> {
         self.run_all(Statement::Custom(statement), Vec::new()).await
     }
 
     /// Runs statements in one transaction, and returns the rows of the last.
-    pub(super) async fn transaction(&self, statements: Vec<Custom>) -> Result<Vec<Record>, BackendError> {
+    pub(crate) async fn transaction(&self, statements: Vec<Custom>) -> Result<Vec<Record>, BackendError> {
         let rest = statements.into_iter().map(Statement::Custom).chain([Statement::Commit]).collect();
         self.run_all(Statement::Begin { isolation: Isolation::ToWrite }, rest).await
     }
@@ -90,7 +90,7 @@ impl Inspector {
     }
 
     /// Closes this connection, and ends those that the shop's actors have left behind.
-    pub(super) async fn close(&self) {
+    pub(crate) async fn close(&self) {
         self.session.lock().await.take();
         // PostgreSQL would keep the locks of a backend that still waits.
         self.cut_link().await;
@@ -98,6 +98,6 @@ impl Inspector {
     }
 }
 
-pub(super) fn unavailable(error: BackendError) -> SystemError {
+pub(crate) fn unavailable(error: BackendError) -> SystemError {
     SystemError::Unavailable(format!("The database does not answer: {}", error.into_sentence()))
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use lab::shop::Traffic;
+use model::shop::Traffic;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
@@ -17,14 +17,14 @@ const THROTTLED_SAMPLE_EVERY: Duration = Duration::from_secs(1);
 const AWAITED_FOR: Duration = Duration::from_secs(5);
 
 /// The tempo of one system.
-pub(super) struct Tempo {
+pub(crate) struct Tempo {
     switches: Arc<Switches>,
     hurried_until: Mutex<Instant>,
     sampled: Notify,
 }
 
 impl Tempo {
-    pub(super) fn new(switches: Arc<Switches>) -> Self {
+    pub(crate) fn new(switches: Arc<Switches>) -> Self {
         Self { switches, hurried_until: Mutex::new(Instant::now()), sampled: Notify::new() }
     }
 

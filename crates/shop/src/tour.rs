@@ -1,12 +1,12 @@
 //! Records the tour and the lessons' scenes on shops of their own, so that pages can play them without a running system.
 
 use futures::future::join_all;
-use lab::shop::scenes::{self, SideSpec};
-use lab::shop::{ActionResult, Settings, TourRecording, TourStop, Trace};
+use model::shop::scenes::{self, SideSpec};
+use model::shop::{ActionResult, Settings, TourRecording, TourStop, Trace};
 
 use super::scenes::{SCENE_LEASE_MS, SideRunner};
 use super::{Limits, System, SystemError, Systems};
-use crate::runs::{Lab, Priority};
+use lab_runner::runs::{Lab, Priority};
 
 /// Plays one side of a scene on a new shop, and returns the result and the traces of each trigger. The last trigger has
 /// the traces of all orders.
@@ -50,7 +50,7 @@ fn player(system: &System) -> SideRunner<impl FnMut(&[ActionResult], &[Trace])> 
 }
 
 /// Starts a system for one recording, and stops it however the recording ends.
-pub(super) async fn on_new_system<T, F: Future<Output = Result<T, SystemError>>>(
+pub(crate) async fn on_new_system<T, F: Future<Output = Result<T, SystemError>>>(
     lab: Lab,
     settings: Settings,
     record: impl FnOnce(System) -> F,

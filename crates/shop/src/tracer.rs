@@ -1,11 +1,11 @@
 //! Keeps the traces of the orders of recent triggers and of a few background orders, and picks those for the feed.
 
-pub(super) mod steps;
+pub(crate) mod steps;
 
 use std::collections::{BTreeMap, VecDeque};
 
-use lab::journal::event::{Entry, Event};
-use lab::shop::{Action, Link, StepKind, TRACED_TRIGGERS, Trace, TraceFrame, TraceStep};
+use model::journal::event::{Entry, Event};
+use model::shop::{Action, Link, StepKind, TRACED_TRIGGERS, Trace, TraceFrame, TraceStep};
 
 use self::steps::Steps;
 use super::schema::order_of;
@@ -22,7 +22,7 @@ const BACKGROUND_MAX: usize = 32;
 
 /// The traces of one shop. Its lock may be held while that of the results or the evidence log is taken.
 #[derive(Default)]
-pub(super) struct Tracer {
+pub(crate) struct Tracer {
     orders: BTreeMap<u64, Traced>,
     /// Oldest first.
     triggers: VecDeque<TracedTrigger>,
@@ -60,7 +60,7 @@ struct Traced {
 
 impl Tracer {
     /// Starts to trace a trigger's orders. `last_seq` is the journal's newest entry.
-    pub(super) fn begin(&mut self, action: u64, sent: &Action, last_seq: u64) {
+    pub(crate) fn begin(&mut self, action: u64, sent: &Action, last_seq: u64) {
         let outage_seq = match sent {
             Action::Cut { target: Link::Broker } => Some(last_seq),
             Action::Restore { target: Link::Broker } => {
@@ -111,7 +111,7 @@ impl Tracer {
     }
 
     /// Adds an order to a trigger. `earlier` has the entries that it wrote before it joined.
-    pub(super) fn follow(&mut self, action: u64, order: u64, earlier: &[Entry]) {
+    pub(crate) fn follow(&mut self, action: u64, order: u64, earlier: &[Entry]) {
         let Some(trigger) = self.triggers.iter_mut().find(|trigger| trigger.action == action) else { return };
         let position = trigger.orders.len();
         let previous = trigger.orders.last().copied();
@@ -140,7 +140,7 @@ impl Tracer {
     }
 
     /// Takes the journal's next entry. With `wants_background`, it may start the trace of a background order.
-    pub(super) fn see(&mut self, entry: &Entry, wants_background: bool) {
+    pub(crate) fn see(&mut self, entry: &Entry, wants_background: bool) {
         if let Event::Marked(marked) = &entry.event {
             for event in &marked.rows {
                 if let Some(traced) = order_of(event).and_then(|order| self.orders.get_mut(&order)) {
@@ -206,7 +206,7 @@ impl Tracer {
     }
 
     /// The whole trace of an order, with its SQL.
-    pub(super) fn trace(&self, order: u64) -> Option<Trace> {
+    pub(crate) fn trace(&self, order: u64) -> Option<Trace> {
         Some(Trace { order_id: order, steps: self.orders.get(&order)?.steps.done.clone() })
     }
 

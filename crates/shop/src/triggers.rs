@@ -9,26 +9,26 @@ mod duplicate;
 mod hold;
 mod hold_writes;
 mod hot_key;
-pub(super) mod lose_response;
+pub(crate) mod lose_response;
 mod outage;
 mod pause_holder;
 mod poison;
 mod press;
 mod read_back;
-pub(super) mod rebalance;
+pub(crate) mod rebalance;
 mod redrive;
 mod reorder;
 mod repair;
 mod replay;
 mod restock;
 mod sale;
-pub(super) mod slow_consumer;
+pub(crate) mod slow_consumer;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use lab::shop::{Action, Engines, Link, NoticeKind, Process, Trigger};
+use model::shop::{Action, Engines, Link, NoticeKind, Process, Trigger};
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout};
 
@@ -208,7 +208,7 @@ struct Turns {
 
 /// Starts the triggers of one shop, and gives each the parts that it needs.
 #[derive(Clone)]
-pub(super) struct Triggers {
+pub(crate) struct Triggers {
     /// Places for triggers in progress.
     places: Arc<Semaphore>,
     turns: Turns,
@@ -222,7 +222,7 @@ pub(super) struct Triggers {
 }
 
 impl Triggers {
-    pub(super) fn new(
+    pub(crate) fn new(
         wiring: &Wiring,
         orders: Arc<OrderService>,
         inventory: Arc<Inventory>,
@@ -246,12 +246,12 @@ impl Triggers {
     }
 
     /// The reader that the triggers share with callers.
-    pub(super) fn reader(&self) -> Arc<Reader> {
+    pub(crate) fn reader(&self) -> Arc<Reader> {
         self.reader.clone()
     }
 
     /// Accepts a trigger, and returns the number of its result. The shop is not idle again before its effects have settled.
-    pub(super) async fn start(&self, action: Action) -> Result<u64, SystemError> {
+    pub(crate) async fn start(&self, action: Action) -> Result<u64, SystemError> {
         let Wiring { engines, switches, feed, journal, results, progress, health, tasks, .. } =
             self.wiring.clone();
         check_settings(&action, &switches, &engines)?;

@@ -2,33 +2,33 @@
 
 use std::ops::RangeInclusive;
 
-use lab::shop::scenes::SceneSpec;
-use lab::shop::{
+use model::shop::scenes::SceneSpec;
+use model::shop::{
     CUSTOMER_CHARS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, KAFKA, ORDERS_PER_S, OrderRequest, PAYMENT_CHECK_MS,
     RABBITMQ, RELAY_LIMIT_PER_S, REPLICAS, SceneRequest, Settings, TrafficPatch,
 };
-use lab::spec::{FieldError, LEASE_TABLE, RAFT, ZOOKEEPER};
+use model::spec::{FieldError, LEASE_TABLE, RAFT, ZOOKEEPER};
 
 use super::SystemError;
 
 /// An error repeats at most this many characters of a caller's text.
 const ECHO_CHARS_MAX: usize = 40;
 
-pub(super) fn settings(settings: &Settings) -> Result<(), SystemError> {
+pub(crate) fn settings(settings: &Settings) -> Result<(), SystemError> {
     traffic(settings.traffic)?;
     one_of("engine.store", &settings.engine.store, &["sqlite", "postgres"])?;
     one_of("engine.broker", &settings.engine.broker, &["embedded", "nats", KAFKA, RABBITMQ])?;
     one_of("engine.locks", &settings.engine.locks, &[LEASE_TABLE, RAFT, ZOOKEEPER])
 }
 
-pub(super) fn traffic(traffic: TrafficPatch) -> Result<(), SystemError> {
+pub(crate) fn traffic(traffic: TrafficPatch) -> Result<(), SystemError> {
     within("traffic.orders_per_s", traffic.orders_per_s, ORDERS_PER_S)?;
     within("traffic.replicas", traffic.replicas, REPLICAS)?;
     within("traffic.payment_check_ms", traffic.payment_check_ms, PAYMENT_CHECK_MS)?;
     within("traffic.relay_limit_per_s", traffic.relay_limit_per_s.flatten(), RELAY_LIMIT_PER_S)
 }
 
-pub(super) fn order(request: &OrderRequest, key: Option<&str>) -> Result<(), SystemError> {
+pub(crate) fn order(request: &OrderRequest, key: Option<&str>) -> Result<(), SystemError> {
     let customer = request.customer.as_deref().unwrap_or_default();
     let length = customer.chars().count();
     if length > CUSTOMER_CHARS_MAX {
@@ -50,7 +50,7 @@ pub(super) fn order(request: &OrderRequest, key: Option<&str>) -> Result<(), Sys
 }
 
 /// The scene and the side that a request names.
-pub(super) fn scene(request: &SceneRequest) -> Result<(&'static SceneSpec, usize), SystemError> {
+pub(crate) fn scene(request: &SceneRequest) -> Result<(&'static SceneSpec, usize), SystemError> {
     let scene = SceneSpec::named(&request.scene).ok_or_else(|| {
         let (given, names) = (echo(&request.scene), SceneSpec::all().map(|scene| scene.name));
         let likeness = |name: &str| strsim::sorensen_dice(&given.to_lowercase(), name);
@@ -64,15 +64,15 @@ pub(super) fn scene(request: &SceneRequest) -> Result<(&'static SceneSpec, usize
 }
 
 /// A caller's text, shortened and quoted for an error.
-pub(super) fn echo(text: &str) -> String {
+pub(crate) fn echo(text: &str) -> String {
     format!("{:?}", text.chars().take(ECHO_CHARS_MAX).collect::<String>())
 }
 
-pub(super) fn invalid(field: &str, message: String) -> SystemError {
+pub(crate) fn invalid(field: &str, message: String) -> SystemError {
     SystemError::Invalid(FieldError { field: field.into(), message })
 }
 
-pub(super) fn within(field: &str, value: Option<u64>, range: RangeInclusive<u64>) -> Result<(), SystemError> {
+pub(crate) fn within(field: &str, value: Option<u64>, range: RangeInclusive<u64>) -> Result<(), SystemError> {
     let Some(value) = value.filter(|value| !range.contains(value)) else { return Ok(()) };
     let (min, max) = range.into_inner();
     Err(invalid(field, format!("{field} is {value}; it must be a whole number from {min} to {max}.")))

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lab::shop::Engines;
+use model::shop::Engines;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -15,7 +15,7 @@ use super::{
 
 /// The handles that several parts share. Only constructors take this; each part keeps the handles that it needs.
 #[derive(Clone)]
-pub(super) struct Wiring {
+pub(crate) struct Wiring {
     pub limits: Limits,
     pub engines: Engines,
     pub switches: Arc<Switches>,
@@ -35,14 +35,14 @@ pub(super) struct Wiring {
 
 /// The tasks of one shop, which stop together.
 #[derive(Clone, Default)]
-pub(super) struct Tasks {
+pub(crate) struct Tasks {
     tracker: TaskTracker,
     stop: CancellationToken,
 }
 
 impl Tasks {
     /// Runs a task until it ends or the shop stops; it yields `None` in the second case.
-    pub(super) fn spawn<T: Send + 'static>(
+    pub(crate) fn spawn<T: Send + 'static>(
         &self,
         task: impl Future<Output = T> + Send + 'static,
     ) -> JoinHandle<Option<T>> {
@@ -50,7 +50,7 @@ impl Tasks {
     }
 
     /// Stops all tasks. The first caller waits for their end, and gets true.
-    pub(super) async fn stop(&self) -> bool {
+    pub(crate) async fn stop(&self) -> bool {
         self.stop.cancel();
         let is_first = self.tracker.close();
         if is_first {

@@ -8,16 +8,16 @@ use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::sleep;
 
-use crate::bench::{Bench, Halt};
+use lab_runner::bench::{Bench, Halt};
 
 /// The wait between two tries to reach an engine. An actor tries for as long as its system runs.
-pub(super) const RECONNECT_EVERY: Duration = Duration::from_millis(200);
+pub(crate) const RECONNECT_EVERY: Duration = Duration::from_millis(200);
 
 /// How often the relay and the consumers poll while all orders have settled. A new event wakes them at once.
-pub(super) const IDLE_POLL_EVERY: Duration = Duration::from_secs(1);
+pub(crate) const IDLE_POLL_EVERY: Duration = Duration::from_secs(1);
 
 /// Benches that requests borrow, first come first served.
-pub(super) struct Pool {
+pub(crate) struct Pool {
     idle: Arc<Mutex<Vec<Bench>>>,
     free: Arc<Semaphore>,
     /// The queue of operations that have not started.
@@ -25,14 +25,14 @@ pub(super) struct Pool {
 }
 
 /// A borrowed bench; it returns to the pool when dropped.
-pub(super) struct Worker {
+pub(crate) struct Worker {
     bench: Option<Bench>,
     idle: Arc<Mutex<Vec<Bench>>>,
     _permit: Option<OwnedSemaphorePermit>,
 }
 
 impl Pool {
-    pub(super) fn new(benches: Vec<Bench>) -> Self {
+    pub(crate) fn new(benches: Vec<Bench>) -> Self {
         let free = Arc::new(Semaphore::new(benches.len()));
         Self { free, idle: Arc::new(Mutex::new(benches)), entrance: ().into() }
     }
@@ -43,7 +43,7 @@ impl Pool {
         self.entrance.lock().await
     }
 
-    pub(super) async fn borrow(&self) -> Worker {
+    pub(crate) async fn borrow(&self) -> Worker {
         let permit = self.free.clone().acquire_owned().await.ok();
         let bench = self.idle.lock().pop();
         if bench.is_none() {
@@ -54,7 +54,7 @@ impl Pool {
     }
 
     /// Closes the connections.
-    pub(super) fn close(&self) {
+    pub(crate) fn close(&self) {
         self.idle.lock().clear();
     }
 }
@@ -80,7 +80,7 @@ impl Drop for Worker {
 }
 
 /// Returns when the bench has a working connection without an open transaction.
-pub(super) async fn recover(bench: &mut Bench, halt: &Halt) {
+pub(crate) async fn recover(bench: &mut Bench, halt: &Halt) {
     if matches!(halt, Halt::Refused(_)) && bench.rollback().await.is_ok() {
         return;
     }

@@ -1,43 +1,43 @@
 //! Tests the dashboard's standing shop on real engines, and compares what it reports with its tables.
 
 #[cfg(feature = "kafka")]
-#[path = "system/brokers.rs"]
+#[path = "shop/brokers.rs"]
 mod brokers;
-#[path = "system/comparison.rs"]
+#[path = "shop/comparison.rs"]
 mod comparison;
-#[path = "system/copied_advice.rs"]
+#[path = "shop/copied_advice.rs"]
 mod copied_advice;
-#[path = "system/database_errors.rs"]
+#[path = "shop/database_errors.rs"]
 mod database_errors;
-#[path = "system/flow.rs"]
+#[path = "shop/flow.rs"]
 mod flow;
-#[path = "system/harness.rs"]
+#[path = "shop/harness.rs"]
 mod harness;
-#[path = "system/load.rs"]
+#[path = "shop/load.rs"]
 mod load;
-#[path = "system/nats_outages.rs"]
+#[path = "shop/nats_outages.rs"]
 mod nats_outages;
-#[path = "system/operation.rs"]
+#[path = "shop/operation.rs"]
 mod operation;
-#[path = "system/race.rs"]
+#[path = "shop/race.rs"]
 mod race;
-#[path = "system/random_faults.rs"]
+#[path = "shop/random_faults.rs"]
 mod random_faults;
-#[path = "system/relay.rs"]
+#[path = "shop/relay.rs"]
 mod relay;
-#[path = "system/repairs.rs"]
+#[path = "shop/repairs.rs"]
 mod repairs;
-#[path = "system/results.rs"]
+#[path = "shop/results.rs"]
 mod results;
-#[path = "system/scale_out.rs"]
+#[path = "shop/scale_out.rs"]
 mod scale_out;
-#[path = "system/scenes.rs"]
+#[path = "shop/scenes.rs"]
 mod scenes;
-#[path = "system/sequences.rs"]
+#[path = "shop/sequences.rs"]
 mod sequences;
-#[path = "system/traces.rs"]
+#[path = "shop/traces.rs"]
 mod traces;
-#[path = "system/triggers.rs"]
+#[path = "shop/triggers.rs"]
 mod triggers;
-#[path = "system/twins.rs"]
+#[path = "shop/twins.rs"]
 mod twins;

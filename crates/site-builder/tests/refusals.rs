@@ -7,7 +7,7 @@ fn missing_wasm_is_named_and_nothing_is_written() {
     let temporary = tempfile::tempdir().expect("a temporary folder");
     let folder = temporary.path().join("site");
     let missing = folder.join("app.wasm");
-    let output = Command::new(env!("CARGO_BIN_EXE_builder"))
+    let output = Command::new(env!("CARGO_BIN_EXE_site-builder"))
         .arg("--site")
         .arg(&folder)
         .arg("--wasm")

@@ -1,6 +1,6 @@
 //! Why a script could not be read or run.
 
-pub use script_report::ScriptError;
+pub use check_report::ScriptError;
 pub(crate) use text::clip;
 
 /// Why there is no report.

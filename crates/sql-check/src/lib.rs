@@ -4,10 +4,10 @@
 //! interleaving, or the start of one. `docs/test/sql.md` describes the format.
 //!
 //! ```
-//! use script::{Options, Script, Verdict};
+//! use sql_check::{Options, Script, Verdict};
 //!
 //! # #[tokio::main(flavor = "current_thread")]
-//! # async fn main() -> Result<(), script::Failure> {
+//! # async fn main() -> Result<(), sql_check::Failure> {
 //! let text = "
 //! -- @setup
 //! create table counter (n int);
@@ -18,7 +18,7 @@
 //! -- @invariant both increments count
 //! select n = 2 from counter;
 //! ";
-//! let checked = script::check(&Script::parse(text, None)?, &Options::default(), |_| ()).await?;
+//! let checked = sql_check::check(&Script::parse(text, None)?, &Options::default(), |_| ()).await?;
 //! assert_eq!(checked.report.verdict, Verdict::Broken);
 //! # Ok(())
 //! # }
@@ -52,16 +52,16 @@ mod syntax;
 mod value;
 mod worker;
 
+pub use check_report::{
+    Cause, CauseKind, Database, ERROR_INVARIANT, Ending, ErrorCount, ErrorExample, Explanation, Interleaving,
+    InvariantResult, InvariantValue, Played, Progress, Report, SERIAL_INVARIANT, SerialOrders, Step,
+    StepError, Table, Unfinished, Verdict, is_folded, text,
+};
 pub use failure::{Failure, ScriptError};
 pub use journal::{Journal, Replay};
 pub use options::Options;
 pub use pool::Pool;
 pub use query::query;
-pub use script_report::{
-    Cause, CauseKind, Database, ERROR_INVARIANT, Ending, ErrorCount, ErrorExample, Explanation, Interleaving,
-    InvariantResult, InvariantValue, Played, Progress, Report, SERIAL_INVARIANT, SerialOrders, Step,
-    StepError, Table, Unfinished, Verdict, is_folded, text,
-};
 pub use syntax::assumptions::without_assumption;
 pub use syntax::{Format, Script};
 

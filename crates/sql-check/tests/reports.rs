@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use script::{CauseKind, Checked, ERROR_INVARIANT, Journal, Options, Replay, Script, Verdict, examples};
+use sql_check::{CauseKind, Checked, ERROR_INVARIANT, Journal, Options, Replay, Script, Verdict, examples};
 
 const SETUP: &str = "-- @setup
 create table t (id int primary key, n int);
@@ -33,7 +33,7 @@ fn options() -> Options {
 
 async fn check_text(text: &str, options: &Options, jobs: usize, fail_on_error: bool) -> Checked {
     let options = Options { jobs, fail_on_error, ..options.clone() };
-    let checked = script::check(&Script::parse(text, None).unwrap(), &options, |_| ()).await;
+    let checked = sql_check::check(&Script::parse(text, None).unwrap(), &options, |_| ()).await;
     checked.unwrap_or_else(|failure| panic!("{failure}\n{text}"))
 }
 
@@ -183,7 +183,7 @@ async fn a_statement_that_waited_is_blamed_for_the_rows_that_it_missed() {
         let (steps, cause) = (checked.report.counterexample, checked.report.explanation.unwrap().cause);
         let waiter = steps.iter().position(|step| step.waits_for.is_some()).unwrap();
         let is_missed =
-            |step: &script::Step| step.session != steps[waiter].session && step.sql.starts_with(missed);
+            |step: &sql_check::Step| step.session != steps[waiter].session && step.sql.starts_with(missed);
         let cause = cause.unwrap_or_else(|| panic!("{steps:#?}"));
         assert_eq!(cause.kind, Some(CauseKind::StaleSnapshot), "{cause:?}");
         assert!(

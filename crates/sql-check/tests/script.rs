@@ -30,7 +30,7 @@ mod verdicts;
 
 use std::time::Duration;
 
-use script::{Database, Failure, Options, Report, Script, ScriptError};
+use sql_check::{Database, Failure, Options, Report, Script, ScriptError};
 use test_support::is_full_tier;
 
 /// The servers that the tests have, and a statement timeout that a busy machine does not reach.
@@ -44,7 +44,9 @@ fn options() -> Options {
 }
 
 async fn try_check(text: &str, database: Database, options: &Options) -> Result<Report, Failure> {
-    script::check(&Script::parse(text, Some(database))?, options, |_| ()).await.map(|checked| checked.report)
+    sql_check::check(&Script::parse(text, Some(database))?, options, |_| ())
+        .await
+        .map(|checked| checked.report)
 }
 
 async fn check(text: &str, database: Database) -> Report {

@@ -16,7 +16,7 @@ mod sessions;
 
 use std::time::Duration;
 
-use script::{Database, Failure, Options, Report, Script};
+use sql_check::{Database, Failure, Options, Report, Script};
 
 use plain::Plain;
 
@@ -35,7 +35,9 @@ fn untrusted() -> Options {
 }
 
 async fn try_check(text: &str, database: Database, options: &Options) -> Result<Report, Failure> {
-    script::check(&Script::parse(text, Some(database))?, options, |_| ()).await.map(|checked| checked.report)
+    sql_check::check(&Script::parse(text, Some(database))?, options, |_| ())
+        .await
+        .map(|checked| checked.report)
 }
 
 async fn check(text: &str, database: Database, options: &Options) -> Report {

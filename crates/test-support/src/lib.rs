@@ -1,4 +1,4 @@
-//! Starts the servers that the workspace's tests need, with the scripts `server/engine/throwaway-*.sh`.
+//! Starts the servers that the workspace's tests need, with the scripts `crates/test-support/throwaway-*.sh`.
 //!
 //! Plain `cargo test` starts no server. A test that needs one is ignored, and its reason ends with the command that runs
 //! it: `#[ignore = "needs PostgreSQL: ./dev test"]`, or `./dev test more` for any other server.
@@ -47,7 +47,7 @@ pub fn psql() -> PathBuf {
 /// Returns the command `throwaway-NAME.sh`.
 fn script(name: &str) -> Command {
     assert!(runs_ignored_tests(), "{HOW_TO_MARK}");
-    Command::new(format!("{}/../engine/throwaway-{name}.sh", env!("CARGO_MANIFEST_DIR")))
+    Command::new(format!("{}/throwaway-{name}.sh", env!("CARGO_MANIFEST_DIR")))
 }
 
 fn runs_ignored_tests() -> bool {

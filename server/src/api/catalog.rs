@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::Method;
 use axum::routing::get;
-use lab::spec::catalog::Catalog;
+use model::spec::catalog::Catalog;
 
 use crate::api::calls::{Call, Content, SuccessResponse};
 use crate::state::AppState;

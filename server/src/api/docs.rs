@@ -141,7 +141,7 @@ fn example(text: &'static str) -> impl IntoView {
 }
 
 /// Renders an error. With `has_anchor`, it is the target of its type URI.
-fn error_entry(problem: lab::journal::wire::Problem, has_anchor: bool) -> impl IntoView {
+fn error_entry(problem: model::journal::wire::Problem, has_anchor: bool) -> impl IntoView {
     let name = problem.kind.rsplit('/').next().unwrap_or_default().to_owned();
     let anchor = has_anchor.then(|| name.clone());
     view! { <dt id=anchor>{problem.status}" "<code>{name}</code></dt><dd>{problem.detail}</dd> }

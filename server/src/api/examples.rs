@@ -69,11 +69,11 @@ pub(super) const MOVE: &str =
 
 #[cfg(test)]
 mod tests {
-    use lab::journal::event::Entry;
-    use lab::journal::hand::{ManualMove, Offer};
-    use lab::journal::wire::{Frame, RunSummary};
-    use lab::spec::Spec;
-    use lab::story::Story;
+    use model::journal::event::Entry;
+    use model::journal::hand::{ManualMove, Offer};
+    use model::journal::wire::{Frame, RunSummary};
+    use model::spec::Spec;
+    use model::story::Story;
 
     use super::*;
 

@@ -11,9 +11,9 @@ use axum::Json;
 use axum::extract::{FromRequestParts, Path, Request, State};
 use axum::http::HeaderMap;
 use axum::http::request::Parts;
-use script::{Database, Failure, Options, Played, Verdict};
-use script_report::exercise::{About, Grade, QueuePlace};
+use check_report::exercise::{About, Grade, QueuePlace};
 use serde_json::{Value, json};
+use sql_check::{Database, Failure, Options, Played, Verdict};
 use uuid::Uuid;
 
 pub(super) use self::calls::{ATTEMPT, LIST, PLAY, SHOW};

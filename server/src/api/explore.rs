@@ -3,7 +3,7 @@
 use axum::extract::State;
 use axum::http::Method;
 use axum::routing::post;
-use lab::search::explore::Reduced;
+use model::search::explore::Reduced;
 
 use super::many_runs::WithSession;
 use super::query::Pairs;

@@ -7,7 +7,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use lab::journal::wire::{RunState, RunSummary};
+use model::journal::wire::{RunState, RunSummary};
 
 use super::query::Pairs;
 use super::{RunId, runs};

@@ -4,8 +4,8 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, Method};
 use axum::routing::{get, put};
-use lab::journal::event::ENTRIES_MAX;
-use lab::journal::wire::{Followed, View, ViewState};
+use model::journal::event::ENTRIES_MAX;
+use model::journal::wire::{Followed, View, ViewState};
 use text::clip;
 
 use super::calls::{Call, Content, Parameter, ParameterType, SuccessResponse};

@@ -4,9 +4,9 @@ use axum::Json;
 use axum::extract::{FromRequest, Request, State};
 use axum::http::{HeaderMap, Method};
 use axum::routing::{get, post};
-use engine::Lab;
-use lab::journal::hand::{IDLE_S_MAX, MANUAL_OUTAGE_S_MAX, ManualMove, Offer, PAUSED_S_MAX};
-use lab::spec::{FieldError, FieldErrors};
+use lab_runner::Lab;
+use model::journal::hand::{IDLE_S_MAX, MANUAL_OUTAGE_S_MAX, ManualMove, Offer, PAUSED_S_MAX};
+use model::spec::{FieldError, FieldErrors};
 
 use super::runs::{check_owner, find};
 use super::{RunId, examples};

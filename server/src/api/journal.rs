@@ -8,10 +8,10 @@ use axum::extract::State;
 use axum::http::{Method, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use engine::Lab;
 use futures::{StreamExt, stream};
-use lab::journal::event::Entry;
-use lab::spec::dice::SEED_MAX;
+use lab_runner::Lab;
+use model::journal::event::Entry;
+use model::spec::dice::SEED_MAX;
 
 use super::query::Pairs;
 use super::{RunId, runs};

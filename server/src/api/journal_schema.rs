@@ -4,8 +4,8 @@ use axum::Json;
 use axum::http::{Method, header};
 use axum::response::IntoResponse;
 use axum::routing::get;
-use lab::checks;
-use lab::journal::event::Entry;
+use model::checks;
+use model::journal::event::Entry;
 use schemars::Schema;
 
 use crate::api::calls::{Call, Content, SuccessResponse};

@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::http::HeaderMap;
-use engine::search::matrix::MatrixError;
+use lab_runner::search::matrix::MatrixError;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio_util::sync::CancellationToken;
 

@@ -3,7 +3,7 @@
 use axum::extract::State;
 use axum::http::Method;
 use axum::routing::post;
-use lab::search::matrix::Matrix;
+use model::search::matrix::Matrix;
 
 use super::many_runs::WithSession;
 use super::query::Pairs;

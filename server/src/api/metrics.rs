@@ -14,7 +14,7 @@ use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use lab::journal::wire::RunState;
+use model::journal::wire::RunState;
 use parking_lot::Mutex;
 
 use crate::api::calls::{Call, Content, Limit, SuccessResponse};

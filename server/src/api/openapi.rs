@@ -6,16 +6,16 @@ mod spec_schema;
 use axum::Json;
 use axum::http::Method;
 use axum::routing::get;
-use lab::journal::event::Entry;
-use lab::journal::hand::{ManualMove, Offer};
-use lab::journal::wire::{Followed, Frame, Problem, RunSummary};
-use lab::search::explore::Reduced;
-use lab::search::matrix::Matrix;
-use lab::search::sweep::Sweep;
-use lab::shop;
-use lab::spec::Spec;
-use lab::spec::catalog::Catalog;
-use lab::story::Story;
+use model::journal::event::Entry;
+use model::journal::hand::{ManualMove, Offer};
+use model::journal::wire::{Followed, Frame, Problem, RunSummary};
+use model::search::explore::Reduced;
+use model::search::matrix::Matrix;
+use model::search::sweep::Sweep;
+use model::shop;
+use model::spec::Spec;
+use model::spec::catalog::Catalog;
+use model::story::Story;
 use schemars::generate::{SchemaGenerator, SchemaSettings};
 use serde_json::{Map, Value, json};
 
@@ -183,7 +183,7 @@ fn system_parameters(call: &Call) -> impl Iterator<Item = Value> {
         in_path(
             "anomaly",
             "The kind of anomaly.",
-            json!({ "type": "string", "enum": lab::shop::AnomalyKind::ALL }),
+            json!({ "type": "string", "enum": model::shop::AnomalyKind::ALL }),
         ),
         in_path("order_id", "The id of the order.", json!({ "type": "integer", "minimum": 1 })),
         call.refusals.contains(&NOT_YOURS).then(|| header(TOKEN_HEADER.as_str(), token)),
@@ -256,7 +256,7 @@ fn content(content: &Content) -> Value {
 }
 
 /// Returns every error that a call can return: the common ones and its own.
-pub(crate) fn refusals(call: &Call) -> Vec<lab::journal::wire::Problem> {
+pub(crate) fn refusals(call: &Call) -> Vec<model::journal::wire::Problem> {
     let origin = call.minds_origin().then_some(ORIGIN_REFUSAL);
     let joined = (!login::OPEN.contains(&call.path)).then_some(JOIN_REFUSAL);
     let named = |name: &str| {
@@ -301,7 +301,7 @@ fn schemas() -> Map<String, Value> {
     generator.subschema_for::<shop::Frame>();
     generator.subschema_for::<shop::FrameDetails>();
     generator.subschema_for::<shop::BrokerState>();
-    generator.subschema_for::<lab::shop::comparison::Comparison>();
+    generator.subschema_for::<model::shop::comparison::Comparison>();
     generator.subschema_for::<shop::Held>();
     generator.subschema_for::<shop::MarkedRows>();
     generator.subschema_for::<shop::OrderPlaced>();
@@ -354,7 +354,7 @@ mod tests {
         assert_eq!(of("hardships/items/required"), json!(["at"]));
         assert_eq!(of("hardships/items/properties/at/oneOf/0/type"), "string");
         assert_eq!(of("hardships/items/properties/at/oneOf/1/required"), json!(["actor", "step"]));
-        assert_eq!(of("hardships/items/properties/for_ms/maximum"), lab::spec::DURATION_MS_MAX);
+        assert_eq!(of("hardships/items/properties/for_ms/maximum"), model::spec::DURATION_MS_MAX);
     }
 
     #[test]

@@ -6,7 +6,7 @@ use axum::extract::{FromRequestParts, Query, Request};
 use axum::http::request::Parts;
 use axum::middleware::Next;
 use axum::response::Response;
-use lab::spec::{FieldError, FieldErrors};
+use model::spec::{FieldError, FieldErrors};
 use text::clip;
 
 use crate::http::problem::ApiError;

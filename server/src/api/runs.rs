@@ -8,8 +8,8 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use engine::{DeleteResult, Priority};
-use lab::journal::wire::{RunState, RunSummary};
+use lab_runner::{DeleteResult, Priority};
+use model::journal::wire::{RunState, RunSummary};
 use serde::Serialize;
 use tokio::time::{Instant, sleep};
 
@@ -163,7 +163,7 @@ async fn set_pin(
     if state.lab.pin(&id, pinned).await? {
         find(&state, id).await.map(Json)
     } else {
-        Err(ApiError::PinsFull { max: engine::PINNED_BYTES_MAX })
+        Err(ApiError::PinsFull { max: lab_runner::PINNED_BYTES_MAX })
     }
 }
 

@@ -9,8 +9,8 @@ use axum::Json;
 use axum::extract::{FromRequestParts, Path, Request, State};
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
-use script::{Database, Ending, Options, Progress, Report, Step, Verdict, examples};
 use serde_json::{Value, json};
+use sql_check::{Database, Ending, Options, Progress, Report, Step, Verdict, examples};
 
 use self::runner::Caller;
 use super::many_runs::{WithSession, with_session};
@@ -69,7 +69,7 @@ async fn check(
     let ticket = state.scripts.admit(script.database(), caller, id)?;
     let on_progress = ticket.on_progress();
     let work = move |options: Options| async move {
-        Ok(script::check(&script, &options, on_progress).await?.report)
+        Ok(sql_check::check(&script, &options, on_progress).await?.report)
     };
     let (mut report, is_timed_out) = ticket.run(work).await?;
     finish(&mut report, caller, is_timed_out);
@@ -98,7 +98,7 @@ async fn play(
 ) -> Result<Response, ApiError> {
     let (script, choices) = body::play(request).await?;
     let ticket = state.scripts.admit(script.database(), caller, None)?;
-    let work = move |options: Options| async move { script::play(&script, &options, &choices).await };
+    let work = move |options: Options| async move { sql_check::play(&script, &options, &choices).await };
     let (mut played, _) = ticket.run(work).await?;
     trim(&mut played.interleaving.steps, played.interleaving.ending.as_mut());
     Ok(with_session(&session, played).into_response())

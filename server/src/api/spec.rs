@@ -1,7 +1,7 @@
 //! Extracts a spec from a request body, or reports all of its errors.
 
 use axum::extract::{FromRequest, Request};
-use lab::spec::{FieldError, FieldErrors, Spec};
+use model::spec::{FieldError, FieldErrors, Spec};
 
 use crate::http::json_body::body;
 use crate::http::problem::ApiError;

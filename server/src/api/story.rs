@@ -6,7 +6,7 @@ use axum::extract::State;
 use axum::http::Method;
 use axum::response::{Html, IntoResponse, Response};
 use axum::routing::get;
-use lab::story::{SENTENCES_MAX, SUGGESTIONS_MAX};
+use model::story::{SENTENCES_MAX, SUGGESTIONS_MAX};
 
 use super::query::Pairs;
 use super::{RunId, runs};

@@ -3,7 +3,7 @@
 use axum::extract::State;
 use axum::http::Method;
 use axum::routing::post;
-use lab::search::sweep::Sweep;
+use model::search::sweep::Sweep;
 
 use super::many_runs::WithSession;
 use super::query::Pairs;

@@ -15,12 +15,12 @@ use axum::extract::{FromRequestParts, Path, RawPathParams, Request, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use engine::Priority;
-use engine::shop::System;
-use lab::shop::{
+use lab_runner::Priority;
+use model::shop::{
     Action, ActionResult, BrokerState, Evidence, Held, MarkedRows, OrderRequest, Patch, RESULTS_KEPT,
     RowFilter, Settings, Status, TABLE_ROWS_MAX, TRACED_TRIGGERS, Trace, Traffic,
 };
+use shop::System;
 use text::clip;
 
 use self::owners::Owner;

@@ -1,6 +1,6 @@
 //! What the teacher currently asks of the guests, and the page on which they do it.
 
-use lab::shop::incidents::INCIDENTS as ALL_INCIDENTS;
+use model::shop::incidents::INCIDENTS as ALL_INCIDENTS;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use app::parts::predict::Guess;
-use lab::journal::wire::View;
-use lab::spec::Spec;
+use model::journal::wire::View;
+use model::spec::Spec;
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 

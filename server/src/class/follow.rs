@@ -9,8 +9,8 @@ use axum::http::HeaderMap;
 use axum::http::header::REFERER;
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
-use lab::journal::wire::{Followed, RunSummary, ViewState};
 use leptos::prelude::*;
+use model::journal::wire::{Followed, RunSummary, ViewState};
 use parking_lot::Mutex;
 
 use super::links::DASHBOARD;

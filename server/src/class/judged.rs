@@ -1,8 +1,8 @@
 //! Reads the journal of a short run, to grade a vote or a challenge.
 
-use engine::{Error, Lab};
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::Verdict;
+use lab_runner::{Error, Lab};
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::Verdict;
 
 /// The most entries that are read. The runs of lessons and challenges are far shorter.
 const ENTRIES_MAX: usize = 5_000;

@@ -10,9 +10,9 @@ use axum::middleware::Next;
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::get;
 use axum::{Extension, Router};
-use lab::spec::query;
 use leptos::nonce::Nonce;
 use leptos::prelude::*;
+use model::spec::query;
 use serde::Deserialize;
 
 use crate::class::plain::{Alert, Layout, is_local_link};

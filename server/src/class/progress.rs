@@ -7,12 +7,12 @@ use axum::extract::{Form, Path, RawQuery, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
-use lab::journal::wire::ViewState;
-use lab::shop::incidents::Incident;
-use lab::teaching::challenge::{ChallengeResult, struck};
 use leptos::prelude::*;
-use script::Table;
+use model::journal::wire::ViewState;
+use model::shop::incidents::Incident;
+use model::teaching::challenge::{ChallengeResult, struck};
 use serde::Deserialize;
+use sql_check::Table;
 use text::clip;
 
 use super::activity::{Activity, CHALLENGES, EXERCISES, INCIDENTS};

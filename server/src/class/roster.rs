@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
 use axum::http::HeaderMap;
-use lab::shop::CUSTOMER_CHARS_MAX;
+use model::shop::CUSTOMER_CHARS_MAX;
 use parking_lot::{Mutex, MutexGuard};
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -3,8 +3,8 @@
 //! The projector's window has one shop for scenes and another for the console, and returns to both.
 
 use axum::http::HeaderMap;
-use engine::shop::System;
-use lab::shop::Action;
+use model::shop::Action;
+use shop::System;
 
 use super::activity::SALE_KEY;
 use super::buy::INVITATION;

@@ -14,10 +14,10 @@ use axum::http::header::REFERER;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::get;
-use lab::journal::wire::ViewState;
-use lab::spec::catalog::Catalog;
-use lab::teaching::lesson_file::Lessons;
 use leptos::prelude::*;
+use model::journal::wire::ViewState;
+use model::spec::catalog::Catalog;
+use model::teaching::lesson_file::Lessons;
 use serde::Deserialize;
 
 pub(super) use self::saved::SavedStop;

@@ -12,10 +12,10 @@ use axum::extract::{Form, RawQuery, State};
 use axum::http::HeaderMap;
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
-use engine::Priority;
-use lab::journal::wire::{View, ViewState};
-use lab::spec::{Pace, Spec};
+use lab_runner::Priority;
 use leptos::prelude::*;
+use model::journal::wire::{View, ViewState};
+use model::spec::{Pace, Spec};
 use serde::Deserialize;
 use uuid::Uuid;
 

@@ -7,8 +7,8 @@ use axum::extract::{Form, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
-use lab::shop::CUSTOMER_CHARS_MAX;
 use leptos::prelude::*;
+use model::shop::CUSTOMER_CHARS_MAX;
 use serde::Deserialize;
 
 use super::activity::Kind;

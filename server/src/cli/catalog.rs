@@ -1,6 +1,6 @@
 //! `interleave catalog`: prints what a spec can name.
 
-use lab::spec::catalog::{Catalog, ScenarioCard, Setting};
+use model::spec::catalog::{Catalog, ScenarioCard, Setting};
 
 use super::arguments::CatalogArguments;
 use super::exit::{Exit, Failure};

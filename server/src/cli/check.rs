@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use indicatif::ProgressBar;
 pub(super) use journal::{is_journal, judge, replay};
-use script::limits::FILE_BYTES_MAX;
-use script::{Checked, Format, Options, Progress, Script, Verdict};
+use sql_check::limits::FILE_BYTES_MAX;
+use sql_check::{Checked, Format, Options, Progress, Script, Verdict};
 
 use super::arguments::{CheckArguments, StatementArguments};
 use super::exit::{Exit, Failure};
@@ -34,7 +34,7 @@ pub(super) async fn check(arguments: CheckArguments) -> Result<Exit, Failure> {
         arguments.store
     };
     let is_default = is_unnamed && store.is_none();
-    let fail = |error: script::Failure| {
+    let fail = |error: sql_check::Failure| {
         let advice = default_database::after_failure(&error, &engines).filter(|_| is_default);
         let mut failure = failure(error, path, &engines);
         failure.sentence.extend(advice.map(|advice| format!(" {advice}")));
@@ -64,7 +64,7 @@ pub(super) async fn check(arguments: CheckArguments) -> Result<Exit, Failure> {
     spinner.enable_steady_tick(SPINNER_TICK);
     let shown_on = spinner.clone();
     let on_progress = move |progress| shown_on.set_message(describe(progress));
-    let checked = script::check(&script, &options, on_progress).await;
+    let checked = sql_check::check(&script, &options, on_progress).await;
     spinner.finish_and_clear();
     let Checked { mut report, journal } = checked.map_err(fail)?;
     let notice = default_database::notice(&engines).filter(|_| is_default);
@@ -104,9 +104,9 @@ pub(super) fn options(engines: &Engines, limit: &StatementArguments) -> Result<O
     Ok(options)
 }
 
-pub(super) fn failure(failure: script::Failure, path: &Path, engines: &Engines) -> Failure {
+pub(super) fn failure(failure: sql_check::Failure, path: &Path, engines: &Engines) -> Failure {
     let (exit, sentence) = match &failure {
-        script::Failure::Script(error) => {
+        sql_check::Failure::Script(error) => {
             let remedy = if error.message.contains("s a statement") {
                 " --statement-timeout raises the limit."
             } else {
@@ -114,9 +114,9 @@ pub(super) fn failure(failure: script::Failure, path: &Path, engines: &Engines) 
             };
             (Exit::BadSpec, format!("{}, {}.{remedy}", shown(path), error.to_string().trim_end_matches('.')))
         }
-        script::Failure::Choice(sentence) => (Exit::BadSpec, sentence.clone()),
-        script::Failure::Engine(sentence) => (Exit::NoEngine, engines.mask(sentence)),
-        script::Failure::Cancelled => (Exit::Undecided, failure.to_string()),
+        sql_check::Failure::Choice(sentence) => (Exit::BadSpec, sentence.clone()),
+        sql_check::Failure::Engine(sentence) => (Exit::NoEngine, engines.mask(sentence)),
+        sql_check::Failure::Cancelled => (Exit::Undecided, failure.to_string()),
     };
     Failure { exit, sentence }
 }

@@ -3,14 +3,14 @@
 use std::path::Path;
 use std::process::Command;
 
-use engine::backends::broker::nats::Nats;
-use engine::backends::store::postgres::Database;
-use engine::{Config, Lab};
-use lab::journal::event::Event;
-use lab::spec::catalog::{Catalog, EngineCard};
-use lab::spec::schedule::Schedule;
-use lab::spec::{Pace, Spec};
-use lab::teaching::lesson_file::Lessons;
+use lab_runner::backends::broker::nats::Nats;
+use lab_runner::backends::store::postgres::Database;
+use lab_runner::{Config, Lab};
+use model::journal::event::Event;
+use model::spec::catalog::{Catalog, EngineCard};
+use model::spec::schedule::Schedule;
+use model::spec::{Pace, Spec};
+use model::teaching::lesson_file::Lessons;
 
 use super::arguments::ServeArguments;
 use super::exit::{Exit, Failure};
@@ -207,7 +207,7 @@ async fn talk(
                     catalog.engines.iter_mut().filter(|card| card.name == "postgres" || card.port == "log");
                 of_postgres.for_each(|card| card.available = true);
             }
-            catalog.lessons = engine::content::lessons::cards(lessons, &catalog);
+            catalog.lessons = lab_runner::content::lessons::cards(lessons, &catalog);
             talk.problems_with(&catalog, lessons)
         }
         // The engine checks have reported this.
@@ -284,20 +284,20 @@ async fn nats_permissions(engines: &Engines) -> Option<Finding> {
 async fn scripts(engines: &Engines) -> Vec<Finding> {
     let mut findings = Vec::new();
     for (database, url) in
-        [(script::Database::Postgres, &engines.postgres), (script::Database::Mysql, &engines.mysql)]
+        [(sql_check::Database::Postgres, &engines.postgres), (sql_check::Database::Mysql, &engines.mysql)]
     {
         if url.is_none() {
             continue;
         }
         let (trusted, title) = (engines.script_options(), database.title());
-        let untrusted = script::Options { untrusted: true, ..trusted.clone() };
-        findings.extend(match script::probe(database, &untrusted).await {
+        let untrusted = sql_check::Options { untrusted: true, ..trusted.clone() };
+        findings.extend(match sql_check::probe(database, &untrusted).await {
             Ok(server) => Some(Ok(format!("SQL scripts run on {server}, also from the page"))),
-            Err(_) => match script::probe(database, &trusted).await {
+            Err(_) => match sql_check::probe(database, &trusted).await {
                 Ok(server) => Some(Ok(format!(
                     "SQL scripts run on {server} with `check` only: no login can be created"
                 ))),
-                Err(error) if database == script::Database::Mysql => Some(Err(Failure {
+                Err(error) if database == sql_check::Database::Mysql => Some(Err(Failure {
                     exit: Exit::NoEngine,
                     sentence: format!("SQL scripts do not run on {title}: {error}"),
                 })),

@@ -1,6 +1,6 @@
 //! Parses `--engine NAME=URL`.
 
-use lab::shop::{KAFKA, RABBITMQ};
+use model::shop::{KAFKA, RABBITMQ};
 use text::clip;
 
 use super::exit::Failure;

@@ -2,8 +2,8 @@
 
 use std::process::ExitCode;
 
-use engine::{OpenError, StartError};
-use lab::spec::FieldErrors;
+use lab_runner::{OpenError, StartError};
+use model::spec::FieldErrors;
 
 /// The exit code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! Compares a verdict with `--expect` to choose the exit code.
 
-use lab::journal::verdict::{Judgement, Ruling, Verdict};
+use model::journal::verdict::{Judgement, Ruling, Verdict};
 
 use super::exit::{Exit, Failure};
 

@@ -1,7 +1,7 @@
 //! `interleave explore`: runs a spec in every interleaving and prints the outcomes.
 
-use lab::search::explore::{ExploredInterleaving, Reduced};
-use lab::spec::Spec;
+use model::search::explore::{ExploredInterleaving, Reduced};
+use model::spec::Spec;
 
 use super::arguments::ExploreArguments;
 use super::exit::{Exit, Failure};

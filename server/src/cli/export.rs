@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use app::platform::static_site::StaticSite;
 use clap::Args;
-use lab::spec::catalog::Catalog;
+use model::spec::catalog::Catalog;
 
 use super::arguments::EngineArguments;
 use super::exit::{Exit, Failure};

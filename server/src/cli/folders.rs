@@ -34,7 +34,7 @@ pub(super) fn check_writable(folder: &Path) -> Result<(), Failure> {
     if folder.exists() && !folder.is_dir() {
         return Err(refused(&"it is a file, not a folder"));
     }
-    engine::journal::check_version(folder)?;
+    lab_runner::journal::check_version(folder)?;
     let probe = folder.join(PROBE);
     let written = fs::create_dir_all(folder)
         .and_then(|()| fs::write(&probe, ""))
@@ -73,7 +73,7 @@ fn is_abandoned(folder: &Path) -> bool {
     let name = folder.file_name().and_then(|name| name.to_str()).and_then(|name| name.strip_prefix(NAME));
     let is_ours =
         name.and_then(|name| name.strip_prefix('-')).is_some_and(|id| uuid::Uuid::parse_str(id).is_ok());
-    let lock = folder.join(engine::LOCK_FILE);
+    let lock = folder.join(lab_runner::LOCK_FILE);
     let age = || lock.metadata().and_then(|lock| lock.modified()).ok()?.elapsed().ok();
     let is_free = || fs::File::open(&lock).is_ok_and(|lock| lock.try_lock().is_ok());
     is_ours && age().is_some_and(|age| age > ABANDONED_AFTER) && is_free()
@@ -99,13 +99,13 @@ mod tests {
         let [ours, other] = [NAME, "elsewhere"].map(|name| {
             let folder = temp_dir.path().join(format!("{name}-{}", uuid::Uuid::new_v4().simple()));
             fs::create_dir(&folder).expect("made");
-            File::create(folder.join(engine::LOCK_FILE)).expect("a lock");
+            File::create(folder.join(lab_runner::LOCK_FILE)).expect("a lock");
             folder
         });
         assert!(!is_abandoned(&ours), "its command may not have locked it yet");
         let long_ago = FileTimes::new().set_modified(SystemTime::now() - 2 * ABANDONED_AFTER);
         let locks = [&ours, &other].map(|folder| {
-            let lock = File::options().write(true).open(folder.join(engine::LOCK_FILE)).expect("a lock");
+            let lock = File::options().write(true).open(folder.join(lab_runner::LOCK_FILE)).expect("a lock");
             lock.set_times(long_ago).expect("the time can be set");
             lock
         });

@@ -2,12 +2,12 @@
 
 use std::pin::pin;
 
-use engine::search::matrix::MatrixError;
-use engine::{Config, Lab};
-use lab::journal::event::Entry;
-use lab::search::explore::Reduced;
-use lab::search::matrix::CrashResult;
-use lab::spec::Spec;
+use lab_runner::search::matrix::MatrixError;
+use lab_runner::{Config, Lab};
+use model::journal::event::Entry;
+use model::search::explore::Reduced;
+use model::search::matrix::CrashResult;
+use model::spec::Spec;
 use tokio_util::sync::CancellationToken;
 
 use super::arguments::EngineArguments;

@@ -2,8 +2,8 @@
 //!
 //! The output is JSON, and may change in any release.
 
-use lab::shop::incidents::INCIDENTS;
-use lab::shop::scenes::SceneSpec;
+use model::shop::incidents::INCIDENTS;
+use model::shop::scenes::SceneSpec;
 use serde_json::{Value, json};
 
 use super::exit::Exit;
@@ -16,7 +16,7 @@ pub(super) fn inventory() -> Exit {
         .iter()
         .map(|it| json!({ "name": it.name, "cases": it.cases.len(), "choices": it.choices.len() }))
         .collect();
-    let lists = json!({ "scenes": scenes, "incidents": incidents, "fixes": service::fixes() });
+    let lists = json!({ "scenes": scenes, "incidents": incidents, "fixes": service_test::fixes() });
     say_to_programs(&format!("{lists:#}\n"));
     Exit::Fine
 }

@@ -2,7 +2,7 @@
 
 use std::io::IsTerminal;
 
-use script::isolation::{self, Spec};
+use sql_check::isolation::{self, Spec};
 
 use super::arguments::IsolationArguments;
 use super::exit::{Exit, Failure};

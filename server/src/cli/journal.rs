@@ -4,7 +4,7 @@ mod split;
 
 use std::path::Path;
 
-use lab::journal::event::{Entry, Event};
+use model::journal::event::{Entry, Event};
 use serde_json::Value;
 use text::EncodingError;
 use text::clip;
@@ -76,7 +76,7 @@ fn check_version(header: &[u8]) -> Result<Option<String>, String> {
         clip(text("program")),
         clip(text("catalog"))
     );
-    let known = lab::spec::VERSION;
+    let known = model::spec::VERSION;
     match header["event"]["spec"]["version"].as_u64() {
         Some(found) if found > known => Err(format!(
             "is from {newer}: its spec has version {found}, and must be {known} here. Upgrade to read it."
@@ -84,7 +84,7 @@ fn check_version(header: &[u8]) -> Result<Option<String>, String> {
         Some(found) if found < known => Err(format!("has a spec of version {found}; it must be {known}.")),
         _ => {
             let is_newer = numbers(text("program")) > numbers(env!("CARGO_PKG_VERSION"))
-                || numbers(text("catalog")) > numbers(engine::content::catalog::VERSION);
+                || numbers(text("catalog")) > numbers(lab_runner::content::catalog::VERSION);
             Ok(is_newer.then_some(newer))
         }
     }

@@ -1,8 +1,8 @@
 //! `interleave judge`: recomputes a verdict from a journal file alone.
 
-use lab::checks::Judge;
-use lab::journal::event::{Event, Header};
-use lab::journal::verdict::{Judgement, Verdict};
+use model::checks::Judge;
+use model::journal::event::{Event, Header};
+use model::journal::verdict::{Judgement, Verdict};
 
 use super::arguments::JudgeArguments;
 use super::exit::{Exit, Failure};
@@ -65,8 +65,8 @@ fn judge_file(arguments: &JudgeArguments) -> Result<Exit, Failure> {
 
 /// Adds the scenario's invariants that the header leaves out, so that editing the header cannot hide a violation.
 fn add_missing_invariants(header: &mut Header) {
-    let scenario = engine::content::scenarios::find(&header.spec.scenario)
-        .filter(|_| header.catalog == engine::content::catalog::VERSION);
+    let scenario = lab_runner::content::scenarios::find(&header.spec.scenario)
+        .filter(|_| header.catalog == lab_runner::content::catalog::VERSION);
     for name in scenario.map(|scenario| (scenario.about)().invariants).unwrap_or_default() {
         if !header.invariants.iter().any(|named| named == name) {
             warn(&format!("The journal's header leaves out {name}; it is checked anyway."));
@@ -88,7 +88,7 @@ fn is_same(one: &Verdict, other: &Verdict) -> bool {
 }
 
 fn note_other_catalog(header: &Header) {
-    let (then, now) = (&header.catalog, engine::content::catalog::VERSION);
+    let (then, now) = (&header.catalog, lab_runner::content::catalog::VERSION);
     if then != now {
         warn(&format!("The catalog was {then}; now it is {now}."));
     }

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use engine::Lab;
-use lab::teaching::lesson_file::{Lessons, parse};
+use lab_runner::Lab;
+use model::teaching::lesson_file::{Lessons, parse};
 
 use self::answer_key::Outcome;
 use super::exit::Failure;

@@ -1,8 +1,8 @@
 //! `interleave matrix`: injects a crash at every point of a run and prints the outcomes.
 
-use lab::search::matrix::CrashResult;
-use lab::spec::Spec;
-use lab::spec::catalog::{Catalog, GuaranteeValue};
+use model::search::matrix::CrashResult;
+use model::spec::Spec;
+use model::spec::catalog::{Catalog, GuaranteeValue};
 
 use super::arguments::MatrixArguments;
 use super::exit::{Exit, Failure};

@@ -3,8 +3,8 @@
 use std::pin::pin;
 use std::time::Duration;
 
-use engine::Lab;
 use indicatif::{ProgressBar, ProgressStyle};
+use lab_runner::Lab;
 
 const REDRAW_EVERY: Duration = Duration::from_millis(100);
 const WITH_LIMIT: &str = "{msg} [{bar:30}] {pos} of at most {len} runs, {elapsed}";

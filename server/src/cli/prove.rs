@@ -13,12 +13,12 @@ use std::path::Path;
 use std::time::Duration;
 
 use futures::{StreamExt, stream};
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::{Ruling, Verdict};
-use lab::search::explore;
-use lab::spec::catalog::{Catalog, Guarantee, GuaranteeValue, StrategyCard};
-use lab::spec::{Pace, Spec};
-use lab::teaching::proof::{self, Proof, Proofs};
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::{Ruling, Verdict};
+use model::search::explore;
+use model::spec::catalog::{Catalog, Guarantee, GuaranteeValue, StrategyCard};
+use model::spec::{Pace, Spec};
+use model::teaching::proof::{self, Proof, Proofs};
 
 use super::arguments::ProveArguments;
 use super::exit::{Exit, Failure};
@@ -152,7 +152,7 @@ async fn judge(
         while let Some((seed, entries)) = runs.next().await {
             let entries = entries?;
             headless.check_not_interrupted("The proof was interrupted.")?;
-            let verdict = lab::checks::judge(&entries);
+            let verdict = model::checks::judge(&entries);
             for (proof, cell) in proved.iter_mut().zip(cells) {
                 proof.seeds += 1;
                 proof.engine_version = engine(&entries);

@@ -1,10 +1,10 @@
 //! `interleave replay`: executes a journal's schedule again and compares the results.
 
-use lab::journal::canon;
-use lab::journal::choices::of_journal;
-use lab::journal::event::{DeadLettered, Entry, Event, Header, NoAnswer, Outcome};
-use lab::spec::schedule::Schedule;
-use lab::spec::{Pace, Spec};
+use model::journal::canon;
+use model::journal::choices::of_journal;
+use model::journal::event::{DeadLettered, Entry, Event, Header, NoAnswer, Outcome};
+use model::spec::schedule::Schedule;
+use model::spec::{Pace, Spec};
 
 use super::arguments::ReplayArguments;
 use super::exit::{Exit, Failure};

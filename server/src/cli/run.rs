@@ -5,9 +5,9 @@ use std::io::{self, IsTerminal, LineWriter, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use lab::journal::event::{Entry, Event};
-use lab::spec::catalog::Catalog;
-use lab::spec::{Pace, Spec};
+use model::journal::event::{Entry, Event};
+use model::spec::catalog::Catalog;
+use model::spec::{Pace, Spec};
 
 use super::arguments::RunArguments;
 use super::exit::{Exit, Failure};
@@ -62,9 +62,9 @@ pub(super) async fn run(arguments: RunArguments) -> Result<Exit, Failure> {
         Event::Interrupted { reason } => Some(reason.as_str()),
         _ => None,
     });
-    let story = lab::story::explain(&entries, &catalog);
+    let story = model::story::explain(&entries, &catalog);
     let beside = RunDetails { cut, story: story.as_ref(), written_agrees: None, entries: &entries };
-    report(header, &lab::checks::judge(&entries), beside, &arguments.verdict)
+    report(header, &model::checks::judge(&entries), beside, &arguments.verdict)
 }
 
 /// Whether the spec sets a pace. The default pace is for watching, which the command line does not need.

@@ -3,10 +3,10 @@
 use std::net::SocketAddr;
 use std::path::Path;
 
-use engine::runs::PostgresState;
-use engine::{Config, Lab};
 use futures::future::{FutureExt, ready};
-use lab::spec::catalog::Catalog;
+use lab_runner::runs::PostgresState;
+use lab_runner::{Config, Lab};
+use model::spec::catalog::Catalog;
 use tokio_util::sync::CancellationToken;
 
 use super::arguments::ServeArguments;

@@ -4,12 +4,12 @@ mod temporary;
 
 use std::time::Duration;
 
-use engine::backends::broker::shop_brokers::ShopBrokers;
-use engine::shop::{System, Systems};
-use engine::{Config, Lab, Priority};
 use futures::future::join_all;
-use lab::shop::{KAFKA, OrderRequest, RABBITMQ, SHOP_BROKER_PORT, Settings};
-use lab::spec::catalog::EngineCard;
+use lab_runner::backends::broker::shop_brokers::ShopBrokers;
+use lab_runner::{Config, Lab, Priority};
+use model::shop::{KAFKA, OrderRequest, RABBITMQ, SHOP_BROKER_PORT, Settings};
+use model::spec::catalog::EngineCard;
+use shop::{System, Systems};
 use tokio::time::{sleep, timeout};
 
 use self::temporary::Server;

@@ -2,8 +2,8 @@
 
 use std::collections::{HashMap, HashSet};
 
-use lab::checks::history::request_of;
-use lab::journal::event::{CounterRow, Entry, Event, RowRef, Sale, Text};
+use model::checks::history::request_of;
+use model::journal::event::{CounterRow, Entry, Event, RowRef, Sale, Text};
 
 /// Tracks the recorded writes and operations.
 #[derive(Debug, Default)]

@@ -1,10 +1,10 @@
 //! Prints a verdict as a table or as JSON.
 
-use lab::checks::money_conserved;
-use lab::journal::event::{Entry, Event, Header};
-use lab::journal::price::Metrics;
-use lab::journal::verdict::{Judgement, Ruling, Verdict};
-use lab::story::{GuaranteeCheck, GuaranteeOutcome, Story};
+use model::checks::money_conserved;
+use model::journal::event::{Entry, Event, Header};
+use model::journal::price::Metrics;
+use model::journal::verdict::{Judgement, Ruling, Verdict};
+use model::story::{GuaranteeCheck, GuaranteeOutcome, Story};
 use serde_json::json;
 use text::{counted, counted_as};
 
@@ -209,12 +209,12 @@ fn ms(us: u64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use lab::journal::event::{Entry, Event};
+    use model::journal::event::{Entry, Event};
 
     use super::*;
 
     fn header() -> Header {
-        let journal = include_str!("../../../app/lab/tests/golden/unprotected-sqlite.jsonl");
+        let journal = include_str!("../../../crates/model/tests/golden/unprotected-sqlite.jsonl");
         let entry: Entry = serde_json::from_str(journal.lines().next().unwrap()).unwrap();
         let Event::Header(header) = entry.event else { panic!("a journal begins with its header") };
         *header

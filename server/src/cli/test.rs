@@ -19,9 +19,9 @@ use std::time::Instant;
 use arguments::TestArguments;
 use init::hosts;
 use outcome::Outcome;
-use script::{Progress, Verdict};
 use serde_json::Value;
-use service::{Options, Setups, TestFile, Tested};
+use service_test::{Options, Setups, TestFile, Tested};
+use sql_check::{Progress, Verdict};
 use tokio_util::sync::CancellationToken;
 
 use super::exit::{Exit, Failure};
@@ -67,7 +67,9 @@ pub(super) async fn test(mut arguments: TestArguments) -> Result<Exit, Failure> 
 
 /// Fails where connections cannot be guarded, unless the user has accepted that.
 fn require_guard(arguments: &TestArguments) -> Result<(), Failure> {
-    let Some(obstacle) = service::guard_obstacle().filter(|_| !arguments.no_guard) else { return Ok(()) };
+    let Some(obstacle) = service_test::guard_obstacle().filter(|_| !arguments.no_guard) else {
+        return Ok(());
+    };
     Err(Failure::usage(format!(
         "Nothing was started, because connections cannot be guarded here: {obstacle}. Without the guard, your \
          commands reach every server that your code or configuration names: a migration may empty your own \
@@ -117,11 +119,11 @@ impl Target {
     ) -> Result<Tested, Failure> {
         let options = self.child().options;
         let result = match options.cancel.is_cancelled() {
-            true => Err(script::Failure::Cancelled),
-            false => service::test(file, &options, progress).await,
+            true => Err(sql_check::Failure::Cancelled),
+            false => service_test::test(file, &options, progress).await,
         };
         let mut result = result.map_err(|failure| outcome::failure(failure, path, &self.engines));
-        advise_on_hosts(&mut result, path, service::guard_obstacle().is_none());
+        advise_on_hosts(&mut result, path, service_test::guard_obstacle().is_none());
         result
     }
 }
@@ -155,7 +157,7 @@ async fn test_all(
     files.iter().filter_map(|file| file.as_ref().err()).for_each(|failure| warn(&failure.sentence));
     match target {
         _ if files.iter().all(Result::is_err) => {}
-        Ok(_) => warn(&service::guard_notice()),
+        Ok(_) => warn(&service_test::guard_notice()),
         Err(failure) => warn(&failure.sentence),
     }
     let mut outcomes = Vec::new();

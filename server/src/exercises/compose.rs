@@ -2,8 +2,8 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use script::{Database, Failure, Format, Script, ScriptError, Step, Table};
-use script_report::exercise::{self, CRASH, State, TitledSql};
+use check_report::exercise::{self, CRASH, State, TitledSql};
+use sql_check::{Database, Failure, Format, Script, ScriptError, Step, Table};
 use text::one_line;
 
 use super::file::{Block, Request, StartingState};

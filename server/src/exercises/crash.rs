@@ -3,10 +3,10 @@
 //! The session `crash` only notes what is committed at some moment, in the table `crash`, and the other sessions go on.
 //! So a run that is shown is cut at that step, and keeps only the invariants that read that table.
 
-use script::{
+use check_report::exercise::{CRASH, is_crash};
+use sql_check::{
     Ending, Explanation, Failure, Interleaving, Options, Played, Pool, Report, Script, Step, Table,
 };
-use script_report::exercise::{CRASH, is_crash};
 
 use super::Exercise;
 

@@ -1,8 +1,8 @@
 //! Parses an exercise's file.
 
-use script::limits::{RETRIES_MAX, SESSIONS_MAX};
-use script::{Database, ScriptError};
-use script_report::exercise::TitledSql;
+use check_report::exercise::TitledSql;
+use sql_check::limits::{RETRIES_MAX, SESSIONS_MAX};
+use sql_check::{Database, ScriptError};
 use text::clip;
 
 use super::compose::{Draws, REQUEST_TABLE, SNAPSHOT_PREFIX};

@@ -2,8 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-use script::{Cause, Database, Failure, Options, Played, Pool, Report, Script, ScriptError, Step, Verdict};
-use script_report::exercise::{Grade, is_crash};
+use check_report::exercise::{Grade, is_crash};
+use sql_check::{
+    Cause, Database, Failure, Options, Played, Pool, Report, Script, ScriptError, Step, Verdict,
+};
 
 use super::compose::{Composed, Draws};
 use super::file::Block;
@@ -140,7 +142,7 @@ impl Exercise {
     /// Runs these steps of the starter on the first starting state.
     ///
     /// # Errors
-    /// As [`script::play`].
+    /// As [`sql_check::play`].
     pub async fn play(&self, choices: &[usize], options: &Options) -> Result<Played, Failure> {
         let pool = Pool::default();
         let result = self.play_in(&pool, choices, options).await;
@@ -308,7 +310,7 @@ async fn check(composed: &Composed, options: &Options, pool: &Pool) -> Result<Re
     for doubt in &mut report.doubts {
         doubt.line = composed.handler_line(doubt.line);
         // A handler cannot have directives.
-        doubt.message = script::without_assumption(&doubt.message).to_owned();
+        doubt.message = sql_check::without_assumption(&doubt.message).to_owned();
     }
     // These sentences cite lines of the composed script.
     report.notes.clear();

@@ -10,7 +10,7 @@ mod tokens;
 
 use std::ops::Range;
 
-use script::{Database, ScriptError};
+use sql_check::{Database, ScriptError};
 use text::clip;
 
 use self::single_writer::Reliance;

@@ -1,6 +1,6 @@
 //! Moves the exercises that run on either database to PostgreSQL.
 
-use script::{Database, Failure, Options};
+use sql_check::{Database, Failure, Options};
 
 use super::{Exercise, Library, Rules, located};
 
@@ -25,7 +25,7 @@ impl Library {
     /// No scratch database or login can be created there. The exercises are then unchanged.
     pub async fn move_to_postgres(&mut self, options: &Options) -> Result<String, Failure> {
         let options = Options { untrusted: true, ..options.clone() };
-        let server = script::probe(Database::Postgres, &options).await?;
+        let server = sql_check::probe(Database::Postgres, &options).await?;
         for exercise in self.0.iter_mut().filter(|exercise| exercise.about.database == Database::Sqlite) {
             let moved = exercise.on_postgres();
             let Some(path) = &exercise.path else {

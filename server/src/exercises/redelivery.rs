@@ -2,8 +2,8 @@
 //!
 //! The repeat is established as the cause by an experiment: the same starting state holds without it.
 
-use script::{Cause, Report};
-use script_report::exercise::is_crash;
+use check_report::exercise::is_crash;
+use sql_check::{Cause, Report};
 
 use super::file::{Block, StartingState};
 

@@ -6,9 +6,9 @@ use app::pages::path::summary;
 use app::pages::{dashboard, glossary, lessons, recipes, symptoms};
 use app::platform::static_site::{INSTALL_PAGE, StaticSite};
 use app::words;
-use lab::shop::incidents::{self, INCIDENTS};
-use lab::shop::scenes::SceneSpec;
-use lab::spec::catalog::Catalog;
+use model::shop::incidents::{self, INCIDENTS};
+use model::shop::scenes::SceneSpec;
+use model::spec::catalog::Catalog;
 use regex::{NoExpand, Regex};
 
 use super::links::folder_of;

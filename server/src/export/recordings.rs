@@ -8,9 +8,9 @@ use axum::Router;
 use axum::http::StatusCode;
 use futures::future::try_join_all;
 use indicatif::ProgressBar;
-use lab::shop::EngineNames;
-use lab::shop::comparison::Comparison;
-use lab::shop::incidents::INCIDENTS;
+use model::shop::EngineNames;
+use model::shop::comparison::Comparison;
+use model::shop::incidents::INCIDENTS;
 
 use super::{Files, get, scenes};
 use crate::pages::ideas;

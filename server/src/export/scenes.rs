@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use app::platform::static_site::StaticSite;
-use engine::Priority;
-use engine::shop::System;
 use indicatif::ProgressBar;
-use lab::shop::scenes::SceneSpec;
-use lab::shop::{EngineNames, PlayState, ScenePlay, SceneRequest};
+use lab_runner::Priority;
+use model::shop::scenes::SceneSpec;
+use model::shop::{EngineNames, PlayState, ScenePlay, SceneRequest};
+use shop::System;
 
 use super::Files;
 use super::recordings::with_attempts;

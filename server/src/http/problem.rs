@@ -5,9 +5,9 @@ mod system;
 
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use engine::{MoveRefusal, StartError};
-use lab::journal::wire::Problem;
-use lab::spec::{FieldError, FieldErrors};
+use lab_runner::{MoveRefusal, StartError};
+use model::journal::wire::Problem;
+use model::spec::{FieldError, FieldErrors};
 use serde::Serialize;
 
 pub(crate) use self::script::ScriptProblem;
@@ -262,7 +262,7 @@ pub(crate) fn examples() -> Vec<ApiError> {
         ApiError::StillRunning(id()),
         ApiError::NotOver(id()),
         ApiError::AlreadyOver(id()),
-        ApiError::PinsFull { max: engine::PINNED_BYTES_MAX },
+        ApiError::PinsFull { max: lab_runner::PINNED_BYTES_MAX },
         ApiError::NotExportable(format!("Run {} is still running; export it when it has finished.", id())),
         ApiError::BadMove(fault("actor", "actor is \"buyer-9\"; this run has buyer-1, buyer-2.")),
         MoveRefusal::NoHand("This run is live: nobody decides who moves next.".into()).into(),
@@ -317,8 +317,8 @@ impl From<MoveRefusal> for ApiError {
     }
 }
 
-impl From<engine::Error> for ApiError {
-    fn from(error: engine::Error) -> Self {
+impl From<lab_runner::Error> for ApiError {
+    fn from(error: lab_runner::Error) -> Self {
         StartError::from(error).into()
     }
 }

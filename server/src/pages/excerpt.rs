@@ -3,9 +3,9 @@
 //! Guarantees, their specs and sources are nine tenths of it, and a browser would parse them before the page is
 //! interactive.
 
-use lab::spec::Spec;
-use lab::spec::catalog::{Catalog, Guarantee, GuaranteeValue, ScenarioCard, StrategyCard};
-use lab::teaching::challenge::Means;
+use model::spec::Spec;
+use model::spec::catalog::{Catalog, Guarantee, GuaranteeValue, ScenarioCard, StrategyCard};
+use model::teaching::challenge::Means;
 
 /// The teaching material that a page needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

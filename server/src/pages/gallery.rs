@@ -1,7 +1,7 @@
 //! Describes the playground's examples for search. The `app` crate cannot import them.
 
 use app::pages::search::index::{self, Document};
-use script::examples::{self, Role};
+use sql_check::examples::{self, Role};
 
 /// Returns a document for each example.
 pub fn documents() -> Vec<Document> {

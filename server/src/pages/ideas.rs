@@ -9,12 +9,12 @@ use app::pages::ideas::{IDEA_RUNS, Idea, IdeaMenu, IdeaRun, Label};
 use app::pages::recording::Recording;
 use axum::Json;
 use axum::extract::{Path, State};
-use engine::Lab;
-use lab::journal::event::{Entry, Event};
-use lab::spec::catalog::{Catalog, GuaranteeValue};
-use lab::spec::{Pace, Spec};
-use lab::story::{GuaranteeOutcome, explain};
-use lab::teaching::lesson_file::{Lessons, Question};
+use lab_runner::Lab;
+use model::journal::event::{Entry, Event};
+use model::spec::catalog::{Catalog, GuaranteeValue};
+use model::spec::{Pace, Spec};
+use model::story::{GuaranteeOutcome, explain};
+use model::teaching::lesson_file::{Lessons, Question};
 use serde::Deserialize;
 
 use super::recordings::{DISTURBED, run};
@@ -60,7 +60,7 @@ pub(super) async fn idea_run(
 
 async fn record(lab: Lab, idea: &'static Idea, question: &'static Question) -> Result<Arc<IdeaRun>, String> {
     let catalog = lab.catalog();
-    let spec = Spec { pace: Pace::Instant, ..engine::content::lessons::spec(&question.run, &catalog)? };
+    let spec = Spec { pace: Pace::Instant, ..lab_runner::content::lessons::spec(&question.run, &catalog)? };
     let recording = if catalog.missing_engine(&spec).is_some() {
         Recording::without_run(question.right())
     } else {
@@ -106,8 +106,8 @@ fn assumptions(spec: &Spec, catalog: &Catalog) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use lab::shop::scenes::SceneSpec;
-    use lab::story::GuaranteeOutcome::{Broke, Held, HeldThisTime, NothingPromised, Undecided};
+    use model::shop::scenes::SceneSpec;
+    use model::story::GuaranteeOutcome::{Broke, Held, HeldThisTime, NothingPromised, Undecided};
 
     use super::*;
 

@@ -10,10 +10,10 @@ use axum::extract::{Path, Query, State};
 use axum::http::HeaderMap;
 use axum::routing::{get, post};
 use axum::{Json, Router};
-use engine::shop::{SystemError, record_attempt, record_case, record_seeded_attempt, record_seeded_case};
 use futures::FutureExt;
 use futures::future::{BoxFuture, Shared};
-use lab::shop::incidents::{Attempt, CASE_KEY, CaseFile, Incident, PAGE, RUNS, SEED_KEY, Seed};
+use model::shop::incidents::{Attempt, CASE_KEY, CaseFile, Incident, PAGE, RUNS, SEED_KEY, Seed};
+use shop::{SystemError, record_attempt, record_case, record_seeded_attempt, record_seeded_case};
 use tokio::sync::Semaphore;
 
 use crate::http::problem::ApiError;

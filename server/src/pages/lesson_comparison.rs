@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
-use engine::shop::{RunningComparison, SystemError};
-use lab::shop::Engines;
-use lab::shop::comparison::Comparison;
+use model::shop::Engines;
+use model::shop::comparison::Comparison;
+use shop::{RunningComparison, SystemError};
 
 use crate::state::AppState;
 

@@ -8,13 +8,13 @@ use app::pages::lesson::plan::{RECORDINGS, Recording};
 use app::pages::route::Route;
 use axum::Json;
 use axum::extract::{Path, State};
-use engine::Lab;
-use engine::shop::{SystemError, record_side};
 use futures::future::join_all;
-use lab::journal::event::{Entry, Event};
-use lab::shop::scenes::{SceneSpec, SideSpec};
-use lab::spec::{Pace, Spec};
-use lab::teaching::lesson_file::LessonFile;
+use lab_runner::Lab;
+use model::journal::event::{Entry, Event};
+use model::shop::scenes::{SceneSpec, SideSpec};
+use model::spec::{Pace, Spec};
+use model::teaching::lesson_file::LessonFile;
+use shop::{SystemError, record_side};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -90,8 +90,8 @@ async fn record(lab: &Lab, lesson: &LessonFile) -> Result<Recording, SystemError
     }
     let mut journals = Vec::new();
     for (side, written) in sides.iter().zip(&lesson.sides) {
-        let spec =
-            engine::content::lessons::spec(&written.run, &lab.catalog()).map_err(SystemError::Unavailable)?;
+        let spec = lab_runner::content::lessons::spec(&written.run, &lab.catalog())
+            .map_err(SystemError::Unavailable)?;
         let entries = lab.run_headless(Spec { pace: Pace::Instant, ..spec }, |_| ()).await?;
         check_ending(side, is_broken(&entries))?;
         journals.push(entries);

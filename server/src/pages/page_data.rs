@@ -5,11 +5,11 @@ use app::pages::route::Route;
 use app::parts::story::render::html;
 use app::state::address::{listed, value};
 use app::state::draft::RUN_KEY;
-use engine::{Error, Lab};
-use lab::journal::event::{Entry, Event};
-use lab::journal::wire::{RunState, RunSummary};
-use lab::spec::Spec;
-use lab::teaching::challenge::Goal;
+use lab_runner::{Error, Lab};
+use model::journal::event::{Entry, Event};
+use model::journal::wire::{RunState, RunSummary};
+use model::spec::Spec;
+use model::teaching::challenge::Goal;
 
 use super::excerpt::{Course, add_challenge_lessons, add_hidden_failures, excerpt};
 use crate::state::AppState;

@@ -10,11 +10,11 @@ use app::pages::recording::{Recording, Recordings, question_key};
 use app::pages::route::Route;
 use axum::Json;
 use axum::extract::{Path, State};
-use engine::Lab;
 use futures::future::{BoxFuture, FutureExt, Shared};
-use lab::journal::event::Entry;
-use lab::spec::{Pace, Spec};
-use lab::teaching::lesson_file::Question;
+use lab_runner::Lab;
+use model::journal::event::Entry;
+use model::spec::{Pace, Spec};
+use model::teaching::lesson_file::Question;
 
 use crate::http::problem::ApiError;
 use crate::state::AppState;
@@ -89,7 +89,7 @@ impl Recorder {
         let (key, lab, question) = (full_id(lesson, question), lab.clone(), question.clone());
         self.once(key, async move {
             let (catalog, right) = (lab.catalog(), question.right());
-            let spec = engine::content::lessons::spec(&question.run, &catalog)?;
+            let spec = lab_runner::content::lessons::spec(&question.run, &catalog)?;
             if catalog.missing_engine(&spec).is_some() {
                 return Ok(Arc::new(Recording::without_run(right)));
             }

@@ -4,13 +4,13 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use engine::Lab;
-use lab::journal::event::Entry;
-use lab::shop::TourRecording;
-use lab::spec::catalog::Catalog;
-use lab::spec::schedule::Schedule;
-use lab::spec::{Pace, Spec};
-use lab::teaching::challenge::Challenge;
+use lab_runner::Lab;
+use model::journal::event::Entry;
+use model::shop::TourRecording;
+use model::spec::catalog::Catalog;
+use model::spec::schedule::Schedule;
+use model::spec::{Pace, Spec};
+use model::teaching::challenge::Challenge;
 use tokio::sync::OnceCell;
 
 use super::incidents::IncidentRuns;
@@ -80,7 +80,7 @@ impl Samples {
         // In a task, so that a visitor who leaves does not leave the recording's shops running.
         let recording = tokio::spawn(async move {
             let record = || async {
-                engine::shop::record_tour(lab).await.unwrap_or_else(|error| {
+                shop::record_tour(lab).await.unwrap_or_else(|error| {
                     tracing::warn!(%error, "the home page has no tour");
                     TourRecording::default()
                 })

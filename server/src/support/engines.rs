@@ -24,8 +24,12 @@ pub struct Engines {
 
 impl Engines {
     /// The options of a SQL script that may use these engines.
-    pub(crate) fn script_options(&self) -> script::Options {
-        script::Options { postgres: self.postgres.clone(), mysql: self.mysql.clone(), ..Default::default() }
+    pub(crate) fn script_options(&self) -> sql_check::Options {
+        sql_check::Options {
+            postgres: self.postgres.clone(),
+            mysql: self.mysql.clone(),
+            ..Default::default()
+        }
     }
 
     /// Returns a line that describes each engine, without its password.

@@ -1,12 +1,12 @@
 //! Builds a finished run's explanation from its journal, page by page, so that a long journal is never held in memory.
 
-use engine::{Error, Lab};
-use lab::checks::Judge;
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::Verdict;
-use lab::journal::wire::{RunState, RunSummary};
-use lab::search::without;
-use lab::story::{Explainer, SUGGESTIONS_MAX, Story};
+use lab_runner::{Error, Lab};
+use model::checks::Judge;
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::Verdict;
+use model::journal::wire::{RunState, RunSummary};
+use model::search::without;
+use model::story::{Explainer, SUGGESTIONS_MAX, Story};
 
 /// The number of entries that are read from the journal at once.
 const PAGE: usize = 1_000;

@@ -5,9 +5,9 @@
 use std::collections::HashSet;
 use std::fmt;
 
-use lab::journal::hand::ManualMove;
-use lab::spec::catalog::Catalog;
-use lab::spec::{FieldError, FieldErrors, Spec};
+use model::journal::hand::ManualMove;
+use model::spec::catalog::Catalog;
+use model::spec::{FieldError, FieldErrors, Spec};
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 use text::clip;
 

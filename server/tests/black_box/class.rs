@@ -1,6 +1,6 @@
 //! Tests a class: the teacher's page, talks, and screens that follow the teacher.
 
-use lab::journal::wire::{Followed, View, ViewState};
+use model::journal::wire::{Followed, View, ViewState};
 use server::class::Class;
 use server::class::talk::{Stop, Talk};
 use server::http::share::{JOIN, Share, TEACHER};

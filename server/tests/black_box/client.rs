@@ -4,10 +4,10 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use engine::{Config, Lab};
 use futures::{SinkExt, StreamExt};
-use lab::journal::event::Entry;
-use lab::journal::wire::{CloseReason, Frame, Problem, RunSummary};
+use lab_runner::{Config, Lab};
+use model::journal::event::Entry;
+use model::journal::wire::{CloseReason, Frame, Problem, RunSummary};
 use server::ServerConfig;
 use server::class::Class;
 use server::http::share::Share;

@@ -180,11 +180,11 @@ fn judge_checks_spec_and_catalog_versions() {
     };
     let newer = edited("\"version\":1,\"lab\"", "\"version\":9,\"lab\"");
     transcript.check(&["judge", show(&newer)], 2, &["9", "1"]);
-    let catalog = format!("\"catalog\":\"{}\"", engine::content::catalog::VERSION);
+    let catalog = format!("\"catalog\":\"{}\"", lab_runner::content::catalog::VERSION);
     let other = edited(&catalog, "\"catalog\":\"99\"");
     transcript.check(&["judge", show(&other)], 0, &["99"]);
     insta::assert_snapshot!(
-        transcript.to_string().replace(&format!(" {}", engine::content::catalog::VERSION), " VERSION")
+        transcript.to_string().replace(&format!(" {}", lab_runner::content::catalog::VERSION), " VERSION")
     );
 }
 
@@ -345,7 +345,7 @@ fn catalog_prints_as_text_and_json() {
     let of_stock = ["scenario stock", "strategy optimistic", "buyers", "crash", "buyer-1"];
     check(&["catalog"], 0, &[&of_stock[..], &["| provider-call", "invariants", "store sqlite"]].concat());
     let output = check(&["catalog", "--json"], 0, &[]);
-    let catalog: lab::spec::catalog::Catalog = serde_json::from_slice(&output.stdout).unwrap();
+    let catalog: model::spec::catalog::Catalog = serde_json::from_slice(&output.stdout).unwrap();
     assert!(catalog.strategy("stock", "optimistic").is_some());
 }
 

@@ -4,11 +4,11 @@
 
 use std::path::{Path, PathBuf};
 
-use engine::{Config, Lab};
-use script::Options;
+use lab_runner::{Config, Lab};
 use serde_json::{Value, json};
 use server::ServerConfig;
 use server::exercises::Library;
+use sql_check::Options;
 use tokio::net::TcpListener;
 
 use super::client::{Folder, Server};

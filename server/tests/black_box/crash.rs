@@ -4,9 +4,9 @@ use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Child, Stdio};
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::wire::{Frame, RunState, RunSummary};
-use lab::spec::dice::NamedRng;
+use model::journal::event::{Entry, Event};
+use model::journal::wire::{Frame, RunState, RunSummary};
+use model::spec::dice::NamedRng;
 
 use super::client::{Folder, Server};
 

@@ -1,6 +1,6 @@
 //! Tests the search of all interleavings over HTTP.
 
-use lab::search::explore::Explored;
+use model::search::explore::Explored;
 use serde_json::{Value, json};
 
 use super::client::{Server, TestResponse};
@@ -21,7 +21,7 @@ async fn interleaving_spec_reproduces_its_result() {
     let order = explored.orders.iter().find(|order| !order.is_fine()).expect("an order that breaks");
     let id = server.run(&serde_json::to_string(&order.spec).unwrap()).await;
     let entries = server.feed(&id, 0).await.entries().await;
-    let judged = lab::checks::judge(&entries);
+    let judged = model::checks::judge(&entries);
     assert_eq!(judged.broken(), order.broken);
 }
 
@@ -49,6 +49,6 @@ async fn reduced_search_counts_every_interleaving() {
     let spec = json!({ "strategy": "unprotected", "workload": { "buyers": 4, "quantity": 4 } }).to_string();
     let headers = [("Content-Type", "application/json")];
     let answer = server.send("POST /api/v1/explore?reduce=true", &headers, spec.as_bytes()).await;
-    let reduced: lab::search::explore::Reduced = answer.json();
+    let reduced: model::search::explore::Reduced = answer.json();
     assert_eq!((reduced.is_all, reduced.runs, reduced.total()), (true, 24, 2_520));
 }

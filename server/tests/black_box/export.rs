@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::process::Stdio;
 use std::time::Duration;
 
-use lab::journal::event::{Entry, Event};
+use model::journal::event::{Entry, Event};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use uuid::Uuid;
@@ -31,7 +31,7 @@ async fn html_export_is_complete_and_scriptless() {
     for entry in entries {
         assert!(answer.body.contains(&format!("id=\"entry-{}\"", entry.seq)), "{}", entry.seq);
     }
-    let story: lab::story::Story = server.get(&format!("/api/v1/runs/{id}/story")).await.json();
+    let story: model::story::Story = server.get(&format!("/api/v1/runs/{id}/story")).await.json();
     // The citations in a sentence become links, so only the text between them is compared.
     let causes = story.why.iter().flat_map(|sentence| sentence.text.split(['[', ']']));
     let titles = story.promise.iter().map(|pledge| pledge.title.as_str());

@@ -1,7 +1,7 @@
 //! Tests that the feed delivers each entry once and in order, also across reconnects.
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::wire::{CloseReason, Frame, PROTOCOL};
+use model::journal::event::{Entry, Event};
+use model::journal::wire::{CloseReason, Frame, PROTOCOL};
 use tokio_tungstenite::tungstenite::protocol::frame::Frame as WsFrame;
 use tokio_tungstenite::tungstenite::protocol::frame::coding::{Data, OpCode};
 use tokio_tungstenite::tungstenite::{Error as WsError, Message};
@@ -102,7 +102,7 @@ async fn random_reconnects_leave_no_gap_or_repeat() {
         "workload":{"buyers":16,"purchases":60,"quantity":900,"think_ms":6}}"#;
     let id = server.run(spec).await;
     // The seed does not matter, because timing also decides where the disconnects fall.
-    let dice = lab::spec::dice::NamedRng::new(7);
+    let dice = model::spec::dice::NamedRng::new(7);
     let mut entries: Vec<Entry> = Vec::new();
     for cut in 0..CUTS {
         let mut feed = server.feed(&id, entries.len() as u64).await;

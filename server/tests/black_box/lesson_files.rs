@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use app::state::draft::PAGE_KEYS;
 use app::words::dashboard::integrity;
-use lab::shop::scenes::SceneSpec;
-use lab::shop::{Protection, Protections, Stock, Trigger};
-use lab::teaching::lesson_file::{Lessons, parse};
+use model::shop::scenes::SceneSpec;
+use model::shop::{Protection, Protections, Stock, Trigger};
+use model::teaching::lesson_file::{Lessons, parse};
 
 use super::client::{Folder, Server};
 use super::command_line::{check, show};

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use app::pages::lesson::plan::{COMPARISON, RECORDINGS};
 use futures::future::join_all;
-use lab::shop::comparison::{Comparison, STOCKS, WORKLOADS};
-use lab::shop::scenes::SceneSpec;
-use lab::spec::catalog::Catalog;
-use lab::teaching::lesson_file::Lessons;
+use model::shop::comparison::{Comparison, STOCKS, WORKLOADS};
+use model::shop::scenes::SceneSpec;
+use model::spec::catalog::Catalog;
+use model::teaching::lesson_file::Lessons;
 
 use super::client::Server;
 

@@ -1,8 +1,8 @@
 //! Tests manual mode over HTTP: offers, moves and refusals.
 
-use lab::journal::event::{Event, OutageMode, OutageTarget};
-use lab::journal::hand::{ActiveOutage, InFlightPosition, Mover, Offer};
-use lab::journal::wire::{Frame, Problem, RunState, RunSummary};
+use model::journal::event::{Event, OutageMode, OutageTarget};
+use model::journal::hand::{ActiveOutage, InFlightPosition, Mover, Offer};
+use model::journal::wire::{Frame, Problem, RunState, RunSummary};
 use server::http::share::{JOIN, Share, TEACHER};
 
 use super::client::{Feed, SLOW, Server, TestResponse};

@@ -1,8 +1,8 @@
 //! Tests the crash-point table and the throughput sweep over HTTP.
 
-use lab::search::matrix::Matrix;
-use lab::search::sweep::Sweep;
-use lab::spec::Spec;
+use model::search::matrix::Matrix;
+use model::search::sweep::Sweep;
+use model::spec::Spec;
 use serde_json::{Value, json};
 
 use super::client::{Server, TestResponse};
@@ -47,7 +47,7 @@ async fn outbox_needs_an_inbox_against_duplicates() {
     assert_eq!(breaches(&bare, "no-event-lost"), [""; 0]);
     let whole = matrix(&server, "", &orders("outbox-polling", 1)).await;
     assert!(
-        whole.points.len() > 20 && whole.points.iter().all(lab::search::matrix::CrashResult::is_fine),
+        whole.points.len() > 20 && whole.points.iter().all(model::search::matrix::CrashResult::is_fine),
         "{whole:?}"
     );
 }
@@ -59,7 +59,7 @@ async fn protected_shop_survives_every_crash_point() {
     let shop = |strategy: &str| json!({ "lab": "whole", "scenario": "shop", "strategy": strategy, "workload": { "changes": 1 }, "schedule": { "kind": "seeded" } });
     let whole = matrix(&server, "", &shop("every-stage")).await;
     assert!(
-        whole.points.len() > 30 && whole.points.iter().all(lab::search::matrix::CrashResult::is_fine),
+        whole.points.len() > 30 && whole.points.iter().all(model::search::matrix::CrashResult::is_fine),
         "{whole:?}"
     );
     let bare = matrix(&server, "", &shop("outbox-alone")).await;
@@ -118,7 +118,7 @@ async fn sweep_measures_each_client_count() {
     let spec = json!({ "strategy": "atomic-update", "workload": { "think_ms": 0 } });
     let swept: Sweep = sweep(&spec).await.json();
     let values: Vec<u64> = swept.points.iter().map(|point| point.value).collect();
-    assert_eq!(values, lab::search::sweep::VALUES);
+    assert_eq!(values, model::search::sweep::VALUES);
     assert!(swept.points.iter().all(|point| point.holds && point.per_second > 0.0), "{swept:?}");
     // Every event is duplicated, which violates an invariant even on a slow machine, where messages are seldom
     // reordered.

@@ -1,9 +1,9 @@
 //! Tests the headers and static files of pages.
 
 use app::state::draft::Draft;
-use lab::journal::event::Event;
-use lab::journal::verdict::Ruling;
-use lab::spec::catalog::Catalog;
+use model::journal::event::Event;
+use model::journal::verdict::Ruling;
+use model::spec::catalog::Catalog;
 use server::pages::site::Site;
 
 use super::client::{Folder, Server};
@@ -185,7 +185,7 @@ async fn hostile_addresses_are_escaped_or_404() {
     let page = server.get("/labs/concurrency?seed=%3C/script%3E%3Cb%3E").await;
     assert_eq!(page.status, 200, "{page:?}");
     assert!(!page.body.contains("</script><b>") && page.body.contains(r"\u003c/script>"));
-    let catalog: lab::spec::catalog::Catalog = server.get("/api/v1/catalog").await.json();
+    let catalog: model::spec::catalog::Catalog = server.get("/api/v1/catalog").await.json();
     let lab = catalog.labs.iter().find(|lab| lab.name == "concurrency").unwrap();
     assert!(page.body.contains(&format!("<title>{}", lab.title)));
     for path in ["/labs/%ff", "/runs/%ff", "/lessons/%ff"] {

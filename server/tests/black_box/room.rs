@@ -1,9 +1,9 @@
 //! Tests the room: who has joined, what the teacher asks of the guests, and what each side may see.
 
 use futures::StreamExt;
-use lab::spec::catalog::Catalog;
-use lab::spec::query::workbench_address;
-use lab::spec::{Pace, Spec};
+use model::spec::catalog::Catalog;
+use model::spec::query::workbench_address;
+use model::spec::{Pace, Spec};
 use serde_json::{Value, json};
 use server::class::Class;
 use server::class::talk::Talk;

@@ -2,8 +2,8 @@
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use lab::journal::event::Event;
-use lab::journal::wire::{RunState, RunSummary};
+use model::journal::event::Event;
+use model::journal::wire::{RunState, RunSummary};
 use serde_json::Value;
 use server::support::limits::WAITING_MAX;
 
@@ -37,19 +37,19 @@ async fn run_ends_with_a_verdict() {
     let journal = server.journal(&begun.id, 0).await;
     assert_eq!(journal.len() as u64, ended.entries);
     assert!(matches!(journal[0].event, Event::Header(_)));
-    assert_eq!(lab::checks::judge(&journal), verdict, "the journal gives the same verdict");
+    assert_eq!(model::checks::judge(&journal), verdict, "the journal gives the same verdict");
 }
 
 #[tokio::test]
 async fn explanation_is_ready_with_the_verdict() {
     const ALONE: &str = r#"{"strategy":"optimistic","pace":"instant","workload":{"buyers":1}}"#;
     let server = Server::start().await;
-    for (spec, kind) in [(QUICK, None), (ALONE, Some(lab::story::SentenceKind::Untested))] {
+    for (spec, kind) in [(QUICK, None), (ALONE, Some(model::story::SentenceKind::Untested))] {
         let id = server.run(spec).await;
         let entries = server.feed(&id, 0).await.entries().await;
         let answer = server.get(&format!("/api/v1/runs/{id}/story")).await;
         assert_eq!(answer.status, 200, "{answer:?}");
-        let story: lab::story::Story = answer.json();
+        let story: model::story::Story = answer.json();
         assert!(story.why.iter().any(|sentence| kind.is_none_or(|kind| sentence.kind == kind)), "{story:#?}");
         let last = entries.last().map_or(0, |entry| entry.seq);
         let cited = story.why.iter().flat_map(|sentence| &sentence.entries);

@@ -1,7 +1,7 @@
 //! Tests votes: a room predicts the outcome of a run, and then sees who was right.
 
-use lab::journal::wire::Followed;
-use lab::spec::catalog::Catalog;
+use model::journal::wire::Followed;
+use model::spec::catalog::Catalog;
 use server::class::Class;
 use server::class::talk::{Stop, Talk};
 use server::http::share::{JOIN, Share, TEACHER};

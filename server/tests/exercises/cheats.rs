@@ -1,7 +1,7 @@
 //! Tests that an attempt cannot pass without doing the work.
 
-use script::{Database, Verdict};
 use server::exercises::Library;
+use sql_check::{Database, Verdict};
 
 use crate::grade;
 

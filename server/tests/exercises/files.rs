@@ -1,7 +1,7 @@
 //! Tests a teacher's own exercises: encodings, errors with their lines, and the flag that loads them.
 
-use script::Database;
 use server::exercises::Library;
+use sql_check::Database;
 
 use crate::client::Folder;
 use crate::{grade, options};

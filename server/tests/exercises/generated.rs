@@ -4,8 +4,8 @@
 
 use std::time::{Duration, Instant};
 
-use script::{Failure, Options, Script};
 use server::exercises::Library;
+use sql_check::{Failure, Options, Script};
 
 const CASES_DEFAULT: u64 = 30;
 const TIME_LIMIT: Duration = Duration::from_secs(1);
@@ -124,7 +124,7 @@ async fn a_generated_script_gives_a_verdict_or_a_fault() {
             -- @session a x2 retry 2\n{}select 1;\n{invariant}",
             generator.lines(&LINES)
         );
-        script::check(&Script::parse(&text, None)?, options, |_| ()).await.map(drop)
+        sql_check::check(&Script::parse(&text, None)?, options, |_| ()).await.map(drop)
     })
     .await;
 }

@@ -1,8 +1,8 @@
 //! Grades each built-in exercise with its starter, its right fixes and its wrong ones.
 
-use script::{Database, Options, Report, Verdict};
-use script_report::exercise::is_crash;
+use check_report::exercise::is_crash;
 use server::exercises::Library;
+use sql_check::{Database, Options, Report, Verdict};
 use test_support::is_full_tier;
 
 use crate::{grade, on_postgres, options, sections};

@@ -1,6 +1,6 @@
 //! Grades the shown answers in sessions whose default is above READ COMMITTED, where a reader may copy them to.
 
-use script::Verdict;
+use sql_check::Verdict;
 
 use crate::{grade, on_postgres, sections};
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use futures::StreamExt;
-use lab::shop::{Frame, Notice, NoticeKind, Rows, Status};
+use model::shop::{Frame, Notice, NoticeKind, Rows, Status};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;

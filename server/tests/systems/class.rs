@@ -1,13 +1,13 @@
 //! Systems on a shared server: ownership, limits for guests, following screens, Buy and talks.
 
-use engine::shop::SYSTEMS_MAX;
 use futures::future::join_all;
-use lab::journal::wire::Followed;
-use lab::shop::{Frame, Status};
-use lab::spec::catalog::Catalog;
+use model::journal::wire::Followed;
+use model::shop::{Frame, Status};
+use model::spec::catalog::Catalog;
 use server::api::systems::owners::{GUEST_ORDERS_PER_S_MAX, GUEST_SYSTEMS_MAX};
 use server::class::talk::{Stop, Talk};
 use server::http::share::{JOIN, Share, TEACHER};
+use shop::SYSTEMS_MAX;
 use uuid::Uuid;
 
 use super::caller::{Caller, QUIET, expect, refused};

@@ -1,7 +1,7 @@
 //! A system's feed begins with a snapshot, survives a reconnect without a hole, and says when the system stops.
 
 use futures::{SinkExt, StreamExt};
-use lab::shop::{Frame, NoticeKind};
+use model::shop::{Frame, NoticeKind};
 use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 

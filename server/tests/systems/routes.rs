@@ -1,6 +1,6 @@
 //! Each call on a system does what the API reference says.
 
-use lab::shop::{
+use model::shop::{
     Accepted, ActionResult, AnomalyKind, Counters, Dedup, Evidence, MarkedRows, NoticeKind, OrderPlaced,
     Protection, Protections, State, Status, TABLES, Traffic,
 };

@@ -1,7 +1,7 @@
 //! Tests the calls on scenes, and the standby systems that a browser's tabs use.
 
 use futures::StreamExt;
-use lab::shop::{FrameDetails, PlayState, ScenePlay, Status};
+use model::shop::{FrameDetails, PlayState, ScenePlay, Status};
 use server::api::systems::owners::GUEST_SYSTEMS_MAX;
 use tokio::time::timeout;
 

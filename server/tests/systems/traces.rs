@@ -1,7 +1,7 @@
 //! The routes and the feed messages of traces and held events.
 
 use futures::StreamExt;
-use lab::shop::{Action, ActionResult, Held, StepKind, Trace, TraceFrame};
+use model::shop::{Action, ActionResult, Held, StepKind, Trace, TraceFrame};
 use serde_json::{Value, json};
 use tokio::time::timeout;
 use tokio_tungstenite::connect_async;

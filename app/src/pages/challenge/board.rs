@@ -1,14 +1,14 @@
 //! Turns a run's journal and offer into what the stepper shows.
 
-use lab::journal::choices;
-use lab::journal::event::{Entry, Event};
-use lab::journal::hand::{ActorState, ActorStatus};
-use lab::journal::verdict::{Judgement, Ruling};
-use lab::spec::Spec;
-use lab::spec::catalog::Catalog;
-use lab::spec::schedule::{Choice, Schedule};
-use lab::teaching::challenge::{self, Challenge, ChallengeResult};
 use leptos::prelude::*;
+use model::journal::choices;
+use model::journal::event::{Entry, Event};
+use model::journal::hand::{ActorState, ActorStatus};
+use model::journal::verdict::{Judgement, Ruling};
+use model::spec::Spec;
+use model::spec::catalog::Catalog;
+use model::spec::schedule::{Choice, Schedule};
+use model::teaching::challenge::{self, Challenge, ChallengeResult};
 
 use super::counterexample::Counterexample;
 use crate::parts::run_timeline::{Emphasis, Focus, RunPicture};

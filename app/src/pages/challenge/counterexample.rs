@@ -1,8 +1,8 @@
 //! Finds the run that refutes a strategy which held by luck, so that a rejected answer is not drawn as working.
 
-use lab::spec::Spec;
-use lab::spec::catalog::Catalog;
-use lab::teaching::challenge::{Challenge, ChallengeResult, Means};
+use model::spec::Spec;
+use model::spec::catalog::Catalog;
+use model::teaching::challenge::{Challenge, ChallengeResult, Means};
 
 use crate::words::challenge_page as words;
 

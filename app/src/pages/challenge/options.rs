@@ -2,10 +2,10 @@
 //!
 //! The menus are alphabetical, because the catalog lists each fix after the mistakes.
 
-use lab::spec::Spec;
-use lab::spec::catalog::{Catalog, Setting, StrategyCard};
-use lab::teaching::challenge::{Challenge, Means};
 use leptos::prelude::*;
+use model::spec::Spec;
+use model::spec::catalog::{Catalog, Setting, StrategyCard};
+use model::teaching::challenge::{Challenge, Means};
 
 use super::state::Game;
 use crate::pages::path::{Kind, LearningPath};

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use lab::journal::event::{Entry, Event, Fields, RowRef};
-use lab::view::tables::{Tables, key_of};
+use check_report::Table;
 use leptos::prelude::*;
-use script_report::Table;
+use model::journal::event::{Entry, Event, Fields, RowRef};
+use model::view::tables::{Tables, key_of};
 
 use super::board::{Board, Move, MoveKind};
 use super::state::Game;

@@ -2,8 +2,8 @@
 //!
 //! The steps come from real runs, so the list cannot differ from the strategy's code.
 
-use lab::journal::event::{Entry, Event, Sql};
 use leptos::prelude::*;
+use model::journal::event::{Entry, Event, Sql};
 
 use super::board::{Actor, Board};
 use super::state::Game;

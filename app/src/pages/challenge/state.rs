@@ -2,14 +2,14 @@
 //!
 //! A run cannot go back or accept a new fault. So Undo, Crash and Pause start a new run that replays the steps so far.
 
-use lab::journal::event::Entry;
-use lab::journal::hand::{ManualMove, MoveAction, Mover};
-use lab::journal::wire::RunState;
-use lab::spec::schedule::{Choice, Schedule};
-use lab::spec::{FaultKind, InjectedFault, Spec};
-use lab::teaching::challenge::{Challenge, Goal};
 use leptos::prelude::*;
 use leptos::task::{spawn_local, tick};
+use model::journal::event::Entry;
+use model::journal::hand::{ManualMove, MoveAction, Mover};
+use model::journal::wire::RunState;
+use model::spec::schedule::{Choice, Schedule};
+use model::spec::{FaultKind, InjectedFault, Spec};
+use model::teaching::challenge::{Challenge, Goal};
 
 use super::board::{Actor, Board};
 use crate::client::runs;
@@ -156,7 +156,7 @@ impl Game {
         });
     }
 
-    fn settle(self, standing: &[lab::journal::hand::ActorStatus]) {
+    fn settle(self, standing: &[model::journal::hand::ActorStatus]) {
         let read = |challenge: &Challenge| {
             self.shelf.with_value(|catalog| Board::of(self.replay, standing, challenge, catalog))
         };

@@ -1,7 +1,7 @@
 //! Shows a challenge's buttons: Step and the fault for each actor, and Undo, Restart and Run to the end.
 
-use lab::spec::FaultKind;
 use leptos::prelude::*;
+use model::spec::FaultKind;
 
 use super::board::Actor;
 use super::state::Game;

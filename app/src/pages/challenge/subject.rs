@@ -1,7 +1,7 @@
 //! Knows which tables a challenge's invariant is about, and which rows show that it broke.
 
-use lab::journal::event::{Entry, Event, RowRef, Value};
-use lab::spec::names::{
+use model::journal::event::{Entry, Event, RowRef, Value};
+use model::spec::names::{
     ACCOUNTS, CHARGES, LEDGER, ORDERS, PARCELS, PAYMENTS, RESERVATIONS, SHIPMENTS, STOCK, VIEW,
 };
 

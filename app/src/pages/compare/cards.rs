@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::wire::RunSummary;
-use lab::spec::FaultKind;
 use leptos::prelude::*;
+use model::journal::event::{Entry, Event};
+use model::journal::wire::RunSummary;
+use model::spec::FaultKind;
 
 use super::state::{CLOCK, ComparedRun, Comparison};
 use crate::pages::run::start_story;

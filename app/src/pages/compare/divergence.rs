@@ -1,9 +1,9 @@
 //! Finds the step at which runs of the same spec diverge.
 
-use lab::checks::mail::is_relay;
-use lab::journal::event::{Entry, Event, OperationKind, RowRef};
-use lab::view::tables::is_rolled_back;
 use leptos::prelude::*;
+use model::checks::mail::is_relay;
+use model::journal::event::{Entry, Event, OperationKind, RowRef};
+use model::view::tables::is_rolled_back;
 
 use super::cards::PICTURES;
 use super::state::ComparedRun;

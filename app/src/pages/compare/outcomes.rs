@@ -1,10 +1,10 @@
 //! Shows the verdicts and metrics of the compared runs as tables and highlights the differences.
 
-use lab::checks::outbox_drained::NO_ROW;
-use lab::journal::event::Event;
-use lab::journal::price::Metrics;
-use lab::journal::verdict::{Judgement, Ruling, Verdict};
 use leptos::prelude::*;
+use model::checks::outbox_drained::NO_ROW;
+use model::journal::event::Event;
+use model::journal::price::Metrics;
+use model::journal::verdict::{Judgement, Ruling, Verdict};
 
 use super::divergence::Divergences;
 use super::state::{ComparedRun, Comparison};

@@ -4,11 +4,11 @@ mod clock;
 
 use std::sync::Arc;
 
-use lab::journal::wire::{RunState, RunSummary, ViewState};
-use lab::spec::catalog::Catalog;
-use lab::spec::{Pace, Spec};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::journal::wire::{RunState, RunSummary, ViewState};
+use model::spec::catalog::Catalog;
+use model::spec::{Pace, Spec};
 
 use crate::client::runs;
 use crate::pages::page_data::{COMPARED_MAX, EmbeddedRun};
@@ -290,7 +290,7 @@ pub fn address_of(spec: &Spec, catalog: &Catalog) -> String {
     let strategies =
         chosen(catalog, (&spec.scenario, &spec.engine.store), std::slice::from_ref(&spec.strategy));
     let strategies: Vec<&str> = strategies.iter().map(String::as_str).collect();
-    format!("{}&{START_KEY}=1", lab::spec::query::compare_address(spec, &strategies, catalog))
+    format!("{}&{START_KEY}=1", model::spec::query::compare_address(spec, &strategies, catalog))
 }
 
 /// Returns those of the strategies that belong to the scenario. Fewer than two are filled up with the scenario's own

@@ -1,10 +1,10 @@
 //! Measures and plots the throughput of the selected strategies as contention grows.
 
-use lab::search::sweep::{self, SweepPoint, VALUES};
-use lab::spec::Spec;
 use leptos::ev::Custom;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::search::sweep::{self, SweepPoint, VALUES};
+use model::spec::Spec;
 
 use super::state::Comparison;
 use crate::client::runs;

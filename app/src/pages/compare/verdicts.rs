@@ -1,10 +1,10 @@
 //! Leads a comparison with a row for each strategy: its verdict beside its run as a labelled timeline.
 
-use lab::journal::event::Event;
-use lab::journal::verdict::Ruling;
-use lab::spec::Spec;
-use lab::spec::catalog::{Catalog, GuaranteeValue};
 use leptos::prelude::*;
+use model::journal::event::Event;
+use model::journal::verdict::Ruling;
+use model::spec::Spec;
+use model::spec::catalog::{Catalog, GuaranteeValue};
 
 use super::cards::{PICTURES, was_spared};
 use super::state::{ComparedRun, Comparison};

@@ -1,8 +1,8 @@
 //! Shows what all pages of a shop have at their top: the connection's state, its banners and the button Present.
 
-use lab::shop::Engines;
-use lab::shop::load::Throttle;
 use leptos::prelude::*;
+use model::shop::Engines;
+use model::shop::load::Throttle;
 
 use super::setup::{BUY_KEY, SYSTEM_KEY, Setup};
 use super::state::{Layout, LiveStatus, Measurements, Phase, Shop, ShopConnection};

@@ -23,10 +23,10 @@ mod verdict;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use lab::journal::wire::ViewState;
-use lab::shop::Metric;
-use lab::spec::catalog::EngineCard;
 use leptos::prelude::*;
+use model::journal::wire::ViewState;
+use model::shop::Metric;
+use model::spec::catalog::EngineCard;
 
 use self::result::ResultCard;
 use super::dialogs::costs::Costs;

@@ -3,8 +3,8 @@
 pub(super) mod buy;
 mod simulated;
 
-use lab::shop::{Action, Protection, Protections, SALE_PAYMENT_CHECK_MS_DEFAULT, Sale, TICKETS};
 use leptos::prelude::*;
+use model::shop::{Action, Protection, Protections, SALE_PAYMENT_CHECK_MS_DEFAULT, Sale, TICKETS};
 
 use super::state::{Layout, LiveStatus, Measurements, Shop, ShopConnection};
 use super::{banners, session, testids};

@@ -20,11 +20,11 @@ mod what_if;
 
 use std::sync::Arc;
 
-use lab::journal::wire::ViewState;
-use lab::shop::PlayState;
-use lab::shop::scenes::SceneSpec;
-use lab::spec::catalog::EngineCard;
 use leptos::prelude::*;
+use model::journal::wire::ViewState;
+use model::shop::PlayState;
+use model::shop::scenes::SceneSpec;
+use model::spec::catalog::EngineCard;
 
 use self::by_hand::{ByHand, RACE_KEY};
 use self::playback::{Pace, Playback, UNCONFIRMED};

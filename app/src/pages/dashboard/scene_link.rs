@@ -1,8 +1,8 @@
 //! Makes the addresses of scenes and their sides, and links a trigger's result back to its lesson.
 
-use lab::shop::scenes::{SceneSpec, SideSpec};
-use lab::shop::{ActionResult, Protection, Traffic, Trigger};
 use leptos::prelude::*;
+use model::shop::scenes::{SceneSpec, SideSpec};
+use model::shop::{ActionResult, Protection, Traffic, Trigger};
 
 use super::PAGE;
 use super::setup::{RANDOM_FAULTS_KEY, SCENE_KEY, Setup, TRIGGER_KEY};

@@ -2,10 +2,10 @@
 
 mod watching;
 
-use lab::shop::load::{PAGE_HIDDEN, PAGE_VISIBLE};
-use lab::shop::{Action, Frame, Status};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::load::{PAGE_HIDDEN, PAGE_VISIBLE};
+use model::shop::{Action, Frame, Status};
 
 use super::setup::{PageRequest, Setup};
 use super::state::{Phase, Shop, storage};

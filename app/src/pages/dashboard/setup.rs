@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use lab::shop::{
+use model::shop::{
     Engines, ORDERS_PER_S, PAYMENT_CHECK_MS, Patch, Protection, Protections, ProtectionsPatch,
     RELAY_LIMIT_PER_S, REPLICAS, Settings, Status, Traffic,
 };

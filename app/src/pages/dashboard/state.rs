@@ -19,10 +19,10 @@ pub mod storage;
 mod surroundings;
 pub mod tour;
 
-use lab::shop::{
+use leptos::prelude::*;
+use model::shop::{
     Frame, FrameDetails, Lane, Link, Metric, Notice, NoticeKind, Protection, Sample, Status, Trigger,
 };
-use leptos::prelude::*;
 
 pub use self::commands::Commands;
 pub use self::connection::{Phase, ShopConnection};

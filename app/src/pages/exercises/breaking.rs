@@ -1,8 +1,8 @@
 //! Lets the learner order the starter's statements until an invariant fails.
 
+use check_report::Verdict;
+use check_report::exercise::{About, CRASH};
 use leptos::prelude::*;
-use script_report::Verdict;
-use script_report::exercise::{About, CRASH};
 
 use super::state::Exercise;
 use super::{fixing, given};

@@ -1,7 +1,7 @@
 //! Shows the editor for the learner's handler, with its hints.
 
+use check_report::exercise::About;
 use leptos::prelude::*;
-use script_report::exercise::About;
 use web_sys::HtmlTextAreaElement;
 
 use super::given;

@@ -1,7 +1,7 @@
 //! Shows the fixed parts of an exercise: its invariants and tables, and the syntax of a handler.
 
+use check_report::exercise::{About, TitledSql};
 use leptos::prelude::*;
-use script_report::exercise::{About, TitledSql};
 
 use crate::pages::playground::notes;
 use crate::parts::highlight;

@@ -1,8 +1,8 @@
 //! Shows the result of an attempt: a counterexample, the reasons for an undecided check, or the right answers.
 
+use check_report::exercise::{About, Grade, State, TitledSql};
+use check_report::{ERROR_INVARIANT, Verdict};
 use leptos::prelude::*;
-use script_report::exercise::{About, Grade, State, TitledSql};
-use script_report::{ERROR_INVARIANT, Verdict};
 
 use super::given;
 use super::state::Exercise;

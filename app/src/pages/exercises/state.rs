@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use check_report::exercise::{About, Grade};
+use check_report::{Database, Verdict};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
-use script_report::exercise::{About, Grade};
-use script_report::{Database, Verdict};
 use serde::{Deserialize, Serialize};
 
 use crate::client::exercises;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use lab::shop::scenes::TOUR;
-use lab::shop::{Protections, TourRecording, TourStop};
 use leptos::prelude::*;
+use model::shop::scenes::TOUR;
+use model::shop::{Protections, TourRecording, TourStop};
 
 use crate::pages::dashboard::scene_link::scene_address;
 use crate::parts::shop_stage::{self, Player, Scene, Surroundings};

@@ -1,7 +1,7 @@
 //! Renders the diagnoses that a learner chooses from, and the verdict on the fix that they deployed last.
 
-use lab::shop::incidents::{Attempt, Choice, Incident};
 use leptos::prelude::*;
+use model::shop::incidents::{Attempt, Choice, Incident};
 
 use super::rows;
 use super::state::{Deployment, Investigation};

@@ -1,9 +1,9 @@
 //! Renders the editor in which a learner queries an incident's rows, and the query's result.
 
-use lab::shop::DEAD_LETTERS;
-use lab::shop::incidents::{CaseFile, QueryResult, TABLES};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::DEAD_LETTERS;
+use model::shop::incidents::{CaseFile, QueryResult, TABLES};
 
 use super::scope;
 use super::state::Investigation;

@@ -1,9 +1,9 @@
 //! Renders an incident's tables. No row is marked or counted, because finding the damage is the task.
 
-use lab::shop::TableRow;
-use lab::shop::incidents::{TABLES, Tables};
-use lab::spec::names::ORDERS;
 use leptos::prelude::*;
+use model::shop::TableRow;
+use model::shop::incidents::{TABLES, Tables};
+use model::spec::names::ORDERS;
 
 use crate::parts::damage::cell;
 use crate::platform::browser;

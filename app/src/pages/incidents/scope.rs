@@ -1,7 +1,7 @@
 //! Renders "Who else was hit?": the question, the grade of the learner's query, and the reference query.
 
-use lab::shop::incidents::{Incident, Scope, Tables};
 use leptos::prelude::*;
+use model::shop::incidents::{Incident, Scope, Tables};
 
 use super::query::Console;
 use super::rows;

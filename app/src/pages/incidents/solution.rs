@@ -1,10 +1,10 @@
 //! Renders what follows a solved case: the deciding rows, the query that finds them, the repair, and the scene.
 
-use lab::shop::incidents::Solution;
-use lab::shop::scenes::SceneSpec;
-use lab::shop::{AnomalyKind, COMPENSATIONS, DEAD_LETTERS};
-use lab::spec::names::{SHIPMENTS, VIEW};
 use leptos::prelude::*;
+use model::shop::incidents::Solution;
+use model::shop::scenes::SceneSpec;
+use model::shop::{AnomalyKind, COMPENSATIONS, DEAD_LETTERS};
+use model::spec::names::{SHIPMENTS, VIEW};
 
 use super::rows;
 use super::state::Investigation;

@@ -1,8 +1,8 @@
 //! Holds the case that a learner works on, and the fixes that they have tried.
 
-use lab::shop::incidents::{Attempt, CASE_KEY, Case, CaseFile, Choice, Incident, SEED_KEY, Seed, Solution};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::incidents::{Attempt, CASE_KEY, Case, CaseFile, Choice, Incident, SEED_KEY, Seed, Solution};
 
 use crate::client::incidents;
 use crate::client::transport::Failure;

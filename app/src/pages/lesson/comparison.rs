@@ -1,8 +1,8 @@
 //! Shows when optimistic locking is faster than a lock, from the measurement that all learners of a server share.
 
-use lab::shop::comparison::Comparison;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::comparison::Comparison;
 
 use super::plan::COMPARISON;
 use crate::client::transport::{Failure, Method, call};

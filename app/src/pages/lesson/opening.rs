@@ -5,9 +5,9 @@ mod shop;
 
 use std::sync::Arc;
 
-use lab::shop::scenes::{SceneSpec, SideSpec};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::scenes::{SceneSpec, SideSpec};
 
 use super::plan::{RECORDINGS, Recording};
 use crate::client::transport::{Failure, Method, call};

@@ -1,8 +1,8 @@
 //! Defines how a lesson's page is arranged, and the recording of its scene that the server makes for it.
 
-use lab::journal::event::Entry;
-use lab::shop::{ActionResult, Trace};
-use lab::teaching::lesson_file::{LessonFile, Note};
+use model::journal::event::Entry;
+use model::shop::{ActionResult, Trace};
+use model::teaching::lesson_file::{LessonFile, Note};
 use serde::{Deserialize, Serialize};
 
 use crate::platform::embedded::Embedded;

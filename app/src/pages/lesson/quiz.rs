@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use lab::spec::dice::NamedRng;
-use lab::teaching::lesson::LessonPart;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::spec::dice::NamedRng;
+use model::teaching::lesson::LessonPart;
 
 use crate::pages::path::progress;
 use crate::pages::recording::{Recording, question_key};

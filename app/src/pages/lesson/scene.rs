@@ -1,9 +1,9 @@
 //! Renders a question: its run up to the step that it asks about, and the answers, which play the rest.
 
-use lab::spec::catalog::Catalog;
-use lab::spec::{Pace, Spec};
-use lab::teaching::lesson::LessonPart;
 use leptos::prelude::*;
+use model::spec::catalog::Catalog;
+use model::spec::{Pace, Spec};
+use model::teaching::lesson::LessonPart;
 
 use super::prose::{line, paragraphs};
 use super::quiz::{Quiz, answer_order};

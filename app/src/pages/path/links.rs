@@ -1,7 +1,7 @@
 //! Renders the links along the learning path: a page's trail, its Next button, and the home page's Continue.
 
-use lab::shop::incidents::INCIDENTS;
 use leptos::prelude::*;
+use model::shop::incidents::INCIDENTS;
 
 use super::progress::{self, Progress};
 use super::{Kind, LearningPath, PATH_KEY, Step, Track, summary};

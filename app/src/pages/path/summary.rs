@@ -1,7 +1,7 @@
 //! Renders the path's last page on the server: each failure with its symptom, its fix, its cost and its recipe, on one sheet.
 
-use lab::shop::scenes::SceneSpec;
 use leptos::prelude::*;
+use model::shop::scenes::SceneSpec;
 
 use super::Track;
 use crate::pages::dashboard::scene_link::scene_address;

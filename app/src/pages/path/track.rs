@@ -1,6 +1,6 @@
 //! Defines the two tracks of the path: the full one, and the essentials. Both read and store the same progress.
 
-use lab::shop::scenes::SceneSpec;
+use model::shop::scenes::SceneSpec;
 
 use super::{Kind, LearningPath, PATH_KEY, Step};
 use crate::pages::lessons;

@@ -1,7 +1,7 @@
 //! Lets the user choose which session takes each step.
 
+use check_report::Verdict;
 use leptos::prelude::*;
-use script_report::Verdict;
 
 use super::results::{self, Banner};
 use super::shown::Shown;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use check_report::{ERROR_INVARIANT, Report, SERIAL_INVARIANT, Verdict};
 use leptos::prelude::*;
-use script_report::{ERROR_INVARIANT, Report, SERIAL_INVARIANT, Verdict};
 
 use super::shown::Shown;
 use super::snapshots::Snapshots;

@@ -1,7 +1,7 @@
 //! One interleaving on screen, from a search or from manual mode.
 
-use script_report::exercise::CRASH;
-use script_report::{Cause, Explanation, Interleaving, Played, Report, Table, Verdict};
+use check_report::exercise::CRASH;
+use check_report::{Cause, Explanation, Interleaving, Played, Report, Table, Verdict};
 
 use crate::parts::step_view::{self, Rows, Trace};
 use crate::words::playground as words;

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use check_report::Table;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
-use script_report::Table;
 
 use super::shown::Shown;
 use super::state::Playground;

@@ -1,8 +1,8 @@
 //! Shows the few statements that decided a run, or the latest ones while it plays.
 
-use lab::journal::event::Entry;
-use lab::journal::verdict::Ruling;
 use leptos::prelude::*;
+use model::journal::event::Entry;
+use model::journal::verdict::Ruling;
 
 use crate::parts::highlight;
 use crate::platform::reactive::{Each, piece, text};

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use lab::journal::event::{Entry, Event};
-use lab::spec::names::OUTBOX;
-use lab::view::fold::Stage;
 use leptos::prelude::*;
+use model::journal::event::{Entry, Event};
+use model::spec::names::OUTBOX;
+use model::view::fold::Stage;
 
 use crate::parts::tile::Tile;
 use crate::platform::reactive::{Each, Live, piece_when, text};

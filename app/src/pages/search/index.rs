@@ -1,9 +1,9 @@
 //! Lists everything that search can find: glossary terms, lessons, scenes, symptoms, recipes, SQL examples, labs, strategies, settings, challenges and exercises.
 
-use lab::shop::incidents;
-use lab::shop::scenes::SceneSpec;
-use lab::spec::catalog::{Catalog, ScenarioCard};
-use lab::spec::query::encode;
+use model::shop::incidents;
+use model::shop::scenes::SceneSpec;
+use model::spec::catalog::{Catalog, ScenarioCard};
+use model::spec::query::encode;
 
 use crate::pages::dashboard::scene_link::scene_address;
 use crate::pages::path::summary;

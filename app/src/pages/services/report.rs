@@ -1,6 +1,6 @@
 //! Draws a real report of `interleave test` with the step view. Only the server renders it.
 //!
-//! `double-charge.json` has the fields of `--json` that are drawn. `server/service/tests/test_events_example.py` runs
+//! `double-charge.json` has the fields of `--json` that are drawn. `crates/service-test/tests/test_events_example.py` runs
 //! the example, and fails if the report is another.
 
 use leptos::prelude::*;

@@ -1,7 +1,7 @@
 //! Shows and offers a lab's classic failure before anything has run.
 
-use lab::spec::query::workbench_address;
 use leptos::prelude::*;
+use model::spec::query::workbench_address;
 
 use super::state::Workbench;
 use crate::pages::recording::Recording;

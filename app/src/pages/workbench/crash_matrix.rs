@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use lab::search::matrix::{CrashResult, steps_by_actor};
-use lab::spec::Spec;
-use lab::spec::catalog::{Catalog, Design, ScenarioCard};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::search::matrix::{CrashResult, steps_by_actor};
+use model::spec::Spec;
+use model::spec::catalog::{Catalog, Design, ScenarioCard};
 
 use super::search_panel::{Column, Search, SearchPanel, outcome, settings, word};
 use super::sections::Section;

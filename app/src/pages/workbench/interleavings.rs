@@ -1,11 +1,11 @@
 //! Runs the form's spec in every interleaving and links to each run.
 
-use lab::search::explore::{ExploredInterleaving, Reduced};
-use lab::search::matrix::CrashResult;
-use lab::spec::Spec;
-use lab::spec::catalog::Catalog;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::search::explore::{ExploredInterleaving, Reduced};
+use model::search::matrix::CrashResult;
+use model::spec::Spec;
+use model::spec::catalog::Catalog;
 
 use super::search_panel::{Column, Search, SearchPanel, outcome, settings};
 use super::sections::Section;

@@ -1,8 +1,8 @@
 //! Shows the workbench's current run and the actions that can follow it.
 
-use lab::journal::verdict::{Judgement, Ruling, Verdict};
-use lab::spec::Spec;
 use leptos::prelude::*;
+use model::journal::verdict::{Judgement, Ruling, Verdict};
+use model::spec::Spec;
 
 use super::NextButton;
 use super::break_it::{BreakIt, ClassicPicture};

@@ -1,10 +1,10 @@
 //! Provides the button, status line and result links shared by the panels that run a spec many times.
 
-use lab::search::matrix::CrashResult;
-use lab::spec::Spec;
-use lab::spec::catalog::Catalog;
-use lab::spec::retry::Retry;
 use leptos::prelude::*;
+use model::search::matrix::CrashResult;
+use model::spec::Spec;
+use model::spec::catalog::Catalog;
+use model::spec::retry::Retry;
 
 use super::sections::Section;
 use super::state::Workbench;

@@ -2,8 +2,8 @@
 //!
 //! Every section is always in the document. `style/pages/simple.css` hides those that are closed.
 
-use lab::spec::catalog::ScenarioCard;
 use leptos::prelude::*;
+use model::spec::catalog::ScenarioCard;
 
 use super::state::Workbench;
 use crate::platform::browser;

@@ -3,16 +3,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::journal::choices;
-use lab::journal::hand::OutageMove;
-use lab::journal::verdict::Verdict;
-use lab::journal::wire::RunState;
-use lab::search::what_if::with_live_crashes;
-use lab::spec::catalog::{GuaranteeValue, StrategyCard};
-use lab::spec::schedule::Schedule;
-use lab::spec::{Pace, Spec, query};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::journal::choices;
+use model::journal::hand::OutageMove;
+use model::journal::verdict::Verdict;
+use model::journal::wire::RunState;
+use model::search::what_if::with_live_crashes;
+use model::spec::catalog::{GuaranteeValue, StrategyCard};
+use model::spec::schedule::Schedule;
+use model::spec::{Pace, Spec, query};
 
 use super::sections::Section;
 use super::settings;

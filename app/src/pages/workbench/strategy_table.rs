@@ -1,7 +1,7 @@
 //! Shows the guarantees of a scenario's strategies in one table, with a run for each cell.
 
-use lab::spec::catalog::{Catalog, EngineCard, Guarantee, GuaranteeValue, StrategyCard};
 use leptos::prelude::*;
+use model::spec::catalog::{Catalog, EngineCard, Guarantee, GuaranteeValue, StrategyCard};
 
 use crate::pages::recipes::with_code;
 use crate::parts::icon::{Icon, Sign};

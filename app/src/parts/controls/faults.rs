@@ -1,8 +1,8 @@
 //! Lets the user inject faults at named steps, by picking them from lists or by typing them.
 
-use lab::search::what_if::faults_at;
-use lab::spec::InjectedFault;
 use leptos::prelude::*;
+use model::search::what_if::faults_at;
+use model::spec::InjectedFault;
 
 use super::field::TextField;
 use super::group::{collapsible, open_if};

@@ -1,8 +1,8 @@
 //! Renders a number input, with a slider if the range is small enough.
 
-use lab::spec::catalog::Setting;
 use leptos::html::Input;
 use leptos::prelude::*;
+use model::spec::catalog::Setting;
 
 use super::field::{LabelledField, SelectField, SelectOption, described_by};
 use crate::platform::reactive::{attribute, effect, text};

@@ -1,7 +1,7 @@
 //! Filters the entry list by actor and by kind of entry.
 
-use lab::journal::event::{Entry, Event};
 use leptos::prelude::*;
+use model::journal::event::{Entry, Event};
 
 use crate::platform::reactive::{Each, Live, effect, piece, text};
 use crate::state::replay::Replay;

@@ -1,7 +1,7 @@
 //! Chooses the entries of a journal that get a chip, and joins those that a reader takes as one step.
 
-use lab::journal::event::{Effect, Entry, Event};
-use lab::spec::names::{BUFFER, PROGRESS, SAGAS};
+use model::journal::event::{Effect, Entry, Event};
+use model::spec::names::{BUFFER, PROGRESS, SAGAS};
 
 use super::focus::{Emphasis, Focus};
 use super::{Question, RunPicture, Step, broken};

@@ -1,8 +1,8 @@
 //! Says where a question stops its run, and what its picture shows or leaves out.
 
-use lab::journal::event::{Entry, Event};
-pub(crate) use lab::teaching::lesson_file::Emphasis;
-use lab::teaching::lesson_file::Picture;
+use model::journal::event::{Entry, Event};
+pub(crate) use model::teaching::lesson_file::Emphasis;
+use model::teaching::lesson_file::Picture;
 
 use crate::words::run_timeline::step_name;
 

@@ -1,12 +1,12 @@
 //! Chooses the values that a run is about, and reads them from the committed rows after each step.
 
-use lab::journal::event::{Entry, Event, RowRef};
-use lab::journal::verdict::Judgement;
-use lab::spec::catalog::Catalog;
-use lab::spec::counters::{self, Counters};
-use lab::spec::names::{LEDGER, ORDERS, OUTBOX, PAYMENTS, RESERVATIONS, SHIPMENTS, STEPS, VIEW, WAITS};
-use lab::view::fold::{PROVIDER, Stage};
-use lab::view::tables::Tables;
+use model::journal::event::{Entry, Event, RowRef};
+use model::journal::verdict::Judgement;
+use model::spec::catalog::Catalog;
+use model::spec::counters::{self, Counters};
+use model::spec::names::{LEDGER, ORDERS, OUTBOX, PAYMENTS, RESERVATIONS, SHIPMENTS, STEPS, VIEW, WAITS};
+use model::view::fold::{PROVIDER, Stage};
+use model::view::tables::Tables;
 
 use super::focus::Emphasis;
 use super::{Step, broken};
@@ -232,7 +232,7 @@ impl Gauge<'_> {
                     .any(|undone| matches!(&undone.event, Event::Stored { row, .. } if row.table == *table));
                 Reading {
                     text: words::service(table, state, was_undone),
-                    height: i64::from(state == lab::spec::names::TAKEN),
+                    height: i64::from(state == model::spec::names::TAKEN),
                 }
             }
             Self::Backlog(partition) => {

@@ -2,9 +2,9 @@
 
 use super::*;
 
-const OPTIMISTIC: &str = include_str!("../../../lab/tests/golden/optimistic-sqlite.jsonl");
-const UNPROTECTED: &str = include_str!("../../../lab/tests/golden/unprotected-sqlite.jsonl");
-const ROW_LOCK: &str = include_str!("../../../lab/tests/golden/row-lock-postgres.jsonl");
+const OPTIMISTIC: &str = include_str!("../../../../crates/model/tests/golden/optimistic-sqlite.jsonl");
+const UNPROTECTED: &str = include_str!("../../../../crates/model/tests/golden/unprotected-sqlite.jsonl");
+const ROW_LOCK: &str = include_str!("../../../../crates/model/tests/golden/row-lock-postgres.jsonl");
 
 fn entries(journal: &str) -> Vec<Entry> {
     journal.lines().map(|line| serde_json::from_str(line).unwrap()).collect()

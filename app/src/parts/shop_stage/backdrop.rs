@@ -1,8 +1,8 @@
 //! Draws the fixed parts of the stage: the service, the outbox, the lanes, the consumers, the gates and the tables.
 
-use lab::shop::{Protection, Protections};
-use lab::spec::names::{SHIPMENTS, VIEW};
 use leptos::prelude::*;
+use model::shop::{Protection, Protections};
+use model::spec::names::{SHIPMENTS, VIEW};
 
 use super::layout::{CONSUMERS, Focus, OUTBOX_SLOTS, Part, Plan, Point, SIZE, Zone};
 use super::player::Shown;

@@ -20,7 +20,7 @@ pub mod replay;
 pub mod retry;
 pub mod writers;
 
-use lab::shop::StepKind;
+use model::shop::StepKind;
 
 use self::grid::Cell;
 use self::shapes::Sheet;

@@ -3,7 +3,7 @@
 //! The steps keep the order of the journal. Consecutive steps of different chips share a beat. A step that deserves a
 //! sentence gets a beat of its own, in which nothing moves while the sentence is read.
 
-use lab::shop::StepKind;
+use model::shop::StepKind;
 
 use super::moments;
 use super::picture::{LAST_VERSION, Picture, Place, Request};

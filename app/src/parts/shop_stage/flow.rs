@@ -11,10 +11,10 @@ mod legs;
 mod playback;
 mod tables;
 
-use lab::shop::{
+use leptos::prelude::*;
+use model::shop::{
     Counters, FlowFrame, FlowRow, FlowTables, MarkKind, Protection, Protections, Sample, StepKind,
 };
-use leptos::prelude::*;
 
 use self::faults::Labels;
 pub use self::playback::Followed;

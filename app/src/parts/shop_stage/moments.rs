@@ -1,6 +1,6 @@
 //! Tells the steps that deserve a sentence in any scene: damage, and an event that a protection stops.
 
-use lab::shop::{Process, StepKind};
+use model::shop::{Process, StepKind};
 
 use super::picture::Place;
 use super::script::Cue;

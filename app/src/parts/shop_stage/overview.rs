@@ -3,7 +3,7 @@
 mod events;
 mod requests;
 
-use lab::shop::Process;
+use model::shop::Process;
 
 pub use self::events::stall_mark;
 pub use self::requests::STOCK_LINES;

@@ -4,7 +4,7 @@ mod repaired;
 mod request;
 mod tables;
 
-use lab::shop::{Process, StepKind, TraceStep, ViewChange};
+use model::shop::{Process, StepKind, TraceStep, ViewChange};
 
 pub use self::repaired::Repaired;
 pub use self::request::{Lease, Request};

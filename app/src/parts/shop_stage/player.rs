@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use lab::shop::{Process, Protections};
 use leptos::prelude::*;
+use model::shop::{Process, Protections};
 
 use super::film::{Film, reading_ms};
 use super::layout::Plan;

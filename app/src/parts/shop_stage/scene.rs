@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use lab::journal::event::Value;
-use lab::shop::scenes::SceneSpec;
-use lab::shop::{
+use model::journal::event::Value;
+use model::shop::scenes::SceneSpec;
+use model::shop::{
     Action, ActionResult, Ordering, Protection, Protections, StepKind, StockRow, Trace, TraceFrame, TraceStep,
 };
-use lab::spec::names::STOCK;
+use model::spec::names::STOCK;
 
 use super::layout::{CONSUMERS, Focus, Plan};
 use super::overview;

@@ -3,7 +3,7 @@
 //! A sentence is chosen from a step and the pictures around it, and takes its numbers from them. One that describes a
 //! state must be followed by another when that state ends.
 
-use lab::shop::{Ordering, Protection, TraceStep};
+use model::shop::{Ordering, Protection, TraceStep};
 
 use super::close_up::CloseUp;
 use super::layout::REQUEST_LINES;

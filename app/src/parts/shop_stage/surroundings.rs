@@ -1,6 +1,6 @@
 //! Defines the state of the shop that the stage shows around its orders: gates, backlogs, figures and outages.
 
-use lab::shop::{Lane, Protection, Protections};
+use model::shop::{Lane, Protection, Protections};
 
 use super::layout::{CONSUMERS, Zone};
 use super::player::Shown;

@@ -19,7 +19,7 @@ mod replay;
 mod slow_consumer;
 mod upkeep;
 
-use lab::shop::{Action, ActionResult, Protection, Trigger};
+use model::shop::{Action, ActionResult, Protection, Trigger};
 
 use super::script::{Script, Subject};
 use crate::words::dashboard::result::{self, Outcome};

@@ -1,9 +1,9 @@
 //! Describes the current entry above the diagram, in words and in SQL.
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::Evidence;
-use lab::view::flow::subject;
 use leptos::prelude::*;
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::Evidence;
+use model::view::flow::subject;
 
 use super::canvas::Painter;
 use crate::parts::icon::{Icon, Sign};

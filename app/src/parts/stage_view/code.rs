@@ -2,10 +2,10 @@
 
 mod revisions;
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::hand::{ActorState, ActorStatus, Mover};
-use lab::journal::source::{SourceId, begins_async_function};
 use leptos::prelude::*;
+use model::journal::event::{Entry, Event};
+use model::journal::hand::{ActorState, ActorStatus, Mover};
+use model::journal::source::{SourceId, begins_async_function};
 
 use super::caption::described_entry;
 use crate::platform::browser;

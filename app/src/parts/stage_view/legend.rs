@@ -1,7 +1,7 @@
 //! Explains a run's marks, drawing them with the same code as the diagram.
 
-use lab::view::fold::{LaneKind, Mark, MarkKind, SpanKind, Stage};
 use leptos::prelude::*;
+use model::view::fold::{LaneKind, Mark, MarkKind, SpanKind, Stage};
 
 use super::Painter;
 use crate::platform::reactive::{Each, piece};

@@ -1,7 +1,7 @@
 //! Shows a small run as a labelled timeline. In a lab it takes the place of the lanes (`simple.css`).
 
-use lab::journal::event::{Entry, Event};
 use leptos::prelude::*;
+use model::journal::event::{Entry, Event};
 
 use crate::parts::run_timeline::{Focus, RunPicture};
 use crate::platform::reactive::piece;

@@ -1,7 +1,7 @@
 //! Shows the verdict above the steps. After a violation its title has the wrong value.
 
+use check_report::Explanation;
 use leptos::prelude::*;
-use script_report::Explanation;
 
 use crate::platform::reactive::Each;
 use crate::words::playground::without_queries;

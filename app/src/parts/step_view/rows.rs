@@ -1,7 +1,7 @@
 //! Shows the tables beside the steps, with the cells that changed, and at the end the invariants.
 
+use check_report::{Ending, Explanation, InvariantResult, Table};
 use leptos::prelude::*;
-use script_report::{Ending, Explanation, InvariantResult, Table};
 
 use super::headline::with_code;
 use super::trace::value;

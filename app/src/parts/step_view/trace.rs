@@ -4,9 +4,9 @@
 //! - A step that waited for a lock has a second line where it resumes.
 //! - On request, repeated attempts and sessions that have no part in the cause are folded.
 
-use script_report::exercise::{CRASH, is_crash};
-use script_report::text::clip_to;
-use script_report::{Cause, Step, is_folded};
+use check_report::exercise::{CRASH, is_crash};
+use check_report::text::clip_to;
+use check_report::{Cause, Step, is_folded};
 
 use crate::words::{playground as words, step_view};
 

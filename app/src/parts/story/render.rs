@@ -1,7 +1,7 @@
 //! Renders the explanation of a run as HTML on the server.
 
-use lab::story::{Counted, GuaranteeCheck, GuaranteeOutcome, Sentence, SentenceKind, Story, Suggestion};
 use leptos::prelude::*;
+use model::story::{Counted, GuaranteeCheck, GuaranteeOutcome, Sentence, SentenceKind, Story, Suggestion};
 
 use crate::parts::icon::{Icon, Sign};
 use crate::state::draft::START_KEY;
@@ -277,7 +277,7 @@ mod tests {
             about: Vec::new(),
             counts,
         };
-        let gave_up = vec![lab::story::Count { of: Counted::GaveUp, times: 83 }];
+        let gave_up = vec![model::story::Count { of: Counted::GaveUp, times: 83 }];
         let why = vec![
             sentence(SentenceKind::Protection, "It held.", Vec::new()),
             sentence(SentenceKind::Trouble, "One gave up.", gave_up),

@@ -4,7 +4,7 @@
 
 use std::ops::Range;
 
-use script_report::text::clip_to;
+use check_report::text::clip_to;
 
 use super::{Action, Moment, Timeline};
 use crate::words::timeline as words;

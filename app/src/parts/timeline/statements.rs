@@ -1,6 +1,6 @@
 //! Labels a statement of SQL by its verb and its table, and makes the timeline of a script's run.
 
-use script_report::Step;
+use check_report::Step;
 
 use super::{ACTORS_MIN, Action, Moment, Timeline};
 use crate::parts::step_view::{Kind, Line, State, Trace};
@@ -80,7 +80,7 @@ impl Timeline {
                 let last = trace.lines.iter().rev().find_map(|line| line.lane)?;
                 return Some(Moment::new(last, Action::Fault(words::CRASHES.to_owned()), line.clone()));
             };
-            let commits = script_report::is_folded(steps, index + 1);
+            let commits = check_report::is_folded(steps, index + 1);
             Some(Moment::new(
                 line.lane?,
                 Action::of_statement(steps.get(index)?, line, commits),

@@ -1,6 +1,6 @@
 //! Tests the chips of a timeline and their places.
 
-use script_report::Step;
+use check_report::Step;
 
 use super::chips::Look;
 use super::layout::{Layout, WIDTH_MAX};

@@ -2,7 +2,7 @@
 //!
 //! Slices start at multiples of that length, so their contents stay the same while the run grows or the diagram is dragged.
 
-use lab::view::fold::Mark;
+use model::view::fold::Mark;
 
 use super::{Axis, Scale, round_up};
 

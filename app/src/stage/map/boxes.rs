@@ -1,7 +1,7 @@
 //! Draws the map's boxes for actors, partitions and rows with their current contents.
 
-use lab::spec::names::{OUTBOX, VIEW};
-use lab::view::fold::{
+use model::spec::names::{OUTBOX, VIEW};
+use model::view::fold::{
     ActorActivity, LaneKind, MarkKind, OutboxRowStatus, PROVIDER, RETRY_TOPIC, SECOND_TOPIC, Stage,
 };
 

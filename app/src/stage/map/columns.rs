@@ -1,8 +1,8 @@
 //! Assigns the map's boxes to columns and chooses the column headings.
 
-use lab::journal::event::OutageTarget;
-use lab::spec::names::{DEAD_LETTERS, OUTBOX};
-use lab::view::fold::{Lane, LaneKind, PROVIDER, Stage};
+use model::journal::event::OutageTarget;
+use model::spec::names::{DEAD_LETTERS, OUTBOX};
+use model::view::fold::{Lane, LaneKind, PROVIDER, Stage};
 
 use super::{boxes, lock_service};
 use crate::stage::picture::DiagramOptions;

@@ -1,7 +1,7 @@
 //! Draws outages, unsent messages and violations on the map.
 
-use lab::journal::event::OutageTarget;
-use lab::view::fold::{Mark, MarkKind, PROVIDER, Stage};
+use model::journal::event::OutageTarget;
+use model::view::fold::{Mark, MarkKind, PROVIDER, Stage};
 
 use super::boxes::around;
 use super::{Column, Frame, GAP, STACK_BELOW_PX, grouped};

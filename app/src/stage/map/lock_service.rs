@@ -1,8 +1,8 @@
 //! Draws the lock service on the map, with the lease holders it knows and the nodes that are cut off.
 
-use lab::journal::event::OutageTarget;
-use lab::spec::RAFT;
-use lab::view::fold::Stage;
+use model::journal::event::OutageTarget;
+use model::spec::RAFT;
+use model::view::fold::Stage;
 
 use super::Frame;
 use super::text::{body_text, title};

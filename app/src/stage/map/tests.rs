@@ -1,7 +1,7 @@
 //! Tests that the map's boxes do not overlap, follow the flow, and are joined by the right arrow.
 
-use lab::journal::event::{Entry, Event, Outcome};
-use lab::view::fold::Stage;
+use model::journal::event::{Entry, Event, Outcome};
+use model::view::fold::Stage;
 
 use super::*;
 use crate::stage::axis::Axis;

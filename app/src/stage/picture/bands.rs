@@ -1,6 +1,6 @@
 //! Draws outages as background bands and load changes as lines.
 
-use lab::view::fold::Outage;
+use model::view::fold::Outage;
 
 use super::{Drawing, LETTER_PX};
 use crate::stage::shape::{Anchor, Fill, Ink, Shape};

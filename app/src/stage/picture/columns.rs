@@ -5,7 +5,7 @@
 
 mod key;
 
-use lab::view::fold::{LaneKind, MarkKind, Stage};
+use model::view::fold::{LaneKind, MarkKind, Stage};
 
 pub(super) use self::key::Key;
 use super::Drawing;

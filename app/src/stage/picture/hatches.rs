@@ -1,6 +1,6 @@
 //! Draws uncommitted writes as a hatched area between the committed and the pending amount.
 
-use lab::view::fold::{Lane, Span, SpanKind};
+use model::view::fold::{Lane, Span, SpanKind};
 
 use super::Drawing;
 use crate::stage::lanes::LaneBounds;

@@ -1,7 +1,7 @@
 //! Chooses the label of each mark and a line on which it overlaps no other label.
 
-use lab::spec::names::{ORDERS, OUTBOX, PAUSED_LABEL};
-use lab::view::fold::{LaneKind, Mark, MarkKind, SpanKind};
+use model::spec::names::{ORDERS, OUTBOX, PAUSED_LABEL};
+use model::view::fold::{LaneKind, Mark, MarkKind, SpanKind};
 
 use super::{Drawing, half, leases};
 use crate::stage::marks::{self, ABOVE_PX, WORDS_PX};

@@ -1,6 +1,6 @@
 //! Draws a lease as a thin bar above its holder's lane, solid while it is known to be held.
 
-use lab::view::fold::Span;
+use model::view::fold::Span;
 
 use super::spans::LABELLED_HALF_HEIGHT_MIN;
 use super::{Drawing, LETTER_PX, half};

@@ -1,6 +1,6 @@
 //! Draws marks, the lines from marks to rows, and the arcs between marks.
 
-use lab::view::fold::{Arc, LaneKind, Mark, MarkKind};
+use model::view::fold::{Arc, LaneKind, Mark, MarkKind};
 
 use super::columns::stands_alone;
 use super::rings::RING_R;

@@ -1,6 +1,6 @@
 //! Draws the entry numbers that the sentence above the diagram cites next to their marks.
 
-use lab::view::fold::MarkKind;
+use model::view::fold::MarkKind;
 
 use super::Drawing;
 use crate::stage::shape::{Anchor, Ink, Shape};

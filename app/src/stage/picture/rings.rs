@@ -2,7 +2,7 @@
 
 use std::f64::consts::TAU;
 
-use lab::view::fold::LaneKind;
+use model::view::fold::LaneKind;
 
 use super::Drawing;
 use crate::stage::shape::{Fill, Ink, Point, Shape};

@@ -1,7 +1,7 @@
 //! Draws each row's amount over time as a stepped band.
 
-use lab::spec::names::{LEDGER, PAYMENTS, STOCK, VIEW};
-use lab::view::fold::{Lane, LaneKind, Level, PROVIDER, Stage};
+use model::spec::names::{LEDGER, PAYMENTS, STOCK, VIEW};
+use model::view::fold::{Lane, LaneKind, Level, PROVIDER, Stage};
 
 use super::Drawing;
 use crate::stage::lanes::LaneBounds;
@@ -326,7 +326,7 @@ mod tests {
         let mut stage = lost_update();
         stage.lanes[2].levels.iter_mut().for_each(|level| level.amount += 9);
         stage.sold.insert("sku-1".into(), 2);
-        stage.lanes.push(lab::view::fold::Lane { name: "stock sku-2".into(), ..stage.lanes[2].clone() });
+        stage.lanes.push(model::view::fold::Lane { name: "stock sku-2".into(), ..stage.lanes[2].clone() });
         assert!(shows_text(&stage, &look(900.0), "9 left"));
         let low = DiagramOptions { room: Some(100.0), ..look(900.0) };
         assert!(shows_text(&stage, &low, "2 sold") && !shows_text(&stage, &low, "9 left"));

@@ -1,6 +1,6 @@
 //! Draws intervals: operations, transactions, leases, waits and pauses.
 
-use lab::view::fold::{Span, SpanKind};
+use model::view::fold::{Span, SpanKind};
 
 use super::{Drawing, LETTER_PX, clip, half};
 use crate::stage::lanes::LaneBounds;

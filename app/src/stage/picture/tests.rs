@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use lab::journal::event::{Counter, CounterRow, Entry, Event, Header, RowRef, Text};
-use lab::spec::{Engines, Pace, Spec};
-use lab::view::fold::Stage;
+use model::journal::event::{Counter, CounterRow, Entry, Event, Header, RowRef, Text};
+use model::spec::{Engines, Pace, Spec};
+use model::view::fold::Stage;
 
 use super::*;
 
@@ -41,10 +41,10 @@ pub(super) fn header(actors: usize) -> Event {
         scenario: String::new(),
         strategy: String::new(),
         workload: BTreeMap::new(),
-        retry: lab::spec::retry::Retry::default(),
+        retry: model::spec::retry::Retry::default(),
         hardships: Vec::new(),
         engine: Engines::default(),
-        schedule: lab::spec::schedule::Schedule::Live,
+        schedule: model::spec::schedule::Schedule::Live,
         pace: Pace::Watch,
         seed: 1,
     };
@@ -66,7 +66,7 @@ pub(super) fn lost_update() -> Stage {
         row: row(),
         overwrote: overwrote.into(),
         now: counter(0, now),
-        basis: lab::journal::event::Basis::EarlierRead,
+        basis: model::journal::event::Basis::EarlierRead,
         committed: true,
     };
     let setup =
@@ -154,7 +154,7 @@ fn empty_run_has_a_diagram() {
 
 #[test]
 fn outage_band_spans_its_duration() {
-    use lab::journal::event::{OutageBegan, OutageEnded, OutageMode, OutageTarget};
+    use model::journal::event::{OutageBegan, OutageEnded, OutageMode, OutageTarget};
 
     let began =
         |port, manner| Event::OutageBegan(OutageBegan { port, manner, by_hand: true, simulated: true });

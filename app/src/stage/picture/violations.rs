@@ -1,9 +1,9 @@
 //! Labels the entries that violated an invariant and those at which a protection took effect.
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::{Judgement, Ruling, Verdict};
-use lab::spec::catalog::Catalog;
-use lab::view::fold::{LaneKind, Mark};
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::{Judgement, Ruling, Verdict};
+use model::spec::catalog::Catalog;
+use model::view::fold::{LaneKind, Mark};
 
 use super::{Drawing, half};
 use crate::stage::marks::{WORDS_PX, half_width, is_trouble};

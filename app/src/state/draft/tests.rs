@@ -1,6 +1,6 @@
 //! Tests how a draft maps to form controls and to the URL.
 
-use lab::spec::catalog::{EngineCard, LabCard, ScenarioCard, Setting, StrategyCard};
+use model::spec::catalog::{EngineCard, LabCard, ScenarioCard, Setting, StrategyCard};
 
 use super::*;
 

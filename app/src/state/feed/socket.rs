@@ -5,8 +5,8 @@ use std::pin::Pin;
 use futures::{Sink, StreamExt};
 use gloo_net::websocket::futures::WebSocket;
 use gloo_net::websocket::{self, Message};
-use lab::journal::wire::{CloseReason, Frame, PROTOCOL, RunState};
 use leptos::prelude::*;
+use model::journal::wire::{CloseReason, Frame, PROTOCOL, RunState};
 
 use crate::client::transport::open_websocket;
 use crate::platform::browser;

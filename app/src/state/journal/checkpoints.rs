@@ -1,7 +1,7 @@
 //! Saves checkpoints of the fold, so that stepping back in a long run need not start at the first entry.
 
-use lab::journal::event::Entry;
-use lab::view::fold::Stage;
+use model::journal::event::Entry;
+use model::view::fold::Stage;
 
 /// The most checkpoints. Each holds all marks up to its position, so together they are about as large as the entries.
 const CHECKPOINTS_MAX: usize = 8;
@@ -71,7 +71,7 @@ mod tests {
 
     /// Returns a journal that repeats a lost update and has no verdict.
     fn long_run() -> Vec<Entry> {
-        let lines = include_str!("../../../lab/tests/golden/unprotected-sqlite.jsonl").lines();
+        let lines = include_str!("../../../../crates/model/tests/golden/unprotected-sqlite.jsonl").lines();
         let mut once: Vec<Entry> = lines.map(|line| serde_json::from_str(line).expect("an entry")).collect();
         once.pop();
         (1..=30_000).zip(once.into_iter().cycle()).map(|(seq, entry)| Entry { seq, ..entry }).collect()

@@ -1,8 +1,8 @@
 //! Computes the marks above the scrubber: faults, refused or overwritten writes, and violations.
 
-use lab::journal::event::Entry;
-use lab::journal::verdict::{Judgement, Ruling, Verdict};
-use lab::view::fold::MarkKind;
+use model::journal::event::Entry;
+use model::journal::verdict::{Judgement, Ruling, Verdict};
+use model::view::fold::MarkKind;
 
 use super::Journal;
 use crate::stage::marks::is_trouble;
@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     fn lost_update() -> Vec<Entry> {
-        let lines = include_str!("../../../lab/tests/golden/unprotected-sqlite.jsonl").lines();
+        let lines = include_str!("../../../../crates/model/tests/golden/unprotected-sqlite.jsonl").lines();
         lines.map(|line| serde_json::from_str(line).expect("an entry")).collect()
     }
 

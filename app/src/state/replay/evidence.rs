@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use lab::journal::verdict::{Evidence, Judgement, Ruling};
 use leptos::prelude::*;
+use model::journal::verdict::{Evidence, Judgement, Ruling};
 
 use super::{FRAME_MS, PICKED, Replay};
 use crate::platform::browser;

@@ -1,9 +1,9 @@
 //! Highlights the entries of one order, payment or purchase in sequence.
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::{Evidence, Judgement};
-use lab::view::flow::subject;
 use leptos::prelude::*;
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::{Evidence, Judgement};
+use model::view::flow::subject;
 
 use super::Replay;
 use crate::words::sentence;

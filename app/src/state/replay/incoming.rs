@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use lab::journal::event::Entry;
-use lab::journal::wire::{RunState, RunSummary};
 use leptos::prelude::*;
+use model::journal::event::Entry;
+use model::journal::wire::{RunState, RunSummary};
 
 use super::{Connection, ENTRIES_PER_REQUEST, Replay};
 use crate::stage::axis::BY_ENTRY_MAX;

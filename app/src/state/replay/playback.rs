@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use lab::journal::wire::RunState;
 use leptos::prelude::*;
+use model::journal::wire::RunState;
 
 use super::{FRAME_MS, Replay};
 

@@ -1,14 +1,14 @@
 //! Builds the spec of a new run that starts with the steps of the displayed run.
 
-use lab::journal::choices;
-use lab::journal::event::{Entry, Event};
-use lab::journal::hand::OutageMove;
-use lab::journal::wire::RunState;
-use lab::search::matrix::with_crash;
-use lab::search::what_if::with_live_crashes;
-use lab::spec::schedule::{CHOICES_IN_ADDRESS_MAX, Choice, Schedule};
-use lab::spec::{Selector, Spec};
 use leptos::prelude::*;
+use model::journal::choices;
+use model::journal::event::{Entry, Event};
+use model::journal::hand::OutageMove;
+use model::journal::wire::RunState;
+use model::search::matrix::with_crash;
+use model::search::what_if::with_live_crashes;
+use model::spec::schedule::{CHOICES_IN_ADDRESS_MAX, Choice, Schedule};
+use model::spec::{Selector, Spec};
 
 use super::Replay;
 use crate::words;

@@ -1,9 +1,9 @@
 //! Derives the current view of a run, exports it to the URL and follower screens, and restores it from them.
 
-use lab::journal::event::{Entry, Event, Refusal};
-use lab::journal::verdict::{Ruling, Verdict};
-use lab::journal::wire::ViewState;
 use leptos::prelude::*;
+use model::journal::event::{Entry, Event, Refusal};
+use model::journal::verdict::{Ruling, Verdict};
+use model::journal::wire::ViewState;
 
 use super::Replay;
 use crate::stage::axis::{Axis, BY_ENTRY_MAX};

@@ -1,6 +1,6 @@
 //! Holds the texts about finding and repairing damage, and the labels of the close-ups about the view.
 
-use lab::shop::{Action, ActionResult, AnomalyKind};
+use model::shop::{Action, ActionResult, AnomalyKind};
 
 use super::{many, texts};
 

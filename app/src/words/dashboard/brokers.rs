@@ -1,6 +1,6 @@
 //! Holds the dashboard's texts that depend on the broker: what it does itself, and its own numbers on the stage.
 
-use lab::shop::{KAFKA, Lane, RABBITMQ};
+use model::shop::{KAFKA, Lane, RABBITMQ};
 
 use super::{SIMULATED, number, texts};
 

@@ -1,6 +1,6 @@
 //! Holds the texts of the console's first screen: its cards, the audit's verdict and the random faults.
 
-use lab::shop::{Anomalies, AnomalyKind, Metric, Protection, Stock};
+use model::shop::{Anomalies, AnomalyKind, Metric, Protection, Stock};
 
 use super::integrity::{WHY, anomaly_count, problems};
 use super::{flow, many, texts};

@@ -1,7 +1,7 @@
 //! Holds the texts of Compare locks. A conclusion states only what the comparison's rows show.
 
-use lab::shop::Stock;
-use lab::shop::comparison::{CHECK_MS, CLIENTS, CONTENDED, Comparison, Measurement, Pace, Reason, SPREAD};
+use model::shop::Stock;
+use model::shop::comparison::{CHECK_MS, CLIENTS, CONTENDED, Comparison, Measurement, Pace, Reason, SPREAD};
 
 use super::{flow, many, texts};
 
@@ -133,7 +133,7 @@ fn against_row_lock(comparison: &Comparison, stock: Stock, products: u64, pace: 
 
 #[cfg(test)]
 mod tests {
-    use lab::shop::comparison::{STOCKS, WORKLOADS};
+    use model::shop::comparison::{STOCKS, WORKLOADS};
 
     use super::*;
 

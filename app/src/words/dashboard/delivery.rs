@@ -1,6 +1,6 @@
 //! Holds the texts of a delivery by hand.
 
-use lab::shop::{StepKind, TraceStep};
+use model::shop::{StepKind, TraceStep};
 
 use super::stage::status;
 use super::texts;

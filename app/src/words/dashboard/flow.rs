@@ -1,6 +1,6 @@
 //! Holds the texts of the dashboard's flow diagram and protections.
 
-use lab::shop::{Ordering, Protection, Protections, Sample, Stock};
+use model::shop::{Ordering, Protection, Protections, Sample, Stock};
 
 use super::{number, texts};
 use crate::words::units::count;

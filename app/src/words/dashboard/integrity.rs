@@ -1,8 +1,8 @@
 //! Holds the texts of the dashboard's integrity feed and its explanations.
 
-use lab::journal::event::{Effect, Entry, Event, Value};
-use lab::shop::{AnomalyKind, AuditSummary, COMPENSATIONS, Protection, Protections, Stock};
-use lab::spec::names::{ORDERS, SHIPMENTS, VIEW};
+use model::journal::event::{Effect, Entry, Event, Value};
+use model::shop::{AnomalyKind, AuditSummary, COMPENSATIONS, Protection, Protections, Stock};
+use model::spec::names::{ORDERS, SHIPMENTS, VIEW};
 
 use super::cards::open_count;
 use super::{flow, many, number, texts};
@@ -232,7 +232,7 @@ pub fn lesson(name: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use lab::shop::Fix;
+    use model::shop::Fix;
 
     use super::*;
 

@@ -1,6 +1,6 @@
 //! Holds the texts of the flow: its sentence, its gates, and the labels of its faults.
 
-use lab::shop::{AnomalyKind, FlowRow, Ordering, Protection, Protections, Stock};
+use model::shop::{AnomalyKind, FlowRow, Ordering, Protection, Protections, Stock};
 
 use super::{flow, integrity, many, number, stage, texts};
 

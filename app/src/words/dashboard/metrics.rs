@@ -1,6 +1,6 @@
 //! Holds the texts of the dashboard's tiles and chart.
 
-use lab::shop::Latency;
+use model::shop::Latency;
 
 use super::{number, texts};
 use crate::words::units::count;

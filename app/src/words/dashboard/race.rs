@@ -1,6 +1,6 @@
 //! Holds the texts of a race by hand.
 
-use lab::shop::{BuyerState, BuyerStep, Race, RaceEvent, StepKind, Stock, StockRow};
+use model::shop::{BuyerState, BuyerStep, Race, RaceEvent, StepKind, Stock, StockRow};
 
 use super::flow::stock_name;
 use super::stage::labels;

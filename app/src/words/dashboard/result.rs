@@ -1,8 +1,10 @@
 //! Holds the texts of the dashboard's result card. A verdict states only what the result's totals and rows show.
 
-use lab::journal::event::Value;
-use lab::shop::{Action, ActionResult, AnomalyKind, BUFFER, DEAD_LETTERS, Link, Ordering, Protection, Stock};
-use lab::spec::names::{ORDERS, SHIPMENTS, VIEW};
+use model::journal::event::Value;
+use model::shop::{
+    Action, ActionResult, AnomalyKind, BUFFER, DEAD_LETTERS, Link, Ordering, Protection, Stock,
+};
+use model::spec::names::{ORDERS, SHIPMENTS, VIEW};
 
 use super::{flow, integrity, many, number, texts};
 
@@ -259,7 +261,7 @@ pub fn counted(result: &ActionResult) -> impl Iterator<Item = String> {
 
 #[cfg(test)]
 mod tests {
-    use lab::shop::Protections;
+    use model::shop::Protections;
 
     use super::*;
 

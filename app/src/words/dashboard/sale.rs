@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use lab::shop::{OrderPlaced, Stock};
+use model::shop::{OrderPlaced, Stock};
 
 use super::{flow, number_in, texts};
 use crate::words::units::count;

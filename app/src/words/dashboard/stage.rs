@@ -8,7 +8,7 @@ pub mod requests;
 
 use std::fmt;
 
-use lab::shop::{Ordering, Process, Protection, Protections, StepKind, Stock, TraceStep};
+use model::shop::{Ordering, Process, Protection, Protections, StepKind, Stock, TraceStep};
 
 use super::{flow, number, texts};
 
@@ -266,7 +266,7 @@ pub fn retries(count: u32) -> String {
 
 /// The title of the stock row.
 pub fn stock(product: &str) -> String {
-    if product.is_empty() { lab::spec::names::STOCK.to_owned() } else { format!("stock: {product}") }
+    if product.is_empty() { model::spec::names::STOCK.to_owned() } else { format!("stock: {product}") }
 }
 
 /// The stock row's amount.

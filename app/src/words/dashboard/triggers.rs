@@ -1,7 +1,7 @@
 //! Holds the texts of the dashboard's triggers and first-visit suggestions.
 
-use lab::shop::PARTITIONS_MAX;
-use lab::shop::load::Throttle;
+use model::shop::PARTITIONS_MAX;
+use model::shop::load::Throttle;
 
 use super::{number, texts};
 

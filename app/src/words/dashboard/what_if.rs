@@ -1,6 +1,6 @@
 //! Holds the texts around the ideas of a scene. Each idea's own texts are in `app/ideas.json`.
 
-use lab::spec::Spec;
+use model::spec::Spec;
 
 use super::{many, texts};
 

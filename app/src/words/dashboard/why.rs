@@ -1,9 +1,9 @@
 //! Holds the texts of the timeline under Why?. A chip's label has up to two short lines, and follows its actor's name.
 
-use lab::journal::event::{Effect, Entry, Event};
-use lab::journal::hand::InFlightActionKind;
-use lab::shop::{AnomalyKind, COMPENSATIONS};
-use lab::spec::names::{CANCELLED, COMMIT, ORDERS, SHIPMENTS, STOCK, VIEW};
+use model::journal::event::{Effect, Entry, Event};
+use model::journal::hand::InFlightActionKind;
+use model::shop::{AnomalyKind, COMPENSATIONS};
+use model::spec::names::{CANCELLED, COMMIT, ORDERS, SHIPMENTS, STOCK, VIEW};
 
 use super::{integrity, texts};
 use crate::words::run_timeline::{number, step_name, text};

@@ -1,7 +1,7 @@
 //! Names the values below the lanes of a lab's run.
 
-use lab::journal::event::{Fields, RowRef};
-use lab::spec::names::{ACCOUNTS, PAYMENTS, RESERVATIONS, SHIPMENTS, STAMP, STEPS, TAKEN};
+use model::journal::event::{Fields, RowRef};
+use model::spec::names::{ACCOUNTS, PAYMENTS, RESERVATIONS, SHIPMENTS, STAMP, STEPS, TAKEN};
 
 use super::{Run, number, text};
 use crate::words::units::count;
@@ -31,7 +31,7 @@ pub(crate) fn counter(run: &Run<'_>, row: &RowRef) -> String {
     match run.row_name(row) {
         Some(name) if row.table == ACCOUNTS => format!("account {name}"),
         Some(name) => format!("row {name}"),
-        None if row.table == lab::spec::names::TEST => "committed".to_owned(),
+        None if row.table == model::spec::names::TEST => "committed".to_owned(),
         None => row.table.to_string(),
     }
 }

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use lab::journal::event::{Effect, Entry, Event, Fields, Header, Message, RowRef, Value};
-use lab::spec::names::{ACCOUNTS, CANCELLED, DECLINED, PREVIOUS_STATE, REPEAT_SEPARATOR, STAMP, TAKEN, VIEW};
+use model::journal::event::{Effect, Entry, Event, Fields, Header, Message, RowRef, Value};
+use model::spec::names::{
+    ACCOUNTS, CANCELLED, DECLINED, PREVIOUS_STATE, REPEAT_SEPARATOR, STAMP, TAKEN, VIEW,
+};
 
 /// The conditions with which the lab's own statements check a counter's version, the view's version, and a fence.
 const VERSION_CHECK: &str = "and version = ";

@@ -1,9 +1,9 @@
 //! Labels the entries of a journal for the timeline.
 
-use lab::journal::event::{
+use model::journal::event::{
     Basis, Effect, Entry, Event, Fields, IN_PROGRESS, OperationKind, Outcome, Refusal, RowRef,
 };
-use lab::spec::names::{
+use model::spec::names::{
     BUFFER, CANCELLED, CONFIRMED, DECLINED, INBOX, LEDGER, ORDERS, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS,
     SAGAS, SHIPMENTS, SOURCE, STAMP, STOCK, TAKEN, VIEW,
 };

@@ -1,6 +1,6 @@
 //! Describes the result of an operation.
 
-use lab::journal::event::{OperationKind, Outcome, Reason};
+use model::journal::event::{OperationKind, Outcome, Reason};
 
 /// Describes the result in the terms of the operation: an order, a purchase or a transfer.
 pub(super) fn answered(outcome: &Outcome, asked: OperationKind) -> String {

@@ -1,6 +1,6 @@
 //! Describes entries about calls, remembered state and the broker's state.
 
-use lab::journal::event::{Entry, Event, NoAnswer, Pruned};
+use model::journal::event::{Entry, Event, NoAnswer, Pruned};
 
 use super::describe;
 use crate::words::units::count;

@@ -1,6 +1,6 @@
 //! Describes entries about sends, heartbeats and offset commits.
 
-use lab::journal::event::{Entry, Event};
+use model::journal::event::{Entry, Event};
 
 use crate::words::units::duration;
 

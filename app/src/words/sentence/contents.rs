@@ -2,8 +2,8 @@
 //!
 //! A long final read comes in pages, and only the first page has the counters.
 
-use lab::journal::event::{CounterRow, Record, Sale};
-use lab::spec::names::TEST;
+use model::journal::event::{CounterRow, Record, Sale};
+use model::spec::names::TEST;
 
 use super::{accounts, tables};
 use crate::words::units::count;

@@ -1,7 +1,7 @@
 //! Describes the fields of a row or a message.
 
-use lab::journal::event::{Fields, Message, Text, Value};
-use lab::spec::names::{SOURCE_VERSION, STAMP};
+use model::journal::event::{Fields, Message, Text, Value};
+use model::spec::names::{SOURCE_VERSION, STAMP};
 
 use crate::words::units::duration;
 

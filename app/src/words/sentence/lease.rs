@@ -1,6 +1,6 @@
 //! Describes entries about leases, fencing and process pauses.
 
-use lab::journal::event::{Entry, Event, FenceRaised, LeaseReleased};
+use model::journal::event::{Entry, Event, FenceRaised, LeaseReleased};
 
 use super::writer;
 use crate::words::units::duration;

@@ -1,6 +1,6 @@
 //! Describes entries about outages.
 
-use lab::journal::event::{Event, OutageBegan, OutageEnded, OutageMode};
+use model::journal::event::{Event, OutageBegan, OutageEnded, OutageMode};
 
 /// Describes an outage; `None` for any other event.
 pub(super) fn of(event: &Event) -> Option<String> {

@@ -1,6 +1,6 @@
 //! Describes why the database refused a statement.
 
-use lab::journal::event::{Entry, Event, Refusal};
+use model::journal::event::{Entry, Event, Refusal};
 
 /// The reason, which follows a colon; empty if the entry is not a refusal.
 pub(super) fn why(entry: &Entry) -> &'static str {

@@ -3,7 +3,7 @@
 use amq_protocol::frame::{AMQPContentHeader, AMQPFrame, WriteContext, gen_frame, parse_frame};
 use amq_protocol::protocol::{AMQPClass, basic, channel, confirm, queue, tx};
 use amq_protocol::types::{AMQPValue, FieldTable};
-use broker::{Protocol, PublishError};
+use fake_brokers::{Protocol, PublishError};
 use proptest::prelude::*;
 
 use crate::{Client, PROCESS};

@@ -1,6 +1,6 @@
 //! A consumer group of Kafka with two processes, and two topics of two partitions each.
 
-use broker::{Act, Address, Broker, ConnectionId, Debt, Draft, Process, Protocol};
+use fake_brokers::{Act, Address, Broker, ConnectionId, Debt, Draft, Process, Protocol};
 
 use crate::kafka::{NONE, ONE, ZERO, request, sized, text};
 

@@ -2,8 +2,8 @@
 
 use std::io::Write;
 
-use broker::Protocol;
 use bytes::{Bytes, BytesMut};
+use fake_brokers::Protocol;
 use kafka_protocol::compression::{Compressor, Snappy};
 use kafka_protocol::records::{
     Compression, Record, RecordBatchDecoder, RecordBatchEncoder, RecordEncodeOptions, TimestampType,

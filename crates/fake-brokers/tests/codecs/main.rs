@@ -1,6 +1,6 @@
 //! Properties of the three codecs: a message arrives as it was sent, however its bytes are split, and no bytes panic.
 //!
-//! `PROPTEST_CASES=1000000 cargo test -p broker damaged` is a long fuzzing run.
+//! `PROPTEST_CASES=1000000 cargo test -p fake-brokers damaged` is a long fuzzing run.
 
 mod amqp;
 mod groups;
@@ -9,7 +9,7 @@ mod sqs;
 
 use std::time::{Duration, Instant};
 
-use broker::{Broker, ConnectionId, Protocol, Step};
+use fake_brokers::{Broker, ConnectionId, Protocol, Step};
 use proptest::prelude::*;
 use proptest::sample::Index;
 

@@ -1,6 +1,6 @@
 //! SQS, as a client writes and reads it.
 
-use broker::{Address, Draft, Protocol};
+use fake_brokers::{Address, Draft, Protocol};
 use proptest::prelude::*;
 use serde_json::{Value as Json, json};
 

@@ -20,12 +20,12 @@ pub mod network;
 pub(crate) mod producer;
 mod rabbitmq;
 pub mod shop_brokers;
-pub(crate) mod standing;
+pub mod standing;
 mod topology;
 pub(crate) mod tray;
 
 use futures::future::BoxFuture;
-use lab::journal::event::{Message, Text};
+use model::journal::event::{Message, Text};
 
 use crate::backends::store::BackendError;
 use group::ConsumerGroup;
@@ -33,7 +33,7 @@ pub use topology::{Topology, forwarder};
 use tray::InFlightMessages;
 
 /// The default ack timeout, in microseconds of run time.
-pub const LEASE_US: u64 = lab::spec::knobs::ACK_TIMEOUT_MS_DEFAULT * 1_000;
+pub const LEASE_US: u64 = model::spec::knobs::ACK_TIMEOUT_MS_DEFAULT * 1_000;
 /// The most messages that one run's broker keeps.
 pub(crate) const MESSAGES_MAX: usize = 300_000;
 

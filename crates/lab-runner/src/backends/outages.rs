@@ -7,9 +7,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lab::journal::event::{Event, OutageBegan, OutageEnded, OutageMode, OutageTarget};
-use lab::journal::hand::OutageMove;
-use lab::spec::{DATABASE_OUTAGE_SETTING, FaultKind, InjectedFault, RAFT, Spec};
+use model::journal::event::{Event, OutageBegan, OutageEnded, OutageMode, OutageTarget};
+use model::journal::hand::OutageMove;
+use model::spec::{DATABASE_OUTAGE_SETTING, FaultKind, InjectedFault, RAFT, Spec};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
@@ -21,7 +21,7 @@ use crate::journal::recorder::Draft;
 /// The setting for when the database's outage begins, in milliseconds of run time.
 pub(crate) const DATABASE_AT_KNOB: &str = "database_at_ms";
 /// The setting for the mode of that outage: cut or stall.
-pub(crate) const DATABASE_MANNER_KNOB: &str = lab::spec::knobs::DATABASE_MANNER;
+pub(crate) const DATABASE_MANNER_KNOB: &str = model::spec::knobs::DATABASE_MANNER;
 /// The fault that cuts the database off.
 pub(crate) const CUT_DATABASE: &str = "cut-database";
 /// The fault that cuts the broker off.
@@ -121,7 +121,7 @@ impl Outages {
         let real_us = locks.as_ref().and_then(|locks| locks.links()).map(|links| links.lease().as_micros());
         let lease_us = real_us.filter(|_| is_live).and_then(|lease_us| u64::try_from(lease_us).ok());
         let node_us =
-            u64::from(CUT_LEASES) * lease_us.unwrap_or(spec.knob(lab::spec::knobs::LEASE_MS) * 1_000);
+            u64::from(CUT_LEASES) * lease_us.unwrap_or(spec.knob(model::spec::knobs::LEASE_MS) * 1_000);
         Self { supported, cable, locks, is_live, node_us, stretch, state, changed: Notify::new() }
     }
 

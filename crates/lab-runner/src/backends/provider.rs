@@ -12,7 +12,7 @@ use hyper::body::Bytes;
 use hyper::client::conn::http1;
 use hyper::header::{CONTENT_TYPE, HOST};
 use hyper_util::rt::TokioIo;
-use lab::journal::event::{Fields, Record, Request, RowRef, Text, Value};
+use model::journal::event::{Fields, Record, Request, RowRef, Text, Value};
 use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
 
@@ -123,7 +123,7 @@ impl Account {
                 Some(Value::Text(id)) => id,
                 _ => Text::default(),
             };
-            Record { row: RowRef { table: lab::spec::names::CHARGES.into(), key }, fields }
+            Record { row: RowRef { table: model::spec::names::CHARGES.into(), key }, fields }
         };
         Ok((request, ledger.into_values().flatten().map(record).collect()))
     }
@@ -195,7 +195,7 @@ async fn exchange(
     let answered = async {
         let response = sender.send_request(message).await.map_err(lost)?;
         let status = response.status().as_u16();
-        let replayed = response.headers().contains_key(provider::REPLAYED);
+        let replayed = response.headers().contains_key(fake_payments::REPLAYED);
         let body = Limited::new(response.into_body(), RESPONSE_BYTES_MAX).collect().await;
         let bytes = body.map_err(|_| NoAnswer("the answer broke off".into()))?.to_bytes();
         let body = serde_json::from_slice(&bytes).unwrap_or_default();
@@ -220,22 +220,22 @@ fn message(
         .uri(request.path.as_str())
         .header(HOST, account.address.to_string())
         .header(CONTENT_TYPE, "application/json")
-        .header(provider::ACCOUNT, &account.name)
-        .header(provider::AT_US, circumstances.at_us);
+        .header(fake_payments::ACCOUNT, &account.name)
+        .header(fake_payments::AT_US, circumstances.at_us);
     if let Some(key) = &request.key {
-        message = message.header(provider::KEY, key.as_str());
+        message = message.header(fake_payments::KEY, key.as_str());
     }
     if circumstances.late_us > 0 {
-        message = message.header(provider::LATE_US, circumstances.late_us);
+        message = message.header(fake_payments::LATE_US, circumstances.late_us);
     }
     if execution.takes_us > 0 {
-        message = message.header(provider::TAKES_US, execution.takes_us);
+        message = message.header(fake_payments::TAKES_US, execution.takes_us);
     }
     if let Some(status) = execution.fails_with {
-        message = message.header(provider::FAIL_WITH, status);
+        message = message.header(fake_payments::FAIL_WITH, status);
     }
     if circumstances.is_lost {
-        message = message.header(provider::LOSE_ANSWER, "1");
+        message = message.header(fake_payments::LOSE_ANSWER, "1");
     }
     let body = serde_json::to_vec(&request.body).unwrap_or_default();
     message.body(Full::new(Bytes::from(body))).map_err(|error| NoAnswer(error.to_string()))
@@ -249,6 +249,6 @@ fn lost_io(error: std::io::Error) -> NoAnswer {
 const PROVIDER_CALL: u64 = 1;
 
 /// Whether a run of this spec calls the provider.
-pub(crate) fn is_used_by(spec: &lab::spec::Spec) -> bool {
-    spec.knob(lab::spec::knobs::EFFECT) == PROVIDER_CALL
+pub(crate) fn is_used_by(spec: &model::spec::Spec) -> bool {
+    spec.knob(model::spec::knobs::EFFECT) == PROVIDER_CALL
 }

@@ -20,12 +20,12 @@ pub(crate) mod table;
 use std::collections::BTreeMap;
 
 use futures::future::BoxFuture;
-use lab::journal::event::{Counter, CounterRow, Effect, Record, Refusal, RowRef, Sale, Sql, Text};
+use model::journal::event::{Counter, CounterRow, Effect, Record, Refusal, RowRef, Sale, Sql, Text};
 use smol_str::format_smolstr;
 
-pub use lab::spec::counters::{self, Counters};
 pub use layout::{Contents, Layout};
 pub use locking::{LockNeed, Locking};
+pub use model::spec::counters::{self, Counters};
 pub(crate) use observers::{Listener, LockWait, LockWatch};
 pub use slot::{ChangeCapture, SlotOp};
 pub use table::{Claim, Column, Mark, OnExisting, Put, RecordFilter, Table};
@@ -184,7 +184,7 @@ pub struct Custom {
 
 impl Custom {
     /// Builds the result from the SQL that ran and the last statement's rows.
-    fn answer(sql: Vec<Sql>, rows: Vec<lab::journal::event::Fields>) -> StatementResult {
+    fn answer(sql: Vec<Sql>, rows: Vec<model::journal::event::Fields>) -> StatementResult {
         let effect = if sql.len() > 1 || rows.is_empty() { Effect::Unchanged } else { Effect::Updated };
         let records = rows
             .into_iter()

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lab::journal::event::{Counter, Event, RowRef, Sale, Text};
+use model::journal::event::{Counter, Event, RowRef, Sale, Text};
 
 use super::{Halt, Purchase, Tools, Written};
 use crate::Error;

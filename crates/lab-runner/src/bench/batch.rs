@@ -5,14 +5,14 @@
 
 use std::slice;
 
-use lab::journal::event::{Event, Text};
+use model::journal::event::{Event, Text};
 
 use super::{Delivery, Halt, Isolation, Tools};
 
 /// The setting for the batch size.
 pub(crate) const TOGETHER_KNOB: &str = "together";
 /// The setting for when a consumer acknowledges a message: 1 means before handling it.
-pub(crate) const ACKNOWLEDGED_KNOB: &str = lab::spec::knobs::ACKNOWLEDGED;
+pub(crate) const ACKNOWLEDGED_KNOB: &str = model::spec::knobs::ACKNOWLEDGED;
 /// The reason for rejecting a message that the consumer has not tried to handle.
 const BEHIND_REJECTED: &str = "one before it in its batch was given back";
 

@@ -1,7 +1,7 @@
 //! Steps that buffer early events in a table and apply them to the view in version order.
 
-use lab::journal::event::{Effect, Message, Record, RowRef, Value};
-use lab::spec::names::{BUFFER, VIEW};
+use model::journal::event::{Effect, Message, Record, RowRef, Value};
+use model::spec::names::{BUFFER, VIEW};
 
 use super::outbox::claimed;
 use super::records::{fields, version, view_update};

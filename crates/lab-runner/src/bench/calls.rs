@@ -5,11 +5,11 @@
 
 use std::time::Duration;
 
-use lab::journal::event::{
+use model::journal::event::{
     Effect, Event, Fields, Message, NoAnswer, Record, Refusal, Request, RowRef, Text, Value, is_retryable,
 };
-use lab::spec::FaultKind;
-use lab::spec::names::{LEDGER, PAYMENTS};
+use model::spec::FaultKind;
+use model::spec::names::{LEDGER, PAYMENTS};
 
 use super::records::fields;
 use super::{Delivery, Halt, Tools};

@@ -10,8 +10,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hashbrown::{HashMap, HashSet};
-use lab::journal::event::{Effect, Event, Lock, RowRef, Text};
-use lab::spec::names::SETUP;
+use model::journal::event::{Effect, Event, Lock, RowRef, Text};
+use model::spec::names::SETUP;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
@@ -221,7 +221,7 @@ impl Tools {
 
 /// Waits for the entry that recorded the sending of a message or request, and returns its sequence number. In a live
 /// run a message may arrive before that entry is written, and its arrival must not be recorded first.
-pub(crate) async fn wait_for_send_entry(find: impl Fn() -> Option<u64>) -> Option<u64> {
+pub async fn wait_for_send_entry(find: impl Fn() -> Option<u64>) -> Option<u64> {
     for _ in 0..SENDER_CHECKS_MAX {
         if let Some(seq) = find() {
             return Some(seq);

@@ -1,7 +1,7 @@
 //! Steps that read committed changes from a replication slot and advance it.
 
-use lab::journal::event::{Event, Message, Record, RowRef};
-use lab::spec::names::OUTBOX;
+use model::journal::event::{Event, Message, Record, RowRef};
+use model::spec::names::OUTBOX;
 
 use super::outbox::{OUTBOX_TABLE, claimed};
 use super::{Halt, Tools};

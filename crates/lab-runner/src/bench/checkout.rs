@@ -3,9 +3,9 @@
 //! Every call carries the order's id as its key, so a retry is idempotent. A cancelled row remains as a tombstone,
 //! which refuses a step that arrives late.
 
-use lab::journal::event::{Effect, Event, Fields, NoAnswer, Record, RowRef, Text, Value};
-use lab::spec::FaultKind;
-use lab::spec::names::{
+use model::journal::event::{Effect, Event, Fields, NoAnswer, Record, RowRef, Text, Value};
+use model::spec::FaultKind;
+use model::spec::names::{
     CANCELLED, CONFIRMED, DECLINED, NEEDS_A_PERSON, NOTHING, OPEN, ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE,
     RESERVATIONS, SAGAS, TAKEN,
 };

@@ -5,8 +5,8 @@
 use std::sync::Arc;
 
 use hashbrown::HashMap;
-use lab::journal::event::{Counter, Message, Outcome, RowRef, Text, Value};
-use lab::spec::names::REPEAT_SEPARATOR;
+use model::journal::event::{Counter, Message, Outcome, RowRef, Text, Value};
+use model::spec::names::REPEAT_SEPARATOR;
 use parking_lot::Mutex;
 
 use super::{Delivery, Halt, Purchase, Tools, Written, fields};

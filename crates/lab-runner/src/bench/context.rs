@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lab::spec::Spec;
+use model::spec::Spec;
 
 use super::{CausalOrder, Replies, Requests, Source};
 use crate::backends::broker::network::Network;

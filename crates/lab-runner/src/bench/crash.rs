@@ -3,9 +3,9 @@
 //! A crashed process restarts from stored state. If its machine disappears, a database that does not notice keeps its
 //! locks meanwhile. A paused process continues without knowing that it was paused.
 
-use lab::journal::event::Event;
-use lab::spec::names::RELAY;
-use lab::spec::{FaultKind, InjectedFault};
+use model::journal::event::Event;
+use model::spec::names::RELAY;
+use model::spec::{FaultKind, InjectedFault};
 
 use super::restarts::Life;
 use super::{Operation, Tools};
@@ -16,18 +16,18 @@ use crate::schedule::live::Crashes;
 use crate::schedule::message::LockEffect;
 
 /// The setting for the percentage of steps before which the seed crashes an actor.
-const CRASH_KNOB: &str = lab::spec::knobs::CRASHES;
+const CRASH_KNOB: &str = model::spec::knobs::CRASHES;
 /// The seed lets an actor crash at most this often, so that every run ends.
 const CRASHES_MAX: u64 = 3;
 /// The setting for how long a relay lives, if it is killed repeatedly.
-const KILL_KNOB: &str = lab::spec::knobs::RELAY_KILLED_MS;
+const KILL_KNOB: &str = model::spec::knobs::RELAY_KILLED_MS;
 /// The most crashes of an actor that is killed repeatedly, so that every run ends.
 const KILLS_MAX: u64 = 1_000;
 /// The fewest steps between two kills in a live run. Connecting, or waiting so that a viewer can follow, may take
 /// longer than the relay lives, and it would never do any work.
 const LIVE_STEPS_MIN: u64 = 8;
 /// The setting for the percentage of steps before which the seed pauses an actor.
-const PAUSE_KNOB: &str = lab::spec::knobs::PAUSES;
+const PAUSE_KNOB: &str = model::spec::knobs::PAUSES;
 /// The most random process pauses of one actor, so that every run ends.
 const PAUSES_MAX: u64 = 3;
 /// A process pause lasts this many leases: long enough for another actor to be granted the lease.

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use lab::journal::event::{Effect, Event, Message, Pruned, RowRef, Text, Value};
-use lab::spec::names::INBOX;
+use model::journal::event::{Effect, Event, Message, Pruned, RowRef, Text, Value};
+use model::spec::names::INBOX;
 
 use super::records::fields;
 use super::{Halt, Tools};
@@ -12,10 +12,10 @@ use crate::backends::store::{Column, Isolation, OnExisting, Statement, Statement
 /// The column for the run time at which a message was handled.
 const HANDLED_US: &str = "handled_us";
 /// The setting for how long ids are retained, in milliseconds of run time; 0 means forever.
-pub(crate) const RETENTION_KNOB: &str = lab::spec::knobs::KEPT_MS;
+pub(crate) const RETENTION_KNOB: &str = model::spec::knobs::KEPT_MS;
 
 /// The inbox: the ids of handled messages.
-pub(crate) const INBOX_TABLE: Table = Table {
+pub const INBOX_TABLE: Table = Table {
     name: INBOX,
     columns: &[("handled_by", Column::Text), (HANDLED_US, Column::Integer)],
     numbered: false,
@@ -122,7 +122,7 @@ impl Tools {
 }
 
 /// Returns how long ids are retained, in microseconds of run time, or `None` for forever.
-pub(crate) fn kept_us(spec: &lab::spec::Spec, stretch: u64) -> Option<u64> {
+pub(crate) fn kept_us(spec: &model::spec::Spec, stretch: u64) -> Option<u64> {
     let kept_ms = spec.knob(RETENTION_KNOB);
     (kept_ms > 0).then_some(kept_ms * 1_000 * stretch)
 }

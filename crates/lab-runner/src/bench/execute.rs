@@ -1,6 +1,6 @@
 //! Runs a statement on the database, and repeats it after a wait for a lock.
 
-use lab::journal::event::{Refusal, Sql};
+use model::journal::event::{Refusal, Sql};
 
 use super::{Halt, Tools};
 use crate::Error;

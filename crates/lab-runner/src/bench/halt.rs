@@ -1,6 +1,6 @@
 //! Defines the errors that stop a strategy.
 
-use lab::journal::event::Refusal;
+use model::journal::event::Refusal;
 
 use crate::Error;
 use crate::backends::store::BackendError;

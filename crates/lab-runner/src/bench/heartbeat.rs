@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use lab::journal::event::Event;
+use model::journal::event::Event;
 
 use super::{Delivery, Halt, Tools};
 use crate::backends::provider::{Call, NoAnswer, ProviderResponse};

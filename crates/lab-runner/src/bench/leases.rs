@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use lab::journal::event::{Counter, Event, FenceRaised, FreedLease, LeaseReleased, RowRef, Text, Value};
+use model::journal::event::{Counter, Event, FenceRaised, FreedLease, LeaseReleased, RowRef, Text, Value};
 use smol_str::format_smolstr;
 
 use super::records::{fields, integer};
@@ -17,7 +17,7 @@ use crate::backends::store::{Column, Guard, OnExisting, Put, Statement, Statemen
 use crate::schedule::message::LockEffect;
 
 /// The table of leases. Times are run times in microseconds.
-pub(crate) const LEASE_TABLE: Table = Table {
+pub const LEASE_TABLE: Table = Table {
     name: "leases",
     columns: &[
         ("holder", Column::Text),
@@ -29,7 +29,7 @@ pub(crate) const LEASE_TABLE: Table = Table {
 };
 
 /// The setting for the length of a lease.
-pub(crate) const LEASE_KNOB: &str = lab::spec::knobs::LEASE_MS;
+pub const LEASE_KNOB: &str = model::spec::knobs::LEASE_MS;
 /// A refused actor retries after this long, and doubles the wait each time.
 const WAIT_MIN_US: u64 = 5_000;
 /// The longest wait between two attempts to acquire a lease.

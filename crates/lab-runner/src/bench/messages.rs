@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use futures::stream::{FuturesUnordered, StreamExt};
 use hashbrown::{HashMap, HashSet};
-use lab::journal::event::{
+use model::journal::event::{
     DeadLettered, Event, FAILED, InFlightAction, Message, Rebalanced, Stuck, Text, UNREADABLE, Value,
 };
-use lab::journal::hand::{InFlightActionKind, NETWORK};
-use lab::spec::FaultKind;
+use model::journal::hand::{InFlightActionKind, NETWORK};
+use model::spec::FaultKind;
 
 use super::causal_order::wait_for_send_entry;
 use super::{Delivery, Halt, Operation, Tools};
@@ -23,18 +23,18 @@ use crate::schedule::live::Work;
 use crate::schedule::message::LockEffect;
 
 /// The message field for the sender's time. Before the message is sent, it holds the sender's clock skew.
-pub(crate) use lab::spec::names::STAMP;
+pub(crate) use model::spec::names::STAMP;
 /// The field that marks a poison message, whose format no consumer can read yet.
 const POISON: &str = "poison";
 /// The setting for the percentage of messages that the seed poisons.
-const POISON_KNOB: &str = lab::spec::knobs::POISONED;
+const POISON_KNOB: &str = model::spec::knobs::POISONED;
 /// The setting for the percentage of events whose first handling fails.
 const FAILURES_KNOB: &str = "failures";
 /// The setting that sends such events to a retry topic, if it is 1.
 const RETRY_TOPIC_KNOB: &str = "retry_topic";
 /// The setting for a forwarder between two topics: 0 for none, 1 to partition by order, and 2 ([`BY_STEP`]) to
 /// partition by step.
-pub(crate) const SECOND_HOP_KNOB: &str = lab::spec::knobs::SECOND_HOP;
+pub(crate) const SECOND_HOP_KNOB: &str = model::spec::knobs::SECOND_HOP;
 const BY_STEP: u64 = 2;
 /// The reason with which a forwarder rejects an event.
 const NOT_FORWARDED: &str = "the second topic could not be reached";
@@ -122,10 +122,7 @@ impl Tools {
 
     /// Publishes messages side by side, and returns those that the broker has confirmed. This step injects no faults
     /// and has several calls in flight, so only a standing system may take it.
-    pub(crate) async fn publish_together<'a>(
-        &mut self,
-        messages: &[&'a Message],
-    ) -> Result<Vec<&'a Message>, Halt> {
+    pub async fn publish_together<'a>(&mut self, messages: &[&'a Message]) -> Result<Vec<&'a Message>, Halt> {
         let mut in_flight = FuturesUnordered::new();
         for &message in messages {
             self.set_operation(&message.id);
@@ -290,7 +287,7 @@ impl Tools {
     }
 
     /// Asks the broker once for this consumer's next message.
-    pub(crate) async fn take_message(&mut self, consumer: u64) -> Result<Option<Delivery>, Halt> {
+    pub async fn take_message(&mut self, consumer: u64) -> Result<Option<Delivery>, Halt> {
         let mut draft = self.start_step("receive", None).await?;
         let Arrived { taken, mishap } =
             self.messages.network.take(consumer, self.now_us).await.map_err(Halt::from_unreachable)?;

@@ -1,6 +1,6 @@
 //! Steps that send and wait for database notifications.
 
-use lab::journal::event::Event;
+use model::journal::event::Event;
 
 use super::{Halt, Tools};
 use crate::Error;

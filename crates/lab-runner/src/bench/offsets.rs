@@ -3,7 +3,7 @@
 use std::slice;
 use std::sync::Arc;
 
-use lab::journal::event::{COMMITTED_OFFSET, Event};
+use model::journal::event::{COMMITTED_OFFSET, Event};
 
 use super::{Delivery, Halt, Tools};
 use crate::Error;

@@ -1,6 +1,6 @@
 //! Tracks the current operation, and records its start and its outcome.
 
-use lab::journal::event::{Event, Outcome, RowRef, Text};
+use model::journal::event::{Event, Outcome, RowRef, Text};
 
 use super::{Halt, Tools};
 use crate::Error;
@@ -50,7 +50,7 @@ impl Tools {
     pub(crate) async fn end_operation(&mut self, result: Result<Outcome, Halt>) -> Result<(), Error> {
         let mut outcome = match result {
             Ok(outcome) => outcome,
-            Err(Halt::Refused(_)) => Outcome::Refused(lab::journal::event::Reason::EngineRefused),
+            Err(Halt::Refused(_)) => Outcome::Refused(model::journal::event::Reason::EngineRefused),
             Err(Halt::Lost(reason)) if self.may_be_cut_off() => Outcome::Unknown(reason),
             // This run injects no connection loss, so a real one ends it.
             Err(halt @ Halt::Lost(_)) => return Err(halt.into_error()),

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use lab::journal::event::{CutOff, Event, OutageTarget, Reconnected};
-use lab::spec::FaultKind;
+use model::journal::event::{CutOff, Event, OutageTarget, Reconnected};
+use model::spec::FaultKind;
 
 use super::{Halt, Operation, Tools};
 use crate::Error;

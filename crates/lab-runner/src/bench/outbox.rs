@@ -1,7 +1,7 @@
 //! Steps that write orders with their outbox rows, and relay those rows to the broker.
 
-use lab::journal::event::{Effect, Event, Marked, Message, Record, RowRef, Text, Value};
-use lab::spec::names::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, WAITS};
+use model::journal::event::{Effect, Event, Marked, Message, Record, RowRef, Text, Value};
+use model::spec::names::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, WAITS};
 
 use super::records::{fields, integer};
 use super::{Halt, Tools};
@@ -11,7 +11,7 @@ use crate::backends::store::{
 };
 
 /// The outbox: the events to publish, in the order in which the database numbered them.
-pub(crate) static OUTBOX_TABLE: Table = Table {
+pub static OUTBOX_TABLE: Table = Table {
     name: OUTBOX,
     columns: &[
         ("key", Column::Text),
@@ -169,7 +169,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::write_order`].
-    pub(crate) async fn put_into_outbox(&mut self, event: &Message) -> Result<(), Halt> {
+    pub async fn put_into_outbox(&mut self, event: &Message) -> Result<(), Halt> {
         let status = if self.is_poisoned(event) { UNREADABLE } else { event.text("status") };
         let fields = fields([
             ("key", Value::Text(event.key.clone())),
@@ -347,7 +347,7 @@ impl Tools {
     ///
     /// # Errors
     /// As [`Tools::write_order`].
-    pub(crate) async fn mark_sent_or_later(&mut self, event: &Message) -> Result<(), Halt> {
+    pub async fn mark_sent_or_later(&mut self, event: &Message) -> Result<(), Halt> {
         if self.spec.knob(MARK_TOGETHER_KNOB) == 0 {
             return self.mark_sent(event).await;
         }
@@ -422,7 +422,7 @@ fn rows_event(answer: &StatementResult, leased: bool) -> (Event, Vec<u64>) {
 }
 
 /// Returns the event that an outbox row holds.
-pub(crate) fn event_of(row: &Record) -> Message {
+pub fn event_of(row: &Record) -> Message {
     Message {
         id: row.row.key.clone(),
         key: row.text("key").into(),
@@ -432,21 +432,21 @@ pub(crate) fn event_of(row: &Record) -> Message {
 }
 
 /// Whether the outbox row was readable when this event was made from it.
-pub(crate) fn is_readable(event: &Message) -> bool {
+pub fn is_readable(event: &Message) -> bool {
     event.text("status") != UNREADABLE
 }
 
 /// Whether a row of the outbox is parked.
-pub(crate) fn is_parked(row: &Record) -> bool {
+pub fn is_parked(row: &Record) -> bool {
     row.text("state") == PARKED
 }
 
 /// Returns the order that an outbox row belongs to.
-pub(crate) fn order_of(row: &Record) -> RowRef {
+pub fn order_of(row: &Record) -> RowRef {
     RowRef { table: ORDERS.into(), key: row.text("key").into() }
 }
 
 /// Returns the number that the database gave a row of a numbered table.
-pub(crate) fn place_of(row: &Record) -> i64 {
+pub fn place_of(row: &Record) -> i64 {
     row.number(PLACE)
 }

@@ -1,7 +1,7 @@
 //! Decides whether the broker stores a send, which may fail on its way or have the wrong sequence number.
 
-use lab::journal::event::{Event, Message};
-use lab::spec::FaultKind;
+use model::journal::event::{Event, Message};
+use model::spec::FaultKind;
 
 use super::Tools;
 use crate::backends::broker::producer::Sequences;

@@ -1,7 +1,7 @@
 //! Steps that read and write records, such as the view and the shipments.
 
-use lab::journal::event::{Effect, Event, Fields, Message, Record, RowRef, Value};
-use lab::spec::names::{EVENT, PROGRESS, REVISION, SHIPMENTS, VIEW};
+use model::journal::event::{Effect, Event, Fields, Message, Record, RowRef, Value};
+use model::spec::names::{EVENT, PROGRESS, REVISION, SHIPMENTS, VIEW};
 
 use super::{Delivery, Halt, Operation, STAMP, Tools};
 use crate::backends::store::table::Overwrite;
@@ -125,7 +125,7 @@ impl Tools {
 }
 
 /// Converts a number to a column value.
-pub(crate) fn integer(number: u64) -> Value {
+pub fn integer(number: u64) -> Value {
     Value::Integer(i64::try_from(number).unwrap_or(i64::MAX))
 }
 
@@ -151,12 +151,12 @@ pub(super) fn version(event: &Message) -> i64 {
 }
 
 /// Builds fields from pairs of a column and a value.
-pub(crate) fn fields<const N: usize>(pairs: [(&str, Value); N]) -> Fields {
+pub fn fields<const N: usize>(pairs: [(&str, Value); N]) -> Fields {
     pairs.into_iter().map(|(column, value)| (column.into(), value)).collect()
 }
 
 /// The table of each order's highest handled version.
-pub(crate) const PROGRESS_TABLE: Table = Table {
+pub const PROGRESS_TABLE: Table = Table {
     name: PROGRESS,
     columns: &[(REVISION, crate::backends::store::Column::Integer)],
     numbered: false,

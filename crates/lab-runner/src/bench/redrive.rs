@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lab::journal::event::{Event, Redriven};
+use model::journal::event::{Event, Redriven};
 
 use super::{Halt, Tools};
 use crate::backends::broker::DeadLetter;

@@ -8,9 +8,9 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use hashbrown::HashMap;
-use lab::journal::event::{Event, Message, NoAnswer, Outcome, Reason, Request, RowRef, Text, Value};
-use lab::spec::FaultKind;
-use lab::spec::names::{ORDERS, REPEAT_SEPARATOR};
+use model::journal::event::{Event, Message, NoAnswer, Outcome, Reason, Request, RowRef, Text, Value};
+use model::spec::FaultKind;
+use model::spec::names::{ORDERS, REPEAT_SEPARATOR};
 use parking_lot::{Mutex, MutexGuard};
 use smol_str::format_smolstr;
 
@@ -407,6 +407,6 @@ impl Tools {
         let (key, answer) = (asked.key.clone(), Value::Text(asked.event().key));
         let fields = fields([(ANSWER, answer)]);
         let effect = self.put("key", REQUESTS, &key, fields, OnExisting::Leave).await?;
-        Ok(effect == lab::journal::event::Effect::Inserted)
+        Ok(effect == model::journal::event::Effect::Inserted)
     }
 }

@@ -1,6 +1,6 @@
 //! Tracks a process from start to crash, to detect crash loops.
 
-use lab::journal::event::{Event, Text};
+use model::journal::event::{Event, Text};
 
 /// This many processes in a row without progress are a crash loop.
 const CRASH_LOOP_LIVES: u64 = 10;

@@ -1,8 +1,8 @@
 //! Tracks an actor's reads of rows, and provides the plain row steps that the anomalies use.
 
 use hashbrown::HashMap;
-use lab::journal::event::{CounterRow, Event, RowRef};
-use lab::spec::names::TEST;
+use model::journal::event::{CounterRow, Event, RowRef};
+use model::spec::names::TEST;
 
 use super::{CausalOrder, Halt, Purchase, Tools};
 use crate::backends::store::{Guard, Statement, StatementResult};

@@ -6,8 +6,8 @@
 use std::sync::Arc;
 
 use hashbrown::HashMap;
-use lab::journal::event::{Event, Message, RowRef, Text, Value};
-use lab::spec::names::{SOURCE, STEPS, VIEW};
+use model::journal::event::{Event, Message, RowRef, Text, Value};
+use model::spec::names::{SOURCE, STEPS, VIEW};
 use parking_lot::{Mutex, MutexGuard};
 
 use super::records::{fields, integer};

@@ -7,7 +7,7 @@ pub(crate) const REQUEST_KNOB: &str = "request";
 /// The setting for how an order's event gets to the broker; its values are in the order of [`HandsOn`].
 pub(crate) const HANDED_ON_KNOB: &str = "handed_on";
 /// The setting for the queue: 0 for one that all consumers share, 1 for partitions by order.
-pub(crate) const QUEUE_KNOB: &str = lab::spec::knobs::QUEUE;
+pub(crate) const QUEUE_KNOB: &str = model::spec::knobs::QUEUE;
 /// The setting for how a consumer handles duplicates: 0 does nothing, and 1 uses an inbox.
 pub(crate) const RECEIPT_KNOB: &str = "receipt";
 /// The setting for how a consumer orders events: 0 by arrival, 1 by version.

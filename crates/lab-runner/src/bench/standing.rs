@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::journal::event::{CutOff, Event, OutageTarget, Text};
-use lab::spec::dice::NamedRng;
-use lab::spec::retry::Retry;
-use lab::spec::schedule::Schedule;
-use lab::spec::{Engines, Pace, Spec};
+use model::journal::event::{CutOff, Event, OutageTarget, Text};
+use model::spec::dice::NamedRng;
+use model::spec::retry::Retry;
+use model::spec::schedule::Schedule;
+use model::spec::{Engines, Pace, Spec};
 
 use super::{
     ActorContext, Bench, CausalOrder, Halt, LEASE_KNOB, MARK_TOGETHER_KNOB, Replies, Requests, Tools,
@@ -24,7 +24,7 @@ use crate::schedule::quiet::IdleDetector;
 use crate::schedule::turn::Turn;
 
 /// The settings of a standing system's benches. They run live and inject no faults.
-pub(crate) struct StandingSettings {
+pub struct StandingSettings {
     /// The names of the engines below.
     pub engines: Engines,
     pub database: Arc<dyn RunDatabase>,
@@ -38,7 +38,7 @@ pub(crate) struct StandingSettings {
 
 impl StandingSettings {
     /// Connects a bench for each actor in `names`, from the index `first` on.
-    pub(crate) async fn connect(
+    pub async fn connect(
         &self,
         names: &[Text],
         first: usize,
@@ -91,7 +91,7 @@ impl StandingSettings {
     /// The settings in the form in which the steps read them. The spec names no scenario, and never leaves the bench.
     fn to_spec(&self) -> Spec {
         Spec {
-            version: lab::spec::VERSION,
+            version: model::spec::VERSION,
             lab: String::new(),
             scenario: String::new(),
             strategy: String::new(),
@@ -108,19 +108,19 @@ impl StandingSettings {
 
 impl Tools {
     /// Records the next steps under this actor's name and attempt; pooled connections serve many requests.
-    pub(crate) fn work_as(&mut self, actor: Text, operation: Text, attempt: u64) {
+    pub fn work_as(&mut self, actor: Text, operation: Text, attempt: u64) {
         self.actor = actor;
         self.operation.id = operation;
         self.operation.attempt = attempt;
     }
 
     /// Records the next steps under another operation of the same actor.
-    pub(crate) fn work_on(&mut self, operation: Text) {
+    pub fn work_on(&mut self, operation: Text) {
         self.operation.id = operation;
     }
 
     /// Runs a statement as one step. `describe` makes the entry's event from the engine's answer.
-    pub(crate) async fn run_sql(
+    pub async fn run_sql(
         &mut self,
         label: &'static str,
         statement: Custom,
@@ -131,19 +131,19 @@ impl Tools {
     }
 
     /// Records an event that is no step.
-    pub(crate) async fn record(&mut self, event: Event) -> Result<(), Halt> {
+    pub async fn record(&mut self, event: Event) -> Result<(), Halt> {
         Ok(self.turn.note(self.draft(event)).await.map(drop)?)
     }
 
     /// Pauses the actor's process, as a long garbage collection would.
-    pub(crate) async fn pause(&mut self, duration: Duration) -> Result<(), Halt> {
+    pub async fn pause(&mut self, duration: Duration) -> Result<(), Halt> {
         let for_us = u64::try_from(duration.as_micros()).unwrap_or(u64::MAX);
         let began_us = Some(self.turn.be_silent(for_us).await?);
         Ok(self.turn.note(Draft { began_us, ..self.draft(Event::Paused { for_us }) }).await.map(drop)?)
     }
 
     /// The same until something else has happened.
-    pub(crate) async fn pause_until(&mut self, end: impl Future<Output = ()>) -> Result<(), Halt> {
+    pub async fn pause_until(&mut self, end: impl Future<Output = ()>) -> Result<(), Halt> {
         let began_us = self.turn.live_us();
         end.await;
         let for_us = self.turn.live_us().zip(began_us).map_or(0, |(now_us, began_us)| now_us - began_us);
@@ -151,7 +151,7 @@ impl Tools {
     }
 
     /// Pauses the holder of a lease. Its heartbeats stop, and `end` is awaited once a lock service has revoked the lease.
-    pub(crate) async fn pause_with_lease(&mut self, end: impl Future<Output = ()>) -> Result<(), Halt> {
+    pub async fn pause_with_lease(&mut self, end: impl Future<Output = ()>) -> Result<(), Halt> {
         let mut client = self.leases.client.take();
         let silence = async {
             if let Some(client) = &mut client
@@ -170,19 +170,19 @@ impl Tools {
     }
 
     /// Kills the actor's process before the step with this label, and starts a new one.
-    pub(crate) async fn crash_before(&mut self, label: &'static str) -> Result<(), Halt> {
+    pub async fn crash_before(&mut self, label: &'static str) -> Result<(), Halt> {
         let draft = self.start_step(label, None).await?;
         Ok(self.crash(draft).await?)
     }
 
     /// Ends the session with the lock service, so that its lease expires. The next request opens another.
-    pub(crate) fn close_lock_client(&mut self) {
+    pub fn close_lock_client(&mut self) {
         self.leases.client = None;
     }
 
     /// Closes the connection, which rolls back what is open, and tries once to open another. The old
     /// connection's transaction has ended for sure when this returns true.
-    pub(crate) async fn replace_connection(&mut self) -> bool {
+    pub async fn replace_connection(&mut self) -> bool {
         if self.database.is_connected() {
             self.database.disconnect().break_off().await;
             let draft = self.draft(Event::CutOff(CutOff { port: OutageTarget::Database }));

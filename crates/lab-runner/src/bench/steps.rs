@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use lab::journal::event::{Event, Text};
-use lab::spec::FaultKind;
-use lab::spec::names::{RETURN, VIEW};
+use model::journal::event::{Event, Text};
+use model::spec::FaultKind;
+use model::spec::names::{RETURN, VIEW};
 use smol_str::format_smolstr;
 
 use super::causal_order::{lock_effect, lock_taken};

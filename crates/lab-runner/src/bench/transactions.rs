@@ -1,6 +1,6 @@
 //! Steps that begin and end transactions, read and write counter rows, and retry.
 
-use lab::journal::event::{Basis, Counter, Event, Lock, RowRef, Sale};
+use model::journal::event::{Basis, Counter, Event, Lock, RowRef, Sale};
 use smol_str::format_smolstr;
 
 use super::{Halt, Purchase, Tools};

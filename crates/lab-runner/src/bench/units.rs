@@ -1,6 +1,6 @@
 //! Steps for stock in which each unit is a row of its own.
 
-use lab::journal::event::{Event, RowRef, Text};
+use model::journal::event::{Event, RowRef, Text};
 
 use super::{Halt, Locking, Purchase, Tools};
 use crate::backends::store::{Statement, StatementResult};

@@ -1,13 +1,13 @@
 //! Builds the catalog from the registries.
 
-use lab::checks;
-use lab::spec::catalog::{
+use model::checks;
+use model::spec::catalog::{
     Catalog, Design, EngineCard, GuaranteeValue, LabCard, ScenarioCard, Setting, StrategyCard,
 };
-use lab::spec::retry::Retry;
-use lab::spec::schedule::Schedule;
-use lab::spec::{self, Engines, Pace, RAFT, SEED_DEFAULT, Spec, ZOOKEEPER};
-use lab::teaching::lesson_file::Lessons;
+use model::spec::retry::Retry;
+use model::spec::schedule::Schedule;
+use model::spec::{self, Engines, Pace, RAFT, SEED_DEFAULT, Spec, ZOOKEEPER};
+use model::teaching::lesson_file::Lessons;
 
 use crate::content::scenarios::{self, Scenario};
 use crate::content::{challenges, designs, lessons, proofs};

@@ -9,10 +9,10 @@ mod end_to_end;
 mod messages;
 mod outbox;
 
-use lab::spec::catalog::{Guarantee, GuaranteeValue, StrategyCard};
-use lab::spec::schedule::{Choice, Schedule};
-use lab::spec::{InjectedFault, Pace, Spec};
-use lab::teaching::challenge::{Challenge, Goal, Means};
+use model::spec::catalog::{Guarantee, GuaranteeValue, StrategyCard};
+use model::spec::schedule::{Choice, Schedule};
+use model::spec::{InjectedFault, Pace, Spec};
+use model::teaching::challenge::{Challenge, Goal, Means};
 
 /// The engine that is always available.
 const STORE: &str = "sqlite";

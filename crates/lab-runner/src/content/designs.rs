@@ -1,6 +1,6 @@
 //! Lists the designs that the crash matrix compares, each a strategy with its parameters.
 
-use lab::spec::catalog::Design;
+use model::spec::catalog::Design;
 
 /// A design's definition.
 struct DesignDef {

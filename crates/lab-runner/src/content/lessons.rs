@@ -1,11 +1,11 @@
 //! Turns the lessons' files into the catalog's lessons, and their runs into specs.
 
-use lab::spec::catalog::Catalog;
-use lab::spec::query;
-use lab::spec::schedule::{Choice, Schedule};
-use lab::spec::{InjectedFault, Pace, Spec};
-use lab::teaching::lesson::{Fact, Lesson, LessonAnswer, LessonPart};
-use lab::teaching::lesson_file::{Answer, LessonFile, Lessons, Question, Run, check_name};
+use model::spec::catalog::Catalog;
+use model::spec::query;
+use model::spec::schedule::{Choice, Schedule};
+use model::spec::{InjectedFault, Pace, Spec};
+use model::teaching::lesson::{Fact, Lesson, LessonAnswer, LessonPart};
+use model::teaching::lesson_file::{Answer, LessonFile, Lessons, Question, Run, check_name};
 use percent_encoding::percent_decode_str;
 
 use crate::content::catalog::{self, Missing};

@@ -1,7 +1,7 @@
 //! Loads the results of `interleave prove`, which are compiled in and shown with each guarantee.
 
-use lab::spec::catalog::{GuaranteeValue, ScenarioCard, StrategyCard};
-use lab::teaching::proof::{NOT_PROVEN, Proofs};
+use model::spec::catalog::{GuaranteeValue, ScenarioCard, StrategyCard};
+use model::teaching::proof::{NOT_PROVEN, Proofs};
 
 /// The file at the repository root.
 const FILE: &str = include_str!("promises.json");

@@ -14,9 +14,9 @@ pub mod stock;
 mod transfer;
 
 use futures::future::BoxFuture;
-use lab::journal::event::{CounterRow, Text};
-use lab::spec::catalog::{Setting, SettingOption};
-use lab::spec::{DATABASE_OUTAGE_SETTING, Spec};
+use model::journal::event::{CounterRow, Text};
+use model::spec::catalog::{Setting, SettingOption};
+use model::spec::{DATABASE_OUTAGE_SETTING, Spec};
 
 use crate::Error;
 use crate::backends::outages;
@@ -24,7 +24,7 @@ use crate::backends::store::Table;
 use crate::bench::Bench;
 use crate::strategies::{self, Strategy};
 
-pub(crate) use lab::spec::names::SETUP;
+pub(crate) use model::spec::names::SETUP;
 
 /// A scenario's registry entry.
 pub struct Scenario {

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use lab::journal::event::Entry;
+use model::journal::event::Entry;
 use sqlx::Row;
 use sqlx::sqlite::SqliteRow;
 use zstd::bulk::{Compressor, Decompressor};
@@ -142,7 +142,7 @@ fn unreadable(why: impl std::fmt::Display) -> Error {
 mod tests {
     use super::*;
     use crate::journal::recorder::Draft;
-    use lab::journal::event::Event;
+    use model::journal::event::Event;
 
     fn entry(seq: u64) -> Entry {
         let draft = Draft::of_run(seq, Event::Committed);

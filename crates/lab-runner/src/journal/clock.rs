@@ -6,7 +6,7 @@
 
 use std::time::{Duration, Instant};
 
-use lab::spec::Pace;
+use model::spec::Pace;
 use tokio::sync::watch;
 use tokio::time::timeout;
 

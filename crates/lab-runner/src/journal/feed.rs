@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lab::journal::wire::{RunState, RunSummary};
+use model::journal::wire::{RunState, RunSummary};
 use tokio::sync::watch;
 
 use super::Journal;

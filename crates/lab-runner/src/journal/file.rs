@@ -6,8 +6,8 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use lab::journal::verdict::Verdict;
-use lab::journal::wire::{RunState, RunSummary};
+use model::journal::verdict::Verdict;
+use model::journal::wire::{RunState, RunSummary};
 use rusqlite::{Connection, Result, TransactionBehavior, params};
 
 use super::chunk::{Chunk, Packer};

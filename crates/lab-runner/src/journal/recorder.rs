@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lab::checks::Judge;
-use lab::journal::event::{ENTRIES_MAX, Entry, Event, Sql, Text};
+use model::checks::Judge;
+use model::journal::event::{ENTRIES_MAX, Entry, Event, Sql, Text};
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
@@ -116,7 +116,7 @@ impl Recorder {
     }
 
     /// Creates a live recorder for a system that runs without end. Its reader must drop old entries.
-    pub(crate) fn open_ended(entries: mpsc::Sender<Entry>) -> Self {
+    pub fn open_ended(entries: mpsc::Sender<Entry>) -> Self {
         Self { entries_max: u64::MAX, ..Self::new(entries, true) }
     }
 
@@ -141,7 +141,7 @@ impl Recorder {
     }
 
     /// Like [`Recorder::write`], but returns false and writes nothing if the queue is full.
-    pub(crate) fn write_now(&self, draft: Draft) -> bool {
+    pub fn write_now(&self, draft: Draft) -> bool {
         self.entries.try_reserve().is_ok_and(|permit| self.send(permit, draft).is_ok())
     }
 

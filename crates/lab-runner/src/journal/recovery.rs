@@ -3,10 +3,10 @@
 //! Entries are published only after they are committed, so nothing that a client saw is missing. What the database did
 //! between the last entry and the end of the process is unknown, and the verdict judges the stored entries.
 
-use lab::checks::Judge;
-use lab::journal::event::{Entry, Event};
-use lab::journal::wire::RunState;
-use lab::spec::Spec;
+use model::checks::Judge;
+use model::journal::event::{Entry, Event};
+use model::journal::wire::RunState;
+use model::spec::Spec;
 use rusqlite::{OptionalExtension, Row, params};
 
 use super::HeaderOf;

@@ -1,8 +1,8 @@
 //! Tests the journal's file: writing, paging, feeds, eviction, a full disk and a truncated file.
 
-use lab::journal::event::{Entry, Event};
-use lab::spec::Spec;
-use lab::spec::dice::NamedRng;
+use model::journal::event::{Entry, Event};
+use model::spec::Spec;
+use model::spec::dice::NamedRng;
 use tempfile::TempDir;
 
 use super::*;
@@ -13,7 +13,7 @@ fn temp_folder() -> TempDir {
 }
 
 fn header_of(spec: &Spec) -> Option<Event> {
-    Some(Event::Header(Box::new(lab::journal::event::Header {
+    Some(Event::Header(Box::new(model::journal::event::Header {
         spec: spec.clone(),
         catalog: String::new(),
         program: String::new(),
@@ -27,7 +27,7 @@ fn header_of(spec: &Spec) -> Option<Event> {
 fn run(id: &str) -> RunSummary {
     let spec = serde_json::json!({
         "version": 1, "lab": "concurrency", "scenario": "stock", "strategy": "unprotected", "workload": {},
-        "retry": lab::spec::retry::Retry::default(), "engine": lab::spec::Engines::default(),
+        "retry": model::spec::retry::Retry::default(), "engine": model::spec::Engines::default(),
         "schedule": { "kind": "live" }, "pace": "instant", "seed": 1,
     });
     let spec = serde_json::from_value(spec).expect("a spec");

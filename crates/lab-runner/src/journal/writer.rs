@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::thread;
 
-use lab::journal::verdict::Verdict;
-use lab::journal::wire::{RunState, RunSummary};
+use model::journal::verdict::Verdict;
+use model::journal::wire::{RunState, RunSummary};
 use rusqlite::Connection;
 use tokio::sync::{mpsc, oneshot};
 

@@ -2,8 +2,8 @@
 
 use std::collections::HashMap;
 
-use lab::journal::wire::{RunState, RunSummary};
-use lab::spec::Spec;
+use model::journal::wire::{RunState, RunSummary};
+use model::spec::Spec;
 use parking_lot::MutexGuard;
 use tokio_util::sync::CancellationToken;
 
@@ -130,7 +130,7 @@ impl Lab {
 
 #[cfg(test)]
 mod tests {
-    use lab::spec::schedule::{Choice, Schedule};
+    use model::spec::schedule::{Choice, Schedule};
 
     use super::*;
     use crate::Config;

@@ -5,7 +5,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use lab::spec::Spec;
+use model::spec::Spec;
 
 use crate::OpenError;
 use crate::backends::locks::LockService;

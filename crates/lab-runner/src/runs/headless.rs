@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use lab::journal::event::{Entry, Event};
-use lab::spec::Spec;
+use model::journal::event::{Entry, Event};
+use model::spec::Spec;
 use uuid::Uuid;
 
 use super::{Admitted, CHUNK_MAX, GATHER, Lab};

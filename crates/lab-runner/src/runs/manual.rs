@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use lab::journal::hand::{ManualMove, Offer};
+use model::journal::hand::{ManualMove, Offer};
 use tokio::sync::watch;
 
 use super::Lab;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use lab::journal::event::Event;
-use lab::journal::verdict::Verdict;
-use lab::journal::wire::RunSummary;
+use model::journal::event::Event;
+use model::journal::verdict::Verdict;
+use model::journal::wire::RunSummary;
 use tokio::runtime::Handle;
 
 use super::CHUNK_MAX;

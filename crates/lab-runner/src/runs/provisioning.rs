@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::spec::{Pace, RAFT, Spec, ZOOKEEPER};
-use provider::Provider;
+use fake_payments::Provider;
+use model::spec::{Pace, RAFT, Spec, ZOOKEEPER};
 use tokio::sync::OnceCell;
 
 use super::cleanup::{Sweeper, sweep_zookeeper};
@@ -347,7 +347,7 @@ fn unusable(folder: &Path, error: &std::io::Error) -> OpenError {
 
 #[cfg(test)]
 mod tests {
-    use lab::spec::Spec;
+    use model::spec::Spec;
     use serde_json::json;
 
     use super::connections;

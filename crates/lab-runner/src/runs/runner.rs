@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::journal::event::{Event, SOURCE_BYTES, Text};
-use lab::journal::source::SourceId;
-use lab::spec::Spec;
-use lab::spec::dice::NamedRng;
+use model::journal::event::{Event, SOURCE_BYTES, Text};
+use model::journal::source::SourceId;
+use model::spec::Spec;
+use model::spec::dice::NamedRng;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use lab::spec::{Pace, Spec};
+use model::spec::{Pace, Spec};
 use tokio::sync::Semaphore;
 
 use super::Lab;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::shop::{KAFKA, RABBITMQ};
-use lab::spec::Engines;
+use model::shop::{KAFKA, RABBITMQ};
+use model::spec::Engines;
 
 use super::Lab;
 use crate::StartError;
@@ -21,7 +21,7 @@ const CONNECTIONS_WAIT_MAX: Duration = Duration::from_secs(2);
 const SCRATCH_WAIT_MAX: Duration = Duration::from_secs(15);
 
 /// One system's share of the engines.
-pub(crate) struct StandingEngines {
+pub struct StandingEngines {
     /// The system's own database, which starts without tables. On PostgreSQL its connections can be cut.
     pub ground: Arc<dyn RunDatabase>,
     /// `None` where leases are a table of that database.
@@ -33,7 +33,7 @@ pub(crate) struct StandingEngines {
 
 impl StandingEngines {
     /// Removes the database and the locks.
-    pub(crate) async fn tear_down(&self) {
+    pub async fn tear_down(&self) {
         let dropped = self.ground.tear_down().await;
         let unlocked = match &self.locks {
             Some(locks) => locks.tear_down().await,
@@ -74,7 +74,7 @@ async fn open_scratch_on_postgres(
 
 impl Lab {
     /// Provides the named engines for a system with this many connections and leases of this length.
-    pub(crate) async fn standing_engines(
+    pub async fn standing_engines(
         &self,
         id: &str,
         names: &Engines,
@@ -93,7 +93,7 @@ impl Lab {
     }
 
     /// Provides the named database and lock service for the scratch shop of a comparison, which uses no broker.
-    pub(crate) async fn scratch_engines(
+    pub async fn scratch_engines(
         &self,
         id: &str,
         names: &Engines,

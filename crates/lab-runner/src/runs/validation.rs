@@ -1,7 +1,7 @@
 //! Checks that a well-formed spec can run: its strategy suits its backends, and its faults target actors that exist.
 
-use lab::spec::catalog::{Catalog, Guarantee, GuaranteeValue};
-use lab::spec::{EVENT, FieldError, Spec};
+use model::spec::catalog::{Catalog, Guarantee, GuaranteeValue};
+use model::spec::{EVENT, FieldError, Spec};
 
 use super::provisioning::STORE;
 use crate::StartError;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use lab::journal::event::{Lock, Text};
-use lab::spec::schedule::Choice;
+use model::journal::event::{Lock, Text};
+use model::spec::schedule::Choice;
 use tokio::sync::oneshot;
 
 use super::message::{LockEffect, Woken};

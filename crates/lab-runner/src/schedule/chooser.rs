@@ -2,10 +2,10 @@
 
 use std::collections::{HashMap, VecDeque};
 
-use lab::journal::event::OutageTarget;
-use lab::journal::hand::OutageMove;
-use lab::spec::dice::NamedRng;
-use lab::spec::schedule::{Choice, Schedule};
+use model::journal::event::OutageTarget;
+use model::journal::hand::OutageMove;
+use model::spec::dice::NamedRng;
+use model::spec::schedule::{Choice, Schedule};
 
 /// Picks the actor that moves next in a scheduled run.
 #[derive(Debug)]

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use lab::journal::event::{Event, Lock, Text};
-use lab::spec::{Pace, Spec};
+use model::journal::event::{Event, Lock, Text};
+use model::spec::{Pace, Spec};
 use tokio::sync::mpsc;
 
 use super::actor_state::{Actor, ActorState, IdleState};

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::journal::hand::{IDLE_S_MAX, ManualMove, Mover, Offer, PAUSED_S_MAX};
+use model::journal::hand::{IDLE_S_MAX, ManualMove, Mover, Offer, PAUSED_S_MAX};
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot, watch};
 

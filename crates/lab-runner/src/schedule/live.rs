@@ -10,7 +10,7 @@ mod outage_expiry;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use lab::journal::event::{Event, Lock, Text};
+use model::journal::event::{Event, Lock, Text};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use lab::journal::event::{Lock, RowRef};
+use model::journal::event::{Lock, RowRef};
 
 /// The actor that holds each declared lock until its transaction ends.
 #[derive(Debug, Default)]

@@ -5,11 +5,11 @@
 
 use std::time::Duration;
 
-use lab::journal::event::Event;
-use lab::journal::hand::{
+use model::journal::event::Event;
+use model::journal::hand::{
     ActorState as ShownState, ActorStatus, InFlightMove, ManualMove, MoveAction, Mover, Offer,
 };
-use lab::spec::schedule::Choice;
+use model::spec::schedule::Choice;
 use tokio::time::{Instant, timeout_at};
 
 use super::actor_state::{Actor, ActorState};

@@ -1,6 +1,6 @@
 //! Defines the messages that actors send to the scheduler, which replies when the actor may continue.
 
-use lab::journal::event::{RowRef, Text};
+use model::journal::event::{RowRef, Text};
 use tokio::sync::oneshot;
 
 use crate::backends::store::LockNeed;

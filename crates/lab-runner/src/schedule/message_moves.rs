@@ -8,10 +8,10 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use lab::journal::event::{Event, InFlightAction, Redriven, Text};
-use lab::journal::hand::{InFlightActionKind, InFlightMessage, InFlightMove, InFlightPosition, NETWORK};
-use lab::spec::names::WAREHOUSE;
-use lab::spec::schedule::Choice;
+use model::journal::event::{Event, InFlightAction, Redriven, Text};
+use model::journal::hand::{InFlightActionKind, InFlightMessage, InFlightMove, InFlightPosition, NETWORK};
+use model::spec::names::WAREHOUSE;
+use model::spec::schedule::Choice;
 
 use super::actor_state::{self, Actor};
 use super::director::Scheduler;

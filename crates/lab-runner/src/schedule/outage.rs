@@ -1,7 +1,7 @@
 //! Begins and ends outages in a scheduled run: at set times, before set steps, or by a recorded choice.
 
-use lab::journal::event::{OutageMode, OutageTarget};
-use lab::journal::hand::{MANUAL_OUTAGE_S_MAX, OutageMove};
+use model::journal::event::{OutageMode, OutageTarget};
+use model::journal::hand::{MANUAL_OUTAGE_S_MAX, OutageMove};
 
 use super::actor_state::{Actor, ActorState};
 use super::director::Scheduler;

@@ -5,8 +5,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use lab::journal::event::{Effect, Event};
-use lab::spec::Pace;
+use model::journal::event::{Effect, Event};
+use model::spec::Pace;
 
 /// This many moves get their full time, which covers the classic failures. Fifty would be too slow to follow.
 const FULL_MOVES: usize = 12;

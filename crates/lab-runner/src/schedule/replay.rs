@@ -4,11 +4,11 @@
 //! from another strategy, names only some. Between those, the actor takes its strategy's other steps, such as `BEGIN`,
 //! so that the named steps happen in the list's order.
 
-use lab::journal::event::OutageTarget;
-use lab::journal::hand::{InFlightMove, NETWORK, OutageMove};
-use lab::spec::names::{COMMIT, RELAY, WAREHOUSE};
-use lab::spec::schedule::Choice;
-use lab::spec::{FaultKind, InjectedFault};
+use model::journal::event::OutageTarget;
+use model::journal::hand::{InFlightMove, NETWORK, OutageMove};
+use model::spec::names::{COMMIT, RELAY, WAREHOUSE};
+use model::spec::schedule::Choice;
+use model::spec::{FaultKind, InjectedFault};
 
 use super::actor_state::{Actor, ActorState};
 use super::director::Scheduler;

@@ -1,8 +1,8 @@
 //! Selects the next step: from the user in manual mode, otherwise from the list or the seed.
 
-use lab::journal::event::Event;
-use lab::journal::hand::{NETWORK, OutageMove};
-use lab::spec::schedule::{Choice, NOTHING_FOR};
+use model::journal::event::Event;
+use model::journal::hand::{NETWORK, OutageMove};
+use model::spec::schedule::{Choice, NOTHING_FOR};
 
 use super::actor_state::{Actor, ActorState};
 use super::director::Scheduler;

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use lab::journal::event::{Event, Lock, Text};
+use model::journal::event::{Event, Lock, Text};
 use tokio::time::{Instant, timeout};
 
 use super::actor_state::{Actor, ActorState};

@@ -8,7 +8,7 @@
 //! PostgreSQL's timeout applies to each lock that a statement requests, and a wait for a row is a wait for one
 //! transaction after another. So the timeout restarts with each holder.
 
-use lab::journal::event::Lock;
+use model::journal::event::Lock;
 
 use super::actor_state::{Actor, ActorState};
 use super::director::Scheduler;

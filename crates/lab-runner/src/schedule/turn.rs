@@ -2,8 +2,8 @@
 //!
 //! A strategy never sees this; a new kind of schedule needs no change to any strategy.
 
-use lab::journal::event::{Lock, Text};
-use lab::spec::Pace;
+use model::journal::event::{Lock, Text};
+use model::spec::Pace;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::Error;

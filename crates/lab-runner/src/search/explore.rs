@@ -7,11 +7,11 @@ mod walk;
 use std::collections::VecDeque;
 
 use futures::future::try_join_all;
-use lab::journal::choices;
-use lab::journal::event::Entry;
-use lab::search::explore::{self, Explored, ExploredInterleaving, Reduced};
-use lab::spec::schedule::Schedule;
-use lab::spec::{FieldError, FieldErrors, Spec};
+use model::journal::choices;
+use model::journal::event::Entry;
+use model::search::explore::{self, Explored, ExploredInterleaving, Reduced};
+use model::spec::schedule::Schedule;
+use model::spec::{FieldError, FieldErrors, Spec};
 
 use crate::runs::Lab;
 use crate::search::matrix::MatrixError;
@@ -156,7 +156,7 @@ fn order(spec: &Spec, entries: &[Entry]) -> ExploredInterleaving {
     let choices = choices::of_journal(entries);
     let steps = choices.iter().map(ToString::to_string).collect();
     let recorded = Spec { schedule: Schedule::Recorded { choices }, ..spec.clone() };
-    ExploredInterleaving::of(steps, recorded, &lab::checks::judge(entries))
+    ExploredInterleaving::of(steps, recorded, &model::checks::judge(entries))
 }
 
 fn too_long() -> MatrixError {

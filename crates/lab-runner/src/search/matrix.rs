@@ -2,9 +2,9 @@
 
 use futures::stream;
 use futures::{StreamExt, TryStreamExt};
-use lab::journal::event::Entry;
-use lab::search::matrix::{self, CrashResult};
-use lab::spec::{FieldError, FieldErrors, INJECTED_FAULTS_MAX, Pace, Selector, Spec};
+use model::journal::event::Entry;
+use model::search::matrix::{self, CrashResult};
+use model::spec::{FieldError, FieldErrors, INJECTED_FAULTS_MAX, Pace, Selector, Spec};
 use tokio_util::sync::CancellationToken;
 
 use crate::StartError;
@@ -79,7 +79,7 @@ impl Lab {
 
     async fn crash(&self, spec: Spec, at: Selector) -> Result<CrashResult, StartError> {
         let entries: Vec<Entry> = self.run_headless(spec.clone(), |_| ()).await?;
-        Ok(CrashResult::of(&at, spec, &lab::checks::judge(&entries)))
+        Ok(CrashResult::of(&at, spec, &model::checks::judge(&entries)))
     }
 
     fn baseline_spec(&self, spec: &Spec) -> Result<Spec, MatrixError> {
@@ -104,8 +104,8 @@ impl Lab {
     }
 }
 
-fn with_crashes(catalog: &lab::spec::catalog::Catalog) -> String {
-    let crash = |card: &&lab::spec::catalog::ScenarioCard| card.may_crash();
+fn with_crashes(catalog: &model::spec::catalog::Catalog) -> String {
+    let crash = |card: &&model::spec::catalog::ScenarioCard| card.may_crash();
     let names: Vec<&str> = catalog.scenarios.iter().filter(crash).map(|card| card.name.as_str()).collect();
     names.join(", ")
 }

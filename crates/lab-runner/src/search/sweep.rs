@@ -1,7 +1,7 @@
 //! Runs a sweep as consecutive live runs, so that none disturbs another's measurement.
 
-use lab::search::sweep::{self, SweepPoint, VALUES};
-use lab::spec::{FieldError, FieldErrors, Spec};
+use model::search::sweep::{self, SweepPoint, VALUES};
+use model::spec::{FieldError, FieldErrors, Spec};
 
 use crate::runs::Lab;
 use crate::search::matrix::MatrixError;
@@ -26,7 +26,7 @@ impl Lab {
             let Some(spec) = at(value) else { return Err(unfit(&spec.scenario)) };
             let mut runs = Vec::new();
             while runs.len() < RUNS_MAX {
-                let verdict = lab::checks::judge(&self.run_headless(spec.clone(), |_| ()).await?);
+                let verdict = model::checks::judge(&self.run_headless(spec.clone(), |_| ()).await?);
                 runs.push(SweepPoint::of(value, &verdict));
                 if runs.len() == 1 && verdict.price.elapsed_us > STEADY_US {
                     break;

@@ -1,6 +1,6 @@
 //! Defines a strategy's description and its guarantees.
 
-use lab::spec::catalog::GuaranteeValue;
+use model::spec::catalog::GuaranteeValue;
 
 /// A strategy's description and guarantees.
 pub struct About {

@@ -1,6 +1,6 @@
 //! Lists the isolation levels as strategies, with the interleaving that produces each anomaly.
 
-use lab::spec::catalog::GuaranteeValue;
+use model::spec::catalog::GuaranteeValue;
 
 use super::{About, GuaranteeDecl, POSTGRES, Play, SQLITE, Strategy};
 

@@ -1,6 +1,6 @@
 //! Lists the strategies for charging a payment that may be delivered several times.
 
-use lab::spec::catalog::GuaranteeValue::NotOnThisEngine;
+use model::spec::catalog::GuaranteeValue::NotOnThisEngine;
 
 use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, Play, SQLITE, Setting, Strategy};
 

@@ -29,7 +29,7 @@ macro_rules! registry {
             scenario: $scenario,
             about: &$module::ABOUT,
             source: include_str!(concat!($folder, "/", stringify!($module), ".rs")),
-            source_path: concat!("server/engine/src/strategies/", $folder, "/", stringify!($module), ".rs"),
+            source_path: concat!("crates/lab-runner/src/strategies/", $folder, "/", stringify!($module), ".rs"),
             play: play!($kind $module),
             settings: settings!($kind $module),
         }),*),+];

@@ -1,7 +1,7 @@
 //! Tests the ack timeout, heartbeats, and the provider's retryable statuses.
 
-use lab::journal::event::{BROKER_DELIVERIES, DELIVERIES_SET_ASIDE, Entry, Event, is_retryable};
-use lab::spec::Spec;
+use model::journal::event::{BROKER_DELIVERIES, DELIVERIES_SET_ASIDE, Entry, Event, is_retryable};
+use model::spec::Spec;
 use serde_json::{Value, json};
 
 use crate::harness::{nats_url, open_lab, run, run_at, seeds, spec, verdict};
@@ -167,6 +167,6 @@ async fn scheduled_run_reports_unused_deliveries() {
     let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
     let (made, set_aside) = nats_counts(&entries);
     assert!(set_aside > 0 && made == count(&entries, "delivered") + set_aside, "{made} {set_aside}");
-    let story = lab::story::explain(&entries, &lab.catalog()).expect("a story");
+    let story = model::story::explain(&entries, &lab.catalog()).expect("a story");
     assert!(story.why.iter().any(|sentence| sentence.text.contains(&format!("set {set_aside} aside"))));
 }

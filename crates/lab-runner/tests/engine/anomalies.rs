@@ -1,9 +1,9 @@
 //! Tests the table of anomalies against the real databases, and against the results that Hermitage published.
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::Ruling;
-use lab::spec::catalog::{Guarantee, GuaranteeValue};
-use lab::spec::{Pace, Spec};
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::Ruling;
+use model::spec::catalog::{Guarantee, GuaranteeValue};
+use model::spec::{Pace, Spec};
 
 use serde_json::json;
 
@@ -71,7 +71,7 @@ async fn postgres_table_agrees_with_hermitage() {
 
 /// Every entry but the header, which names the strategy, and the verdict.
 fn lines(entries: &[Entry]) -> Vec<String> {
-    entries[1..entries.len() - 1].iter().map(lab::journal::canon::line).collect()
+    entries[1..entries.len() - 1].iter().map(model::journal::canon::line).collect()
 }
 
 #[tokio::test]
@@ -108,7 +108,7 @@ async fn postgres_has_no_read_uncommitted() {
         let canonical = |entries: &[Entry]| -> Vec<String> {
             let is_begin = |entry: &&Entry| matches!(entry.event, Event::TransactionBegan { .. });
             let rest = entries[1..].iter().filter(|entry| !is_begin(entry));
-            rest.map(lab::journal::canon::line).collect()
+            rest.map(model::journal::canon::line).collect()
         };
         assert_eq!(
             canonical(&run(&lab, spec).await),

@@ -1,8 +1,8 @@
 //! Tests consumers that take messages in batches.
 
-use engine::Lab;
-use lab::journal::event::{Entry, Event, Text};
-use lab::journal::verdict::Ruling;
+use lab_runner::Lab;
+use model::journal::event::{Entry, Event, Text};
+use model::journal::verdict::Ruling;
 use serde_json::{Value, json};
 
 use crate::harness::{open_lab, run, seeds, spec, verdict};

@@ -1,7 +1,7 @@
 //! Tests that a story blames the fault that did the harm, and never one that did not strike.
 
-use lab::journal::event::Event;
-use lab::story::SentenceKind;
+use model::journal::event::Event;
+use model::story::SentenceKind;
 
 use crate::citations::transcript::Transcript;
 use crate::harness::{open_lab, run_at, verdict};

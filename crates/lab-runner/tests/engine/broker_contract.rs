@@ -4,13 +4,13 @@ use std::slice;
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::backends::broker::embedded::Embedded;
-use engine::backends::broker::nats::Nats;
-use engine::backends::broker::{
+use lab_runner::backends::broker::embedded::Embedded;
+use lab_runner::backends::broker::nats::Nats;
+use lab_runner::backends::broker::{
     Availability, Broker, BrokerSettings, Delivery, LEASE_US, MessagePosition, PollResult, PublishError,
     Topology,
 };
-use lab::journal::event::{Fields, Message, Text};
+use model::journal::event::{Fields, Message, Text};
 
 use crate::harness::{nats_url, unused_name};
 

@@ -1,9 +1,9 @@
 //! Tests the caveats of runs in which every invariant holds and something still went wrong.
 
-use lab::journal::event::Event;
-use lab::spec::{Pace, Spec};
-use lab::story::SentenceKind;
-use lab::view::fold::{PROVIDER, Stage};
+use model::journal::event::Event;
+use model::spec::{Pace, Spec};
+use model::story::SentenceKind;
+use model::view::fold::{PROVIDER, Stage};
 use serde_json::{Value, json};
 
 use crate::citations::transcript::Transcript;

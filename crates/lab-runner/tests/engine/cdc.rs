@@ -1,12 +1,12 @@
 //! Tests the outbox that is read from PostgreSQL's log: order, lost slots, the cleanup after killed runs, and missing
 //! privileges.
 
-use engine::backends::store::postgres::Database;
-use engine::{Config, Lab, StartError};
-use lab::journal::canon;
-use lab::journal::event::{Entry, Event, Refusal};
-use lab::journal::verdict::Ruling;
-use lab::spec::{FieldError, Spec};
+use lab_runner::backends::store::postgres::Database;
+use lab_runner::{Config, Lab, StartError};
+use model::journal::canon;
+use model::journal::event::{Entry, Event, Refusal};
+use model::journal::verdict::Ruling;
+use model::spec::{FieldError, Spec};
 use serde_json::{Value, json};
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 
@@ -172,8 +172,8 @@ async fn dropped_slot_loses_unread_events() {
 async fn relay_crash_republishes_into_the_inbox() {
     let (lab, _folder) = open_lab().await;
     let mut asked = cdc_spec(&lab, json!({ "orders": 2 }), None);
-    let at = "relay/advance#1".parse::<lab::spec::schedule::Choice>().expect("a choice");
-    asked.hardships.extend(lab::spec::InjectedFault::new("crash", at.into()));
+    let at = "relay/advance#1".parse::<model::spec::schedule::Choice>().expect("a choice");
+    asked.hardships.extend(model::spec::InjectedFault::new("crash", at.into()));
     let entries = run(&lab, asked).await;
     let all = entries.iter().filter(|entry| matches!(entry.event, Event::Published { .. })).count();
     assert!(all > published(&entries).len(), "something was published twice");
@@ -196,7 +196,7 @@ async fn unreadable_row_blocks_every_order() {
 async fn two_relays_on_one_slot_lose_nothing() {
     let (lab, _folder) = open_lab().await;
     let mut asked = cdc_spec(&lab, json!({ "services": 2, "orders": 20, "relays": 2 }), None);
-    asked.schedule = lab::spec::schedule::Schedule::Live;
+    asked.schedule = model::spec::schedule::Schedule::Live;
     let entries = run(&lab, asked).await;
     assert_eq!(published(&entries).len(), 40);
     for invariant in ["no-event-lost", "no-phantom", "outbox-drained", "no-double-effect"] {

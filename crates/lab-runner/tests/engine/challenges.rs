@@ -1,11 +1,11 @@
 //! Checks that every challenge starts unsolved, can be solved, and accepts only sound solutions.
 
-use engine::Lab;
-use engine::content::challenges;
-use lab::spec::catalog::{Guarantee, GuaranteeValue};
-use lab::spec::schedule::Schedule;
-use lab::spec::{InjectedFault, Pace, Selector, Spec};
-use lab::teaching::challenge::{Challenge, ChallengeResult, Goal, Means, struck};
+use lab_runner::Lab;
+use lab_runner::content::challenges;
+use model::spec::catalog::{Guarantee, GuaranteeValue};
+use model::spec::schedule::Schedule;
+use model::spec::{InjectedFault, Pace, Selector, Spec};
+use model::teaching::challenge::{Challenge, ChallengeResult, Goal, Means, struck};
 
 use crate::harness::{open_lab, run, seeds, verdict};
 

@@ -1,9 +1,9 @@
 //! Tests sagas: what a crash leaves behind, and that an unresolved order is reported.
 
-use lab::journal::event::{Effect, Entry, Event};
-use lab::journal::verdict::Ruling;
-use lab::spec::Spec;
-use lab::spec::names::{NEEDS_A_PERSON, ORDERS};
+use model::journal::event::{Effect, Entry, Event};
+use model::journal::verdict::Ruling;
+use model::spec::Spec;
+use model::spec::names::{NEEDS_A_PERSON, ORDERS};
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, open_lab, run, spec, verdict};
@@ -15,7 +15,7 @@ fn checkout(strategy: &str, workload: Value, choices: Value) -> Value {
     })
 }
 
-fn crash_at(lab: &engine::Lab, store: &str, workload: Value, step: &str) -> Spec {
+fn crash_at(lab: &lab_runner::Lab, store: &str, workload: Value, step: &str) -> Spec {
     let mut fields = checkout("saga-log", workload, json!([]));
     fields["hardships"] = json!([{ "kind": "crash", "at": format!("coordinator-1/{step}") }]);
     spec(lab, store, fields)
@@ -67,7 +67,7 @@ async fn failing_compensation_needs_manual_repair() {
 }
 
 /// Returns a spec in which the response to this step's first call is lost, and the call is not retried.
-fn lost_response(lab: &engine::Lab, store: &str, strategy: &str, step: &str) -> Spec {
+fn lost_response(lab: &lab_runner::Lab, store: &str, strategy: &str, step: &str) -> Spec {
     let mut fields = checkout(strategy, json!({}), json!([]));
     fields["hardships"] = json!([{ "kind": "lost-answer", "at": format!("coordinator-1/{step}#1") }]);
     fields["retry"] = json!({ "attempts_max": 1 });
@@ -100,7 +100,7 @@ async fn lost_response_needs_a_log_or_a_retry() {
         assert_eq!(judgement.ruling, Ruling::Broken, "{store}");
         assert!(!entries.iter().any(|entry| matches!(entry.event, Event::Crashed)), "{store}: nobody died");
         // The order is the payment's key, so the second call finds it done.
-        let entries = run(&lab, Spec { retry: lab::spec::retry::Retry::default(), ..once }).await;
+        let entries = run(&lab, Spec { retry: model::spec::retry::Retry::default(), ..once }).await;
         assert_eq!(calls(&entries, "pay#2"), [("coordinator-1", Effect::Unchanged)], "{store}");
         assert!(verdict(&entries).holds(), "{store}: {:?}", verdict(&entries));
     }

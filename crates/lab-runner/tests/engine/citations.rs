@@ -1,13 +1,13 @@
 //! Tests what the story of a run cites, and what it must not cite.
 
-#[path = "../../../../app/lab/tests/stories/explained.rs"]
+#[path = "../../../model/tests/stories/explained.rs"]
 pub(crate) mod explained;
 #[path = "citations/transcript.rs"]
 pub(crate) mod transcript;
 
-use lab::journal::event::Event;
-use lab::spec::Spec;
-use lab::story::SentenceKind;
+use model::journal::event::Event;
+use model::spec::Spec;
+use model::story::SentenceKind;
 use serde_json::{Value, json};
 
 use self::explained::Explained;
@@ -173,7 +173,7 @@ async fn undrawn_fault_is_not_a_lucky_interleaving() {
         "lab": "messages", "strategy": "partitioned", "schedule": { "kind": "seeded" }, "workload": { "wrong_key": 1 },
     })).await;
     assert!(
-        story.promise.iter().any(|pledge| pledge.outcome == lab::story::GuaranteeOutcome::HeldThisTime),
+        story.promise.iter().any(|pledge| pledge.outcome == model::story::GuaranteeOutcome::HeldThisTime),
         "{story:?}"
     );
     insta::assert_snapshot!(stories);
@@ -260,7 +260,7 @@ async fn early_correction_is_not_called_a_duplicate() {
             .why
             .iter()
             .filter_map(|sentence| sentence.saved.as_ref())
-            .all(|saved| saved.of != lab::story::Counted::KnownToRow),
+            .all(|saved| saved.of != model::story::Counted::KnownToRow),
         "{story:?}"
     );
     insta::assert_snapshot!(stories);
@@ -353,9 +353,9 @@ async fn manual_duplicate_replays_behind_a_relay() {
     .await;
     let deliveries = entries.iter().filter(|entry| matches!(entry.event, Event::Delivered { .. }));
     assert_eq!(deliveries.count(), 2, "{entries:#?}");
-    let moves = lab::journal::choices::of_journal(&entries);
+    let moves = model::journal::choices::of_journal(&entries);
     let again = play(moves.iter().map(ToString::to_string).collect()).await;
-    assert_eq!(lab::journal::choices::of_journal(&again), moves);
+    assert_eq!(model::journal::choices::of_journal(&again), moves);
 }
 
 #[tokio::test]
@@ -403,6 +403,6 @@ async fn prevented_anomaly_is_reported_as_prevented() {
     });
     let story = stories.on("postgres", fields).await;
     let judged = crate::harness::verdict(&story.entries).on("no-circular-flow").expect("it is judged");
-    assert_eq!(judged.ruling, lab::journal::verdict::Ruling::Holds);
+    assert_eq!(judged.ruling, model::journal::verdict::Ruling::Holds);
     insta::assert_snapshot!(stories);
 }

@@ -1,6 +1,6 @@
 //! Tests that the evidence of each classic failure cites the step that its lab is about.
 
-use lab::story::SentenceKind;
+use model::story::SentenceKind;
 use serde_json::json;
 
 use crate::citations::transcript::Transcript;
@@ -48,7 +48,7 @@ async fn fix_meets_the_same_crashes() {
     for card in stories.lab.catalog().scenarios.iter().filter(|card| card.messages) {
         let mut crashed = Vec::new();
         for strategy in [&card.classic.strategy, &card.cure] {
-            let spec = lab::spec::Spec { strategy: strategy.clone(), ..card.classic.clone() };
+            let spec = model::spec::Spec { strategy: strategy.clone(), ..card.classic.clone() };
             let story = stories.of_spec(spec).await;
             let crashes = story.entries.iter().filter(|entry| entry.event.name() == "crashed");
             crashed.push(crashes.map(|entry| entry.actor.clone()).collect::<Vec<_>>());

@@ -1,8 +1,8 @@
 //! Tests dead letters, the buffer for early events, and redrives.
 
-use engine::Lab;
-use lab::journal::event::{Entry, Event, Text};
-use lab::journal::verdict::Ruling;
+use lab_runner::Lab;
+use model::journal::event::{Entry, Event, Text};
+use model::journal::verdict::Ruling;
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, open_lab, run, seeds, spec, verdict};

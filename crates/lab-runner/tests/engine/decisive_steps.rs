@@ -1,6 +1,6 @@
 //! Tests that a story cites what decided a run, also when that is no fault or is not in the evidence.
 
-use lab::story::{GuaranteeOutcome, SentenceKind};
+use model::story::{GuaranteeOutcome, SentenceKind};
 
 use crate::citations::transcript::Transcript;
 use crate::harness::verdict;

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use lab::journal::event::{Entry, Event};
-use lab::view::fold::{ActorActivity, OutboxRowStatus, SpanKind, Stage};
-use lab::view::tables::Tables;
+use model::journal::event::{Entry, Event};
+use model::view::fold::{ActorActivity, OutboxRowStatus, SpanKind, Stage};
+use model::view::tables::Tables;
 
 use crate::harness::{open_lab, run_at, verdict};
 

@@ -1,6 +1,6 @@
 //! Tests which consumer the evidence blames for acknowledging a message before handling it.
 
-use lab::journal::event::Entry;
+use model::journal::event::Entry;
 use serde_json::json;
 
 use crate::citations::transcript::{evidence, evidence_text};

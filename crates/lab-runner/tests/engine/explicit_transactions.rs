@@ -1,7 +1,7 @@
 //! Tests writes that run as an explicit BEGIN, write and COMMIT instead of autocommit.
 
-use engine::Lab;
-use lab::journal::event::{Entry, Event, Lock, Text};
+use lab_runner::Lab;
+use model::journal::event::{Entry, Event, Lock, Text};
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, open_lab, run, seeds, spec, verdict};

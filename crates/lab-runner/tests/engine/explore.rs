@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use engine::Lab;
-use lab::journal::canon;
-use lab::journal::event::{Entry, Event};
-use lab::search::explore::{Explored, ExploredInterleaving, Reduced};
-use lab::spec::Spec;
-use lab::spec::catalog::{Guarantee, GuaranteeValue, StrategyCard};
+use lab_runner::Lab;
+use model::journal::canon;
+use model::journal::event::{Entry, Event};
+use model::search::explore::{Explored, ExploredInterleaving, Reduced};
+use model::spec::Spec;
+use model::spec::catalog::{Guarantee, GuaranteeValue, StrategyCard};
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, is_full_tier, open_lab, run, sample, spec, verdict};
@@ -86,7 +86,7 @@ async fn stock_guarantees_hold_in_all_interleavings() {
         for card in cards
             .filter(|card| is_full_tier() || ["atomic-update", "optimistic"].contains(&card.name.as_str()))
         {
-            if let Some(spec) = lab::search::explore::smallest(&stock, card, store) {
+            if let Some(spec) = model::search::explore::smallest(&stock, card, store) {
                 check_all_interleavings(&lab, card, store, &spec).await;
             }
         }
@@ -240,7 +240,7 @@ async fn reduction_is_exact_for_each_strategy() {
     let (catalog, mut specs) = (lab.catalog(), Vec::new());
     for (scenario, store) in catalog.scenarios.iter().flat_map(|it| STORES.map(|store| (it, store))) {
         let cards = catalog.strategies_of(&scenario.name).filter(|card| !card.is_missing_on(store));
-        specs.extend(cards.filter_map(|card| lab::search::explore::smallest(scenario, card, store)));
+        specs.extend(cards.filter_map(|card| model::search::explore::smallest(scenario, card, store)));
     }
     let is_reducible = |spec: &Spec| ["stock", "transfer", "anomalies"].contains(&spec.scenario.as_str());
     specs.retain(|spec| is_reducible(spec) && (is_full_tier() || spec.engine.store == "sqlite"));

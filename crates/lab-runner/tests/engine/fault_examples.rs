@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use lab::journal::event::Event;
-use lab::spec::{Pace, Spec};
+use model::journal::event::Event;
+use model::spec::{Pace, Spec};
 
 use crate::harness::{open_lab, run};
 

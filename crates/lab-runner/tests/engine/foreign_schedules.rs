@@ -1,8 +1,8 @@
 //! Tests that a schedule recorded for one strategy causes no faults of its own under another.
 
-use lab::journal::canon;
-use lab::journal::choices;
-use lab::journal::event::{Entry, Event, LeaseReleased};
+use model::journal::canon;
+use model::journal::choices;
+use model::journal::event::{Entry, Event, LeaseReleased};
 use serde_json::{Value, json};
 
 use crate::harness::{open_lab, run, run_at, spec, verdict};

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lab::journal::verdict::Ruling;
-use lab::spec::catalog::{Catalog, Guarantee, GuaranteeValue, Setting, StrategyCard};
-use lab::spec::{Pace, Spec};
-use lab::story::{GuaranteeOutcome, SentenceKind};
+use model::journal::verdict::Ruling;
+use model::spec::catalog::{Catalog, Guarantee, GuaranteeValue, Setting, StrategyCard};
+use model::spec::{Pace, Spec};
+use model::story::{GuaranteeOutcome, SentenceKind};
 use serde_json::json;
 
 use crate::harness::{STORES, open_lab, run, run_all, run_at, seeds, spec, verdict};
@@ -230,7 +230,7 @@ async fn unsupported_database_is_refused() {
     let (lab, _folder) = open_lab().await;
     let refused = lab.start(spec(&lab, "sqlite", json!({ "strategy": "repeatable-read" }))).await;
     match refused {
-        Err(engine::StartError::EngineMissing(fault)) => {
+        Err(lab_runner::StartError::EngineMissing(fault)) => {
             assert_eq!(fault.field, "engine.store");
             assert!(fault.message.contains("repeatable-read"), "{}", fault.message);
         }

@@ -2,8 +2,8 @@
 
 use std::net::TcpListener;
 
-use engine::backends::store::postgres::{Database, DatabaseError};
-use engine::{Config, Lab};
+use lab_runner::backends::store::postgres::{Database, DatabaseError};
+use lab_runner::{Config, Lab};
 use serde_json::json;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};

@@ -4,12 +4,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use engine::{Config, Lab};
 use futures::StreamExt;
-use lab::journal::event::Entry;
-use lab::journal::hand::NETWORK;
-use lab::spec::schedule::Schedule;
-use lab::spec::{Pace, Spec};
+use lab_runner::{Config, Lab};
+use model::journal::event::Entry;
+use model::journal::hand::NETWORK;
+use model::spec::schedule::Schedule;
+use model::spec::{Pace, Spec};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 pub(crate) use test_support::is_full_tier;
@@ -71,7 +71,7 @@ pub(crate) async fn run(lab: &Lab, spec: Spec) -> Arc<[Entry]> {
     let of_actors = entries.iter().filter(|entry| entry.actor.as_deref() != Some(NETWORK));
     for step in of_actors.filter_map(|entry| entry.step.as_deref()) {
         let label = step.split('#').next().expect("a label");
-        assert!(lab::spec::schedule::is_step(label), "lab::spec::schedule::STEPS does not know {label}");
+        assert!(model::spec::schedule::is_step(label), "model::spec::schedule::STEPS does not know {label}");
     }
     entries.into()
 }
@@ -86,9 +86,9 @@ pub(crate) async fn run_at(lab: &Lab, address: &str) -> Arc<[Entry]> {
 }
 
 /// The verdict in a journal.
-pub(crate) fn verdict(entries: &[Entry]) -> &lab::journal::verdict::Verdict {
+pub(crate) fn verdict(entries: &[Entry]) -> &model::journal::verdict::Verdict {
     match entries.last().map(|entry| &entry.event) {
-        Some(lab::journal::event::Event::Verdict(verdict)) => verdict,
+        Some(model::journal::event::Event::Verdict(verdict)) => verdict,
         other => panic!("the last entry is no verdict: {other:?}"),
     }
 }

@@ -1,16 +1,16 @@
 //! Tests manual moves on in-flight messages (reorder, hold, duplicate, drop), and that they replay.
 
-use engine::MoveRefusal;
-use lab::checks;
-use lab::journal::canon;
-use lab::journal::event::{Entry, Event, Text};
-use lab::journal::hand::{
+use lab_runner::MoveRefusal;
+use model::checks;
+use model::journal::canon;
+use model::journal::event::{Entry, Event, Text};
+use model::journal::hand::{
     InFlightActionKind, InFlightMessage, InFlightMove, InFlightPosition, MoveAction, Mover, Offer,
 };
-use lab::journal::verdict::Ruling;
-use lab::journal::wire::RunState;
-use lab::spec::Spec;
-use lab::spec::schedule::Schedule;
+use model::journal::verdict::Ruling;
+use model::journal::wire::RunState;
+use model::spec::Spec;
+use model::spec::schedule::Schedule;
 use serde_json::{Value, json};
 
 use crate::citations::transcript::evidence_text;
@@ -262,7 +262,7 @@ async fn random_message_moves_replay() {
     for card in &lab.catalog().strategies {
         for store in STORES {
             let is_here =
-                |cell: &&lab::spec::catalog::Guarantee| cell.engine == store && cell.trial.is_some();
+                |cell: &&model::spec::catalog::Guarantee| cell.engine == store && cell.trial.is_some();
             let Some(trial) = card.promises.iter().find(is_here).and_then(|cell| cell.trial.clone()) else {
                 continue;
             };
@@ -282,7 +282,7 @@ async fn random_message_moves_replay() {
 
 /// Makes random moves that no run's seed would, half of them on messages. Returns how many of those were accepted.
 async fn plays_at_random(played: &mut ManualRun<'_>, name: &str) -> usize {
-    let dice = lab::spec::dice::NamedRng::new(7);
+    let dice = model::spec::dice::NamedRng::new(7);
     let mut moved = 0;
     while played.moves < MOVES_MAX {
         let Some(offer) = played.offer_or_end().await else { break };

@@ -1,8 +1,8 @@
 //! Tests stored runs: the journal, the feed, and what a restart finds.
 
-use engine::{Config, DeleteResult, Lab};
-use lab::journal::event::Entry;
-use lab::journal::wire::RunState;
+use lab_runner::{Config, DeleteResult, Lab};
+use model::journal::event::Entry;
+use model::journal::wire::RunState;
 use serde_json::json;
 
 use crate::harness::{Folder, open_lab, spec};

@@ -1,7 +1,7 @@
 //! Tests failed sends, and the models of Kafka's idempotent producer and consumer groups.
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::Ruling;
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::Ruling;
 use serde_json::json;
 
 use crate::harness::{nats_url, open_lab, run, run_at, seeds, spec, verdict};

@@ -1,7 +1,7 @@
 //! Tests leases, fencing tokens and process pauses on both stores.
 
-use lab::journal::event::{Entry, Event, LeaseReleased};
-use lab::journal::verdict::Ruling;
+use model::journal::event::{Entry, Event, LeaseReleased};
+use model::journal::verdict::Ruling;
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, open_lab, run, spec, verdict};

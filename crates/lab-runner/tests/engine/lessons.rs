@@ -2,8 +2,8 @@
 
 use std::collections::HashSet;
 
-use engine::content::lessons;
-use lab::spec::{Pace, Spec};
+use lab_runner::content::lessons;
+use model::spec::{Pace, Spec};
 
 use crate::harness::{open_lab, run, verdict};
 

@@ -1,10 +1,10 @@
 //! Tests live runs: real concurrency on real connections.
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::Ruling;
-use lab::spec::Spec;
-use lab::spec::schedule::Schedule;
-use lab::view::fold::{MarkKind, Stage};
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::Ruling;
+use model::spec::Spec;
+use model::spec::schedule::Schedule;
+use model::view::fold::{MarkKind, Stage};
 use serde_json::json;
 
 use crate::harness::{STORES, open_lab, run, run_at, sample, seeds, spec, verdict};
@@ -98,7 +98,7 @@ async fn wait_is_recorded_before_its_result() {
     assert!(!waits.is_empty());
     for wait in waits {
         let same =
-            |entry: &&lab::journal::event::Entry| (&entry.actor, &entry.step) == (&wait.actor, &wait.step);
+            |entry: &&model::journal::event::Entry| (&entry.actor, &entry.step) == (&wait.actor, &wait.step);
         let answer = entries.iter().rfind(same).expect("it was answered");
         assert!(answer.seq > wait.seq && !matches!(answer.event, Event::Blocked { .. }), "{wait:?}");
     }

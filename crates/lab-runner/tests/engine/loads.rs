@@ -1,7 +1,7 @@
 //! Tests setting the load of a live run manually.
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::hand::{ManualMove, MoveAction, Offer};
+use model::journal::event::{Entry, Event};
+use model::journal::hand::{ManualMove, MoveAction, Offer};
 use serde_json::json;
 
 use crate::harness::{open_lab, spec, verdict};
@@ -13,7 +13,7 @@ fn load(actors: &str, percent: u64) -> ManualMove {
 }
 
 /// Starts a live run that is too slow to end before it is sped up, and returns its id and first offer.
-async fn start_slow_run(lab: &engine::Lab, name: &str, strategy: &str) -> (String, Offer) {
+async fn start_slow_run(lab: &lab_runner::Lab, name: &str, strategy: &str) -> (String, Offer) {
     let fields =
         json!({ "lab": name, "strategy": strategy, "schedule": { "kind": "live" }, "pace": "watch" });
     let id = lab.start(spec(lab, "sqlite", fields)).await.expect("it starts").id;
@@ -30,7 +30,8 @@ async fn load_is_recorded_and_loses_no_event() {
     assert!(refused.to_string().contains("service, relay, warehouse"), "{refused}");
     let offer = lab.move_by_hand(&id, load("relay", 20)).await.expect("it is set");
     assert_eq!(offer.loads.iter().map(|load| load.percent).collect::<Vec<_>>(), [100, 20, 100]);
-    let faster = ManualMove { deed: MoveAction::Pace { pace: lab::spec::Pace::Instant }, ..load("pace", 0) };
+    let faster =
+        ManualMove { deed: MoveAction::Pace { pace: model::spec::Pace::Instant }, ..load("pace", 0) };
     lab.move_by_hand(&id, faster).await.expect("it goes faster");
     let entries = judged(&lab, &id).await;
     let is_set = |entry: &&Entry| matches!(&entry.event, Event::LoadSet(load) if load.actors == "relay");

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use engine::backends::locks::{AcquireResult, LockClient, LockService, ReleaseResult};
+use lab_runner::backends::locks::{AcquireResult, LockClient, LockService, ReleaseResult};
 
 /// Long enough that a busy machine answers in time: a client gives up after a part of its session.
 pub(crate) const LEASE: Duration = Duration::from_secs(1);

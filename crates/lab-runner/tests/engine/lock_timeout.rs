@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use engine::Lab;
-use lab::journal::canon;
-use lab::journal::event::{Entry, Event, Refusal};
-use lab::view::fold::Stage;
+use lab_runner::Lab;
+use model::journal::canon;
+use model::journal::event::{Entry, Event, Refusal};
+use model::view::fold::Stage;
 use serde_json::{Value, json};
 
 use crate::harness::{is_full_tier, open_lab, run, seeds, spec, verdict};

@@ -1,8 +1,8 @@
 //! Tests what happens to the locks and connections of a machine that is down for a while.
 
-use engine::{Config, Lab};
-use lab::journal::canon;
-use lab::journal::event::{Entry, Event};
+use lab_runner::{Config, Lab};
+use model::journal::canon;
+use model::journal::event::{Entry, Event};
 use serde_json::json;
 use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
 use tokio::sync::oneshot;

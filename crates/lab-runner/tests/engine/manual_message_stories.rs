@@ -1,7 +1,7 @@
 //! Tests that a manual move on a message hits the right message, lets the run end, and appears in the story.
 
-use lab::journal::event::Event;
-use lab::story::{GuaranteeOutcome, SentenceKind, Story};
+use model::journal::event::Event;
+use model::story::{GuaranteeOutcome, SentenceKind, Story};
 
 use crate::citations::transcript::Transcript;
 use crate::harness::{nats_url, open_lab, run_at, verdict};
@@ -72,7 +72,7 @@ async fn manual_redrive_contradicts_no_guarantee() {
 #[tokio::test]
 async fn long_hold_contradicts_no_guarantee() {
     let mut stories = Transcript::new().await;
-    let nacks: String = (1..=engine::backends::broker::ledger::NACKS_MAX)
+    let nacks: String = (1..=lab_runner::backends::broker::ledger::NACKS_MAX)
         .map(|nth| format!(",consumer-1/nack#{nth}"))
         .collect();
     let moves = format!("network/hold:order-1.placed#1{nacks},consumer-1/receive#13");

@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use engine::{Config, Lab, MoveRefusal, UserWaitLimits};
-use lab::checks;
-use lab::journal::canon;
-use lab::journal::choices;
-use lab::journal::event::{Entry, Event};
-use lab::journal::hand::{ActorState, ManualMove, MoveAction, Mover, Offer};
-use lab::journal::wire::{RunState, RunSummary};
-use lab::spec::schedule::Schedule;
-use lab::spec::{Pace, Spec};
+use lab_runner::{Config, Lab, MoveRefusal, UserWaitLimits};
+use model::checks;
+use model::journal::canon;
+use model::journal::choices;
+use model::journal::event::{Entry, Event};
+use model::journal::hand::{ActorState, ManualMove, MoveAction, Mover, Offer};
+use model::journal::wire::{RunState, RunSummary};
+use model::spec::schedule::Schedule;
+use model::spec::{Pace, Spec};
 use serde_json::{Value, json};
 
 use crate::harness::{Folder, STORES, open_lab, postgres_url, run, sample, spec};
@@ -376,12 +376,12 @@ const MOVES_MAX: u64 = 40;
 #[ignore = "slow: ./dev test full rust"]
 async fn random_manual_moves_replay() {
     let (lab, _folder) = open_lab().await;
-    let dice = lab::spec::dice::NamedRng::new(1);
+    let dice = model::spec::dice::NamedRng::new(1);
     for card in sample(&lab.catalog().strategies, 9) {
         for store in STORES {
             // The trials of a strategy differ little: one on each engine is enough.
             let is_here =
-                |cell: &&lab::spec::catalog::Guarantee| cell.engine == store && cell.trial.is_some();
+                |cell: &&model::spec::catalog::Guarantee| cell.engine == store && cell.trial.is_some();
             let Some(cell) = card.promises.iter().find(is_here) else { continue };
             let Some(trial) = cell.trial.clone() else { continue };
             let spec = Spec { schedule: Schedule::ByHand { choices: Vec::new() }, ..trial };

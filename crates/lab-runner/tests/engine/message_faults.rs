@@ -1,10 +1,10 @@
 //! Tests faults that a spec aims at one message, such as the second event of an order.
 
-use engine::Lab;
-use lab::journal::event::{Entry, Event, Text};
-use lab::journal::hand::InFlightActionKind;
-use lab::journal::verdict::Ruling;
-use lab::spec::Spec;
+use lab_runner::Lab;
+use model::journal::event::{Entry, Event, Text};
+use model::journal::hand::InFlightActionKind;
+use model::journal::verdict::Ruling;
+use model::spec::Spec;
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, open_lab, run, spec, verdict};
@@ -59,7 +59,7 @@ async fn delayed_event_is_overtaken() {
             let entries = run_with_faults(&lab, store, strategy, json!({ "consumers": 1 }), late).await;
             assert_eq!(deliveries(&entries), pairs(&[("order-1.paid", 1), ("order-1.placed", 1)]));
             assert_eq!(message_faults(&entries), [(InFlightActionKind::Hold, "order-1.placed".into())]);
-            let story = lab::story::explain(&entries, &lab.catalog()).expect("a story");
+            let story = model::story::explain(&entries, &lab.catalog()).expect("a story");
             // A fault that never struck would be reported with the header, entry 1.
             assert!(story.why.iter().all(|sentence| sentence.entries != [1]), "{story:?}");
             assert_eq!(is_broken(&entries, "view-never-goes-back"), breaks, "{strategy} on {store}");

@@ -5,14 +5,14 @@ use std::net::TcpListener;
 use std::process::{Child, Command};
 use std::time::Duration;
 
-use engine::backends::broker::nats::Nats;
-use engine::backends::broker::{BrokerSettings, Topology};
-use engine::{Config, Lab, OpenError};
-use lab::journal::canon;
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::Ruling;
-use lab::spec::catalog::GuaranteeValue;
-use lab::spec::{Pace, Spec};
+use lab_runner::backends::broker::nats::Nats;
+use lab_runner::backends::broker::{BrokerSettings, Topology};
+use lab_runner::{Config, Lab, OpenError};
+use model::journal::canon;
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::Ruling;
+use model::spec::catalog::GuaranteeValue;
+use model::spec::{Pace, Spec};
 use serde_json::json;
 
 use crate::harness::{Folder, nats_url, run, run_all, sample, seeds, spec, unused_name, verdict};
@@ -69,7 +69,7 @@ async fn nats_journal_matches_the_embedded_one() {
         for card in
             sample(catalog.strategies_of(&scenario.name).filter(|card| card.runs_on_broker("nats")), 4)
         {
-            let on_sqlite = |cell: &&lab::spec::catalog::Guarantee| cell.engine == "sqlite";
+            let on_sqlite = |cell: &&model::spec::catalog::Guarantee| cell.engine == "sqlite";
             let trial = card.promises.iter().filter(on_sqlite).find_map(|cell| cell.trial.as_ref());
             let Some(trial) = trial else { continue };
             for seed in seeds(1, 2) {
@@ -158,9 +158,9 @@ async fn only_streams_of_dead_servers_are_removed() {
         Nats::reach(&nats_url()).await.expect("it answers");
     }
     assert!(context.get_stream(format!("INTERLEAVE-{living}")).await.is_ok());
-    engine::backends::broker::Broker::tear_down(&used).await.expect("it is removed");
+    lab_runner::backends::broker::Broker::tear_down(&used).await.expect("it is removed");
     assert!(context.get_stream(format!("INTERLEAVE-{living}")).await.is_err());
-    engine::backends::broker::Broker::tear_down(&used)
+    lab_runner::backends::broker::Broker::tear_down(&used)
         .await
         .expect("a removal by another process also counts");
 }

@@ -1,12 +1,12 @@
 //! Tests that runs recover from cut connections to PostgreSQL and from an unreachable broker.
 
-use engine::MoveRefusal;
-use lab::journal::event::{Entry, Event, OutageBegan, OutageEnded, OutageMode, OutageTarget, Reconnected};
-use lab::journal::hand::{ActiveOutage, ManualMove, MoveAction};
-use lab::journal::verdict::Ruling;
-use lab::spec::catalog::{Guarantee, GuaranteeValue, StrategyCard};
-use lab::spec::schedule::Schedule;
-use lab::spec::{Pace, Spec};
+use lab_runner::MoveRefusal;
+use model::journal::event::{Entry, Event, OutageBegan, OutageEnded, OutageMode, OutageTarget, Reconnected};
+use model::journal::hand::{ActiveOutage, ManualMove, MoveAction};
+use model::journal::verdict::Ruling;
+use model::spec::catalog::{Guarantee, GuaranteeValue, StrategyCard};
+use model::spec::schedule::Schedule;
+use model::spec::{Pace, Spec};
 use serde_json::{Value, json};
 
 use crate::harness::{is_full_tier, open_lab, run, run_all, sample, seeds, spec, verdict};
@@ -115,13 +115,13 @@ async fn scheduled_outage_is_reproducible() {
             let asked = spec(&lab, "postgres", orders(strategy, with_outage(9, manner)));
             let first = run(&lab, asked.clone()).await;
             let again = run(&lab, asked.clone()).await;
-            assert_eq!(lab::journal::canon::first_difference(&first, &again), None, "{strategy} {manner}");
-            let choices = lab::journal::choices::of_journal(&first);
+            assert_eq!(model::journal::canon::first_difference(&first, &again), None, "{strategy} {manner}");
+            let choices = model::journal::choices::of_journal(&first);
             let replayed = run(&lab, Spec { schedule: Schedule::Recorded { choices }, ..asked }).await;
             let departed = count(&replayed, |event| matches!(event, Event::Departed { .. }));
             assert_eq!(departed, 0, "{strategy} {manner}");
             assert_eq!(
-                lab::journal::canon::first_difference(&first[1..], &replayed[1..]),
+                model::journal::canon::first_difference(&first[1..], &replayed[1..]),
                 None,
                 "{strategy} {manner}"
             );
@@ -228,7 +228,7 @@ async fn events_are_sent_after_a_broker_cut() {
 }
 
 /// Starts a live run that lasts long enough for a test to control it.
-async fn long_run(lab: &engine::Lab, store: &str) -> String {
+async fn long_run(lab: &lab_runner::Lab, store: &str) -> String {
     let fields = json!({
         "workload": { "services": 2, "orders": 200, "changes": 1 },
         "schedule": { "kind": "live" }
@@ -239,7 +239,7 @@ async fn long_run(lab: &engine::Lab, store: &str) -> String {
     id
 }
 
-pub(crate) async fn judged(lab: &engine::Lab, id: &str) -> Vec<Entry> {
+pub(crate) async fn judged(lab: &lab_runner::Lab, id: &str) -> Vec<Entry> {
     let mut feed = lab.feed(id, 0).await.expect("it can be read").expect("it is there");
     let mut entries = Vec::new();
     while !matches!(entries.last().map(|entry: &Entry| &entry.event), Some(Event::Verdict(_))) {

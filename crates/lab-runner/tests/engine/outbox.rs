@@ -1,7 +1,7 @@
 //! Tests the outbox: unreadable rows, missed notifications, relay crashes and consumers that check versions.
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::Ruling;
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::Ruling;
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, open_lab, run, run_at, seeds, spec, verdict};
@@ -189,8 +189,8 @@ async fn crash_before_batch_mark_resends_all() {
     for store in STORES {
         let workload = json!({ "orders": 4, "relay_batch": 3, "mark_together": 1, "outage_ms": 30 });
         let mut asked = spec(&lab, store, fields("outbox-polling", workload));
-        let at = "relay/mark#1".parse::<lab::spec::schedule::Choice>().expect("a choice");
-        asked.hardships.extend(lab::spec::InjectedFault::new("crash", at.into()));
+        let at = "relay/mark#1".parse::<model::spec::schedule::Choice>().expect("a choice");
+        asked.hardships.extend(model::spec::InjectedFault::new("crash", at.into()));
         let entries = run(&lab, asked).await;
         let marked: usize = entries
             .iter()
@@ -208,7 +208,7 @@ async fn crash_before_batch_mark_resends_all() {
 
 /// Returns the levels of the outbox's lane, each with the event that set it.
 fn levels(entries: &[Entry]) -> Vec<(String, i64)> {
-    let stage = lab::view::fold::Stage::of(entries);
+    let stage = model::view::fold::Stage::of(entries);
     let lane = stage.lane("outbox").expect("the outbox has a lane");
     let name =
         |seq: u64| entries.iter().find(|entry| entry.seq == seq).map(|entry| entry.event.name().to_owned());
@@ -247,7 +247,7 @@ async fn deleting_sent_rows_is_safe_with_unique_ids() {
             asked["seed"] = json!(seed);
             let entries = run(&lab, spec(&lab, store, asked)).await;
             assert!(verdict(&entries).holds(), "{store}, seed {seed}: {:?}", verdict(&entries));
-            let left = lab::view::tables::Tables::after(&entries).rows;
+            let left = model::view::tables::Tables::after(&entries).rows;
             assert!(left.keys().all(|row| row.table != "outbox"), "{store}, seed {seed}: {left:?}");
         }
     }

@@ -1,7 +1,7 @@
 //! Tests a late release of a lease, without and with an owner check.
 
-use lab::journal::event::{Entry, Event, LeaseReleased};
-use lab::spec::{Pace, Spec};
+use model::journal::event::{Entry, Event, LeaseReleased};
+use model::spec::{Pace, Spec};
 
 use crate::harness::{STORES, open_lab, run, run_at, seeds, verdict};
 use crate::stories::{check, counterexample, spec_at, wording};
@@ -90,7 +90,7 @@ async fn owner_check_does_not_stop_a_late_write() {
 async fn raft_client_releases_only_its_own_lease() {
     let (lab, _folder) = open_lab().await;
     let mut spec = counterexample(&lab.catalog(), UNCHECKED, "no-lost-update", "sqlite");
-    spec.engine.locks = lab::spec::RAFT.into();
+    spec.engine.locks = model::spec::RAFT.into();
     let entries = run(&lab, spec).await;
     assert!(verdict(&entries).holds() && freed(&entries).is_empty(), "{:?}", verdict(&entries));
 }

@@ -1,6 +1,6 @@
 //! Tests that a story cites the pause, rebalance or wait that decided a run, and suggests a fix for the same fault.
 
-use lab::story::{GuaranteeOutcome, SentenceKind};
+use model::story::{GuaranteeOutcome, SentenceKind};
 
 use crate::citations::explained::Explained;
 use crate::citations::transcript::Transcript;

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use engine::Lab;
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::Ruling;
-use lab::spec::{Pace, Spec};
-use lab::teaching::lesson::LessonPart;
+use lab_runner::Lab;
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::Ruling;
+use model::spec::{Pace, Spec};
+use model::teaching::lesson::LessonPart;
 use serde_json::{Value, json};
 
 use crate::harness::{is_full_tier, open_lab, run, seeds, spec, verdict};

@@ -1,10 +1,10 @@
 //! Tests calls to the payment provider over HTTP, and idempotency keys and inbox rows that expire.
 
-use engine::backends::provider::{Account, CallConditions};
-use lab::journal::canon;
-use lab::journal::event::{Entry, Event, Fields, Lock, Refusal, Request, Text, Value};
-use lab::journal::verdict::Ruling;
-use lab::spec::Spec;
+use lab_runner::backends::provider::{Account, CallConditions};
+use model::journal::canon;
+use model::journal::event::{Entry, Event, Fields, Lock, Refusal, Request, Text, Value};
+use model::journal::verdict::Ruling;
+use model::spec::Spec;
 use serde_json::json;
 use std::time::Duration;
 
@@ -28,8 +28,8 @@ fn at(at_us: u64) -> CallConditions {
     CallConditions { at_us, ..CallConditions::default() }
 }
 
-async fn provider() -> provider::Provider {
-    provider::Provider::start().await.expect("it starts")
+async fn provider() -> fake_payments::Provider {
+    fake_payments::Provider::start().await.expect("it starts")
 }
 
 async fn status(account: &Account, request: &Request, circumstances: CallConditions) -> Option<(u16, bool)> {
@@ -138,7 +138,7 @@ async fn unsupported_charge_type_is_refused() {
     for (strategy, effect) in [("idempotency-key", "ledger-row"), ("version-gate", "provider-call")] {
         let fields = json!({ "lab": "duplicates", "strategy": strategy, "workload": { "effect": effect } });
         match lab.start(spec(&lab, "sqlite", fields)).await {
-            Err(engine::StartError::EngineMissing(fault)) => {
+            Err(lab_runner::StartError::EngineMissing(fault)) => {
                 assert_eq!(fault.field, "workload.effect");
                 messages.push(fault.message);
             }
@@ -155,7 +155,7 @@ async fn named_value_is_read_by_name_or_number() {
     for effect in [json!("provider-call"), json!(1)] {
         let spec = Spec::read(&asked(effect), &lab.catalog()).expect("a good spec");
         assert_eq!(spec.knob("effect"), 1);
-        let pairs = lab::spec::query::pairs(&spec, &lab.catalog());
+        let pairs = model::spec::query::pairs(&spec, &lab.catalog());
         assert!(pairs.contains(&("effect".to_owned(), "provider-call".to_owned())), "{pairs:?}");
     }
     let faults = Spec::read(&asked(json!("postcard")), &lab.catalog()).expect_err("no such effect");
@@ -214,7 +214,7 @@ async fn second_insert_waits_for_the_unique_key() {
         _ => None,
     });
     let key =
-        Lock::Key { row: lab::journal::event::RowRef { table: "inbox".into(), key: "payment-1".into() } };
+        Lock::Key { row: model::journal::event::RowRef { table: "inbox".into(), key: "payment-1".into() } };
     assert_eq!(waits.collect::<Vec<_>>(), [(&key, "consumer-1".to_owned())]);
     insta::assert_snapshot!(key);
     let wait = entries.iter().find(|entry| matches!(entry.event, Event::Blocked { .. })).unwrap();

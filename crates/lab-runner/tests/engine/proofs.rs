@@ -1,7 +1,7 @@
 //! Checks that the stored proofs and the catalog's guarantees agree.
 
-use lab::spec::catalog::GuaranteeValue;
-use lab::teaching::proof::NOT_PROVEN;
+use model::spec::catalog::GuaranteeValue;
+use model::teaching::proof::NOT_PROVEN;
 
 use crate::harness::open_lab;
 
@@ -9,7 +9,7 @@ use crate::harness::open_lab;
 async fn every_stored_proof_matches_a_guarantee_and_confirms_it() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
-    let proofs = engine::content::proofs::on_file(&lab.catalog().scenarios);
+    let proofs = lab_runner::content::proofs::on_file(&lab.catalog().scenarios);
     assert!(!proofs.cells.is_empty(), "the file is read");
     for proof in &proofs.cells {
         let place = format!("{}/{}/{}", proof.strategy, proof.invariant, proof.engine);
@@ -23,7 +23,7 @@ async fn every_stored_proof_matches_a_guarantee_and_confirms_it() {
 #[tokio::test]
 async fn each_guarantee_describes_its_stored_proof() {
     let (lab, _folder) = open_lab().await;
-    let proofs = engine::content::proofs::on_file(&lab.catalog().scenarios);
+    let proofs = lab_runner::content::proofs::on_file(&lab.catalog().scenarios);
     for card in &lab.catalog().strategies {
         for cell in &card.promises {
             let place = format!("{}/{}/{}", card.name, cell.invariant, cell.engine);

@@ -1,7 +1,7 @@
 //! Tests that the diagram marks a protection for each classic fix, and none for a lucky run.
 
-use lab::spec::{Pace, Spec};
-use lab::story::{Counted, Story};
+use model::spec::{Pace, Spec};
+use model::story::{Counted, Story};
 use serde_json::json;
 
 use crate::harness::{open_lab, run, spec};

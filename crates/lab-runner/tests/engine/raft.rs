@@ -1,7 +1,7 @@
 //! Tests locks from three in-process Raft nodes: the lock service's contract, and partitioned nodes.
 
-use engine::backends::locks::raft::RaftRun;
-use engine::backends::locks::{AcquireResult, Links, LockClient, LockService, ReleaseResult};
+use lab_runner::backends::locks::raft::RaftRun;
+use lab_runner::backends::locks::{AcquireResult, Links, LockClient, LockService, ReleaseResult};
 
 use crate::lock_contract::{self, LEASE};
 

@@ -1,18 +1,20 @@
 //! Tests runs whose leases come from three in-process Raft nodes, with and without partitions.
 
-use engine::Lab;
-use lab::journal::canon;
-use lab::journal::event::{Entry, Event, LeaseReleased, OutageBegan, OutageEnded, OutageMode, OutageTarget};
-use lab::journal::hand::{ActiveOutage, ManualMove, MoveAction};
-use lab::journal::verdict::Ruling;
-use lab::spec::Spec;
+use lab_runner::Lab;
+use model::journal::canon;
+use model::journal::event::{
+    Entry, Event, LeaseReleased, OutageBegan, OutageEnded, OutageMode, OutageTarget,
+};
+use model::journal::hand::{ActiveOutage, ManualMove, MoveAction};
+use model::journal::verdict::Ruling;
+use model::spec::Spec;
 use serde_json::{Value, json};
 
 use crate::harness::{Folder, run, run_all, sample, seeds, spec, verdict};
 
 async fn open_lab() -> (Lab, Folder) {
     let folder = Folder::new();
-    let config = engine::Config { data: folder.0.clone(), ..engine::Config::default() };
+    let config = lab_runner::Config { data: folder.0.clone(), ..lab_runner::Config::default() };
     (Lab::open(config).await.expect("the lab opens"), folder)
 }
 

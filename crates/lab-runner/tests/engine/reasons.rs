@@ -1,8 +1,8 @@
 //! Tests that a story cites the reason that was at work, and that its suggested runs fit.
 
-use lab::journal::event::Event;
-use lab::journal::verdict::Ruling;
-use lab::story::{GuaranteeOutcome, SentenceKind};
+use model::journal::event::Event;
+use model::journal::verdict::Ruling;
+use model::story::{GuaranteeOutcome, SentenceKind};
 
 use crate::citations::transcript::Transcript;
 use crate::harness::{open_lab, run_at, verdict};
@@ -305,7 +305,7 @@ async fn lost_update_suggests_the_weakest_safe_level() {
 async fn story_knobs_exist_in_a_scenario() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
-    for name in lab::spec::knobs::ALL {
+    for name in model::spec::knobs::ALL {
         assert!(
             catalog.scenarios.iter().flat_map(|card| &card.knobs).any(|knob| knob.name == name),
             "{name}"

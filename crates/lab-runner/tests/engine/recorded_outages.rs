@@ -1,11 +1,11 @@
 //! Tests that a manual outage replays from its list of moves, and that a story says what the outage did.
 
-use lab::journal::canon;
-use lab::journal::choices::of_journal;
-use lab::journal::event::Event;
-use lab::spec::Spec;
-use lab::spec::schedule::Schedule;
-use lab::story::{GuaranteeOutcome, SentenceKind};
+use model::journal::canon;
+use model::journal::choices::of_journal;
+use model::journal::event::Event;
+use model::spec::Spec;
+use model::spec::schedule::Schedule;
+use model::story::{GuaranteeOutcome, SentenceKind};
 
 use crate::citations::transcript::Transcript;
 use crate::harness::{open_lab, run, run_at, verdict};
@@ -110,7 +110,7 @@ async fn outage_counts_in_retries_and_outbox_wait() {
     assert_eq!(verdict(&entries).price.retries, failed.len() as u64);
     let mut stopped = entries[..failed.last().expect("a try").seq as usize].to_vec();
     stopped.last_mut().expect("an entry").event = Event::Interrupted { reason: "stopped".into() };
-    assert!(lab::checks::judge(&stopped).price.outbox_wait_us > 100_000);
+    assert!(model::checks::judge(&stopped).price.outbox_wait_us > 100_000);
 }
 
 #[tokio::test]

@@ -3,8 +3,8 @@
 
 use std::collections::HashSet;
 
-use lab::journal::event::{Entry, Event, FenceRaised, OutageTarget, Refusal, RowRef};
-use lab::story::Counted;
+use model::journal::event::{Entry, Event, FenceRaised, OutageTarget, Refusal, RowRef};
+use model::story::Counted;
 use serde_json::Value;
 
 /// Whether a request is a retry.
@@ -214,7 +214,7 @@ fn waits(entries: &[Entry]) -> u64 {
 /// A delivery, and whether it came from the second topic, which a forwarder fills.
 struct SeenDelivery<'a> {
     seq: u64,
-    message: &'a lab::journal::event::Message,
+    message: &'a model::journal::event::Message,
     is_second: bool,
 }
 

@@ -1,7 +1,7 @@
 //! Tests consumers that fetch an order's state from the source, without and with a lock.
 
-use lab::journal::verdict::Ruling;
-use lab::spec::{Pace, Spec};
+use model::journal::verdict::Ruling;
+use model::spec::{Pace, Spec};
 
 use crate::harness::{STORES, open_lab, run, run_at, seeds, verdict};
 use crate::stories::{check, counterexample, spec_at, wording};

@@ -1,6 +1,6 @@
 //! Tests that the lab names the cause and the remedy when it refuses to open or to start a run.
 
-use engine::{Config, Lab, OpenError, StartError};
+use lab_runner::{Config, Lab, OpenError, StartError};
 use serde_json::json;
 use sqlx::{Connection, Executor, PgConnection};
 

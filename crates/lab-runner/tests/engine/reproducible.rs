@@ -1,12 +1,12 @@
 //! Tests that the same spec and seed give the same journal, and that a journal's own schedule replays it.
 
-use lab::checks;
-use lab::journal::canon;
-use lab::journal::choices;
-use lab::journal::event::{Entry, Event};
-use lab::spec::Spec;
-use lab::spec::catalog::{Guarantee, GuaranteeValue, StrategyCard};
-use lab::spec::schedule::Schedule;
+use model::checks;
+use model::journal::canon;
+use model::journal::choices;
+use model::journal::event::{Entry, Event};
+use model::spec::Spec;
+use model::spec::catalog::{Guarantee, GuaranteeValue, StrategyCard};
+use model::spec::schedule::Schedule;
 use serde_json::json;
 
 use crate::harness::{STORES, open_lab, run, sample, seeds, spec, verdict};

@@ -1,8 +1,8 @@
 //! Tests which stage of the shop preserves which invariant.
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::Ruling;
-use lab::story::{Counted, GuaranteeCheck, GuaranteeOutcome};
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::Ruling;
+use model::story::{Counted, GuaranteeCheck, GuaranteeOutcome};
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, open_lab, run, run_all, seeds, spec, verdict};
@@ -102,7 +102,7 @@ async fn every_stage_survives_the_classic_faults() {
     let catalog = lab.catalog();
     let classic = &catalog.scenario("whole", "shop").expect("it is registered").classic;
     for store in STORES {
-        let mut asked = lab::spec::Spec { pace: lab::spec::Pace::Instant, ..classic.clone() };
+        let mut asked = model::spec::Spec { pace: model::spec::Pace::Instant, ..classic.clone() };
         asked.engine.store = store.into();
         let entries = run(&lab, asked.clone()).await;
         assert_eq!(broken(&entries), ["no-double-order", "no-event-lost", "no-double-effect"], "{store}");
@@ -116,7 +116,7 @@ async fn every_stage_survives_the_classic_faults() {
         let mut died: Vec<&str> = crashes.filter_map(|entry| entry.actor.as_deref()).collect();
         died.sort_unstable();
         assert_eq!(died, ["consumer-1", "service-1"], "{store}");
-        let story = lab::story::explain(&entries, &catalog).expect("a journal with a header");
+        let story = model::story::explain(&entries, &catalog).expect("a journal with a header");
         let protections: Vec<_> = story.saves().map(|saved| saved.of).collect();
         let expected = [Counted::KnownToProvider, Counted::KnownToInbox, Counted::KeptInOutbox];
         assert_eq!(protections, expected, "{store}");
@@ -137,7 +137,7 @@ async fn retried_request_gets_the_stored_response() {
                 Event::CallAnswered { status, replayed, body } => {
                     assert_eq!(
                         body.get("order"),
-                        Some(&lab::journal::event::Value::Text("order-1".into())),
+                        Some(&model::journal::event::Value::Text("order-1".into())),
                         "{store}"
                     );
                     Some((*status, *replayed))
@@ -159,7 +159,7 @@ async fn sqlite_refuses_a_stale_key_lookup() {
     let is_stale = |entry: &Entry| {
         matches!(
             entry.event,
-            Event::EngineRefused { refusal: lab::journal::event::Refusal::StaleSnapshot, .. }
+            Event::EngineRefused { refusal: model::journal::event::Refusal::StaleSnapshot, .. }
         )
     };
     assert!(entries.iter().any(is_stale));
@@ -195,8 +195,8 @@ async fn unprotected_stages_are_not_suggested() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     let classic = catalog.scenario("whole", "shop").expect("it is registered").classic.clone();
-    let entries = run(&lab, lab::spec::Spec { pace: lab::spec::Pace::Instant, ..classic }).await;
-    let story = lab::story::explain(&entries, &catalog).expect("a journal with a header");
+    let entries = run(&lab, model::spec::Spec { pace: model::spec::Pace::Instant, ..classic }).await;
+    let story = model::story::explain(&entries, &catalog).expect("a journal with a header");
     let addresses: Vec<&str> = story.next.iter().map(|step| step.address.as_str()).collect();
     assert!(addresses[0].contains("strategy=every-stage"), "{addresses:?}");
     assert!(!addresses.iter().any(|address| address.contains("strategy=stage-by-stage")), "{addresses:?}");
@@ -208,7 +208,7 @@ async fn pledge(workload: Value, invariant: &str) -> GuaranteeCheck {
     let mut asked = fields("stage-by-stage", workload);
     asked["hardships"] = json!([{ "kind": "lost-answer", "at": "customer-1/request#1" }]);
     let entries = run(&lab, spec(&lab, "sqlite", asked)).await;
-    let story = lab::story::explain(&entries, &lab.catalog()).expect("a journal with a header");
+    let story = model::story::explain(&entries, &lab.catalog()).expect("a journal with a header");
     story.promise.into_iter().find(|pledge| pledge.invariant == invariant).expect("it is judged")
 }
 

@@ -1,8 +1,8 @@
 //! Tests one writer per product under rebalances and redeliveries, with and without fencing and an inbox.
 
-use lab::checks::history::request_of;
-use lab::journal::event::{Effect, Entry, Event, Text};
-use lab::journal::verdict::Ruling;
+use model::checks::history::request_of;
+use model::journal::event::{Effect, Entry, Event, Text};
+use model::journal::verdict::Ruling;
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, open_lab, run, spec, verdict};

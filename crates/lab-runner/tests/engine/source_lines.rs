@@ -1,8 +1,8 @@
 //! Checks the strategy source line that each journal entry cites.
 
-use lab::journal::event::{Event, SOURCE_BYTES};
-use lab::journal::source::SourceId;
-use lab::spec::{Pace, Spec};
+use model::journal::event::{Event, SOURCE_BYTES};
+use model::journal::source::SourceId;
+use model::spec::{Pace, Spec};
 use serde_json::json;
 
 use crate::harness::{open_lab, run, spec};

@@ -1,9 +1,9 @@
 //! Tests that a spec is checked against the catalog, and that an error names the field, the value and the range.
 
-use lab::journal::event::Event;
-use lab::spec::query;
-use lab::spec::schedule::Schedule;
-use lab::spec::{Pace, Spec};
+use model::journal::event::Event;
+use model::spec::query;
+use model::spec::schedule::Schedule;
+use model::spec::{Pace, Spec};
 use serde_json::{Value, json};
 
 use crate::harness::{open_lab, run};

@@ -1,14 +1,14 @@
 //! Tests one contract for every database: the same statements give the same results, and each difference is asserted by
 //! name.
 
-use engine::backends::store::postgres::{Database, PostgresRunDatabase};
-use engine::backends::store::sqlite::SqliteRunDatabase;
-use engine::backends::store::{
+use lab_runner::backends::store::postgres::{Database, PostgresRunDatabase};
+use lab_runner::backends::store::sqlite::SqliteRunDatabase;
+use lab_runner::backends::store::{
     BackendError, Column, Guard, Isolation, Layout, Locking, OnExisting, Put, RecordFilter, RunDatabase,
     Session, Statement, StatementResult, Table,
 };
-use lab::journal::event::{Counter, CounterRow, Effect, Fields, Refusal, RowRef, Sale, Text, Value};
-use lab::spec::Pace;
+use model::journal::event::{Counter, CounterRow, Effect, Fields, Refusal, RowRef, Sale, Text, Value};
+use model::spec::Pace;
 
 use crate::harness::{Folder, STORES, postgres_url};
 

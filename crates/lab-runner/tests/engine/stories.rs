@@ -9,11 +9,11 @@ mod struck;
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::Ruling;
-use lab::spec::catalog::{Catalog, GuaranteeValue};
-use lab::spec::{Pace, Spec};
-use lab::story::{
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::Ruling;
+use model::spec::catalog::{Catalog, GuaranteeValue};
+use model::spec::{Pace, Spec};
+use model::story::{
     Counted, GuaranteeOutcome, SENTENCES_MAX, SUGGESTIONS_MAX, Sentence, SentenceKind, Story, explain,
 };
 use serde_json::json;
@@ -129,7 +129,7 @@ pub(crate) fn spec_at(address: &str, catalog: &Catalog) -> Option<Spec> {
     let decoded = |text: &str| text.replace("%23", "#").replace("%40", "@").replace("%20", " ");
     let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
     let pairs: Vec<(String, String)> = pairs.map(|(key, value)| (decoded(key), decoded(value))).collect();
-    let read = lab::spec::query::read(lab, &pairs, &[], catalog);
+    let read = model::spec::query::read(lab, &pairs, &[], catalog);
     Some(read.unwrap_or_else(|faults| panic!("whatever is offered can be run: {address}: {faults:?}")))
 }
 
@@ -194,8 +194,9 @@ async fn stories_of_faulty_runs_match_their_entries() {
                         }
                     }
                     let spec = spec(&lab, store, fields.clone());
-                    let missing =
-                        |cell: &lab::spec::catalog::Guarantee| cell.value == GuaranteeValue::NotOnThisEngine;
+                    let missing = |cell: &model::spec::catalog::Guarantee| {
+                        cell.value == GuaranteeValue::NotOnThisEngine
+                    };
                     if card.promises.iter().any(|cell| cell.is_about(&spec) && missing(cell)) {
                         continue;
                     }
@@ -309,7 +310,7 @@ async fn unreached_fault_is_reported() {
         "hardships": [{ "kind": "crash", "at": "consumer-1/charge#99" }, { "kind": "crash", "at": "consumer-1/ack#1" }],
     });
     let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
-    let story = lab::story::explain(&entries, &lab.catalog()).expect("a journal with a header");
+    let story = model::story::explain(&entries, &lab.catalog()).expect("a journal with a header");
     let told = story.why.iter().find(|sentence| sentence.text.contains("consumer-1/charge#99"));
     let told = told.expect("the crash that never happened is named");
     assert_eq!((told.kind, told.entries.as_slice()), (SentenceKind::Untested, &[1][..]), "{told:?}");

@@ -1,11 +1,11 @@
 //! Runs every fix that a story suggests for a counterexample, and checks that the broken invariant then holds.
 
-use engine::Lab;
 use futures::future::join_all;
-use lab::journal::verdict::{Ruling, Verdict};
-use lab::spec::catalog::{Guarantee, GuaranteeValue};
-use lab::spec::{Pace, Spec};
-use lab::story::explain;
+use lab_runner::Lab;
+use model::journal::verdict::{Ruling, Verdict};
+use model::spec::catalog::{Guarantee, GuaranteeValue};
+use model::spec::{Pace, Spec};
+use model::story::explain;
 
 use crate::harness::{open_lab, run, sample, verdict};
 use crate::stories::spec_at;

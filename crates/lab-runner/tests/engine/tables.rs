@@ -1,8 +1,8 @@
 //! Tests that the tables shown at a moment of a run match the database's.
 
-use lab::journal::event::Event;
-use lab::spec::catalog::GuaranteeValue;
-use lab::view::tables::Tables;
+use model::journal::event::Event;
+use model::spec::catalog::GuaranteeValue;
+use model::view::tables::Tables;
 use serde_json::json;
 
 use crate::harness::{STORES, open_lab, run, seeds, spec};

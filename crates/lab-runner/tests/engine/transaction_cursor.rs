@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use lab::journal::canon;
-use lab::journal::verdict::Ruling;
-use lab::spec::{Pace, Spec};
+use model::journal::canon;
+use model::journal::verdict::Ruling;
+use model::spec::{Pace, Spec};
 use sqlx::{Connection, PgConnection};
 
 use crate::harness::{open_lab, postgres_url, run, run_at, seeds, verdict};

@@ -1,9 +1,9 @@
 //! Tests transfers: deadlocks that replay, lock order, and an unprotected writer.
 
-use lab::journal::canon;
-use lab::journal::event::{Entry, Event, Refusal};
-use lab::journal::verdict::Ruling;
-use lab::spec::catalog::{GuaranteeValue, StrategyCard};
+use model::journal::canon;
+use model::journal::event::{Entry, Event, Refusal};
+use model::journal::verdict::Ruling;
+use model::spec::catalog::{GuaranteeValue, StrategyCard};
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, is_full_tier, open_lab, run, seeds, spec, verdict};
@@ -77,9 +77,9 @@ async fn deadlock_with_queued_actors_is_resolved() {
         let entries = run(&lab, seeded.clone()).await;
         assert!(verdict(&entries).holds(), "seed {seed}: {:?}", entries.iter().rev().nth(1));
         broken += deadlocks(&entries).len();
-        let choices = lab::journal::choices::of_journal(&entries);
-        let schedule = lab::spec::schedule::Schedule::Recorded { choices };
-        let recorded = run(&lab, lab::spec::Spec { schedule, ..seeded }).await;
+        let choices = model::journal::choices::of_journal(&entries);
+        let schedule = model::spec::schedule::Schedule::Recorded { choices };
+        let recorded = run(&lab, model::spec::Spec { schedule, ..seeded }).await;
         assert_eq!(canon::form(&entries[1..]), canon::form(&recorded[1..]), "seed {seed}");
     }
     assert!(broken > 0 || !is_full_tier(), "no deadlock with any seed");

@@ -2,24 +2,24 @@
 
 use std::sync::Arc;
 
-use engine::backends::broker::embedded::Embedded;
-use engine::backends::broker::network::{FaultRates, Network};
-use engine::backends::broker::{BrokerSettings, Topology};
-use engine::backends::outages::Outages;
-use engine::backends::store::postgres::{Database, PostgresRunDatabase};
-use engine::backends::store::sqlite::SqliteRunDatabase;
-use engine::backends::store::{
+use lab_runner::backends::broker::embedded::Embedded;
+use lab_runner::backends::broker::network::{FaultRates, Network};
+use lab_runner::backends::broker::{BrokerSettings, Topology};
+use lab_runner::backends::outages::Outages;
+use lab_runner::backends::store::postgres::{Database, PostgresRunDatabase};
+use lab_runner::backends::store::sqlite::SqliteRunDatabase;
+use lab_runner::backends::store::{
     BackendError, Contents, Guard, Isolation, Layout, RunDatabase, Session, Statement, StatementResult,
 };
-use engine::bench::{ActorContext, Bench, CausalOrder, Locking, Purchase, Replies, Requests};
-use engine::journal::recorder::{QUEUE_MAX, Recorder};
-use engine::schedule::live::{Crashes, LockWaitSampler};
-use engine::schedule::quiet::IdleDetector;
-use engine::schedule::turn::Turn;
-use engine::strategies::{self, Play};
-use lab::journal::event::{Counter, CounterRow, Entry, Event, Outcome, Reason, RowRef, Sale, Text};
-use lab::spec::Pace;
-use lab::spec::dice::NamedRng;
+use lab_runner::bench::{ActorContext, Bench, CausalOrder, Locking, Purchase, Replies, Requests};
+use lab_runner::journal::recorder::{QUEUE_MAX, Recorder};
+use lab_runner::schedule::live::{Crashes, LockWaitSampler};
+use lab_runner::schedule::quiet::IdleDetector;
+use lab_runner::schedule::turn::Turn;
+use lab_runner::strategies::{self, Play};
+use model::journal::event::{Counter, CounterRow, Entry, Event, Outcome, Reason, RowRef, Sale, Text};
+use model::spec::Pace;
+use model::spec::dice::NamedRng;
 use serde_json::json;
 use tokio::sync::mpsc;
 
@@ -32,7 +32,7 @@ fn product() -> RowRef {
 fn layout(units: i64) -> Layout {
     let counter = Counter { amount: units, version: 1, last_op: "setup".into() };
     let product = CounterRow { row: product(), counter, unit_of: None };
-    Layout { rows: engine::content::scenarios::stock::unit_rows(&[product]), ..Layout::default() }
+    Layout { rows: lab_runner::content::scenarios::stock::unit_rows(&[product]), ..Layout::default() }
 }
 
 async fn postgres(folder: &Folder, units: i64) -> Arc<dyn RunDatabase> {
@@ -225,7 +225,7 @@ async fn buyer_waits_for_each_holder_in_turn() {
         "strategy": "units-skip-locked", "schedule": { "kind": "recorded", "choices": choices },
         "workload": { "buyers": 3, "quantity": 2, "think_ms": 0 },
     });
-    let mut stage = lab::view::fold::Stage::default();
+    let mut stage = model::view::fold::Stage::default();
     let mut told = Vec::new();
     for entry in run(&lab, spec(&lab, "postgres", fields)).await.iter() {
         stage.see(entry);

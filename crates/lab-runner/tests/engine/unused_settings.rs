@@ -1,9 +1,9 @@
 //! Tests that a setting that a strategy declares unused does not change its journal.
 
-use engine::Lab;
-use lab::journal::canon;
-use lab::spec::Spec;
-use lab::spec::catalog::{GuaranteeValue, StrategyCard};
+use lab_runner::Lab;
+use model::journal::canon;
+use model::spec::Spec;
+use model::spec::catalog::{GuaranteeValue, StrategyCard};
 use serde_json::{Value, json};
 
 use crate::harness::{open_lab, run, spec};

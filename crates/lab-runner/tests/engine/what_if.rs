@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use lab::journal::choices;
-use lab::journal::event::{Entry, Event};
-use lab::search::what_if;
-use lab::spec::schedule::{self, Schedule};
-use lab::spec::{FaultKind, InjectedFault, Pace, Spec};
+use model::journal::choices;
+use model::journal::event::{Entry, Event};
+use model::search::what_if;
+use model::spec::schedule::{self, Schedule};
+use model::spec::{FaultKind, InjectedFault, Pace, Spec};
 
 use crate::harness::{open_lab, run, run_at, verdict};
 

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use engine::backends::locks::zookeeper::{ZooKeeper, ZooKeeperRun};
-use engine::{Config, Lab, OpenError};
-use lab::journal::canon;
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::Ruling;
-use lab::spec::Spec;
+use lab_runner::backends::locks::zookeeper::{ZooKeeper, ZooKeeperRun};
+use lab_runner::{Config, Lab, OpenError};
+use model::journal::canon;
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::Ruling;
+use model::spec::Spec;
 use serde_json::{Value, json};
 
 use crate::harness::{Folder, run, seeds, spec, verdict};

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use engine::backends::store::postgres::Database;
-use engine::shop::{System, SystemError};
-use lab::shop::{Action, OrderRequest};
-use lab::spec::InjectedFault;
+use lab_runner::backends::store::postgres::Database;
+use model::shop::{Action, OrderRequest};
+use model::spec::InjectedFault;
 use serde_json::{Value, json};
+use shop::{System, SystemError};
 
 use crate::harness::{eventually, interruption, is_full_tier, run_holding, spec};
 use crate::profile::{Profile, count, has_schema, lock_on, schema_of, settled, terminate_owner, trigger};

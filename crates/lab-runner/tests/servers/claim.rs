@@ -1,6 +1,6 @@
 //! Tests that the outbox's claim statement keeps its LIMIT under stale planner statistics.
 
-use lab::journal::event::Value;
+use model::journal::event::Value;
 use serde_json::json;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 

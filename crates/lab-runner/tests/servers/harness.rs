@@ -2,9 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use engine::{Config, Lab};
-use lab::journal::event::{Entry, Event};
-use lab::spec::Spec;
+use lab_runner::{Config, Lab};
+use model::journal::event::{Entry, Event};
+use model::spec::Spec;
 use serde_json::Value;
 use tempfile::TempDir;
 pub(crate) use test_support::{OwnServer as Server, certificates, is_full_tier};
@@ -55,7 +55,7 @@ pub(crate) fn spec(lab: &Lab, mut json: Value) -> Spec {
 pub(crate) async fn run_holding(lab: &Lab, json: Value) -> Vec<Entry> {
     let entries = lab.run_headless(spec(lab, json), |_| ()).await.expect("the run starts");
     assert_eq!(interruption(&entries), None);
-    assert!(lab::checks::judge(&entries).holds());
+    assert!(model::checks::judge(&entries).holds());
     entries
 }
 

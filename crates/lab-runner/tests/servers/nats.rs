@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use engine::backends::broker::nats::Nats;
-use engine::backends::broker::{BrokerSettings, Topology};
+use lab_runner::backends::broker::nats::Nats;
+use lab_runner::backends::broker::{BrokerSettings, Topology};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

@@ -3,7 +3,7 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use lab::journal::event::{Entry, Event};
+use model::journal::event::{Entry, Event};
 use serde_json::json;
 use tempfile::TempDir;
 use tokio::sync::Notify;

@@ -3,11 +3,11 @@
 //! The server requires TLS and a password, and has the default of 100 connections. Our login is no superuser. The other
 //! application uses the same login, so no privilege check protects it from us.
 
-use engine::backends::store::postgres::resolve_url;
-use engine::shop::{System, Systems};
-use engine::{Lab, Priority};
-use lab::shop::Status;
+use lab_runner::backends::store::postgres::resolve_url;
+use lab_runner::{Lab, Priority};
+use model::shop::Status;
 use serde_json::{Value, json};
+use shop::{System, Systems};
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use tempfile::TempDir;
 
@@ -96,7 +96,7 @@ impl Profile {
     }
 
     /// Starts a system on PostgreSQL, without background traffic.
-    pub(crate) async fn try_system(&self) -> Result<System, engine::shop::SystemError> {
+    pub(crate) async fn try_system(&self) -> Result<System, shop::SystemError> {
         let settings = json!({ "engine": { "store": "postgres" }, "traffic": { "orders_per_s": 0 } });
         self.systems.start(serde_json::from_value(settings).expect("settings"), Priority::InTurn).await
     }

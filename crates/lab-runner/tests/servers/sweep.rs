@@ -1,7 +1,7 @@
 //! Tests that the PostgreSQL sweep drops only schemas that are ours and unused.
 
-use engine::backends::store::RunDatabase;
-use engine::backends::store::postgres::{Database, PostgresRunDatabase};
+use lab_runner::backends::store::RunDatabase;
+use lab_runner::backends::store::postgres::{Database, PostgresRunDatabase};
 use sqlx::PgConnection;
 
 use crate::harness::eventually;

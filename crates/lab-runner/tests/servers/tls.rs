@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use engine::backends::store::postgres::resolve_url;
+use lab_runner::backends::store::postgres::resolve_url;
 use sqlx::{Connection, PgConnection};
 
 use crate::harness::{Server, certificates, path};
@@ -153,8 +153,8 @@ async fn scripts_get_the_same_checks() {
     ] {
         let query = format!("hostaddr=127.0.0.1&sslmode={mode}&sslrootcert={}", path(ca, "ca.pem"));
         let url = format!("postgres://{}@{host}:{}/postgres?{query}", server.login(), server.port);
-        let options = script::Options { postgres: Some(url), ..script::Options::default() };
-        let probed = script::probe(script::Database::Postgres, &options).await;
+        let options = sql_check::Options { postgres: Some(url), ..sql_check::Options::default() };
+        let probed = sql_check::probe(sql_check::Database::Postgres, &options).await;
         assert_eq!(probed.is_ok(), connects, "{host} {mode}: {probed:?}");
     }
 }

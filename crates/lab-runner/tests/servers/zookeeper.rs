@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use engine::backends::locks::LockService;
-use engine::backends::locks::zookeeper::ZooKeeper;
-use engine::shop::Systems;
-use engine::{Config, Lab, Priority};
+use lab_runner::backends::locks::LockService;
+use lab_runner::backends::locks::zookeeper::ZooKeeper;
+use lab_runner::{Config, Lab, Priority};
+use shop::Systems;
 use uuid::Uuid;
 use zookeeper_client::{Acls, Client, CreateMode};
 

@@ -2,10 +2,10 @@
 
 use std::sync::LazyLock;
 
-use lab::spec::catalog::Catalog;
-use lab::spec::query;
-use lab::spec::schedule::Choice;
-use lab::spec::{FieldErrors, Spec};
+use model::spec::catalog::Catalog;
+use model::spec::query;
+use model::spec::schedule::Choice;
+use model::spec::{FieldErrors, Spec};
 
 /// An error stays readable, however long the input is.
 const MESSAGE_BYTES_MAX: usize = 2_000;

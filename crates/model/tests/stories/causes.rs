@@ -1,7 +1,7 @@
 //! Tests that the cause of a broken invariant cites the right entries when several things went wrong.
 
-use lab::checks;
-use lab::story::SentenceKind;
+use model::checks;
+use model::story::SentenceKind;
 
 use crate::explained::Explained;
 use crate::recorded;

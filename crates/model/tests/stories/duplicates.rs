@@ -1,8 +1,8 @@
 //! Tests which fault the evidence blames when a message took effect twice.
 
-use lab::checks;
-use lab::journal::event::Entry;
-use lab::journal::verdict::Evidence;
+use model::checks;
+use model::journal::event::Entry;
+use model::journal::verdict::Evidence;
 use serde_json::{Value, json};
 
 const ID: &str = "order-1.placed";

@@ -7,8 +7,8 @@
 use std::fmt;
 use std::ops::Deref;
 
-use lab::journal::event::Entry;
-use lab::story::{GuaranteeCheck, Sentence, SentenceKind, Story};
+use model::journal::event::Entry;
+use model::story::{GuaranteeCheck, Sentence, SentenceKind, Story};
 
 /// A story and the journal that it explains.
 pub(crate) struct Explained {

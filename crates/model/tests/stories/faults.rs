@@ -1,6 +1,6 @@
 //! Tests that a story cites the fault that did the damage.
 
-use lab::story::SentenceKind;
+use model::story::SentenceKind;
 
 use crate::explained::Explained;
 use crate::recorded::{self, citations};

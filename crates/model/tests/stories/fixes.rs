@@ -1,6 +1,6 @@
 //! Tests which fixes a story suggests; each of them was run, and kept the invariant that had broken.
 
-use lab::story::GuaranteeOutcome;
+use model::story::GuaranteeOutcome;
 
 use crate::explained::Explained;
 use crate::recorded;

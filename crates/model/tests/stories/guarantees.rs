@@ -1,10 +1,10 @@
 //! Tests what a story says about the guarantees, and which runs it suggests next.
 
-use lab::checks::judge;
-use lab::journal::event::{Entry, Event};
-use lab::spec::catalog::Catalog;
-use lab::spec::query::workbench_address;
-use lab::story::{GuaranteeOutcome, SentenceKind};
+use model::checks::judge;
+use model::journal::event::{Entry, Event};
+use model::spec::catalog::Catalog;
+use model::spec::query::workbench_address;
+use model::story::{GuaranteeOutcome, SentenceKind};
 
 use crate::explained::Explained;
 use crate::recorded;

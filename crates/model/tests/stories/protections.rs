@@ -1,7 +1,7 @@
 //! Tests what a story credits when little or nothing broke: a protection, a crash or luck.
 
-use lab::spec::catalog::{Catalog, StrategyCard};
-use lab::story::{GuaranteeOutcome, SentenceKind};
+use model::spec::catalog::{Catalog, StrategyCard};
+use model::story::{GuaranteeOutcome, SentenceKind};
 
 use crate::explained::Explained;
 use crate::recorded;

@@ -1,10 +1,10 @@
 //! Loads the recorded runs and catalogs in `tests/excerpts`.
 
-use lab::checks;
-use lab::journal::event::Entry;
-use lab::journal::verdict::EVIDENCE_MAX;
-use lab::spec::catalog::Catalog;
-use lab::story::{SentenceKind, explain};
+use model::checks;
+use model::journal::event::Entry;
+use model::journal::verdict::EVIDENCE_MAX;
+use model::spec::catalog::Catalog;
+use model::story::{SentenceKind, explain};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 

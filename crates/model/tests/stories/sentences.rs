@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use lab::checks;
-use lab::journal::event::{Entry, Event};
-use lab::story::{Sentence, SentenceKind, explain};
+use model::checks;
+use model::journal::event::{Entry, Event};
+use model::story::{Sentence, SentenceKind, explain};
 use serde::Deserialize;
 
 use crate::explained::Explained;

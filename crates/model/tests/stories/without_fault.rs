@@ -2,11 +2,11 @@
 
 use serde_json::{Value, json};
 
-use lab::journal::price::Metrics;
-use lab::journal::wire::RunSummary;
-use lab::search::without::beside;
-use lab::spec::catalog::Catalog;
-use lab::spec::retry::Retry;
+use model::journal::price::Metrics;
+use model::journal::wire::RunSummary;
+use model::search::without::beside;
+use model::spec::catalog::Catalog;
+use model::spec::retry::Retry;
 
 fn run(id: &str, faults: &Value, ruling: &str) -> RunSummary {
     let spec = json!({
@@ -55,7 +55,7 @@ fn manual_runs_are_not_compared() {
     };
     assert!(is_compared(&now, &before));
     for run in [&mut now, &mut before] {
-        run.spec = lab::search::explore::by_hand(&run.spec);
+        run.spec = model::search::explore::by_hand(&run.spec);
     }
     assert!(!is_compared(&now, &before));
 }

@@ -1,7 +1,7 @@
 //! Checks that a search which missed a run never ends as exhausted, and how often it tries again.
 
 use fastrand::Rng;
-use search::{End, Kind, Limits, Move, Name, Offer, Outcome, Plan, Reason, Search};
+use schedule_search::{End, Kind, Limits, Move, Name, Offer, Outcome, Plan, Reason, Search};
 
 use crate::toy::World;
 

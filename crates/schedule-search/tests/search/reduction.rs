@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use fastrand::Rng;
-use search::{End, Limits, Search};
+use schedule_search::{End, Limits, Search};
 
 use crate::toy::{Crashes, Final, Op, World};
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use fastrand::Rng;
-use search::{End, Limits, Move, Name, Offer, Outcome, Plan, Reason, Search};
+use schedule_search::{End, Limits, Move, Name, Offer, Outcome, Plan, Reason, Search};
 
 use crate::endings::completed;
 use crate::toy::World;

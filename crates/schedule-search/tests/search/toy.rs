@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashSet};
 
 use fastrand::Rng;
-use search::{Kind, Move, Offer, Outcome, Plan};
+use schedule_search::{Kind, Move, Offer, Outcome, Plan};
 
 const REGISTERS: usize = 4;
 const LOCKS: usize = 2;

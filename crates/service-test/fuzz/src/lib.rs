@@ -4,7 +4,7 @@
 
 // They take only these few items from `script`.
 extern crate self as script;
-pub use script_report::{ScriptError, ScriptError as Failure, text};
+pub use check_report::{ScriptError, ScriptError as Failure, text};
 
 mod external {
     /// Leaves SQL as it is, because the targets of `script` cover its tokenizer.

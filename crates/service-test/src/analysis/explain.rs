@@ -49,7 +49,7 @@ pub(crate) use marks::Marks;
 pub(crate) use order::has_overlap;
 pub(crate) use outages::has_no_success_after_outage;
 use patterns::Pattern;
-use script::{Cause, Ending, InvariantValue};
+use sql_check::{Cause, Ending, InvariantValue};
 pub(crate) use stuck::Blocker;
 pub(crate) use summary::summarize;
 pub(crate) use transcript::crashed_service;

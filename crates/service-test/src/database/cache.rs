@@ -179,6 +179,6 @@ fn has_address(text: &str, ports: &[u16]) -> bool {
 async fn value(database: &mut Database, sql: &str) -> Result<String> {
     match database.query(sql).await? {
         Ok(rows) => Ok(rows.into_iter().flatten().flatten().collect()),
-        Err(error) => Err(script::Failure::Engine(format!("The database answered: {}.", error.message))),
+        Err(error) => Err(sql_check::Failure::Engine(format!("The database answered: {}.", error.message))),
     }
 }

@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 
 use postgres_protocol::escape::escape_literal;
-use script::Failure;
-use script::external::ExternalDatabase;
+use sql_check::Failure;
+use sql_check::external::ExternalDatabase;
 use text::clip;
 
 use super::{Result, number, unexpected};

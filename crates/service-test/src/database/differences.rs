@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use script::external::ExternalDatabase;
+use sql_check::external::ExternalDatabase;
 
 use super::log::decode_row;
 use super::{Result, SCHEMA, Tables, cells, number, oid_array};

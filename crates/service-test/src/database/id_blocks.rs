@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use postgres_protocol::escape::escape_identifier;
-use script::external::ExternalDatabase;
+use sql_check::external::ExternalDatabase;
 
 use super::{Result, cells, number, oid_array};
 use crate::step::rows::TableInfo;

@@ -2,9 +2,9 @@
 //!
 //! The views read settings of the invariants' connection, so that a run writes no table of ours.
 
-use script::external::{ExternalDatabase, SetupError, move_relations};
-use script::{InvariantResult, InvariantValue};
 use serde_json::{Value as Json, json};
+use sql_check::external::{ExternalDatabase, SetupError, move_relations};
+use sql_check::{InvariantResult, InvariantValue};
 
 use super::{Result, SCHEMA};
 

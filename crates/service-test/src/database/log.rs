@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use script::external::ExternalDatabase;
+use sql_check::external::ExternalDatabase;
 
 use super::{Result, SCHEMA, Tables};
 use crate::limits::{CELL_CHARACTERS_KEPT, CELL_CHARACTERS_MAX, TRANSACTION_CHANGES_MAX};

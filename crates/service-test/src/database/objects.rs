@@ -1,7 +1,7 @@
 //! Restores the state that triggers cannot track: large objects, materialized views and sequence caches.
 
-use script::Failure;
-use script::external::ExternalDatabase;
+use sql_check::Failure;
+use sql_check::external::ExternalDatabase;
 
 use super::{Result, SCHEMA, cells};
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use script::external::ExternalDatabase;
+use sql_check::external::ExternalDatabase;
 
 use super::objects::Objects;
 use super::{Result, SCHEMA, Tables, cells, log, number, oid_array, unexpected};

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use script::external::ExternalDatabase;
+use sql_check::external::ExternalDatabase;
 use typed_index_collections::TiVec;
 
 use super::{Result, cells, log, number};

@@ -100,7 +100,7 @@ async fn a_transaction_reports_a_limited_number_of_rows() {
         assert_eq!((a.added.len(), a.is_truncated), (DIFFERENCE_ROWS_MAX, true));
         assert_eq!((text(&b.added).as_str(), b.is_truncated), ("1; 1; 2", false));
         let shown = database.rows_of(&a.table).await.unwrap();
-        assert_eq!((shown.rows.len(), shown.truncated), (script::limits::ROWS_MAX, true));
+        assert_eq!((shown.rows.len(), shown.truncated), (sql_check::limits::ROWS_MAX, true));
         assert!(database.restore().await.unwrap());
         assert_eq!(select(database, "select count(*) from a").await, "0");
     })

@@ -2,7 +2,7 @@
 //!
 //! To the search, such a worker seems either idle or endlessly busy. Only a real-time run can tell.
 
-use script::Failure;
+use sql_check::Failure;
 
 use super::findings::Finding;
 use super::sampling::failure_of;
@@ -62,7 +62,7 @@ impl Explorer<'_> {
         suspects: &[Suspect],
     ) -> Result<Record, Failure> {
         let ending =
-            script::Ending { invariants: record.invariants().to_vec(), tables: Vec::new(), serial: None };
+            sql_check::Ending { invariants: record.invariants().to_vec(), tables: Vec::new(), serial: None };
         let (rig, mut unshown) = (&mut self.evaluator.runner.world.rig, None);
         let judged = Judged { record, ending, cells: Vec::new(), meetings: Vec::new() };
         let place = if judged.record.breaks_an_invariant() {

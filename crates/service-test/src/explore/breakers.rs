@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use broker::Act;
+use fake_brokers::Act;
 
 use super::evaluator::RunEvaluator;
 use super::schedule::Schedule;

@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use script::Progress;
+use sql_check::Progress;
 use tokio::sync::watch;
 use tokio::time::Instant;
 

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use script::InvariantResult;
+use sql_check::InvariantResult;
 
 use super::aged_values;
 use super::breakers;

@@ -1,6 +1,6 @@
 //! Executes single runs, and judges them against a serial baseline run.
 
-use script::Failure;
+use sql_check::Failure;
 
 use super::schedule::Schedule;
 use crate::file::FaultKind;

@@ -1,6 +1,6 @@
 //! Collects the reasons to distrust a result: excuses for failing runs, and doubts for passing ones.
 
-use script::SERIAL_INVARIANT;
+use sql_check::SERIAL_INVARIANT;
 
 use super::evaluator::RunEvaluator;
 use crate::file::{Assumption, Service};

@@ -8,7 +8,7 @@
 
 use std::collections::BTreeSet;
 
-use broker::Act;
+use fake_brokers::Act;
 
 use super::findings::Finding;
 use super::listeners::kind_of_step;

@@ -1,6 +1,6 @@
 //! Keeps the runs that broke the test, and chooses the one that the report shows.
 
-use script::{Cause, SERIAL_INVARIANT};
+use sql_check::{Cause, SERIAL_INVARIANT};
 use tokio::time::Instant;
 
 use super::arrivals::OtherOrders;

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use broker::Act;
+use fake_brokers::Act;
 use tracing::info;
 
 use super::evaluator::RunEvaluator;

@@ -9,7 +9,7 @@
 mod desk;
 mod runs;
 
-use script::{Failure, Progress};
+use sql_check::{Failure, Progress};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;

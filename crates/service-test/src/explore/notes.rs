@@ -1,7 +1,7 @@
 //! Writes the notes of a report, which say how the search ran and what it left out.
 
-use script::Verdict;
-use search::End;
+use schedule_search::End;
+use sql_check::Verdict;
 
 use super::Attempt;
 use super::evaluator::RunEvaluator;

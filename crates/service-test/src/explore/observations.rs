@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use script::ErrorCount;
+use sql_check::ErrorCount;
 use text::{clip_to, one_line};
 
 use crate::file::{Assumption, FaultKind};

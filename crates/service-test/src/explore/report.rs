@@ -1,7 +1,7 @@
 //! Decides the verdict of a search, and writes its report.
 
-use script::{Database, ScriptError, Unfinished, Verdict};
-use search::{End, Search};
+use schedule_search::{End, Search};
+use sql_check::{Database, ScriptError, Unfinished, Verdict};
 
 use super::budget::Budget;
 use super::evaluator::RunEvaluator;
@@ -103,7 +103,7 @@ impl<'a> Report<'a> {
         }
     }
 
-    fn outline(&self, evaluator: &RunEvaluator<'_>, sampled: Option<&Sampled>) -> script::Report {
+    fn outline(&self, evaluator: &RunEvaluator<'_>, sampled: Option<&Sampled>) -> sql_check::Report {
         let (world, attempt, verdict) = (evaluator.world(), self.attempt, self.verdict);
         let mut secrets = world.secrets_of_messages();
         if let Some(serial) = evaluator.serial_run() {
@@ -134,7 +134,7 @@ impl<'a> Report<'a> {
         // A fault costs 1, so covering only cost 0 completes no preemption bound if faults are enabled.
         let covered = covered.filter(|cost| *cost > 0 || world.file.faults.is_empty());
         let limit = self.limit.clone().filter(|_| verdict == Verdict::Undecided);
-        script::Report {
+        sql_check::Report {
             verdict,
             complete: incomplete_reason.is_none() && attempt.replayed.is_none(),
             incomplete_reason,
@@ -172,31 +172,35 @@ impl Stop {
     fn of(world: &World, attempt: &Attempt, budget: &Budget) -> Option<Self> {
         let reason = match attempt.end() {
             Some(End::Stopped(reason)) => reason,
-            _ if attempt.was_cut_off => search::Reason::Time,
-            _ if !attempt.is_over && attempt.doubts.is_empty() => search::Reason::Cancelled,
+            _ if attempt.was_cut_off => schedule_search::Reason::Time,
+            _ if !attempt.is_over && attempt.doubts.is_empty() => schedule_search::Reason::Cancelled,
             _ => return None,
         };
         Some(match reason {
-            search::Reason::Runs => Self::Limit(budget.advice_on_runs()),
-            search::Reason::Time => Self::Limit(budget.advice_on_time(attempt.pending())),
-            search::Reason::Branches => {
+            schedule_search::Reason::Runs => Self::Limit(budget.advice_on_runs()),
+            schedule_search::Reason::Time => Self::Limit(budget.advice_on_time(attempt.pending())),
+            schedule_search::Reason::Branches => {
                 Self::Limit("more branches were pending than the search can keep; lower --preemptions".into())
             }
-            search::Reason::Stalled(_) if let Some(stall) = attempt.observations.most_frequent_stall() => {
+            schedule_search::Reason::Stalled(_)
+                if let Some(stall) = attempt.observations.most_frequent_stall() =>
+            {
                 Self::Doubt(stall.clone())
             }
-            search::Reason::Diverged(name) => {
+            schedule_search::Reason::Diverged(name) => {
                 let actor = world.cast.actors.get(ActorId::new(name.actor));
                 let (name, process) =
                     actor.map_or(("an actor", ProcessId::FIRST), |actor| (&actor.name, actor.process));
                 let reason = Reason::ReplaysDiverged { actor: name.into(), step: attempt.divergence.clone() };
                 Self::Doubt(reason.at(world.line_of(process)))
             }
-            search::Reason::Disturbed => Self::Doubt(Reason::RunsDisturbed.at(world.cast.line_of_system())),
-            search::Reason::Cancelled
-            | search::Reason::Stalled(_)
-            | search::Reason::Unfinished
-            | search::Reason::InvalidConflict => Self::Limit("it was interrupted".into()),
+            schedule_search::Reason::Disturbed => {
+                Self::Doubt(Reason::RunsDisturbed.at(world.cast.line_of_system()))
+            }
+            schedule_search::Reason::Cancelled
+            | schedule_search::Reason::Stalled(_)
+            | schedule_search::Reason::Unfinished
+            | schedule_search::Reason::InvalidConflict => Self::Limit("it was interrupted".into()),
         })
     }
 }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use broker::{Act, Broker, Protocol, Spared};
+use fake_brokers::{Act, Broker, Protocol, Spared};
 
 use super::Explorer;
 use super::schedule::{Entry, Schedule};

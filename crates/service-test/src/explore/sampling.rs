@@ -11,7 +11,7 @@
 
 use std::time::Duration;
 
-use script::{Failure, Progress, Verdict};
+use sql_check::{Failure, Progress, Verdict};
 use tokio::time::Instant;
 use tracing::info;
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use script::Failure;
 use serde::{Deserialize, Serialize};
+use sql_check::Failure;
 use text::clip;
 
 use super::Explorer;

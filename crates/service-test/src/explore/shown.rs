@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use script::limits::ROWS_MAX;
-use script::{Ending, Explanation, Step};
+use sql_check::limits::ROWS_MAX;
+use sql_check::{Ending, Explanation, Step};
 
 use super::arrivals::OtherOrders;
 use super::findings::Finding;

@@ -1,6 +1,6 @@
 //! Keeps a service running, and makes the runs that a user chooses step by step.
 
-use script::Failure;
+use sql_check::Failure;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 

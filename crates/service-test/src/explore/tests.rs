@@ -16,7 +16,7 @@ mod workers;
 use std::path::Path;
 use std::sync::Arc;
 
-use script::Verdict;
+use sql_check::Verdict;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 

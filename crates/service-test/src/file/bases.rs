@@ -2,7 +2,7 @@
 
 use std::path::{Component, Path, PathBuf};
 
-use script::ScriptError;
+use sql_check::ScriptError;
 use text::clip;
 use toml::de::DeTable;
 

@@ -1,8 +1,8 @@
 //! Parses a request's `capture` table, which extracts values for use in later requests.
 
 use regex::RegexBuilder;
-use script::ScriptError;
 use serde_json::Value as Json;
+use sql_check::ScriptError;
 use text::clip;
 
 use super::table::Value;

@@ -1,7 +1,7 @@
 //! Parses the `[[cdc]]` (change data capture) tables. Defaults follow Debezium's outbox event router.
 
 use postgres_protocol::escape::escape_identifier;
-use script::ScriptError;
+use sql_check::ScriptError;
 use text::clip;
 
 use super::bases::Top;

@@ -1,7 +1,7 @@
 //! Hashes a test file's parsed contents, to match saved runs and cached setups to the file.
 
-use script::ScriptError;
 use sha2::{Digest, Sha256};
+use sql_check::ScriptError;
 
 use super::bases::{self, Top};
 use super::{Body, Content, Parts, Request};

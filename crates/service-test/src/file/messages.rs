@@ -1,7 +1,7 @@
 //! Reads the `[[topic]]`s, and the `[[message]]`s that go to a broker.
 
-use broker::limits::{MESSAGES_MAX, PARTITIONS_MAX};
-use script::ScriptError;
+use fake_brokers::limits::{MESSAGES_MAX, PARTITIONS_MAX};
+use sql_check::ScriptError;
 use text::clip;
 
 use super::table::{Table, Value};
@@ -58,7 +58,7 @@ pub(super) fn topic(table: &Table<'_>) -> Result<Topic, ScriptError> {
         line: table.line(),
         name: name(&table.required("name")?)?,
         partitions: table.number("partitions", 1..=PARTITIONS_MAX)?.unwrap_or(1),
-        max_message_bytes: table.number("max_message_bytes", 1..=broker::limits::REQUEST_BYTES_MAX)?,
+        max_message_bytes: table.number("max_message_bytes", 1..=fake_brokers::limits::REQUEST_BYTES_MAX)?,
     })
 }
 

@@ -5,7 +5,7 @@ use std::io::{self, Read};
 use std::path::Path;
 
 use bytes::Bytes;
-use script::ScriptError;
+use sql_check::ScriptError;
 use text::clip;
 
 use super::table::{Table, Value};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use script::ScriptError;
+use sql_check::ScriptError;
 use text::clip;
 use typed_index_collections::{TiSlice, TiVec};
 

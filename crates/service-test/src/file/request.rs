@@ -4,8 +4,8 @@ use base64::Engine;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use hyper::Method;
 use hyper::header::HeaderName;
-use script::ScriptError;
 use serde_json::Value as Json;
+use sql_check::ScriptError;
 use text::clip;
 
 use super::capture::{Capture, Source};

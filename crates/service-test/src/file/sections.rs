@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::time::Duration;
 
-use script::ScriptError;
-use script::external::plain_spaces;
+use sql_check::ScriptError;
+use sql_check::external::plain_spaces;
 use text::clip;
 
 use super::bases::{self, Top};

@@ -4,9 +4,9 @@ use std::convert::Infallible;
 use std::ops::{Range, RangeInclusive};
 use std::path::{Path, PathBuf};
 
-use script::ScriptError;
-use script::text::plain_spaces_outside;
 use serde_json::Value as Json;
+use sql_check::ScriptError;
+use sql_check::text::plain_spaces_outside;
 use text::clip;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use script::ScriptError;
 use serde_json::Value as Json;
+use sql_check::ScriptError;
 use text::clip;
 
 use super::table::{Value, suggest};

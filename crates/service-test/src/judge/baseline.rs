@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use script::Failure;
+use sql_check::Failure;
 use tracing::info;
 
 use super::activity::Activity;

@@ -6,10 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
 use std::time::Duration;
 
-use script::SerialOrders;
-use script::external::next_permutation;
-use script::limits::SERIAL_ORDERS_MAX;
-use search::Offer;
+use schedule_search::Offer;
+use sql_check::SerialOrders;
+use sql_check::external::next_permutation;
+use sql_check::limits::SERIAL_ORDERS_MAX;
 
 use super::calls::CallCounts;
 use crate::analysis::compare::{Comparison, Ended};

@@ -10,7 +10,7 @@
 
 use std::time::Duration;
 
-use script::Verdict;
+use sql_check::Verdict;
 
 use crate::report::doubt::{Doubt, Doubts};
 

@@ -5,7 +5,7 @@ mod text;
 
 use std::time::Duration;
 
-use script::ScriptError;
+use sql_check::ScriptError;
 pub(crate) use stall::{Silence, Stall};
 pub(crate) use text::span;
 

@@ -16,8 +16,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Bound, Range};
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
-use script::{Ending, Step};
 use serde_json::Value as Json;
+use sql_check::{Ending, Step};
 use text::{clip_to, one_line};
 
 use crate::limits::{SECRETS_LEARNED_MAX, TEXT_CHARACTERS_MAX};

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use broker::{Act, Address};
+use fake_brokers::{Act, Address};
 
 use super::RunState;
 use super::record::Abort;

@@ -1,6 +1,6 @@
 //! Delays new requests and jobs after a fault, so that in-memory backoffs and circuit breakers can reset.
 
-use script::Failure;
+use sql_check::Failure;
 use tokio::time::Instant;
 
 use super::{Action, Choice, RunState};

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use script::Failure;
+use sql_check::Failure;
 
 use super::RunState;
 use super::record::Record;

@@ -2,7 +2,7 @@
 
 use std::hash::Hash;
 
-use search::{Kind, Move};
+use schedule_search::{Kind, Move};
 
 use crate::file::FaultKind;
 use crate::step::ids::{ActorId, ChannelId, InboxIndex, ProcessId, RoundId};

@@ -5,8 +5,8 @@
 
 use std::time::Duration;
 
-use script::Failure;
 use serde_json::json;
+use sql_check::Failure;
 use tokio::time::Instant;
 use typed_index_collections::TiVec;
 

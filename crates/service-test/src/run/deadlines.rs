@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use script::Failure;
+use sql_check::Failure;
 
 use super::clock::{Deadline, DeadlineKind, EXACT_PASSAGES, Postponed, SHORT_DELAY};
 use super::inbox::{Inbox, deferred_delivery};
@@ -300,7 +300,8 @@ impl Deadlines<'_, '_> {
 
     fn message_deadline(&self) -> Option<Deadline> {
         let (cast, brokers) = (&self.state.rig.cast, &self.state.rig.brokers);
-        let broker::Deadline { after, subject, .. } = brokers.ask(broker::Broker::next_deadline)?;
+        let fake_brokers::Deadline { after, subject, .. } =
+            brokers.ask(fake_brokers::Broker::next_deadline)?;
         let consumer = cast.processes().find(|process| brokers.consumes(*process))?;
         Some(Deadline { after, actor: cast.worker_in(consumer), kind: DeadlineKind::Message, subject })
     }

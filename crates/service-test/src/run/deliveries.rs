@@ -9,7 +9,7 @@
 
 use std::collections::BTreeMap;
 
-use broker::{Broker, Debt, Delivery, Step};
+use fake_brokers::{Broker, Debt, Delivery, Step};
 use tokio::time::Instant;
 
 use super::delays::Delay;

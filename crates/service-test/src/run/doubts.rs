@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use broker::Broker;
+use fake_brokers::Broker;
 
 use super::clock::DeadlineKind;
 use super::leases::{Holder, Leases, Written};
@@ -156,10 +156,9 @@ pub(crate) fn check_brokers(state: &mut RunState) {
         state.excuse_run(Reason::NackCountDiffers);
     }
     // A sampled run has no moves, so it cannot be repeated with quick retries.
-    let spared =
-        state.rig.brokers.ask(Broker::spared_messages).into_iter().find(|spared| {
-            spared.protocol == broker::Protocol::Amqp && spared.has_limit && spared.was_deferred
-        });
+    let spared = state.rig.brokers.ask(Broker::spared_messages).into_iter().find(|spared| {
+        spared.protocol == fake_brokers::Protocol::Amqp && spared.has_limit && spared.was_deferred
+    });
     if let Some(spared) = spared.filter(|_| state.record.moves().is_empty()) {
         state.doubt_run(Reason::RequeuesMayRunOut { queue: spared.queue });
     }

@@ -2,9 +2,9 @@
 //!
 //! The only writes made here restore timestamps that were backdated to simulate time.
 
-use broker::Act;
-use script::Failure;
+use fake_brokers::Act;
 use serde_json::{Value as Json, json};
+use sql_check::Failure;
 
 use super::record::{Abort, Record};
 use super::{Clock, Connector, Leases, RunState, acks, doubts};
@@ -115,12 +115,13 @@ pub(crate) async fn invariants_with(
 /// Builds the rows of `interleave.published`, through which invariants see published messages.
 fn published(rig: &Rig, record: &Record) -> Vec<Json> {
     let publisher = |number: usize| {
-        let publishes = |step: &broker::Step| step.act == Act::Publish && step.messages.contains(&number);
+        let publishes =
+            |step: &fake_brokers::Step| step.act == Act::Publish && step.messages.contains(&number);
         let step = record.steps().iter().find(|step| step.broker().is_some_and(publishes));
         step.map_or(BACKGROUND, |step| &record.actors()[step.actor].name)
     };
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).replace('\0', "");
-    let row = |published: &broker::Published| {
+    let row = |published: &fake_brokers::Published| {
         let message = &published.message;
         let headers = message.headers.iter().map(|(name, value)| (text(name.as_bytes()), text(value)));
         json!({

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use script::Failure;
+use sql_check::Failure;
 
 use super::clock::{DeadlineKind, Passage};
 use super::deadlines::ages_up_to;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use script::external::Role;
+use sql_check::external::Role;
 
 use crate::step::ids::{ProcessId, RoundId};
 use crate::step::{Statement, TransactionEnd, hash};

@@ -2,7 +2,7 @@
 //!
 //! The moves' order and hashes must be stable across runs and releases, since saved runs refer to them.
 
-use broker::Act;
+use fake_brokers::Act;
 
 use super::cdc::commits_changes;
 use super::clients::response_choice;

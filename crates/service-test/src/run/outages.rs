@@ -12,9 +12,9 @@
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
-use broker::{Act, Broker, Debt, Protocol, PublishError};
-use script::Failure;
+use fake_brokers::{Act, Broker, Debt, Protocol, PublishError};
 use serde::{Deserialize, Serialize};
+use sql_check::Failure;
 use tokio::time::Instant;
 
 use super::delays::Delay;

@@ -6,8 +6,8 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use broker::Broker;
-use script::Failure;
+use fake_brokers::Broker;
+use sql_check::Failure;
 use tokio::time::Instant;
 
 use super::RunState;

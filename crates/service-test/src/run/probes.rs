@@ -82,7 +82,7 @@ impl Run<'_> {
     /// Detects Kafka auto-commit: runs serially, pausing each consumer's first handler for a full commit
     /// interval to see whether the unfinished record's offset is committed.
     pub(crate) async fn watch_for_auto_commits(&mut self) -> Result<(), Halt> {
-        let (mut plan, mut watched) = (search::Plan::serial(), Vec::new());
+        let (mut plan, mut watched) = (schedule_search::Plan::serial(), Vec::new());
         loop {
             let (choices, offer) = self.offer().await?;
             let Some(choice) = plan.choose(&offer).map(|index| choices[index]) else { return Ok(()) };

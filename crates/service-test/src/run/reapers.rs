@@ -1,6 +1,6 @@
 //! Runs a `reaper`: user-supplied SQL that releases abandoned jobs, in place of a slow cleanup timer.
 
-use script::Failure;
+use sql_check::Failure;
 
 use super::RunState;
 use super::leases::{Holder, Leases};

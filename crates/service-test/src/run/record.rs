@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::hash::Hash;
 use std::time::SystemTime;
 
-use script::{Failure, InvariantResult, InvariantValue, Table};
 use serde_json::Value as Json;
+use sql_check::{Failure, InvariantResult, InvariantValue, Table};
 use typed_index_collections::{TiSlice, TiVec};
 
 use super::after::AfterRequest;

@@ -6,7 +6,7 @@
 use std::collections::{BTreeSet, HashSet};
 use std::time::Duration;
 
-use script::Failure;
+use sql_check::Failure;
 use tokio::time::Instant;
 use typed_index_collections::TiSlice;
 

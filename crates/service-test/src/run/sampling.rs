@@ -24,7 +24,7 @@ use holds::{Hold, Spacing};
 pub(crate) use plan::Plan;
 use plan::Seen;
 pub(crate) use repair::find_repair;
-use script::{Failure, InvariantResult};
+use sql_check::{Failure, InvariantResult};
 use subject::Subject;
 use tokio::time::Instant;
 use tracing::debug;

@@ -6,8 +6,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use script::Failure;
-use script::external::has_cycle;
+use sql_check::Failure;
+use sql_check::external::has_cycle;
 use tokio::time::Instant;
 
 use super::RunState;

@@ -4,8 +4,8 @@
 
 use std::time::Duration;
 
-use broker::{Broker, Delivery};
-use script::Failure;
+use fake_brokers::{Broker, Delivery};
+use sql_check::Failure;
 use tokio::time::Instant;
 
 use super::delays::Delay;

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use script::Failure;
+use sql_check::Failure;
 use tokio::time::Instant;
 
 use super::clients::response_choice;

@@ -17,8 +17,8 @@ use hyper::HeaderMap;
 use hyper::header::{self, HeaderValue};
 use hyper_util::rt::TokioIo;
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_encode};
-use script::Failure;
 use serde_json::Value as Json;
+use sql_check::Failure;
 use text::{clip, clip_to, one_line};
 use tokio::net::TcpStream;
 

@@ -20,8 +20,8 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::rc::Rc;
 
-use script::external::Analyzer;
 pub(crate) use socket::{Route, serve};
+use sql_check::external::Analyzer;
 pub(crate) use trial::{Refusal, SqlProbe, Trial, TrialConnection};
 use unit::Analyses;
 use wire::{Frame, ServerMessage};

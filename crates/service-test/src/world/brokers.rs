@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use broker::{Address, Broker, Debt, Delivery, Draft, Protocol};
+use fake_brokers::{Address, Broker, Debt, Delivery, Draft, Protocol};
 use text::clip;
 use typed_index_collections::TiVec;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use script::Failure;
+use sql_check::Failure;
 
 use super::router::{Owner, Router};
 use crate::file::cast::Cast;

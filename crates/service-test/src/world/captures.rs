@@ -2,8 +2,8 @@
 //!
 //! A capture reads its value from the response, the database or the last call to `{{outside}}`.
 
-use script::Failure;
 use serde_json::Value as Json;
+use sql_check::Failure;
 use text::clip_to;
 
 use super::Rig;

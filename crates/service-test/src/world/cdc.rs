@@ -2,7 +2,7 @@
 //!
 //! Connector lag needs no simulation, because the scheduler already delays deliveries to consumers.
 
-use script::Failure;
+use sql_check::Failure;
 
 use super::StandIns;
 use super::debezium::message;

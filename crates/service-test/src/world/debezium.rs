@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use broker::{Address, Draft};
 use bytes::Bytes;
+use fake_brokers::{Address, Draft};
 use serde_json::{Value as Json, json};
 
 use crate::database::Inserted;

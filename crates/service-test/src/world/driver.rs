@@ -27,9 +27,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 pub(crate) use guard::Guard;
 pub use guard::{notice as guard_notice, obstacle as guard_obstacle};
-use script::external::SetupError;
-use script::{Failure, InvariantResult, InvariantValue, Table};
 use serde_json::Value as Json;
+use sql_check::external::SetupError;
+use sql_check::{Failure, InvariantResult, InvariantValue, Table};
 use tokio::sync::mpsc;
 use typed_index_collections::TiVec;
 

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use script::Failure;
+use sql_check::Failure;
 use tokio::time::Instant;
 use tracing::info;
 

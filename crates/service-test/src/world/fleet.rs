@@ -10,7 +10,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use script::Failure;
+use sql_check::Failure;
 use typed_index_collections::TiVec;
 
 use super::driver::{Guard, Processes};

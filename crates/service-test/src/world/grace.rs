@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use script::Failure;
+use sql_check::Failure;
 use tokio::time::Instant;
 
 use super::Rig;

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 
-use script::external::Role;
+use sql_check::external::Role;
 use tokio::time::Instant;
 
 use crate::limits::CACHED_MAX;

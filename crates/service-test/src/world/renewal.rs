@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use script::Failure;
+use sql_check::Failure;
 use tracing::info;
 
 use super::router::Mode;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use broker::Broker;
-use script::Failure;
+use fake_brokers::Broker;
+use sql_check::Failure;
 use tokio::time::Instant;
 
 use super::router::{Mode, Owner, Router};

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use script::{Failure, InvariantResult, InvariantValue};
+use sql_check::{Failure, InvariantResult, InvariantValue};
 use text::clip;
 use tokio::sync::mpsc::Receiver;
 use tokio::time::Instant;

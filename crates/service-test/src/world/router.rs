@@ -17,7 +17,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 pub(crate) use gate::Gate;
-use script::external::Role;
+use sql_check::external::Role;
 use tokio::time::Instant;
 use tracing::debug;
 use typed_index_collections::{TiVec, ti_vec};
@@ -135,7 +135,7 @@ impl Line {
         self.channel.borrow().is_abandoned()
     }
 
-    pub(crate) fn protocol(&self) -> Option<broker::Protocol> {
+    pub(crate) fn protocol(&self) -> Option<fake_brokers::Protocol> {
         self.channel.borrow().protocol()
     }
 

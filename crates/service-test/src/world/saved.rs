@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::rc::Rc;
 use std::time::{Duration, SystemTime};
 
-use script::Failure;
+use sql_check::Failure;
 
 use super::background::{IdleAnswer, Round};
 use super::driver::Store;

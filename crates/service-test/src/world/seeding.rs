@@ -4,8 +4,8 @@
 
 use std::time::{Duration, SystemTime};
 
-use broker::Broker;
-use script::Failure;
+use fake_brokers::Broker;
+use sql_check::Failure;
 use text::{clip_to, one_line};
 
 use super::{Phase, Rig};

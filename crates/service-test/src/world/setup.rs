@@ -5,8 +5,8 @@
 
 use std::collections::HashSet;
 
-use broker::Broker;
-use script::Failure;
+use fake_brokers::Broker;
+use sql_check::Failure;
 use text::clip_to;
 use tokio::time::Instant;
 use tracing::info;

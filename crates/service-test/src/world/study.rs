@@ -10,8 +10,8 @@ use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
 use std::time::Duration;
 
-use script::Failure;
-use script::external::Role;
+use sql_check::Failure;
+use sql_check::external::Role;
 use tokio::time::Instant;
 use tracing::info;
 

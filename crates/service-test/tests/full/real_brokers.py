@@ -58,7 +58,7 @@ def throwaway(broker: str) -> Iterator[str]:
     if variable in os.environ:
         yield os.environ[variable]
         return
-    script = TESTS.parents[1] / f"engine/throwaway-{broker}.sh"
+    script = TESTS.parents[1] / f"test-support/throwaway-{broker}.sh"
     command = [str(script), "sh", "-c", f"echo ${variable}; cat"]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as server:
         assert server.stdout

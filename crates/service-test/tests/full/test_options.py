@@ -178,7 +178,7 @@ class Keys(ScriptedCase):
     def test_unchanged_output_of_pg_dump_is_a_setup(self) -> None:
         source = self.start_postgres()
         query(source, f"create role shop_owner; {COUNTER} alter table counter owner to shop_owner")
-        programs = subprocess.check_output([TESTS.parents[1] / "engine/throwaway-postgres.sh", "--find"], text=True)
+        programs = subprocess.check_output([TESTS.parents[1] / "test-support/throwaway-postgres.sh", "--find"], text=True)
         subprocess.run([f"{programs.strip()}/pg_dump", "--file", self.folder / "dump.sql", source], check=True)
         self.assert_holds(scripted(two(ADD), setup={"sql_file": "dump.sql"}))
 

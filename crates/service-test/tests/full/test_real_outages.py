@@ -22,7 +22,7 @@ REST_SECONDS = 10
 class RealOutages(Case):
     def start_broker(self, broker: str) -> tuple[str, Path]:
         """Returns its address, and the folder with its process id and its command."""
-        variable, script = f"INTERLEAVE_TEST_{broker.upper()}", TESTS.parents[1] / f"engine/throwaway-{broker}.sh"
+        variable, script = f"INTERLEAVE_TEST_{broker.upper()}", TESTS.parents[1] / f"test-support/throwaway-{broker}.sh"
         command = [str(script), "sh", "-c", f"echo ${variable} ${variable}_FOLDER; cat"]
         server = self.enterContext(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
         assert server.stdout

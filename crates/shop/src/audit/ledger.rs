@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use lab::shop::{Anomalies, AnomalyKind, AuditSummary, Finding, Fix};
+use model::shop::{Anomalies, AnomalyKind, AuditSummary, Finding, Fix};
 
-use crate::shop::progress::OrderFindings;
+use crate::progress::OrderFindings;
 
 /// The most findings that are listed.
 const FINDINGS_MAX: usize = 40;

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::{Duration, Instant};
 
-use lab::shop::{AnomalyKind, FlowRow, FlowTables};
+use model::shop::{AnomalyKind, FlowRow, FlowTables};
 
-use crate::backends::store::BackendError;
-use crate::shop::Audit;
-use crate::shop::schema::{count, query};
+use crate::Audit;
+use crate::schema::{count, query};
+use lab_runner::backends::store::BackendError;
 
 /// The rows that the flow shows of one table.
 const ROWS_SHOWN: usize = 4;

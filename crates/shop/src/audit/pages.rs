@@ -1,18 +1,18 @@
 //! Reads filtered pages of the shop's tables, and marks the rows in which the audit has found an anomaly.
 
-use lab::journal::event::{Record, Value};
-use lab::shop::{
+use model::journal::event::{Record, Value};
+use model::shop::{
     AnomalyKind, BUFFER, COMPENSATIONS, DEAD_LETTERS, LEASES, MarkedRows, RowFilter, Rows, TABLE_ROWS_MAX,
     TABLES, TableRow, WrongRow, order_of_row,
 };
-use lab::spec::names::{INBOX, ORDERS, OUTBOX, STOCK};
+use model::spec::names::{INBOX, ORDERS, OUTBOX, STOCK};
 
 use super::stock::StockAudit;
-use crate::backends::broker::{Broker, DeadLetter};
-use crate::bench::integer;
-use crate::shop::schema::{LAST_VERSION, count, event_id, order_of, query, text};
-use crate::shop::tables::unavailable;
-use crate::shop::{Inspector, Products, Progress, ShopNetwork, SystemError, validation};
+use crate::schema::{LAST_VERSION, count, event_id, order_of, query, text};
+use crate::tables::unavailable;
+use crate::{Inspector, Products, Progress, ShopNetwork, SystemError, validation};
+use lab_runner::backends::broker::{Broker, DeadLetter};
+use lab_runner::bench::integer;
 
 /// The filter for wrong rows finds those of this many orders, the newest.
 const WRONG_ORDERS_MAX: usize = 1_000;

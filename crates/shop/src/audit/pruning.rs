@@ -2,10 +2,10 @@
 
 use super::Findings;
 use super::newest_rows::NewestRows;
-use crate::backends::store::BackendError;
-use crate::bench::integer;
-use crate::shop::Audit;
-use crate::shop::schema::query;
+use crate::Audit;
+use crate::schema::query;
+use lab_runner::backends::store::BackendError;
+use lab_runner::bench::integer;
 
 /// The most orders that one audit prunes.
 const PRUNED_MAX: usize = 500;

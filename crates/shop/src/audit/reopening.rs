@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-use crate::shop::progress::OrderState;
-use crate::shop::{Audit, Progress};
+use crate::progress::OrderState;
+use crate::{Audit, Progress};
 
 const LOOK_EVERY: Duration = Duration::from_millis(40);
 

@@ -3,21 +3,21 @@
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use lab::journal::event::Record;
-use lab::shop::load::BUFFER_DEPTH_MAX;
-use lab::shop::{AnomalyKind, Evidence, Finding, Gauges, Link, NoticeKind, Protection};
-use lab::spec::names::WAITS;
+use model::journal::event::Record;
+use model::shop::load::BUFFER_DEPTH_MAX;
+use model::shop::{AnomalyKind, Evidence, Finding, Gauges, Link, NoticeKind, Protection};
+use model::spec::names::WAITS;
 use tokio::time::sleep;
 
 use super::Findings;
 use super::newest_rows::NewestRows;
 use super::stock::StockAudit;
-use crate::backends::store::BackendError;
-use crate::bench::integer;
-use crate::shop::evidence::EvidenceLog;
-use crate::shop::progress::{Order, OrderFindings};
-use crate::shop::schema::{CANCELLED, LAST_VERSION, count, order_of, query, status};
-use crate::shop::{Audit, PARTITIONS, Tempo};
+use crate::evidence::EvidenceLog;
+use crate::progress::{Order, OrderFindings};
+use crate::schema::{CANCELLED, LAST_VERSION, count, order_of, query, status};
+use crate::{Audit, PARTITIONS, Tempo};
+use lab_runner::backends::store::BackendError;
+use lab_runner::bench::integer;
 
 /// The wait between two audits.
 const AUDIT_EVERY: Duration = Duration::from_millis(80);

@@ -3,15 +3,15 @@
 use std::collections::HashMap;
 use std::sync::atomic::Ordering;
 
-use lab::journal::event::Record;
-use lab::shop::{Anomalies, AnomalyKind, Finding, FlowRow};
+use model::journal::event::Record;
+use model::shop::{Anomalies, AnomalyKind, Finding, FlowRow};
 
-use crate::backends::store::BackendError;
-use crate::bench::integer;
-use crate::shop::products::LOW_UNITS;
-use crate::shop::schema::{count, query, text};
-use crate::shop::tables::unavailable;
-use crate::shop::{Audit, Inspector, Products, SystemError};
+use crate::products::LOW_UNITS;
+use crate::schema::{count, query, text};
+use crate::tables::unavailable;
+use crate::{Audit, Inspector, Products, SystemError};
+use lab_runner::backends::store::BackendError;
+use lab_runner::bench::integer;
 
 /// A finding waits for this many audits at most until the product has no order in flight.
 const POSTPONED_MAX: u32 = 10;

@@ -3,11 +3,11 @@
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
-use crate::runs::Priority;
-use crate::shop::SystemError;
+use crate::SystemError;
+use lab_runner::runs::Priority;
 
 #[derive(Default)]
-pub(in crate::shop) struct Admission {
+pub(crate) struct Admission {
     newest: Mutex<Option<Admitted>>,
     /// Locked for as long as a comparison has tables and connections.
     engines: tokio::sync::Mutex<()>,

@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use lab::journal::event::{Event, Outcome, Refusal};
-use lab::shop::comparison::Measurement;
+use model::journal::event::{Event, Outcome, Refusal};
+use model::shop::comparison::Measurement;
 
 /// The measured time is cut into this many slices. The spread of their rates gives the standard error.
 const SLICES: u64 = 6;
@@ -105,8 +105,8 @@ impl Tally {
 
 #[cfg(test)]
 mod tests {
-    use lab::journal::event::Reason;
-    use lab::shop::Stock;
+    use model::journal::event::Reason;
+    use model::shop::Stock;
 
     use super::*;
 

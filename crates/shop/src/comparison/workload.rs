@@ -8,25 +8,25 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use futures::future::try_join_all;
-use lab::journal::event::Entry;
-use lab::shop::comparison::{CHECK_MS, CLIENTS, Comparison, Measurement, STOCKS, WORKLOADS};
-use lab::shop::{Engines, OrderRequest, Protections, Traffic};
+use model::journal::event::Entry;
+use model::shop::comparison::{CHECK_MS, CLIENTS, Comparison, Measurement, STOCKS, WORKLOADS};
+use model::shop::{Engines, OrderRequest, Protections, Traffic};
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 use uuid::Uuid;
 
 use super::tally::{Tally, engine_failure};
-use crate::StartError;
-use crate::shop::instance::TEAR_DOWN_MAX;
-use crate::shop::products::REGULAR;
-use crate::shop::schema::{count, query};
-use crate::shop::state::{Resources, SERVICE_CONNECTIONS, Shop};
-use crate::shop::tables::unavailable;
-use crate::shop::{
+use crate::instance::TEAR_DOWN_MAX;
+use crate::products::REGULAR;
+use crate::schema::{count, query};
+use crate::state::{Resources, SERVICE_CONNECTIONS, Shop};
+use crate::tables::unavailable;
+use crate::{
     Feed, Inspector, Inventory, Journal, OrderService, Registry, ShopNetwork, Switches, SystemError, Tasks,
     Tempo, Wiring,
 };
+use lab_runner::StartError;
 
 /// The order service's connections, and one that fills and checks the tables.
 const CONNECTIONS: u64 = SERVICE_CONNECTIONS + 1;
@@ -46,7 +46,7 @@ impl ScratchShop {
     pub(super) async fn open(registry: &Registry, engines: &Engines) -> Result<Self, SystemError> {
         let (id, lease) = (Uuid::now_v7().to_string(), Duration::from_millis(registry.lease_ms));
         let Engines { store, locks, .. } = engines.clone();
-        let engine_names = lab::spec::Engines { store, locks, broker: Engines::default().broker };
+        let engine_names = model::spec::Engines { store, locks, broker: Engines::default().broker };
         let traffic = Traffic { payment_check_ms: CHECK_MS, ..Traffic::DEFAULT };
         let switches = Arc::new(Switches::new(Protections::ON, traffic));
         let resources = Resources {

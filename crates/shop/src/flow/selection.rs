@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lab::shop::{FlowFrame, FlowMark, MarkKind, StepKind};
+use model::shop::{FlowFrame, FlowMark, MarkKind, StepKind};
 
 /// The most marks a second, on average. The default traffic has about 290 under random faults.
 const MARKS_PER_S: u64 = 330;

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use lab::shop::incidents::{Case, Incident, Plan, PurchaseKind, Scope, Tables};
-use lab::shop::{Action, Process};
+use model::shop::incidents::{Case, Incident, Plan, PurchaseKind, Scope, Tables};
+use model::shop::{Action, Process};
 
-use crate::shop::intake::Intake;
-use crate::shop::orders::placement::Overlap;
-use crate::shop::schema::{CANCELLED, LAST_VERSION, status};
-use crate::shop::{Request, System, SystemError, TargetedFault};
+use crate::intake::Intake;
+use crate::orders::placement::Overlap;
+use crate::schema::{CANCELLED, LAST_VERSION, status};
+use crate::{Request, System, SystemError, TargetedFault};
 
 /// Places one purchase after the other, so that only a strike's orders race for the stock. No purchase waits for the
 /// events of an earlier one, so the strikes take their time together.

@@ -4,8 +4,8 @@ use futures::FutureExt;
 use tokio::sync::{Semaphore, mpsc};
 
 use super::*;
-use crate::backends::broker::standing::MemoryTopic;
-use crate::shop::orders::event;
+use crate::orders::event;
+use lab_runner::backends::broker::standing::MemoryTopic;
 
 /// Stores every message, and confirms none.
 struct Unconfirming {

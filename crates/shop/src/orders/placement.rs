@@ -4,18 +4,18 @@ mod stock;
 
 use std::time::Duration;
 
-use lab::journal::event::{Effect, Event, Value};
-use lab::shop::{OrderPlaced, Protections};
-use lab::spec::names::ORDERS;
-use lab::spec::retry::{Policy, Retry};
+use model::journal::event::{Effect, Event, Value};
+use model::shop::{OrderPlaced, Protections};
+use model::spec::names::ORDERS;
+use model::spec::retry::{Policy, Retry};
 
 use super::{actor, event};
-use crate::backends::store::StatementResult;
-use crate::bench::{Bench, Halt, integer};
-use crate::shop::protections::{Permit, idempotency_key};
-use crate::shop::schema::{locking, looked, order_name, query, row, status, stored, text};
-use crate::shop::workers::{Worker, recover};
-use crate::shop::{OrderService, Pinned, Point, Request, SystemError, protections};
+use crate::protections::{Permit, idempotency_key};
+use crate::schema::{locking, looked, order_name, query, row, status, stored, text};
+use crate::workers::{Worker, recover};
+use crate::{OrderService, Pinned, Point, Request, SystemError, protections};
+use lab_runner::backends::store::StatementResult;
+use lab_runner::bench::{Bench, Halt, integer};
 
 pub(crate) use stock::{Overlap, Write};
 
@@ -165,8 +165,8 @@ impl<'a> Placement<'a> {
     /// Reads outside a transaction, across any outage.
     pub(crate) async fn look_up(
         &mut self,
-        row: lab::journal::event::RowRef,
-        select: crate::backends::store::Custom,
+        row: model::journal::event::RowRef,
+        select: lab_runner::backends::store::Custom,
     ) -> StatementResult {
         let bench = self.bench().await;
         loop {

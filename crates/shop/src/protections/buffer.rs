@@ -3,17 +3,17 @@
 //! Each consumer looks for due events after its commit and before its ack. Of two consumers that race, the later one
 //! therefore sees both commits, and a crash leads to a redelivery and another look.
 
-use lab::journal::event::{Effect, Message, Record};
-use lab::shop::BUFFER;
-use lab::shop::load::BUFFER_DEPTH_MAX;
+use model::journal::event::{Effect, Message, Record};
+use model::shop::BUFFER;
+use model::shop::load::BUFFER_DEPTH_MAX;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-use crate::backends::store::Custom;
-use crate::bench::{Bench, Halt, integer};
-use crate::shop::progress::Work;
-use crate::shop::schema::{locking, looked, order_name, query, row, stored, text};
-use crate::shop::workers::recover;
+use crate::progress::Work;
+use crate::schema::{locking, looked, order_name, query, row, stored, text};
+use crate::workers::recover;
+use lab_runner::backends::store::Custom;
+use lab_runner::bench::{Bench, Halt, integer};
 
 /// The version that the view of order `$1` needs next. The view may have gone back before the buffer was switched on.
 const NEXT_VERSION: &str = "1 + coalesce((select case when v.version > v.previous_version then v.version \

@@ -1,15 +1,15 @@
 //! The distributed lock: an order takes a lease, and the row rejects a write whose fencing token is outdated.
 
-use lab::journal::event::{Event, FenceRaised, Value};
+use model::journal::event::{Event, FenceRaised, Value};
 
 use super::StockLocks;
-use crate::backends::store::StatementResult;
-use crate::bench::{Bench, Halt, Lease};
-use crate::shop::health::LOCKS;
-use crate::shop::orders::placement::{Attempt, Placement, Write};
-use crate::shop::schema::{counter, locking, text};
-use crate::shop::workers::recover;
-use crate::shop::{Point, SystemError};
+use crate::health::LOCKS;
+use crate::orders::placement::{Attempt, Placement, Write};
+use crate::schema::{counter, locking, text};
+use crate::workers::recover;
+use crate::{Point, SystemError};
+use lab_runner::backends::store::StatementResult;
+use lab_runner::bench::{Bench, Halt, Lease};
 
 pub(super) async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {
     let lease = match acquire(order, locks).await? {

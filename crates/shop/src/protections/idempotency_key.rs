@@ -1,12 +1,12 @@
 //! The idempotency key: a request's key commits with its order, and a retry gets the stored response.
 
-use lab::journal::event::{Effect, Event, Fields};
-use lab::shop::{OrderPlaced, Requests};
+use model::journal::event::{Effect, Event, Fields};
+use model::shop::{OrderPlaced, Requests};
 
-use crate::bench::{Halt, Isolation, integer};
-use crate::shop::SystemError;
-use crate::shop::orders::placement::Placement;
-use crate::shop::schema::{REQUESTS, count, locking, query, row, stored, text};
+use crate::SystemError;
+use crate::orders::placement::Placement;
+use crate::schema::{REQUESTS, count, locking, query, row, stored, text};
+use lab_runner::bench::{Halt, Isolation, integer};
 
 /// The key, if the protection is on and the request has one.
 fn key<'a>(order: &Placement<'a>) -> Option<&'a str> {

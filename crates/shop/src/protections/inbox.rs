@@ -1,9 +1,9 @@
 //! The inbox: an event's id commits with its effects, so a second delivery finds the id and does nothing.
 
-use lab::journal::event::Message;
-use lab::shop::Dedup;
+use model::journal::event::Message;
+use model::shop::Dedup;
 
-use crate::bench::{Bench, Halt};
+use lab_runner::bench::{Bench, Halt};
 
 /// Whether the event is to be handled. The id is inserted in the consumer's open transaction.
 pub(crate) async fn admits(bench: &mut Bench, event: &Message, dedup: Dedup) -> Result<bool, Halt> {

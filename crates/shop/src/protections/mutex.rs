@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use lab::shop::REPLICAS;
+use model::shop::REPLICAS;
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
-use crate::bench::Halt;
-use crate::shop::orders::placement::{Attempt, Placement, Write};
-use crate::shop::{Journal, Mark, Product};
+use crate::orders::placement::{Attempt, Placement, Write};
+use crate::{Journal, Mark, Product};
+use lab_runner::bench::Halt;
 
 /// One product's mutex in each replica.
 #[derive(Default)]

@@ -8,18 +8,16 @@ mod batch;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::journal::event::{Event, Message};
-use lab::shop::{Process, Traffic};
+use model::journal::event::{Event, Message};
+use model::shop::{Process, Traffic};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use self::batch::Batch;
-use crate::bench::{Bench, Halt, event_of};
-use crate::shop::schema::{LAST_VERSION, order_of};
-use crate::shop::workers::{IDLE_POLL_EVERY, recover};
-use crate::shop::{
-    Audit, Feed, Health, Progress, Results, ShopNetwork, Switches, TargetedFault, Tempo, Wiring,
-};
+use crate::schema::{LAST_VERSION, order_of};
+use crate::workers::{IDLE_POLL_EVERY, recover};
+use crate::{Audit, Feed, Health, Progress, Results, ShopNetwork, Switches, TargetedFault, Tempo, Wiring};
+use lab_runner::bench::{Bench, Halt, event_of};
 
 /// The automatic limit is this many times the event rate. A backlog of 10 s then drains in 5 s.
 const SPEED_FACTOR: u64 = 3;

@@ -1,8 +1,8 @@
 //! Pessimistic locking: the read locks the row until the commit. On SQLite it locks the whole database.
 
 use super::idempotency_key;
-use crate::bench::{Halt, Isolation};
-use crate::shop::orders::placement::{Attempt, Placement, Write};
+use crate::orders::placement::{Attempt, Placement, Write};
+use lab_runner::bench::{Halt, Isolation};
 
 pub(super) async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
     if !idempotency_key::begin(order, Isolation::ToWrite).await? {

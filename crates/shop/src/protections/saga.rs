@@ -5,16 +5,16 @@
 
 use std::sync::Arc;
 
-use lab::journal::event::{Effect, Message, Value};
-use lab::shop::{COMPENSATIONS, Compensation, Stock};
-use lab::spec::names::ORDERS;
+use model::journal::event::{Effect, Message, Value};
+use model::shop::{COMPENSATIONS, Compensation, Stock};
+use model::spec::names::ORDERS;
 use tokio::sync::OwnedRwLockWriteGuard;
 
 use super::{Permit, StockLocks, distributed_lock};
-use crate::backends::store::StatementResult;
-use crate::bench::{Bench, Halt, Lease, integer};
-use crate::shop::schema::{CANCELLED, locking, looked, order_name, query, row, stored, text};
-use crate::shop::{Pinned, Product, Products, Progress, Switches, Wiring};
+use crate::schema::{CANCELLED, locking, looked, order_name, query, row, stored, text};
+use crate::{Pinned, Product, Products, Progress, Switches, Wiring};
+use lab_runner::backends::store::StatementResult;
+use lab_runner::bench::{Bench, Halt, Lease, integer};
 
 /// The right to return a unit to one product's row.
 pub(crate) struct Undo {
@@ -92,7 +92,7 @@ impl Saga {
 
 /// Fails the consumer's transaction, which is then tried again.
 fn no_lease() -> Halt {
-    Halt::Broken(crate::Error::new("the compensation does not hold the lease"))
+    Halt::Broken(lab_runner::Error::new("the compensation does not hold the lease"))
 }
 
 impl Undo {

@@ -5,12 +5,12 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use lab::shop::{WRITERS, writer_of};
+use model::shop::{WRITERS, writer_of};
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
-use crate::bench::Halt;
-use crate::shop::orders::placement::{Attempt, Placement, Write};
-use crate::shop::{Journal, Mark, Product, SystemError};
+use crate::orders::placement::{Attempt, Placement, Write};
+use crate::{Journal, Mark, Product, SystemError};
+use lab_runner::bench::Halt;
 
 /// A writer refuses orders beyond this many, so that a hot key leaves room in the service for the other writers.
 const WRITER_BACKLOG_MAX: u32 = 128;

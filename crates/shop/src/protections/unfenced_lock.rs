@@ -1,8 +1,8 @@
 //! A distributed lock without fencing: the write trusts a lease that may have expired since the read.
 
 use super::{StockLocks, distributed_lock};
-use crate::bench::Halt;
-use crate::shop::orders::placement::{Attempt, Placement, Write};
+use crate::orders::placement::{Attempt, Placement, Write};
+use lab_runner::bench::Halt;
 
 pub(super) async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {
     let lease = match distributed_lock::acquire(order, locks).await? {

@@ -1,12 +1,12 @@
 //! The version check: the view takes an event only if its version is higher. Without it, the last write wins.
 
-use lab::journal::event::{Effect, Message};
-use lab::shop::Ordering;
-use lab::spec::names::VIEW;
+use model::journal::event::{Effect, Message};
+use model::shop::Ordering;
+use model::spec::names::VIEW;
 
-use crate::backends::store::{Custom, StatementResult};
-use crate::bench::{Bench, Halt, integer};
-use crate::shop::schema::{locking, row, stored, text};
+use crate::schema::{locking, row, stored, text};
+use lab_runner::backends::store::{Custom, StatementResult};
+use lab_runner::bench::{Bench, Halt, integer};
 
 /// The statement that writes an event into its order's row of `order_view`.
 pub(crate) fn upsert(order: u64, event: &Message, ordering: Ordering) -> Custom {

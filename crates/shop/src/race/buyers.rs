@@ -3,13 +3,13 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use lab::shop::{Buyer, BuyerState, BuyerStep, Race, RaceEvent, StepKind, Stock, Trace, TraceStep};
+use model::shop::{Buyer, BuyerState, BuyerStep, Race, RaceEvent, StepKind, Stock, Trace, TraceStep};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use crate::shop::breakpoints::Breakpoint;
-use crate::shop::scenes::latest_attempt;
-use crate::shop::{Breakpoints, Journal, Point};
+use crate::breakpoints::Breakpoint;
+use crate::scenes::latest_attempt;
+use crate::{Breakpoints, Journal, Point};
 
 /// A race is given up if a buyer has neither stopped nor been seen waiting after this long.
 const STEP_MAX: Duration = Duration::from_secs(20);

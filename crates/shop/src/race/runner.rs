@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::shop::{BuyerState, NoticeKind, Race};
+use model::shop::{BuyerState, NoticeKind, Race};
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -11,10 +11,8 @@ use tokio_util::sync::CancellationToken;
 use super::buyers::{Buyers, Failure, HeldBuyer};
 use super::upkeep::Upkeep;
 use super::{Command, Races, Reply};
-use crate::shop::products::SCARCE_UNITS;
-use crate::shop::{
-    Breakpoints, Feed, Journal, OrderService, Progress, Request, Switches, SystemError, Wiring,
-};
+use crate::products::SCARCE_UNITS;
+use crate::{Breakpoints, Feed, Journal, OrderService, Progress, Request, Switches, SystemError, Wiring};
 
 /// How often a race that waits for the user renews its locks.
 const RENEW_EVERY: Duration = Duration::from_millis(250);

@@ -3,17 +3,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::shop::{Engines, Race, Stock};
-use lab::spec::LEASE_TABLE;
-use lab::spec::names::STOCK;
+use model::shop::{Engines, Race, Stock};
+use model::spec::LEASE_TABLE;
+use model::spec::names::STOCK;
 use tokio::time::Instant;
 
 use super::buyers::Failure;
-use crate::bench::integer;
-use crate::shop::held::UNATTENDED_MAX;
-use crate::shop::schema::{query, row, text};
-use crate::shop::state::LEASE_MS;
-use crate::shop::{Feed, Health, Inspector, Journal, Switches, Wiring};
+use crate::held::UNATTENDED_MAX;
+use crate::schema::{query, row, text};
+use crate::state::LEASE_MS;
+use crate::{Feed, Health, Inspector, Journal, Switches, Wiring};
+use lab_runner::bench::integer;
 
 /// A race that had a page ends when it has had none for this long. A reload takes less.
 const WITHOUT_PAGE_MAX: Duration = Duration::from_secs(10);

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use lab::shop::{Down, Gauges, Link, NoticeKind, RANDOM_CUT, RANDOM_RESTORE};
+use model::shop::{Down, Gauges, Link, NoticeKind, RANDOM_CUT, RANDOM_RESTORE};
 use parking_lot::Mutex;
 
 use super::random_below;
-use crate::shop::schema::LAST_VERSION;
-use crate::shop::{Audit, Feed, Health, Progress, Results, ShopNetwork, Switches, Wiring};
+use crate::schema::LAST_VERSION;
+use crate::{Audit, Feed, Health, Progress, Results, ShopNetwork, Switches, Wiring};
 
 /// The time from the start of random faults to their first cut.
 const FIRST_AFTER: Duration = Duration::from_secs(4);

@@ -7,9 +7,9 @@ use std::time::Duration;
 use parking_lot::Mutex;
 
 use super::random_below;
-use crate::shop::orders::placement::Overlap;
-use crate::shop::triggers::lose_response;
-use crate::shop::{Journal, OrderService, Progress, Request, SystemError, TargetedFault, Wiring};
+use crate::orders::placement::Overlap;
+use crate::triggers::lose_response;
+use crate::{Journal, OrderService, Progress, Request, SystemError, TargetedFault, Wiring};
 
 /// The cards of the deck from which faults are drawn, with their numbers. Unlike dice, a deck leaves no long gap between
 /// two faults of one kind. It lasts for 20 orders, which is a second of the default traffic.

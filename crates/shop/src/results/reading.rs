@@ -2,14 +2,14 @@
 
 use std::time::{Duration, Instant};
 
-use lab::shop::{ActionResult, AnomalyKind, MarkedRows, RowFilter, TABLE_ROWS_MAX, TABLES, WrongRow};
-use lab::spec::names::STOCK;
+use model::shop::{ActionResult, AnomalyKind, MarkedRows, RowFilter, TABLE_ROWS_MAX, TABLES, WrongRow};
+use model::spec::names::STOCK;
 
 use super::record::Record;
-use crate::shop::audit::Level;
-use crate::shop::meter::Meter;
-use crate::shop::progress::OrderState;
-use crate::shop::{Audit, Feed, Journal, Results, SystemError};
+use crate::audit::Level;
+use crate::meter::Meter;
+use crate::progress::OrderState;
+use crate::{Audit, Feed, Journal, Results, SystemError};
 
 /// A result has the rows of this many orders: all those of the largest burst.
 const ORDERS_READ_MAX: usize = 64;

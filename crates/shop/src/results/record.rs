@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
-use lab::journal::event::{Entry, Event, Text};
-use lab::shop::{
+use model::journal::event::{Entry, Event, Text};
+use model::shop::{
     Action, ActionResult, Anomalies, AnomalyKind, Evidence, Link, Protection, Protections, RESULT_ORDERS_MAX,
     WrongRow, order_of_row,
 };
 
-use crate::shop::meter::Meter;
-use crate::shop::progress::{OrderState, Progress};
+use crate::meter::Meter;
+use crate::progress::{OrderState, Progress};
 
 /// One trigger's result, and the state that is needed to complete it.
 #[derive(Clone)]

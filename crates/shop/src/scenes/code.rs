@@ -16,8 +16,8 @@ mod outbox;
 mod pattern;
 mod writes;
 
-use lab::shop::scenes::{CHAPTERS, SceneSpec};
-use lab::shop::{ActionResult, CodeLine, Listing, StepKind, Trace, TraceStep};
+use model::shop::scenes::{CHAPTERS, SceneSpec};
+use model::shop::{ActionResult, CodeLine, Listing, StepKind, Trace, TraceStep};
 
 /// The width of a line's margin, with the space after it.
 const MARGIN: usize = 3;

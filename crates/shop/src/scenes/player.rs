@@ -3,17 +3,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::shop::scenes::{SceneSpec, SideSpec};
-use lab::shop::{Action, ActionResult, Link, Listing, StepKind, Trace};
+use model::shop::scenes::{SceneSpec, SideSpec};
+use model::shop::{Action, ActionResult, Link, Listing, StepKind, Trace};
 use tokio::time::{Instant, sleep};
 
 use super::code;
-use crate::shop::PARTITIONS;
-use crate::shop::SystemError;
-use crate::shop::health::engine_in_words;
-use crate::shop::network::partition_of;
-use crate::shop::schema::{LAST_VERSION, order_name};
-use crate::shop::state::Shop;
+use crate::PARTITIONS;
+use crate::SystemError;
+use crate::health::engine_in_words;
+use crate::network::partition_of;
+use crate::schema::{LAST_VERSION, order_name};
+use crate::state::Shop;
 
 /// The time limit of one player. Most scenes take a second or two, and a rebalance of Kafka much longer.
 const PLAY_MAX: Duration = Duration::from_mins(1);

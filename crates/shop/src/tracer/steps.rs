@@ -4,14 +4,16 @@
 
 use std::collections::BTreeMap;
 
-use lab::journal::event::{Basis, Counter, Effect, Entry, Event, Fields, Outcome, Reason, Sql, Text, Value};
-use lab::journal::hand::InFlightActionKind;
-use lab::shop::{BUFFER, Process, ReadOutcome, StepKind, StockRow, TraceStep, ViewChange};
-use lab::spec::names::{INBOX, ORDERS, OUTBOX, SHIPMENTS, STOCK, VIEW};
+use model::journal::event::{
+    Basis, Counter, Effect, Entry, Event, Fields, Outcome, Reason, Sql, Text, Value,
+};
+use model::journal::hand::InFlightActionKind;
+use model::shop::{BUFFER, Process, ReadOutcome, StepKind, StockRow, TraceStep, ViewChange};
+use model::spec::names::{INBOX, ORDERS, OUTBOX, SHIPMENTS, STOCK, VIEW};
 
-use crate::shop::marks::Mark;
-use crate::shop::orders::SERVICE_ACTOR;
-use crate::shop::schema::order_of;
+use crate::marks::Mark;
+use crate::orders::SERVICE_ACTOR;
+use crate::schema::order_of;
 
 /// The most steps of one order. Twelve attempts and every allowed copy of its events stay below it.
 const STEPS_MAX: usize = 256;
@@ -186,7 +188,7 @@ impl Steps {
                 }
             }
             Event::Read { found: Some(found), .. }
-            | Event::FenceRaised(lab::journal::event::FenceRaised { found: Some(found), .. }) => {
+            | Event::FenceRaised(model::journal::event::FenceRaised { found: Some(found), .. }) => {
                 self.read_version = Some(found.version);
                 (step.kind, step.stock) = (StepKind::Read, Some(stock_row(found)));
             }

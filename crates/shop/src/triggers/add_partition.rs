@@ -3,14 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::shop::{PARTITIONS_MAX, StepKind, TraceStep};
+use model::shop::{PARTITIONS_MAX, StepKind, TraceStep};
 use tokio::time::{Instant, sleep};
 
 use super::press::Press;
 use super::{Strike, Turn};
-use crate::shop::network::partition_of;
-use crate::shop::schema::{LAST_VERSION, order_name};
-use crate::shop::{
+use crate::network::partition_of;
+use crate::schema::{LAST_VERSION, order_name};
+use crate::{
     Breakpoints, Health, Journal, Mark, PARTITIONS, Point, Progress, Request, ShopNetwork, SystemError,
     Wiring,
 };

@@ -4,13 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use lab::shop::{Action, BURST_CLIENTS, BURST_CLIENTS_DEFAULT, Stock};
+use model::shop::{Action, BURST_CLIENTS, BURST_CLIENTS_DEFAULT, Stock};
 
 use super::press::Press;
 use super::{Strike, misrouted};
-use crate::shop::orders::placement::Overlap;
-use crate::shop::validation::within;
-use crate::shop::{Inventory, Journal, Request, SystemError};
+use crate::orders::placement::Overlap;
+use crate::validation::within;
+use crate::{Inventory, Journal, Request, SystemError};
 
 /// A burst's wait between read and write is at least this, so that its overlap shows in the evidence.
 const BURST_PAYMENT_CHECK_MIN: Duration = Duration::from_millis(20);

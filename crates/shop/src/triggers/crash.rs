@@ -1,9 +1,9 @@
 //! Crashes a process at the worst moment of an order's last event.
 
-use lab::shop::Process;
+use model::shop::Process;
 
 use super::Strike;
-use crate::shop::TargetedFault;
+use crate::TargetedFault;
 
 pub(crate) fn strike(target: Process) -> Strike {
     let fault = match target {

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use lab::shop::{AnomalyKind, TableRow, order_of_row};
-use lab::spec::names::ORDERS;
+use model::shop::{AnomalyKind, TableRow, order_of_row};
+use model::spec::names::ORDERS;
 
-use crate::shop::audit::Reopened;
-use crate::shop::reader::Reader;
-use crate::shop::{Audit, ORDERS_KEPT, SystemError};
+use crate::audit::Reopened;
+use crate::reader::Reader;
+use crate::{Audit, ORDERS_KEPT, SystemError};
 
 /// An order whose events are on their way gets this long to settle.
 pub(crate) const SETTLE_WAIT_MAX: Duration = Duration::from_secs(2);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::Strike;
-use crate::shop::{Inventory, Request, Results, TargetedFault};
+use crate::{Inventory, Request, Results, TargetedFault};
 
 pub(crate) fn strike(inventory: Arc<Inventory>, results: Arc<Results>) -> Strike {
     Strike::new("Payment declined: an order is cancelled", |press| async move {

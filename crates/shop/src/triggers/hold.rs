@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use lab::shop::Action;
+use model::shop::Action;
 use tokio::time::{sleep, timeout};
 
-use crate::shop::{
+use crate::{
     Health, Journal, Messaging, OrderService, Progress, Results, SystemError, TargetedFault, Tasks, Wiring,
 };
 

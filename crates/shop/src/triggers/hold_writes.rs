@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::Strike;
-use crate::shop::race::Runner;
-use crate::shop::{Inventory, SystemError, Wiring};
+use crate::race::Runner;
+use crate::{Inventory, SystemError, Wiring};
 
 pub(crate) fn strike(wiring: &Wiring, inventory: Arc<Inventory>) -> Result<Strike, SystemError> {
     let (mut runner, results) = (Runner::new(wiring)?, wiring.results.clone());

@@ -4,11 +4,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use lab::shop::{HOT_KEY_ORDERS, WRITERS, writer_of};
+use model::shop::{HOT_KEY_ORDERS, WRITERS, writer_of};
 
 use super::{Strike, Turn};
-use crate::shop::products::REGULAR;
-use crate::shop::{Inventory, Journal, Request};
+use crate::products::REGULAR;
+use crate::{Inventory, Journal, Request};
 
 const HOT_PRODUCT: &str = "camera";
 /// Each order takes its writer at least this long, so that the backlog can be seen.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::Strike;
-use crate::shop::{Journal, Mark, OrderService, Request, SystemError};
+use crate::{Journal, Mark, OrderService, Request, SystemError};
 
 pub(super) fn strike(journal: Arc<Journal>) -> Strike {
     Strike::new("Response lost; the customer retries", |press| async move {

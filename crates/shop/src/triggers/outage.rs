@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use lab::shop::Link;
+use model::shop::Link;
 
 use super::Strike;
 use super::press::Press;
-use crate::shop::{Health, Inspector, Results, ShopNetwork, SystemError, TargetedFault, Wiring};
+use crate::{Health, Inspector, Results, ShopNetwork, SystemError, TargetedFault, Wiring};
 
 pub(super) fn cut(link: Link, links: Links) -> Strike {
     let work = move |press| async move { links.cut(link, &press).await };

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tokio::sync::Notify;
 
 use super::Strike;
-use crate::shop::{Breakpoints, Inventory, OrderService, Point, Progress, Request, SystemError};
+use crate::{Breakpoints, Inventory, OrderService, Point, Progress, Request, SystemError};
 
 pub(crate) fn strike(
     inventory: Arc<Inventory>,

@@ -1,10 +1,10 @@
 //! Makes one event of an order unreadable, so that it becomes a dead letter.
 
-use lab::shop::Ordering;
+use model::shop::Ordering;
 
 use super::Strike;
-use crate::shop::schema::LAST_VERSION;
-use crate::shop::{ShopNetwork, SystemError, TargetedFault};
+use crate::schema::LAST_VERSION;
+use crate::{ShopNetwork, SystemError, TargetedFault};
 
 /// A poison message is refused while this many dead letters wait.
 const DEAD_LETTERS_MAX: u64 = 1_000;

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use lab::shop::{Action, Engines, Protections};
+use model::shop::{Action, Engines, Protections};
 use tokio::time::sleep;
 
 use super::check_settings;
-use crate::shop::workers::RECONNECT_EVERY;
-use crate::shop::{Audit, OrderService, Request, Results, Switches, SystemError, TargetedFault, Wiring};
+use crate::workers::RECONNECT_EVERY;
+use crate::{Audit, OrderService, Request, Results, Switches, SystemError, TargetedFault, Wiring};
 
 /// One use of a trigger.
 pub(super) struct Press {

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::shop::{Action, Link, ReadOutcome};
+use model::shop::{Action, Link, ReadOutcome};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::press::Press;
 use super::{Strike, Turn, misrouted};
-use crate::shop::reader::{Reader, select_view};
-use crate::shop::{
+use crate::reader::{Reader, select_view};
+use crate::{
     Breakpoints, Health, Journal, Mark, Point, Progress, Request, Results, ShopNetwork, SystemError, Wiring,
 };
 

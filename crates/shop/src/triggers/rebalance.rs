@@ -6,10 +6,10 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 use super::{Strike, Turn};
-use crate::bench::Bench;
-use crate::shop::schema::LAST_VERSION;
-use crate::shop::workers::RECONNECT_EVERY;
-use crate::shop::{Health, Progress, TargetedFault};
+use crate::schema::LAST_VERSION;
+use crate::workers::RECONNECT_EVERY;
+use crate::{Health, Progress, TargetedFault};
+use lab_runner::bench::Bench;
 
 /// A consumer that stalls for a rebalance goes on after this, even if no other has handled its event.
 const TAKEOVER_WAIT_MAX: Duration = Duration::from_mins(1);

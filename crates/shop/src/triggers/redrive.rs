@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{Strike, Turn};
-use crate::shop::{Messaging, SystemError};
+use crate::{Messaging, SystemError};
 
 pub(crate) fn strike(turn: Turn, messaging: Arc<Messaging>) -> Strike {
     Strike::new("Redrive of the dead letters", |press| async move {

@@ -4,18 +4,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::journal::event::{Record, Value};
-use lab::shop::{Action, AnomalyKind, Protection, Query, Repair, RepairSql, Rows, TableRow};
+use model::journal::event::{Record, Value};
+use model::shop::{Action, AnomalyKind, Protection, Query, Repair, RepairSql, Rows, TableRow};
 use tokio::time::timeout;
 
 use super::damage::{self, Damage, orders_of};
 use super::{Strike, Turn, misrouted};
-use crate::shop::reader::Reader;
-use crate::shop::schema::{count, order_of, query};
-use crate::shop::tables::unavailable;
-use crate::shop::{
-    Audit, Feed, Inspector, Messaging, Products, Progress, Results, Switches, SystemError, Wiring,
-};
+use crate::reader::Reader;
+use crate::schema::{count, order_of, query};
+use crate::tables::unavailable;
+use crate::{Audit, Feed, Inspector, Messaging, Products, Progress, Results, Switches, SystemError, Wiring};
 
 /// The most orders in one transaction, so that other writers do not wait long.
 const BATCH_MAX: usize = 100;

@@ -2,22 +2,22 @@
 
 use std::sync::Arc;
 
-use lab::shop::{Action, AnomalyKind, Ordering, REPLAY_ORDERS_MAX, ReplayTarget};
-use lab::spec::names::{SENT, WAITS};
+use model::shop::{Action, AnomalyKind, Ordering, REPLAY_ORDERS_MAX, ReplayTarget};
+use model::spec::names::{SENT, WAITS};
 
 use super::damage::{self, Damage, SETTLE_WAIT_MAX, orders_of};
 use super::{Strike, Turn, misrouted};
-use crate::backends::store::Custom;
-use crate::shop::audit::Reopened;
-use crate::shop::orders::event;
-use crate::shop::protections::version_check;
-use crate::shop::reader::Reader;
-use crate::shop::schema::{LAST_VERSION, count, event_id, order_of, query, text};
-use crate::shop::tables::unavailable;
-use crate::shop::validation::invalid;
-use crate::shop::{
+use crate::audit::Reopened;
+use crate::orders::event;
+use crate::protections::version_check;
+use crate::reader::Reader;
+use crate::schema::{LAST_VERSION, count, event_id, order_of, query, text};
+use crate::tables::unavailable;
+use crate::validation::invalid;
+use crate::{
     Audit, Feed, Health, Inspector, Journal, Mark, Messaging, Progress, Results, SystemError, Wiring,
 };
+use lab_runner::backends::store::Custom;
 
 pub(crate) async fn strike(action: Action, turn: Turn, replayer: Replayer) -> Result<Strike, SystemError> {
     let Action::Replay { into, order_id } = action else { return Err(misrouted(&action)) };
@@ -143,7 +143,7 @@ impl Replayer {
         &self,
         order: u64,
         statement: Custom,
-    ) -> Result<Vec<lab::journal::event::Record>, SystemError> {
+    ) -> Result<Vec<model::journal::event::Record>, SystemError> {
         self.journal.mark_statement(order, Mark::ReplayBegan, statement.sql.clone()).await;
         self.inspector.run(statement).await.map_err(unavailable)
     }

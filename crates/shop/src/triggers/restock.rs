@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use lab::shop::{Action, RESTOCK_AMOUNT};
+use model::shop::{Action, RESTOCK_AMOUNT};
 
 use super::{Strike, misrouted};
-use crate::shop::validation::within;
-use crate::shop::{Inventory, Products, SystemError};
+use crate::validation::within;
+use crate::{Inventory, Products, SystemError};
 
 const RESTOCK_DEFAULT: u64 = 100;
 

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use lab::shop::{Action, COUNTDOWN_S, PAYMENT_CHECK_MS, SALE_PAYMENT_CHECK_MS_DEFAULT, TICKETS};
+use model::shop::{Action, COUNTDOWN_S, PAYMENT_CHECK_MS, SALE_PAYMENT_CHECK_MS_DEFAULT, TICKETS};
 
 use super::{Strike, misrouted};
-use crate::shop::validation::within;
-use crate::shop::{Inventory, Products, Results, SystemError};
+use crate::validation::within;
+use crate::{Inventory, Products, Results, SystemError};
 
 const TICKETS_DEFAULT: u64 = 5;
 const COUNTDOWN_S_DEFAULT: u64 = 3;

@@ -5,8 +5,8 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
 use super::{Strike, Turn};
-use crate::bench::Bench;
-use crate::shop::{Health, TargetedFault};
+use crate::{Health, TargetedFault};
+use lab_runner::bench::Bench;
 
 /// How long a slow consumer stalls.
 const STALL: Duration = Duration::from_secs(2);

@@ -8,10 +8,10 @@ mod own_broker;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use engine::Priority;
-use engine::backends::broker::shop_brokers::ShopBrokers;
-use lab::shop::{BrokerState, KAFKA, OrderRequest, RABBITMQ, State};
-use lab::spec::dice::NamedRng;
+use lab_runner::Priority;
+use lab_runner::backends::broker::shop_brokers::ShopBrokers;
+use model::shop::{BrokerState, KAFKA, OrderRequest, RABBITMQ, State};
+use model::spec::dice::NamedRng;
 use serde_json::json;
 use tokio::process::Command;
 use tokio::time::sleep;

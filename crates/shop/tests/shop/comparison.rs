@@ -2,11 +2,11 @@
 
 use std::time::{Duration, Instant};
 
-use engine::Priority;
-use engine::shop::Limits;
-use lab::shop::comparison::{CHECK_MS, CLIENTS, CONTENDED, Comparison, Reason, SPREAD, STOCKS, WORKLOADS};
-use lab::shop::{Engines, Stock};
+use lab_runner::Priority;
+use model::shop::comparison::{CHECK_MS, CLIENTS, CONTENDED, Comparison, Reason, SPREAD, STOCKS, WORKLOADS};
+use model::shop::{Engines, Stock};
 use serde_json::json;
+use shop::Limits;
 use sqlx::Connection;
 use sqlx::postgres::PgConnectOptions;
 use test_support::OwnServer;

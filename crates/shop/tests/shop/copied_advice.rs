@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use lab::shop::AnomalyKind;
-use script::{Database, Options, Script, Verdict};
+use model::shop::AnomalyKind;
+use sql_check::{Database, Options, Script, Verdict};
 
 use crate::harness::postgres_url;
 
@@ -26,7 +26,7 @@ async fn assert_verdict(text: &str, database: Database, expected: Verdict) {
         ..Options::default()
     };
     let parsed = Script::parse(text, Some(database)).expect("a script");
-    let report = script::check(&parsed, &options, |_| ()).await.expect("a report").report;
+    let report = sql_check::check(&parsed, &options, |_| ()).await.expect("a report").report;
     assert_eq!(report.verdict, expected, "{text}\n{report:#?}");
 }
 

@@ -1,8 +1,8 @@
 //! Tests that an error of PostgreSQL around an order's commit neither loses nor repeats the order.
 
-use engine::shop::{Limits, SystemError};
-use lab::shop::OrderRequest;
+use model::shop::OrderRequest;
 use serde_json::json;
+use shop::{Limits, SystemError};
 use sqlx::Connection;
 
 use crate::harness::{Server, Shop, postgres_url};

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use engine::shop::Limits;
-use lab::shop::AnomalyKind::{self, *};
-use lab::shop::{Anomalies, Counters, FlowFrame, FlowTables, Frame, MarkKind, Protections, StepKind};
+use model::shop::AnomalyKind::{self, *};
+use model::shop::{Anomalies, Counters, FlowFrame, FlowTables, Frame, MarkKind, Protections, StepKind};
 use serde_json::json;
+use shop::Limits;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 

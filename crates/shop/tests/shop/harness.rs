@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::time::Duration;
 
-use engine::backends::broker::shop_brokers::ShopBrokers;
-use engine::shop::{Limits, System, Systems};
-use engine::{Config, Lab, Priority};
-use lab::journal::event::Value;
-use lab::shop::{Anomalies, Evidence, Frame, KAFKA, Notice, NoticeKind, RABBITMQ, Status};
+use lab_runner::backends::broker::shop_brokers::ShopBrokers;
+use lab_runner::{Config, Lab, Priority};
+use model::journal::event::Value;
+use model::shop::{Anomalies, Evidence, Frame, KAFKA, Notice, NoticeKind, RABBITMQ, Status};
 use serde_json::{Value as Json, json};
+use shop::{Limits, System, Systems};
 use tempfile::TempDir;
 use test_support::{NATS, POSTGRES, SharedServer, ZOOKEEPER};
 

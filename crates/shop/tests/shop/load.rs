@@ -2,11 +2,11 @@
 
 use std::time::{Duration, Instant};
 
-use engine::Priority;
-use engine::shop::{Limits, SystemError};
-use lab::shop::load::{BUFFER_DEPTH_MAX, Throttle};
-use lab::shop::{Settings, State, Traffic};
+use lab_runner::Priority;
+use model::shop::load::{BUFFER_DEPTH_MAX, Throttle};
+use model::shop::{Settings, State, Traffic};
 use serde_json::json;
+use shop::{Limits, SystemError};
 
 use crate::database_errors::execute;
 use crate::harness::{Server, Shop};

@@ -4,9 +4,9 @@ use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::shop::SystemError;
-use lab::shop::{Action, NoticeKind, OrderRequest, PlayState, State};
+use model::shop::{Action, NoticeKind, OrderRequest, PlayState, State};
 use serde_json::json;
+use shop::SystemError;
 use tempfile::TempDir;
 
 use crate::harness::Server;

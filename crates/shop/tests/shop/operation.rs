@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use engine::Priority;
-use engine::shop::{Limits, ORDERS_IN_FLIGHT_MAX, SystemError};
 use futures::future::join_all;
-use lab::journal::event::Value;
-use lab::shop::{Frame, OrderRequest, Settings, State};
+use lab_runner::Priority;
+use model::journal::event::Value;
+use model::shop::{Frame, OrderRequest, Settings, State};
 use serde_json::json;
+use shop::{Limits, ORDERS_IN_FLIGHT_MAX, SystemError};
 use sqlx::Connection;
 
 use crate::harness::{Server, Shop, number, postgres_url};

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use engine::shop::{Limits, SystemError};
 use futures::future::join_all;
-use lab::journal::event::Value;
-use lab::shop::{
+use model::journal::event::Value;
+use model::shop::{
     Action, BuyerState, FrameDetails, LEASES, OrderRequest, Race, RowFilter, StepKind, Stock, writer_of,
 };
 use serde_json::{Value as Json, json};
+use shop::{Limits, SystemError};
 use tokio::time::sleep;
 
 use crate::harness::{Server, Shop, number};

@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use engine::shop::Limits;
-use lab::shop::AnomalyKind::{self, *};
-use lab::shop::{
+use model::shop::AnomalyKind::{self, *};
+use model::shop::{
     Action, Anomalies, Link, NoticeKind, Protections, RANDOM_CUT, RANDOM_FAULTS, RANDOM_RESTORE, Status,
 };
 use serde_json::{Value as Json, json};
+use shop::Limits;
 
 use crate::harness::{Server, Shop, number, surplus};
 use crate::triggers::engines;
@@ -176,7 +176,7 @@ async fn repairs_leave_only_the_harmless_lost_events() {
 async fn a_restock_and_pruning_close_damage_and_keep_the_totals() {
     let server = Server::start(Limits { orders_kept: 4, ..Limits::default() }).await;
     let shop = server.shop(json!({ "protections": Protections::OFF })).await;
-    shop.outcome(Action::Crash { target: lab::shop::Process::Service }).await;
+    shop.outcome(Action::Crash { target: model::shop::Process::Service }).await;
     shop.outcome(Action::Duplicate {}).await;
     assert_eq!(shop.idle().await.orders_missing_events, 1);
     shop.change(json!({ "protections": Protections::ON.without(LostUpdates.protection()) })).await;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lab::journal::event::Value;
+use model::journal::event::Value;
 use serde_json::json;
 
 use crate::harness::Server;

@@ -1,11 +1,11 @@
 //! Damages a shop, and tests its checks, repairs and replays against a recount of the tables.
 
-use engine::shop::{Limits, SystemError};
 use futures::future::join_all;
-use lab::journal::event::Value;
-use lab::shop::AnomalyKind::{self, *};
-use lab::shop::{Action, ActionResult, Link, Process, Protections, READS_MAX, Repair, ReplayTarget};
+use model::journal::event::Value;
+use model::shop::AnomalyKind::{self, *};
+use model::shop::{Action, ActionResult, Link, Process, Protections, READS_MAX, Repair, ReplayTarget};
 use serde_json::{Value as Json, json};
+use shop::{Limits, SystemError};
 
 use crate::harness::{Row, Server, Shop, number, surplus};
 use crate::sequences::{Draws, drain, seeds};

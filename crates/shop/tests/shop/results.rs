@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use engine::shop::Limits;
-use lab::journal::event::Value;
-use lab::shop::{
+use model::journal::event::Value;
+use model::shop::{
     ActionResult, Anomalies, AnomalyKind, DEAD_LETTERS, FrameDetails, Protection, Protections, RESULTS_KEPT,
     RowFilter, TABLES, order_of_row,
 };
 use serde_json::{Value as Json, json};
+use shop::Limits;
 
 use crate::harness::{Row, Server, Shop, WAIT_MAX, number, surplus};
 

@@ -1,11 +1,11 @@
 //! Tests replicas, fencing, compensation, single writers, added partitions and the buffer. `triggers` runs each on all engines.
 
-use engine::shop::SystemError;
 use futures::future::join_all;
-use lab::shop::{
+use model::shop::{
     Action, ActionResult, HOT_KEY_ORDERS, OrderRequest, Protection, StepKind, Stock, TraceStep, writer_of,
 };
 use serde_json::{Value as Json, json};
+use shop::SystemError;
 
 use crate::harness::{Server, Shop, number};
 use crate::triggers::engines;

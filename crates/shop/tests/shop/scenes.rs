@@ -3,9 +3,9 @@
 use std::fmt::Write;
 
 use futures::future::join_all;
-use lab::journal::event::Sql;
-use lab::shop::scenes::{CHAPTERS, SceneSpec};
-use lab::shop::{
+use model::journal::event::Sql;
+use model::shop::scenes::{CHAPTERS, SceneSpec};
+use model::shop::{
     CodeLine, FrameDetails, Listing, OrderRequest, PlayState, ScenePlay, SceneRequest, StepKind, TraceStep,
 };
 use serde_json::{Value as Json, json};

@@ -1,9 +1,9 @@
 //! Plays seeded random sequences of all triggers and switches, and compares the audit with a recount of the tables.
 
-use engine::shop::SystemError;
-use lab::shop::{Action, Link, Ordering, Patch, Process, Protection, Protections, Status, Stock};
-use lab::spec::dice::NamedRng;
+use model::shop::{Action, Link, Ordering, Patch, Process, Protection, Protections, Status, Stock};
+use model::spec::dice::NamedRng;
 use serde_json::json;
+use shop::SystemError;
 
 use crate::harness::{Server, Shop};
 use crate::triggers::engines;

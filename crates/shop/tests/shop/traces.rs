@@ -1,11 +1,11 @@
 //! Compares the traces of orders, and the effects of held events, with the tables.
 
-use engine::shop::{Limits, SystemError};
-use lab::shop::{
+use model::shop::{
     Action, HELD_ORDERS_MAX, Protections, ProtectionsPatch, StepKind, TRACED_TRIGGERS, Trace, TraceFrame,
     TraceStep,
 };
 use serde_json::{Value as Json, json};
+use shop::{Limits, SystemError};
 
 use crate::harness::{Row, Server, Shop, WAIT_MAX, number};
 

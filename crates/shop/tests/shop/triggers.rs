@@ -1,7 +1,7 @@
 //! Fires every trigger with its protection off and on, on each combination of engines.
 
-use lab::journal::event::Event;
-use lab::shop::{AnomalyKind, Counters, Protection, Protections, Status};
+use model::journal::event::Event;
+use model::shop::{AnomalyKind, Counters, Protection, Protections, Status};
 use serde_json::{Value as Json, json};
 
 use crate::flow::{

@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use lab::shop::Listing;
-use lab::shop::scenes::SceneSpec;
-use script::{Database, Options, Script, Verdict, examples};
+use model::shop::Listing;
+use model::shop::scenes::SceneSpec;
+use sql_check::{Database, Options, Script, Verdict, examples};
 use test_support::POSTGRES;
 
 /// A part without which a fix breaks.
@@ -246,7 +246,7 @@ async fn expect_verdict(text: &str, database: Database, expected: Verdict) {
         ..Options::default()
     };
     let script = Script::parse(text, Some(database)).unwrap_or_else(|error| panic!("{error}\n{text}"));
-    let report = script::check(&script, &options, |_| ())
+    let report = sql_check::check(&script, &options, |_| ())
         .await
         .unwrap_or_else(|error| panic!("{error}\n{text}"))
         .report;

@@ -1,7 +1,7 @@
 //! Any text is parsed as a script, or refused at one of its lines, for every database.
 #![no_main]
 
-use script::{Database, Format, Script};
+use sql_check::{Database, Format, Script};
 
 libfuzzer_sys::fuzz_target!(|text: &str| {
     for database in Database::ALL {

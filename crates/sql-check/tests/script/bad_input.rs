@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use script::{Database, Failure, Options};
+use sql_check::{Database, Failure, Options};
 
 use crate::{fault, options, try_check, with_table};
 

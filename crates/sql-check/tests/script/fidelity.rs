@@ -1,8 +1,8 @@
 //! What runs as it would for a real client, and what makes a verdict undecided.
 
-use script::Database::{Mysql, Postgres, Sqlite};
-use script::Verdict::{Broken, Holds, Undecided};
-use script::{Database, Script, Verdict};
+use sql_check::Database::{Mysql, Postgres, Sqlite};
+use sql_check::Verdict::{Broken, Holds, Undecided};
+use sql_check::{Database, Script, Verdict};
 
 use crate::{check, with_table};
 

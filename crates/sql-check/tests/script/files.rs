@@ -1,6 +1,6 @@
 //! Dumps, migration files and `\i`.
 
-use script::{Database, Failure, Format, Script, ScriptError, Verdict};
+use sql_check::{Database, Failure, Format, Script, ScriptError, Verdict};
 
 use crate::{check, options};
 
@@ -23,7 +23,7 @@ async fn included_files_run_and_parse_again_without_the_files() {
     ];
     let first = parse(&format!("-- @setup\n\\i db/all.sql\n{SESSIONS}"), &files).unwrap();
     for script in [Script::parse_stored(first.text(), Format::Sql, None).unwrap(), first] {
-        let checked = script::check(&script, &options(), |_| ()).await.unwrap();
+        let checked = sql_check::check(&script, &options(), |_| ()).await.unwrap();
         assert_eq!(checked.report.verdict, Verdict::Holds);
         assert_eq!(checked.journal.unwrap().steps[0].line, 4);
     }
@@ -35,7 +35,7 @@ async fn an_error_in_an_included_file_names_the_file_and_its_line() {
         &format!("-- @setup\n\n\\i a.sql\n{SESSIONS}"),
         &[("a.sql", "create table t (n int);\ncreat x;")],
     );
-    let Err(Failure::Script(error)) = script::check(&script.unwrap(), &options(), |_| ()).await else {
+    let Err(Failure::Script(error)) = sql_check::check(&script.unwrap(), &options(), |_| ()).await else {
         panic!()
     };
     assert!(error.line == 3 && error.message.starts_with("in a.sql, line 2: "), "{error}");
@@ -86,7 +86,7 @@ async fn no_break_spaces_are_spaces_except_in_strings() {
         pasted("create table t (n int); -- it's pasted\n  insert into t values (unicode(' ') - 160);");
     let text = pasted(&format!("  -- @setup\n\\i a.sql\n{SESSIONS}"));
     let script = parse(&text, &[("a.sql", &schema)]).unwrap();
-    assert_eq!(script::check(&script, &options(), |_| ()).await.unwrap().report.verdict, Verdict::Holds);
+    assert_eq!(sql_check::check(&script, &options(), |_| ()).await.unwrap().report.verdict, Verdict::Holds);
 
     let error = parse(&pasted("-- @session a\n  select :nope;"), &[]).unwrap_err();
     assert_eq!((error.line, error.column), (2, 10));
@@ -98,7 +98,7 @@ async fn no_break_spaces_are_spaces_except_in_strings() {
 fn no_break_spaces_stay_in_postgresql_data() {
     for sql in ["select $$a~b$$, E'\\'~', \"a~b\"", "COPY public.t (name) FROM stdin;\na~b\n\\.\n"] {
         let sql = sql.replace('~', "\u{a0}");
-        assert_eq!(script::external::plain_spaces(&sql), sql);
+        assert_eq!(sql_check::external::plain_spaces(&sql), sql);
     }
 }
 

@@ -1,6 +1,6 @@
 //! Short scripts that would need a great deal of memory.
 
-use script::{Database, Options};
+use sql_check::{Database, Options};
 
 use crate::fault;
 
@@ -44,6 +44,6 @@ fn a_pasted_file_cannot_be_included_until_memory_is_full() {
         "\\i large\n".repeat(10_000),
         "x".repeat(100_000)
     );
-    let error = script::Script::parse(&text, None).unwrap_err();
+    let error = sql_check::Script::parse(&text, None).unwrap_err();
     assert!(error.message.contains("included too often"), "{error}");
 }

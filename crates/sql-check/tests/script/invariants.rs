@@ -1,6 +1,6 @@
 //! Invariants that SQLite or MySQL would take for true although they are mistaken.
 
-use script::{Database, Failure, Format, Script, Verdict};
+use sql_check::{Database, Failure, Format, Script, Verdict};
 
 use crate::{check, fault, options, with_table};
 
@@ -18,7 +18,8 @@ async fn a_misspelt_name_in_double_quotes_is_an_error() {
         Verdict::Holds
     );
     let query =
-        script::query("create table t (n int);".into(), r#"select "amount" from t"#.into(), &options()).await;
+        sql_check::query("create table t (n int);".into(), r#"select "amount" from t"#.into(), &options())
+            .await;
     assert!(matches!(query, Err(Failure::Script(error)) if error.message.contains("no such column")));
 }
 
@@ -59,5 +60,5 @@ fn a_comparison_of_numbers_is_no_number() {
 async fn the_script_of_a_journal_runs_as_it_did() {
     let text = with_invariant(r#"select count(*) from t where n = 2 and "yes" = 'yes'"#);
     let script = Script::parse_stored(&text, Format::Sql, Some(Database::Sqlite)).unwrap();
-    assert_eq!(script::check(&script, &options(), |_| ()).await.unwrap().report.verdict, Verdict::Holds);
+    assert_eq!(sql_check::check(&script, &options(), |_| ()).await.unwrap().report.verdict, Verdict::Holds);
 }

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use script::isolation::{self, Spec};
-use script::{Database, Failure, Options, Verdict};
+use sql_check::isolation::{self, Spec};
+use sql_check::{Database, Failure, Options, Verdict};
 
 use crate::{check, options};
 

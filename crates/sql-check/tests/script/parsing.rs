@@ -1,8 +1,8 @@
 //! The parsers of scripts and specs, without a database.
 
 use proptest::prelude::*;
-use script::isolation::Spec;
-use script::{Database, Format, Script, examples};
+use sql_check::isolation::Spec;
+use sql_check::{Database, Format, Script, examples};
 
 #[test]
 fn faults_have_a_place_and_a_cause() {

@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
-use script::{Database, Options, Report, Script};
+use sql_check::{Database, Options, Report, Script};
 
 use crate::{is_full_tier, options, try_check};
 
@@ -185,7 +185,7 @@ async fn skipping_visited_states_loses_none_on_mysql() {
 async fn cut_short(text: &str, reduce: bool, max_runs: u64) -> (Vec<String>, Option<usize>) {
     let script = Script::parse(&format!("{text}\n-- @invariant none\nselect 1 = 1"), None).unwrap();
     let options = Options { reduce, exhaustive: true, max_runs, ..options() };
-    let report = script::check(&script, &options, |_| ()).await.unwrap().report;
+    let report = sql_check::check(&script, &options, |_| ()).await.unwrap().report;
     (report.final_states, report.unfinished.and_then(|unfinished| unfinished.preemptions_covered))
 }
 

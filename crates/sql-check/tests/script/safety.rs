@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use script::{Database, Failure, Options, Script, Verdict};
+use sql_check::{Database, Failure, Options, Script, Verdict};
 use sqlx::{AssertSqlSafe, Connection, MySqlConnection, PgConnection};
 
 use crate::{check, fault, options, try_check, with_table};
@@ -152,7 +152,7 @@ async fn the_database_and_the_login_are_dropped_also_while_a_session_waits() {
     {
         let text = with_table(&format!("a x2\nselect {function};\nupdate t set n = 1;"));
         let script = Script::parse(&text, Some(database)).unwrap();
-        let played = script::play(&script, &untrusted(), &[0, 0, 1, 1]).await.unwrap().interleaving;
+        let played = sql_check::play(&script, &untrusted(), &[0, 0, 1, 1]).await.unwrap().interleaving;
         let name = played.steps[0].rows[0][0].clone().unwrap();
         assert!(name.starts_with("interleave_sql_") && !played.steps[3].finished);
         assert_eq!(leftovers(database, &name).await, 0);

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use script::{Database, Failure, Journal, Options, Replay, Script, Verdict, examples};
+use sql_check::{Database, Failure, Journal, Options, Replay, Script, Verdict, examples};
 
 use crate::{check, options, try_check, with_table};
 
@@ -64,11 +64,11 @@ async fn a_waiting_session_cannot_be_chosen_and_resumes_after_the_commit() {
     );
     for database in Database::ALL {
         let script = Script::parse(&text, Some(database)).unwrap();
-        let waiting = script::play(&script, &options(), &[0, 1]).await.unwrap().interleaving;
+        let waiting = sql_check::play(&script, &options(), &[0, 1]).await.unwrap().interleaving;
         assert_eq!((waiting.next, waiting.ending), (vec![0], None), "{database}");
         assert_eq!(waiting.steps[1].waits_for, Some(vec!["a".into()]), "{database}");
-        assert!(matches!(script::play(&script, &options(), &[0, 1, 1]).await, Err(Failure::Choice(_))));
-        let whole = script::play(&script, &options(), &[0, 1, 0, 1]).await.unwrap().interleaving;
+        assert!(matches!(sql_check::play(&script, &options(), &[0, 1, 1]).await, Err(Failure::Choice(_))));
+        let whole = sql_check::play(&script, &options(), &[0, 1, 0, 1]).await.unwrap().interleaving;
         assert!(whole.steps[2].implicit && whole.steps[2].sql == "commit");
         assert_eq!(
             (whole.steps[1].resumed_after, whole.steps[1].row_count),
@@ -85,7 +85,7 @@ async fn on_sqlite_a_transaction_that_has_read_fails_at_once_and_retries() {
         "w x2 retry 1\nbegin;\nselect n from t where id = 1 \\gset\nupdate t set n = :n + 1 where id = 1;\ncommit;",
     );
     let script = Script::parse(&text, None).unwrap();
-    let played = script::play(&script, &options(), &[0, 0, 0, 1, 1, 1, 1]).await.unwrap().interleaving;
+    let played = sql_check::play(&script, &options(), &[0, 0, 0, 1, 1, 1, 1]).await.unwrap().interleaving;
     assert_eq!(played.steps[5].error.as_ref().unwrap().code, "SQLITE_BUSY");
     assert_eq!((played.steps[5].waits_for.clone(), played.steps[6].attempt), (None, 2));
 }
@@ -184,15 +184,16 @@ async fn trigger_bodies_stay_whole() {
 #[tokio::test]
 async fn a_search_that_is_cut_short_never_holds() {
     let script = example("optimistic-locking-retry");
-    let limited = script::check(&script, &Options { max_runs: 2, ..options() }, |_| ()).await.unwrap().report;
+    let limited =
+        sql_check::check(&script, &Options { max_runs: 2, ..options() }, |_| ()).await.unwrap().report;
     assert_eq!((limited.verdict, limited.complete, limited.runs), (Verdict::Undecided, false, 2));
     let (options, seen) = (options(), Arc::new(Mutex::new(Vec::new())));
     let (cancel, log) = (options.cancel.clone(), Arc::clone(&seen));
-    let progress = move |progress: script::Progress| {
+    let progress = move |progress: sql_check::Progress| {
         log.lock().unwrap().push(progress.runs);
         cancel.cancel();
     };
-    let cancelled = script::check(&script, &options, progress).await.unwrap().report;
+    let cancelled = sql_check::check(&script, &options, progress).await.unwrap().report;
     assert_eq!((cancelled.verdict, seen.lock().unwrap().clone()), (Verdict::Undecided, vec![1]));
 }
 
@@ -201,7 +202,7 @@ async fn a_search_that_is_cut_short_never_holds() {
 async fn stress_runs_are_judged_too() {
     let one_order = Options { max_runs: 1, stress: 50, ..options() };
     let script = Script::parse(example("lost-update").text(), Some(Database::Postgres)).unwrap();
-    let script::Checked { report, journal } = script::check(&script, &one_order, |_| ()).await.unwrap();
+    let sql_check::Checked { report, journal } = sql_check::check(&script, &one_order, |_| ()).await.unwrap();
     assert_eq!((report.verdict, report.runs, report.stress_runs), (Verdict::Broken, 1, 50));
     let journal = Journal::from_lines(&journal.unwrap().to_lines()).unwrap();
     assert!(matches!(journal.replay(&options()).await, Err(Failure::Choice(_))));
@@ -211,7 +212,7 @@ async fn stress_runs_are_judged_too() {
 #[ignore = "needs MariaDB: ./dev test more"]
 async fn a_journal_is_judged_by_its_entries_and_replays() {
     for name in ["lost-update", "lost-update-read-committed", "lost-update-repeatable-read-mysql"] {
-        let journal = script::check(&example(name), &options(), |_| ()).await.unwrap().journal.unwrap();
+        let journal = sql_check::check(&example(name), &options(), |_| ()).await.unwrap().journal.unwrap();
         let lines = journal.to_lines();
         assert!(Journal::is_header(lines.as_bytes()));
         assert_eq!(Journal::from_lines(&lines).unwrap(), journal);

@@ -1,6 +1,6 @@
 //! Scripts without invariants, which are compared with their serial orders.
 
-use script::{Database, SERIAL_INVARIANT, Verdict, examples};
+use sql_check::{Database, SERIAL_INVARIANT, Verdict, examples};
 
 use crate::{check, with_table};
 

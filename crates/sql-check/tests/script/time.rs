@@ -1,8 +1,8 @@
 //! Deadlines and lock timeouts, which never pass during a run, and the assumption that they do not.
 
-use script::Database::{Mysql, Postgres, Sqlite};
-use script::Verdict::{Holds, Undecided};
-use script::{Database, Script};
+use sql_check::Database::{Mysql, Postgres, Sqlite};
+use sql_check::Verdict::{Holds, Undecided};
+use sql_check::{Database, Script};
 
 use crate::check;
 
@@ -29,9 +29,9 @@ fn script(database: Database, more: &str, session: &str) -> String {
 
 /// The doubt, if there is one. It needs only the first run.
 async fn doubt(database: Database, text: &str) -> Option<String> {
-    let options = script::Options { max_runs: 1, stress_hidden_steps: false, ..crate::options() };
+    let options = sql_check::Options { max_runs: 1, stress_hidden_steps: false, ..crate::options() };
     let script = Script::parse(text, Some(database)).unwrap();
-    let checked = script::check(&script, &options, |_| ()).await;
+    let checked = sql_check::check(&script, &options, |_| ()).await;
     let doubts = checked.unwrap_or_else(|failure| panic!("{failure}\n{text}")).report.doubts;
     doubts.into_iter().map(|doubt| doubt.message).find(|message| message.ends_with("-- @assume no-timeouts"))
 }

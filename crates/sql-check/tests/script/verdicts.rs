@@ -3,8 +3,8 @@
 use std::collections::HashSet;
 use std::path::Path;
 
-use script::examples::{self, Role};
-use script::{Database, Options, Verdict};
+use sql_check::examples::{self, Role};
+use sql_check::{Database, Options, Verdict};
 
 use crate::{check, options, try_check};
 

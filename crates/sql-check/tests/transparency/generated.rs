@@ -7,7 +7,7 @@ use proptest::prelude::Strategy;
 use proptest::sample::select;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
-use script::{Database, Options, Script, Step};
+use sql_check::{Database, Options, Script, Step};
 
 use crate::plain::{Plain, Rows};
 use crate::{check, options, unique};
@@ -214,7 +214,7 @@ async fn compare(database: Database, dialect: &Dialect, scripts: usize) {
         let plain = plainly(database, &setup, &sessions).await;
         let script = Script::parse(&text, Some(database)).unwrap();
         let played =
-            outcomes(&script::play(&script, &options, &report.choices).await.unwrap().interleaving.steps);
+            outcomes(&sql_check::play(&script, &options, &report.choices).await.unwrap().interleaving.steps);
         for (how, ours) in [("check", checked), ("play", played)] {
             let differs = ours.iter().zip(&plain).position(|(ours, plain)| ours != plain);
             let shown = differs.map(|index| (index, &ours[index], &plain[index]));

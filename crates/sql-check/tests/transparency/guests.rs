@@ -4,7 +4,7 @@ use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use script::{Database, Failure, Options, Script, Verdict};
+use sql_check::{Database, Failure, Options, Script, Verdict};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -43,7 +43,7 @@ async fn a_role_that_a_stranger_creates_meanwhile_stays() {
         }
     };
     let script = Script::parse(&text, Some(Database::Postgres)).unwrap();
-    let checking = tokio::spawn(async move { script::check(&script, &options(), progress).await });
+    let checking = tokio::spawn(async move { sql_check::check(&script, &options(), progress).await });
     tokio::task::spawn_blocking(move || has_started.recv().unwrap()).await.unwrap();
     admin.must(&format!("create role {role}")).await;
     go_on.send(()).unwrap();
@@ -79,7 +79,7 @@ async fn a_connection_pooler_is_named() {
     });
     let options = Options { postgres: Some(format!("{pooled}?sslmode=disable")), ..options() };
     let checked = try_check(SCRIPT, Database::Postgres, &options).await.unwrap_err();
-    let probed = script::probe(Database::Postgres, &options).await.unwrap_err();
+    let probed = sql_check::probe(Database::Postgres, &options).await.unwrap_err();
     for failure in [checked, probed] {
         assert!(matches!(&failure, Failure::Engine(why) if why.contains("connection pooler")), "{failure}");
     }
@@ -109,7 +109,7 @@ async fn hang(database: Database, marker: String) {
         std::io::stdin().lines().for_each(drop);
     };
     let script = Script::parse(&text, Some(database)).unwrap();
-    let checking = tokio::spawn(async move { script::check(&script, &untrusted(), progress).await });
+    let checking = tokio::spawn(async move { sql_check::check(&script, &untrusted(), progress).await });
     let _receiver =
         tokio::task::spawn_blocking(move || has_started.recv().map(|()| has_started)).await.unwrap();
     println!("\nscratch {}", find(database, &marker).await);
@@ -170,7 +170,7 @@ async fn the_next_check_sweeps_what_a_killed_one_left_and_nothing_else() {
         // The server needs a moment to notice the closed connections.
         let swept = async {
             while leftovers(database, &name).await > 0 {
-                script::probe(database, &options()).await.unwrap();
+                sql_check::probe(database, &options()).await.unwrap();
             }
         };
         tokio::time::timeout(Duration::from_secs(60), swept).await.unwrap();

@@ -2,7 +2,7 @@
 
 use futures::TryStreamExt;
 use rusqlite::types::ValueRef;
-use script::Database;
+use sql_check::Database;
 use sqlx::mysql::MySqlConnectOptions;
 use sqlx::postgres::PgConnectOptions;
 use sqlx::{AssertSqlSafe, ConnectOptions, Connection, Either, Executor, MySqlConnection, PgConnection, Row};

@@ -6,8 +6,8 @@ use std::ops::ControlFlow;
 use fallible_iterator::FallibleIterator;
 use postgres_protocol::message::backend::Message;
 use postgres_protocol::message::frontend;
-use script::external::{Analyzer, Connector, ExternalDatabase, Role};
-use script::{Database, Failure, Options, Script, Verdict};
+use sql_check::external::{Analyzer, Connector, ExternalDatabase, Role};
+use sql_check::{Database, Failure, Options, Script, Verdict};
 use sqlx_core::bytes::BytesMut;
 use sqlx_core::net::{BufferedSocket, Socket};
 
@@ -285,7 +285,7 @@ async fn a_database_that_cannot_be_dropped_costs_a_note_and_not_the_verdict() {
         let script = Script::parse(text, Some(Database::Postgres)).unwrap();
         let url = format!("{}?application_name={marker}", options.postgres.as_ref().unwrap());
         let options = Options { postgres: Some(url), ..options };
-        let checking = tokio::spawn(async move { script::check(&script, &options, progress).await });
+        let checking = tokio::spawn(async move { sql_check::check(&script, &options, progress).await });
         tokio::task::spawn_blocking(move || has_started.recv().unwrap()).await.unwrap();
         let mut admin = Plain::admin(Database::Postgres).await;
         let find = format!("select datname from pg_stat_activity where application_name = '{marker}'");

@@ -1,6 +1,6 @@
 //! Restored rows. Each setup stores a random number, so all runs end in one state only if it ran once.
 
-use script::{Database, Options, Verdict};
+use sql_check::{Database, Options, Verdict};
 
 use crate::{as_owner, check, options, untrusted};
 

@@ -1,6 +1,6 @@
 //! Locks, settings and deadlocks of the sessions' connections.
 
-use script::{Database, Options, Script, Verdict};
+use sql_check::{Database, Options, Script, Verdict};
 
 use crate::plain::Plain;
 use crate::{check, options, unique, untrusted};
@@ -29,7 +29,7 @@ async fn a_named_lock_of_another_client_is_not_the_scripts() {
     let call = format!("get_lock(concat('{name}', ''), 0)");
     let text = format!("-- @setup\n{TABLE}\n-- @session a x2\nselect {call};\nselect 1;");
     let script = Script::parse(&text, Some(Database::Mysql)).unwrap();
-    let steps = script::play(&script, &options(), &[0, 1]).await.unwrap().interleaving.steps;
+    let steps = sql_check::play(&script, &options(), &[0, 1]).await.unwrap().interleaving.steps;
     let got = Vec::from_iter(steps.iter().map(|step| step.rows[0][0].as_deref()));
     assert_eq!((got, &steps[0].columns), (vec![Some("1"), Some("0")], &vec![call]));
 }
@@ -69,7 +69,7 @@ async fn the_first_waiter_of_a_deadlock_may_be_its_victim() {
     let report = check(&text, Database::Postgres, &untrusted()).await;
     assert_eq!(report.verdict, Verdict::Broken);
     let script = Script::parse(&text, Some(Database::Postgres)).unwrap();
-    let played = script::play(&script, &options(), &report.choices).await.unwrap().interleaving;
+    let played = sql_check::play(&script, &options(), &report.choices).await.unwrap().interleaving;
     for steps in [report.counterexample, played.steps] {
         let failed = steps.iter().filter_map(|step| Some((&*step.session, &*step.error.as_ref()?.code)));
         assert_eq!(Vec::from_iter(failed), [("interest", "40P01")]);

@@ -3,9 +3,9 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use check_report::exercise::Grade;
 use parking_lot::{Mutex, MutexGuard};
-use script::Verdict;
-use script_report::exercise::Grade;
+use sql_check::Verdict;
 
 use crate::exercises::{Exercise, Handler};
 

@@ -6,8 +6,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use check_report::exercise::QueuePlace;
 use parking_lot::{Mutex, MutexGuard};
-use script_report::exercise::QueuePlace;
 use tokio::sync::Notify;
 use uuid::Uuid;
 

@@ -51,8 +51,8 @@ impl Batch {
 
 #[cfg(test)]
 mod tests {
-    use lab::journal::event::{Entry, Event};
-    use lab::journal::wire::Frame;
+    use model::journal::event::{Entry, Event};
+    use model::journal::wire::Frame;
 
     use super::*;
 

@@ -1,7 +1,7 @@
 //! Writes the counters, gauges and anomalies of the dashboard's systems, labelled with each system's id.
 
-use engine::shop::{System, Systems};
-use lab::shop::{AnomalyKind, Sample, Status};
+use model::shop::{AnomalyKind, Sample, Status};
+use shop::{System, Systems};
 
 use super::Families;
 

@@ -1,6 +1,6 @@
 //! Describes the constraints that handlers enforce on query parameters declared as text.
 
-use lab::journal::event::ENTRIES_MAX;
+use model::journal::event::ENTRIES_MAX;
 use serde_json::{Value, json};
 
 use crate::api::calls::Call;

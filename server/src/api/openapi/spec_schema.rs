@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use engine::content::catalog::Missing;
-use lab::spec::{DURATION_MS_MAX, INJECTED_FAULTS_MAX, OPERATIONS_MAX};
+use lab_runner::content::catalog::Missing;
+use model::spec::{DURATION_MS_MAX, INJECTED_FAULTS_MAX, OPERATIONS_MAX};
 use serde_json::{Map, Value, json};
 
 /// The fields of a spec's `engine` object.
@@ -14,7 +14,7 @@ const LOCATION_PATTERN: &str = "^[^/]+/[^#]+#[0-9]+(@[0-9]+)?$";
 /// Derives the request schema from the response schemas. Every field is optional, and unknown fields are forbidden.
 pub(super) fn spec(schemas: &Map<String, Value>) -> Option<Value> {
     let mut draft = with_optional_fields(schemas.get("Spec")?, "A spec. Omitted fields take their defaults.");
-    let catalog = engine::content::catalog::catalog(Missing::default());
+    let catalog = lab_runner::content::catalog::catalog(Missing::default());
     let fields = &mut draft["properties"];
     fields["engine"] =
         with_optional_fields(schemas.get("Engines")?, "The database, broker and lock service.");

@@ -169,7 +169,7 @@ pub(crate) const PIN: Call = Call {
     refusals: &["no-such-run", "not-yours", "pins-full", "no-room"],
     limits: &[Limit {
         name: "bytes of specs and compressed entries in pinned runs",
-        max: engine::PINNED_BYTES_MAX.unsigned_abs(),
+        max: lab_runner::PINNED_BYTES_MAX.unsigned_abs(),
         text: "This is half of the journal's capacity. Further pins are rejected with pins-full.",
     }],
     handler: || put(pin),

@@ -1,10 +1,10 @@
 //! Reads the JSON bodies of the calls on scripts, and describes them for OpenAPI.
 
 use axum::extract::Request;
-use script::limits::SCRIPT_BYTES_MAX;
-use script::{Database, Script};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
+use sql_check::limits::SCRIPT_BYTES_MAX;
+use sql_check::{Database, Script};
 use text::clip;
 
 use crate::http::json_body;

@@ -2,7 +2,7 @@
 
 use axum::http::Method;
 use axum::routing::{delete, get, post};
-use script::limits::{RUNS_DEFAULT, SCRIPT_BYTES_MAX};
+use sql_check::limits::{RUNS_DEFAULT, SCRIPT_BYTES_MAX};
 
 use super::databases::PROBE_AGE_MAX;
 use super::runner::{ADMITTED_MAX, GUEST_TIME_MAX, GUESTS_RUNNING_MAX, RUNNING_MAX, TIME_MAX, WAIT_MAX};

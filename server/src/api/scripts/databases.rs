@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use script::Database;
 use serde::Serialize;
+use sql_check::Database;
 use tokio::sync::Mutex;
 
 use super::runner::{Caller, Runner};
@@ -53,7 +53,7 @@ async fn probe(runner: &Runner, database: Database) -> Result<String, String> {
     let options = runner.options();
     // In a task, so that only one probe runs at a time even if its caller disconnects.
     let task = runner.tasks.spawn(async move {
-        let result = script::probe(database, &options).await.map_err(|failure| failure.to_string());
+        let result = sql_check::probe(database, &options).await.map_err(|failure| failure.to_string());
         *latest = Some(Probe { at: Instant::now(), result: result.clone() });
         result
     });

@@ -4,11 +4,11 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use engine::Lab;
-use engine::runs::PostgresState;
-use lab::spec::FieldError;
+use lab_runner::Lab;
+use lab_runner::runs::PostgresState;
+use model::spec::FieldError;
 use parking_lot::{Mutex, MutexGuard};
-use script::{Database, Failure, Options, Pool, Progress};
+use sql_check::{Database, Failure, Options, Pool, Progress};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;

@@ -1,6 +1,6 @@
 //! Writes the API's text about actions from the triggers' descriptions, at compile time.
 
-use lab::shop::{Action, Trigger};
+use model::shop::{Action, Trigger};
 
 /// A longer text does not compile.
 const BYTES_MAX: usize = 1_024;

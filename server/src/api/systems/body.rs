@@ -5,8 +5,8 @@
 use std::sync::LazyLock;
 
 use axum::extract::Request;
-use lab::shop::{Action, OrderRequest, Patch, SceneRequest, Settings};
-use lab::spec::{FieldError, FieldErrors};
+use model::shop::{Action, OrderRequest, Patch, SceneRequest, Settings};
+use model::spec::{FieldError, FieldErrors};
 use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
 use serde::de::DeserializeOwned;

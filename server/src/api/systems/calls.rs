@@ -2,11 +2,11 @@
 
 use axum::http::Method;
 use axum::routing::{delete, get, patch, post};
-use engine::shop::{ORDERS_IN_FLIGHT_MAX, OUTBOX_DEPTH_MAX, SYSTEMS_MAX, UNWATCHED_MAX};
-use lab::shop::{
+use model::shop::{
     CUSTOMER_CHARS_MAX, HELD_ORDERS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, ORDERS_PER_S, RESULT_ORDERS_MAX,
     RESULTS_KEPT, TABLE_ROWS_MAX, TRACED_TRIGGERS,
 };
+use shop::{ORDERS_IN_FLIGHT_MAX, OUTBOX_DEPTH_MAX, SYSTEMS_MAX, UNWATCHED_MAX};
 
 use super::act_text::ACT_TEXT;
 use super::owners::{
@@ -194,10 +194,14 @@ pub const ACT: Call = Call {
         },
         Limit {
             name: "orders in a replay",
-            max: lab::shop::REPLAY_ORDERS_MAX as u64,
+            max: model::shop::REPLAY_ORDERS_MAX as u64,
             text: "Beyond that, the result's `truncated` is true.",
         },
-        Limit { name: "partitions", max: lab::shop::PARTITIONS_MAX, text: "More are refused: not-possible." },
+        Limit {
+            name: "partitions",
+            max: model::shop::PARTITIONS_MAX,
+            text: "More are refused: not-possible.",
+        },
     ],
     handler: || post(act),
 };

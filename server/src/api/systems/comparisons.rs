@@ -5,9 +5,9 @@ use axum::extract::{Path, Request, State};
 use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::response::IntoResponse;
 use axum::routing::{get, post};
-use engine::Priority;
-use engine::shop::COMPARISON_ROW_TIME;
-use lab::shop::comparison::{Comparison, KEPT};
+use lab_runner::Priority;
+use model::shop::comparison::{Comparison, KEPT};
+use shop::COMPARISON_ROW_TIME;
 use text::clip;
 
 use super::calls::{json, ok};

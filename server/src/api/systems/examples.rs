@@ -83,7 +83,7 @@ pub(super) const FRAME: &str = r#"{
 
 #[cfg(test)]
 mod tests {
-    use lab::shop::{
+    use model::shop::{
         Action, ActionResult, Evidence, Frame, Held, MarkedRows, OrderPlaced, OrderRequest, Patch, Settings,
         Status, Trace,
     };
@@ -102,7 +102,7 @@ mod tests {
         from_str::<MarkedRows>(ROWS).expect("rows");
         from_str::<ActionResult>(RESULT).expect("a result");
         from_str::<Trace>(TRACE).expect("a trace");
-        from_str::<lab::shop::BrokerState>(BROKER).expect("a broker's state");
+        from_str::<model::shop::BrokerState>(BROKER).expect("a broker's state");
         from_str::<Held>(HELD).expect("held events");
         from_str::<Evidence>(EVIDENCE).expect("evidence");
         from_str::<Frame>(FRAME).expect("a frame");

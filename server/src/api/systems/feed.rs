@@ -7,9 +7,9 @@ use axum::extract::ws::rejection::WebSocketUpgradeRejection;
 use axum::extract::ws::{WebSocketUpgrade, close_code};
 use axum::http::HeaderMap;
 use axum::response::Response;
-use engine::shop::Watcher;
-use lab::shop::Frame;
-use lab::shop::load::{PAGE_HIDDEN, PAGE_VISIBLE};
+use model::shop::Frame;
+use model::shop::load::{PAGE_HIDDEN, PAGE_VISIBLE};
+use shop::Watcher;
 use tokio_util::sync::CancellationToken;
 
 use super::{FLAG, Found};

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use axum::http::HeaderMap;
-use engine::shop::{System, Systems};
 use parking_lot::{Mutex, MutexGuard};
+use shop::{System, Systems};
 use uuid::Uuid;
 
 use crate::api::token::Session;

@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::Path;
 use axum::http::Method;
 use axum::routing::get;
-use lab::shop::{AnomalyKind, Check, OrderView, READ_WAIT_MS_MAX, READS_MAX, TABLE_ROWS_MAX};
+use model::shop::{AnomalyKind, Check, OrderView, READ_WAIT_MS_MAX, READS_MAX, TABLE_ROWS_MAX};
 use text::clip;
 
 use super::calls::{json, ok};

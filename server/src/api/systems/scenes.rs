@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, Method, StatusCode};
 use axum::routing::{get, post};
-use lab::shop::{ScenePlay, SceneRequest};
+use model::shop::{ScenePlay, SceneRequest};
 
 use super::calls::{json, ok};
 use super::{Found, Owned, body, take_over};

@@ -2,9 +2,9 @@
 
 use app::parts::step_view::plain_wrong_value;
 use app::words::step_view::expected;
-use script::{Cause, Report, Step, StepError, Table, Verdict};
-use script_report::exercise::Grade;
+use check_report::exercise::Grade;
 use serde::{Deserialize, Serialize};
+use sql_check::{Cause, Report, Step, StepError, Table, Verdict};
 use text::clip_to;
 
 /// The most characters of an attempt's SQL, and of any other text of it.

@@ -4,9 +4,9 @@ use std::path::Path;
 
 use app::parts::challenge::play_address;
 use app::state::draft::CHALLENGE_KEY;
-use script::text::paste_mistake;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
+use sql_check::text::paste_mistake;
 
 use super::{PAGES, STOPS_MAX, Stop, Talk};
 use crate::class::links::{LABS, LESSONS};

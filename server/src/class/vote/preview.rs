@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use app::pages::recording::{Recording, deciding_seq};
 use app::sql::filled;
-use engine::{Error, Lab};
-use lab::journal::event::{Entry, Event};
-use lab::spec::catalog::Catalog;
-use lab::spec::{Pace, Spec};
+use lab_runner::{Error, Lab};
 use leptos::prelude::*;
+use model::journal::event::{Entry, Event};
+use model::spec::catalog::Catalog;
+use model::spec::{Pace, Spec};
 use tokio::time::timeout;
 
 use super::views::Answering;

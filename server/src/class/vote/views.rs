@@ -3,13 +3,13 @@
 use app::parts::predict::Guess;
 use app::state::draft::{PICTURE_KEY, PRESENTED, START_KEY};
 use app::words::{ORDER, summary};
-use lab::journal::verdict::Verdict;
-use lab::journal::wire::{RunSummary, View};
-use lab::spec::catalog::Catalog;
-use lab::spec::query::workbench_address;
-use lab::spec::schedule::Choice;
-use lab::spec::{FaultKind, InjectedFault, Spec};
 use leptos::prelude::*;
+use model::journal::verdict::Verdict;
+use model::journal::wire::{RunSummary, View};
+use model::spec::catalog::Catalog;
+use model::spec::query::workbench_address;
+use model::spec::schedule::Choice;
+use model::spec::{FaultKind, InjectedFault, Spec};
 
 use super::super::ballot::{Question, choice_of};
 use super::{ASK, FROM_WALL, RUN, SEE, wording};
@@ -91,7 +91,7 @@ fn fact_list(spec: &Spec, catalog: &Catalog) -> AnyView {
 /// The facts needed for a prediction: the workload, the faults and the interleaving.
 fn facts(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     // Omit crashes of actors that this strategy does not have, such as the relay.
-    let (mut spec, actors) = (spec.clone(), engine::actors(spec));
+    let (mut spec, actors) = (spec.clone(), lab_runner::actors(spec));
     spec.hardships
         .retain(|hardship| hardship.kind != FaultKind::Crash || actors.contains(&hardship.at.actor));
     let mut facts = summary::facts(&spec, catalog);

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use clap::builder::RangedU64ValueParser;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, FromArgMatches};
-use script::limits::RUNS_DEFAULT;
-use script::{Database, Options};
+use sql_check::limits::RUNS_DEFAULT;
+use sql_check::{Database, Options};
 
 use crate::cli::arguments::{EngineArguments, StatementArguments};
 

@@ -1,6 +1,6 @@
 //! Chooses the database of a script without `@database`, and tells a user who may have meant a server if it is SQLite.
 
-use script::{Database, Failure};
+use sql_check::{Database, Failure};
 
 use crate::cli::exit;
 use crate::support::engines::Engines;

@@ -4,9 +4,9 @@ use std::fs::File;
 use std::io::{self, BufRead};
 use std::path::Path;
 
-use script::limits::JOURNAL_BYTES_MAX;
-use script::{ERROR_INVARIANT, Ending, Journal, Options, Replay, SERIAL_INVARIANT, Verdict};
 use serde_json::json;
+use sql_check::limits::JOURNAL_BYTES_MAX;
+use sql_check::{ERROR_INVARIANT, Ending, Journal, Options, Replay, SERIAL_INVARIANT, Verdict};
 
 use super::summary;
 use crate::cli::arguments::{JudgeArguments, ReplayArguments};

@@ -1,7 +1,7 @@
 //! The text that `check` and `judge` print about a script.
 
-use script::text::row;
-use script::{
+use sql_check::text::row;
+use sql_check::{
     Cause, ERROR_INVARIANT, Ending, ErrorExample, Explanation, Journal, Report, Step, Table, Verdict,
 };
 use text::{counted, one_line};

@@ -1,7 +1,7 @@
 //! An interleaving as a table with one column for each session.
 
-use script::text::row;
-use script::{Step, is_folded};
+use sql_check::text::row;
+use sql_check::{Step, is_folded};
 use text::{clip_to, counted, one_line, split_line};
 
 /// The width that the columns share, unless `COLUMNS` gives another.

@@ -3,18 +3,18 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use engine::Lab;
-use lab::journal::event::{Entry, Event, Value};
-use lab::journal::verdict::Verdict;
-use lab::shop::scenes::SceneSpec;
-use lab::spec::catalog::Catalog;
-use lab::spec::names::{
+use lab_runner::Lab;
+use model::journal::event::{Entry, Event, Value};
+use model::journal::verdict::Verdict;
+use model::shop::scenes::SceneSpec;
+use model::spec::catalog::Catalog;
+use model::spec::names::{
     CANCELLED, CONFIRMED, DECLINED, NOTHING, OPEN, PARCELS, PAYMENTS, RESERVATIONS, TAKEN,
 };
-use lab::spec::{Pace, Spec};
-use lab::story::Explainer;
-use lab::teaching::lesson::Fact;
-use lab::teaching::lesson_file::{LessonFile, Picture, Question, check_name};
+use model::spec::{Pace, Spec};
+use model::story::Explainer;
+use model::teaching::lesson::Fact;
+use model::teaching::lesson_file::{LessonFile, Picture, Question, check_name};
 
 use super::names::valid_spec;
 use super::{Mistake, at};

@@ -2,7 +2,7 @@
 
 use std::slice::from_ref;
 
-use lab::teaching::lesson_file::LessonFile;
+use model::teaching::lesson_file::LessonFile;
 
 use super::{Mistake, at};
 

@@ -1,12 +1,12 @@
 //! Checks a lesson without running it: its limits, and that each name in it exists.
 
 use app::words::recipes::RECIPES;
-use lab::shop::scenes::SceneSpec;
-use lab::spec::Spec;
-use lab::spec::catalog::Catalog;
-use lab::spec::schedule::NETWORK;
-use lab::teaching::lesson::Fact;
-use lab::teaching::lesson_file::{LessonFile, NextKind, Question, Run, check_name};
+use model::shop::scenes::SceneSpec;
+use model::spec::Spec;
+use model::spec::catalog::Catalog;
+use model::spec::schedule::NETWORK;
+use model::teaching::lesson::Fact;
+use model::teaching::lesson_file::{LessonFile, NextKind, Question, Run, check_name};
 
 use super::{Mistake, at};
 use crate::exercises::Library;
@@ -108,7 +108,7 @@ fn check_fact(fact: &Fact, spec: &Spec, catalog: &Catalog) -> Result<(), String>
             check_name("invariant", invariant, scenario.into_iter().flat_map(|card| &card.invariants))
         }
         Fact::Times { actor, .. } | Fact::Found { actor, .. } if !actor.is_empty() => {
-            check_name("actor", actor, engine::actors(spec))
+            check_name("actor", actor, lab_runner::actors(spec))
         }
         _ => Ok(()),
     }
@@ -128,7 +128,8 @@ pub(super) fn valid_spec(run: &Run, key: &str, catalog: &Catalog) -> Result<Spec
     };
     let field = if run.link.is_some() { "link" } else { "given" };
     let key = format!("{key}.run.{field}");
-    let spec = engine::content::lessons::spec(run, catalog).and_then(validate).map_err(at(key.as_str()))?;
+    let spec =
+        lab_runner::content::lessons::spec(run, catalog).and_then(validate).map_err(at(key.as_str()))?;
     // A run skips the steps of an unknown actor. A link may have kept those of another strategy.
     if run.link.is_none() {
         check_actors(&spec).map_err(at(key.as_str()))?;
@@ -137,7 +138,7 @@ pub(super) fn valid_spec(run: &Run, key: &str, catalog: &Catalog) -> Result<Spec
 }
 
 fn check_actors(spec: &Spec) -> Result<(), String> {
-    let actors = engine::actors(spec);
+    let actors = lab_runner::actors(spec);
     for choice in spec.schedule.choices().iter().filter(|choice| choice.actor != NETWORK) {
         check_name("actor", &choice.actor, &actors)?;
     }
@@ -146,6 +147,6 @@ fn check_actors(spec: &Spec) -> Result<(), String> {
 
 /// A sentence to append to a refusal if the question's link has an unknown actor, which may be its cause.
 pub(super) fn actor_hint(run: &Run, catalog: &Catalog) -> Option<String> {
-    let spec = engine::content::lessons::spec(run, catalog).ok()?;
+    let spec = lab_runner::content::lessons::spec(run, catalog).ok()?;
     check_actors(&spec).err().map(|reason| format!(" The run skips a step of run.link: {reason}"))
 }

@@ -2,20 +2,20 @@
 
 use std::time::{Duration, Instant};
 
-use lab::checks;
-use lab::journal::event::{Entry, Event};
-use lab::journal::verdict::Ruling;
-use lab::spec::catalog::{Catalog, GuaranteeValue, Setting, StrategyCard};
-use lab::spec::schedule::Schedule;
-use lab::spec::{Pace, Spec};
-use lab::teaching::proof::Proof;
+use model::checks;
+use model::journal::event::{Entry, Event};
+use model::journal::verdict::Ruling;
+use model::spec::catalog::{Catalog, GuaranteeValue, Setting, StrategyCard};
+use model::spec::schedule::Schedule;
+use model::spec::{Pace, Spec};
+use model::teaching::proof::Proof;
 
 use super::super::exit::Failure;
 use super::super::headless::Headless;
 use super::super::{progress, say};
 
 /// The setting for the lifetime of a relay.
-const RELAY_LIFETIME_MS: &str = lab::spec::knobs::RELAY_KILLED_MS;
+const RELAY_LIFETIME_MS: &str = model::spec::knobs::RELAY_KILLED_MS;
 /// The setting for the number of relays.
 const RELAYS: &str = "relays";
 /// The load: services that place orders and change them, and a relay that publishes row by row.

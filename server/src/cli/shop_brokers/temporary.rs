@@ -6,15 +6,15 @@
 use std::process::Stdio;
 use std::time::Duration;
 
-use lab::shop::KAFKA;
+use model::shop::KAFKA;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader};
 use tokio::process::{Child, Command};
 use tokio::time::timeout;
 
 use crate::cli::warn;
 
-const KAFKA_SCRIPT: &str = include_str!("../../../engine/throwaway-kafka.sh");
-const RABBITMQ_SCRIPT: &str = include_str!("../../../engine/throwaway-rabbitmq.sh");
+const KAFKA_SCRIPT: &str = include_str!("../../../../crates/test-support/throwaway-kafka.sh");
+const RABBITMQ_SCRIPT: &str = include_str!("../../../../crates/test-support/throwaway-rabbitmq.sh");
 const OUTPUT_BYTES_MAX: u64 = 16 * 1024;
 const START_TIMEOUT: Duration = Duration::from_secs(180);
 const REMOVE_TIMEOUT: Duration = Duration::from_secs(30);

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clap::Args;
 use clap::builder::RangedU64ValueParser;
-use script::limits::RUNS_DEFAULT;
+use sql_check::limits::RUNS_DEFAULT;
 
 use crate::cli::arguments::{EngineArguments, seconds};
 
@@ -91,7 +91,7 @@ pub(crate) struct TestArguments {
 mod tests {
     use clap::FromArgMatches;
 
-    use service::Options;
+    use service_test::Options;
 
     use super::*;
 

@@ -10,8 +10,8 @@ use app::parts::timeline::{Timeline, TimelineView};
 use app::words::{playground as words, step_view};
 use leptos::nonce::Nonce;
 use leptos::prelude::*;
-use script::{Cause, Verdict};
-use service::{Output, Tested};
+use service_test::{Output, Tested};
+use sql_check::{Cause, Verdict};
 
 use super::outcome::Outcome;
 use super::text;
@@ -242,7 +242,7 @@ fn notes(title: &'static str, lines: Vec<String>) -> Option<AnyView> {
 mod tests {
     use std::time::Duration;
 
-    use script::{Ending, InvariantResult, Step, Table};
+    use sql_check::{Ending, InvariantResult, Step, Table};
 
     use super::*;
 
@@ -307,7 +307,7 @@ mod tests {
             explanation: None,
         };
         assert_is_text(&render(steps(lanes.trace(), "test-lanes", None)));
-        let roles = [service::StepRole::Receive(vec![1])];
+        let roles = [service_test::StepRole::Receive(vec![1])];
         assert_is_text(&render(picture(
             timeline::of(&lanes::Lanes { roles: &roles, ..lanes }, None, true).unwrap(),
         )));

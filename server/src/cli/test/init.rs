@@ -78,7 +78,7 @@ pub(super) fn init(path: &Path, arguments: &TestArguments) -> Result<Exit, Failu
     };
     let compose =
         compose.or_else(|| Some(Compose { root: project.as_ref()?.folder.clone(), files: Vec::new() }));
-    let is_guarded = service::guard_obstacle().is_none();
+    let is_guarded = service_test::guard_obstacle().is_none();
     let system = compose.as_ref().map(|compose| system::plan(compose, &folder, is_guarded)).transpose();
     let system = system.map_err(|Problem(place, message)| {
         let place = place.shown(&std::env::current_dir().unwrap_or_default());
@@ -278,7 +278,7 @@ fn worker_lines(project: Option<&Project>, variables: &BTreeMap<String, &str>) -
 
 #[cfg(test)]
 mod tests {
-    use service::TestFile;
+    use service_test::TestFile;
 
     use super::*;
 

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use script::Verdict;
-use script::limits::FILE_BYTES_MAX as SQL_BYTES_MAX;
 use serde_json::{Value, json};
-use service::{FILE_BYTES_MAX, TestFile, Tested};
+use service_test::{FILE_BYTES_MAX, TestFile, Tested};
+use sql_check::Verdict;
+use sql_check::limits::FILE_BYTES_MAX as SQL_BYTES_MAX;
 
 use super::text::{Style, without_colours};
 use crate::cli::exit::{Exit, Failure};
@@ -121,19 +121,19 @@ pub(super) fn load_saved_run(path: &Path) -> Result<String, Failure> {
         .map_err(|error| Failure::usage(format!("{} {error}.", shown(path))))
 }
 
-pub(super) fn failure(failure: script::Failure, path: &Path, engines: &Engines) -> Failure {
+pub(super) fn failure(failure: sql_check::Failure, path: &Path, engines: &Engines) -> Failure {
     let (exit, sentence) = match &failure {
         // The lines after the first are the service's output.
-        script::Failure::Script(error) if error.message.contains('\n') => {
+        sql_check::Failure::Script(error) if error.message.contains('\n') => {
             (Exit::BadSpec, format!("{}, {}", shown(path), without_colours(error.to_string().trim_end())))
         }
-        script::Failure::Script(error) => {
+        sql_check::Failure::Script(error) => {
             let stop = if error.message.ends_with(['.', '?']) { "" } else { "." };
             (Exit::BadSpec, format!("{}, {error}{stop}", shown(path)))
         }
-        script::Failure::Choice(sentence) => (Exit::BadSpec, sentence.clone()),
-        script::Failure::Engine(sentence) => (Exit::NoEngine, sentence.clone()),
-        script::Failure::Cancelled => (Exit::Undecided, format!("{}: {failure}", shown(path))),
+        sql_check::Failure::Choice(sentence) => (Exit::BadSpec, sentence.clone()),
+        sql_check::Failure::Engine(sentence) => (Exit::NoEngine, sentence.clone()),
+        sql_check::Failure::Cancelled => (Exit::Undecided, format!("{}: {failure}", shown(path))),
     };
     Failure { exit, sentence: engines.mask(&sentence) }
 }

@@ -4,7 +4,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
-use script::Progress;
+use sql_check::Progress;
 use tokio::time::{Instant, interval_at};
 
 use super::text;

@@ -6,10 +6,10 @@ mod short;
 #[cfg(test)]
 pub(super) mod tests;
 
-use script::{Progress, SERIAL_INVARIANT, Verdict};
-use service::{
+use service_test::{
     EXIT_INVARIANT, Method, Replayed, STATUS_INVARIANT, STATUSES_INVARIANT, STUCK_INVARIANT, Summary, Tested,
 };
+use sql_check::{Progress, SERIAL_INVARIANT, Verdict};
 use text::{clip_middle, clip_to, counted, one_line};
 
 use super::outcome::Outcome;

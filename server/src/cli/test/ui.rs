@@ -46,7 +46,7 @@ pub(super) async fn serve(mut arguments: TestArguments) -> Result<Exit, Failure>
         .map_err(|error| Failure::machine(format!("The listening socket failed: {error}.")))?;
     let server = temporary::provide(&mut arguments.engines).await?;
     let mut target = Target::new(&arguments)?;
-    warn(&service::guard_notice());
+    warn(&service_test::guard_notice());
     // An edit may change what a setup does.
     target.options.setups = None;
     let stop = target.options.cancel.clone();

@@ -1,6 +1,6 @@
 //! Finds the syntax that only one of SQLite and PostgreSQL has.
 
-use script::ScriptError;
+use sql_check::ScriptError;
 
 use super::tokens::Token;
 

@@ -3,7 +3,7 @@
 //! Its login has no privileges, but any login may read the server's settings, list its roles, store large objects and
 //! fill its table of locks. All of that takes a function, or a type whose input is looked up in a catalog.
 
-use script::ScriptError;
+use sql_check::ScriptError;
 use text::clip;
 
 use super::tokens::{Kind, Token};

@@ -4,7 +4,7 @@
 //! - From its first write on, a transaction has all of SQLite to itself, but only some rows of PostgreSQL. Whatever may
 //!   rely on more than those rows is a doubt.
 
-use script::ScriptError;
+use sql_check::ScriptError;
 
 use super::tables;
 use super::tokens::{Kind, Token};

@@ -1,6 +1,6 @@
 //! Finds the places in a statement where a table is named.
 
-use script::ScriptError;
+use sql_check::ScriptError;
 
 use super::tokens::{Kind, Token};
 

@@ -3,8 +3,8 @@
 //! It accepts only forms that the script's parser, SQLite and PostgreSQL all read alike, and blanks the comments. A full
 //! tokenizer could take for a string or a comment what the database runs.
 
-use script::text::paste_mistake;
-use script::{Database, ScriptError};
+use sql_check::text::paste_mistake;
+use sql_check::{Database, ScriptError};
 
 use super::SQL_BYTES_MAX;
 

@@ -1,7 +1,7 @@
 //! The errors of the calls on scripts.
 
 use axum::http::StatusCode;
-use script::{Database, ScriptError};
+use sql_check::{Database, ScriptError};
 
 /// Why a script has no result.
 #[derive(Debug, thiserror::Error)]

@@ -2,10 +2,10 @@
 
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use engine::StartError;
-use engine::shop::{SYSTEMS_MAX, SystemError};
-use lab::shop::{Need, TABLES};
-use lab::spec::{FieldError, FieldErrors};
+use lab_runner::StartError;
+use model::shop::{Need, TABLES};
+use model::spec::{FieldError, FieldErrors};
+use shop::{SYSTEMS_MAX, SystemError};
 
 use super::{ApiError, PROBLEM_JSON};
 

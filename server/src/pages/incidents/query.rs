@@ -5,9 +5,9 @@ use std::time::Duration;
 use app::state::address::Pairs;
 use axum::Json;
 use axum::extract::{Path, Query, Request, State};
-use engine::shop::SystemError;
-use lab::shop::incidents::{Plan, QueryRequest, QueryResult, ScopeGrade};
-use script::{Failure, Options, ScriptError};
+use model::shop::incidents::{Plan, QueryRequest, QueryResult, ScopeGrade};
+use shop::SystemError;
+use sql_check::{Failure, Options, ScriptError};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
@@ -74,7 +74,7 @@ async fn execute(state: &AppState, shop: CaseShop, sql: &str) -> Result<QueryRes
         ))
     })?;
     let options = Options { statement_timeout: QUERY_TIME_MAX, ..Options::default() };
-    let table = match script::query(file.tables.to_sql(), sql.to_owned(), &options).await {
+    let table = match sql_check::query(file.tables.to_sql(), sql.to_owned(), &options).await {
         Ok(table) => table,
         Err(Failure::Script(error)) => return Err(ScriptProblem::BadScript(error).into()),
         Err(failure) => return Err(ApiError::EngineUnreachable(failure.to_string())),

@@ -5,9 +5,9 @@
 mod graph;
 mod list;
 
-use lab::shop::scenes::SceneSpec;
-use lab::shop::{Metric, Protection};
 use leptos::prelude::*;
+use model::shop::scenes::SceneSpec;
+use model::shop::{Metric, Protection};
 
 use self::list::{CARDS, ConsoleCard, Figure};
 use super::{manual, metrics, race, switches, triggers};

@@ -2,8 +2,8 @@
 
 use std::fmt::Write;
 
-use lab::shop::{NoticeKind, RANDOM_RESTORE};
 use leptos::prelude::*;
+use model::shop::{NoticeKind, RANDOM_RESTORE};
 
 use crate::pages::dashboard::state::Measurements;
 use crate::pages::dashboard::state::history::Series;

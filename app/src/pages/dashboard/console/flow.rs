@@ -1,8 +1,8 @@
 //! Puts the flow on the console: its sentence, an outage's verdict, and what a press on a mark or a row opens.
 
-use lab::shop::{FlowRow, RowFilter, Trace};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::{FlowRow, RowFilter, Trace};
 
 use super::{switches, verdict};
 use crate::client::systems;

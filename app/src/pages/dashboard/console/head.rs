@@ -1,7 +1,7 @@
 //! Shows the dashboard's title, the system's state and the page's tools.
 
-use lab::shop::Action;
 use leptos::prelude::*;
+use model::shop::Action;
 
 use super::{integrity, stage, switches, tour};
 use crate::pages::dashboard::banners::{self, QUIET};

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use lab::shop::{AnomalyKind, DEAD_LETTERS, Finding, Notice, NoticeKind, RowFilter};
 use leptos::prelude::*;
+use model::shop::{AnomalyKind, DEAD_LETTERS, Finding, Notice, NoticeKind, RowFilter};
 
 use crate::pages::dashboard::dialogs::rows::open as open_rows;
 use crate::pages::dashboard::dialogs::why;

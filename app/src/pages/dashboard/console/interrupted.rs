@@ -1,8 +1,8 @@
 //! Plays a trigger's scene again after a reload has cut it short.
 
-use lab::shop::TraceFrame;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::TraceFrame;
 
 use crate::client::systems;
 use crate::pages::dashboard::state::{Phase, Playlist, Results, ShopConnection, storage};

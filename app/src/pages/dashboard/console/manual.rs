@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use lab::shop::{Action, HeldEvent};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::{Action, HeldEvent};
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, KeyboardEvent, MouseEvent, PointerEvent};
 

@@ -3,8 +3,8 @@
 use crate::pages::dashboard::state::history::History;
 use std::sync::Arc;
 
-use lab::shop::{Metric, Sample};
 use leptos::prelude::*;
+use model::shop::{Metric, Sample};
 
 use crate::pages::dashboard::state::Measurements;
 use crate::pages::dashboard::state::history::Series::{self, Level, Rate};

@@ -1,7 +1,7 @@
 //! Shows the controls that have no room on the first screen, each group below its card.
 
-use lab::shop::{BUFFER, COMPENSATIONS, DEAD_LETTERS};
 use leptos::prelude::*;
+use model::shop::{BUFFER, COMPENSATIONS, DEAD_LETTERS};
 
 use super::{switches, triggers};
 use crate::pages::dashboard::dialogs::rows;

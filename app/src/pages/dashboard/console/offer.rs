@@ -1,7 +1,7 @@
 //! Sends a trigger, or offers to make the setting that it needs.
 
-use lab::shop::{Action, PARTITIONS_MAX, Patch};
 use leptos::prelude::*;
+use model::shop::{Action, PARTITIONS_MAX, Patch};
 
 use super::triggers;
 use crate::pages::dashboard::dialogs::settings;

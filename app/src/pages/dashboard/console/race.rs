@@ -1,7 +1,7 @@
 //! Starts a race by hand on the console, and shows it in place of the stage.
 
-use lab::shop::Stock;
 use leptos::prelude::*;
+use model::shop::Stock;
 
 use super::stage::reveal_stage;
 use crate::pages::dashboard::scene::race::{Host, RaceControl, stage};

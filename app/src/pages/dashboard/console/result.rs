@@ -2,8 +2,8 @@
 
 mod excerpt;
 
-use lab::shop::ActionResult;
 use leptos::prelude::*;
+use model::shop::ActionResult;
 
 use super::verdict;
 use crate::pages::dashboard::dialogs::why;

@@ -1,7 +1,7 @@
 //! Shows the console's stage: the flow, a scene with the live shop around it, or a race.
 
-use lab::shop::{Link, Process};
 use leptos::prelude::*;
+use model::shop::{Link, Process};
 
 use super::{flow, manual, race, verdict};
 use crate::pages::dashboard::dialogs::steps;

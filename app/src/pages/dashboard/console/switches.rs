@@ -1,8 +1,8 @@
 //! Shows the protections, the replicas and the relay's speed limit, each with a line about its effect.
 
-use lab::shop::load::BUFFER_DEPTH_MAX;
-use lab::shop::{Ordering, Protection, Protections, ProtectionsPatch, REPLICAS, Stock};
 use leptos::prelude::*;
+use model::shop::load::BUFFER_DEPTH_MAX;
+use model::shop::{Ordering, Protection, Protections, ProtectionsPatch, REPLICAS, Stock};
 
 use crate::pages::dashboard::state::{Commands, LiveStatus, Measurements};
 use crate::pages::dashboard::testids;

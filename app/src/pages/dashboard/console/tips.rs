@@ -1,8 +1,8 @@
 //! Suggests three things to try on a first visit, one at a time.
 
-use lab::shop::scenes::TIPS;
-use lab::shop::{Action, Link, Protection};
 use leptos::prelude::*;
+use model::shop::scenes::TIPS;
+use model::shop::{Action, Link, Protection};
 
 use super::stage;
 use crate::pages::dashboard::state::{Phase, Shop, storage};

@@ -2,9 +2,9 @@
 
 mod runner;
 
-use lab::shop::scenes::TOUR;
 use leptos::ev::{click, keydown};
 use leptos::prelude::*;
+use model::shop::scenes::TOUR;
 use wasm_bindgen::JsCast;
 
 use crate::pages::dashboard::scene_link::scene_address;

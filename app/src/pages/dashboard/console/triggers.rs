@@ -1,7 +1,7 @@
 //! Shows the traffic slider and the buttons that inject faults.
 
-use lab::shop::Action;
 use leptos::prelude::*;
+use model::shop::Action;
 use wasm_bindgen::JsCast;
 
 use super::offer::send_or_offer;

@@ -1,7 +1,7 @@
 //! Puts a trigger's verdict on the stage, with the one button that leads on from it.
 
-use lab::shop::{Action, Patch, Protections, ProtectionsPatch, Stock};
 use leptos::prelude::*;
+use model::shop::{Action, Patch, Protections, ProtectionsPatch, Stock};
 
 use super::offer::{send_or_offer, switch_and_send};
 use super::stage::reveal_stage;

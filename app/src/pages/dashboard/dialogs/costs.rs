@@ -1,9 +1,9 @@
 //! Runs Compare locks on the page's system, and shows it in a dialog while it grows.
 
-use lab::shop::comparison::Comparison;
-use lab::spec::catalog::EngineCard;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::comparison::Comparison;
+use model::spec::catalog::EngineCard;
 
 use crate::client::systems;
 use crate::client::transport::Failure;

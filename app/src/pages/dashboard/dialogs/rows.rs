@@ -1,11 +1,11 @@
 //! Shows the newest rows of one of the shop's tables, filtered, and with the wrong ones marked.
 
-use lab::shop::{
-    Action, Anomalies, COMPENSATIONS, DEAD_LETTERS, MarkedRows, RowFilter, TABLES, TableRow, order_of_row,
-};
-use lab::spec::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::{
+    Action, Anomalies, COMPENSATIONS, DEAD_LETTERS, MarkedRows, RowFilter, TABLES, TableRow, order_of_row,
+};
+use model::spec::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 
 use super::steps;
 use crate::client::systems;

@@ -1,8 +1,8 @@
 //! Shows the choice of engines, the list of what is simulated, and the curl command.
 
-use lab::shop::{KAFKA, RABBITMQ, SHOP_BROKER_PORT};
-use lab::spec::catalog::EngineCard;
 use leptos::prelude::*;
+use model::shop::{KAFKA, RABBITMQ, SHOP_BROKER_PORT};
+use model::spec::catalog::EngineCard;
 
 use crate::client::systems;
 use crate::pages::dashboard::setup::PORTS;

@@ -1,10 +1,10 @@
 //! Shows the steps of an order on the stage in a dialog, with their SQL and the order's rows.
 
-use lab::journal::event::Sql;
-use lab::shop::{BUFFER, COMPENSATIONS, MarkedRows, RowFilter, Trace, TraceStep};
-use lab::spec::names::{ORDERS, SHIPMENTS, VIEW};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::journal::event::Sql;
+use model::shop::{BUFFER, COMPENSATIONS, MarkedRows, RowFilter, Trace, TraceStep};
+use model::spec::names::{ORDERS, SHIPMENTS, VIEW};
 
 use super::rows;
 use crate::client::systems;

@@ -3,12 +3,12 @@
 pub mod afterwards;
 mod evidence;
 
-use lab::shop::{
-    AnomalyKind, COMPENSATIONS, Evidence, MarkedRows, Protection, Protections, RowFilter, WrongRow,
-};
-use lab::spec::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::{
+    AnomalyKind, COMPENSATIONS, Evidence, MarkedRows, Protection, Protections, RowFilter, WrongRow,
+};
+use model::spec::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 
 use super::rows;
 use crate::client::systems;

@@ -1,8 +1,8 @@
 //! Shows the customer's view: a nickname and a button that places a real order.
 
-use lab::shop::{CUSTOMER_CHARS_MAX, OrderRequest};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::{CUSTOMER_CHARS_MAX, OrderRequest};
 
 use crate::client::systems;
 use crate::pages::dashboard::setup::SYSTEM_KEY;

@@ -1,8 +1,8 @@
 //! Adds simulated buyers to an open sale. Each places a real order, as a phone would.
 
-use lab::shop::OrderRequest;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::OrderRequest;
 
 use super::countdown;
 use crate::client::systems;

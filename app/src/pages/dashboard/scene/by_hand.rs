@@ -1,8 +1,8 @@
 //! Lets the user race a scene's writes or deliver its events by hand, in place of its film.
 
-use lab::shop::scenes::SceneSpec;
-use lab::shop::{Action, Race, Stock};
 use leptos::prelude::*;
+use model::shop::scenes::SceneSpec;
+use model::shop::{Action, Race, Stock};
 
 use super::code;
 use super::delivery::{self, DeliveryControl};

@@ -1,7 +1,7 @@
 //! Shows the statements that decide a scene, in step with its picture, and says why they work and what they cost.
 
-use lab::shop::{CodeLine, Listing, PlayState};
 use leptos::prelude::*;
+use model::shop::{CodeLine, Listing, PlayState};
 
 use super::playback::Playback;
 use super::tabs::{self, Tab};

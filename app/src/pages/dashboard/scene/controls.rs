@@ -3,8 +3,8 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use lab::shop::PlayState;
 use leptos::prelude::*;
+use model::shop::PlayState;
 
 use super::NEXT_STEP_KEY;
 use super::by_hand::ByHand;

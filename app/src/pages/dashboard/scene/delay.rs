@@ -1,8 +1,8 @@
 //! Says so when a play is slow because the server or an engine is busy.
 
-use lab::shop::PlayState;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::PlayState;
 
 use super::playback::Playback;
 use crate::platform::browser::sleep;

@@ -1,7 +1,7 @@
 //! Lists the scenes: beside a scene, on the full dashboard, and for an address that names none.
 
-use lab::shop::scenes::{CHAPTERS, Chapter, SceneSpec};
 use leptos::prelude::*;
+use model::shop::scenes::{CHAPTERS, Chapter, SceneSpec};
 use web_sys::MouseEvent;
 
 use super::playback::Playback;

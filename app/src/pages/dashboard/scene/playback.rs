@@ -2,9 +2,9 @@
 //!
 //! The picture, the verdict and the code all come from one [`ScenePlay`], so none can outlast its scene.
 
-use lab::shop::scenes::SceneSpec;
-use lab::shop::{PlayState, ScenePlay, SceneRequest};
 use leptos::prelude::*;
+use model::shop::scenes::SceneSpec;
+use model::shop::{PlayState, ScenePlay, SceneRequest};
 
 use super::requests::Requests;
 use super::route::Stop;

@@ -1,7 +1,7 @@
 //! Asks a learner on the essentials to predict a scene's outcome. An answer plays the scene, and Play works without one.
 
-use lab::shop::PlayState;
 use leptos::prelude::*;
+use model::shop::PlayState;
 
 use super::playback::{Pace, Playback};
 use super::route::Stop;

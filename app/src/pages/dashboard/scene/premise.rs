@@ -2,8 +2,8 @@
 //!
 //! The style is `style/pages/scene-premise.css`.
 
-use lab::shop::PlayState;
 use leptos::prelude::*;
+use model::shop::PlayState;
 
 use super::playback::Playback;
 use crate::platform::reactive::piece;

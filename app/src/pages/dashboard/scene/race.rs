@@ -4,9 +4,9 @@
 
 mod control;
 
-use lab::shop::scenes::SceneSpec;
-use lab::shop::{REPLICAS, Race, Stock};
 use leptos::prelude::*;
+use model::shop::scenes::SceneSpec;
+use model::shop::{REPLICAS, Race, Stock};
 
 pub use self::control::RaceControl;
 use super::code::listing_at;
@@ -151,7 +151,7 @@ fn switches(control: RaceControl) -> AnyView {
         .map(|stock| Choice { value: stock.name().into(), label: flow::stock_name(*stock).into() });
     let stock = choice(
         shop.connection.control_flag(),
-        ("protection-stock", flow::switch_name(lab::shop::Protection::Stock)),
+        ("protection-stock", flow::switch_name(model::shop::Protection::Stock)),
         stocks.collect(),
         str::to_owned,
         text(move || shop.status.protections().stock.name()),

@@ -1,7 +1,7 @@
 //! Chooses the source of a scene's plays: a live shop, or in a static site the files that the export has recorded.
 
-use lab::shop::{PlayState, ScenePlay, SceneRequest};
 use leptos::prelude::*;
+use model::shop::{PlayState, ScenePlay, SceneRequest};
 
 use crate::client::systems;
 use crate::client::transport::{self, Failure, Method};

@@ -1,7 +1,7 @@
 //! Shows the repairs that follow a play in its picture and in its verdict.
 
-use lab::shop::{ActionResult, PlayState};
 use leptos::prelude::*;
+use model::shop::{ActionResult, PlayState};
 
 use super::playback::{Pace, Playback};
 use crate::parts::shop_stage::{Verdict, triggers};

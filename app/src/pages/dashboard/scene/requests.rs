@@ -1,8 +1,8 @@
 //! Asks the shop for plays, one request at a time, and says which of its reports answer the latest press.
 
-use lab::shop::{PlayState, ScenePlay, SceneRequest};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::{PlayState, ScenePlay, SceneRequest};
 
 use super::recorded;
 use crate::pages::dashboard::state::{Results, ShopConnection};

@@ -1,7 +1,7 @@
 //! Orders the sides of all scenes into the route that the primary button and a clicker follow.
 
-use lab::shop::ScenePlay;
-use lab::shop::scenes::{SceneSpec, SideSpec};
+use model::shop::ScenePlay;
+use model::shop::scenes::{SceneSpec, SideSpec};
 
 use super::talk;
 

@@ -1,8 +1,8 @@
 //! Offers the tabs beside a scene's code: What if for its ideas, and Find it and Repair for the damage that it can do.
 
-use lab::shop::scenes::SceneSpec;
-use lab::shop::{AnomalyKind, PlayState};
 use leptos::prelude::*;
+use model::shop::scenes::SceneSpec;
+use model::shop::{AnomalyKind, PlayState};
 
 use super::playback::Playback;
 use super::what_if::{self, WhatIf};

@@ -2,9 +2,9 @@
 
 use std::collections::VecDeque;
 
-use lab::shop::{Action, Link, Patch, Protection, Protections, ProtectionsPatch, TrafficPatch};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::{Action, Link, Patch, Protection, Protections, ProtectionsPatch, TrafficPatch};
 
 use super::offer::Offer;
 use super::tour::{Tour, chosen_rate};

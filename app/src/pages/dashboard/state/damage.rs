@@ -1,6 +1,6 @@
 //! Separates the anomalies that have a wrong row now from those that no longer have one.
 
-use lab::shop::{Anomalies, AnomalyKind, AuditSummary, Status};
+use model::shop::{Anomalies, AnomalyKind, AuditSummary, Status};
 
 /// The audit's totals, by what has become of them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use lab::shop::{Anomalies, AnomalyKind, Counters, Sample};
+use model::shop::{Anomalies, AnomalyKind, Counters, Sample};
 
 /// The time for which samples are kept.
 pub const KEPT_MS: u64 = 300_000;

@@ -1,7 +1,7 @@
 //! Holds the shop's numbers, their history, its notices and the audit's findings, and can freeze them.
 
-use lab::shop::{AuditSummary, BrokerState, Lane, Metric, Notice, NoticeKind, Protections, Sample, Status};
 use leptos::prelude::*;
+use model::shop::{AuditSummary, BrokerState, Lane, Metric, Notice, NoticeKind, Protections, Sample, Status};
 
 use super::damage::Damage;
 use super::history::{History, Series};

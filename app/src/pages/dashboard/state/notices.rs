@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use lab::shop::{Notice, NoticeKind, Protection, RANDOM_CUT, RANDOM_RESTORE};
+use model::shop::{Notice, NoticeKind, Protection, RANDOM_CUT, RANDOM_RESTORE};
 
 use crate::words::dashboard as words;
 

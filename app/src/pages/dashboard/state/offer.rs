@@ -1,6 +1,6 @@
 //! Defines the offer to make a setting that a trigger needs.
 
-use lab::shop::{Action, Patch, ProtectionsPatch};
+use model::shop::{Action, Patch, ProtectionsPatch};
 
 /// A trigger that cannot run yet, and what would let it.
 #[derive(Debug, Clone, PartialEq, Eq)]

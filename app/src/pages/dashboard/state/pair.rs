@@ -1,6 +1,6 @@
 //! Pairs the latest trigger's result with its counterpart, and chooses the step that the stage offers next.
 
-use lab::shop::{Action, ActionResult, AnomalyKind, Ordering, Protection, Protections, Stock};
+use model::shop::{Action, ActionResult, AnomalyKind, Ordering, Protection, Protections, Stock};
 
 /// The latest result beside the same trigger's result on the other side of its protection.
 #[derive(Debug, Clone, PartialEq)]
@@ -137,7 +137,7 @@ impl Pair {
 
 #[cfg(test)]
 mod tests {
-    use lab::shop::{Link, Process};
+    use model::shop::{Link, Process};
 
     use super::*;
 

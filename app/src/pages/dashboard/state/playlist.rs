@@ -1,7 +1,7 @@
 //! Decides what the stage plays: the latest trigger, else the held events, else the flow or an order that the user follows.
 
-use lab::shop::{Action, ActionResult, Link, Protections, Sample, Status, Trace, TraceFrame, Trigger};
 use leptos::prelude::*;
+use model::shop::{Action, ActionResult, Link, Protections, Sample, Status, Trace, TraceFrame, Trigger};
 
 use super::{LiveStatus, ReadOnly, Results, TourProgress};
 use crate::parts::shop_stage::{Player, Scene, Subject, change, has_held_events};
@@ -176,7 +176,7 @@ impl Playlist {
             scene.take_findings(result);
             state.catches_up_until_ms = status.sample.at_ms + CATCH_UP_MS;
         }
-        scene.is_always_partitioned = status.engine.broker == lab::shop::KAFKA;
+        scene.is_always_partitioned = status.engine.broker == model::shop::KAFKA;
         scene.is_broker_cut = status.down.cut.contains(&Link::Broker);
         count_partitions(&mut scene, &status.sample);
         self.state.set_value(state);

@@ -1,7 +1,7 @@
 //! Holds what the user's presses have led to: the triggers' results, a race by hand and a scene's play.
 
-use lab::shop::{ActionResult, Race, ScenePlay};
 use leptos::prelude::*;
+use model::shop::{ActionResult, Race, ScenePlay};
 
 use super::ReadOnly;
 

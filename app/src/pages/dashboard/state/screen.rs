@@ -1,6 +1,6 @@
 //! Holds what the user has chosen to see: the layout of the page, and the subjects of its dialogs.
 
-use lab::shop::RowFilter;
+use model::shop::RowFilter;
 
 use super::ReadOnly;
 use crate::pages::dashboard::setup::PageRequest;

@@ -1,8 +1,8 @@
 //! Holds the shop's settings, outages and sale, which stay current while the numbers are frozen.
 
-use lab::shop::load::Throttle;
-use lab::shop::{Down, EngineNames, KAFKA, Link, Protection, Protections, Sale, Status};
 use leptos::prelude::*;
+use model::shop::load::Throttle;
+use model::shop::{Down, EngineNames, KAFKA, Link, Protection, Protections, Sale, Status};
 
 use super::ReadOnly;
 use crate::pages::dashboard::setup::{PageRequest, Setup};

@@ -1,6 +1,6 @@
 //! Reads from a status what the stage shows around its orders.
 
-use lab::shop::{AnomalyKind, KAFKA, Lane, Link, Protection, Status};
+use model::shop::{AnomalyKind, KAFKA, Lane, Link, Protection, Status};
 
 use super::history::{History, Series, has_backlog};
 use crate::parts::shop_stage::{Surroundings, Zone};

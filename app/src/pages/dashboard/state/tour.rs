@@ -1,7 +1,7 @@
 //! Holds how far the tour is, and the settings to put back when it ends.
 
-use lab::shop::{Protections, Traffic};
 use leptos::prelude::*;
+use model::shop::{Protections, Traffic};
 
 use super::ReadOnly;
 

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use lab::journal::event::{Entry, Event};
-use lab::shop::scenes::SceneSpec;
-use lab::spec::{Pace, Spec};
 use leptos::prelude::*;
+use model::journal::event::{Entry, Event};
+use model::shop::scenes::SceneSpec;
+use model::spec::{Pace, Spec};
 
 use super::{controls, first_side};
 use crate::parts::play::workbench_of;

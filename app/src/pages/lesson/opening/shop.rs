@@ -1,8 +1,8 @@
 //! Plays a lesson's scene on the stage, from the traces that the server has recorded.
 
-use lab::shop::Protections;
-use lab::shop::scenes::SceneSpec;
 use leptos::prelude::*;
+use model::shop::Protections;
+use model::shop::scenes::SceneSpec;
 
 use super::{controls, first_side};
 use crate::pages::dashboard::scene_link;

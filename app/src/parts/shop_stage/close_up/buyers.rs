@@ -2,7 +2,7 @@
 //!
 //! The first column is left to the buyers' buttons.
 
-use lab::shop::{Race, StepKind, Stock, StockRow, TraceStep};
+use model::shop::{Race, StepKind, Stock, StockRow, TraceStep};
 
 use super::grid::{Cell, Column, Grid, Row, Size};
 use super::shapes::Sheet;

@@ -1,7 +1,7 @@
 //! Draws each copy of "shipped" on its way through the inbox to the shipments, and the relay that may have made it.
 
-use lab::shop::{Protection, StepKind};
-use lab::spec::names::{INBOX, OUTBOX, SHIPMENTS};
+use model::shop::{Protection, StepKind};
+use model::spec::names::{INBOX, OUTBOX, SHIPMENTS};
 
 use super::CloseUp;
 use super::grid::{Cell, Column, Grid, Row, Size};

@@ -1,7 +1,7 @@
 //! Draws an event that fails until it is a dead letter, its redrive, and the event of another order that goes on.
 
-use lab::shop::StepKind;
-use lab::spec::names::VIEW;
+use model::shop::StepKind;
+use model::spec::names::VIEW;
 
 use super::CloseUp;
 use super::grid::{Grid, Size};

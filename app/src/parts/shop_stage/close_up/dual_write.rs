@@ -2,8 +2,8 @@
 //!
 //! The rows follow the time: the commit with its event, then the crash, and then the publish.
 
-use lab::shop::{Process, Protection};
-use lab::spec::names::{ORDERS, OUTBOX, SHIPMENTS};
+use model::shop::{Process, Protection};
+use model::spec::names::{ORDERS, OUTBOX, SHIPMENTS};
 
 use super::CloseUp;
 use super::grid::{Column, Grid, Row, Size};

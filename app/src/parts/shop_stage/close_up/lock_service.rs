@@ -1,6 +1,6 @@
 //! Draws the lock service: each lease with its holder, and the holder's write on its way through the fence.
 
-use lab::shop::{StepKind, Stock};
+use model::shop::{StepKind, Stock};
 
 use super::grid::{Cell, Column, Grid, Row, Size};
 use super::shapes::Sheet;

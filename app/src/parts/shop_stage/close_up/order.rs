@@ -1,6 +1,6 @@
 //! Draws the parts that the close-ups of events share: an order's commits, and its rows in the tables.
 
-use lab::shop::StepKind;
+use model::shop::StepKind;
 
 use super::grid::{Cell, Grid};
 use super::shapes::Sheet;

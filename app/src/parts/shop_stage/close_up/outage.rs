@@ -1,7 +1,7 @@
 //! Draws the orders that commit while the broker is cut off, and what becomes of their events when it is back.
 
-use lab::shop::Protection;
-use lab::spec::names::{OUTBOX, VIEW};
+use model::shop::Protection;
+use model::spec::names::{OUTBOX, VIEW};
 
 use super::grid::{Column, Grid, Row, Size};
 use super::shapes::Sheet;

@@ -2,8 +2,8 @@
 //!
 //! The event that a consumer handles first has the first row. If it is early, that row ends in the buffer.
 
-use lab::shop::{BUFFER, Ordering, StepKind, TraceStep};
-use lab::spec::names::VIEW;
+use model::shop::{BUFFER, Ordering, StepKind, TraceStep};
+use model::spec::names::VIEW;
 
 use super::CloseUp;
 use super::grid::{Cell, Column, Grid, Row, Size};

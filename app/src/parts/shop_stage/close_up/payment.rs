@@ -1,7 +1,7 @@
 //! Draws an order that takes a unit and is declined, and the consumer whose compensation returns that unit.
 
-use lab::shop::{Publishing, StepKind};
-use lab::spec::names::OUTBOX;
+use model::shop::{Publishing, StepKind};
+use model::spec::names::OUTBOX;
 
 use super::CloseUp;
 use super::grid::{Cell, Grid, Size};

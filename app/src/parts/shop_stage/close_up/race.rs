@@ -1,6 +1,6 @@
 //! Draws orders that want the same stock row, with a trail for each attempt: its wait, its read, and its write.
 
-use lab::shop::{StepKind, Stock, StockRow, Trace};
+use model::shop::{StepKind, Stock, StockRow, Trace};
 
 use super::grid::{Column, Grid, Row, Size};
 use super::shapes::Sheet;

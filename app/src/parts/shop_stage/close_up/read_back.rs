@@ -1,7 +1,7 @@
 //! Draws a buyer who writes to `orders` and reads from `order_view`, and the event that has to get there first.
 
-use lab::shop::StepKind;
-use lab::spec::names::{ORDERS, VIEW};
+use model::shop::StepKind;
+use model::spec::names::{ORDERS, VIEW};
 
 use super::CloseUp;
 use super::grid::{Cell, Grid, Size};

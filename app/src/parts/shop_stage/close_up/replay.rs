@@ -1,7 +1,7 @@
 //! Draws an order's three retained events on their second way from the outbox, with the view and the parcels.
 
-use lab::shop::Protection;
-use lab::spec::names::{OUTBOX, SHIPMENTS, VIEW};
+use model::shop::Protection;
+use model::spec::names::{OUTBOX, SHIPMENTS, VIEW};
 
 use super::CloseUp;
 use super::grid::{Cell, Grid, Size};

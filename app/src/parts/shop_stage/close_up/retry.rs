@@ -1,7 +1,7 @@
 //! Draws a request whose response is lost, and its retry, which places a second order or finds its key.
 
-use lab::shop::{Protection, StepKind};
-use lab::spec::names::ORDERS;
+use model::shop::{Protection, StepKind};
+use model::spec::names::ORDERS;
 
 use super::grid::{Grid, Size};
 use super::shapes::Sheet;

@@ -1,6 +1,6 @@
 //! Draws the writers, each with the queue for its products and the time that an order took there.
 
-use lab::shop::{HOT_KEY_ORDERS, StepKind, WRITERS};
+use model::shop::{HOT_KEY_ORDERS, StepKind, WRITERS};
 
 use super::grid::{Cell, Column, Grid, Row, Size};
 use super::shapes::Sheet;

@@ -2,7 +2,7 @@
 
 mod close_ups;
 
-use lab::shop::{Action, Link, Protections, Trace};
+use model::shop::{Action, Link, Protections, Trace};
 use serde_json::{Value, json};
 
 use super::*;

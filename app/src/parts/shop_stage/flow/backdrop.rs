@@ -1,7 +1,7 @@
 //! Draws the flow's stations with their gates, headings and labels, and the names on the tagged order's events.
 
-use lab::shop::{Ordering, Protection, REGULAR_PRODUCTS};
 use leptos::prelude::*;
+use model::shop::{Ordering, Protection, REGULAR_PRODUCTS};
 
 use super::faults::LabelZone;
 use super::layout::{self, Point, Station, at, style};
@@ -121,7 +121,7 @@ fn stock_row(flow: Flow, host: Host, index: usize) -> AnyView {
             class="live-part live-stock"
             class:is-wrong=flag(move || wrong.with(Option::is_some))
             style=style(at(layout::STOCK.along + 5.0, index as f64 * width), layout::STOCK_LENGTH, width)
-            on:click=press(move || host.open.run((lab::spec::names::STOCK, wrong.get_untracked())))
+            on:click=press(move || host.open.run((model::spec::names::STOCK, wrong.get_untracked())))
         >
             <span>{REGULAR_PRODUCTS.get(index).copied().unwrap_or(words::OTHER_PRODUCTS)}</span>
         </div>

@@ -2,9 +2,9 @@
 
 use std::f64::consts::TAU;
 
-use lab::shop::Protection;
 use leptos::html::Canvas;
 use leptos::prelude::*;
+use model::shop::Protection;
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, MouseEvent};
 

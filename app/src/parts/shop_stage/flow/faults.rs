@@ -1,6 +1,6 @@
 //! Lists the faults that the flow names, and lets each zone name one of them at a time.
 
-use lab::shop::{Protection, Protections};
+use model::shop::{Protection, Protections};
 
 use super::layout::{self, Station};
 use crate::words::dashboard::live_flow as words;

@@ -2,7 +2,7 @@
 //!
 //! `along` runs from 0 to 1,000 in the orders' direction, and `across` from 0 to 100. A phone swaps the two axes.
 
-use lab::shop::REGULAR_PRODUCTS;
+use model::shop::REGULAR_PRODUCTS;
 
 use crate::parts::shop_stage::layout::CONSUMERS;
 

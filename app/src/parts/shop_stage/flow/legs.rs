@@ -2,7 +2,7 @@
 //!
 //! A leg needs no earlier one, so a fault can be drawn even if the rest of its order was left out.
 
-use lab::shop::{AnomalyKind, FlowMark, MarkKind, StepKind};
+use model::shop::{AnomalyKind, FlowMark, MarkKind, StepKind};
 
 use super::faults::{self, Fault, Shape};
 use super::layout::{

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use lab::shop::{FlowFrame, FlowTables, MarkKind, Protections, StepKind};
+use model::shop::{FlowFrame, FlowTables, MarkKind, Protections, StepKind};
 
 use super::faults::{Fault, Labelling, Labels, Shape};
 use super::layout::{self, Point, Station};

@@ -1,8 +1,8 @@
 //! Shows the newest rows at the end of the flow, with the newest wrong ones.
 
-use lab::shop::{FlowRow, FlowTables};
-use lab::spec::names::{ORDERS, SHIPMENTS, VIEW};
 use leptos::prelude::*;
+use model::shop::{FlowRow, FlowTables};
+use model::spec::names::{ORDERS, SHIPMENTS, VIEW};
 
 use super::{Flow, Host, backdrop};
 use crate::parts::shop_stage::{Surroundings, Zone};

@@ -1,6 +1,6 @@
 //! Draws the events between the order service and the tables, and the buffer in which early ones wait.
 
-use lab::shop::{Routing, StepKind};
+use model::shop::{Routing, StepKind};
 
 use crate::parts::shop_stage::layout::{Both, CONSUMERS, OUTBOX_SLOTS, Part, Plan, Point, Spot};
 use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};

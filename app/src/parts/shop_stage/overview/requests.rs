@@ -1,6 +1,6 @@
 //! Draws the requests in the order service, below the stock row of each.
 
-use lab::shop::StepKind;
+use model::shop::StepKind;
 
 use crate::parts::shop_stage::layout::{Focus, Plan, REQUEST_LINES, Spot, nth};
 use crate::parts::shop_stage::picture::{Picture, Request, StockLine};

@@ -1,8 +1,8 @@
 //! Reads from the results of repairs which rows of a scene they have put right.
 
-use lab::journal::event::Value;
-use lab::shop::{ActionResult, TableRow, order_of_row};
-use lab::spec::names::{ORDERS, STOCK};
+use model::journal::event::Value;
+use model::shop::{ActionResult, TableRow, order_of_row};
+use model::spec::names::{ORDERS, STOCK};
 
 /// The rows that repairs have changed, as the shop read them afterwards.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

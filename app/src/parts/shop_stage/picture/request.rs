@@ -1,6 +1,6 @@
 //! Holds the state of a request in the order service, and of a lease that it has taken.
 
-use lab::shop::{StepKind, StockRow, TraceStep};
+use model::shop::{StepKind, StockRow, TraceStep};
 
 /// One request in the order service.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! Holds the rows of the shop's tables that are on the stage.
 
-use lab::shop::StockRow;
+use model::shop::StockRow;
 
 /// A product's row in `stock`.
 #[derive(Debug, Clone, PartialEq, Eq)]

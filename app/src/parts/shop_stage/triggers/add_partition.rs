@@ -1,6 +1,6 @@
 //! Shows a new partition, to which an order's key moves while one of its events waits in the old one.
 
-use lab::shop::{Action, Protection, StepKind, Trigger};
+use model::shop::{Action, Protection, StepKind, Trigger};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::overtaking::NEW_PARTITION;

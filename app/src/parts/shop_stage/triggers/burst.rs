@@ -1,6 +1,6 @@
 //! Shows many orders for one stock row: a burst, or a flash sale.
 
-use lab::shop::{Action, BURST_CLIENTS_DEFAULT, Protection, StepKind, Stock, Trigger};
+use model::shop::{Action, BURST_CLIENTS_DEFAULT, Protection, StepKind, Stock, Trigger};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::{race, writers};

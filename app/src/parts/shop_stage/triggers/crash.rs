@@ -1,6 +1,6 @@
 //! Shows a process that crashes while it has an event.
 
-use lab::shop::{Action, KAFKA, Process, Protection, Trigger};
+use model::shop::{Action, KAFKA, Process, Protection, Trigger};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::copies::FROM_RELAY;

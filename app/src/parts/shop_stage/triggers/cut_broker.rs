@@ -1,6 +1,6 @@
 //! Shows the events of a broker's outage, which wait in the outbox or are lost, and the end of that outage.
 
-use lab::shop::{Action, KAFKA, Link, Protection, RABBITMQ, StepKind, Trigger};
+use model::shop::{Action, KAFKA, Link, Protection, RABBITMQ, StepKind, Trigger};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::outage::{ORDERS_MAX, OUTAGE};

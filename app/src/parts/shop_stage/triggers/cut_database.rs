@@ -1,6 +1,6 @@
 //! Shows the requests that fail while the database is cut off, and the work that goes on afterwards.
 
-use lab::shop::{Action, Link, StepKind, Trigger};
+use model::shop::{Action, Link, StepKind, Trigger};
 
 use super::{Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::overview::STOCK_LINES;

@@ -1,6 +1,6 @@
 //! Shows an order whose payment is declined after it has taken its unit.
 
-use lab::shop::{Action, COMPENSATIONS, Protection, StepKind, Trigger};
+use model::shop::{Action, COMPENSATIONS, Protection, StepKind, Trigger};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::payment;

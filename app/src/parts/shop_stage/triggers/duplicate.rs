@@ -1,6 +1,6 @@
 //! Shows an order's last event, which is delivered twice.
 
-use lab::shop::{Action, KAFKA, Protection, RABBITMQ, StepKind, Trigger};
+use model::shop::{Action, KAFKA, Protection, RABBITMQ, StepKind, Trigger};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::copies::FROM_BROKER;

@@ -1,7 +1,7 @@
 //! Shows the events that wait for the user, and each delivery.
 
-use lab::shop::{ActionResult, HELD_ORDERS_MAX, Protection, Trigger};
-use lab::spec::names::SHIPMENTS;
+use model::shop::{ActionResult, HELD_ORDERS_MAX, Protection, Trigger};
+use model::spec::names::SHIPMENTS;
 
 use super::TriggerView;
 use crate::parts::shop_stage::moments;

@@ -1,6 +1,6 @@
 //! Shows the cost of a single writer: one product fills its queue, and its other products wait too.
 
-use lab::shop::{Action, HOT_KEY_ORDERS, Protection, StepKind, Trigger, WRITERS};
+use model::shop::{Action, HOT_KEY_ORDERS, Protection, StepKind, Trigger, WRITERS};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::writers;

@@ -1,6 +1,6 @@
 //! Shows a customer who gets no response, and sends the request again.
 
-use lab::shop::{Action, Protection, StepKind, Trigger};
+use model::shop::{Action, Protection, StepKind, Trigger};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::retry::RETRY;

@@ -1,6 +1,6 @@
 //! Shows the holder of a lock that pauses for longer than its lease, and then writes.
 
-use lab::shop::{Action, Protection, StepKind, Trigger};
+use model::shop::{Action, Protection, StepKind, Trigger};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::lock_service;

@@ -1,6 +1,6 @@
 //! Shows an unreadable event that becomes a dead letter, and its redrive.
 
-use lab::shop::{Action, Ordering, StepKind, TraceStep, Trigger};
+use model::shop::{Action, Ordering, StepKind, TraceStep, Trigger};
 
 use super::{Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::dead_letter::{DEAD_LETTER, other_order};

@@ -1,6 +1,6 @@
 //! Shows a buyer who reads the view right after ordering.
 
-use lab::shop::{Action, ActionResult, ReadOutcome, StepKind, Trigger};
+use model::shop::{Action, ActionResult, ReadOutcome, StepKind, Trigger};
 
 use super::TriggerView;
 use crate::parts::shop_stage::close_up::read_back::{IN_OUTAGE, WITH_LAG};

@@ -1,6 +1,6 @@
 //! Shows a consumer that stalls until another one takes its partition over.
 
-use lab::shop::{Action, Protection, StepKind, Trigger};
+use model::shop::{Action, Protection, StepKind, Trigger};
 
 use super::{Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::overview::stall_mark;

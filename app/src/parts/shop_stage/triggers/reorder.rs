@@ -1,6 +1,6 @@
 //! Shows an event that is delayed, so that the next one overtakes it.
 
-use lab::shop::{Action, ActionResult, Protection, RABBITMQ, StepKind, Trigger};
+use model::shop::{Action, ActionResult, Protection, RABBITMQ, StepKind, Trigger};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::overtaking::DELAY;

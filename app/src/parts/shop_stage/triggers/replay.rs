@@ -1,6 +1,6 @@
 //! Shows retained events that are delivered again, and a repair.
 
-use lab::shop::{Action, ReplayTarget, StepKind, Trigger};
+use model::shop::{Action, ReplayTarget, StepKind, Trigger};
 
 use super::TriggerView;
 use crate::parts::shop_stage::close_up::replay::{INTO_CONSUMERS, INTO_VIEW, replayed};

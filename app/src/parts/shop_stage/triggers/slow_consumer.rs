@@ -1,6 +1,6 @@
 //! Shows a consumer that stalls on an event, while the next one waits or goes to another consumer.
 
-use lab::shop::{Action, Protection, StepKind, Trigger};
+use model::shop::{Action, Protection, StepKind, Trigger};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::overtaking::STALL;

@@ -1,7 +1,7 @@
 //! Shows the triggers that inject no fault: a restock, the end of a sale, and a reset.
 
-use lab::shop::{Action, Trigger};
-use lab::spec::names::STOCK;
+use model::shop::{Action, Trigger};
+use model::spec::names::STOCK;
 
 use super::{Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::script::Script;

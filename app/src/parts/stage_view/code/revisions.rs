@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lab::journal::source::SourceId;
+use model::journal::source::SourceId;
 
 /// The number of lines by which the functions have moved down since a run; none if they have changed, or if the run does
 /// not identify them. `header` has the `raw` fields of the run's first entry.

@@ -1,6 +1,6 @@
 //! Draws the histogram's legend and scale inside the diagram, because the scale changes with the zoom.
 
-use lab::view::fold::Stage;
+use model::view::fold::Stage;
 
 use super::{Category, Columns};
 use crate::stage::axis::Axis;

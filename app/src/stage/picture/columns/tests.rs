@@ -1,6 +1,6 @@
 //! Tests which entries the histogram counts and which keep their marks.
 
-use lab::journal::event::{Basis, Event, Refusal};
+use model::journal::event::{Basis, Event, Refusal};
 
 use super::super::tests::{counter, entry, header, look, row};
 use super::super::{DiagramOptions, Picture};

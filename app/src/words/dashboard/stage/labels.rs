@@ -1,6 +1,6 @@
 //! Holds the labels of the close-ups. A label has room for about three words.
 
-use lab::shop::{HeldEvent, StepKind, ViewChange};
+use model::shop::{HeldEvent, StepKind, ViewChange};
 
 use super::{EventName, FAILED, OVERWRITES, RETRY, SOLD_OUT, retries, writer};
 use crate::words::dashboard::{many, number, texts};

@@ -4,8 +4,8 @@
 //! and an open transaction in manual mode would stop the broker.
 
 use futures::future::BoxFuture;
-use lab::journal::event::Message;
-use lab::journal::hand::{InFlightMessage, InFlightMove};
+use model::journal::event::Message;
+use model::journal::hand::{InFlightMessage, InFlightMove};
 use parking_lot::Mutex;
 
 use super::group::{Commit, ConsumerGroup};

@@ -4,7 +4,7 @@
 //! partition. Uncommitted messages are read again only after a restart or a rebalance. A commit from before a
 //! rebalance is refused.
 
-use lab::journal::event::Text;
+use model::journal::event::Text;
 
 use super::Delivery;
 

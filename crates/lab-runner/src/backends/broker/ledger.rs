@@ -13,7 +13,7 @@ mod stored_message;
 use std::collections::BTreeMap;
 
 use hashbrown::HashMap;
-use lab::journal::event::{Message, Text};
+use model::journal::event::{Message, Text};
 
 use super::{
     Availability, BrokerSettings, DeadLetter, Delivery, MESSAGES_MAX, MessagePosition, PollResult, Topology,

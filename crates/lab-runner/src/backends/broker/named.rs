@@ -2,8 +2,8 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use lab::journal::event::Message;
-use lab::spec::{EVENT, FaultKind, InjectedFault, Spec};
+use model::journal::event::Message;
+use model::spec::{EVENT, FaultKind, InjectedFault, Spec};
 
 /// The faults of a spec that name a message.
 #[derive(Debug, Default)]

@@ -105,7 +105,7 @@ impl Nats {
     }
 
     /// As [`Nats::answers`], but fails at once while the client is reconnecting.
-    pub(crate) async fn check_jetstream(&self) -> Result<(), BackendError> {
+    pub async fn check_jetstream(&self) -> Result<(), BackendError> {
         self.check_connected()?;
         self.answers().await
     }

@@ -8,10 +8,10 @@
 use std::sync::Arc;
 
 use hashbrown::HashMap;
-use lab::journal::event::{InFlightAction as MessageFault, Message, Text};
-use lab::journal::hand::InFlightActionKind;
-use lab::spec::FaultKind;
-use lab::spec::dice::NamedRng;
+use model::journal::event::{InFlightAction as MessageFault, Message, Text};
+use model::journal::hand::InFlightActionKind;
+use model::spec::FaultKind;
+use model::spec::dice::NamedRng;
 use parking_lot::Mutex;
 
 use super::named::MessageFaults;

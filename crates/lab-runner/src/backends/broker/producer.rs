@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use hashbrown::HashMap;
-use lab::journal::event::Text;
+use model::journal::event::Text;
 
 /// The sequence numbers of one producer, on its side and on the broker's.
 #[derive(Debug, Default)]

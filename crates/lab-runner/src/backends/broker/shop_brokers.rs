@@ -5,8 +5,8 @@
 use std::sync::Arc;
 
 use futures::future::{BoxFuture, join_all};
-use lab::shop::{KAFKA, RABBITMQ, SHOP_BROKER_PORT};
-use lab::spec::catalog::EngineCard;
+use model::shop::{KAFKA, RABBITMQ, SHOP_BROKER_PORT};
+use model::spec::catalog::EngineCard;
 use tokio::sync::Notify;
 use uuid::Uuid;
 
@@ -21,7 +21,7 @@ const KAFKA_LEFT_OUT: &str = "This program was built without the client for Kafk
     or add `--features kafka` to `cargo install`.";
 
 /// A broker on which systems can open their topics.
-pub(crate) trait TopicServer: Send + Sync {
+pub trait TopicServer: Send + Sync {
     /// Its name for people.
     fn title(&self) -> &'static str;
     /// Its hosts and ports.
@@ -42,7 +42,7 @@ pub(crate) trait TopicServer: Send + Sync {
 }
 
 /// The name of a system's topic. Each reset makes a new one, because brokers delete in the background.
-pub(crate) fn topic_name(system: &str, resets: u64) -> String {
+pub fn topic_name(system: &str, resets: u64) -> String {
     format!("{PREFIX}{system}-{resets}")
 }
 

@@ -6,21 +6,21 @@ mod owners;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use lab::journal::event::Message;
-use lab::shop::BrokerState;
+use model::journal::event::Message;
+use model::shop::BrokerState;
 
 use super::{DeadLetter, Delivery, MessagePosition};
 use crate::backends::store::BackendError;
-pub(super) use lab::shop::PARTITIONS_MAX;
-pub(crate) use memory::MemoryTopic;
+pub use memory::MemoryTopic;
+pub(super) use model::shop::PARTITIONS_MAX;
 pub(super) use owners::Owners;
 
 /// After this many failed deliveries a message is a dead letter.
-pub(crate) const DELIVERIES_MAX: u64 = 3;
+pub const DELIVERIES_MAX: u64 = 3;
 
 /// The broker's answer to an acknowledgement.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Ack {
+pub enum Ack {
     /// The message is not delivered again, unless the broker fails.
     Accepted,
     /// The consumer had lost the message, for this reason. Another consumer gets it, or has got it.
@@ -29,7 +29,7 @@ pub(crate) enum Ack {
 
 /// The ways in which a broker does the work of the shop's simulated network itself.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Abilities {
+pub struct Abilities {
     /// A duplicate is a handled message that its consumer gives back.
     pub repeats: bool,
     /// A consumer can keep one message unacknowledged while it handles later ones.
@@ -46,7 +46,7 @@ pub(crate) struct Abilities {
 ///
 /// The shop settles a message by its [`Delivery`], because after a rebalance two consumers have the same position. The
 /// methods that take a position serve brokers that need no more than that.
-pub(crate) trait Topic: Send + Sync {
+pub trait Topic: Send + Sync {
     /// The broker's name and version.
     fn version(&self) -> String;
     /// Stores a message at the end of a partition.

@@ -1,6 +1,6 @@
 //! Describes how messages are spread over partitions, topics and consumers.
 
-use lab::spec::dice::NamedRng;
+use model::spec::dice::NamedRng;
 
 /// The first topic has two extra partitions: one that may be added during the run, and one for retries.
 const EXTRA_PARTITIONS: u64 = 2;

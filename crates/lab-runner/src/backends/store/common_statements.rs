@@ -1,6 +1,6 @@
 //! Runs the statements that work alike on PostgreSQL and SQLite.
 
-use lab::journal::event::{Counter, CounterRow, Effect, Fields, Record, RowRef, Sql, Text};
+use model::journal::event::{Counter, CounterRow, Effect, Fields, Record, RowRef, Sql, Text};
 
 use super::{BackendError, Counters, Custom, Put, StatementResult, counter_sql, record_sql};
 

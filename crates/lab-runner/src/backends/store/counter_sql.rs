@@ -1,6 +1,6 @@
 //! Builds the SQL for counter rows that is the same on every database.
 
-use lab::journal::event::{Counter, CounterRow, RowRef, Sql, Value};
+use model::journal::event::{Counter, CounterRow, RowRef, Sql, Value};
 
 use super::Counters;
 

@@ -1,6 +1,6 @@
 //! Describes a run's tables: their initial rows and their current contents.
 
-use lab::journal::event::{CounterRow, Record, Sale, Sql};
+use model::journal::event::{CounterRow, Record, Sale, Sql};
 
 use super::{ChangeCapture, Counters, Table};
 

@@ -1,6 +1,6 @@
 //! Describes how a statement locks, and which lock it needs.
 
-use lab::journal::event::Lock;
+use model::journal::event::Lock;
 
 /// The locking behaviour of a read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -28,7 +28,7 @@ use std::sync::Arc;
 
 use backend::Backend;
 use futures::future::BoxFuture;
-use lab::journal::event::Sql;
+use model::journal::event::Sql;
 use owner::{Owner, Tenant};
 use pool::{Pool, PooledConnection};
 use sqlx::postgres::PgConnectOptions;

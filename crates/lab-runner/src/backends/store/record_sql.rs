@@ -1,6 +1,6 @@
 //! Builds the SQL that reads, marks and deletes records, which is the same on every database.
 
-use lab::journal::event::{Effect, Record, RowRef, Sql, Text, Value};
+use model::journal::event::{Effect, Record, RowRef, Sql, Text, Value};
 
 use super::comma_list::List;
 use super::table::{Claim, KEY, Mark, OnExisting, PLACE, Put, RecordFilter, Table};

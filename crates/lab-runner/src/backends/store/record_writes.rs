@@ -1,6 +1,6 @@
 //! Builds the SQL that writes a record, and caches it for each shape of write.
 
-use lab::journal::event::{Sql, Text, Value};
+use model::journal::event::{Sql, Text, Value};
 
 use super::comma_list::List;
 use super::table::{KEY, OnExisting, Overwrite, Put};

@@ -2,7 +2,7 @@
 //!
 //! A slot is a position in the database's log. The database keeps every later commit until the slot's reader confirms it.
 
-use lab::journal::event::Text;
+use model::journal::event::Text;
 
 use super::Table;
 

@@ -14,8 +14,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use lab::journal::event::Sql;
-use lab::spec::Pace;
+use model::journal::event::Sql;
+use model::spec::Pace;
 
 use self::connection::{ConnectionOwner, FileConnection};
 use self::write_lock::{WriteLock, WriteLockWatch};

@@ -2,8 +2,8 @@
 //!
 //! A scenario names its tables, and an adapter creates them.
 
-use lab::journal::event::{Fields, RowRef, Text, Value};
-pub(crate) use lab::spec::names::PLACE;
+use model::journal::event::{Fields, RowRef, Text, Value};
+pub(crate) use model::spec::names::PLACE;
 
 /// The name of every table's key column, which holds text.
 pub(crate) const KEY: &str = "id";

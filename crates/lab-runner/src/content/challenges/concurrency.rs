@@ -1,6 +1,6 @@
 //! Challenges on locks, versions, leases and sagas.
 
-use lab::teaching::challenge::{Goal, Means};
+use model::teaching::challenge::{Goal, Means};
 
 use super::Plan;
 

@@ -1,6 +1,6 @@
 //! Challenges on duplicated and lost effects.
 
-use lab::teaching::challenge::{Goal, Means};
+use model::teaching::challenge::{Goal, Means};
 
 use super::Plan;
 

@@ -1,6 +1,6 @@
 //! Challenges on the end-to-end flow of an order.
 
-use lab::teaching::challenge::{Goal, Means};
+use model::teaching::challenge::{Goal, Means};
 
 use super::Plan;
 

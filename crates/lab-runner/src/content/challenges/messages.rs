@@ -1,6 +1,6 @@
 //! Challenges on message order.
 
-use lab::teaching::challenge::{Goal, Means};
+use model::teaching::challenge::{Goal, Means};
 
 use super::Plan;
 

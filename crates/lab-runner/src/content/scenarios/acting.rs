@@ -3,9 +3,9 @@
 mod in_flight;
 
 use futures::future::BoxFuture;
-use lab::journal::event::Message;
-use lab::spec::Spec;
-use lab::spec::catalog::Setting;
+use model::journal::event::Message;
+use model::spec::Spec;
+use model::spec::catalog::Setting;
 
 use super::{Actor, Role, knob, named};
 use crate::Error;
@@ -15,10 +15,10 @@ use crate::strategies::Relay;
 pub(super) use in_flight::InFlight;
 
 /// The parameter that adds an operator who redrives dead letters.
-const REDRIVE_KNOB: &str = lab::spec::knobs::REDRIVE;
+const REDRIVE_KNOB: &str = model::spec::knobs::REDRIVE;
 
 /// The parameter that makes the last consumer ignore the strategy.
-pub(super) const OUTSIDER_KNOB: &str = lab::spec::knobs::OUTSIDER;
+pub(super) const OUTSIDER_KNOB: &str = model::spec::knobs::OUTSIDER;
 
 /// The parameter for when consumers acknowledge.
 pub(super) fn acknowledged() -> Setting {
@@ -36,12 +36,12 @@ pub(super) fn acknowledged() -> Setting {
 /// The parameter for the broker's ack timeout. Its maximum is the default of SQS and NATS.
 pub(super) fn ack_timeout() -> Setting {
     knob(
-        lab::spec::knobs::ACK_TIMEOUT_MS,
+        model::spec::knobs::ACK_TIMEOUT_MS,
         "Ack timeout",
         "How long the broker waits for an ack before it redelivers: the visibility timeout in SQS, ack wait in \
          NATS, and max.poll.interval.ms in Kafka.",
         "ms",
-        [100, 30_000, lab::spec::knobs::ACK_TIMEOUT_MS_DEFAULT],
+        [100, 30_000, model::spec::knobs::ACK_TIMEOUT_MS_DEFAULT],
     )
 }
 

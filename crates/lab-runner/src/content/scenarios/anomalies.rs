@@ -5,11 +5,11 @@
 //! if the engine allows it. The strategy is the isolation level. A run shows whether the level prevents the
 //! anomaly by blocking, by an error or by a snapshot.
 
-use lab::journal::event::{Counter, CounterRow, RowRef};
-use lab::spec::Spec;
-use lab::spec::catalog::Setting;
-use lab::spec::dice::NamedRng;
-use lab::spec::names::TEST;
+use model::journal::event::{Counter, CounterRow, RowRef};
+use model::spec::Spec;
+use model::spec::catalog::Setting;
+use model::spec::dice::NamedRng;
+use model::spec::names::TEST;
 
 use super::{About, Actor, ActorTask, Role, SETUP, Scenario, named};
 use crate::Error;

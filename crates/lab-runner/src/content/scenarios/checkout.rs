@@ -5,10 +5,10 @@
 //! show orphaned reservations and charges, how a saga compensates them, and that an auditor sees partial
 //! orders.
 
-use lab::journal::event::RowRef;
-use lab::spec::Spec;
-use lab::spec::catalog::Setting;
-use lab::spec::names::{ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE, RESERVATIONS};
+use model::journal::event::RowRef;
+use model::spec::Spec;
+use model::spec::catalog::Setting;
+use model::spec::names::{ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE, RESERVATIONS};
 use smol_str::format_smolstr;
 
 use super::acting::OUTSIDER_KNOB;

@@ -8,9 +8,9 @@ mod knobs;
 
 pub(super) use self::knobs::outsider as outsider_knob;
 
-use lab::journal::event::{Message, Outcome, Reason, Refusal, RowRef, Value};
-use lab::spec::Spec;
-use lab::spec::names::{EVENT, ORDERS, PREVIOUS_EVENT, RELAY, REVISION, SHIPMENTS, WAREHOUSE};
+use model::journal::event::{Message, Outcome, Reason, Refusal, RowRef, Value};
+use model::spec::Spec;
+use model::spec::names::{EVENT, ORDERS, PREVIOUS_EVENT, RELAY, REVISION, SHIPMENTS, WAREHOUSE};
 use smol_str::format_smolstr;
 
 use super::acting::OUTSIDER_KNOB;
@@ -56,11 +56,11 @@ const SCRIPT_ATTEMPTS_MAX: u32 = 8;
 /// The administrator's retry delay while the slot is in use, in microseconds of run time.
 const DROP_RETRY_US: u64 = 5_000;
 /// The parameter that lets the outbox reuse row IDs.
-pub(crate) const NUMBERS_AGAIN: &str = lab::spec::knobs::NUMBERS_AGAIN;
+pub(crate) const NUMBERS_AGAIN: &str = model::spec::knobs::NUMBERS_AGAIN;
 /// The parameter that creates the replication slot late.
-pub(crate) const SLOT_LATE: &str = lab::spec::knobs::SLOT_LATE;
+pub(crate) const SLOT_LATE: &str = model::spec::knobs::SLOT_LATE;
 /// The parameter that drops the replication slot.
-const SLOT_DROPPED: &str = lab::spec::knobs::SLOT_DROPPED_AT_MS;
+const SLOT_DROPPED: &str = model::spec::knobs::SLOT_DROPPED_AT_MS;
 
 /// The scenario's registry entry.
 pub(crate) static SCENARIO: Scenario = Scenario {

@@ -6,8 +6,8 @@
 
 mod knobs;
 
-use lab::journal::event::{Message, Value};
-use lab::spec::names::{SOURCE_VERSION, VIEW};
+use model::journal::event::{Message, Value};
+use model::spec::names::{SOURCE_VERSION, VIEW};
 
 use super::{About, Actor, ActorTask, Only, Role, Scenario, acting, no_rows};
 use crate::Error;

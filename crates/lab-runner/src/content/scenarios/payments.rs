@@ -4,11 +4,11 @@
 //! provider. The broker delivers at least once. Runs show double and missing charges after a crash, and what
 //! happens when a cache, an inbox or the provider no longer has an ID.
 
-use lab::journal::event::{Message, Value};
-use lab::spec::catalog::Setting;
-use lab::spec::dice::NamedRng;
-use lab::spec::knobs::EFFECT;
-use lab::spec::names::{LEDGER, PAYMENTS};
+use model::journal::event::{Message, Value};
+use model::spec::catalog::Setting;
+use model::spec::dice::NamedRng;
+use model::spec::knobs::EFFECT;
+use model::spec::names::{LEDGER, PAYMENTS};
 use smol_str::format_smolstr;
 
 use super::acting::OUTSIDER_KNOB;

@@ -6,10 +6,10 @@
 mod knobs;
 
 use futures::future::BoxFuture;
-use lab::journal::event::Reason::EngineRefused;
-use lab::journal::event::{Outcome, Text};
-use lab::spec::Spec;
-use lab::spec::names::RELAY;
+use model::journal::event::Reason::EngineRefused;
+use model::journal::event::{Outcome, Text};
+use model::spec::Spec;
+use model::spec::names::RELAY;
 use smol_str::format_smolstr;
 
 use super::order_placed::{ORDERS_TABLE, SHIPMENTS_TABLE};

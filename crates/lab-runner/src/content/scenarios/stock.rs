@@ -3,11 +3,11 @@
 //! Each product has one counter row, and all buyers want the same few products. Runs show a lost update, an
 //! oversell, and the cost of each way to prevent them.
 
-use lab::journal::event::{Counter, CounterRow, RowRef};
-use lab::spec::Spec;
-use lab::spec::catalog::Setting;
-use lab::spec::dice::NamedRng;
-use lab::spec::names::STOCK;
+use model::journal::event::{Counter, CounterRow, RowRef};
+use model::spec::Spec;
+use model::spec::catalog::Setting;
+use model::spec::dice::NamedRng;
+use model::spec::names::STOCK;
 use smol_str::format_smolstr;
 
 use super::{About, Actor, ActorTask, Only, Role, SETUP, Scenario, acting, knob, named};
@@ -47,7 +47,7 @@ fn about() -> About {
             Only { by: |strategy| strategy.about.times_out, knobs: &[LOCK_TIMEOUT_KNOB] },
             Only {
                 by: Strategy::has_partitions,
-                knobs: &["consumers", "partitions", "rebalance", lab::spec::knobs::ACK_TIMEOUT_MS],
+                knobs: &["consumers", "partitions", "rebalance", model::spec::knobs::ACK_TIMEOUT_MS],
             },
             Only {
                 by: Strategy::is_put_together,

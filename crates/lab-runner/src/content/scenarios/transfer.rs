@@ -4,12 +4,12 @@
 //! it, so a transfer reads a row that it does not write. Runs show write skew, and the deadlock caused by
 //! locking rows in different orders.
 
-use lab::journal::event::{Counter, CounterRow, RowRef};
-use lab::spec::Spec;
-use lab::spec::catalog::Setting;
-use lab::spec::dice::NamedRng;
-use lab::spec::knobs::ORDERS;
-use lab::spec::names::ACCOUNTS;
+use model::journal::event::{Counter, CounterRow, RowRef};
+use model::spec::Spec;
+use model::spec::catalog::Setting;
+use model::spec::dice::NamedRng;
+use model::spec::knobs::ORDERS;
+use model::spec::names::ACCOUNTS;
 use smol_str::format_smolstr;
 
 use super::{About, Actor, ActorTask, Role, SETUP, Scenario, knob, named};

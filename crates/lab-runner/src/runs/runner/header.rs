@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use lab::journal::event::{Event, Header};
-use lab::spec::Spec;
+use model::journal::event::{Event, Header};
+use model::spec::Spec;
 
 use super::actors_of;
 use crate::content::{catalog, scenarios};

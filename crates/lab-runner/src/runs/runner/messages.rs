@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lab::journal::event::{BROKER_DELIVERIES, DELIVERIES_SET_ASIDE, Event, Record, RowRef, Value};
-use lab::spec::Spec;
-use lab::spec::dice::NamedRng;
-use lab::spec::names::DEAD_LETTERS;
+use model::journal::event::{BROKER_DELIVERIES, DELIVERIES_SET_ASIDE, Event, Record, RowRef, Value};
+use model::spec::Spec;
+use model::spec::dice::NamedRng;
+use model::spec::names::DEAD_LETTERS;
 
 use crate::Error;
 use crate::backends::broker::named::MessageFaults;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 
-use lab::journal::event::Text;
+use model::journal::event::Text;
 
 use super::loads::kind_of;
 

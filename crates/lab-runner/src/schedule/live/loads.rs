@@ -4,8 +4,8 @@
 
 use std::sync::Arc;
 
-use lab::journal::event::{Load, Text};
-use lab::journal::hand::LOAD_FULL;
+use model::journal::event::{Load, Text};
+use model::journal::hand::LOAD_FULL;
 use tokio::sync::watch;
 
 use super::Clock;

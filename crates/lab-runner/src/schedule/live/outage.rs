@@ -6,9 +6,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::journal::event::{Event, OutageBegan, OutageEnded, OutageMode, OutageTarget, Text};
-use lab::journal::hand::{ActiveOutage, ManualMove, MoveAction, Mover, Offer};
-use lab::spec::{Engines, Pace, Spec};
+use model::journal::event::{Event, OutageBegan, OutageEnded, OutageMode, OutageTarget, Text};
+use model::journal::hand::{ActiveOutage, ManualMove, MoveAction, Mover, Offer};
+use model::spec::{Engines, Pace, Spec};
 use tokio::time::Instant;
 
 use super::outage_expiry::OutageExpiry;

@@ -5,8 +5,8 @@
 
 use std::time::Duration;
 
-use lab::journal::event::OutageTarget;
-use lab::journal::hand::MANUAL_OUTAGE_S_MAX;
+use model::journal::event::OutageTarget;
+use model::journal::hand::MANUAL_OUTAGE_S_MAX;
 use tokio::time::Instant;
 
 const LIMIT: Duration = Duration::from_secs(MANUAL_OUTAGE_S_MAX);

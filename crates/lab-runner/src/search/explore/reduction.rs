@@ -5,9 +5,9 @@
 
 use std::collections::BTreeMap;
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::hand::{ActorState, ActorStatus};
-use lab::spec::Spec;
+use model::journal::event::{Entry, Event};
+use model::journal::hand::{ActorState, ActorStatus};
+use model::spec::Spec;
 
 /// Scenarios whose actors share nothing but a database.
 const DATABASE_ONLY: [&str; 3] = ["stock", "transfer", "anomalies"];

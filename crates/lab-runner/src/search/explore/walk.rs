@@ -1,8 +1,8 @@
 //! Steps one run to its end in manual mode, and notes the alternatives at each move.
 
-use lab::journal::event::{Entry, Event};
-use lab::journal::hand::{ActorState, ManualMove, MoveAction, Mover, Offer};
-use lab::spec::Spec;
+use model::journal::event::{Entry, Event};
+use model::journal::hand::{ActorState, ManualMove, MoveAction, Mover, Offer};
+use model::spec::Spec;
 
 use super::classes::Classes;
 use super::reduction::{Rules, Step};

@@ -6,7 +6,7 @@
 //! Limits: two statements in one transaction can see different data. Phantoms, lost updates, read skew and
 //! write skew all happen without an error.
 
-use lab::spec::catalog::GuaranteeValue::{Breaks, Holds};
+use model::spec::catalog::GuaranteeValue::{Breaks, Holds};
 
 use super::{
     About, G_SINGLE, G0, G1A, G1B, G1C, G2, G2_ITEM, HAPPENS, OTV, P4, PMP, POSTGRES, SNAPSHOT, WAITS, cell,

@@ -6,7 +6,7 @@
 //! Guarantee: on PostgreSQL, the same as read committed. SQLite still allows only one writer at a time.
 //! Limits: those of read committed. On SQLite, a transaction can also read data that is later rolled back.
 
-use lab::spec::catalog::GuaranteeValue::{Breaks, Holds};
+use model::spec::catalog::GuaranteeValue::{Breaks, Holds};
 
 use super::{
     About, G_SINGLE, G0, G1A, G1B, G1C, G2, G2_ITEM, HAPPENS, OTV, OTV_DIRTY, P4, PMP, POSTGRES, SNAPSHOT,

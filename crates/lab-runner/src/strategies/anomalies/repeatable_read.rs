@@ -6,7 +6,7 @@
 //! Limits: reads are not checked, so write skew is possible on rows (G2-item) and on predicates (G2). InnoDB
 //! loses updates at this level, unless MariaDB's `innodb_snapshot_isolation` is on.
 
-use lab::spec::catalog::GuaranteeValue::{Breaks, Holds, Refused};
+use model::spec::catalog::GuaranteeValue::{Breaks, Holds, Refused};
 
 use super::{
     About, ERROR, G_SINGLE, G0, G1A, G1B, G1C, G2, G2_ITEM, HAPPENS, OTV, P4, PMP, POSTGRES, SNAPSHOT, cell,

@@ -6,7 +6,7 @@
 //! Guarantee: none of the ten anomalies.
 //! Limits: every transaction must use this level and retry when aborted. Some aborts are false positives.
 
-use lab::spec::catalog::GuaranteeValue::{Holds, Refused};
+use model::spec::catalog::GuaranteeValue::{Holds, Refused};
 
 use super::{
     About, ERROR, G_SINGLE, G0, G1A, G1B, G1C, G2, G2_ITEM, OTV, P4, PMP, POSTGRES, SNAPSHOT, SQLITE, WAITS,

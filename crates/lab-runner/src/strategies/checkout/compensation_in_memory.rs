@@ -5,7 +5,7 @@
 //! Limits: a step whose response is lost is not on the list, so it is never compensated. A crash between two
 //! calls loses the list, and the order is neither finished nor undone.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, ONE_ASIDE};
 use crate::bench::{Bench, End, Halt, Service};

@@ -5,7 +5,7 @@
 //! Limits: a declined payment leaves goods reserved. A rejected parcel leaves the customer charged. Neither
 //! reports an error.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
 use crate::bench::{Bench, End, Halt, Service};

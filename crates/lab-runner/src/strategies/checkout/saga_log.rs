@@ -8,7 +8,7 @@
 //! Limits: a compensation that keeps failing is reported as "needs a person". There is no isolation: readers
 //! see reservations and payments that are later undone. Orders that are not logged are not recovered.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, ONE_ASIDE};
 use crate::bench::{Bench, End, Halt, Service};

@@ -9,7 +9,7 @@
 //! WAL until the disk is full. The relay reads only outbox changes, so it misses writers that bypass the
 //! outbox.
 
-use lab::journal::event::{Message, Outcome, Reason, Record, Refusal};
+use model::journal::event::{Message, Outcome, Reason, Record, Refusal};
 
 use super::{ACTED_UPON, About, GuaranteeDecl, INBOX, POSTGRES, SQLITE, WRITES_ALONE};
 use crate::bench::{Bench, Halt, Isolation, Sent, event_of, is_parked, is_readable};

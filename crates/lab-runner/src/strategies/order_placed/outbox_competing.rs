@@ -6,7 +6,7 @@
 //! Limits: two relays can hold events of the same order and publish them out of order. Delivery is at least
 //! once: a relay that crashes before its commit may have published rows without marking them.
 
-use lab::journal::event::{Message, Outcome, Reason};
+use model::journal::event::{Message, Outcome, Reason};
 
 use super::{
     ACTED_UPON, About, EVENT_BESIDE_CHANGE, GuaranteeDecl, INBOX, LEFT_ASIDE, MINDS_VERSIONS, NOTHING_BESIDE,

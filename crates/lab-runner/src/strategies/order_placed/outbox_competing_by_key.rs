@@ -7,7 +7,7 @@
 //! Limits: without an inbox, a repeated event arrives after newer ones and overwrites them. The consumer then
 //! needs a version check.
 
-use lab::journal::event::{Message, Outcome, Reason};
+use model::journal::event::{Message, Outcome, Reason};
 
 use super::{
     ACTED_UPON, About, EVENT_BESIDE_CHANGE, EVERY_STORE, GuaranteeDecl, INBOX, LOCKED_LATE, NOTHING_BESIDE,

@@ -7,7 +7,7 @@
 //! Limits: two relays can publish events of the same order out of order. Even a single relay skips rows that
 //! it has claimed but not sent. A relay that pauses past its lease publishes duplicates.
 
-use lab::journal::event::{Message, Outcome, Reason};
+use model::journal::event::{Message, Outcome, Reason};
 
 use super::{
     ACTED_UPON, About, EVENT_BESIDE_CHANGE, EVERY_STORE, GuaranteeDecl, INBOX, LEFT_ASIDE, MINDS_VERSIONS,

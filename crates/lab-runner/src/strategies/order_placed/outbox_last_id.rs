@@ -7,7 +7,7 @@
 //! passed it, and is then never published. On SQLite, a table without AUTOINCREMENT reuses deleted IDs, with
 //! the same result.
 
-use lab::journal::event::{Message, Outcome, Reason};
+use model::journal::event::{Message, Outcome, Reason};
 
 use super::{
     ACTED_UPON, About, EVERY_STORE, GuaranteeDecl, INBOX, LOCKED_LATE, NOTHING_BESIDE,

@@ -6,7 +6,7 @@
 //! Limits: notifications are not stored, so a relay that is down misses them. Without the poll after LISTEN
 //! and the fallback poll, such a row would never be published.
 
-use lab::journal::event::{Message, Outcome, Reason};
+use model::journal::event::{Message, Outcome, Reason};
 
 use super::{
     ACTED_UPON, About, GuaranteeDecl, INBOX, LOCKED_LATE, NOTHING_BESIDE, NUMBERED_BEFORE_LOCKED,

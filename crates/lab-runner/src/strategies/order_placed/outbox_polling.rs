@@ -8,7 +8,7 @@
 //! assigned before the commit, so an order's events stay in order only if its row is locked first. Nothing
 //! stops a writer from bypassing the outbox.
 
-use lab::journal::event::{Message, Outcome, Reason};
+use model::journal::event::{Message, Outcome, Reason};
 
 use super::{
     ACTED_UPON, About, EVENT_BESIDE_CHANGE, EVERY_STORE, GuaranteeDecl, INBOX, LOCKED_LATE, NOTHING_BESIDE,

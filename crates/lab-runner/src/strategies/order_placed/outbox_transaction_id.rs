@@ -8,7 +8,7 @@
 //! transaction gets its ID at its first write, before it waits for a row lock. So ID order is not commit
 //! order, and two events of one order can be swapped.
 
-use lab::journal::event::{Message, Outcome, Reason, Record};
+use model::journal::event::{Message, Outcome, Reason, Record};
 
 use super::{
     ACTED_UPON, About, GuaranteeDecl, INBOX, LEFT_ASIDE, MINDS_VERSIONS, NOTHING_BESIDE, POSTGRES, SQLITE,

@@ -5,7 +5,7 @@
 //! Limits: a crash after the commit loses the event, and so does giving up in a broker outage. The order is
 //! unlocked between the two writes, so another service can change it and publish first.
 
-use lab::journal::event::{Message, Outcome, Reason};
+use model::journal::event::{Message, Outcome, Reason};
 
 use super::{ACTED_UPON, About, EVERY_STORE, GuaranteeDecl, INBOX, LEFT_ASIDE, MINDS_VERSIONS, WRITES_ALONE};
 use crate::bench::{Bench, Halt, Isolation};

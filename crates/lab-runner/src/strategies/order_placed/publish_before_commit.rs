@@ -6,7 +6,7 @@
 //! does giving up after a lost confirmation. An order's events stay in order only if its row is locked before
 //! the publish.
 
-use lab::journal::event::{Message, Outcome, Reason};
+use model::journal::event::{Message, Outcome, Reason};
 
 use super::{ACTED_UPON, About, EVERY_STORE, GuaranteeDecl, INBOX, POSTGRES, WRITES_ALONE};
 use crate::bench::{Bench, Halt, Isolation};

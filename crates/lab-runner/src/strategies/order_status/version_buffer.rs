@@ -8,7 +8,7 @@
 //! Limits: a missing predecessor stalls its order. A timeout skips the gap, and a delta that arrives later is
 //! lost. Events beyond the buffer's size are returned to the broker.
 
-use lab::journal::event::{Effect, Message, TOO_FAR_AHEAD};
+use model::journal::event::{Effect, Message, TOO_FAR_AHEAD};
 
 use super::{
     ANEW, ANEW_AND_LATE, About, EPOCH, EVERY_STORE, GuaranteeDecl, NO_PREDECESSOR, NUMBERED_ANEW,

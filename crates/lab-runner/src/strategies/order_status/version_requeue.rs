@@ -7,7 +7,7 @@
 //! Limits: an event that reaches the delivery limit first is dead-lettered. The view is incomplete until it
 //! is redriven after its predecessor.
 
-use lab::journal::event::{Effect, TOO_EARLY};
+use model::journal::event::{Effect, TOO_EARLY};
 
 use super::{
     ANEW, ANEW_AND_LATE, About, EPOCH, EVERY_STORE, GuaranteeDecl, NO_PREDECESSOR, NUMBERED_ANEW,

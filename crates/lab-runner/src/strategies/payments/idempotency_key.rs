@@ -7,7 +7,7 @@
 //! consumers. The consumer stores nothing.
 //! Limits: a retry that arrives after the key has expired is charged again.
 
-use lab::journal::event::{TRY_LATER, is_retryable};
+use model::journal::event::{TRY_LATER, is_retryable};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, Setting, TROUBLE_AND_ERRORS, senseless};
 use crate::bench::{Bench, Delivery, Halt};

@@ -8,7 +8,7 @@
 //! Limits: keys and IDs must be retained for as long as retries arrive, and effects must be in the same
 //! database. A writer that bypasses the outbox publishes nothing. A late redrive is skipped as stale.
 
-use lab::journal::event::{Message, Outcome, Reason};
+use model::journal::event::{Message, Outcome, Reason};
 
 use super::{About, EVENT_BESIDE_CHANGE, EVERY_STORE, GuaranteeDecl, NOTHING_BESIDE, WRITES_ALONE};
 use crate::bench::{Bench, Delivery, Halt, Isolation};

@@ -5,7 +5,7 @@
 //! Limits: a customer's retry creates a second order. A crash after the commit loses the event. Two consumers
 //! on one queue reorder events. A redelivered event is shipped again.
 
-use lab::journal::event::{Message, Outcome, Reason};
+use model::journal::event::{Message, Outcome, Reason};
 
 use super::{ANSWER_LOST, About, DELIVERED_TWICE, DIES_BEFORE_ACK, EVERY_STORE, GuaranteeDecl, TROUBLE};
 use crate::bench::{Bench, Delivery, Halt, Isolation};

@@ -5,7 +5,7 @@
 //! Limits: an outbox does not deduplicate requests. It also delivers at least once: a relay that crashes
 //! before marking a row publishes it again, and the consumer ships again.
 
-use lab::journal::event::{Message, Outcome, Reason};
+use model::journal::event::{Message, Outcome, Reason};
 
 use super::{
     ANSWER_LOST, About, DELIVERED_TWICE, EVENT_BESIDE_CHANGE, EVERY_STORE, GuaranteeDecl, NOTHING_BESIDE,

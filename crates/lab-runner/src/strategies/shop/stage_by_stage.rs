@@ -5,7 +5,7 @@
 //! Limits: those of the weakest stage, which the violated invariant identifies. A version check skips
 //! duplicates as an inbox does, but it also skips late events, which are then never handled.
 
-use lab::journal::event::{Message, Outcome, Reason};
+use model::journal::event::{Message, Outcome, Reason};
 
 use super::{
     About, EVENT_BESIDE_CHANGE, EVERY_STORE, GuaranteeDecl, NOTHING_BESIDE, POSTGRES, SQLITE, Setting,

@@ -6,7 +6,7 @@
 //! Limits: the database does not stop a writer that skips the lock. If one statement both locks and reads, it
 //! can return the value from before the wait.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, GuaranteeDecl, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};

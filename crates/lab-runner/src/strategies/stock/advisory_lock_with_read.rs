@@ -5,7 +5,7 @@
 //! Limits: a statement sees rows as they were when it began. A buyer that waits for the lock gets the value
 //! from before the wait, and overwrites newer data. The fix is a separate lock statement: `advisory-lock`.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, GuaranteeDecl, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};

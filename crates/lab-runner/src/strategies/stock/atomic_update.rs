@@ -6,7 +6,7 @@
 //! Limits: the rule must concern only this row. It cannot cover another row, another service or a user's
 //! decision.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
 use crate::bench::{Bench, Halt, Purchase, Written};

@@ -7,7 +7,7 @@
 //! Limits: a writer that stores a stale value passes the constraint and can still oversell. A check
 //! constraint covers only one row.
 
-use lab::journal::event::{Outcome, Reason, Refusal};
+use model::journal::event::{Outcome, Reason, Refusal};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
 use crate::bench::{Bench, Halt, Purchase};

@@ -6,7 +6,7 @@
 //! Limits: while one buyer holds the row, the others get an empty result and report "sold out", however much
 //! stock is left. SKIP LOCKED needs one row per unit.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, GuaranteeDecl, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};

@@ -6,7 +6,7 @@
 //! Limits: a paused process (garbage collection, a full disk, a suspended machine) does not notice the
 //! expiry, and overwrites the next holder's write. The database also accepts writers that hold no lease.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, TAKES_NO_PART, WRITES_PAST_THE_LEASE};
 use crate::bench::{Bench, Halt, Purchase};

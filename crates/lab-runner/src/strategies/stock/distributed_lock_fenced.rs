@@ -7,7 +7,7 @@
 //! Limits: tokens are comparable only within one lock service. A writer that ignores the token is not
 //! stopped.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
 use crate::bench::{Bench, Halt, Purchase, Written};

@@ -6,7 +6,7 @@
 //! Limits: until the newer holder writes, the row accepts the old token. A late write between the newer
 //! holder's read and its write is lost.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, TAKES_NO_PART, WRITES_PAST_THE_LEASE};
 use crate::bench::{Bench, Halt, Purchase, Written};

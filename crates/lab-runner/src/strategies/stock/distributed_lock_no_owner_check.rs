@@ -7,7 +7,7 @@
 //! owner check of `distributed-lock` prevents that. It does not stop the late holder's own write, which needs
 //! a fencing token.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, RELEASES_LATE, TAKES_NO_PART, WRITES_PAST_THE_LEASE};
 use crate::bench::{Bench, Halt, Purchase};

@@ -7,7 +7,7 @@
 //! Limits: one writer that ignores the version breaks it. Under high contention, most attempts are wasted. A
 //! buyer with no attempts left gives up without buying.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
 use crate::bench::{Bench, Halt, Purchase, Written};

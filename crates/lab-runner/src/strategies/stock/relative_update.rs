@@ -5,7 +5,7 @@
 //! Guarantee: no lost update.
 //! Limits: nothing checks the stock. Every purchase succeeds, and the stock goes negative.
 
-use lab::journal::event::Outcome;
+use model::journal::event::Outcome;
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
 use crate::bench::{Bench, Halt, Purchase};

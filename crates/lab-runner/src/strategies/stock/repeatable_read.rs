@@ -7,7 +7,7 @@
 //! Limits: only write conflicts are detected, so write skew is possible. InnoDB loses the update at this
 //! level, unless MariaDB's `innodb_snapshot_isolation` is on.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, GuaranteeDecl, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};

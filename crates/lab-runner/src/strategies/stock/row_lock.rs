@@ -7,7 +7,7 @@
 //! Limits: a value read before the lock is not protected. Locking two rows in different orders can deadlock.
 //! A wait longer than the lock timeout fails.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
 use crate::bench::{Bench, Halt, Isolation, Purchase};

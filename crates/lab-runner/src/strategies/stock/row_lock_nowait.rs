@@ -6,7 +6,7 @@
 //! Limits: one writer that skips the lock breaks it. A buyer can use up its attempts while stock is left. A
 //! blocking lock serves every buyer eventually, though not always in arrival order.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, GuaranteeDecl, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};

@@ -7,7 +7,7 @@
 //! lock. A buyer that times out loses its place in the queue and may give up while stock is left. The timer
 //! restarts with each holder, so it does not bound the total wait.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, GuaranteeDecl, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};

@@ -7,7 +7,7 @@
 //! Limits: a writer at a lower level, or outside a transaction, can still overwrite data without an error.
 //! Aborts grow with contention, and some are false positives.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};

@@ -6,7 +6,7 @@
 //! Limits: after a rebalance, a paused old owner can write alongside the new one. A consumer that crashes
 //! between its write and its ack executes the command again.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, TAKES_NO_PART};
 use crate::bench::{Bench, Command, Halt};

@@ -6,7 +6,7 @@
 //! Guarantee: no lost update and no oversell, despite rebalances, process pauses and redeliveries.
 //! Limits: the inbox must retain its IDs. A writer that ignores the token is not stopped.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
 use crate::bench::{Bench, Command, Halt, Isolation, Written};

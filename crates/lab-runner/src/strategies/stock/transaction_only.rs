@@ -6,7 +6,7 @@
 //! Limits: at READ COMMITTED, the second writer waits for the first to commit, then overwrites it with a
 //! value computed earlier. A transaction makes writes atomic, but does not keep a read valid.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};

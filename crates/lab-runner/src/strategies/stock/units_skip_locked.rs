@@ -6,7 +6,7 @@
 //! Limits: one buyer that sells without locking breaks it. When stock runs low, the last buyers wait, as with
 //! a plain row lock.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, GuaranteeDecl, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Locking, Purchase};

@@ -6,7 +6,7 @@
 //! Limits: the holder of a unit may roll back or buy nothing, so other buyers can be refused while stock is
 //! left. On a counter row it is worse: one lock hides the whole product.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, GuaranteeDecl, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Locking, Purchase};

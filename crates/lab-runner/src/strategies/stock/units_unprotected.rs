@@ -4,7 +4,7 @@
 //! Guarantee: none, because all buyers see the same first unit.
 //! Limits: two buyers read the same free unit and both sell it, even when other units are free.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
 use crate::bench::{Bench, Halt, Locking, Purchase};

@@ -5,7 +5,7 @@
 //! Limits: two buyers read the same stock, and the later write overwrites the earlier one. An update is lost,
 //! and the shop oversells.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
 use crate::bench::{Bench, Halt, Purchase};

@@ -6,7 +6,7 @@
 //! Limits: a locking read outside a transaction releases its lock at once. A conditional write with an
 //! ignored row count reports sales that did not happen.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, SQLITE, Setting};
 use crate::bench::{Bench, Halt, Isolation, Own, Purchase, Writing, Written};

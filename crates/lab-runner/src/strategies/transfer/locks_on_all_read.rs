@@ -6,7 +6,7 @@
 //! Limits: every writer must lock, and in the same order. Rows that do not exist yet cannot be locked, so a
 //! rule over all of a customer's accounts must also block new accounts.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
 use crate::bench::{Bench, Halt, Isolation, Transfer, in_key_order};

@@ -6,7 +6,7 @@
 //! different rows, and each counts on money that the other takes (write skew). SQLite's database-wide write
 //! lock happens to prevent this.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Transfer, in_key_order};

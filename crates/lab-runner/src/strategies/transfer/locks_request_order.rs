@@ -8,7 +8,7 @@
 //! only write lock before any read, so no deadlock can form. (A SQLite transaction that reads first and then
 //! finds the database locked gets a busy error at once.)
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Transfer};

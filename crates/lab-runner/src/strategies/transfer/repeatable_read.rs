@@ -7,7 +7,7 @@
 //! commit (write skew). InnoDB also loses updates at this level, unless MariaDB's `innodb_snapshot_isolation`
 //! is on.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, GuaranteeDecl, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Transfer, in_key_order};

@@ -8,7 +8,7 @@
 //! Limits: one writer at a lower level can break the rule without an error. Aborts grow with contention, and
 //! some are false positives.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Transfer, in_key_order};

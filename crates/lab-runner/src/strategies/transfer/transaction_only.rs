@@ -6,7 +6,7 @@
 //! Limits: at PostgreSQL's READ COMMITTED, rows can change after they are read. Updates are lost and rules
 //! over several rows break, without an error.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Transfer, in_key_order};

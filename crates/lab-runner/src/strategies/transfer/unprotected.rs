@@ -5,7 +5,7 @@
 //! Limits: two tellers compute from the same balances, and the later write overwrites the earlier one. A
 //! crash between the two writes debits one account without crediting the other.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
 use crate::bench::{Bench, Halt, Transfer};

@@ -7,7 +7,7 @@
 //! although it was always covered. Rows that are only read become contended. Rows that do not exist yet have
 //! no version.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
 use crate::bench::{Accounts, Bench, Halt, Isolation, Transfer, in_key_order};

@@ -7,7 +7,7 @@
 //! accounts write different rows, so neither gets a conflict (write skew). The reads are outside the
 //! transaction, so this happens on every engine.
 
-use lab::journal::event::{Outcome, Reason};
+use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
 use crate::bench::{Accounts, Bench, Halt, Isolation, Transfer, in_key_order};

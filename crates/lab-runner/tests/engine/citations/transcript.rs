@@ -2,10 +2,10 @@
 
 use std::fmt;
 
-use engine::Lab;
-use lab::journal::event::Entry;
-use lab::spec::{Pace, Spec};
-use lab::story::SentenceKind;
+use lab_runner::Lab;
+use model::journal::event::Entry;
+use model::spec::{Pace, Spec};
+use model::story::SentenceKind;
 use serde_json::Value;
 
 use super::explained::Explained;

@@ -1,7 +1,7 @@
 //! Tests runs that are easy to explain wrongly, one for each kind of mistake.
 
-use lab::journal::event::Event;
-use lab::story::{GuaranteeOutcome, SentenceKind};
+use model::journal::event::Event;
+use model::story::{GuaranteeOutcome, SentenceKind};
 use serde_json::{Value, json};
 
 use crate::citations::transcript::Transcript;
@@ -106,7 +106,7 @@ async fn a_declined_transfer_is_not_sold_out() {
     let story =
         Transcript::new().await.of(json!({ "scenario": "transfer", "strategy": "locks-on-all-read" })).await;
     assert!(verdict(&story.entries).price.sold_out > 0);
-    let stage = lab::view::fold::Stage::of(&story.entries);
+    let stage = model::view::fold::Stage::of(&story.entries);
     assert!(stage.marks.iter().any(|mark| mark.label == "insufficient funds"));
     assert!(!story.full_text().contains("sold"), "{story:?}");
 }

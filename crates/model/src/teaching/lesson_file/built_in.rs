@@ -3,7 +3,7 @@
 use super::{LessonFile, parse};
 
 macro_rules! files {
-    ($($name:literal,)+) => { &[$(($name, include_str!(concat!("../../../../lessons/", $name, ".toml")))),+] };
+    ($($name:literal,)+) => { &[$(($name, include_str!(concat!("../../../../../app/lessons/", $name, ".toml")))),+] };
 }
 
 /// The name and text of each lesson, in teaching order.

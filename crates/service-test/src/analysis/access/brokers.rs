@@ -1,6 +1,6 @@
 //! Finds the pairs of steps that conflict through a broker: those that change the order of one queue or partition.
 
-use broker::{Act, Step};
+use fake_brokers::{Act, Step};
 
 use super::conflicts::Pairs;
 use super::run::{Run, is_crash};

@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::Range;
 
-use script::external::Role;
+use sql_check::external::Role;
 
 use super::effects::Mode;
 use super::filter::{Cell, Filter};

@@ -108,8 +108,8 @@ pub(crate) fn hides_steps(
     for written in statement.changes.iter().filter_map(|change| schema.written(change)) {
         writes.extend(written.events().iter().map(|event| (written.table, *event)));
     }
-    let has_tried_to_commit =
-        statement.end == Some(TransactionEnd::Committed) || statement.role == script::external::Role::Commit;
+    let has_tried_to_commit = statement.end == Some(TransactionEnd::Committed)
+        || statement.role == sql_check::external::Role::Commit;
     let own = history.transactions.get(&statement.transaction).filter(|_| has_tried_to_commit);
     let deferred = own.into_iter().flat_map(|own| &own.written).map(|write| (write, true));
     writes.iter().map(|write| (write, false)).chain(deferred).find_map(|((table, event), is_at_commit)| {

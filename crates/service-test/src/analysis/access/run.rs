@@ -5,7 +5,7 @@ mod keys;
 use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
 
-use script::external::Role;
+use sql_check::external::Role;
 use typed_index_collections::TiVec;
 
 use super::effects::{AdvisoryAction, Event, Mode};

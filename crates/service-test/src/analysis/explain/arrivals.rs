@@ -1,6 +1,6 @@
 //! Explains a run by the order in which its requests and messages arrived, compared with an order that passes.
 
-use script::Cause;
+use sql_check::Cause;
 
 use super::brokers::{delivery_of, message_of, publish_of};
 use super::effects::{self, Effect};

@@ -1,6 +1,6 @@
 //! Collects the evidence that a report shows when it has no fix. A clue states a fact of the run, and claims no cause.
 
-use script::Cause;
+use sql_check::Cause;
 
 use super::effects::{Effect, EffectBody};
 use super::history::History;
@@ -35,8 +35,8 @@ pub(super) fn of(history: &History, mask: Mask) -> Vec<Cause> {
 }
 
 /// Whether the step is a publish that matched no binding. Only an exchange of RabbitMQ can drop one.
-pub(crate) fn is_unrouted(step: &broker::Step) -> bool {
-    step.act == broker::Act::Publish && step.places.is_empty()
+pub(crate) fn is_unrouted(step: &fake_brokers::Step) -> bool {
+    step.act == fake_brokers::Act::Publish && step.places.is_empty()
 }
 
 fn unrouted_message(history: &History) -> Option<Cause> {

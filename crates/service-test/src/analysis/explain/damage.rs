@@ -3,7 +3,7 @@
 //! The proof is a rerun in which the fault strikes before all of the attempt's work, or after all of it. If that ends
 //! well, the retry is harmless, and the bug is that the attempt is not atomic.
 
-use script::{Cause, CauseKind};
+use sql_check::{Cause, CauseKind};
 
 use super::MissedWrite;
 use super::attempts::{Attempt, Kind, Operation, adds_a_row, operations};

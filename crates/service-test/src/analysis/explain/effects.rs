@@ -26,7 +26,7 @@ pub(super) struct Effect<'a> {
 pub(super) enum EffectBody<'a> {
     Write { sql: &'a str, changes: &'a [RowChange] },
     Call(&'a Http),
-    Publish(&'a broker::Step),
+    Publish(&'a fake_brokers::Step),
 }
 
 /// Maps each committed transaction to the step that committed it.
@@ -73,7 +73,7 @@ pub(crate) fn shape_of_call(call: &Http) -> String {
     format!("{} {}", call.method, parts.collect::<Vec<_>>().join("/"))
 }
 
-pub(crate) fn shape_of_publish(publish: &broker::Step) -> String {
+pub(crate) fn shape_of_publish(publish: &fake_brokers::Step) -> String {
     format!("publish {}", publish.subject.replace(|letter: char| letter.is_ascii_digit(), ""))
 }
 

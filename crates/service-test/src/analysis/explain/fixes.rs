@@ -9,7 +9,7 @@ mod registry;
 
 pub(crate) use registry::ALL as FIXES;
 use registry::Fix;
-use script::{Cause, CauseKind};
+use sql_check::{Cause, CauseKind};
 
 use super::Candidate;
 use super::brokers::delivery_of;

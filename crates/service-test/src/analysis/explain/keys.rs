@@ -1,6 +1,6 @@
 //! Explains what went wrong with a key of Redis: a lock that expired or was never released, or a stale cache.
 
-use script::{Cause, CauseKind};
+use sql_check::{Cause, CauseKind};
 
 use super::MissedWrite;
 use super::history::History;

@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use broker::Act;
-use script::external::{Role, fill_parameters};
+use fake_brokers::Act;
+use sql_check::external::{Role, fill_parameters};
 use text::{clip_middle, counted};
 
 use super::cells::{short, value};

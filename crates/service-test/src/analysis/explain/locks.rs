@@ -1,7 +1,7 @@
 //! Explains a conflict that the service did not handle: a deadlock, a serialization failure, a refused lock, or a
 //! conditional write that changed no row.
 
-use script::{Cause, CauseKind};
+use sql_check::{Cause, CauseKind};
 
 use super::MissedWrite;
 use super::history::History;

@@ -1,6 +1,6 @@
 //! Converts between step ids and the plain numbers by which a [`Cause`] marks its steps.
 
-use script::Cause;
+use sql_check::Cause;
 
 use crate::step::ids::StepId;
 

@@ -1,6 +1,6 @@
 //! Explains what deliveries do without a race: a duplicate takes effect again, or an older message follows a newer.
 
-use script::{Cause, CauseKind};
+use sql_check::{Cause, CauseKind};
 
 use super::Weight;
 use super::brokers::{Delivered, delivery_of, was_delayed};

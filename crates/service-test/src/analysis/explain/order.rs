@@ -1,6 +1,6 @@
 //! Explains a run whose work was right, but came in another order than in the serial run.
 
-use script::Cause;
+use sql_check::Cause;
 
 use super::brokers::{delivery_of, message_of, publish_of};
 use super::effects::{self, Effect, EffectBody, verb};
@@ -18,7 +18,7 @@ const VOLATILE_CHARACTERS: usize = 8;
 
 /// Whether the work of two requests or jobs was interleaved, or one job had several messages at once.
 pub(crate) fn has_overlap(steps: &Steps) -> bool {
-    let is_delivery = |step: &Step| step.broker().is_some_and(broker::Step::is_delivery);
+    let is_delivery = |step: &Step| step.broker().is_some_and(fake_brokers::Step::is_delivery);
     let is_work = |step: &&Step| {
         is_delivery(step)
             || step.body.is_outgoing()

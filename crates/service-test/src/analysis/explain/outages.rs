@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use broker::{Protocol, PublishError};
-use script::{Cause, CauseKind};
+use fake_brokers::{Protocol, PublishError};
+use sql_check::{Cause, CauseKind};
 
 use super::brokers::message_of;
 use super::effects::{Effect, EffectBody, shape_of_call, shape_of_publish};
@@ -196,7 +196,7 @@ impl<'h, 'a> Failure<'h, 'a> {
 fn ends_as_done(step: &Step) -> bool {
     match &step.body {
         StepBody::Response(reply) => matches!(reply, Reply::Answered { status: ..500, .. }),
-        StepBody::Broker(sent) => matches!(sent.act, broker::Act::Ack | broker::Act::Commit),
+        StepBody::Broker(sent) => matches!(sent.act, fake_brokers::Act::Ack | fake_brokers::Act::Commit),
         _ => false,
     }
 }

@@ -1,7 +1,7 @@
 //! Names the mistakes that need another fix than their kind of anomaly: a row count that was ignored, an idempotency key
 //! that changes, a publish that was not awaited, and mistakes with locks and retries.
 
-use script::{Cause, CauseKind};
+use sql_check::{Cause, CauseKind};
 
 use super::MissedWrite;
 use super::brokers::is_of_poller;
@@ -199,7 +199,7 @@ fn lost_publish(history: &History, cause: &Cause) -> Option<Explanation> {
     let is_mark = |step: &Step| match (&step.body, &history.steps[mark].body) {
         (StepBody::Statement(one), StepBody::Statement(other)) => one.source == other.source,
         (StepBody::Broker(one), StepBody::Broker(other)) => {
-            one.act == other.act && one.act != broker::Act::AutoCommit
+            one.act == other.act && one.act != fake_brokers::Act::AutoCommit
         }
         (StepBody::Response(_), StepBody::Response(_)) => true,
         _ => false,
@@ -297,7 +297,7 @@ fn is_retried(history: &History, step: StepId) -> bool {
 pub(crate) fn dropped_update(history: &History) -> Option<(Pattern, Candidate)> {
     let gives_up = |step: &StepId| match &history.steps[*step].body {
         StepBody::Response(reply) => !matches!(reply, Reply::Answered { status: ..300, .. }),
-        StepBody::Broker(sent) => matches!(sent.act, broker::Act::Requeue | broker::Act::Reject),
+        StepBody::Broker(sent) => matches!(sent.act, fake_brokers::Act::Requeue | fake_brokers::Act::Reject),
         StepBody::Fault(_) => true,
         _ => false,
     };

@@ -1,7 +1,7 @@
 //! Explains a broker's message that its consumer keeps failing on.
 
-use broker::Act;
-use script::Cause;
+use fake_brokers::Act;
+use sql_check::Cause;
 
 use super::arrivals::skipped_work;
 use super::brokers::{Delivered, delivery_of, message_of};

@@ -1,6 +1,6 @@
 //! Finds the read and the write that a cause is about, and the locks that their actors took around them.
 
-use script::Cause;
+use sql_check::Cause;
 
 use super::MissedWrite;
 use super::history::History;

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use script::{Cause, CauseKind};
+use sql_check::{Cause, CauseKind};
 
 use super::MissedWrite;
 use super::Weight;

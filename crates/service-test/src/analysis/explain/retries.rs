@@ -1,6 +1,6 @@
 //! Explains work that lost a conflict in each of its attempts, and was then given up.
 
-use script::{Cause, CauseKind};
+use sql_check::{Cause, CauseKind};
 
 use super::brokers::message_of;
 use super::effects::{Effect, shape_of};

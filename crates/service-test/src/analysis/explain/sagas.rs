@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use script::Cause;
+use sql_check::Cause;
 
 use super::brokers::{message_of, publish_of};
 use super::effects::{Effect, verb};

@@ -1,6 +1,6 @@
 //! Explains work that is stuck: locks that were taken in opposite orders, and a row that blocks a queue.
 
-use script::{Cause, CauseKind};
+use sql_check::{Cause, CauseKind};
 
 use super::history::History;
 use super::marks::Marks;

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use script::{Cause, CauseKind, InvariantResult};
+use sql_check::{Cause, CauseKind, InvariantResult};
 use text::{clip_to, counted};
 
 use super::cells::{final_row, short};

@@ -1,6 +1,6 @@
 //! Finds the steps whose result a trace must not hide, and the writes of other actors that a step met.
 
-use script::Cause;
+use sql_check::Cause;
 
 use super::effects::EffectBody;
 use super::history::History;

@@ -7,8 +7,8 @@ mod surprises;
 
 use std::rc::Rc;
 
-use script::external::Role;
-use script::{Ending, InvariantResult, InvariantValue, StepError};
+use sql_check::external::Role;
+use sql_check::{Ending, InvariantResult, InvariantValue, StepError};
 use typed_index_collections::{TiVec, ti_vec};
 
 use super::MissedWrite;

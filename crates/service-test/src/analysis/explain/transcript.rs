@@ -1,6 +1,6 @@
 //! Converts steps to the public report format, in which every kind of step has its text in `sql`.
 
-use broker::Act;
+use fake_brokers::Act;
 use text::{clip_to, one_line};
 use typed_index_collections::TiSlice;
 
@@ -18,16 +18,16 @@ const PAYLOAD_CHARACTERS_MAX: usize = 8_000;
 pub(crate) fn transcript(
     actors: &TiSlice<ActorId, Actor>,
     steps: &Steps,
-) -> (Vec<script::Step>, Vec<StepKind>) {
+) -> (Vec<sql_check::Step>, Vec<StepKind>) {
     let name = |actor: &ActorId| actors.get(*actor).map(|actor| actor.name.clone()).unwrap_or_default();
     let convert = |step: &Step| {
-        let mut shown = script::Step {
+        let mut shown = sql_check::Step {
             session: name(&step.actor),
             sql: text_of_step(actors, step),
             line: step.line.0,
             attempt: step.attempt,
             finished: true,
-            ..script::Step::default()
+            ..sql_check::Step::default()
         };
         if let Some(statement) = step.statement() {
             shown.implicit = statement.is_implicit;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use broker::Act;
+use fake_brokers::Act;
 
 use super::{Events, FlowMap, WEBHOOKS, Write};
 use crate::report::FlowChange;

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use broker::Act;
+use fake_brokers::Act;
 use typed_index_collections::TiSlice;
 
 use super::FlowMap;

@@ -1,6 +1,6 @@
 //! Tells what a step does to transactions and messages.
 
-use broker::Act;
+use fake_brokers::Act;
 
 use crate::report::StepRole;
 use crate::step::{Fault, Outage, Reply, Step, StepBody, TransactionEnd};

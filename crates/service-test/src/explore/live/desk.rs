@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use script::Failure;
-use search::Search;
+use schedule_search::Search;
+use sql_check::Failure;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use typed_index_collections::TiVec;
@@ -119,7 +119,7 @@ impl Desk {
     /// Runs serially to discover the system's components and fault points, then sends `Update::Ready`.
     async fn survey(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
         evaluator.warm_up().await?;
-        let (mut plan, mut offers) = (search::Plan::serial(), TiVec::new());
+        let (mut plan, mut offers) = (schedule_search::Plan::serial(), TiVec::new());
         let mut run = evaluator.runner.begin(&self.variation()).await?;
         run.follow(|choices, offer| {
             offers.push(choices.to_vec());

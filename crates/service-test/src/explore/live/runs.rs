@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use script::{Database, Failure, Interleaving, Played, Verdict};
+use sql_check::{Database, Failure, Interleaving, Played, Verdict};
 use tokio::time::Instant;
 
 use super::{Desk, Plan, RunPlan, Trigger, Update, Watched};
@@ -60,7 +60,7 @@ impl Desk {
         evaluator.warm_up().await?;
         let mut run = evaluator.runner.begin(&schedule.variation).await?;
         run.rebalance_at_takeovers();
-        let (mut follower, mut serial) = (schedule.follower(), search::Plan::serial());
+        let (mut follower, mut serial) = (schedule.follower(), schedule_search::Plan::serial());
         let mut next_report = Instant::now();
         loop {
             let (choices, offer) = run.offer().await?;

@@ -1,7 +1,7 @@
 //! Consumers of the SQS stand-in: races, redeliveries, batches and delays.
 
-use script::Verdict::{Broken, Holds};
 use serde_json::json;
+use sql_check::Verdict::{Broken, Holds};
 
 use super::Case;
 use super::systems::{ADD, COUNTER, CREDITED_ONCE, JOB, add, finish};

@@ -2,8 +2,8 @@
 
 use std::cell::Cell;
 
-use script::Verdict::{Broken, Holds, Undecided};
 use serde_json::json;
+use sql_check::Verdict::{Broken, Holds, Undecided};
 
 use super::Case;
 use super::systems::JOB;

@@ -1,6 +1,6 @@
 //! Tests that the random delays of a busy machine may slow a verdict down, but never flip it.
 
-use script::Verdict;
+use sql_check::Verdict;
 
 use super::Case;
 use super::systems::{backoff, counter, heartbeats, leader, leased, undo_window};

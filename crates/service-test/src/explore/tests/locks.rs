@@ -1,6 +1,6 @@
 //! Tests searches in which statements wait for a lock.
 
-use script::Verdict::{Broken, Holds};
+use sql_check::Verdict::{Broken, Holds};
 
 use super::Case;
 use super::systems::{ADD, COUNTER, add};

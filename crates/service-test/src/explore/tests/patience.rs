@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use script::Verdict::{Broken, Holds};
+use sql_check::Verdict::{Broken, Holds};
 use tokio::time::Instant;
 
 use super::Case;

@@ -1,7 +1,7 @@
 //! Tests pollers that see the same row until another actor changes it.
 
-use script::Verdict::{Broken, Holds, Undecided};
 use serde_json::json;
+use sql_check::Verdict::{Broken, Holds, Undecided};
 
 use super::Case;
 use super::systems::{CREDITED_ONCE, JOB, finish};

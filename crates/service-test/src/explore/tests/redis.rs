@@ -1,6 +1,6 @@
 //! Locks and queues in a real Redis, under scripted processes.
 
-use script::Verdict::{Broken, Holds};
+use sql_check::Verdict::{Broken, Holds};
 
 use super::Case;
 use super::systems::{COUNTER, add};

@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use script::Verdict::{Broken, Holds};
+use sql_check::Verdict::{Broken, Holds};
 
 use super::Case;
 use super::systems::{ADD, COUNTER, CREDITED_ONCE, JOB, counter, finish};

@@ -1,6 +1,6 @@
 //! Tests simulated time: job delays, business deadlines and `horizon_seconds`.
 
-use script::Verdict::{Broken, Holds};
+use sql_check::Verdict::{Broken, Holds};
 
 use super::Case;
 use super::systems::{COUNTER, JOB, add, backoff, finish, undo_window};

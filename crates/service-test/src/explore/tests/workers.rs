@@ -1,6 +1,6 @@
 //! Tests workers that use leases, job takeover, heartbeats and leader election.
 
-use script::Verdict::{Broken, Holds};
+use sql_check::Verdict::{Broken, Holds};
 
 use super::Case;
 use super::systems::{CLAIM, CREDITED_ONCE, JOB, heartbeats, leader, leased, queue};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use broker::Act;
+use fake_brokers::Act;
 use text::clip_to;
 
 use crate::step::{Http, Step, StepBody, Steps};

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use script::limits::SERIAL_ORDERS_MAX;
+use sql_check::limits::SERIAL_ORDERS_MAX;
 
 use super::{Reason, SqlError, Status};
 use crate::limits::waits;

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
-use script::Failure;
+use sql_check::Failure;
 
 use super::Sampler;
 use super::trail::{Mark, Place};

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-use script::Failure;
+use sql_check::Failure;
 use text::clip;
 use tokio::time::Instant;
 use typed_index_collections::ti_vec;

@@ -1,6 +1,6 @@
 //! Decides when a sampled run is over, and whether its result is inconclusive.
 
-use script::Failure;
+use sql_check::Failure;
 
 use super::blockers::suspects;
 use super::trail::Counts;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use script::Failure;
+use sql_check::Failure;
 use tracing::debug;
 
 use super::plan::{Plan, Point};

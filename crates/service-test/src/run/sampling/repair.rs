@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use script::Failure;
+use sql_check::Failure;
 use tokio::time::Instant;
 
 use crate::limits::waits::{GRACE_LOOK, SETTLE, sampling};

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::net::Ipv4Addr;
 use std::rc::Rc;
 
-use broker::Protocol;
+use fake_brokers::Protocol;
 use serde_json::Value as Json;
 
 use super::{Brokers, Connection};

@@ -1,7 +1,7 @@
 //! Replaces a statement that would reach beyond the scratch database with one that fails and says why.
 
 use postgres_protocol::escape::escape_literal;
-use script::external::Connector;
+use sql_check::external::Connector;
 
 use super::Proxy;
 use super::wire::{ClientMessage, Frame};

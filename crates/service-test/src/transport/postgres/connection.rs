@@ -23,7 +23,7 @@ use std::rc::{Rc, Weak};
 use std::time::Instant;
 
 use inbox::Inbox;
-use script::external::{Role, StatementFacts};
+use sql_check::external::{Role, StatementFacts};
 
 use super::Proxy;
 use super::notifications::Notifications;

@@ -1,7 +1,7 @@
 //! Collects PostgreSQL's replies to a unit of work, and buffers them until the scheduler releases them.
 
 use bytes::Bytes;
-use script::StepError;
+use sql_check::StepError;
 
 use super::Proxy;
 use super::unit::{Kind, Unit};

@@ -6,7 +6,7 @@ use std::rc::{Rc, Weak};
 use std::time::Duration;
 
 use bytes::BytesMut;
-use script::external::{Connector, Upstream};
+use sql_check::external::{Connector, Upstream};
 use tokio::net::TcpStream;
 
 use super::Proxy;

@@ -1,6 +1,6 @@
 //! Follows a connection's transaction from its statements and the server's status.
 
-use script::external::Role;
+use sql_check::external::Role;
 use text::clip_to;
 
 use super::replies::{Outcome, Status};

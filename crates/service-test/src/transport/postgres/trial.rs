@@ -4,8 +4,8 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use bytes::{BufMut, BytesMut};
-use script::Failure;
-use script::external::Connector;
+use sql_check::Failure;
+use sql_check::external::Connector;
 
 use super::Proxy;
 use super::clock::{shift_binary, shift_text};

@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
 use std::rc::Rc;
 
-use script::external::{Analyzer, Role, StatementFacts, fill_parameters};
+use sql_check::external::{Analyzer, Role, StatementFacts, fill_parameters};
 use text::clip_to;
 
 use super::draws;

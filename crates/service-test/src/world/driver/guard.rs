@@ -441,7 +441,7 @@ mod tests {
     use super::*;
     use crate::file::TestFile;
 
-    fn guard_that_ignores(address: &str) -> Result<Guard, script::ScriptError> {
+    fn guard_that_ignores(address: &str) -> Result<Guard, sql_check::ScriptError> {
         let text = format!(
             "ignore_connections = [{address:?}]\nworker = [{{ command = 'a' }}, {{ command = 'b' }}]"
         );

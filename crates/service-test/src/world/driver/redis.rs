@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::rc::Rc;
 
-use script::Failure;
+use sql_check::Failure;
 use tokio::sync::OnceCell;
 
 use super::slot::free_port;

@@ -7,7 +7,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use script::external::{Connector, ExternalDatabase};
+use sql_check::external::{Connector, ExternalDatabase};
 use text::clip;
 use typed_index_collections::TiVec;
 

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use postgres_protocol::escape::{escape_identifier, escape_literal};
-use script::external::SetupError;
-use script::{Failure, Table};
 use serde_json::Value as Json;
+use sql_check::external::SetupError;
+use sql_check::{Failure, Table};
 use typed_index_collections::TiVec;
 
 use super::routes::Routes;

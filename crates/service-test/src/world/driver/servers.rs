@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::net::{IpAddr, SocketAddr};
 use std::rc::Rc;
 
-use broker::Protocol;
+use fake_brokers::Protocol;
 use tokio::net::TcpStream;
 
 use super::slot::Shared;

@@ -3,17 +3,17 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use lab::journal::event::{Basis, Counter, Effect, Event, Value};
+use model::journal::event::{Basis, Counter, Effect, Event, Value};
 use tokio::sync::{Barrier, watch};
 use tokio::time::{sleep, timeout};
 
 use super::{Attempt, Placement};
-use crate::backends::store::{Custom, StatementResult};
-use crate::bench::{Halt, Isolation};
-use crate::shop::protections::idempotency_key;
-use crate::shop::schema::{counter, locking, order_name, query, text};
-use crate::shop::state::LEASE_MS;
-use crate::shop::{Mark, Point};
+use crate::protections::idempotency_key;
+use crate::schema::{counter, locking, order_name, query, text};
+use crate::state::LEASE_MS;
+use crate::{Mark, Point};
+use lab_runner::backends::store::{Custom, StatementResult};
+use lab_runner::bench::{Halt, Isolation};
 
 /// How long a client of a burst waits for the others.
 const OVERLAP_WAIT_MAX: Duration = Duration::from_secs(5);
@@ -186,7 +186,7 @@ impl Placement<'_> {
 }
 
 /// Turns the engine's answer to a stock write into a journal event.
-fn written(row: lab::journal::event::RowRef, write: Write, answer: &StatementResult) -> Event {
+fn written(row: model::journal::event::RowRef, write: Write, answer: &StatementResult) -> Event {
     let applied = answer.records.first().filter(|_| answer.effect != Some(Effect::Unchanged));
     match (applied, counter(answer), write) {
         (Some(record), Some(now), _) => {

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use lab::journal::event::Message;
+use model::journal::event::Message;
 
 /// The events of a batch that are still to be published, oldest first.
 pub(super) struct Batch<'a>(VecDeque<&'a Message>);
@@ -33,7 +33,7 @@ impl<'a> Batch<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shop::orders::event;
+    use crate::orders::event;
 
     #[test]
     fn a_key_has_one_event_in_flight_and_stops_at_a_failure() {

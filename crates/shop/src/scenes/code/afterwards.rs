@@ -1,6 +1,6 @@
 //! Writes the listings of the scenes about a view that is late or wrong.
 
-use lab::shop::{Action, READ_WAIT_MS_MAX, ReplayTarget, StepKind};
+use model::shop::{Action, READ_WAIT_MS_MAX, ReplayTarget, StepKind};
 
 use super::consumer::{
     ADDED_VERSION_CHECK, SHIP, UPSERT, begin_with_inbox, commit_and_acknowledge, write_view,

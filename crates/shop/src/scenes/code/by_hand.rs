@@ -1,6 +1,6 @@
 //! Writes the listing of a buyer in a race by hand, as far as its latest attempt has come.
 
-use lab::shop::{Listing, Race, StepKind, Stock, Trace, TraceStep};
+use model::shop::{Listing, Race, StepKind, Stock, Trace, TraceStep};
 
 use super::Code;
 use super::writes::{

@@ -1,6 +1,6 @@
 //! Writes the parts of a consumer's transaction, which the listings of several scenes share.
 
-use lab::shop::{StepKind, Trace, TraceStep};
+use model::shop::{StepKind, Trace, TraceStep};
 
 use super::{Code, SHIPPED, step, steps};
 

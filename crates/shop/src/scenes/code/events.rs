@@ -1,13 +1,13 @@
 //! Writes the listings of the scenes in which a consumer decides.
 
-use lab::shop::{StepKind, Trace, TraceStep};
+use model::shop::{StepKind, Trace, TraceStep};
 
 use super::consumer::{
     ADDED_VERSION_CHECK, SHIP, VERSION_CHECK, begin_with_inbox, commit_and_acknowledge, handle_copy,
     view_result, write_view,
 };
 use super::{Code, PAID, Played, SHIPPED, first, step, steps};
-use crate::shop::schema::{order_name, status};
+use crate::schema::{order_name, status};
 
 /// The step in which a consumer tried to write an event into the view.
 fn handling(trace: &Trace, version: u8) -> Option<&TraceStep> {

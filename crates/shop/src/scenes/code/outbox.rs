@@ -1,6 +1,6 @@
 //! Writes the listings of the scenes about the way from a commit to the broker.
 
-use lab::shop::{StepKind, Trace, TraceStep};
+use model::shop::{StepKind, Trace, TraceStep};
 
 use super::consumer::handle_copy;
 use super::{Code, PLACED, Played, SHIPPED, first, step, steps};

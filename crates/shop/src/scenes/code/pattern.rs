@@ -1,6 +1,6 @@
 //! Shortens a statement by a pattern, in which `?` stands for one value and `…` for one or more hidden tokens.
 
-use lab::journal::event::Sql;
+use model::journal::event::Sql;
 use sqlparser::dialect::GenericDialect;
 use sqlparser::tokenizer::{Token, Tokenizer};
 

@@ -1,6 +1,6 @@
 //! Writes the listings of the scenes in which the order service decides.
 
-use lab::shop::{StepKind, Stock, Trace, TraceStep};
+use model::shop::{StepKind, Stock, Trace, TraceStep};
 
 use super::{Code, Played, first};
 

@@ -1,8 +1,8 @@
 //! Turns the steps and the changed rows of a test into what the step view draws.
 
 use app::parts::step_view::{Cell, Grid, Kind, Rows, State, Trace};
-use script::{Ending, Explanation, Step};
-use service::{ChangedRow, StepKind, StepRole};
+use service_test::{ChangedRow, StepKind, StepRole};
+use sql_check::{Ending, Explanation, Step};
 
 use crate::cli::test::text::shortened;
 

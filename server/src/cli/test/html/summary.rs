@@ -2,7 +2,7 @@
 
 use app::parts::step_view::{Kind, Line, Trace, with_code};
 use leptos::prelude::*;
-use service::{ChangedRow, Summary, SummaryLine};
+use service_test::{ChangedRow, Summary, SummaryLine};
 
 use super::lanes;
 use crate::cli::test::text::{NO_CAUSE, SCENE};

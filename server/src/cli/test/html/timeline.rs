@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use app::parts::step_view::{Line, State};
 use app::parts::timeline::{ACTORS_MIN, Action, Level, Moment, Timeline};
 use app::words::timeline as words;
-use script::Step;
-use script_report::is_folded;
-use service::{ChangeKind, ChangedCell, ChangedRow, StepKind, StepRole, Summary};
+use check_report::is_folded;
+use service_test::{ChangeKind, ChangedCell, ChangedRow, StepKind, StepRole, Summary};
+use sql_check::Step;
 
 use super::lanes::Lanes;
 

@@ -1,7 +1,7 @@
 //! The report without folding: that of `--verbose`, and that of a test without a violation.
 
-use script::{Ending, Explanation, Step, Table};
-use service::{Output, Tested};
+use service_test::{Output, Tested};
+use sql_check::{Ending, Explanation, Step, Table};
 use text::{counted, one_line};
 
 use super::{CHANGED_TABLES, coverage, doubts, notes, remarks, shortened, without_colours};

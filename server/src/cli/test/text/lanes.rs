@@ -1,6 +1,6 @@
 //! Lays out a short transcript. Each actor's steps are indented to its lane, and may run on into the lanes to the right.
 
-use service::{StepKind, Summary, SummaryLine};
+use service_test::{StepKind, Summary, SummaryLine};
 use text::{clip_to, split_line};
 
 pub(super) const WIDTH: usize = 110;

@@ -1,6 +1,6 @@
 //! The short report of a violation, which fits on one screen whatever the application does.
 
-use service::{ChangedRow, EXIT_INVARIANT, STATUS_INVARIANT, StepKind, Summary, Tested};
+use service_test::{ChangedRow, EXIT_INVARIANT, STATUS_INVARIANT, StepKind, Summary, Tested};
 use text::{clip_to, counted, one_line};
 
 use super::{coverage, doubts, effort, lanes, leading_doubt, remarks, without_colours};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use script::{CauseKind, ScriptError, Step, Unfinished};
 use serde_json::{Value, json};
+use sql_check::{CauseKind, ScriptError, Step, Unfinished};
 
 use super::*;
 
@@ -71,7 +71,7 @@ pub(crate) fn lost_update() -> Tested {
             }
         }
     }
-    let (kind, fixes) = (CauseKind::LostUpdate, service::fixes());
+    let (kind, fixes) = (CauseKind::LostUpdate, service_test::fixes());
     let fix = &fixes["LOCK_OR_ONE_UPDATE"];
     tested.details.summary = from_json(json!({
         "headline": "`allocated` is 1, expected 2", "anomaly": kind.name(), "cause": CAUSE, "fix": fix["text"],

@@ -3,8 +3,8 @@
 use app::parts::result_side::Outcome;
 use app::parts::step_view::wrong_value;
 use app::words::step_view;
-use script::Verdict;
-use service::{FlowChange, Summary, Watched};
+use service_test::{FlowChange, Summary, Watched};
+use sql_check::Verdict;
 use text::counted;
 
 use crate::cli::exit::Failure;

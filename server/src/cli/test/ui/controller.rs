@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use script::{ScriptError, Verdict};
-use service::{Live, Request, Tested, Update};
+use service_test::{Live, Request, Tested, Update};
+use sql_check::{ScriptError, Verdict};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, sleep_until};
@@ -200,7 +200,7 @@ impl Controller {
             }
             Command::Stop | Command::StopSearch if self.screen.phase == Phase::Starting => {
                 self.stop().await;
-                self.take(Update::Ended(script::Failure::Cancelled));
+                self.take(Update::Ended(sql_check::Failure::Cancelled));
             }
             Command::Stop | Command::StopSearch => self.ask(Request::StopSearch),
             Command::Play(choices) if is_free => {

@@ -1,9 +1,9 @@
 //! What the page of `--ui` shows, and how the updates of the live system change it.
 
 use app::parts::result_side::Outcome;
-use script::{Progress, Verdict};
 use serde::{Deserialize, Serialize};
-use service::{Flow, RunPlan, Tested, Trigger, TriggerKind, Update, Watched};
+use service_test::{Flow, RunPlan, Tested, Trigger, TriggerKind, Update, Watched};
+use sql_check::{Progress, Verdict};
 
 use super::card::{Card, Side};
 use crate::cli::exit::Failure;
@@ -260,7 +260,7 @@ impl Screen {
     }
 
     /// `explain` turns the system's failures into sentences.
-    pub(super) fn take(&mut self, update: Update, explain: impl Fn(script::Failure) -> Failure) {
+    pub(super) fn take(&mut self, update: Update, explain: impl Fn(sql_check::Failure) -> Failure) {
         match update {
             Update::Ready(parts, triggers) => {
                 self.phase = Phase::Live;

@@ -1,7 +1,7 @@
 //! Shows the last minute of a card: its protection at work in blue, its damage in red, and its markers.
 
-use lab::shop::{ActionResult, NoticeKind, Protection};
 use leptos::prelude::*;
+use model::shop::{ActionResult, NoticeKind, Protection};
 
 use super::list::ConsoleCard;
 use crate::pages::dashboard::console::curve::{self, Lines, Plot};

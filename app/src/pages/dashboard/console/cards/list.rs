@@ -1,6 +1,6 @@
 //! Lists the console's cards, in the order in which an order meets their subjects.
 
-use lab::shop::{AnomalyKind, Metric, Ordering, Protection, Protections, Sample, Stock};
+use model::shop::{AnomalyKind, Metric, Ordering, Protection, Protections, Sample, Stock};
 
 use crate::pages::dashboard::state::history::Series::{self, Rate};
 use crate::parts::shop_stage::triggers::Concern;
@@ -147,7 +147,7 @@ pub static CARDS: [ConsoleCard; 4] = [
 
 #[cfg(test)]
 mod tests {
-    use lab::shop::scenes::CHAPTERS;
+    use model::shop::scenes::CHAPTERS;
 
     use super::*;
 

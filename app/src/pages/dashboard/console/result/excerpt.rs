@@ -1,11 +1,11 @@
 //! Shows the few rows of a result that prove its verdict.
 
-use lab::journal::event::Value;
-use lab::shop::{
+use leptos::prelude::*;
+use model::journal::event::Value;
+use model::shop::{
     ActionResult, AnomalyKind, BUFFER, DEAD_LETTERS, Metric, RowFilter, TABLES, TableRow, WRITERS, writer_of,
 };
-use lab::spec::names::{INBOX, ORDERS, OUTBOX, STOCK, VIEW};
-use leptos::prelude::*;
+use model::spec::names::{INBOX, ORDERS, OUTBOX, STOCK, VIEW};
 
 use crate::pages::dashboard::dialogs::rows;
 use crate::pages::dashboard::state::Dialogs;

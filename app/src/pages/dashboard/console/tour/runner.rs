@@ -2,10 +2,10 @@
 //!
 //! Background orders stop meanwhile, so that the tour's missing protections harm only its own orders.
 
-use lab::shop::scenes::TOUR;
-use lab::shop::{Action, Link, OrderRequest, ProtectionsPatch, TourStop};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::scenes::TOUR;
+use model::shop::{Action, Link, OrderRequest, ProtectionsPatch, TourStop};
 
 use crate::client::systems;
 use crate::pages::dashboard::state::commands::{Command, RESTORE};
@@ -98,7 +98,7 @@ async fn play_stop(shop: Shop, number: u64, stop: &TourStop) -> bool {
     shop.tour.begin_stop(matches!(stop.trigger, Action::Cut { .. }));
     shop.commands.enqueue(Command::Patch(stop.protections.into()));
     shop.commands.enqueue(Command::Act(stop.trigger.clone()));
-    let result = move |read: fn(&lab::shop::ActionResult) -> bool| {
+    let result = move |read: fn(&model::shop::ActionResult) -> bool| {
         shop.results.recent.with_untracked(|results| {
             results
                 .iter()

@@ -1,8 +1,8 @@
 //! Runs the query that finds one kind of damage, and the statements that repair it, on the dashboard's shop.
 
-use lab::shop::{AnomalyKind, Check};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::{AnomalyKind, Check};
 
 use crate::client::systems;
 use crate::client::transport::Failure;

@@ -6,9 +6,9 @@
 mod damage;
 mod steps;
 
-use lab::journal::event::Entry;
-use lab::shop::AnomalyKind;
 use leptos::prelude::*;
+use model::journal::event::Entry;
+use model::shop::AnomalyKind;
 
 use self::steps::Steps;
 use crate::parts::timeline::{Timeline, TimelineView};

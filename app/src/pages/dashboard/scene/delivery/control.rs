@@ -5,10 +5,10 @@
 
 use std::collections::VecDeque;
 
-use lab::shop::scenes::SceneSpec;
-use lab::shop::{Action, ActionResult, HeldEvent, PlayState};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::scenes::SceneSpec;
+use model::shop::{Action, ActionResult, HeldEvent, PlayState};
 
 use super::record::{Ending, PAID, PLACED, Record, SHIPPED};
 use crate::client::systems;

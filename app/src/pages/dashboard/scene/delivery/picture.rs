@@ -1,7 +1,7 @@
 //! Draws a delivery by hand as a labelled timeline, with the order's view and its shipments below.
 
-use lab::shop::{StepKind, TraceStep};
-use lab::spec::names::{SHIPMENTS, VIEW};
+use model::shop::{StepKind, TraceStep};
+use model::spec::names::{SHIPMENTS, VIEW};
 
 use super::record::{Ending, Record, SHIPPED};
 use crate::parts::step_view::Line;

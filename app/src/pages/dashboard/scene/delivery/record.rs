@@ -1,8 +1,8 @@
 //! Reads a delivery by hand: its steps from the order's trace, and its ending from the order's rows.
 
-use lab::journal::event::Value;
-use lab::shop::{ActionResult, StepKind, Trace, TraceStep};
-use lab::spec::names::{SHIPMENTS, VIEW};
+use model::journal::event::Value;
+use model::shop::{ActionResult, StepKind, Trace, TraceStep};
+use model::spec::names::{SHIPMENTS, VIEW};
 
 pub const PLACED: u8 = 1;
 pub const PAID: u8 = 2;

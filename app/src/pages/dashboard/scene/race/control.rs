@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use lab::shop::{Action, BuyerState, Race, Stock};
 use leptos::prelude::*;
+use model::shop::{Action, BuyerState, Race, Stock};
 
 use crate::pages::dashboard::state::Shop;
 use crate::platform::reactive::effect;
@@ -128,8 +128,8 @@ fn next_in_repeat(plan: &[u64], race: &Race) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
-    use lab::shop::Buyer;
-    use lab::shop::BuyerState::{Done, Ready, Waiting};
+    use model::shop::Buyer;
+    use model::shop::BuyerState::{Done, Ready, Waiting};
 
     use super::*;
 

@@ -1,7 +1,7 @@
 //! Lists a scene's ideas. Each shows its label once its run has played, and the open one shows its code.
 
-use lab::shop::{CodeLine, Listing};
 use leptos::prelude::*;
+use model::shop::{CodeLine, Listing};
 
 use super::stage;
 use super::state::{Frame, WhatIf};

@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::shop::PlayState;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::PlayState;
 
 use crate::client::transport::{self, Method};
 use crate::pages::dashboard::scene::NEXT_STEP_KEY;

@@ -1,7 +1,7 @@
 //! Tests the films of the registry's scenes, and what their last pictures show.
 
-use lab::shop::scenes::SceneSpec;
-use lab::shop::{ActionResult, Stock, StockRow};
+use model::shop::scenes::SceneSpec;
+use model::shop::{ActionResult, Stock, StockRow};
 
 use super::*;
 use crate::parts::shop_stage::picture::StockLine;

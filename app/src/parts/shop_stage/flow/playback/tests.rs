@@ -1,6 +1,6 @@
 //! Tests the flow's picture frame by frame, on scripted feeds.
 
-use lab::shop::{AnomalyKind, FlowMark, Protection};
+use model::shop::{AnomalyKind, FlowMark, Protection};
 
 use super::*;
 

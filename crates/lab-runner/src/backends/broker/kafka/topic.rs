@@ -5,8 +5,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use futures::future::{BoxFuture, ready};
-use lab::journal::event::Message;
-use lab::shop::{BrokerState, Lane};
+use model::journal::event::Message;
+use model::shop::{BrokerState, Lane};
 use parking_lot::Mutex;
 use rdkafka::consumer::{BaseConsumer, Consumer};
 use rdkafka::error::{KafkaError, KafkaResult, RDKafkaErrorCode};

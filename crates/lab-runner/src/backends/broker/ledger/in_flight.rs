@@ -6,7 +6,9 @@
 
 use std::collections::BTreeMap;
 
-use lab::journal::hand::{InFlightActionKind, InFlightMessage, InFlightMove, InFlightPosition, KEEPS_ORDER};
+use model::journal::hand::{
+    InFlightActionKind, InFlightMessage, InFlightMove, InFlightPosition, KEEPS_ORDER,
+};
 
 use super::{Ledger, State, StoredMessage};
 use crate::backends::broker::tray::{MessageActionDone, MessageActionRefused};

@@ -1,6 +1,6 @@
 //! Defines a stored message and its delivery state.
 
-use lab::journal::event::Message;
+use model::journal::event::Message;
 
 use super::NACKS_MAX;
 use crate::backends::broker::{DeadLetter, MessagePosition};

@@ -1,6 +1,6 @@
 //! Tests which messages the ledger delivers, to whom and when.
 
-use lab::journal::event::Fields;
+use model::journal::event::Fields;
 
 use super::*;
 

@@ -1,6 +1,6 @@
 //! Applies manual actions to in-flight messages that NATS stores.
 
-use lab::journal::hand::{InFlightMessage, InFlightMove};
+use model::journal::hand::{InFlightMessage, InFlightMove};
 
 use super::NatsRun;
 use crate::backends::broker::tray::{InFlightMessages, MessageActionDone, MessageActionRefused};

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use async_nats::connection::State;
 use async_nats::jetstream::AckKind;
 use futures::future::BoxFuture;
-use lab::journal::event::Message;
+use model::journal::event::Message;
 
 use super::NatsRun;
 use crate::backends::broker::tray::InFlightMessages;

@@ -11,7 +11,7 @@ use async_nats::jetstream::message::PublishMessage;
 use async_nats::jetstream::publish::PublishAck;
 use async_nats::jetstream::stream::{Config, ConsumerErrorKind, Stream};
 use async_nats::jetstream::{AckKind, Message as NatsMessage};
-use lab::journal::event::Message;
+use model::journal::event::Message;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Mutex as AsyncMutex;
 use tokio::time::Instant;

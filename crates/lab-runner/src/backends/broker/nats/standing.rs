@@ -18,8 +18,8 @@ use async_nats::jetstream::stream::{
 };
 use futures::StreamExt;
 use futures::future::{BoxFuture, join, join_all};
-use lab::journal::event::Message;
-use lab::shop::BrokerState;
+use model::journal::event::Message;
+use model::shop::BrokerState;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, SetOnce};
 use tokio::time::{sleep, timeout};
@@ -45,7 +45,7 @@ const UNREACHED_SEQUENCE: u64 = 1 << 60;
 const SHARED_IN_FLIGHT_MAX: i64 = 64;
 
 /// One system's stream.
-pub(crate) struct NatsTopic {
+pub struct NatsTopic {
     nats: Nats,
     stream: Stream,
     subject: String,
@@ -72,7 +72,7 @@ impl Nats {
     ///
     /// # Errors
     /// When the server does not answer or refuses.
-    pub(crate) async fn open_topic(
+    pub async fn open_topic(
         &self,
         id: &str,
         partitions: u64,

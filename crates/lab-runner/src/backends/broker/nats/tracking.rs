@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use async_nats::jetstream::Message as NatsMessage;
-use lab::journal::event::{Message, Text};
+use model::journal::event::{Message, Text};
 
 use super::tally::Tally;
 use crate::backends::broker::ledger::Ledger;

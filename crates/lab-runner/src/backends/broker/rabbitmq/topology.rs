@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use lab::journal::event::Message;
 use lapin::options::{
     ExchangeDeclareOptions, ExchangeDeleteOptions, QueueBindOptions, QueueDeclareOptions, QueueDeleteOptions,
 };
 use lapin::types::{AMQPValue, FieldTable};
 use lapin::{BasicProperties, Channel, ExchangeKind};
+use model::journal::event::Message;
 
 use crate::backends::broker::standing::{DELIVERIES_MAX, PARTITIONS_MAX};
 use crate::backends::broker::{MESSAGES_MAX, MessagePosition};

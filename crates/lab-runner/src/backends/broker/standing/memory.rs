@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::future::{BoxFuture, ready};
-use lab::journal::event::Message;
-use lab::shop::BrokerState;
+use model::journal::event::Message;
+use model::shop::BrokerState;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
@@ -18,7 +18,7 @@ use crate::backends::store::BackendError;
 const ACK_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The embedded broker's standing topic. It holds at most [`MESSAGES_MAX`] unacknowledged messages.
-pub(crate) struct MemoryTopic {
+pub struct MemoryTopic {
     state: Mutex<State>,
     arrivals: Arc<Notify>,
 }
@@ -41,7 +41,7 @@ struct Stored {
 
 impl MemoryTopic {
     /// An empty topic, which wakes the waiters of `arrivals` when a message may have become ready.
-    pub(crate) fn new(partitions: u64, arrivals: Arc<Notify>) -> Self {
+    pub fn new(partitions: u64, arrivals: Arc<Notify>) -> Self {
         let owners = Owners::new(partitions);
         let partitions = (0..partitions).map(|_| VecDeque::new()).collect();
         Self { state: Mutex::new(State { partitions, next_offset: 0, is_shared: false, owners }), arrivals }

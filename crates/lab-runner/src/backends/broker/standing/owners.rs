@@ -5,7 +5,7 @@
 
 use std::time::{Duration, Instant};
 
-use lab::shop::{BrokerState, Lane};
+use model::shop::{BrokerState, Lane};
 
 use super::Ack;
 use crate::backends::broker::{Delivery, MessagePosition};

@@ -4,7 +4,7 @@
 
 use std::mem::{Discriminant, discriminant};
 
-use lab::journal::event::{RowRef, Sale, Sql, Text, Value};
+use model::journal::event::{RowRef, Sale, Sql, Text, Value};
 use smol_str::format_smolstr;
 
 use super::sql::{ADVISORY_LOCK, row_lock};

@@ -1,6 +1,6 @@
 //! Classifies PostgreSQL's errors as results to record or as failures that end the run.
 
-use lab::journal::event::{Refusal, Sql};
+use model::journal::event::{Refusal, Sql};
 use pg_connect::{TOO_MANY_CONNECTIONS, server_message};
 
 use crate::backends::store::BackendError;

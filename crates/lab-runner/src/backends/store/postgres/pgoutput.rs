@@ -5,7 +5,7 @@
 
 use std::collections::HashMap;
 
-use lab::journal::event::{Fields, Record, RowRef, Text, Value};
+use model::journal::event::{Fields, Record, RowRef, Text, Value};
 
 use crate::backends::store::BackendError;
 use crate::backends::store::table::{Column, KEY, PLACE, Table};

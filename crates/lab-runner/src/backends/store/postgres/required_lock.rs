@@ -1,6 +1,6 @@
 //! Predicts which lock a statement needs on PostgreSQL.
 
-use lab::journal::event::{Lock, RowRef};
+use model::journal::event::{Lock, RowRef};
 use smol_str::format_smolstr;
 
 use crate::backends::store::table::OnExisting;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use lab::journal::event::{Counter, CounterRow, Fields, Record, Refusal, RowRef, Sale, Sql, Text, Value};
+use model::journal::event::{Counter, CounterRow, Fields, Record, Refusal, RowRef, Sale, Sql, Text, Value};
 use sqlx::postgres::{PgArguments, PgColumn, PgRow};
 use sqlx::query::Query;
 use sqlx::{Arguments, AssertSqlSafe, Column, ColumnIndex, Connection, PgConnection, Postgres, Row, Type};

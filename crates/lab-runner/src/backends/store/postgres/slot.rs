@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use lab::journal::event::{Record, Sql, Text, Value};
+use model::journal::event::{Record, Sql, Text, Value};
 use sqlx::postgres::PgRow;
 use sqlx::{AssertSqlSafe, PgConnection, Row};
 
@@ -168,7 +168,7 @@ pub(super) async fn set_up(
     }
     let created = create(connection, Some(CREATE_TIMEOUT), &counter_sql::plain(CREATE)).await;
     created.map_err(|error| match error {
-        BackendError::Refused { refusal: lab::journal::event::Refusal::TimedOut, .. } => BackendError::Broken(format!(
+        BackendError::Refused { refusal: model::journal::event::Refusal::TimedOut, .. } => BackendError::Broken(format!(
             "The replication slot was not made within {CREATE_TIMEOUT}: PostgreSQL waits for every transaction that is open \
              anywhere in the cluster. End the runs by hand that have one open, then try again."
         )),

@@ -1,7 +1,7 @@
 //! Holds the SQL that is specific to PostgreSQL.
 
-use lab::journal::event::{Sql, Value};
-use lab::spec::names::{PARKED, WAITS};
+use model::journal::event::{Sql, Value};
+use model::spec::names::{PARKED, WAITS};
 
 use crate::backends::store::counter_sql::{insert_row, plain};
 use crate::backends::store::counters::STOCK;

@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use lab::journal::event::{Sql, Text, Value};
+use model::journal::event::{Sql, Text, Value};
 use sqlx::{PgConnection, Row};
 use tokio::time::{Instant, sleep};
 

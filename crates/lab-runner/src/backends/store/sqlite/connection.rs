@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use lab::journal::event::{Sql, Text, Value};
+use model::journal::event::{Sql, Text, Value};
 use parking_lot::Mutex;
 use rusqlite::config::DbConfig;
 use rusqlite::types::{ToSqlOutput, ValueRef};
@@ -49,7 +49,7 @@ pub(super) struct Row {
 
 impl Row {
     /// Returns the integer in this column, counted from 0.
-    pub(super) fn integer(&self, column: usize) -> std::result::Result<i64, BackendError> {
+    pub(crate) fn integer(&self, column: usize) -> std::result::Result<i64, BackendError> {
         match self.values.get(column) {
             Some(Value::Integer(number)) => Ok(*number),
             other => Err(BackendError::Broken(format!("SQLite: column {column} is {other:?}, no number"))),

@@ -1,6 +1,6 @@
 //! Reads all tables of a run's file.
 
-use lab::journal::event::Sale;
+use model::journal::event::Sale;
 
 use super::connection::{FileConnection, Row};
 use super::session::internal_error;

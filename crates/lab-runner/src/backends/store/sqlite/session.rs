@@ -1,7 +1,7 @@
 //! Runs one actor's statements on SQLite, and interprets its error codes.
 
 use futures::future::BoxFuture;
-use lab::journal::event::{Counter, CounterRow, Fields, Lock, Record, Refusal, RowRef, Sale, Sql, Value};
+use model::journal::event::{Counter, CounterRow, Fields, Lock, Record, Refusal, RowRef, Sale, Sql, Value};
 use rusqlite::ffi;
 
 use super::connection::{FileConnection, Row};

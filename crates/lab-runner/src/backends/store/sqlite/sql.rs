@@ -1,6 +1,6 @@
 //! Holds the SQL that is specific to SQLite.
 
-use lab::journal::event::{RowRef, Sale, Sql, Value};
+use model::journal::event::{RowRef, Sale, Sql, Value};
 
 use crate::backends::store::counter_sql::{insert_row, plain};
 use crate::backends::store::counters::STOCK;

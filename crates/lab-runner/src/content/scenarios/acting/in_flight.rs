@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use lab::journal::event::Message;
+use model::journal::event::Message;
 
 use super::{publish, recover};
 use crate::Error;

@@ -1,6 +1,6 @@
 //! Defines the parameters of the order-placed scenario.
 
-use lab::spec::catalog::Setting;
+use model::spec::catalog::Setting;
 
 use crate::bench::{ALSO_POLLS_SETTING, REMOVES_SENT_KNOB};
 use crate::content::scenarios::acting::OUTSIDER_KNOB;

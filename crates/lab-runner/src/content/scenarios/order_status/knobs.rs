@@ -1,6 +1,6 @@
 //! Defines the parameters of the order-status scenario.
 
-use lab::spec::catalog::Setting;
+use model::spec::catalog::Setting;
 
 use crate::content::scenarios::acting::{self, OUTSIDER_KNOB};
 use crate::content::scenarios::{knob, named, or_at_zero};

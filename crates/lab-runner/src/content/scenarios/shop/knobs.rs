@@ -1,6 +1,6 @@
 //! Defines the parameters of the shop scenario.
 
-use lab::spec::catalog::Setting;
+use model::spec::catalog::Setting;
 
 use crate::bench::{HANDED_ON_KNOB, QUEUE_KNOB, RECEIPT_KNOB, REQUEST_KNOB, SEQUENCE_KNOB};
 use crate::content::scenarios::order_placed::outsider_knob;

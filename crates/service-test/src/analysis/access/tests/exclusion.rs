@@ -65,7 +65,7 @@ fn an_update_separates_steps_if_both_change_the_same_row() {
 fn a_lock_that_a_savepoint_may_have_released_separates_nothing() {
     assert!(race_after(|run, actor| {
         counted(run, actor, "select from account where id = 1 for update", 1);
-        run.sql(actor, "rollback to early").edit(|step| step.role = script::external::Role::RollbackTo);
+        run.sql(actor, "rollback to early").edit(|step| step.role = sql_check::external::Role::RollbackTo);
     }));
     assert!(race_after(|run, actor| {
         counted(run, actor, "select from account where id = 1 for update", 1);

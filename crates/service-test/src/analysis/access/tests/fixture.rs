@@ -3,8 +3,8 @@
 use std::rc::Rc;
 use std::sync::LazyLock;
 
-use script::StepError;
-use script::external::Role;
+use sql_check::StepError;
+use sql_check::external::Role;
 use sqlx::{AssertSqlSafe, Connection, PgConnection, postgres::PgConnectOptions};
 use typed_index_collections::{TiSlice, TiVec, ti_vec};
 

@@ -3,7 +3,7 @@
 //! The fix covers the whole attempt. An idempotency key alone would turn a repeated publish into a lost one, and so
 //! would a publish that is only moved behind the commit.
 
-use script::CauseKind;
+use sql_check::CauseKind;
 
 use super::registry::{self, Fix};
 use crate::analysis::explain::Marks;

@@ -1,6 +1,6 @@
 //! Chooses the fix for messages that were handled out of order, by their partitions and by what they carry.
 
-use script::Cause;
+use sql_check::Cause;
 
 use super::registry::{self, Fix};
 use crate::analysis::explain::Marks;
@@ -8,7 +8,10 @@ use crate::analysis::explain::history::History;
 use crate::analysis::explain::messages::carries_change;
 
 /// The two records of a cause, if they came from different partitions of one topic.
-fn split_records<'a>(history: &History<'a>, cause: &Cause) -> Option<(&'a broker::Step, &'a broker::Step)> {
+fn split_records<'a>(
+    history: &History<'a>,
+    cause: &Cause,
+) -> Option<(&'a fake_brokers::Step, &'a fake_brokers::Step)> {
     let steps = history.steps;
     let mut records =
         cause.marked().into_iter().filter_map(|step| steps[step].broker()).filter(|own| own.topic.is_some());

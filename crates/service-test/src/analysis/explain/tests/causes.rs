@@ -1,6 +1,6 @@
 //! Each anomaly is named, with its steps and its test, and nothing is named without evidence.
 
-use script::CauseKind;
+use sql_check::CauseKind;
 
 use super::*;
 use crate::analysis::explain::CauseTest;
@@ -319,7 +319,7 @@ fn every_named_recipe_exists() {
 
 #[test]
 fn kind_is_optional_in_json() {
-    let old: script::Cause = serde_json::from_str(r#"{"sentence": "", "steps": []}"#).unwrap();
+    let old: sql_check::Cause = serde_json::from_str(r#"{"sentence": "", "steps": []}"#).unwrap();
     assert_eq!(old.kind, None);
     assert_eq!(serde_json::json!(old.with_kind(CauseKind::LostUpdate))["kind"], "lost-update");
 }

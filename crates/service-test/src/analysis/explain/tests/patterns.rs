@@ -1,6 +1,6 @@
 //! Reordering, ignored row counts, changing keys and lost publishes are named, and their near misses are not.
 
-use script::CauseKind;
+use sql_check::CauseKind;
 
 use super::*;
 use crate::analysis::explain::Marks;
@@ -15,9 +15,9 @@ fn anomaly(run: &Run) -> Option<String> {
 }
 
 /// Builds the publish and the delivery of message `number`. Only a simulated broker can construct such steps.
-fn broker_steps(number: usize, body: &str) -> [broker::Step; 2] {
-    let mut broker = broker::Broker::default();
-    let id = broker.connect(broker::Protocol::Sqs, 0, ([127, 0, 0, 1], 1).into());
+fn broker_steps(number: usize, body: &str) -> [fake_brokers::Step; 2] {
+    let mut broker = fake_brokers::Broker::default();
+    let id = broker.connect(fake_brokers::Protocol::Sqs, 0, ([127, 0, 0, 1], 1).into());
     for operation in ["ReceiveMessage", "SendMessage"] {
         let json = serde_json::json!({ "QueueUrl": "events", "MessageBody": body }).to_string();
         let head = format!(

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use script::external::Role;
+use sql_check::external::Role;
 use typed_index_collections::TiVec;
 
 use super::{Connection, State};

@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use script::external::Role;
 use serde_json::json;
+use sql_check::external::Role;
 use tokio::sync::oneshot;
 use typed_index_collections::TiVec;
 

@@ -8,9 +8,9 @@ use std::time::{Duration, SystemTime};
 use async_trait::async_trait;
 use rusqlite::Connection;
 use rusqlite::types::ValueRef;
-use script::external::SetupError;
-use script::{Failure, InvariantResult, StepError, Table};
 use serde_json::{Value as Json, json};
+use sql_check::external::SetupError;
+use sql_check::{Failure, InvariantResult, StepError, Table};
 use typed_index_collections::ti_vec;
 
 use super::Load;

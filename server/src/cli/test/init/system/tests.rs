@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use service::TestFile;
+use service_test::TestFile;
 
 use super::*;
 use crate::cli::test::init::render;

@@ -10,7 +10,7 @@ use ::text::counted;
 use app::parts::system_flow::{self, Trouble, figure};
 use app::platform::reactive::{Live, text};
 use leptos::prelude::*;
-use service::{Flow, FlowChange, FlowNode, NodeKind, Watched};
+use service_test::{Flow, FlowChange, FlowNode, NodeKind, Watched};
 
 use crate::cli::test::ui::screen::{Focus, Screen};
 

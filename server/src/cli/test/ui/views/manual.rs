@@ -3,8 +3,8 @@
 use app::parts::step_view::{Headline, colour, wrong_value};
 use app::words::{playground as words, step_view};
 use leptos::prelude::*;
-use script::Verdict;
-use service::{Move, StepKind, Stepped, Watched};
+use service_test::{Move, StepKind, Stepped, Watched};
+use sql_check::Verdict;
 
 use super::search::STARTING;
 use super::{button, steps};

@@ -2,7 +2,7 @@
 
 use app::parts::timeline::Timeline;
 use leptos::prelude::*;
-use service::{NodeKind, Stepped, Watched};
+use service_test::{NodeKind, Stepped, Watched};
 use text::counted;
 
 use super::button;

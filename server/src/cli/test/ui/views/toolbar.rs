@@ -2,7 +2,7 @@
 
 use app::parts::step_view::with_code;
 use leptos::prelude::*;
-use service::{Trigger, TriggerKind};
+use service_test::{Trigger, TriggerKind};
 
 use super::{button, json};
 use crate::cli::test::ui::screen::{Command, Focus, Phase, Screen, name_of};

@@ -2,9 +2,9 @@
 //!
 //! An excerpt does not know whole tables, so each count is one of the drawn steps.
 
-use lab::journal::event::Event;
-use lab::shop::{AnomalyKind, COMPENSATIONS};
-use lab::spec::names::{CANCELLED, ORDERS, SHIPMENTS, STOCK, VIEW};
+use model::journal::event::Event;
+use model::shop::{AnomalyKind, COMPENSATIONS};
+use model::spec::names::{CANCELLED, ORDERS, SHIPMENTS, STOCK, VIEW};
 
 use super::steps::{Steps, Write};
 use crate::parts::timeline::{Action, Level};

@@ -2,10 +2,10 @@
 
 use std::collections::HashMap;
 
-use lab::journal::event::{Effect, Entry, Event};
-use lab::journal::hand::InFlightActionKind;
-use lab::shop::{AnomalyKind, COMPENSATIONS};
-use lab::spec::names::{COMMIT, ORDERS, SHIPMENTS, STOCK, VIEW};
+use model::journal::event::{Effect, Entry, Event};
+use model::journal::hand::InFlightActionKind;
+use model::shop::{AnomalyKind, COMPENSATIONS};
+use model::spec::names::{COMMIT, ORDERS, SHIPMENTS, STOCK, VIEW};
 
 use crate::parts::step_view::Line;
 use crate::parts::timeline::{Action, Moment};
