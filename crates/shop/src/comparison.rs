@@ -98,8 +98,8 @@ impl Plan {
         let _place = ended.drop_guard_ref();
         let engines = ended.run_until_cancelled(self.registry.comparing.engines()).await;
         let _engines = engines.ok_or_else(|| self.why_cancelled())?;
-        let mut shop = ScratchShop::open(&self.registry, &self.engines).await?;
-        let measuring = timeout(COMPARISON_MAX, shop.measure(self.row_time, comparison));
+        let mut parts = ScratchShop::open(&self.registry, &self.engines).await?;
+        let measuring = timeout(COMPARISON_MAX, parts.measure(self.row_time, comparison));
         let outcome = match ended.run_until_cancelled(measuring).await {
             Some(Ok(outcome)) => outcome,
             Some(Err(_)) => Err(SystemError::Unavailable(format!(
@@ -108,7 +108,7 @@ impl Plan {
             ))),
             None => Err(self.why_cancelled()),
         };
-        shop.close().await;
+        parts.close().await;
         outcome
     }
 

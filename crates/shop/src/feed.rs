@@ -272,7 +272,7 @@ impl Watcher {
         let flow_watcher = wanted.flow.then(|| system.feed().flow_watchers.clone());
         let join = || system.feed().join(|| system.snapshot());
         let (first, frames) =
-            if wanted.flow { system.shop().journal().flow().between_frames(join) } else { join() };
+            if wanted.flow { system.parts().journal().flow().between_frames(join) } else { join() };
         if wanted.traces {
             system.resend_ongoing_traces();
         }

@@ -181,7 +181,7 @@ impl CaseRun {
 
     /// Places all orders up to the ticket. Returns the tables, and the orders of the strike behind the ticket.
     async fn make_history(&self) -> Result<(Tables, Vec<u64>), SystemError> {
-        self.system.shop().orders().use_repeatable_keys();
+        self.system.parts().orders().use_repeatable_keys();
         if let Some(plan) = &self.plan {
             history::place(&self.system, self.case, plan).await?;
             let tables = self.idle_tables().await?;
@@ -211,9 +211,9 @@ impl CaseRun {
 
     /// Places orders one after the other, so that they are safe without a protection.
     async fn place_healthy(&self, ids: RangeInclusive<u64>) -> Result<(), SystemError> {
-        let shop = self.system.shop();
+        let parts = self.system.parts();
         for id in ids {
-            shop.intake().place_own(SCARCE_ORDERS.contains(&id).then_some(SCARCE)).await?;
+            parts.intake().place_own(SCARCE_ORDERS.contains(&id).then_some(SCARCE)).await?;
         }
         Ok(())
     }

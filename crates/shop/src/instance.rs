@@ -21,7 +21,7 @@ use super::budget::{Budget, Claim};
 use super::comparison::{Comparisons, Plan};
 use super::feed::{Wanted, Watcher};
 use super::scenes::{Plays, SCENE_LEASE_MS};
-use super::state::{CONNECTIONS, Resources, Shop};
+use super::state::{CONNECTIONS, Resources, Parts};
 use super::{Feed, Limits, Registry, Switches, SystemError, Tempo, detached, validation};
 use lab_runner::StartError;
 use lab_runner::runs::Priority;
@@ -54,7 +54,7 @@ struct Inner {
     versions: EngineNames,
     switches: Arc<Switches>,
     feed: Arc<Feed>,
-    shop: Mutex<Arc<Shop>>,
+    parts: Mutex<Arc<Parts>>,
     /// Locked by one switch, reset or stop at a time; `None` once the system has stopped.
     resources: tokio::sync::Mutex<Option<Resources>>,
     comparisons: Comparisons,
@@ -93,8 +93,8 @@ impl System {
             limits: registry.limits,
             lease_ms: registry.lease_ms,
         };
-        let shop = match Shop::open(&resources).await {
-            Ok(shop) => shop,
+        let parts = match Parts::open(&resources).await {
+            Ok(parts) => parts,
             Err(error) => {
                 resources.engines.tear_down().await;
                 return Err(error);
@@ -105,7 +105,7 @@ impl System {
             model::spec::ZOOKEEPER => "ZooKeeper",
             _ => "lease table",
         };
-        let (store, broker) = (resources.engines.ground.version(), shop.topic().version());
+        let (store, broker) = (resources.engines.ground.version(), parts.topic().version());
         let system = Self(Arc::new(Inner {
             id,
             registry: Arc::downgrade(registry),
@@ -118,7 +118,7 @@ impl System {
             versions: EngineNames { store, broker, locks: locks.to_owned() },
             switches,
             feed,
-            shop: Mutex::new(shop),
+            parts: Mutex::new(parts),
             resources: Some(resources).into(),
             comparisons: Comparisons::default(),
             plays: Plays::default(),
@@ -137,11 +137,11 @@ impl System {
 
     /// Returns the system's current status.
     pub fn report(&self) -> Status {
-        let (inner, shop) = (&self.0, self.shop());
+        let (inner, parts) = (&self.0, self.parts());
         let mut status = Status::new(inner.id.clone());
         status.versions = inner.versions.clone();
         status.overloaded = inner.budget.is_overloaded();
-        shop.report(&mut status);
+        parts.report(&mut status);
         status.state = match () {
             () if inner.stopped.is_cancelled() => State::Stopped,
             () if status.down.cut.is_empty() && status.down.unreachable.is_empty() => State::Running,
@@ -164,12 +164,12 @@ impl System {
     async fn apply(&self, patch: Patch) -> Result<(), SystemError> {
         let resources = self.0.resources.lock().await;
         let registry = resources.as_ref().and(self.0.registry.upgrade()).ok_or(SystemError::Stopped)?;
-        let (switches, shop) = (&self.0.switches, self.shop());
+        let (switches, parts) = (&self.0.switches, self.parts());
         let (old, before) = (switches.traffic(), switches.protections());
         let (traffic, protections) = (old.with(patch.traffic), before.with(patch.protections));
         // Both the old and the new rate stay within the server's limit until the switch has succeeded.
         registry.set_traffic(self.id(), traffic.orders_per_s.max(old.orders_per_s))?;
-        let switched = shop.switch(protections, traffic).await;
+        let switched = parts.switch(protections, traffic).await;
         registry.set_traffic(self.id(), switches.traffic().orders_per_s)?;
         switched
     }
@@ -204,8 +204,8 @@ impl System {
         validation::order(&request, key.as_deref())?;
         self.0.plays.interrupt("an order").await;
         self.0.tempo.hurry();
-        let shop = self.running_shop().await?;
-        let placing = shop.intake().submit(request, key);
+        let parts = self.running_shop().await?;
+        let placing = parts.intake().submit(request, key);
         if matches!(placing, Err(SystemError::Busy(_))) {
             tokio::time::sleep(BUSY_DELAY).await;
         }
@@ -267,17 +267,17 @@ impl System {
 
     /// The result of a trigger, while it is among the newest since the last reset.
     pub fn action_result(&self, action: u64) -> Option<ActionResult> {
-        self.shop().results().get(action)
+        self.parts().results().get(action)
     }
 
     /// The audit's findings, and its totals split at the last fix.
     pub fn audit_summary(&self) -> AuditSummary {
-        self.shop().audit().summary()
+        self.parts().audit().summary()
     }
 
     /// The evidence of the anomaly whose notice has this id, while it is among the newest or belongs to a result.
     pub fn anomaly(&self, id: u64) -> Option<Evidence> {
-        self.0.feed.evidence(id).or_else(|| self.shop().results().evidence(id))
+        self.0.feed.evidence(id).or_else(|| self.parts().results().evidence(id))
     }
 
     /// Starts to compare the stock's safe protections in scratch tables, with clients that order for `row_time` in each
@@ -376,27 +376,27 @@ impl System {
 
     /// The steps of an order, if it belongs to one of the newest triggers, or the feed has lately had it.
     pub fn trace(&self, order: u64) -> Option<Trace> {
-        let shop = self.shop();
-        let traced = shop.journal().tracer().trace(order);
-        traced.or_else(|| shop.journal().flow().trace(order))
+        let parts = self.parts();
+        let traced = parts.journal().tracer().trace(order);
+        traced.or_else(|| parts.journal().flow().trace(order))
     }
 
     /// The events and the buyers that wait for the user.
     pub fn held(&self) -> Held {
         Held {
-            events: self.shop().messaging().held().list(),
-            buyers: self.shop().races().report().map(|race| race.buyers).unwrap_or_default(),
+            events: self.parts().messaging().held().list(),
+            buyers: self.parts().races().report().map(|race| race.buyers).unwrap_or_default(),
         }
     }
 
     /// The broker's partitions or queues, with their owners.
     pub fn broker(&self) -> BrokerState {
-        self.shop().topic().broker_state()
+        self.parts().topic().broker_state()
     }
 
     pub(crate) fn resend_ongoing_traces(&self) {
-        let shop = self.shop();
-        shop.journal().tracer().resend(|action| shop.results().is_ongoing(action));
+        let parts = self.parts();
+        parts.journal().tracer().resend(|action| parts.results().is_ongoing(action));
     }
 
     /// Stops the system and drops its tables.
@@ -413,11 +413,11 @@ impl System {
         let system = self.clone();
         let removed = detached(async move {
             // First, so that a switch that waits for operations in flight lets go of the resources.
-            let shop = system.shop();
-            let is_first = timeout(TEAR_DOWN_MAX, shop.stop_actors()).await.unwrap_or(true);
+            let parts = system.parts();
+            let is_first = timeout(TEAR_DOWN_MAX, parts.stop_actors()).await.unwrap_or(true);
             let topic = async {
                 if is_first {
-                    let _ = timeout(TEAR_DOWN_MAX, shop.remove_topic()).await;
+                    let _ = timeout(TEAR_DOWN_MAX, parts.remove_topic()).await;
                 }
             };
             // Side by side, so that a broker that is down does not keep the tables from being dropped.
@@ -431,7 +431,7 @@ impl System {
         if let Some(resources) = self.0.resources.lock().await.take() {
             // A reset may have opened another shop meanwhile.
             let removal = async {
-                self.shop().close().await;
+                self.parts().close().await;
                 resources.engines.tear_down().await;
             };
             let _ = timeout(TEAR_DOWN_MAX, removal).await;
@@ -440,13 +440,13 @@ impl System {
 
     /// The content of a feed's snapshot.
     pub(crate) fn snapshot(&self) -> (Status, FrameDetails) {
-        self.with_details(self.shop().results().newest(), self.scene())
+        self.with_details(self.parts().results().newest(), self.scene())
     }
 
     fn with_details(&self, results: Vec<ActionResult>, scene: Option<ScenePlay>) -> (Status, FrameDetails) {
-        let (audit, race, broker) = (self.audit_summary(), self.shop().races().report(), self.broker());
+        let (audit, race, broker) = (self.audit_summary(), self.parts().races().report(), self.broker());
         let status = self.report();
-        let tickets_left = status.sale.as_ref().and_then(|sale| self.shop().tickets_left(sale));
+        let tickets_left = status.sale.as_ref().and_then(|sale| self.parts().tickets_left(sale));
         let details =
             FrameDetails { results, audit: Some(audit), tickets_left, broker: Some(broker), race, scene };
         (status, details)
@@ -474,27 +474,27 @@ impl System {
         &self.0.plays
     }
 
-    pub(crate) fn shop(&self) -> Arc<Shop> {
-        self.0.shop.lock().clone()
+    pub(crate) fn parts(&self) -> Arc<Parts> {
+        self.0.parts.lock().clone()
     }
 
     /// The shop, after any reset in progress.
-    async fn running_shop(&self) -> Result<Arc<Shop>, SystemError> {
-        if self.shop().is_closed() {
+    async fn running_shop(&self) -> Result<Arc<Parts>, SystemError> {
+        if self.parts().is_closed() {
             drop(self.0.resources.lock().await);
         }
-        if self.0.stopped.is_cancelled() { Err(SystemError::Stopped) } else { Ok(self.shop()) }
+        if self.0.stopped.is_cancelled() { Err(SystemError::Stopped) } else { Ok(self.parts()) }
     }
 
     /// Returns a shop with the first rows and a side's settings. An untouched shop needs no reset.
-    pub(crate) async fn prepare(&self, side: &SideSpec) -> Result<Arc<Shop>, SystemError> {
-        let (resources, shop) = (self.0.resources.lock().await, self.shop());
+    pub(crate) async fn prepare(&self, side: &SideSpec) -> Result<Arc<Parts>, SystemError> {
+        let (resources, parts) = (self.0.resources.lock().await, self.parts());
         let lease_ms = self.lease_ms(Some(side))?;
-        if shop.is_untouched() && resources.as_ref().is_some_and(|it| it.lease_ms == lease_ms) {
-            return shop.switch(side.protections, traffic_of(side)).await.map(|()| shop);
+        if parts.is_untouched() && resources.as_ref().is_some_and(|it| it.lease_ms == lease_ms) {
+            return parts.switch(side.protections, traffic_of(side)).await.map(|()| parts);
         }
         drop(resources);
-        self.reset(Some(side)).await.map(|_| self.shop())
+        self.reset(Some(side)).await.map(|_| self.parts())
     }
 
     /// The lease of the next shop. Only the lease table can shorten it; a lock service keeps the one from its start.
@@ -511,7 +511,7 @@ impl System {
     /// Replaces the shop. The new one has the settings of `side`, or else those of the old one.
     async fn reset(&self, side: Option<&SideSpec>) -> Result<u64, SystemError> {
         let mut guard = self.0.resources.lock().await;
-        let (resources, old) = (guard.as_mut().ok_or(SystemError::Stopped)?, self.shop());
+        let (resources, old) = (guard.as_mut().ok_or(SystemError::Stopped)?, self.parts());
         // The old shop runs on if an engine is down.
         old.reach_database().await?;
         // The server is asked, and not the topic, which NATS may have lost with its store.
@@ -528,10 +528,10 @@ impl System {
             self.registry()?.set_traffic(self.id(), traffic.orders_per_s)?;
             self.0.switches.replace(side.protections, traffic);
         }
-        match Shop::open(resources).await {
-            Ok(shop) => {
-                *self.0.shop.lock() = shop.clone();
-                Ok(shop.announce_reset(|| self.snapshot()))
+        match Parts::open(resources).await {
+            Ok(parts) => {
+                *self.0.parts.lock() = parts.clone();
+                Ok(parts.announce_reset(|| self.snapshot()))
             }
             Err(error) => {
                 drop(guard);
@@ -570,12 +570,12 @@ impl System {
             let began = tokio::time::Instant::now();
             self.throttle_traffic(&mut claim);
             // Before the sample, so that a result does not overtake its steps.
-            let traces = self.shop().journal().tracer().take_unsent();
+            let traces = self.parts().journal().tracer().take_unsent();
             inner.feed.send_traces(&traces);
-            self.shop().journal().flow().send();
+            self.parts().journal().flow().send();
             inner
                 .feed
-                .sample(|| self.with_details(self.shop().results().take_unsent(), inner.plays.take_unsent()));
+                .sample(|| self.with_details(self.parts().results().take_unsent(), inner.plays.take_unsent()));
             inner.tempo.note_sample();
             if inner.feed.has_watchers() {
                 self.keep_running();

@@ -125,11 +125,11 @@ async fn run(system: System, scene: &SceneSpec, mut play: ScenePlay, signals: Si
         // A reset is never cancelled, because half of one would leave no shop.
         return drop(preparing.await);
     };
-    let Some(shop) = prepared else { return };
+    let Some(parts) = prepared else { return };
     let playing = async {
-        let shop = shop?;
+        let parts = parts?;
         if play.state == PlayState::Playing {
-            let mut player = SideRunner::new(shop, |results, traces| {
+            let mut player = SideRunner::new(parts, |results, traces| {
                 (play.results, play.traces) = (results.to_vec(), traces.to_vec());
                 play.traces.retain(|trace| !trace.steps.is_empty());
                 report(&play);

@@ -69,7 +69,7 @@ pub(crate) enum Scope {
 }
 
 /// The parts of one shop. Each part owns its state, and none of them knows the shop.
-pub(crate) struct Shop {
+pub(crate) struct Parts {
     wiring: Wiring,
     intake: Arc<Intake>,
     orders: Arc<OrderService>,
@@ -92,12 +92,12 @@ struct Actors {
     consumers: Vec<(u64, Bench)>,
 }
 
-impl Shop {
+impl Parts {
     /// Creates empty tables and a topic, and starts the actors.
     pub(crate) async fn open(resources: &Resources) -> Result<Arc<Self>, SystemError> {
-        let (shop, actors) = Self::set_up(resources, Scope::Whole).await?;
+        let (parts, actors) = Self::set_up(resources, Scope::Whole).await?;
         let (ground, names) = (resources.engines.ground.clone(), actor_names(Scope::Whole));
-        let Wiring { tasks, journal, network, .. } = &shop.wiring;
+        let Wiring { tasks, journal, network, .. } = &parts.wiring;
         tasks.spawn(journal.clone().read(actors.entries));
         tasks.spawn(watch_locks(ground, actors.flights, names, actors.recorder));
         let topic = network.topic.clone();
@@ -105,24 +105,24 @@ impl Shop {
         tasks.spawn(network.clone().resolve_doubts());
         tasks.spawn(network.clone().requeue_overtaken());
         if let Some(bench) = actors.relay {
-            tasks.spawn(shop.outbox.clone().relay(bench));
+            tasks.spawn(parts.outbox.clone().relay(bench));
         }
         for (number, bench) in actors.consumers {
-            tasks.spawn(shop.consumers.clone().consume(bench, number));
+            tasks.spawn(parts.consumers.clone().consume(bench, number));
         }
-        tasks.spawn(shop.audit.clone().run(resources.tempo.clone()));
-        tasks.spawn(shop.messaging.clone().release_abandoned());
-        tasks.spawn(shop.intake.clone().generate_traffic());
-        tasks.spawn(shop.random_faults.clone().run(resources.tempo.clone()));
-        Ok(Arc::new(shop))
+        tasks.spawn(parts.audit.clone().run(resources.tempo.clone()));
+        tasks.spawn(parts.messaging.clone().release_abandoned());
+        tasks.spawn(parts.intake.clone().generate_traffic());
+        tasks.spawn(parts.random_faults.clone().run(resources.tempo.clone()));
+        Ok(Arc::new(parts))
     }
 
     /// Creates a shop that only places orders. The workload reads its journal.
     pub(crate) async fn open_order_service(resources: &Resources) -> Result<(Self, Workload), SystemError> {
-        let (shop, actors) = Self::set_up(resources, Scope::OrderService).await?;
+        let (parts, actors) = Self::set_up(resources, Scope::OrderService).await?;
         let workload =
-            Workload::new(&shop.wiring, shop.orders.clone(), shop.inventory.clone(), actors.entries);
-        Ok((shop, workload))
+            Workload::new(&parts.wiring, parts.orders.clone(), parts.inventory.clone(), actors.entries);
+        Ok((parts, workload))
     }
 
     async fn set_up(resources: &Resources, scope: Scope) -> Result<(Self, Actors), SystemError> {
@@ -167,11 +167,11 @@ impl Shop {
             tasks: Tasks::default(),
         };
         let pool = Pool::new(benches.collect());
-        let shop = Self::assemble(wiring, scope, pool, resources.engines.locks.is_some());
-        if let Err(error) = shop.inventory.add_first_products().await {
+        let parts = Self::assemble(wiring, scope, pool, resources.engines.locks.is_some());
+        if let Err(error) = parts.inventory.add_first_products().await {
             return Err(remove_topic(&*topic, error).await);
         }
-        Ok((shop, Actors { recorder, entries, flights, relay, consumers }))
+        Ok((parts, Actors { recorder, entries, flights, relay, consumers }))
     }
 
     /// Builds the parts. Each may use only those before it.

@@ -46,7 +46,7 @@ async fn record_stops(system: System, stops: Vec<TourStop>) -> Result<Vec<Vec<Tr
 
 /// A player that shows its progress to no one.
 fn player(system: &System) -> SideRunner<impl FnMut(&[ActionResult], &[Trace])> {
-    SideRunner::new(system.shop(), |_: &[ActionResult], _: &[Trace]| ())
+    SideRunner::new(system.parts(), |_: &[ActionResult], _: &[Trace]| ())
 }
 
 /// Starts a system for one recording, and stops it however the recording ends.

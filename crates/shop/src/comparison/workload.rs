@@ -20,7 +20,7 @@ use super::tally::{Tally, engine_failure};
 use crate::instance::TEAR_DOWN_MAX;
 use crate::products::REGULAR;
 use crate::schema::{count, query};
-use crate::state::{Resources, SERVICE_CONNECTIONS, Shop};
+use crate::state::{Resources, SERVICE_CONNECTIONS, Parts};
 use crate::tables::unavailable;
 use crate::{
     Feed, Inspector, Inventory, Journal, OrderService, Registry, ShopNetwork, Switches, SystemError, Tasks,
@@ -38,7 +38,7 @@ const COUNT_EVERY: Duration = Duration::from_millis(50);
 /// A shop with tables and locks of its own, on the engines of a system.
 pub(super) struct ScratchShop {
     resources: Resources,
-    shop: Shop,
+    parts: Parts,
     workload: Workload,
 }
 
@@ -60,8 +60,8 @@ impl ScratchShop {
             limits: registry.limits,
             lease_ms: registry.lease_ms,
         };
-        match Shop::open_order_service(&resources).await {
-            Ok((shop, workload)) => Ok(Self { resources, shop, workload }),
+        match Parts::open_order_service(&resources).await {
+            Ok((parts, workload)) => Ok(Self { resources, parts, workload }),
             Err(error) => {
                 resources.engines.tear_down().await;
                 Err(error)
@@ -84,7 +84,7 @@ impl ScratchShop {
 
     /// Ends the orders in flight, and drops the tables and the locks.
     pub(super) async fn close(self) {
-        let _ = timeout(TEAR_DOWN_MAX, self.shop.close()).await;
+        let _ = timeout(TEAR_DOWN_MAX, self.parts.close()).await;
         let _ = timeout(TEAR_DOWN_MAX, self.resources.engines.tear_down()).await;
     }
 }

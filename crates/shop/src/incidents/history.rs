@@ -13,24 +13,24 @@ use crate::{Request, System, SystemError, TargetedFault};
 /// Places one purchase after the other, so that only a strike's orders race for the stock. No purchase waits for the
 /// events of an earlier one, so the strikes take their time together.
 pub(super) async fn place(system: &System, case: &Case, plan: &Plan) -> Result<(), SystemError> {
-    let shop = system.shop();
+    let parts = system.parts();
     for purchase in &plan.purchases {
-        let mut request = shop.orders().own_request(Some(purchase.product)).await?;
+        let mut request = parts.orders().own_request(Some(purchase.product)).await?;
         match (purchase.kind, &case.fault) {
             (PurchaseKind::Struck, Action::Burst { .. }) => {
-                let rival = shop.orders().own_request(Some(purchase.product)).await?;
-                race(shop.intake(), [request, rival]).await?;
+                let rival = parts.orders().own_request(Some(purchase.product)).await?;
+                race(parts.intake(), [request, rival]).await?;
                 continue;
             }
             // The customer does not get this response, and sends the request again.
             (PurchaseKind::Struck, Action::LoseResponse {}) => {
-                drop(shop.intake().place(request.clone()).await?)
+                drop(parts.intake().place(request.clone()).await?)
             }
             (PurchaseKind::Struck, fault) => request.aim = aim_of(fault),
-            (PurchaseKind::Declined, _) => shop.orders().decline_with_saga(&mut request),
+            (PurchaseKind::Declined, _) => parts.orders().decline_with_saga(&mut request),
             _ => {}
         }
-        shop.intake().place(request).await?;
+        parts.intake().place(request).await?;
     }
     Ok(())
 }

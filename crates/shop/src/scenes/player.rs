@@ -13,7 +13,7 @@ use crate::SystemError;
 use crate::health::engine_in_words;
 use crate::network::partition_of;
 use crate::schema::{LAST_VERSION, order_name};
-use crate::state::Shop;
+use crate::state::Parts;
 
 /// The time limit of one player. Most scenes take a second or two, and a rebalance of Kafka much longer.
 const PLAY_MAX: Duration = Duration::from_mins(1);
@@ -29,7 +29,7 @@ type Pressed = (ActionResult, Vec<Trace>);
 
 /// Plays on one shop, and passes all results and traces to `show` each time that it looks at them.
 pub(crate) struct SideRunner<Show> {
-    shop: Arc<Shop>,
+    parts: Arc<Parts>,
     show: Show,
     results: Vec<ActionResult>,
     /// The traces of all triggers' orders, without SQL.
@@ -39,9 +39,9 @@ pub(crate) struct SideRunner<Show> {
 }
 
 impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
-    pub(crate) fn new(shop: Arc<Shop>, show: Show) -> Self {
+    pub(crate) fn new(parts: Arc<Parts>, show: Show) -> Self {
         let now = Instant::now();
-        Self { shop, show, results: Vec::new(), traces: Vec::new(), began: now, engines_answered: now }
+        Self { parts, show, results: Vec::new(), traces: Vec::new(), began: now, engines_answered: now }
     }
 
     /// Plays a side until the audit has judged all its orders. The last trigger gets the traces of them all.
@@ -59,14 +59,14 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
 
     /// Presses one trigger, and waits until its orders have come as far as they can.
     pub(crate) async fn press(&mut self, action: &Action, adds_order: bool) -> Result<Pressed, SystemError> {
-        let shop = self.shop.clone();
-        let number = self.during(shop.trigger(action.clone())).await?;
+        let parts = self.parts.clone();
+        let number = self.during(parts.trigger(action.clone())).await?;
         self.follow(number, adds_order).await
     }
 
     /// Follows a trigger that was pressed.
     pub(crate) async fn follow(&mut self, number: u64, adds_order: bool) -> Result<Pressed, SystemError> {
-        self.results.push(self.shop.results().get(number).ok_or(SystemError::Stopped)?);
+        self.results.push(self.parts.results().get(number).ok_or(SystemError::Stopped)?);
         if adds_order {
             self.add_order().await?;
         }
@@ -86,7 +86,7 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
         }
         let (is_as_described, began) = (verdict.went_wrong() == side.breaks(), Instant::now());
         while is_as_described && began.elapsed() < CODE_WAIT_MAX {
-            let with_sql = |short: &Trace| self.shop.journal().tracer().trace(short.order_id);
+            let with_sql = |short: &Trace| self.parts.journal().tracer().trace(short.order_id);
             let traces: Vec<Trace> = self.traces.iter().filter_map(with_sql).collect();
             if let Some(listing) = code::listing(scene, verdict, &traces) {
                 return Ok(listing);
@@ -110,8 +110,8 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
         // An outage strikes every partition, and a bad event only its own.
         let partition = |id| partition_of(&order_name(id), PARTITIONS);
         let meets_fault = |id| result.trigger == CUT_BROKER || partition(id) == partition(first.order_id);
-        let shop = self.shop.clone();
-        self.during(shop.intake().add_order(result.action, product, meets_fault)).await
+        let parts = self.parts.clone();
+        self.during(parts.intake().add_order(result.action, product, meets_fault)).await
     }
 
     /// The latest trigger's result, with the traces of its orders.
@@ -140,9 +140,9 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
         loop {
             // The results first, so that one that has settled has all its steps.
             for result in &mut self.results {
-                *result = self.shop.results().get(result.action).ok_or(SystemError::Stopped)?;
+                *result = self.parts.results().get(result.action).ok_or(SystemError::Stopped)?;
             }
-            self.traces = self.shop.journal().tracer().of_triggers();
+            self.traces = self.parts.journal().tracer().of_triggers();
             (self.show)(&self.results, &self.traces);
             self.check_shop()?;
             if let Some(found) = found(self) {
@@ -154,10 +154,10 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
 
     /// Gives up on a shop that has stopped, has lost an engine, or is too slow.
     fn check_shop(&mut self) -> Result<(), SystemError> {
-        if self.shop.is_closed() {
+        if self.parts.is_closed() {
             return Err(SystemError::Stopped);
         }
-        let mut silent = self.shop.down().unreachable;
+        let mut silent = self.parts.down().unreachable;
         for result in &self.results {
             if let Some(link) = result.trigger.cut_link() {
                 silent.remove(link.name());
