@@ -18,7 +18,7 @@ use tokio::time::sleep;
 
 use self::neighbour::Neighbour;
 use self::own_broker::OwnBroker;
-use crate::harness::{Server, Shop, WAIT_MAX};
+use crate::harness::{Server, TestShop, WAIT_MAX};
 
 /// The length of the soak, unless `INTERLEAVE_SOAK_SECONDS` names another.
 const SOAK: Duration = Duration::from_mins(10);
@@ -29,7 +29,7 @@ const LONG_CUT: Duration = Duration::from_mins(6);
 const CHILD_ENGINE: &str = "INTERLEAVE_TEST_CHILD_ENGINE";
 const CHILD_CONNECTED: &str = "the child has connected";
 
-async fn shop_on(server: &Server, broker: &str) -> Shop {
+async fn shop_on(server: &Server, broker: &str) -> TestShop {
     server.shop(json!({ "engine": { "broker": broker } })).await
 }
 
@@ -104,7 +104,7 @@ async fn logins_work_over_tls_and_refusals_name_their_cause(broker: &str) {
     assert!(refusal.contains("Connection refused"), "{refusal}");
 }
 
-async fn restart(own: &OwnBroker, shop: &Shop) {
+async fn restart(own: &OwnBroker, shop: &TestShop) {
     own.kill();
     let down = shop.until("an outage", |it| it.down.unreachable.contains_key("broker")).await;
     assert!(down.down.unreachable["broker"].contains("127.0.0.1"), "{down:#?}");
@@ -205,7 +205,7 @@ fn dead_letters_of_a_system_aged(hours: u64) -> String {
     format!("interleave-shop-{id}-0-dead-letters")
 }
 
-async fn until_broker(shop: &Shop, what: &str, holds: impl Fn(&BrokerState) -> bool) {
+async fn until_broker(shop: &TestShop, what: &str, holds: impl Fn(&BrokerState) -> bool) {
     shop.until(what, |_| holds(&shop.broker())).await;
 }
 

@@ -12,10 +12,10 @@ use sqlx::postgres::PgConnectOptions;
 use test_support::OwnServer;
 use tokio_util::sync::CancellationToken;
 
-use crate::harness::{Server, Shop, WAIT_MAX};
+use crate::harness::{Server, TestShop, WAIT_MAX};
 
 /// Compares with one order of each client for each row, and checks what holds on every engine.
-async fn compare(shop: &Shop) -> Comparison {
+async fn compare(shop: &TestShop) -> Comparison {
     let (before, stock) = (shop.idle().await, shop.rows("stock").await);
     let id = shop.compare(Priority::InTurn, Duration::ZERO).expect("it starts").id;
     shop.until("compared", |_| shop.comparison(id).is_some_and(|it| it.finished)).await;

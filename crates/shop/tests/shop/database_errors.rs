@@ -5,10 +5,10 @@ use serde_json::json;
 use shop::{Limits, SystemError};
 use sqlx::Connection;
 
-use crate::harness::{Server, Shop, postgres_url};
+use crate::harness::{Server, TestShop, postgres_url};
 
 /// Runs statements in the shop's schema.
-pub(crate) async fn execute(shop: &Shop, sql: &str) {
+pub(crate) async fn execute(shop: &TestShop, sql: &str) {
     let mut admin = sqlx::PgConnection::connect(&postgres_url()).await.expect("a connection");
     let sql = format!("set search_path = interleave_run_{}; {sql}", shop.id().replace('-', ""));
     sqlx::raw_sql(sqlx::AssertSqlSafe(sql)).execute(&mut admin).await.expect("the statements run");

@@ -9,7 +9,7 @@ use shop::Limits;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use crate::harness::{Server, Shop, WAIT_MAX};
+use crate::harness::{Server, TestShop, WAIT_MAX};
 use crate::random_faults::{faulty_shop, soak_length};
 use crate::triggers::engines;
 
@@ -52,7 +52,7 @@ impl Seen {
 struct Flow(watch::Receiver<Seen>);
 
 impl Flow {
-    fn of(shop: &Shop) -> Self {
+    fn of(shop: &TestShop) -> Self {
         let (mut watcher, (sender, seen)) = (shop.watch_flow(false), watch::channel(Seen::default()));
         tokio::spawn(async move {
             while let Some(text) = watcher.next().await {
@@ -78,7 +78,7 @@ impl Flow {
     }
 
     /// All that has happened so far. A frame lies between any two samples.
-    async fn so_far(&mut self, shop: &Shop) -> Seen {
+    async fn so_far(&mut self, shop: &TestShop) -> Seen {
         let now_ms = shop.report().sample.at_ms;
         let next_ms = self.until(|seen| seen.sample_ms > now_ms).await.sample_ms;
         self.until(|seen| seen.sample_ms > next_ms).await

@@ -75,17 +75,17 @@ impl Server {
         }
     }
 
-    pub(crate) async fn shop(&self, settings: Json) -> Shop {
+    pub(crate) async fn shop(&self, settings: Json) -> TestShop {
         let mut all = json!({ "traffic": { "orders_per_s": 0 } });
         all.as_object_mut().expect("an object").extend(settings.as_object().expect("an object").clone());
         let settings = serde_json::from_value(all).expect("settings");
-        Shop(self.systems.start(settings, Priority::InTurn).await.expect("a system"))
+        TestShop(self.systems.start(settings, Priority::InTurn).await.expect("a system"))
     }
 }
 
-pub(crate) struct Shop(pub System);
+pub(crate) struct TestShop(pub System);
 
-impl Deref for Shop {
+impl Deref for TestShop {
     type Target = System;
 
     fn deref(&self) -> &System {
@@ -100,7 +100,7 @@ pub(crate) fn number(row: &Row, column: &str) -> u64 {
     }
 }
 
-impl Shop {
+impl TestShop {
     pub(crate) async fn trigger(&self, action: Json) {
         let accepted = self.0.trigger(serde_json::from_value(action.clone()).expect("an action")).await;
         accepted.unwrap_or_else(|error| panic!("{action}: {error}"));

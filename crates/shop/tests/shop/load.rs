@@ -9,13 +9,13 @@ use serde_json::json;
 use shop::{Limits, SystemError};
 
 use crate::database_errors::execute;
-use crate::harness::{Server, Shop};
+use crate::harness::{Server, TestShop};
 
 /// With this limit, traffic pauses after a second, and a shop counts as abandoned after six.
 const UNWATCHED: Duration = Duration::from_mins(1);
 
-async fn start(server: &Server, rank: Priority) -> Result<Shop, SystemError> {
-    server.systems.start(Settings::default(), rank).await.map(Shop)
+async fn start(server: &Server, rank: Priority) -> Result<TestShop, SystemError> {
+    server.systems.start(Settings::default(), rank).await.map(TestShop)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]

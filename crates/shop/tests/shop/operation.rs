@@ -10,7 +10,7 @@ use serde_json::json;
 use shop::{Limits, ORDERS_IN_FLIGHT_MAX, SystemError};
 use sqlx::Connection;
 
-use crate::harness::{Server, Shop, number, postgres_url};
+use crate::harness::{Server, TestShop, number, postgres_url};
 
 fn request(product: &str, customer: &str) -> OrderRequest {
     OrderRequest { product: Some(product.into()), customer: Some(customer.into()) }
@@ -85,7 +85,7 @@ async fn pruning_keeps_the_newest_orders_and_the_totals() {
 }
 
 /// Places orders until the earlier ones are pruned, on a shop that keeps two.
-async fn prune_earlier_orders(shop: &Shop) {
+async fn prune_earlier_orders(shop: &TestShop) {
     for _ in 0..2 {
         shop.order(request("mug", ""), None).await.expect("an order");
     }

@@ -11,32 +11,32 @@ use serde_json::{Value as Json, json};
 use shop::{Limits, SystemError};
 use tokio::time::sleep;
 
-use crate::harness::{Server, Shop, number};
+use crate::harness::{Server, TestShop, number};
 
 const LEASING: &[Stock] = &[Stock::DistributedLock, Stock::UnfencedLock];
 
-async fn open(server: &Server, engine: &Json, stock: Stock, replicas: u64) -> Shop {
+async fn open(server: &Server, engine: &Json, stock: Stock, replicas: u64) -> TestShop {
     let traffic = json!({ "orders_per_s": 0, "replicas": replicas });
     server.shop(json!({ "engine": engine, "protections": { "stock": stock }, "traffic": traffic })).await
 }
 
-async fn race_of(shop: &Shop) -> Race {
+async fn race_of(shop: &TestShop) -> Race {
     let snapshot = shop.watch().next().await.expect("a frame");
     serde_json::from_str::<FrameDetails>(&snapshot).expect("a snapshot").race.expect("a race")
 }
 
-async fn step(shop: &Shop, buyer: u64) {
+async fn step(shop: &TestShop, buyer: u64) {
     shop.trigger(json!({ "kind": "step", "buyer": buyer })).await;
 }
 
-async fn begin(shop: &Shop, steps: &[u64]) {
+async fn begin(shop: &TestShop, steps: &[u64]) {
     shop.trigger(json!({ "kind": "hold-writes" })).await;
     for buyer in steps {
         step(shop, *buyer).await;
     }
 }
 
-fn ready(shop: &Shop) -> Vec<u64> {
+fn ready(shop: &TestShop) -> Vec<u64> {
     shop.held()
         .buyers
         .iter()
@@ -46,7 +46,7 @@ fn ready(shop: &Shop) -> Vec<u64> {
 }
 
 /// Compares the verdict with the tables, and both with what the protection promises for this order of steps.
-async fn check_verdict(shop: &Shop) {
+async fn check_verdict(shop: &TestShop) {
     let race = race_of(shop).await;
     let rows = async |table| {
         shop.page(table, &RowFilter::of_product(&race.product), None, 10).await.expect("a page").page.rows

@@ -10,7 +10,7 @@ use model::shop::{
 use serde_json::{Value as Json, json};
 use shop::Limits;
 
-use crate::harness::{Server, Shop, number, surplus};
+use crate::harness::{Server, TestShop, number, surplus};
 use crate::triggers::engines;
 
 /// The length of a soak, unless `INTERLEAVE_SOAK_SECONDS` names another.
@@ -18,12 +18,12 @@ const SOAK: Duration = Duration::from_mins(1);
 /// A rate that an unoptimised build sustains beside other tests. A shop that falls behind gets no cut.
 const ORDERS_PER_S: u64 = 4;
 
-pub(crate) async fn faulty_shop(server: &Server, mut settings: Json) -> Shop {
+pub(crate) async fn faulty_shop(server: &Server, mut settings: Json) -> TestShop {
     settings["traffic"] = json!({ "orders_per_s": ORDERS_PER_S, "random_faults": true });
     server.shop(settings).await
 }
 
-impl Shop {
+impl TestShop {
     async fn stop_traffic(&self) -> Status {
         self.change(json!({ "traffic": { "orders_per_s": 0 } })).await;
         self.idle().await

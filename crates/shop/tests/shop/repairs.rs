@@ -7,7 +7,7 @@ use model::shop::{Action, ActionResult, Link, Process, Protections, READS_MAX, R
 use serde_json::{Value as Json, json};
 use shop::{Limits, SystemError};
 
-use crate::harness::{Row, Server, Shop, number, surplus};
+use crate::harness::{Row, Server, TestShop, number, surplus};
 use crate::sequences::{Draws, drain, seeds};
 use crate::triggers::engines;
 
@@ -18,7 +18,7 @@ const DECLINE: Action = Action::DeclinePayment {};
 const CUT: Action = Action::Cut { target: Link::Broker };
 const RESTORE: Action = Action::Restore { target: Link::Broker };
 
-impl Shop {
+impl TestShop {
     /// Presses a trigger, and returns its result once that has settled, or its outage has begun.
     pub(crate) async fn outcome(&self, action: Action) -> ActionResult {
         let number = self.0.trigger(action).await.expect("it is accepted").action;
@@ -71,7 +71,7 @@ impl Shop {
 }
 
 /// Does each kind of damage once, and then more under random switches.
-async fn do_damage(shop: &Shop, draws: &mut Draws) {
+async fn do_damage(shop: &TestShop, draws: &mut Draws) {
     let faults: [&[Action]; 6] = [
         &[BURST],
         &[CRASH],
@@ -98,7 +98,7 @@ async fn do_damage(shop: &Shop, draws: &mut Draws) {
 }
 
 /// Runs every repair beside a crash, or on PostgreSQL also beside the loss of all connections.
-async fn repair_with_crashes(shop: &Shop, draws: &mut Draws) {
+async fn repair_with_crashes(shop: &TestShop, draws: &mut Draws) {
     let mut kinds = REPAIRABLE.to_vec();
     let cut_during = (shop.report().engine.store == "postgres").then(|| draws.pick(&kinds));
     while !kinds.is_empty() {

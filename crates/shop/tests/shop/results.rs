@@ -10,9 +10,9 @@ use model::shop::{
 use serde_json::{Value as Json, json};
 use shop::Limits;
 
-use crate::harness::{Row, Server, Shop, WAIT_MAX, number, surplus};
+use crate::harness::{Row, Server, TestShop, WAIT_MAX, number, surplus};
 
-async fn busy_shop(server: &Server, store: &str) -> Shop {
+async fn busy_shop(server: &Server, store: &str) -> TestShop {
     let broker = if store == "sqlite" { "embedded" } else { "nats" };
     let engine = json!({ "store": store, "broker": broker });
     let shop = server.shop(json!({ "engine": engine, "traffic": { "orders_per_s": 8 } })).await;
@@ -20,7 +20,7 @@ async fn busy_shop(server: &Server, store: &str) -> Shop {
     shop
 }
 
-impl Shop {
+impl TestShop {
     pub(crate) async fn press(&self, trigger: &Json) -> u64 {
         let trigger = serde_json::from_value(trigger.clone()).expect("an action");
         self.0.trigger(trigger).await.expect("it is accepted").action

@@ -7,10 +7,10 @@ use model::shop::{
 use serde_json::{Value as Json, json};
 use shop::SystemError;
 
-use crate::harness::{Server, Shop, number};
+use crate::harness::{Server, TestShop, number};
 use crate::triggers::engines;
 
-async fn open(server: &Server, on: &str, protections: Json, orders_per_s: u64) -> Shop {
+async fn open(server: &Server, on: &str, protections: Json, orders_per_s: u64) -> TestShop {
     let traffic = json!({ "orders_per_s": orders_per_s });
     server.shop(json!({ "engine": engines(on), "protections": protections, "traffic": traffic })).await
 }
@@ -19,7 +19,7 @@ fn request(product: &str) -> OrderRequest {
     OrderRequest { product: Some(product.into()), customer: None }
 }
 
-impl Shop {
+impl TestShop {
     /// Runs a trigger until its result has settled.
     async fn settled(&self, kind: &str) -> ActionResult {
         let action = self.press(&json!({ "kind": kind })).await;

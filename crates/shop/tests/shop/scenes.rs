@@ -10,9 +10,9 @@ use model::shop::{
 };
 use serde_json::{Value as Json, json};
 
-use crate::harness::{Server, Shop};
+use crate::harness::{Server, TestShop};
 
-impl Shop {
+impl TestShop {
     pub(crate) fn open(&self, scene: &str, side: usize, play: bool) -> ScenePlay {
         self.open_scene(&SceneRequest::new(scene, side, play)).expect("a play")
     }

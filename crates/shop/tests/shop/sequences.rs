@@ -5,7 +5,7 @@ use model::spec::dice::NamedRng;
 use serde_json::json;
 use shop::SystemError;
 
-use crate::harness::{Server, Shop};
+use crate::harness::{Server, TestShop};
 use crate::triggers::engines;
 
 pub(crate) async fn protections_survive_random_triggers(on: &str) {
@@ -71,7 +71,7 @@ fn triggers(seed: u64) -> Vec<Action> {
 }
 
 /// Makes the setting that a trigger needs, and starts it.
-async fn press(shop: &Shop, action: Action, stays_safe: bool) {
+async fn press(shop: &TestShop, action: Action, stays_safe: bool) {
     let now = shop.report();
     if let Some(need) = action.needs(now.protections, &now.engine) {
         let Some(patch) = need.patch() else { return };
@@ -95,7 +95,7 @@ async fn press(shop: &Shop, action: Action, stays_safe: bool) {
 }
 
 /// Waits until the shop is idle. On a busy machine the backlog is long, so only a lack of progress fails.
-pub(crate) async fn drain(shop: &Shop) {
+pub(crate) async fn drain(shop: &TestShop) {
     let mut last = shop.report();
     while !last.idle {
         let handled = last.sample.counters.handled;

@@ -7,11 +7,11 @@ use model::shop::{
 use serde_json::{Value as Json, json};
 use shop::{Limits, SystemError};
 
-use crate::harness::{Row, Server, Shop, WAIT_MAX, number};
+use crate::harness::{Row, Server, TestShop, WAIT_MAX, number};
 
 const ENGINES: [(&str, &str); 2] = [("sqlite", "embedded"), ("postgres", "nats")];
 
-async fn shop(server: &Server, (store, broker): (&str, &str), protections: Protections) -> Shop {
+async fn shop(server: &Server, (store, broker): (&str, &str), protections: Protections) -> TestShop {
     let engine = json!({ "store": store, "broker": broker });
     server.shop(json!({ "engine": engine, "protections": ProtectionsPatch::from(protections) })).await
 }
@@ -20,7 +20,7 @@ fn of_kind(traces: &[Trace], kind: StepKind) -> Vec<&TraceStep> {
     traces.iter().flat_map(|trace| &trace.steps).filter(|step| step.kind == kind).collect()
 }
 
-impl Shop {
+impl TestShop {
     /// Runs a trigger to its end, and returns the traces of all its requests.
     async fn traced(&self, trigger: Json) -> Vec<Trace> {
         let first = (1..).find(|order| self.trace(*order).is_none()).expect("an unused id");

@@ -7,7 +7,7 @@ use serde_json::{Value as Json, json};
 use crate::flow::{
     a_minute_of_marks_agrees_with_the_counters_and_the_tables, marks_agree_with_the_counters_and_the_tables,
 };
-use crate::harness::{Server, Shop};
+use crate::harness::{Server, TestShop};
 use crate::random_faults::{a_soak_of_random_faults_does_no_damage, random_faults_move_every_curve};
 use crate::repairs::every_repair_heals_random_damage;
 use crate::scale_out::*;
@@ -32,7 +32,7 @@ struct Case {
     shows: fn(&Event) -> bool,
 }
 
-async fn switch(shop: &Shop, protection: Protection, to: Protections) {
+async fn switch(shop: &TestShop, protection: Protection, to: Protections) {
     shop.change(json!({ "protections": { protection.name(): to.value(protection) } })).await;
 }
 
