@@ -8,5 +8,5 @@ pub(crate) mod incidents;
 mod postgres_wait;
 pub(crate) mod runs;
 pub(crate) mod scripts;
-pub(crate) mod systems;
+pub(crate) mod shops;
 pub(crate) mod transport;

@@ -53,14 +53,14 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
         embedded::script::<pages::lesson::plan::Recording>(),
         embedded::script::<model::shop::TourRecording>(),
     ];
-    let has_teachers_system = use_context::<pages::dashboard::TeachersSystem>().is_some();
+    let has_teachers_shop = use_context::<pages::dashboard::TeachersShop>().is_some();
     let visit_json = visit.to_json();
     let is_static = platform::static_site::StaticSite::current().is_some();
     let class_scripts = use_context::<scripts::ClassScripts>().map(scripts::ClassScripts::render);
     let has_files = visit.route == Route::Recipe;
     view! {
         <!DOCTYPE html>
-        <html lang="en" data-static=is_static data-shared=is_shared data-teachers-system=has_teachers_system>
+        <html lang="en" data-static=is_static data-shared=is_shared data-teachers-shop=has_teachers_shop>
             <head>
                 <meta charset="utf-8" />
                 <meta name="viewport" content="width=device-width, initial-scale=1" />

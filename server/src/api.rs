@@ -26,7 +26,7 @@ pub mod scripts;
 mod spec;
 mod story;
 mod sweep;
-pub mod systems;
+pub mod shops;
 mod token;
 
 use axum::Router;

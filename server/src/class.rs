@@ -4,7 +4,7 @@
 //! - `welcome` is the guests' page. It shows or opens the `activity` that the teacher has set.
 //! - `roster` keeps the guests and their work; `progress` assigns that work and shows it on the projector.
 //! - `file` keeps the class across a restart.
-//! - `buy` invites the audience to order from the teacher's system; `shop` keeps that the one on the projector.
+//! - `buy` invites the audience to order from the teacher's shop; `shop` keeps that the one on the projector.
 //! - [`talk`] is a list of links with notes, stepped through with two keys.
 //! - `remote` links the desk to the projector; `scripts` run on both, and report a lost server on every page.
 //! - `slides` are a talk's syntax, break and ending; `clock` keeps its time.

@@ -48,7 +48,7 @@ pub(crate) fn describe(catalog: &Catalog, base: String, repository: Option<Strin
     site
 }
 
-/// Returns all files of the site, or a sentence that says what failed. The caller closes the state's systems.
+/// Returns all files of the site, or a sentence that says what failed. The caller closes the state's shops.
 pub(crate) async fn build(
     state: &AppState,
     site: &StaticSite,

@@ -1,4 +1,4 @@
-//! Sets the allocator and returns free memory to the system.
+//! Sets the allocator and returns free memory to the shop.
 //!
 //! mimalloc returns memory only while it allocates. An idle server allocates nothing, and would keep the memory of its
 //! largest run.
@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use tokio::runtime::Handle;
 
-/// An entry is a dozen small strings, allocated by one thread and freed by another. With the system's allocator, that
+/// An entry is a dozen small strings, allocated by one thread and freed by another. With the shop's allocator, that
 /// takes nearly half of a busy run's CPU time.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -38,7 +38,7 @@ pub(crate) async fn rounds() -> ! {
     }
 }
 
-/// Returns the free memory of this thread's heap to the system, once per round.
+/// Returns the free memory of this thread's heap to the shop, once per round.
 #[expect(unsafe_code, reason = "mimalloc offers this in C alone")]
 pub(crate) fn give_back() {
     let round = ROUND.load(Ordering::Relaxed);

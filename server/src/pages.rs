@@ -12,7 +12,7 @@ pub mod samples;
 pub mod site;
 
 use any_spawner::Executor;
-use app::pages::dashboard::TeachersSystem;
+use app::pages::dashboard::TeachersShop;
 use app::pages::frame::ClassScripts;
 use app::pages::ideas::IDEA_RUNS;
 use app::pages::lesson::plan::{COMPARISON, LessonPage, RECORDINGS};
@@ -149,7 +149,7 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     let is_shared = state.share.is_some();
     let document = move || app::html_document(options.clone(), visit.clone(), is_shared);
     let catalog = state.lab.catalog();
-    let has_teachers_system = page == Route::Dashboard && state.owners.teachers(&state.systems).is_some();
+    let has_teachers_shop = page == Route::Dashboard && state.owners.teachers(&state.shops).is_some();
     let tour = if page == Route::Home { Some(state.samples.tour(&state.lab).await) } else { None };
     let is_postgres_pending = state.lab.postgres_state().is_pending();
     let class_scripts = request.extensions().get::<ClassScripts>().cloned();
@@ -167,8 +167,8 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
         if is_postgres_pending {
             provide_context(PendingPostgres);
         }
-        if has_teachers_system {
-            provide_context(TeachersSystem);
+        if has_teachers_shop {
+            provide_context(TeachersShop);
         }
         provide_context(catalog.clone());
         provide_context(recordings.clone());

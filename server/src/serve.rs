@@ -53,7 +53,7 @@ impl Default for ServerConfig {
     }
 }
 
-/// Serves until `stop` is cancelled. Then it closes the feeds, stops the systems, ends the runs and returns.
+/// Serves until `stop` is cancelled. Then it closes the feeds, stops the shops, ends the runs and returns.
 ///
 /// # Errors
 /// When the socket has no address.
@@ -73,7 +73,7 @@ pub async fn serve(
         file.restore(&state);
         tokio::spawn(file.keep_current(state.clone(), served.clone()))
     });
-    let (samples, systems) = (state.samples.clone(), state.systems.clone());
+    let (samples, shops) = (state.samples.clone(), state.shops.clone());
     let sample_task = tokio::spawn({
         let lab = lab.clone();
         async move { samples.make(&lab).await }
@@ -100,7 +100,7 @@ pub async fn serve(
     tokio::join!(
         finish_by(end, OptionFuture::from(saving), "the class was not saved"),
         finish_by(end, scripts.close(), "some scripts did not drop their scratch databases"),
-        finish_by(end, systems.close(), "the dashboard's systems did not remove all their tables and topics"),
+        finish_by(end, shops.close(), "the dashboard's systems did not remove all their tables and topics"),
         finish_by(end, lab.close(), "some runs, which the next start marks as interrupted, did not end"),
     );
     Ok(())

@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicUsize;
 
 use axum::http::HeaderMap;
 use lab_runner::Lab;
-use shop::Systems;
+use shop::Shops;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
@@ -14,7 +14,7 @@ use crate::api::many_runs::SearchQueue;
 use crate::api::metrics::Metrics;
 use crate::api::rate_limit::RateLimiter;
 use crate::api::scripts::runner::Runner;
-use crate::api::systems::owners::Owners;
+use crate::api::shops::owners::Owners;
 use crate::class::Class;
 use crate::class::ballot::Ballot;
 use crate::class::follow::Lead;
@@ -33,9 +33,9 @@ use crate::support::limits::{FEEDS_MAX, TEACHERS_FEEDS_MAX, WAITING_MAX};
 pub struct AppState {
     /// The engine.
     pub lab: Lab,
-    /// The dashboard's systems.
-    pub systems: Systems,
-    /// The owner of each system.
+    /// The dashboard's shops.
+    pub shops: Shops,
+    /// The owner of each shop.
     pub owners: Owners,
     /// Runs users' SQL scripts; on SQLite only, unless it is replaced.
     pub scripts: Arc<Runner>,
@@ -82,7 +82,7 @@ impl AppState {
     pub fn new(lab: Lab, address: SocketAddr, site: Site, class: Class, stop: CancellationToken) -> Self {
         let share = class.share.map(Arc::new);
         Self {
-            systems: Systems::new(lab.clone()),
+            shops: Shops::new(lab.clone()),
             owners: Owners::default(),
             scripts: Arc::new(Runner::new(Engines::default(), stop.clone())),
             exercises: Arc::default(),

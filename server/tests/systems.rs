@@ -1,4 +1,4 @@
-//! Black-box tests of the dashboard's API: real sockets, and real systems on SQLite and the embedded broker.
+//! Black-box tests of the dashboard's API: real sockets, and real shops on SQLite and the embedded broker.
 
 #![expect(clippy::unwrap_used, reason = "in a test, a panic is the report")]
 

@@ -8,27 +8,27 @@ use model::shop::{
 
 use super::transport::{Failure, Method, call, json, post_on_leaving};
 
-const SYSTEMS: &str = "/api/v1/systems";
-/// In place of an id: the teacher's newest system on a shared server.
+const SHOPS: &str = "/api/v1/systems";
+/// In place of an id: the teacher's newest shop on a shared server.
 pub const TEACHER: &str = "teacher";
 
-/// The path of a system, or of something below it.
+/// The path of a shop, or of something below it.
 pub fn path(id: &str, rest: &str) -> String {
-    format!("{SYSTEMS}/{id}{rest}")
+    format!("{SHOPS}/{id}{rest}")
 }
 
-/// Starts a system, which does not draw the watchers of the teacher's other systems until it is used.
+/// Starts a shop, which does not draw the watchers of the teacher's other shops until it is used.
 pub async fn create(settings: &Settings) -> Result<Status, Failure> {
-    call(Method::Post, &format!("{SYSTEMS}?standby=1"), json(settings)).await?.parse()
+    call(Method::Post, &format!("{SHOPS}?standby=1"), json(settings)).await?.parse()
 }
 
-/// A system's status, and whether this browser may control it.
+/// A shop's status, and whether this browser may control it.
 pub async fn find(id: &str) -> Result<(Status, bool), Failure> {
     let response = call(Method::Get, &path(id, ""), None).await?;
     Ok((response.parse()?, response.is_owner))
 }
 
-/// Changes a system's protections or traffic.
+/// Changes a shop's protections or traffic.
 pub async fn patch(id: &str, patch: &Patch) -> Result<Status, Failure> {
     call(Method::Patch, &path(id, ""), json(patch)).await?.parse()
 }
@@ -63,7 +63,7 @@ pub(crate) async fn scene(id: &str, request: &SceneRequest) -> Result<ScenePlay,
     call(Method::Post, &path(id, "/scene"), json(request)).await?.parse()
 }
 
-/// Whether a system has a scene open.
+/// Whether a shop has a scene open.
 pub(crate) async fn has_scene(id: &str) -> bool {
     call(Method::Get, &path(id, "/scene"), None)
         .await
@@ -100,7 +100,7 @@ pub async fn compare(id: &str) -> Result<Comparison, Failure> {
     call(Method::Post, &path(id, "/comparisons"), None).await?.parse()
 }
 
-/// Starts a comparison on the server's PostgreSQL, whichever database the system has.
+/// Starts a comparison on the server's PostgreSQL, whichever database the shop has.
 pub(crate) async fn compare_on_postgres(id: &str) -> Result<Comparison, Failure> {
     call(Method::Post, &path(id, "/comparisons?store=postgres"), None).await?.parse()
 }
@@ -110,7 +110,7 @@ pub async fn comparison(id: &str, comparison: u64) -> Result<Comparison, Failure
     call(Method::Get, &path(id, &format!("/comparisons/{comparison}")), None).await?.parse()
 }
 
-/// Stops a system.
+/// Stops a shop.
 pub async fn stop(id: &str) -> Result<(), Failure> {
     call(Method::Delete, &path(id, ""), None).await.map(drop)
 }

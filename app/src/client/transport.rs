@@ -120,7 +120,7 @@ mod in_browser {
     use crate::platform::browser::sleep;
     use crate::platform::static_site::StaticSite;
 
-    /// A system's feed sends several frames a second, so a connection that is silent for this long is dead.
+    /// A shop's feed sends several frames a second, so a connection that is silent for this long is dead.
     const SILENCE_MS_MAX: u32 = 10_000;
 
     /// Sends a request, with a JSON body if there is one. Returns nothing if the server cannot be reached.

@@ -29,10 +29,10 @@ use crate::words::dashboard as words;
 /// The page's path.
 pub const PAGE: &str = "/dashboard";
 
-/// In the server's context if the teacher has a running system. The document then says so, which saves the page a
+/// In the server's context if the teacher has a running shop. The document then says so, which saves the page a
 /// request that would fail.
 #[derive(Debug, Clone, Copy)]
-pub struct TeachersSystem;
+pub struct TeachersShop;
 
 /// The dashboard, one of its scenes, or the customer's view of it.
 pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
@@ -41,7 +41,7 @@ pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
     if let Some(name) = request.scene.clone() {
         return scene::show(&name, request, &catalog.engines);
     }
-    let has_settings = request.has_settings && request.system.is_none();
+    let has_settings = request.has_settings && request.shop.is_none();
     let shop = Shop::new(&request);
     let is_customer = shop.connection.is_customer;
     effect(move || untrack(|| session::open(shop, request.clone(), is_customer)));

@@ -1,4 +1,4 @@
-//! Draws one side of a result card, for the dashboard's shop and for a system under `interleave test`.
+//! Draws one side of a result card, for the dashboard's shop and for a shop under `interleave test`.
 //!
 //! Its style is `style/pages/dashboard-panels.css`.
 

@@ -1,11 +1,11 @@
-//! Tracks who uses a system: its visible pages, its other watchers, and the callers of its API.
+//! Tracks who uses a shop: its visible pages, its other watchers, and the callers of its API.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
-/// The users of one system.
+/// The users of one shop.
 pub(crate) struct Audience(Mutex<State>);
 
 struct State {
@@ -55,7 +55,7 @@ impl Audience {
         self.0.lock().last_seen = Instant::now();
     }
 
-    /// Whether the system has had no viewer and no request for this long. A system that never had a page belongs to a
+    /// Whether the shop has had no viewer and no request for this long. A shop that never had a page belongs to a
     /// program, which may be waiting for the traffic's effect.
     pub(crate) fn has_left_for(&self, duration: Duration) -> bool {
         let state = self.0.lock();

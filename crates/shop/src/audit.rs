@@ -19,7 +19,7 @@ use self::pages::Pages;
 use self::stock::StockAudit;
 use super::progress::{Order, OrderFindings};
 use super::{
-    Feed, Health, Inspector, Journal, Limits, Products, Progress, Results, ShopNetwork, SystemError, Wiring,
+    Feed, Health, Inspector, Journal, Limits, Products, Progress, Results, ShopNetwork, ShopError, Wiring,
 };
 
 pub(crate) use reopening::Reopened;
@@ -37,7 +37,7 @@ pub(crate) struct Findings {
     pub orders_missing_events: u64,
     /// The measured order rate, which does not fall while the outbox has a backlog.
     pub orders_per_s: u64,
-    /// The system is idle for as long as its progress stays at this revision.
+    /// The shop is idle for as long as its progress stays at this revision.
     pub idle_at: Option<u64>,
 }
 
@@ -124,7 +124,7 @@ impl Audit {
     }
 
     /// One product's level now.
-    pub(crate) async fn stock_level(&self, product: &str) -> Result<Level, SystemError> {
+    pub(crate) async fn stock_level(&self, product: &str) -> Result<Level, ShopError> {
         self.stock.lock().await.level(&self.inspector, product).await
     }
 
@@ -133,8 +133,8 @@ impl Audit {
         &self,
         product: &str,
         units: u64,
-        restock: impl Future<Output = Result<(), SystemError>>,
-    ) -> Result<(), SystemError> {
+        restock: impl Future<Output = Result<(), ShopError>>,
+    ) -> Result<(), ShopError> {
         let mut stock = self.stock.lock().await;
         let before = stock.level(&self.inspector, product).await?;
         restock.await.map(|()| stock.restocked(product, before, units))
@@ -144,8 +144,8 @@ impl Audit {
     pub(crate) async fn count_repair<T>(
         &self,
         product: &str,
-        repair: impl Future<Output = Result<T, SystemError>>,
-    ) -> Result<T, SystemError> {
+        repair: impl Future<Output = Result<T, ShopError>>,
+    ) -> Result<T, ShopError> {
         let mut stock = self.stock.lock().await;
         let before = stock.level(&self.inspector, product).await?;
         let outcome = repair.await;

@@ -1,4 +1,4 @@
-//! Runs a system's comparisons of the stock's protections, and keeps their results.
+//! Runs a shop's comparisons of the stock's protections, and keeps their results.
 
 mod admission;
 mod tally;
@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::workload::ScratchShop;
 use super::state::SERVICE_CONNECTIONS;
-use super::{Registry, SystemError};
+use super::{Registry, ShopError};
 use lab_runner::runs::Priority;
 
 pub(crate) use self::admission::Admission;
@@ -27,7 +27,7 @@ pub const COMPARISON_ROW_TIME: Duration = Duration::from_millis(1_500);
 /// A comparison is given up after this. An order would wait for a database that is down without end.
 const COMPARISON_MAX: Duration = Duration::from_secs(90);
 
-/// One system's newest comparisons, oldest first.
+/// One shop's newest comparisons, oldest first.
 #[derive(Default)]
 pub(crate) struct Comparisons(Mutex<VecDeque<RunningComparison>>);
 
@@ -42,7 +42,7 @@ impl RunningComparison {
     }
 }
 
-/// The settings that a comparison takes from its system and its caller.
+/// The settings that a comparison takes from its shop and its caller.
 pub(crate) struct Plan {
     pub registry: Arc<Registry>,
     pub engines: Engines,
@@ -57,7 +57,7 @@ impl Comparisons {
     }
 
     /// Starts a comparison in the background, and keeps it.
-    pub(crate) fn start(&self, plan: Plan) -> Result<Comparison, SystemError> {
+    pub(crate) fn start(&self, plan: Plan) -> Result<Comparison, ShopError> {
         let mut kept = self.0.lock();
         let running = plan.start(kept.back().map_or(0, |newest| newest.report().id) + 1)?;
         if kept.len() >= KEPT {
@@ -70,7 +70,7 @@ impl Comparisons {
 
 impl Plan {
     /// Starts the comparison in the background, unless another one runs on the server.
-    pub(crate) fn start(self, id: u64) -> Result<RunningComparison, SystemError> {
+    pub(crate) fn start(self, id: u64) -> Result<RunningComparison, ShopError> {
         let ended = self.owner_stopped.child_token();
         self.registry.comparing.admit(self.rank, ended.clone())?;
         let comparison = Comparison {
@@ -94,7 +94,7 @@ impl Plan {
         &self,
         comparison: &Mutex<Comparison>,
         ended: &CancellationToken,
-    ) -> Result<(), SystemError> {
+    ) -> Result<(), ShopError> {
         let _place = ended.drop_guard_ref();
         let engines = ended.run_until_cancelled(self.registry.comparing.engines()).await;
         let _engines = engines.ok_or_else(|| self.why_cancelled())?;
@@ -102,7 +102,7 @@ impl Plan {
         let measuring = timeout(COMPARISON_MAX, parts.measure(self.row_time, comparison));
         let outcome = match ended.run_until_cancelled(measuring).await {
             Some(Ok(outcome)) => outcome,
-            Some(Err(_)) => Err(SystemError::Unavailable(format!(
+            Some(Err(_)) => Err(ShopError::Unavailable(format!(
                 "The comparison did not end within {} s. An engine may be down, or the machine too busy.",
                 COMPARISON_MAX.as_secs()
             ))),
@@ -112,10 +112,10 @@ impl Plan {
         outcome
     }
 
-    fn why_cancelled(&self) -> SystemError {
+    fn why_cancelled(&self) -> ShopError {
         if self.owner_stopped.is_cancelled() {
-            return SystemError::Stopped;
+            return ShopError::Stopped;
         }
-        SystemError::Busy("The teacher's comparison has ended this one; try again in half a minute.".into())
+        ShopError::Busy("The teacher's comparison has ended this one; try again in half a minute.".into())
     }
 }

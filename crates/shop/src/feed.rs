@@ -1,4 +1,4 @@
-//! Keeps a system's recent samples, notices and evidence, and sends them to its watchers.
+//! Keeps a shop's recent samples, notices and evidence, and sends them to its watchers.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use serde::Serialize;
 use tokio::sync::Notify;
 use tokio::sync::broadcast::{self, error::RecvError};
 
-use super::System;
+use super::Shop;
 use super::audience::Viewer;
 
 /// How far back samples reach.
@@ -26,7 +26,7 @@ const NOTICES_MAX: usize = 100;
 /// A watcher that is this many frames behind gets a new snapshot.
 const FRAMES_BEHIND_MAX: usize = 256;
 
-/// A system's recent samples, notices and evidence, and the channel to its watchers.
+/// A shop's recent samples, notices and evidence, and the channel to its watchers.
 pub(crate) struct Feed {
     started: Instant,
     history: Mutex<History>,
@@ -61,9 +61,9 @@ pub(crate) struct Wanted {
 }
 
 struct History {
-    /// `None` once the system has stopped.
+    /// `None` once the shop has stopped.
     frames: Option<broadcast::Sender<Message>>,
-    /// The last frame of a system that has stopped.
+    /// The last frame of a shop that has stopped.
     last_frame: Option<Arc<str>>,
     samples: VecDeque<Sample>,
     notices: BTreeMap<NoticeKind, VecDeque<Notice>>,
@@ -139,7 +139,7 @@ impl Feed {
         self.changed.notify_one();
     }
 
-    /// Milliseconds since the system was created.
+    /// Milliseconds since the shop was created.
     pub(crate) fn now_ms(&self) -> u64 {
         u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
@@ -253,9 +253,9 @@ impl Feed {
     }
 }
 
-/// One client of a system's feed. The system runs on while it has a watcher.
+/// One client of a shop's feed. The shop runs on while it has a watcher.
 pub struct Watcher {
-    system: System,
+    shop: Shop,
     first: Option<Arc<str>>,
     frames: Option<broadcast::Receiver<Message>>,
     /// `None` if it does not want traces.
@@ -267,29 +267,29 @@ pub struct Watcher {
 }
 
 impl Watcher {
-    pub(crate) fn new(system: System, wanted: Wanted) -> Self {
-        let trace_watcher = wanted.traces.then(|| system.feed().trace_watchers.clone());
-        let flow_watcher = wanted.flow.then(|| system.feed().flow_watchers.clone());
-        let join = || system.feed().join(|| system.snapshot());
+    pub(crate) fn new(shop: Shop, wanted: Wanted) -> Self {
+        let trace_watcher = wanted.traces.then(|| shop.feed().trace_watchers.clone());
+        let flow_watcher = wanted.flow.then(|| shop.feed().flow_watchers.clone());
+        let join = || shop.feed().join(|| shop.snapshot());
         let (first, frames) =
-            if wanted.flow { system.parts().journal().flow().between_frames(join) } else { join() };
+            if wanted.flow { shop.parts().journal().flow().between_frames(join) } else { join() };
         if wanted.traces {
-            system.resend_ongoing_traces();
+            shop.resend_ongoing_traces();
         }
-        let viewer = Some(system.audience().join());
-        Self { system, first: Some(first), frames, trace_watcher, flow_watcher, viewer }
+        let viewer = Some(shop.audience().join());
+        Self { shop, first: Some(first), frames, trace_watcher, flow_watcher, viewer }
     }
 
-    /// Notes that the client is a page, and whether it is on the screen. From then on, the system's traffic pauses
+    /// Notes that the client is a page, and whether it is on the screen. From then on, the shop's traffic pauses
     /// while all its pages are hidden or closed, unless it has another watcher or gets requests.
     pub fn set_page_visible(&mut self, is_visible: bool) {
-        let audience = self.system.audience();
+        let audience = self.shop.audience();
         audience.note_page();
         self.viewer = is_visible.then(|| audience.join());
-        self.system.feed().wake();
+        self.shop.feed().wake();
     }
 
-    /// The next [`Frame`] as JSON, a snapshot first; `None` after the system has stopped. It is cancel-safe.
+    /// The next [`Frame`] as JSON, a snapshot first; `None` after the shop has stopped. It is cancel-safe.
     ///
     /// A watcher of traces also gets [`TraceFrame`]s, and one of the flow [`FlowFrame`]s.
     pub async fn next(&mut self) -> Option<Arc<str>> {
@@ -301,7 +301,7 @@ impl Watcher {
                 Ok(Message { json, .. }) => return Some(json),
                 Err(RecvError::Closed) => return None,
                 Err(RecvError::Lagged(_)) => {
-                    *self = Self { viewer: self.viewer.take(), ..Self::new(self.system.clone(), wanted) };
+                    *self = Self { viewer: self.viewer.take(), ..Self::new(self.shop.clone(), wanted) };
                 }
             }
         }

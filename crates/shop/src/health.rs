@@ -7,7 +7,7 @@ use std::time::Duration;
 use model::shop::{Down, Link, NoticeKind, Process};
 use parking_lot::Mutex;
 
-use super::{Feed, SystemError};
+use super::{Feed, ShopError};
 
 /// The name of the lock service among the engines that do not answer.
 pub(crate) const LOCKS: &str = "locks";
@@ -57,23 +57,23 @@ impl Health {
     }
 
     /// Refuses work that needs the database while that is known to be down.
-    pub(crate) fn check_database(&self) -> Result<(), SystemError> {
+    pub(crate) fn check_database(&self) -> Result<(), ShopError> {
         let down = self.down.lock();
         if down.cut.contains(&Link::Database) {
-            return Err(SystemError::Unavailable(
+            return Err(ShopError::Unavailable(
                 "The link to the database is cut; restore it first.".into(),
             ));
         }
         match down.unreachable.get(Link::Database.name()) {
-            Some(error) => Err(SystemError::Unavailable(format!("The database does not answer: {error}"))),
+            Some(error) => Err(ShopError::Unavailable(format!("The database does not answer: {error}"))),
             None => Ok(()),
         }
     }
 
     /// Refuses work that needs both the broker and the database while one is down.
-    pub(crate) fn check_links(&self) -> Result<(), SystemError> {
+    pub(crate) fn check_links(&self) -> Result<(), ShopError> {
         if self.is_cut(Link::Broker) {
-            return Err(SystemError::NotNow("The link to the broker is cut; restore it first.".into()));
+            return Err(ShopError::NotNow("The link to the broker is cut; restore it first.".into()));
         }
         self.check_database()
     }

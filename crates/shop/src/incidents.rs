@@ -14,8 +14,8 @@ use model::shop::{Action, ActionResult, AnomalyKind, DEAD_LETTERS, Settings, TAB
 use tokio::time::{Instant, sleep, timeout};
 
 use super::products::SCARCE;
-use super::tour::on_new_system;
-use super::{System, SystemError};
+use super::tour::on_new_shop;
+use super::{Shop, ShopError};
 use lab_runner::runs::Lab;
 
 /// The orders in a shop without a seed, at the time of the ticket.
@@ -38,9 +38,9 @@ pub async fn record_case(
     lab: Lab,
     incident: &'static Incident,
     case: &'static Case,
-) -> Result<CaseFile, SystemError> {
-    on_new_system(lab, settings(incident), move |system| {
-        in_time(CaseRun { system, incident, case, plan: None }.open())
+) -> Result<CaseFile, ShopError> {
+    on_new_shop(lab, settings(incident), move |shop| {
+        in_time(CaseRun { shop, incident, case, plan: None }.open())
     })
     .await
 }
@@ -54,9 +54,9 @@ pub async fn record_attempt(
     incident: &'static Incident,
     case: &'static Case,
     choice: &'static Choice,
-) -> Result<Attempt, SystemError> {
-    on_new_system(lab, settings(incident), move |system| {
-        in_time(CaseRun { system, incident, case, plan: None }.attempt(choice))
+) -> Result<Attempt, ShopError> {
+    on_new_shop(lab, settings(incident), move |shop| {
+        in_time(CaseRun { shop, incident, case, plan: None }.attempt(choice))
     })
     .await
 }
@@ -70,7 +70,7 @@ pub async fn record_seeded_case(
     incident: &'static Incident,
     case: &'static Case,
     seed: Seed,
-) -> Result<CaseFile, SystemError> {
+) -> Result<CaseFile, ShopError> {
     on_seeded_shop(lab, incident, case, seed, CaseRun::open).await
 }
 
@@ -84,22 +84,22 @@ pub async fn record_seeded_attempt(
     case: &'static Case,
     seed: Seed,
     choice: &'static Choice,
-) -> Result<Attempt, SystemError> {
+) -> Result<Attempt, ShopError> {
     on_seeded_shop(lab, incident, case, seed, move |run| run.attempt(choice)).await
 }
 
-async fn on_seeded_shop<T, F: Future<Output = Result<T, SystemError>>>(
+async fn on_seeded_shop<T, F: Future<Output = Result<T, ShopError>>>(
     lab: Lab,
     incident: &'static Incident,
     case: &'static Case,
     seed: Seed,
     record: impl Fn(CaseRun) -> F + Copy,
-) -> Result<T, SystemError> {
+) -> Result<T, ShopError> {
     let (started, mut runs) = (Instant::now(), 1);
     loop {
         let plan = Some(Plan::new(incident, case, seed));
-        let run = move |system| in_time(record(CaseRun { system, incident, case, plan }));
-        match on_new_system(lab.clone(), settings(incident), run).await {
+        let run = move |shop| in_time(record(CaseRun { shop, incident, case, plan }));
+        match on_new_shop(lab.clone(), settings(incident), run).await {
             Err(error) if runs < SEEDED_RUNS_MAX && started.elapsed() < RUN_MAX => {
                 tracing::info!(%error, incident = incident.name, "a run of an incident is repeated");
                 runs += 1;
@@ -115,22 +115,22 @@ fn settings(incident: &Incident) -> Settings {
     settings
 }
 
-async fn in_time<T>(run: impl Future<Output = Result<T, SystemError>>) -> Result<T, SystemError> {
+async fn in_time<T>(run: impl Future<Output = Result<T, ShopError>>) -> Result<T, ShopError> {
     timeout(RUN_MAX, run).await.map_err(|_| {
         let seconds = RUN_MAX.as_secs();
-        SystemError::Unavailable(format!(
+        ShopError::Unavailable(format!(
             "The shop did not finish within {seconds} s; the machine may be too busy."
         ))
     })?
 }
 
-fn missed() -> SystemError {
-    SystemError::Unavailable("The fault did not strike as planned; the machine may be too busy.".into())
+fn missed() -> ShopError {
+    ShopError::Unavailable("The fault did not strike as planned; the machine may be too busy.".into())
 }
 
 /// One case on its shop.
 struct CaseRun {
-    system: System,
+    shop: Shop,
     incident: &'static Incident,
     case: &'static Case,
     /// `None` for the small shop of a case without a seed.
@@ -138,20 +138,20 @@ struct CaseRun {
 }
 
 impl CaseRun {
-    async fn open(self) -> Result<CaseFile, SystemError> {
+    async fn open(self) -> Result<CaseFile, ShopError> {
         let (tables, _) = self.make_history().await?;
         Ok(CaseFile {
             ticket: tables.ticket(self.plan.as_ref().map_or(TICKET_ORDER, |plan| plan.ticket_order)),
             tables,
-            store: self.system.report().versions.store,
+            store: self.shop.report().versions.store,
         })
     }
 
-    async fn attempt(self, choice: &'static Choice) -> Result<Attempt, SystemError> {
+    async fn attempt(self, choice: &'static Choice) -> Result<Attempt, ShopError> {
         let (at_ticket, damaged) = self.make_history().await?;
-        self.system.change(self.incident.protections(Some(choice)).into()).await?;
+        self.shop.change(self.incident.protections(Some(choice)).into()).await?;
         let struck = self.press(self.case.fault.clone()).await?.orders;
-        let queue = self.system.table(DEAD_LETTERS, None, TABLE_ROWS_MAX).await?.rows;
+        let queue = self.shop.table(DEAD_LETTERS, None, TABLE_ROWS_MAX).await?.rows;
         if choice.protection.is_none() {
             self.press(Action::Redrive {}).await?;
         }
@@ -170,7 +170,7 @@ impl CaseRun {
                 ..Solution::default()
             };
             if let Some(anomaly) = self.case.anomaly {
-                solution.check = Some(self.system.check(anomaly).await?);
+                solution.check = Some(self.shop.check(anomaly).await?);
                 solution.repair = self.repair(anomaly).await?;
             }
             solution.repaired = self.idle_tables().await?.of_orders(&damaged);
@@ -180,10 +180,10 @@ impl CaseRun {
     }
 
     /// Places all orders up to the ticket. Returns the tables, and the orders of the strike behind the ticket.
-    async fn make_history(&self) -> Result<(Tables, Vec<u64>), SystemError> {
-        self.system.parts().orders().use_repeatable_keys();
+    async fn make_history(&self) -> Result<(Tables, Vec<u64>), ShopError> {
+        self.shop.parts().orders().use_repeatable_keys();
         if let Some(plan) = &self.plan {
-            history::place(&self.system, self.case, plan).await?;
+            history::place(&self.shop, self.case, plan).await?;
             let tables = self.idle_tables().await?;
             if !history::is_as_planned(self.incident, plan, &tables) {
                 return Err(missed());
@@ -194,7 +194,7 @@ impl CaseRun {
         }
         self.place_healthy(1..=TICKET_ORDER - self.case.orders).await?;
         let before = self.idle_tables().await?;
-        let number = self.system.trigger(self.case.fault.clone()).await?.action;
+        let number = self.shop.trigger(self.case.fault.clone()).await?.action;
         // Only a burst is accepted before its orders are placed.
         if matches!(self.case.fault, Action::Burst { .. }) {
             self.until_idle().await;
@@ -210,15 +210,15 @@ impl CaseRun {
     }
 
     /// Places orders one after the other, so that they are safe without a protection.
-    async fn place_healthy(&self, ids: RangeInclusive<u64>) -> Result<(), SystemError> {
-        let parts = self.system.parts();
+    async fn place_healthy(&self, ids: RangeInclusive<u64>) -> Result<(), ShopError> {
+        let parts = self.shop.parts();
         for id in ids {
             parts.intake().place_own(SCARCE_ORDERS.contains(&id).then_some(SCARCE)).await?;
         }
         Ok(())
     }
 
-    async fn repair(&self, anomaly: AnomalyKind) -> Result<Option<ActionResult>, SystemError> {
+    async fn repair(&self, anomaly: AnomalyKind) -> Result<Option<ActionResult>, ShopError> {
         if anomaly.remedy().is_err() {
             return Ok(None);
         }
@@ -230,18 +230,18 @@ impl CaseRun {
         Ok(Some(result))
     }
 
-    async fn press(&self, action: Action) -> Result<ActionResult, SystemError> {
-        let number = self.system.trigger(action).await?.action;
+    async fn press(&self, action: Action) -> Result<ActionResult, ShopError> {
+        let number = self.shop.trigger(action).await?.action;
         self.settled(number).await
     }
 
     /// Waits for a trigger's result, and fails unless the shop took all its orders.
-    async fn settled(&self, number: u64) -> Result<ActionResult, SystemError> {
+    async fn settled(&self, number: u64) -> Result<ActionResult, ShopError> {
         loop {
             self.until_idle().await;
-            let result = self.system.action_result(number).ok_or(SystemError::Stopped)?;
+            let result = self.shop.action_result(number).ok_or(ShopError::Stopped)?;
             if let Some(error) = &result.error {
-                return Err(SystemError::Unavailable(error.clone()));
+                return Err(ShopError::Unavailable(error.clone()));
             }
             if result.settled {
                 return if result.counters.refused == 0 { Ok(result) } else { Err(missed()) };
@@ -251,17 +251,17 @@ impl CaseRun {
     }
 
     async fn until_idle(&self) {
-        while !self.system.report().idle {
+        while !self.shop.report().idle {
             sleep(LOOK_EVERY).await;
         }
     }
 
     /// Reads all rows, once no event is on its way.
-    async fn idle_tables(&self) -> Result<Tables, SystemError> {
+    async fn idle_tables(&self) -> Result<Tables, ShopError> {
         self.until_idle().await;
         let mut tables = Tables::default();
         for (name, _) in TABLES {
-            let page = self.system.table(name, None, TABLE_ROWS_MAX).await?;
+            let page = self.shop.table(name, None, TABLE_ROWS_MAX).await?;
             tables.insert(name, page.rows);
         }
         Ok(tables)

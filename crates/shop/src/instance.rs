@@ -1,4 +1,4 @@
-//! Provides the handle of one running system: its status, settings, triggers, orders and end.
+//! Provides the handle of one running shop: its status, settings, triggers, orders and end.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
@@ -22,7 +22,7 @@ use super::comparison::{Comparisons, Plan};
 use super::feed::{Wanted, Watcher};
 use super::scenes::{Plays, SCENE_LEASE_MS};
 use super::state::{CONNECTIONS, Resources, Parts};
-use super::{Feed, Limits, Registry, Switches, SystemError, Tempo, detached, validation};
+use super::{Feed, Limits, Registry, Switches, ShopError, Tempo, detached, validation};
 use lab_runner::StartError;
 use lab_runner::runs::Priority;
 
@@ -32,15 +32,15 @@ const EAGER_SAMPLE_EVERY: Duration = Duration::from_millis(50);
 const EAGER_MS: u64 = 500;
 /// How long a caller waits for an order's response.
 const RESPONSE_WAIT_MAX: Duration = Duration::from_secs(30);
-/// An overloaded system waits this long before it refuses an order. Clients that retry at once would otherwise take
+/// An overloaded shop waits this long before it refuses an order. Clients that retry at once would otherwise take
 /// the processor from the orders that it has accepted.
 const BUSY_DELAY: Duration = Duration::from_secs(1);
-/// How long the engines may take to remove a system.
+/// How long the engines may take to remove a shop.
 pub(crate) const TEAR_DOWN_MAX: Duration = Duration::from_secs(10);
 
 /// One standing shop; cheap to clone.
 #[derive(Clone)]
-pub struct System(Arc<Inner>);
+pub struct Shop(Arc<Inner>);
 
 struct Inner {
     id: String,
@@ -55,7 +55,7 @@ struct Inner {
     switches: Arc<Switches>,
     feed: Arc<Feed>,
     parts: Mutex<Arc<Parts>>,
-    /// Locked by one switch, reset or stop at a time; `None` once the system has stopped.
+    /// Locked by one switch, reset or stop at a time; `None` once the shop has stopped.
     resources: tokio::sync::Mutex<Option<Resources>>,
     comparisons: Comparisons,
     plays: Plays,
@@ -64,26 +64,26 @@ struct Inner {
     stopped: CancellationToken,
 }
 
-impl System {
+impl Shop {
     pub(crate) async fn start(
         id: String,
         settings: Settings,
         rank: Priority,
         registry: &Arc<Registry>,
-    ) -> Result<Self, SystemError> {
+    ) -> Result<Self, ShopError> {
         let Engines { store, broker, locks } = settings.engine.clone();
         let engine_names = model::spec::Engines { store, broker, locks };
         let lease = Duration::from_millis(registry.lease_ms);
         let engines = registry.lab.standing_engines(&id, &engine_names, CONNECTIONS, lease).await;
         let engines = engines.map_err(|error| match error {
-            StartError::Full(sentence) => SystemError::Limit(sentence),
+            StartError::Full(sentence) => ShopError::Limit(sentence),
             other => other.into(),
         })?;
         let (protections, traffic) =
             (Protections::ON.with(settings.protections), Traffic::DEFAULT.with(settings.traffic));
         let (switches, feed) = (Arc::new(Switches::new(protections, traffic)), Arc::new(Feed::new()));
         let resources = Resources {
-            system_id: id.clone(),
+            shop_id: id.clone(),
             shops: AtomicU64::new(0),
             engines,
             engine_names,
@@ -106,7 +106,7 @@ impl System {
             _ => "lease table",
         };
         let (store, broker) = (resources.engines.ground.version(), parts.topic().version());
-        let system = Self(Arc::new(Inner {
+        let shop = Self(Arc::new(Inner {
             id,
             registry: Arc::downgrade(registry),
             rank,
@@ -126,16 +126,16 @@ impl System {
             eager_until_ms: AtomicU64::new(0),
             stopped: CancellationToken::new(),
         }));
-        tokio::spawn(system.clone().keep_sampling());
-        Ok(system)
+        tokio::spawn(shop.clone().keep_sampling());
+        Ok(shop)
     }
 
-    /// Returns the system's id.
+    /// Returns the shop's id.
     pub fn id(&self) -> &str {
         &self.0.id
     }
 
-    /// Returns the system's current status.
+    /// Returns the shop's current status.
     pub fn report(&self) -> Status {
         let (inner, parts) = (&self.0, self.parts());
         let mut status = Status::new(inner.id.clone());
@@ -154,16 +154,16 @@ impl System {
     ///
     /// # Errors
     /// When a value is out of range, the server's traffic limit is reached, or an engine is down.
-    pub async fn change(&self, patch: Patch) -> Result<Status, SystemError> {
+    pub async fn change(&self, patch: Patch) -> Result<Status, ShopError> {
         validation::traffic(patch.traffic)?;
         self.0.plays.interrupt("a switch").await;
-        let system = self.clone();
-        detached(async move { system.apply(patch).await.map(|()| system.changed()) }).await
+        let shop = self.clone();
+        detached(async move { shop.apply(patch).await.map(|()| shop.changed()) }).await
     }
 
-    async fn apply(&self, patch: Patch) -> Result<(), SystemError> {
+    async fn apply(&self, patch: Patch) -> Result<(), ShopError> {
         let resources = self.0.resources.lock().await;
-        let registry = resources.as_ref().and(self.0.registry.upgrade()).ok_or(SystemError::Stopped)?;
+        let registry = resources.as_ref().and(self.0.registry.upgrade()).ok_or(ShopError::Stopped)?;
         let (switches, parts) = (&self.0.switches, self.parts());
         let (old, before) = (switches.traffic(), switches.protections());
         let (traffic, protections) = (old.with(patch.traffic), before.with(patch.protections));
@@ -174,16 +174,16 @@ impl System {
         switched
     }
 
-    /// Starts a trigger, and returns the number of its [result](System::action_result); a delivery returns that of its hold.
-    /// The system is not idle again before its effects have settled.
+    /// Starts a trigger, and returns the number of its [result](Shop::action_result); a delivery returns that of its hold.
+    /// The shop is not idle again before its effects have settled.
     ///
     /// # Errors
     /// When a value is out of range, the trigger has no meaning now, or the database is down.
-    pub async fn trigger(&self, action: Action) -> Result<Accepted, SystemError> {
+    pub async fn trigger(&self, action: Action) -> Result<Accepted, ShopError> {
         self.0.plays.interrupt("a trigger").await;
         let number = if action == (Action::Reset {}) {
-            let system = self.clone();
-            detached(async move { system.reset(None).await }).await?
+            let shop = self.clone();
+            detached(async move { shop.reset(None).await }).await?
         } else {
             // The first steps are sent while the trigger's first order is still being placed.
             self.changed();
@@ -200,17 +200,17 @@ impl System {
         &self,
         request: OrderRequest,
         key: Option<String>,
-    ) -> Result<OrderPlaced, SystemError> {
+    ) -> Result<OrderPlaced, ShopError> {
         validation::order(&request, key.as_deref())?;
         self.0.plays.interrupt("an order").await;
         self.0.tempo.hurry();
         let parts = self.running_shop().await?;
         let placing = parts.intake().submit(request, key);
-        if matches!(placing, Err(SystemError::Busy(_))) {
+        if matches!(placing, Err(ShopError::Busy(_))) {
             tokio::time::sleep(BUSY_DELAY).await;
         }
         let placing = placing?;
-        let unavailable = |sentence: &str| Err(SystemError::Unavailable(sentence.to_owned()));
+        let unavailable = |sentence: &str| Err(ShopError::Unavailable(sentence.to_owned()));
         match timeout(RESPONSE_WAIT_MAX, placing).await {
             Ok(Ok(Some(response))) => response,
             Ok(_) => unavailable("The system was reset or stopped during this order."),
@@ -224,21 +224,21 @@ impl System {
     ///
     /// # Errors
     /// When there is no such table, or the database is down.
-    pub async fn table(&self, name: &str, before: Option<u64>, limit: u64) -> Result<Rows, SystemError> {
+    pub async fn table(&self, name: &str, before: Option<u64>, limit: u64) -> Result<Rows, ShopError> {
         Ok(self.page(name, &RowFilter::default(), before, limit).await?.page)
     }
 
     /// A page of the rows that match a filter, with the wrong ones marked.
     ///
     /// # Errors
-    /// As [`System::table`].
+    /// As [`Shop::table`].
     pub async fn page(
         &self,
         name: &str,
         filter: &RowFilter,
         before: Option<u64>,
         limit: u64,
-    ) -> Result<MarkedRows, SystemError> {
+    ) -> Result<MarkedRows, ShopError> {
         self.running_shop().await?.audit().pages().page(name, filter, before, limit).await
     }
 
@@ -246,19 +246,19 @@ impl System {
     ///
     /// # Errors
     /// When too many reads are in progress, or the database is down.
-    pub async fn check(&self, kind: AnomalyKind) -> Result<Check, SystemError> {
+    pub async fn check(&self, kind: AnomalyKind) -> Result<Check, ShopError> {
         self.running_shop().await?.read(move |reader| async move { reader.check(kind).await }).await
     }
 
     /// An order's row of the view, if it has one. With `min_version`, the read waits for that version.
     ///
     /// # Errors
-    /// As [`System::check`], and when the version does not arrive in time.
+    /// As [`Shop::check`], and when the version does not arrive in time.
     pub async fn read_order(
         &self,
         order: u64,
         min_version: Option<u64>,
-    ) -> Result<Option<OrderView>, SystemError> {
+    ) -> Result<Option<OrderView>, ShopError> {
         self.running_shop()
             .await?
             .read(move |reader| async move { reader.read(order, min_version).await })
@@ -285,15 +285,15 @@ impl System {
     ///
     /// # Errors
     /// When another comparison runs on this server.
-    pub fn compare(&self, rank: Priority, row_time: Duration) -> Result<Comparison, SystemError> {
+    pub fn compare(&self, rank: Priority, row_time: Duration) -> Result<Comparison, ShopError> {
         self.start_comparison(self.0.engine.clone(), rank, row_time)
     }
 
-    /// Like [`System::compare`], but on the server's PostgreSQL, whichever database the system has.
+    /// Like [`Shop::compare`], but on the server's PostgreSQL, whichever database the shop has.
     ///
     /// # Errors
-    /// As [`System::compare`].
-    pub fn compare_on_postgres(&self, rank: Priority, row_time: Duration) -> Result<Comparison, SystemError> {
+    /// As [`Shop::compare`].
+    pub fn compare_on_postgres(&self, rank: Priority, row_time: Duration) -> Result<Comparison, ShopError> {
         self.start_comparison(Engines { store: "postgres".into(), ..self.0.engine.clone() }, rank, row_time)
     }
 
@@ -302,14 +302,14 @@ impl System {
         engines: Engines,
         rank: Priority,
         row_time: Duration,
-    ) -> Result<Comparison, SystemError> {
+    ) -> Result<Comparison, ShopError> {
         let owner_stopped = self.0.stopped.clone();
         let registry = self.0.registry.upgrade().filter(|_| !owner_stopped.is_cancelled());
-        let registry = registry.ok_or(SystemError::Stopped)?;
+        let registry = registry.ok_or(ShopError::Stopped)?;
         self.0.comparisons.start(Plan { registry, engines, owner_stopped, rank, row_time })
     }
 
-    /// A comparison, while it is among this system's newest.
+    /// A comparison, while it is among this shop's newest.
     pub fn comparison(&self, id: u64) -> Option<Comparison> {
         self.0.comparisons.get(id)
     }
@@ -318,14 +318,14 @@ impl System {
     /// settings, and has its triggers pressed if the request says so.
     ///
     /// # Errors
-    /// When there is no such scene or side, or the system's engines cannot play it.
-    pub fn open_scene(&self, request: &SceneRequest) -> Result<ScenePlay, SystemError> {
+    /// When there is no such scene or side, or the shop's engines cannot play it.
+    pub fn open_scene(&self, request: &SceneRequest) -> Result<ScenePlay, ShopError> {
         let (scene, index) = validation::scene(request)?;
         let side = &scene.sides[index];
         if let Some(need) =
             side.presses.iter().find_map(|press| press.needs(side.protections, &self.0.engine))
         {
-            return Err(SystemError::NotNow(need.reason.into()));
+            return Err(ShopError::NotNow(need.reason.into()));
         }
         let state = if request.play { PlayState::Playing } else { PlayState::Ready };
         let play = self.0.plays.start(self.clone(), scene, index, state);
@@ -338,13 +338,13 @@ impl System {
         self.0.plays.current()
     }
 
-    /// The time since the system's last watcher or request; `None` while it has a watcher.
+    /// The time since the shop's last watcher or request; `None` while it has a watcher.
     pub fn unwatched_for(&self) -> Option<Duration> {
         let unused_ms = self.0.feed.now_ms().saturating_sub(self.0.last_used_ms.load(Ordering::Relaxed));
         (!self.0.feed.has_watchers()).then(|| Duration::from_millis(unused_ms))
     }
 
-    /// Whether all pages of the system have been closed for a while, and no program uses it.
+    /// Whether all pages of the shop have been closed for a while, and no program uses it.
     pub(crate) fn is_abandoned(&self) -> bool {
         let duration = self.0.limits.abandoned_after();
         let audience = &self.0.audience;
@@ -354,7 +354,7 @@ impl System {
     }
 
     /// Notes that a watcher's connection broke without being closed, as when a phone is locked. The page may still be
-    /// open, so a full server does not replace the system.
+    /// open, so a full server does not replace the shop.
     pub fn note_lost_watcher(&self) {
         self.0.audience.note_lost_watcher();
     }
@@ -399,7 +399,7 @@ impl System {
         parts.journal().tracer().resend(|action| parts.results().is_ongoing(action));
     }
 
-    /// Stops the system and drops its tables.
+    /// Stops the shop and drops its tables.
     pub async fn stop(&self) {
         self.stop_because("The system was deleted.").await;
     }
@@ -410,10 +410,10 @@ impl System {
         }
         self.0.stopped.cancel();
         self.0.feed.end(reason);
-        let system = self.clone();
+        let shop = self.clone();
         let removed = detached(async move {
             // First, so that a switch that waits for operations in flight lets go of the resources.
-            let parts = system.parts();
+            let parts = shop.parts();
             let is_first = timeout(TEAR_DOWN_MAX, parts.stop_actors()).await.unwrap_or(true);
             let topic = async {
                 if is_first {
@@ -421,7 +421,7 @@ impl System {
                 }
             };
             // Side by side, so that a broker that is down does not keep the tables from being dropped.
-            tokio::join!(topic, system.remove_resources());
+            tokio::join!(topic, shop.remove_resources());
             Ok(())
         });
         let _ = removed.await;
@@ -460,7 +460,7 @@ impl System {
         &self.0.audience
     }
 
-    /// Counts a request, which keeps the system and its traffic running.
+    /// Counts a request, which keeps the shop and its traffic running.
     pub(crate) fn touch(&self) {
         self.0.audience.note_request();
         self.keep_running();
@@ -479,15 +479,15 @@ impl System {
     }
 
     /// The shop, after any reset in progress.
-    async fn running_shop(&self) -> Result<Arc<Parts>, SystemError> {
+    async fn running_shop(&self) -> Result<Arc<Parts>, ShopError> {
         if self.parts().is_closed() {
             drop(self.0.resources.lock().await);
         }
-        if self.0.stopped.is_cancelled() { Err(SystemError::Stopped) } else { Ok(self.parts()) }
+        if self.0.stopped.is_cancelled() { Err(ShopError::Stopped) } else { Ok(self.parts()) }
     }
 
     /// Returns a shop with the first rows and a side's settings. An untouched shop needs no reset.
-    pub(crate) async fn prepare(&self, side: &SideSpec) -> Result<Arc<Parts>, SystemError> {
+    pub(crate) async fn prepare(&self, side: &SideSpec) -> Result<Arc<Parts>, ShopError> {
         let (resources, parts) = (self.0.resources.lock().await, self.parts());
         let lease_ms = self.lease_ms(Some(side))?;
         if parts.is_untouched() && resources.as_ref().is_some_and(|it| it.lease_ms == lease_ms) {
@@ -498,28 +498,28 @@ impl System {
     }
 
     /// The lease of the next shop. Only the lease table can shorten it; a lock service keeps the one from its start.
-    fn lease_ms(&self, side: Option<&SideSpec>) -> Result<u64, SystemError> {
+    fn lease_ms(&self, side: Option<&SideSpec>) -> Result<u64, ShopError> {
         let expires = side.is_some_and(|side| side.presses.iter().any(|it| it.description().expires_lease()));
         let is_short = expires && self.0.engine.locks == model::spec::LEASE_TABLE;
         Ok(if is_short { SCENE_LEASE_MS } else { self.registry()?.lease_ms })
     }
 
-    fn registry(&self) -> Result<Arc<Registry>, SystemError> {
-        self.0.registry.upgrade().ok_or(SystemError::Stopped)
+    fn registry(&self) -> Result<Arc<Registry>, ShopError> {
+        self.0.registry.upgrade().ok_or(ShopError::Stopped)
     }
 
     /// Replaces the shop. The new one has the settings of `side`, or else those of the old one.
-    async fn reset(&self, side: Option<&SideSpec>) -> Result<u64, SystemError> {
+    async fn reset(&self, side: Option<&SideSpec>) -> Result<u64, ShopError> {
         let mut guard = self.0.resources.lock().await;
-        let (resources, old) = (guard.as_mut().ok_or(SystemError::Stopped)?, self.parts());
+        let (resources, old) = (guard.as_mut().ok_or(ShopError::Stopped)?, self.parts());
         // The old shop runs on if an engine is down.
         old.reach_database().await?;
         // The server is asked, and not the topic, which NATS may have lost with its store.
         if let Some(nats) = &resources.engines.nats {
-            nats.check_jetstream().await.map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
+            nats.check_jetstream().await.map_err(|error| ShopError::Unavailable(error.into_sentence()))?;
         }
         if let Some(server) = &resources.engines.topic_server {
-            server.check().await.map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
+            server.check().await.map_err(|error| ShopError::Unavailable(error.into_sentence()))?;
         }
         resources.lease_ms = self.lease_ms(side)?;
         old.close().await;
@@ -563,7 +563,7 @@ impl System {
         switches.set_throttle(throttle);
     }
 
-    /// Publishes samples until the system stops, and stops it when it is not used.
+    /// Publishes samples until the shop stops, and stops it when it is not used.
     async fn keep_sampling(self) {
         let (inner, unwatched_max, mut claim) = (&self.0, self.0.limits.unwatched, None);
         while !inner.stopped.is_cancelled() {

@@ -12,7 +12,7 @@ use super::progress::Work;
 use super::race::Races;
 use super::random_faults::{OrderFault, RandomFaults};
 use super::{
-    Audit, Health, Journal, Limits, OrderService, Progress, Request, Switches, SystemError, Tasks, Wiring,
+    Audit, Health, Journal, Limits, OrderService, Progress, Request, Switches, ShopError, Tasks, Wiring,
 };
 
 /// The generator wakes at most this often.
@@ -75,7 +75,7 @@ impl Intake {
         &self,
         body: OrderRequest,
         key: Option<String>,
-    ) -> Result<JoinHandle<Option<Result<OrderPlaced, SystemError>>>, SystemError> {
+    ) -> Result<JoinHandle<Option<Result<OrderPlaced, ShopError>>>, ShopError> {
         self.races.check_order(body.product.as_deref())?;
         let (queued, orders) = (self.enqueue()?, self.orders.clone());
         Ok(self.tasks.spawn(async move {
@@ -85,15 +85,15 @@ impl Intake {
     }
 
     /// Places an ordinary order under one of the shop's own keys, and waits for its response.
-    pub(crate) async fn place_own(&self, product: Option<&str>) -> Result<OrderPlaced, SystemError> {
+    pub(crate) async fn place_own(&self, product: Option<&str>) -> Result<OrderPlaced, ShopError> {
         self.place(self.orders.own_request(product).await?).await
     }
 
     /// Places a prepared order, and waits for its response.
-    pub(crate) async fn place(&self, request: Request) -> Result<OrderPlaced, SystemError> {
+    pub(crate) async fn place(&self, request: Request) -> Result<OrderPlaced, ShopError> {
         let (_queued, orders) = (self.enqueue()?, self.orders.clone());
         let placed = self.tasks.spawn(async move { orders.order(&request).await }).await;
-        placed.ok().flatten().ok_or(SystemError::Stopped)?
+        placed.ok().flatten().ok_or(ShopError::Stopped)?
     }
 
     /// Places an ordinary order as part of a trigger's result, under the next id that is usable.
@@ -102,30 +102,30 @@ impl Intake {
         action: u64,
         product: Option<&str>,
         is_usable: impl Fn(u64) -> bool,
-    ) -> Result<(), SystemError> {
+    ) -> Result<(), ShopError> {
         let (orders, mut request) = (self.orders.clone(), self.orders.own_request(product).await?);
         (request.id, request.action) = (Some(self.progress.begin_where(None, is_usable)), Some(action));
         let placed = self.tasks.spawn(async move { orders.order(&request).await.map(drop) }).await;
-        placed.ok().flatten().ok_or(SystemError::Stopped)?
+        placed.ok().flatten().ok_or(ShopError::Stopped)?
     }
 
     /// Takes a place in the queue, unless the shop is overloaded or its database is down.
-    fn enqueue(&self) -> Result<Queued, SystemError> {
+    fn enqueue(&self) -> Result<Queued, ShopError> {
         self.try_enqueue().inspect_err(|_| self.journal.count_refusal())
     }
 
-    fn try_enqueue(&self) -> Result<Queued, SystemError> {
+    fn try_enqueue(&self) -> Result<Queued, ShopError> {
         self.health.check_database()?;
         let most = self.limits.outbox_depth;
         if self.audit.findings().gauges.outbox_depth > most {
-            return Err(SystemError::Busy(format!(
+            return Err(ShopError::Busy(format!(
                 "The outbox holds more than {most} unsent events; orders are taken again when it has drained."
             )));
         }
         let place = self.queue.clone().try_acquire_owned().ok();
         let place = place.filter(|_| self.progress.unfinished() < UNFINISHED_MAX).ok_or_else(|| {
             let most = self.limits.orders_in_flight;
-            SystemError::Busy(format!(
+            ShopError::Busy(format!(
                 "The order service is full: it queues at most {most} orders. Try again shortly."
             ))
         })?;
@@ -144,7 +144,7 @@ impl Intake {
             }
             let wait = Duration::from_secs_f64((1.0 - due) / rate).max(TICK_MIN);
             let _ = timeout(wait, self.switches.until_rate_changes()).await;
-            // Held until the orders are queued, so that the system is not idle between a rate of 0 and its last order.
+            // Held until the orders are queued, so that the shop is not idle between a rate of 0 and its last order.
             let _work = self.progress.work();
             let now = Instant::now();
             let elapsed = (now - std::mem::replace(&mut last, now)).min(wait + CATCH_UP_MAX);

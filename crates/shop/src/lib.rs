@@ -76,14 +76,14 @@ use self::wiring::{Tasks, Wiring};
 pub use comparison::{COMPARISON_ROW_TIME, RunningComparison};
 pub use feed::Watcher;
 pub use incidents::{record_attempt, record_case, record_seeded_attempt, record_seeded_case};
-pub use instance::System;
+pub use instance::Shop;
 use lab_runner::StartError;
 use lab_runner::runs::{Lab, Priority};
 pub use tour::{record_side, record_tour};
 
-/// The most systems on one server. One place is reserved for the teacher.
-pub const SYSTEMS_MAX: usize = 64;
-/// The most orders of one system that wait for their response.
+/// The most shops on one server. One place is reserved for the teacher.
+pub const SHOPS_MAX: usize = 64;
+/// The most orders of one shop that wait for their response.
 pub const ORDERS_IN_FLIGHT_MAX: usize = 192;
 /// Beyond this many unsent outbox rows, orders are refused.
 pub const OUTBOX_DEPTH_MAX: u64 = 100_000;
@@ -91,14 +91,14 @@ pub const OUTBOX_DEPTH_MAX: u64 = 100_000;
 pub(crate) const ORDERS_KEPT: usize = 50_000;
 /// The number of consumers, and of partitions until one is added.
 pub const PARTITIONS: u64 = 4;
-/// A system without a watcher or a request for this long is stopped.
+/// A shop without a watcher or a request for this long is stopped.
 pub const UNWATCHED_MAX: Duration = Duration::from_mins(10);
 
 /// The limits that tests lower.
 #[derive(Debug, Clone, Copy)]
 pub struct Limits {
-    /// See [`SYSTEMS_MAX`].
-    pub systems: usize,
+    /// See [`SHOPS_MAX`].
+    pub shops: usize,
     /// See [`ORDERS_IN_FLIGHT_MAX`].
     pub orders_in_flight: usize,
     /// See [`OUTBOX_DEPTH_MAX`].
@@ -110,12 +110,12 @@ pub struct Limits {
 }
 
 impl Limits {
-    /// The traffic of a page's system pauses this long after its last viewer or request: by default 10 seconds.
+    /// The traffic of a page's shop pauses this long after its last viewer or request: by default 10 seconds.
     fn pause_after(self) -> Duration {
         self.unwatched / 60
     }
 
-    /// A page's system may be replaced this long after its last watcher or request: by default a minute.
+    /// A page's shop may be replaced this long after its last watcher or request: by default a minute.
     fn abandoned_after(self) -> Duration {
         self.unwatched / 10
     }
@@ -124,7 +124,7 @@ impl Limits {
 impl Default for Limits {
     fn default() -> Self {
         Self {
-            systems: SYSTEMS_MAX,
+            shops: SHOPS_MAX,
             orders_in_flight: ORDERS_IN_FLIGHT_MAX,
             outbox_depth: OUTBOX_DEPTH_MAX,
             orders_kept: ORDERS_KEPT,
@@ -133,19 +133,19 @@ impl Default for Limits {
     }
 }
 
-/// Why a call to a system was refused. The system runs on.
+/// Why a call to a shop was refused. The shop runs on.
 #[derive(Debug, thiserror::Error)]
-pub enum SystemError {
+pub enum ShopError {
     /// A value is unknown or out of range.
     #[error("{}", .0.message)]
     Invalid(FieldError),
     /// An engine is missing or does not answer.
     #[error(transparent)]
     Start(#[from] StartError),
-    /// The server has as many systems, as much traffic or as many connections as it may.
+    /// The server has as many shops, as much traffic or as many connections as it may.
     #[error("{0}")]
     Limit(String),
-    /// A queue of the system is full.
+    /// A queue of the shop is full.
     #[error("{0}")]
     Busy(String),
     /// There is no table of that name.
@@ -166,14 +166,14 @@ pub enum SystemError {
     /// An engine is down.
     #[error("{0}")]
     Unavailable(String),
-    /// The system was stopped.
+    /// The shop was stopped.
     #[error("The system was stopped; create a new one.")]
     Stopped,
 }
 
-/// All systems of a server; cheap to clone.
+/// All shops of a server; cheap to clone.
 #[derive(Clone)]
-pub struct Systems(Arc<Registry>);
+pub struct Shops(Arc<Registry>);
 
 struct Registry {
     lab: Lab,
@@ -185,16 +185,16 @@ struct Registry {
     budget: Arc<budget::Budget>,
 }
 
-/// One system's share of the server.
+/// One shop's share of the server.
 struct Slot {
     rank: Priority,
     orders_per_s: u64,
     /// `None` while it starts.
-    system: Option<System>,
+    shop: Option<Shop>,
 }
 
-impl Systems {
-    /// Creates an empty registry, whose systems will run on this lab's engines.
+impl Shops {
+    /// Creates an empty registry, whose shops will run on this lab's engines.
     pub fn new(lab: Lab) -> Self {
         Self::with_limits(lab, Limits::default())
     }
@@ -215,23 +215,23 @@ impl Systems {
         }))
     }
 
-    /// Starts a system. [`Priority::First`] may take the teacher's place. On a full server, the new system replaces
+    /// Starts a shop. [`Priority::First`] may take the teacher's place. On a full server, the new shop replaces
     /// the one whose page has been closed for the longest.
     ///
     /// # Errors
     /// When a setting is invalid, a limit is reached, or an engine is missing or does not answer.
-    pub async fn start(&self, settings: Settings, rank: Priority) -> Result<System, SystemError> {
+    pub async fn start(&self, settings: Settings, rank: Priority) -> Result<Shop, ShopError> {
         validation::settings(&settings)?;
         let (id, registry) = (Uuid::now_v7().to_string(), self.0.clone());
         let replaced = registry.reserve(&id, rank, Traffic::DEFAULT.with(settings.traffic).orders_per_s)?;
-        // In a task, so that a caller who hangs up leaves no half-started system.
+        // In a task, so that a caller who hangs up leaves no half-started shop.
         detached(async move {
             if let Some(replaced) = replaced {
                 replaced.stop_because("The system was abandoned, and a new one needed its place.").await;
             }
-            let started = System::start(id.clone(), settings, rank, &registry).await;
+            let started = Shop::start(id.clone(), settings, rank, &registry).await;
             match (&started, registry.places().entry(id)) {
-                (Ok(system), place) => drop(place.and_modify(|place| place.system = Some(system.clone()))),
+                (Ok(shop), place) => drop(place.and_modify(|place| place.shop = Some(shop.clone()))),
                 (Err(_), std::collections::btree_map::Entry::Occupied(place)) => drop(place.remove()),
                 (Err(_), _) => {}
             }
@@ -240,7 +240,7 @@ impl Systems {
         .await
     }
 
-    /// Starts a comparison that belongs to no system, and that ends early when `stop` is cancelled.
+    /// Starts a comparison that belongs to no shop, and that ends early when `stop` is cancelled.
     ///
     /// # Errors
     /// When another comparison runs on this server.
@@ -248,25 +248,25 @@ impl Systems {
         &self,
         engines: Engines,
         stop: CancellationToken,
-    ) -> Result<RunningComparison, SystemError> {
+    ) -> Result<RunningComparison, ShopError> {
         let (registry, rank) = (self.0.clone(), Priority::InTurn);
         comparison::Plan { registry, engines, owner_stopped: stop, rank, row_time: COMPARISON_ROW_TIME }
             .start(1)
     }
 
-    /// The running system with this id. The call counts as a request and keeps it running.
-    pub fn get(&self, id: &str) -> Option<System> {
-        self.0.places().get(id)?.system.clone().inspect(System::touch)
+    /// The running shop with this id. The call counts as a request and keeps it running.
+    pub fn get(&self, id: &str) -> Option<Shop> {
+        self.0.places().get(id)?.shop.clone().inspect(Shop::touch)
     }
 
-    /// All running systems, oldest first.
-    pub fn all(&self) -> Vec<System> {
-        self.0.places().values().filter_map(|place| place.system.clone()).collect()
+    /// All running shops, oldest first.
+    pub fn all(&self) -> Vec<Shop> {
+        self.0.places().values().filter_map(|place| place.shop.clone()).collect()
     }
 
-    /// Stops all systems and drops their tables.
+    /// Stops all shops and drops their tables.
     pub async fn close(&self) {
-        join_all(self.all().iter().map(|system| system.stop_because("The server is stopping."))).await;
+        join_all(self.all().iter().map(|shop| shop.stop_because("The server is stopping."))).await;
         drop(self.0.comparing.engines().await);
     }
 }
@@ -276,48 +276,48 @@ impl Registry {
         self.places.lock()
     }
 
-    /// Reserves a place. Returns the abandoned system that has lost it, which the caller must stop.
-    fn reserve(&self, id: &str, rank: Priority, orders_per_s: u64) -> Result<Option<System>, SystemError> {
+    /// Reserves a place. Returns the abandoned shop that has lost it, which the caller must stop.
+    fn reserve(&self, id: &str, rank: Priority, orders_per_s: u64) -> Result<Option<Shop>, ShopError> {
         let mut places = self.places();
         let is_reserved =
             rank != Priority::First && places.values().all(|place| place.rank != Priority::First);
-        let is_full = places.len() + usize::from(is_reserved) >= self.limits.systems;
+        let is_full = places.len() + usize::from(is_reserved) >= self.limits.shops;
         let replaced = is_full.then(|| self.longest_abandoned(&places)).transpose()?;
-        let freed = replaced.as_ref().map_or(id, System::id);
+        let freed = replaced.as_ref().map_or(id, Shop::id);
         check_traffic(&places, freed, orders_per_s)?;
         places.remove(freed);
-        places.insert(id.to_owned(), Slot { rank, orders_per_s, system: None });
+        places.insert(id.to_owned(), Slot { rank, orders_per_s, shop: None });
         Ok(replaced)
     }
 
-    /// The system that a full server gives up for a new one. That is never the teacher's.
-    fn longest_abandoned(&self, places: &BTreeMap<String, Slot>) -> Result<System, SystemError> {
+    /// The shop that a full server gives up for a new one. That is never the teacher's.
+    fn longest_abandoned(&self, places: &BTreeMap<String, Slot>) -> Result<Shop, ShopError> {
         let others = places.values().filter(|place| place.rank != Priority::First);
-        let abandoned = others.filter_map(|place| place.system.clone()).filter(System::is_abandoned);
-        abandoned.max_by_key(System::unwatched_for).ok_or_else(|| {
-            SystemError::Limit(format!(
+        let abandoned = others.filter_map(|place| place.shop.clone()).filter(Shop::is_abandoned);
+        abandoned.max_by_key(Shop::unwatched_for).ok_or_else(|| {
+            ShopError::Limit(format!(
                 "This server runs at most {} systems, and one place is reserved for the teacher. All are in use. \
                  Close another dashboard and try again in a minute, or delete a system.",
-                self.limits.systems
+                self.limits.shops
             ))
         })
     }
 
-    /// Changes a system's share of the background traffic.
-    fn set_traffic(&self, id: &str, orders_per_s: u64) -> Result<(), SystemError> {
+    /// Changes a shop's share of the background traffic.
+    fn set_traffic(&self, id: &str, orders_per_s: u64) -> Result<(), ShopError> {
         let mut places = self.places();
         check_traffic(&places, id, orders_per_s)?;
-        places.get_mut(id).map(|place| place.orders_per_s = orders_per_s).ok_or(SystemError::Stopped)
+        places.get_mut(id).map(|place| place.orders_per_s = orders_per_s).ok_or(ShopError::Stopped)
     }
 }
 
-fn check_traffic(places: &BTreeMap<String, Slot>, id: &str, wanted: u64) -> Result<(), SystemError> {
+fn check_traffic(places: &BTreeMap<String, Slot>, id: &str, wanted: u64) -> Result<(), ShopError> {
     let others: u64 = places.iter().filter(|(other, _)| *other != id).map(|(_, it)| it.orders_per_s).sum();
     let most = *ORDERS_PER_S.end();
     if others + wanted <= most {
         return Ok(());
     }
-    Err(SystemError::Limit(format!(
+    Err(ShopError::Limit(format!(
         "All systems together may place {most} background orders a second. The others place {others}, so this one \
          can have at most {}.",
         most.saturating_sub(others)
@@ -326,7 +326,7 @@ fn check_traffic(places: &BTreeMap<String, Slot>, id: &str, wanted: u64) -> Resu
 
 /// Runs work to its end even if the caller stops waiting for it.
 async fn detached<T: Send + 'static>(
-    work: impl Future<Output = Result<T, SystemError>> + Send + 'static,
-) -> Result<T, SystemError> {
+    work: impl Future<Output = Result<T, ShopError>> + Send + 'static,
+) -> Result<T, ShopError> {
     tokio::spawn(work).await.map_err(|error| StartError::Broken(error.to_string()))?
 }

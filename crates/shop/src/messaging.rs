@@ -13,7 +13,7 @@ use super::held::{HeldEvents, Taken, UNATTENDED_MAX};
 use super::orders::actor;
 use super::protections::outbox::Outbox;
 use super::schema::order_of;
-use super::{Feed, Journal, Results, ShopNetwork, SystemError, Wiring};
+use super::{Feed, Journal, Results, ShopNetwork, ShopError, Wiring};
 use lab_runner::backends::broker::Broker;
 use lab_runner::backends::store::BackendError;
 use lab_runner::bench::{Bench, Halt};
@@ -86,10 +86,10 @@ impl Messaging {
     }
 
     /// Starts a hold, and returns the number of its result.
-    pub(crate) fn begin_hold(&self) -> Result<u64, SystemError> {
+    pub(crate) fn begin_hold(&self) -> Result<u64, ShopError> {
         let mut held = self.held();
         if held.is_full() {
-            return Err(SystemError::NotNow(format!(
+            return Err(ShopError::NotNow(format!(
                 "The events of {HELD_ORDERS_MAX} orders are held, the most that may be; deliver or release them first."
             )));
         }
@@ -105,11 +105,11 @@ impl Messaging {
     }
 
     /// Sends a held event to its consumer, and returns the number of its hold.
-    pub(crate) fn deliver_held(&self, event: &str, keep: bool) -> Result<(u64, Handled), SystemError> {
+    pub(crate) fn deliver_held(&self, event: &str, keep: bool) -> Result<(u64, Handled), ShopError> {
         // Under the lock, so that deliveries reach the consumer in the order in which they were taken.
         let mut held = self.held();
         let Taken { action, delivery, was_last } =
-            held.take(event, keep, Instant::now()).map_err(SystemError::NotNow)?;
+            held.take(event, keep, Instant::now()).map_err(ShopError::NotNow)?;
         let handled = self.network.deliver_held(delivery, keep);
         self.results.resume_hold(action, was_last);
         self.feed.wake();

@@ -25,7 +25,7 @@ use super::state::Scope;
 use super::workers::{Pool, Worker, recover};
 use super::{
     Breakpoints, Health, Inventory, Journal, Mark, Messaging, Pinned, Point, Product, Products, Progress,
-    Results, Switches, SystemError, TargetedFault, Tasks, Wiring,
+    Results, Switches, ShopError, TargetedFault, Tasks, Wiring,
 };
 use lab_runner::bench::{Bench, Halt, Isolation, fields, integer};
 
@@ -157,7 +157,7 @@ impl OrderService {
     }
 
     /// A regular product for an order that names none.
-    async fn pick_product(&self) -> Result<Arc<Product>, SystemError> {
+    async fn pick_product(&self) -> Result<Arc<Product>, ShopError> {
         let draw = self.dice.below(&["product", &self.next_number().to_string()], REGULAR.len() as u64);
         let (before, from_draw) = REGULAR.split_at(usize::try_from(draw).unwrap_or(0));
         let free = from_draw.iter().chain(before).find(|name| !self.races.reserves(name));
@@ -165,7 +165,7 @@ impl OrderService {
     }
 
     /// A request with a key of its own, for one product or for any regular one.
-    pub(crate) async fn own_request(&self, product: Option<&str>) -> Result<Request, SystemError> {
+    pub(crate) async fn own_request(&self, product: Option<&str>) -> Result<Request, ShopError> {
         let body = OrderRequest { product: product.map(str::to_owned), customer: None };
         self.request(body, Some(self.new_key())).await
     }
@@ -183,7 +183,7 @@ impl OrderService {
         &self,
         body: OrderRequest,
         key: Option<String>,
-    ) -> Result<Request, SystemError> {
+    ) -> Result<Request, ShopError> {
         let product = match &body.product {
             Some(name) => self.products.named(name)?,
             None => self.pick_product().await?,
@@ -223,23 +223,23 @@ impl OrderService {
         self: &Arc<Self>,
         action: u64,
         aim: Option<TargetedFault>,
-    ) -> Result<u64, SystemError> {
+    ) -> Result<u64, ShopError> {
         Ok(self.order(&Request { aim, action: Some(action), ..self.own_request(None).await? }).await?.id)
     }
 
     /// Places an order, whose later versions follow in the background.
-    pub(crate) async fn order(self: &Arc<Self>, request: &Request) -> Result<OrderPlaced, SystemError> {
+    pub(crate) async fn order(self: &Arc<Self>, request: &Request) -> Result<OrderPlaced, ShopError> {
         let began_us = self.journal.now_us();
         let _no_restock = request.product.orders.read().await;
         self.respond(request, began_us).await
     }
 
     /// Places an order for a caller that already holds [`Product::orders`].
-    pub(crate) async fn place(self: &Arc<Self>, request: &Request) -> Result<OrderPlaced, SystemError> {
+    pub(crate) async fn place(self: &Arc<Self>, request: &Request) -> Result<OrderPlaced, ShopError> {
         self.respond(request, self.journal.now_us()).await
     }
 
-    async fn respond(self: &Arc<Self>, request: &Request, began_us: u64) -> Result<OrderPlaced, SystemError> {
+    async fn respond(self: &Arc<Self>, request: &Request, began_us: u64) -> Result<OrderPlaced, ShopError> {
         let id = request.id.unwrap_or_else(|| self.progress.begin(request.aim));
         let row = request.product.row.clone();
         if let Some(action) = request.action {
@@ -260,8 +260,8 @@ impl OrderService {
         };
         let outcome = match &result {
             Ok(_) => Outcome::Done,
-            Err(SystemError::SoldOut(_)) => Outcome::Refused(Reason::SoldOut),
-            Err(SystemError::OutOfRetries(_)) => Outcome::Refused(Reason::GaveUp),
+            Err(ShopError::SoldOut(_)) => Outcome::Refused(Reason::SoldOut),
+            Err(ShopError::OutOfRetries(_)) => Outcome::Refused(Reason::GaveUp),
             Err(_) => Outcome::Refused(Reason::EngineRefused),
         };
         self.journal.note(id, Some(began_us), Event::OperationEnded { outcome }).await;
@@ -269,14 +269,14 @@ impl OrderService {
     }
 
     /// Refuses a request before its first attempt.
-    fn admit(&self, request: &Request) -> Result<(), SystemError> {
+    fn admit(&self, request: &Request) -> Result<(), ShopError> {
         if request.aim == Some(TargetedFault::Outage) {
             self.health.check_database()?;
         }
         self.locks.writers().check_room(&request.product.row.key)
     }
 
-    async fn commit_order(self: &Arc<Self>, request: &Request, id: u64) -> Result<OrderPlaced, SystemError> {
+    async fn commit_order(self: &Arc<Self>, request: &Request, id: u64) -> Result<OrderPlaced, ShopError> {
         let mut placement = Placement::start(self, request, id).await;
         let result = placement.run().await;
         let is_placed = result.as_ref().is_ok_and(|placed| !placed.replayed);

@@ -14,7 +14,7 @@ use tokio::sync::RwLock;
 use super::protections::mutex::Mutexes;
 use super::schema::{query, row, text};
 use super::tables::unavailable;
-use super::{Audit, Feed, Inspector, Switches, SystemError, Wiring, validation};
+use super::{Audit, Feed, Inspector, Switches, ShopError, Wiring, validation};
 use lab_runner::bench::integer;
 
 pub(crate) use model::shop::REGULAR_PRODUCTS as REGULAR;
@@ -76,7 +76,7 @@ impl Products {
     }
 
     /// The product that a caller has named.
-    pub(crate) fn named(&self, name: &str) -> Result<Arc<Product>, SystemError> {
+    pub(crate) fn named(&self, name: &str) -> Result<Arc<Product>, ShopError> {
         self.get(name).ok_or_else(|| {
             let name = validation::echo(name);
             let message =
@@ -114,7 +114,7 @@ impl Inventory {
     }
 
     /// Fills the stock of a new shop.
-    pub(crate) async fn add_first_products(&self) -> Result<(), SystemError> {
+    pub(crate) async fn add_first_products(&self) -> Result<(), ShopError> {
         for name in REGULAR {
             self.add_product(name, REGULAR_UNITS, false).await?;
         }
@@ -126,9 +126,9 @@ impl Inventory {
         name: &str,
         units: u64,
         is_ticket: bool,
-    ) -> Result<Arc<Product>, SystemError> {
+    ) -> Result<Arc<Product>, ShopError> {
         if self.products.by_name.lock().len() >= PRODUCTS_MAX {
-            return Err(SystemError::NotNow(format!(
+            return Err(ShopError::NotNow(format!(
                 "The shop has {PRODUCTS_MAX} products, the most that it may; reset it."
             )));
         }
@@ -147,7 +147,7 @@ impl Inventory {
     }
 
     /// Adds units once the product's orders in flight have ended, so that no stale write replaces them.
-    pub(crate) async fn restock(&self, product: &Product, units: u64) -> Result<(), SystemError> {
+    pub(crate) async fn restock(&self, product: &Product, units: u64) -> Result<(), ShopError> {
         let _no_orders = product.orders.write().await;
         let update = "update stock set amount = amount + $1, supplied = supplied + $1, version = version + 1, \
                       previous_op = last_op, last_op = 'restock' where product = $2";
@@ -166,7 +166,7 @@ impl Inventory {
 
     /// A product with a few units. One that has lost updates holds units that do not exist, and selling them would
     /// oversell under any protection, so a protected burst gets a new product.
-    pub(crate) async fn prepare_scarce(&self, current: &mut String) -> Result<Arc<Product>, SystemError> {
+    pub(crate) async fn prepare_scarce(&self, current: &mut String) -> Result<Arc<Product>, ShopError> {
         let product = self.products.named(current)?;
         let level = self.audit.stock_level(current).await?;
         let is_protected = self.switches.protections().stock != Stock::None;
@@ -180,14 +180,14 @@ impl Inventory {
     }
 
     /// A product with a few units and no damage of any kind, so that its amount shows the effect of one order.
-    pub(crate) async fn prepare_undamaged(&self, current: &mut String) -> Result<Arc<Product>, SystemError> {
+    pub(crate) async fn prepare_undamaged(&self, current: &mut String) -> Result<Arc<Product>, ShopError> {
         let is_damaged = self.products.named(current)?.has_wrong_return.load(Ordering::Relaxed)
             || self.audit.stock_level(current).await?.lost_updates() > 0;
         if is_damaged { self.replace_scarce(current).await } else { self.prepare_scarce(current).await }
     }
 
     /// A product with exactly [`SCARCE_UNITS`], which has never been ordered.
-    pub(crate) async fn prepare_unsold(&self, current: &mut String) -> Result<Arc<Product>, SystemError> {
+    pub(crate) async fn prepare_unsold(&self, current: &mut String) -> Result<Arc<Product>, ShopError> {
         let level = self.audit.stock_level(current).await?;
         if level.has_orders() || level.amount != SCARCE_UNITS {
             return self.replace_scarce(current).await;
@@ -195,7 +195,7 @@ impl Inventory {
         self.products.named(current)
     }
 
-    async fn replace_scarce(&self, current: &mut String) -> Result<Arc<Product>, SystemError> {
+    async fn replace_scarce(&self, current: &mut String) -> Result<Arc<Product>, ShopError> {
         let name = self.products.next_name(SCARCE, 2);
         let product = self.add_product(&name, SCARCE_UNITS, false).await?;
         *current = name;
@@ -203,7 +203,7 @@ impl Inventory {
     }
 
     /// Adds the product of a new flash sale, and returns its name.
-    pub(crate) async fn add_tickets(&self, tickets: u64) -> Result<String, SystemError> {
+    pub(crate) async fn add_tickets(&self, tickets: u64) -> Result<String, ShopError> {
         let name = self.products.next_name("ticket", 1);
         self.add_product(&name, tickets, true).await.map(|_| name)
     }
@@ -216,7 +216,7 @@ impl Inventory {
     }
 
     /// One of the regular products, restocked if it runs low.
-    pub(crate) async fn regular_product(&self, name: &str) -> Result<Arc<Product>, SystemError> {
+    pub(crate) async fn regular_product(&self, name: &str) -> Result<Arc<Product>, ShopError> {
         let product = self.products.named(name)?;
         if product.is_low.swap(false, Ordering::Relaxed) {
             self.restock(&product, REGULAR_UNITS).await?;

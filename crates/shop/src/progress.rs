@@ -77,7 +77,7 @@ pub(crate) struct Order {
     is_done: bool,
     /// Whether the order will be cancelled, and took its unit while the saga was on.
     has_saga: bool,
-    /// When each version's event went into the outbox, in milliseconds on the system's clock.
+    /// When each version's event went into the outbox, in milliseconds on the shop's clock.
     queued_ms: [Option<u32>; STATUSES.len()],
     /// Whether each version's event has reached the broker.
     pub reached: [bool; STATUSES.len()],
@@ -175,7 +175,7 @@ struct State {
     revision: u64,
 }
 
-/// Keeps the system from being idle until it is dropped.
+/// Keeps the shop from being idle until it is dropped.
 pub(crate) struct Work(Arc<Progress>);
 
 impl Drop for Work {

@@ -12,7 +12,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::timeout;
 
 pub(crate) use self::runner::Runner;
-use super::{SystemError, validation};
+use super::{ShopError, validation};
 
 /// The most commands that wait for the runner.
 const COMMANDS_MAX: usize = 16;
@@ -20,7 +20,7 @@ const COMMANDS_MAX: usize = 16;
 const ANSWER_WAIT_MAX: Duration = Duration::from_secs(25);
 
 /// Takes the number of the race's result back to a caller.
-type Reply = oneshot::Sender<Result<u64, SystemError>>;
+type Reply = oneshot::Sender<Result<u64, ShopError>>;
 
 enum Command {
     Step { buyer: u64 },
@@ -50,11 +50,11 @@ impl Races {
     }
 
     /// Refuses work that would wait for as long as a buyer locks all of SQLite.
-    pub(crate) fn check_unlocked(&self) -> Result<(), SystemError> {
+    pub(crate) fn check_unlocked(&self) -> Result<(), ShopError> {
         let report = self.report.borrow();
         let locking = report.iter().filter(|race| race.pauses_traffic);
         match locking.flat_map(|race| &race.buyers).find(|buyer| buyer.next == Some(BuyerStep::Write)) {
-            Some(holder) => Err(SystemError::NotNow(format!(
+            Some(holder) => Err(ShopError::NotNow(format!(
                 "Buyer {} holds SQLite's lock on the whole database; step or release it first.",
                 holder.buyer
             ))),
@@ -72,9 +72,9 @@ impl Races {
     }
 
     /// Refuses an order that would disturb the race, or wait for it.
-    pub(crate) fn check_order(&self, product: Option<&str>) -> Result<(), SystemError> {
+    pub(crate) fn check_order(&self, product: Option<&str>) -> Result<(), ShopError> {
         if product.is_some_and(|product| self.reserves(product)) {
-            return Err(SystemError::NotNow(
+            return Err(ShopError::NotNow(
                 "Two held buyers use this product or its writer; step or release them first.".into(),
             ));
         }
@@ -93,13 +93,13 @@ impl Races {
         }
     }
 
-    pub(crate) async fn step(&self, buyer: u64) -> Result<u64, SystemError> {
+    pub(crate) async fn step(&self, buyer: u64) -> Result<u64, ShopError> {
         validation::within("buyer", Some(buyer), 1..=2)?;
         self.ask(Command::Step { buyer }).await.unwrap_or_else(|| {
             let ending =
                 self.report().map(|race| race.interruption.unwrap_or_else(|| "Both buyers are done.".into()));
             let reason = ending.unwrap_or_else(|| "No writes are held.".into());
-            Err(SystemError::NotNow(format!("{reason} Start a race with hold-writes.")))
+            Err(ShopError::NotNow(format!("{reason} Start a race with hold-writes.")))
         })
     }
 
@@ -114,7 +114,7 @@ impl Races {
     }
 
     /// The runner's answer; `None` if no race takes commands.
-    async fn ask(&self, command: Command) -> Option<Result<u64, SystemError>> {
+    async fn ask(&self, command: Command) -> Option<Result<u64, ShopError>> {
         let commands = self.commands.lock().clone()?;
         let (reply, answer) = oneshot::channel();
         let asked = async {
@@ -123,17 +123,17 @@ impl Races {
         };
         timeout(ANSWER_WAIT_MAX, asked).await.unwrap_or_else(|_| {
             let seconds = ANSWER_WAIT_MAX.as_secs();
-            Some(Err(SystemError::Unavailable(format!(
+            Some(Err(ShopError::Unavailable(format!(
                 "The race did not answer within {seconds} s. An engine may be down."
             ))))
         })
     }
 
     /// Opens the channel of a new race, unless one is running.
-    fn open(&self) -> Result<mpsc::Receiver<(Command, Reply)>, SystemError> {
+    fn open(&self) -> Result<mpsc::Receiver<(Command, Reply)>, ShopError> {
         let mut commands = self.commands.lock();
         if commands.as_ref().is_some_and(|commands| !commands.is_closed()) {
-            return Err(SystemError::NotNow(
+            return Err(ShopError::NotNow(
                 "Writes are held already; step the buyers to their end, or release them.".into(),
             ));
         }

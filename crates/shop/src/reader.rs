@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep};
 
 use super::schema::{count, query};
 use super::tables::unavailable;
-use super::{Health, Inspector, Progress, SystemError, Wiring};
+use super::{Health, Inspector, Progress, ShopError, Wiring};
 use lab_runner::backends::store::Custom;
 use lab_runner::bench::integer;
 
@@ -39,8 +39,8 @@ pub(crate) fn select_view(order: u64, min_version: Option<u64>) -> Custom {
 }
 
 /// The error for a read whose shop has closed.
-pub(crate) fn interrupted() -> SystemError {
-    SystemError::Unavailable("The system was reset or stopped during this call.".into())
+pub(crate) fn interrupted() -> ShopError {
+    ShopError::Unavailable("The system was reset or stopped during this call.".into())
 }
 
 impl Reader {
@@ -50,7 +50,7 @@ impl Reader {
     }
 
     /// Runs the query for one kind of anomaly.
-    pub(crate) async fn check(&self, kind: AnomalyKind) -> Result<Check, SystemError> {
+    pub(crate) async fn check(&self, kind: AnomalyKind) -> Result<Check, ShopError> {
         let _place = self.admit()?;
         let Query { sql, columns, .. } = kind.check();
         let Rows { columns, mut rows, .. } = self.rows(sql, columns, TABLE_ROWS_MAX + 1).await?;
@@ -62,7 +62,7 @@ impl Reader {
     }
 
     /// The first rows of a query, by its first column.
-    pub(crate) async fn rows(&self, sql: &str, columns: &[&str], limit: u64) -> Result<Rows, SystemError> {
+    pub(crate) async fn rows(&self, sql: &str, columns: &[&str], limit: u64) -> Result<Rows, ShopError> {
         let _turn = self.scanning.lock().await;
         let select = query(format!("{sql} order by 1 limit {limit}"), []);
         let records = self.inspector.run(select).await.map_err(unavailable)?;
@@ -82,13 +82,13 @@ impl Reader {
         &self,
         order: u64,
         min_version: Option<u64>,
-    ) -> Result<Option<OrderView>, SystemError> {
+    ) -> Result<Option<OrderView>, ShopError> {
         let _place = self.admit()?;
         let Some(version) = min_version.filter(|_| self.progress.is_placed(order)) else {
             return self.look(order, min_version).await;
         };
         self.wait_for(order, version).await?.map(Some).ok_or_else(|| {
-            SystemError::Unavailable(format!(
+            ShopError::Unavailable(format!(
                 "The view of order {order} did not reach version {version} within {READ_WAIT_MS_MAX} ms. \
                  Try again if the order has that version, or read the table orders."
             ))
@@ -100,7 +100,7 @@ impl Reader {
         &self,
         order: u64,
         min_version: Option<u64>,
-    ) -> Result<Option<OrderView>, SystemError> {
+    ) -> Result<Option<OrderView>, ShopError> {
         let rows = self.inspector.run(select_view(order, min_version)).await.map_err(unavailable)?;
         Ok(rows.first().map(|row| OrderView {
             order_id: order,
@@ -110,7 +110,7 @@ impl Reader {
     }
 
     /// Reads the view until it has a version; `None` after the time limit.
-    pub(crate) async fn wait_for(&self, order: u64, version: u64) -> Result<Option<OrderView>, SystemError> {
+    pub(crate) async fn wait_for(&self, order: u64, version: u64) -> Result<Option<OrderView>, ShopError> {
         let deadline = Instant::now() + Duration::from_millis(READ_WAIT_MS_MAX);
         loop {
             let view = self.look(order, Some(version)).await?;
@@ -121,10 +121,10 @@ impl Reader {
         }
     }
 
-    fn admit(&self) -> Result<SemaphorePermit<'_>, SystemError> {
+    fn admit(&self) -> Result<SemaphorePermit<'_>, ShopError> {
         self.health.check_database()?;
         self.places.try_acquire().map_err(|_| {
-            SystemError::Busy(format!(
+            ShopError::Busy(format!(
                 "{READS_MAX} reads are in progress, the most that may be; try again shortly."
             ))
         })

@@ -1,4 +1,4 @@
-//! Keeps a system's current play of a scene. The latest request wins, and an earlier play can no longer report.
+//! Keeps a shop's current play of a scene. The latest request wins, and an earlier play can no longer report.
 
 mod code;
 mod player;
@@ -13,14 +13,14 @@ use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::code::by_hand::latest_attempt;
 pub(crate) use self::player::SideRunner;
-use super::{System, SystemError};
+use super::{Shop, ShopError};
 
 /// The lease in a scene whose viewer waits for a lease to expire.
 pub(crate) const SCENE_LEASE_MS: u64 = 800;
 /// A play fails if its reset takes longer. New topics on a busy Kafka need the most time.
 const PREPARE_MAX: Duration = Duration::from_secs(45);
 
-/// The plays of one system.
+/// The plays of one shop.
 #[derive(Default)]
 pub(crate) struct Plays {
     /// The feed's lock may be held while this one is taken.
@@ -59,7 +59,7 @@ impl Plays {
     /// Replaces the current play with one of this side, which must exist, and runs it in the background.
     pub(crate) fn start(
         &self,
-        system: System,
+        shop: Shop,
         scene: &'static SceneSpec,
         side: usize,
         state: PlayState,
@@ -69,7 +69,7 @@ impl Plays {
         let number = earlier.map_or(0, |earlier| earlier.play.number) + 1;
         let (play, signals) = (ScenePlay::new(number, scene.name, side, state), Signals::default());
         *current = Some(Current { play: play.clone(), signals: signals.clone(), is_unsent: true });
-        tokio::spawn(run(system, scene, play.clone(), signals));
+        tokio::spawn(run(shop, scene, play.clone(), signals));
         play
     }
 
@@ -105,18 +105,18 @@ fn fail(play: &mut ScenePlay, reason: String) {
 }
 
 /// Prepares the shop for a play, and plays it if that was asked for.
-async fn run(system: System, scene: &SceneSpec, mut play: ScenePlay, signals: Signals) {
+async fn run(shop: Shop, scene: &SceneSpec, mut play: ScenePlay, signals: Signals) {
     let side = &scene.sides[play.side];
     let report = |play: &ScenePlay| {
-        if system.plays().report(play, &signals) {
-            system.feed().wake();
+        if shop.plays().report(play, &signals) {
+            shop.feed().wake();
         }
     };
     let mut preparing = Box::pin(async {
         let _prepared = signals.prepared.drop_guard_ref();
-        let turn = signals.cancelled.run_until_cancelled(system.plays().preparing.lock()).await;
+        let turn = signals.cancelled.run_until_cancelled(shop.plays().preparing.lock()).await;
         let _turn = turn.filter(|_| !signals.cancelled.is_cancelled())?;
-        Some(system.prepare(side).await)
+        Some(shop.prepare(side).await)
     });
     let Ok(prepared) = timeout(PREPARE_MAX, &mut preparing).await else {
         let seconds = PREPARE_MAX.as_secs();
@@ -138,7 +138,7 @@ async fn run(system: System, scene: &SceneSpec, mut play: ScenePlay, signals: Si
             play.code = Some(player.conclude(scene, side).await?);
             play.state = PlayState::Ended;
         }
-        Ok::<_, SystemError>(())
+        Ok::<_, ShopError>(())
     };
     if let Some(Err(error)) = signals.cancelled.run_until_cancelled(playing).await {
         fail(&mut play, error.to_string());

@@ -1,4 +1,4 @@
-//! Sets up one shop on a system's engines, starts its actors, and stops them. A reset replaces the shop.
+//! Sets up one shop on a shop's engines, starts its actors, and stops them. A reset replaces the shop.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -29,7 +29,7 @@ use super::triggers::Triggers;
 use super::workers::{Pool, RECONNECT_EVERY};
 use super::{
     Audit, Feed, Health, Inspector, Inventory, Journal, Limits, Messaging, OrderService, PARTITIONS,
-    Progress, Results, ShopNetwork, Switches, SystemError, Tasks, Tempo, Wiring, schema, switches,
+    Progress, Results, ShopNetwork, Switches, ShopError, Tasks, Tempo, Wiring, schema, switches,
 };
 use lab_runner::backends::broker::shop_brokers::topic_name;
 use lab_runner::backends::broker::standing::{MemoryTopic, Topic};
@@ -46,10 +46,10 @@ pub(crate) const CONNECTIONS: u64 = 2 + PARTITIONS + SERVICE_CONNECTIONS;
 /// A lease outlasts the longest payment check.
 pub(crate) const LEASE_MS: u64 = 5_000;
 
-/// The engines and shared state that a system gives its shop, and that outlast a reset.
+/// The engines and shared state that a shop gives its shop, and that outlast a reset.
 pub(crate) struct Resources {
-    pub system_id: String,
-    /// The shops that the system has opened so far.
+    pub shop_id: String,
+    /// The shops that the shop has opened so far.
     pub shops: AtomicU64,
     pub engines: StandingEngines,
     pub engine_names: model::spec::Engines,
@@ -94,7 +94,7 @@ struct Actors {
 
 impl Parts {
     /// Creates empty tables and a topic, and starts the actors.
-    pub(crate) async fn open(resources: &Resources) -> Result<Arc<Self>, SystemError> {
+    pub(crate) async fn open(resources: &Resources) -> Result<Arc<Self>, ShopError> {
         let (parts, actors) = Self::set_up(resources, Scope::Whole).await?;
         let (ground, names) = (resources.engines.ground.clone(), actor_names(Scope::Whole));
         let Wiring { tasks, journal, network, .. } = &parts.wiring;
@@ -118,14 +118,14 @@ impl Parts {
     }
 
     /// Creates a shop that only places orders. The workload reads its journal.
-    pub(crate) async fn open_order_service(resources: &Resources) -> Result<(Self, Workload), SystemError> {
+    pub(crate) async fn open_order_service(resources: &Resources) -> Result<(Self, Workload), ShopError> {
         let (parts, actors) = Self::set_up(resources, Scope::OrderService).await?;
         let workload =
             Workload::new(&parts.wiring, parts.orders.clone(), parts.inventory.clone(), actors.entries);
         Ok((parts, workload))
     }
 
-    async fn set_up(resources: &Resources, scope: Scope) -> Result<(Self, Actors), SystemError> {
+    async fn set_up(resources: &Resources, scope: Scope) -> Result<(Self, Actors), ShopError> {
         let is_postgres = resources.engine_names.store == "postgres";
         let inspector = Arc::new(Inspector::new(resources.engines.ground.clone()));
         create_tables(&inspector, &*resources.engines.ground, is_postgres).await.map_err(unavailable)?;
@@ -134,7 +134,7 @@ impl Parts {
         let arrivals = Arc::new(Notify::new());
         let topic = open_topic(resources, arrivals.clone())
             .await
-            .map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
+            .map_err(|error| ShopError::Unavailable(error.into_sentence()))?;
         let network = Arc::new(ShopNetwork::new(topic.clone(), arrivals, progress.clone(), recorder.clone()));
         let names = actor_names(scope);
         let flights = LockWaitSampler::new(names.len());
@@ -260,21 +260,21 @@ impl Parts {
     pub(crate) async fn read<T: Send + 'static, F>(
         &self,
         read: impl FnOnce(Arc<Reader>) -> F,
-    ) -> Result<T, SystemError>
+    ) -> Result<T, ShopError>
     where
-        F: Future<Output = Result<T, SystemError>> + Send + 'static,
+        F: Future<Output = Result<T, ShopError>> + Send + 'static,
     {
         self.wiring.tasks.spawn(read(self.triggers.reader())).await.ok().flatten().ok_or_else(interrupted)?
     }
 
-    pub(crate) async fn trigger(&self, action: Action) -> Result<u64, SystemError> {
+    pub(crate) async fn trigger(&self, action: Action) -> Result<u64, ShopError> {
         self.triggers.start(action).await
     }
 
     /// Writes the shop's settings, health and latest sample into a status.
     pub(crate) fn report(&self, status: &mut Status) {
         let Wiring { engines, switches, feed, journal, progress, health, products, .. } = &self.wiring;
-        // In this order, an idle system's counters are never older than its audit.
+        // In this order, an idle shop's counters are never older than its audit.
         let findings = self.audit.findings().clone();
         let sample = &mut status.sample;
         sample.counters = journal.counters();
@@ -300,7 +300,7 @@ impl Parts {
     }
 
     /// Changes the settings once the operations in flight have ended, and announces the change.
-    pub(crate) async fn switch(&self, protections: Protections, traffic: Traffic) -> Result<(), SystemError> {
+    pub(crate) async fn switch(&self, protections: Protections, traffic: Traffic) -> Result<(), ShopError> {
         let Wiring { switches, feed, results, health, .. } = &self.wiring;
         let (old, before) = (switches.traffic(), switches.protections());
         if (protections, traffic.replicas) != (before, old.replicas) {
@@ -348,7 +348,7 @@ impl Parts {
     }
 
     /// Restores the link to the database, and checks that the database answers.
-    pub(crate) async fn reach_database(&self) -> Result<(), SystemError> {
+    pub(crate) async fn reach_database(&self) -> Result<(), ShopError> {
         self.triggers.restore_database();
         self.wiring.inspector.run(query("select 'up' as state", [])).await.map(drop).map_err(unavailable)
     }
@@ -409,7 +409,7 @@ async fn open_topic(resources: &Resources, arrivals: Arc<Notify>) -> Result<Arc<
             Arc::new(nats.open_topic(&Uuid::now_v7().to_string(), PARTITIONS, arrivals).await?)
         }
         (None, Some(server)) => {
-            let name = topic_name(&resources.system_id, resources.shops.fetch_add(1, Ordering::Relaxed));
+            let name = topic_name(&resources.shop_id, resources.shops.fetch_add(1, Ordering::Relaxed));
             server.open(name, PARTITIONS, arrivals).await?
         }
         (None, None) => Arc::new(MemoryTopic::new(PARTITIONS, arrivals)),

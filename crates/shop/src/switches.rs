@@ -1,4 +1,4 @@
-//! Holds a system's protections and traffic settings, and changes a protection only between operations.
+//! Holds a shop's protections and traffic settings, and changes a protection only between operations.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, OwnedRwLockReadGuard, RwLock, watch};
 use tokio::time::timeout;
 
-use super::SystemError;
+use super::ShopError;
 use lab_runner::backends::broker::standing::Topic;
 
 /// How long a switch waits for the operations in flight. Under one lock, the service's connections may each have to
@@ -110,7 +110,7 @@ impl Switches {
         new: Protections,
         traffic: Traffic,
         topic: &dyn Topic,
-    ) -> Result<Vec<Protection>, SystemError> {
+    ) -> Result<Vec<Protection>, ShopError> {
         let old = self.protections();
         let changed: Vec<_> =
             Protection::ALL.iter().copied().filter(|it| old.value(*it) != new.value(*it)).collect();
@@ -127,7 +127,7 @@ impl Switches {
         let stages = timeout(SWITCH_WAIT_MAX, drained).await;
         self.is_service_awaited.send_replace(false);
         let _stages = stages.map_err(|_| {
-            SystemError::Unavailable(format!(
+            ShopError::Unavailable(format!(
                 "Nothing was switched: the operations in flight did not end within {} s. An engine may be down \
                  or slow; try again.",
                 SWITCH_WAIT_MAX.as_secs()
@@ -135,7 +135,7 @@ impl Switches {
         })?;
         if old.routing != new.routing {
             let shared = topic.share(new.routing == Routing::SharedQueue).await;
-            shared.map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
+            shared.map_err(|error| ShopError::Unavailable(error.into_sentence()))?;
         }
         *self.settings.lock() = (new, traffic);
         self.rate_changed.notify_one();

@@ -7,7 +7,7 @@ use model::journal::event::Record;
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 
-use super::SystemError;
+use super::ShopError;
 use lab_runner::backends::store::{BackendError, Custom, Isolation, RunDatabase, Session, Statement};
 
 /// A database that has not answered for this long counts as down.
@@ -98,6 +98,6 @@ impl Inspector {
     }
 }
 
-pub(crate) fn unavailable(error: BackendError) -> SystemError {
-    SystemError::Unavailable(format!("The database does not answer: {}", error.into_sentence()))
+pub(crate) fn unavailable(error: BackendError) -> ShopError {
+    ShopError::Unavailable(format!("The database does not answer: {}", error.into_sentence()))
 }

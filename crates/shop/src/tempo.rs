@@ -1,4 +1,4 @@
-//! Decides how often a system samples, audits and relays: at once for a press, and in batches for background traffic.
+//! Decides how often a shop samples, audits and relays: at once for a press, and in batches for background traffic.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -16,7 +16,7 @@ const THROTTLED_SAMPLE_EVERY: Duration = Duration::from_secs(1);
 /// After a request that changes the shop, its caller is taken to wait this long for the effect.
 const AWAITED_FOR: Duration = Duration::from_secs(5);
 
-/// The tempo of one system.
+/// The tempo of one shop.
 pub(crate) struct Tempo {
     switches: Arc<Switches>,
     hurried_until: Mutex<Instant>,

@@ -32,7 +32,7 @@ use model::shop::{Action, Engines, Link, NoticeKind, Process, Trigger};
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout};
 
-use self::Start::{ByHolds, ByRace, BySystem, Checked, Plain, Queried};
+use self::Start::{ByHolds, ByRace, ByShop, Checked, Plain, Queried};
 use self::add_partition::KeyMove;
 use self::hold::Holds;
 use self::outage::Links;
@@ -43,7 +43,7 @@ use self::replay::Replayer;
 use super::random_faults::RandomFaults;
 use super::reader::{Reader, interrupted};
 use super::{
-    Audit, Health, Inventory, Messaging, OrderService, Switches, SystemError, TargetedFault, Wiring,
+    Audit, Health, Inventory, Messaging, OrderService, Switches, ShopError, TargetedFault, Wiring,
 };
 
 /// The most triggers that wait or run at once.
@@ -104,7 +104,7 @@ const REGISTRY: [(Trigger, Start); Trigger::ALL.len()] = [
     (Trigger::Restock, Checked(|it, action| restock::strike(action, &it.wiring.products, it.inventory))),
     (Trigger::FlashSale, Checked(|it, action| sale::open(action, it.inventory, it.wiring.results))),
     (Trigger::EndSale, Plain(|it| sale::end(it.wiring.products))),
-    (Trigger::Reset, BySystem),
+    (Trigger::Reset, ByShop),
     (Trigger::HoldWrites, Checked(|it, _| hold_writes::strike(&it.wiring, it.inventory))),
     (Trigger::Step, ByRace),
     (Trigger::HoldDeclined, ByHolds),
@@ -126,19 +126,19 @@ const _: () = {
 enum Start {
     Plain(fn(Triggers) -> Strike),
     /// The trigger first checks the caller's values, or a limit.
-    Checked(fn(Triggers, Action) -> Result<Strike, SystemError>),
+    Checked(fn(Triggers, Action) -> Result<Strike, ShopError>),
     /// The trigger first looks for its orders in the tables.
-    Queried(fn(Triggers, Action) -> BoxFuture<'static, Result<Strike, SystemError>>),
+    Queried(fn(Triggers, Action) -> BoxFuture<'static, Result<Strike, ShopError>>),
     /// An action on held events answers only when it has ended.
     ByHolds,
     /// A step is a part of the race by hand, and has no result of its own.
     ByRace,
     /// A reset replaces the whole shop.
-    BySystem,
+    ByShop,
 }
 
 /// The work of a trigger, which ends when all its orders are placed.
-type Striking = BoxFuture<'static, Result<(), SystemError>>;
+type Striking = BoxFuture<'static, Result<(), ShopError>>;
 /// A lock at which triggers that would disturb each other take turns.
 type Turn<T = ()> = Arc<Mutex<T>>;
 
@@ -147,7 +147,7 @@ struct Strike {
     /// The text of the trigger's notice.
     announcement: String,
     /// Refuses the trigger while a link that it needs is down.
-    check_links: fn(&Health) -> Result<(), SystemError>,
+    check_links: fn(&Health) -> Result<(), ShopError>,
     takes_long: bool,
     /// Every other trigger ends a race by hand.
     starts_race: bool,
@@ -158,7 +158,7 @@ impl Strike {
     /// A trigger that needs the database. `run` places the orders and injects the fault.
     fn new<F>(announcement: impl Into<String>, run: impl FnOnce(Press) -> F + Send + 'static) -> Self
     where
-        F: Future<Output = Result<(), SystemError>> + Send + 'static,
+        F: Future<Output = Result<(), ShopError>> + Send + 'static,
     {
         Self {
             announcement: announcement.into(),
@@ -251,7 +251,7 @@ impl Triggers {
     }
 
     /// Accepts a trigger, and returns the number of its result. The shop is not idle again before its effects have settled.
-    pub(crate) async fn start(&self, action: Action) -> Result<u64, SystemError> {
+    pub(crate) async fn start(&self, action: Action) -> Result<u64, ShopError> {
         let Wiring { engines, switches, feed, journal, results, progress, health, tasks, .. } =
             self.wiring.clone();
         check_settings(&action, &switches, &engines)?;
@@ -276,7 +276,7 @@ impl Triggers {
                     .act(action)
                     .await;
             }
-            ByRace | BySystem => return Err(misrouted(&action)),
+            ByRace | ByShop => return Err(misrouted(&action)),
         };
         let place = self.take_place()?;
         self.random_faults.make_way_for(&action);
@@ -310,7 +310,7 @@ impl Triggers {
     }
 
     /// Gives the race by hand its part of an action. Returns the race's number if nothing else is left to do.
-    async fn pass_to_race(&self, action: &Action) -> Result<Option<u64>, SystemError> {
+    async fn pass_to_race(&self, action: &Action) -> Result<Option<u64>, ShopError> {
         let races = &self.wiring.races;
         match action {
             Action::Step { buyer } => races.step(*buyer).await.map(Some),
@@ -323,9 +323,9 @@ impl Triggers {
         }
     }
 
-    fn take_place(&self) -> Result<OwnedSemaphorePermit, SystemError> {
+    fn take_place(&self) -> Result<OwnedSemaphorePermit, ShopError> {
         self.places.clone().try_acquire_owned().map_err(|_| {
-            SystemError::Busy(format!(
+            ShopError::Busy(format!(
                 "{TRIGGERS_MAX} triggers are in progress, the most that may be; try again shortly."
             ))
         })
@@ -338,12 +338,12 @@ impl Triggers {
 }
 
 /// Refuses a trigger that lacks a setting.
-fn check_settings(action: &Action, switches: &Switches, engines: &Engines) -> Result<(), SystemError> {
+fn check_settings(action: &Action, switches: &Switches, engines: &Engines) -> Result<(), ShopError> {
     let need = action.needs(switches.protections(), engines);
-    need.map_or(Ok(()), |need| Err(SystemError::NotNow(need.reason.into())))
+    need.map_or(Ok(()), |need| Err(ShopError::NotNow(need.reason.into())))
 }
 
 /// The error for an action that has reached the code of another trigger.
-fn misrouted(action: &Action) -> SystemError {
-    SystemError::NotNow(format!("This shop has no trigger {}.", action.kind()))
+fn misrouted(action: &Action) -> ShopError {
+    ShopError::NotNow(format!("This shop has no trigger {}.", action.kind()))
 }

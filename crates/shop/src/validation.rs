@@ -9,26 +9,26 @@ use model::shop::{
 };
 use model::spec::{FieldError, LEASE_TABLE, RAFT, ZOOKEEPER};
 
-use super::SystemError;
+use super::ShopError;
 
 /// An error repeats at most this many characters of a caller's text.
 const ECHO_CHARS_MAX: usize = 40;
 
-pub(crate) fn settings(settings: &Settings) -> Result<(), SystemError> {
+pub(crate) fn settings(settings: &Settings) -> Result<(), ShopError> {
     traffic(settings.traffic)?;
     one_of("engine.store", &settings.engine.store, &["sqlite", "postgres"])?;
     one_of("engine.broker", &settings.engine.broker, &["embedded", "nats", KAFKA, RABBITMQ])?;
     one_of("engine.locks", &settings.engine.locks, &[LEASE_TABLE, RAFT, ZOOKEEPER])
 }
 
-pub(crate) fn traffic(traffic: TrafficPatch) -> Result<(), SystemError> {
+pub(crate) fn traffic(traffic: TrafficPatch) -> Result<(), ShopError> {
     within("traffic.orders_per_s", traffic.orders_per_s, ORDERS_PER_S)?;
     within("traffic.replicas", traffic.replicas, REPLICAS)?;
     within("traffic.payment_check_ms", traffic.payment_check_ms, PAYMENT_CHECK_MS)?;
     within("traffic.relay_limit_per_s", traffic.relay_limit_per_s.flatten(), RELAY_LIMIT_PER_S)
 }
 
-pub(crate) fn order(request: &OrderRequest, key: Option<&str>) -> Result<(), SystemError> {
+pub(crate) fn order(request: &OrderRequest, key: Option<&str>) -> Result<(), ShopError> {
     let customer = request.customer.as_deref().unwrap_or_default();
     let length = customer.chars().count();
     if length > CUSTOMER_CHARS_MAX {
@@ -50,7 +50,7 @@ pub(crate) fn order(request: &OrderRequest, key: Option<&str>) -> Result<(), Sys
 }
 
 /// The scene and the side that a request names.
-pub(crate) fn scene(request: &SceneRequest) -> Result<(&'static SceneSpec, usize), SystemError> {
+pub(crate) fn scene(request: &SceneRequest) -> Result<(&'static SceneSpec, usize), ShopError> {
     let scene = SceneSpec::named(&request.scene).ok_or_else(|| {
         let (given, names) = (echo(&request.scene), SceneSpec::all().map(|scene| scene.name));
         let likeness = |name: &str| strsim::sorensen_dice(&given.to_lowercase(), name);
@@ -68,17 +68,17 @@ pub(crate) fn echo(text: &str) -> String {
     format!("{:?}", text.chars().take(ECHO_CHARS_MAX).collect::<String>())
 }
 
-pub(crate) fn invalid(field: &str, message: String) -> SystemError {
-    SystemError::Invalid(FieldError { field: field.into(), message })
+pub(crate) fn invalid(field: &str, message: String) -> ShopError {
+    ShopError::Invalid(FieldError { field: field.into(), message })
 }
 
-pub(crate) fn within(field: &str, value: Option<u64>, range: RangeInclusive<u64>) -> Result<(), SystemError> {
+pub(crate) fn within(field: &str, value: Option<u64>, range: RangeInclusive<u64>) -> Result<(), ShopError> {
     let Some(value) = value.filter(|value| !range.contains(value)) else { return Ok(()) };
     let (min, max) = range.into_inner();
     Err(invalid(field, format!("{field} is {value}; it must be a whole number from {min} to {max}.")))
 }
 
-fn one_of(field: &str, value: &str, names: &[&str]) -> Result<(), SystemError> {
+fn one_of(field: &str, value: &str, names: &[&str]) -> Result<(), ShopError> {
     if names.contains(&value) {
         return Ok(());
     }

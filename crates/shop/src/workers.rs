@@ -10,7 +10,7 @@ use tokio::time::sleep;
 
 use lab_runner::bench::{Bench, Halt};
 
-/// The wait between two tries to reach an engine. An actor tries for as long as its system runs.
+/// The wait between two tries to reach an engine. An actor tries for as long as its shop runs.
 pub(crate) const RECONNECT_EVERY: Duration = Duration::from_millis(200);
 
 /// How often the relay and the consumers poll while all orders have settled. A new event wakes them at once.

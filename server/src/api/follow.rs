@@ -10,7 +10,7 @@ use text::clip;
 
 use super::calls::{Call, Content, Parameter, ParameterType, SuccessResponse};
 use super::query::Pairs;
-use crate::class::follow::{COMPARE, RUNS, SYSTEM, followed_page, leads, system_of};
+use crate::class::follow::{COMPARE, RUNS, SHOP, followed_page, leads, shop_of};
 use crate::class::links::DASHBOARD;
 use crate::class::plain::is_local_link;
 use crate::http::problem::ApiError;
@@ -104,12 +104,12 @@ async fn set_page(
 ) -> Result<Json<Followed>, ApiError> {
     let page = pairs.text("page").unwrap_or_default();
     let is_followable =
-        [RUNS, COMPARE].iter().any(|known| page.starts_with(known)) || system_of(&page).is_some();
+        [RUNS, COMPARE].iter().any(|known| page.starts_with(known)) || shop_of(&page).is_some();
     if !is_followable || !is_normalized(&page) || page.len() > PAGE_MAX {
         pairs.fault(
             "page",
             format!(
-                "page is {:?}; it must begin with {RUNS}, {COMPARE} or {DASHBOARD}?{SYSTEM}, be written as a browser's \
+                "page is {:?}; it must begin with {RUNS}, {COMPARE} or {DASHBOARD}?{SHOP}, be written as a browser's \
                  address bar has it, without #, and have at most {PAGE_MAX} bytes.",
                 clip(&page)
             ),

@@ -3,7 +3,7 @@
 //! The format is simple. The `metrics` crates would bring a global recorder, which two
 //! servers in one process (as in tests) would share.
 
-mod systems;
+mod shops;
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -116,7 +116,7 @@ async fn scrape(State(state): State<AppState>, headers: HeaderMap) -> Result<Res
     }
     let mut text = Families(String::new());
     write_runs(&state, &mut text).await?;
-    systems::write(&state.systems, &mut text);
+    shops::write(&state.shops, &mut text);
     let clients = (FEEDS_MAX + TEACHERS_FEEDS_MAX)
         .saturating_sub(state.feeds.available_permits() + state.teachers_feeds.available_permits());
     text.unlabelled("interleave_feed_clients", "gauge", "Live feeds that are open.", clients as u64);

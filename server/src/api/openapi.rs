@@ -22,10 +22,10 @@ use serde_json::{Map, Value, json};
 use super::exercises::{self, EXERCISES};
 use super::runs;
 use super::scripts::{self, SCRIPTS};
-use super::systems::{self, IDEMPOTENCY_KEY, SYSTEMS};
+use super::shops::{self, IDEMPOTENCY_KEY, SHOPS};
 use crate::api::calls::{self, Call, Content, Limit, Parameter, ParameterType, SuccessResponse};
 use crate::class::login;
-use crate::http::problem::{self, ApiError, PROBLEM_JSON, SystemProblem};
+use crate::http::problem::{self, ApiError, PROBLEM_JSON, ShopProblem};
 use crate::http::share::{self, TOKEN_HEADER};
 
 /// The OpenAPI version. 3.1 accepts JSON Schema unchanged.
@@ -111,8 +111,8 @@ fn operation(call: &Call) -> Value {
         "responses": responses(call),
     });
     if let Some(body) = &call.body {
-        // The calls on systems read an empty body as `{}`, which is valid for all of them except an action.
-        let is_required = !call.path.starts_with(SYSTEMS) || call.id == systems::ACT.id;
+        // The calls on shops read an empty body as `{}`, which is valid for all of them except an action.
+        let is_required = !call.path.starts_with(SHOPS) || call.id == shops::ACT.id;
         operation["requestBody"] = json!({ "required": is_required, "content": content(body) });
     }
     operation
@@ -124,8 +124,8 @@ pub(crate) fn limit_sentence(limit: &Limit) -> String {
 }
 
 fn parameters(call: &Call) -> Vec<Value> {
-    if call.path.starts_with(SYSTEMS) {
-        return system_parameters(call).chain(call.query.iter().map(parameter)).collect();
+    if call.path.starts_with(SHOPS) {
+        return shop_parameters(call).chain(call.query.iter().map(parameter)).collect();
     }
     if call.path.starts_with(EXERCISES) && call.path.contains("{name}") {
         let (text, schema) =
@@ -153,8 +153,8 @@ fn parameters(call: &Call) -> Vec<Value> {
     id.into_iter().chain(token).chain(query).collect()
 }
 
-/// The path parameters and headers of a call on a system.
-fn system_parameters(call: &Call) -> impl Iterator<Item = Value> {
+/// The path parameters and headers of a call on a shop.
+fn shop_parameters(call: &Call) -> impl Iterator<Item = Value> {
     let in_path = |name: &str, text: &str, schema: Value| {
         let described =
             json!({ "name": name, "in": "path", "required": true, "description": text, "schema": schema });
@@ -187,7 +187,7 @@ fn system_parameters(call: &Call) -> impl Iterator<Item = Value> {
         ),
         in_path("order_id", "The id of the order.", json!({ "type": "integer", "minimum": 1 })),
         call.refusals.contains(&NOT_YOURS).then(|| header(TOKEN_HEADER.as_str(), token)),
-        (call.id == systems::ORDER.id)
+        (call.id == shops::ORDER.id)
             .then(|| header(IDEMPOTENCY_KEY, "Identifies the request, so that it is safe to repeat.")),
     ]
     .into_iter()
@@ -265,7 +265,7 @@ pub(crate) fn refusals(call: &Call) -> Vec<model::journal::wire::Problem> {
             || [origin, joined].contains(&Some(name))
     };
     let example = |error: ApiError| match error {
-        ApiError::NotYours(id) if call.path.starts_with(SYSTEMS) => SystemProblem::NotYours(id).into(),
+        ApiError::NotYours(id) if call.path.starts_with(SHOPS) => ShopProblem::NotYours(id).into(),
         error => error,
     };
     let errors = problem::examples().into_iter().filter(|error| named(error.name()));

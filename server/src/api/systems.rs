@@ -1,4 +1,4 @@
-//! Handlers that start, show, change and stop the dashboard's systems, and place orders on them.
+//! Handlers that start, show, change and stop the dashboard's shops, and place orders on them.
 
 mod act_text;
 mod body;
@@ -20,7 +20,7 @@ use model::shop::{
     Action, ActionResult, BrokerState, Evidence, Held, MarkedRows, OrderRequest, Patch, RESULTS_KEPT,
     RowFilter, Settings, Status, TABLE_ROWS_MAX, TRACED_TRIGGERS, Trace, Traffic,
 };
-use shop::System;
+use shop::Shop;
 use text::clip;
 
 use self::owners::Owner;
@@ -28,7 +28,7 @@ use super::query::Pairs;
 use super::token::{self, Session};
 use crate::class::activity::Activity;
 use crate::class::follow;
-use crate::http::problem::{ApiError, SystemProblem};
+use crate::http::problem::{ApiError, ShopProblem};
 use crate::state::AppState;
 
 pub use self::calls::{ACT, CHANGE, CREATE, EVIDENCE, FEED, ORDER, RESULT, SHOW, STOP, TABLE};
@@ -37,15 +37,15 @@ pub(super) use self::comparisons::{COMPARE, COMPARISON};
 pub(super) use self::reads::{CHECK, READ_ORDER};
 pub(super) use self::scenes::{OPEN_SCENE, SCENE};
 
-/// The path of all calls on systems.
-pub(crate) const SYSTEMS: &str = "/api/v1/systems";
-/// In place of an id, this names the teacher's system that was last created, triggered or played on.
+/// The path of all calls on shops.
+pub(crate) const SHOPS: &str = "/api/v1/systems";
+/// In place of an id, this names the teacher's shop that was last created, triggered or played on.
 pub(crate) const TEACHERS: &str = "teacher";
 /// The request header that makes an order safe to repeat.
 pub(crate) const IDEMPOTENCY_KEY: &str = "Idempotency-Key";
 /// The response header that marks a stored response.
 const REPLAYED: &str = "idempotent-replayed";
-/// The response header that says whether the caller may change the system.
+/// The response header that says whether the caller may change the shop.
 const OWNER: &str = "interleave-owner";
 /// Rows in a page of a table when the caller names no limit.
 const TABLE_ROWS_DEFAULT: u64 = 100;
@@ -56,8 +56,8 @@ const WRONG_ONLY: &[&str] = &["false", "true"];
 /// The values of `standby` and of the feed's `traces` and `flow`; the first is the default.
 const FLAG: &[&str] = &["0", "1"];
 
-/// The running system that the path names.
-struct Found(System);
+/// The running shop that the path names.
+struct Found(Shop);
 
 impl FromRequestParts<AppState> for Found {
     type Rejection = ApiError;
@@ -66,30 +66,30 @@ impl FromRequestParts<AppState> for Found {
         let path = RawPathParams::from_request_parts(parts, state).await;
         let path = path.map_err(|_| ApiError::NoSuchPath(super::path_of(parts)))?;
         let found = match path.iter().next().map_or("", |(_, id)| id) {
-            TEACHERS => state.owners.teachers(&state.systems).ok_or(SystemProblem::NoTeachersSystem),
-            id => state.systems.get(id).ok_or_else(|| SystemProblem::NoSuchSystem(clip(id))),
+            TEACHERS => state.owners.teachers(&state.shops).ok_or(ShopProblem::NoTeachersShop),
+            id => state.shops.get(id).ok_or_else(|| ShopProblem::NoSuchShop(clip(id))),
         };
         Ok(Self(found?))
     }
 }
 
-/// The running system that the path names, for a caller who may change it.
-struct Owned(System);
+/// The running shop that the path names, for a caller who may change it.
+struct Owned(Shop);
 
 impl FromRequestParts<AppState> for Owned {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, state: &AppState) -> Result<Self, ApiError> {
-        let Found(system) = Found::from_request_parts(parts, state).await?;
-        if !owns(state, &system, &parts.headers) {
-            return Err(SystemProblem::NotYours(system.id().to_owned()).into());
+        let Found(shop) = Found::from_request_parts(parts, state).await?;
+        if !owns(state, &shop, &parts.headers) {
+            return Err(ShopProblem::NotYours(shop.id().to_owned()).into());
         }
-        Ok(Self(system))
+        Ok(Self(shop))
     }
 }
 
-fn owns(state: &AppState, system: &System, headers: &HeaderMap) -> bool {
-    state.share.as_ref().is_none_or(|share| share.owns(system.id(), headers))
+fn owns(state: &AppState, shop: &Shop, headers: &HeaderMap) -> bool {
+    state.share.as_ref().is_none_or(|share| share.owns(shop.id(), headers))
 }
 
 /// `POST /systems`.
@@ -106,44 +106,44 @@ async fn create(
     let owner = Owner::of(&state, &shown, &session);
     if let Owner::Guest(_) = owner {
         state.owners.check_traffic(
-            &state.systems,
+            &state.shops,
             None,
             Traffic::DEFAULT.with(settings.traffic).orders_per_s,
         )?;
     }
-    if is_standby && let Some(abandoned) = state.owners.replaceable(&state.systems, owner) {
+    if is_standby && let Some(abandoned) = state.owners.replaceable(&state.shops, owner) {
         abandoned.stop().await;
     }
-    let place = state.owners.reserve(&state.systems, owner, is_standby)?;
-    let takes_over = !is_standby || !state.owners.has_system(owner);
+    let place = state.owners.reserve(&state.shops, owner, is_standby)?;
+    let takes_over = !is_standby || !state.owners.has_shop(owner);
     let rank = if owner == Owner::Teacher { Priority::First } else { Priority::InTurn };
-    let systems = state.systems.clone();
-    // In a task, so that the system counts for its owner even if the client disconnects.
+    let shops = state.shops.clone();
+    // In a task, so that the shop counts for its owner even if the client disconnects.
     let starting = tokio::spawn(async move {
-        systems.start(settings, rank).await.inspect(|system| place.confirm(system.id()))
+        shops.start(settings, rank).await.inspect(|shop| place.confirm(shop.id()))
     });
-    let system =
+    let shop =
         starting.await.map_err(|error| ApiError::Broken(format!("a system did not start: {error}")))??;
     if takes_over {
-        take_over(&state, &shown, system.id());
+        take_over(&state, &shown, shop.id());
     }
-    let path = format!("{SYSTEMS}/{}", system.id());
+    let path = format!("{SHOPS}/{}", shop.id());
     let mut headers = owner_header(true);
     if let Ok(location) = path.as_str().try_into() {
         headers.insert(header::LOCATION, location);
     }
     let token = token::give_for(&mut headers, &path);
     if let Some(share) = &state.share {
-        share.remember(system.id(), &token);
+        share.remember(shop.id(), &token);
     }
     session.give(&mut headers);
-    Ok((StatusCode::CREATED, headers, Json(system.report())).into_response())
+    Ok((StatusCode::CREATED, headers, Json(shop.report())).into_response())
 }
 
-/// Shows a system to those who watch its owner or follow the leader.
-fn take_over(state: &AppState, headers: &HeaderMap, system: &str) {
-    state.owners.put_first(system);
-    follow::lead_to_system(state, headers, system);
+/// Shows a shop to those who watch its owner or follow the leader.
+fn take_over(state: &AppState, headers: &HeaderMap, shop: &str) {
+    state.owners.put_first(shop);
+    follow::lead_to_shop(state, headers, shop);
 }
 
 fn owner_header(is_owner: bool) -> HeaderMap {
@@ -154,61 +154,61 @@ fn owner_header(is_owner: bool) -> HeaderMap {
 /// `GET /systems/{id}`.
 async fn show(
     State(state): State<AppState>,
-    Found(system): Found,
+    Found(shop): Found,
     shown: HeaderMap,
 ) -> (HeaderMap, Json<Status>) {
-    (owner_header(owns(&state, &system, &shown)), Json(system.report()))
+    (owner_header(owns(&state, &shop, &shown)), Json(shop.report()))
 }
 
 /// `PATCH /systems/{id}`.
 async fn change(
     State(state): State<AppState>,
-    Owned(system): Owned,
+    Owned(shop): Owned,
     shown: HeaderMap,
     request: Request,
 ) -> Result<Json<Status>, ApiError> {
     let patch: Patch = body::read(request, &body::PATCH).await?;
     if let Some(rate) = patch.traffic.orders_per_s
         && !follow::leads(&state, &shown)
-        && rate > system.report().traffic.orders_per_s
+        && rate > shop.report().traffic.orders_per_s
     {
-        state.owners.check_traffic(&state.systems, Some(system.id()), rate)?;
+        state.owners.check_traffic(&state.shops, Some(shop.id()), rate)?;
     }
-    let status = system.change(patch).await?;
-    follow::lead_to_system(&state, &shown, &status.id);
+    let status = shop.change(patch).await?;
+    follow::lead_to_shop(&state, &shown, &status.id);
     Ok(Json(status))
 }
 
 /// `POST /systems/{id}/actions`.
 async fn act(
     State(state): State<AppState>,
-    Owned(system): Owned,
+    Owned(shop): Owned,
     shown: HeaderMap,
     request: Request,
 ) -> Result<Response, ApiError> {
     let action: Action = body::read(request, &body::ACTION).await?;
-    let status = system.report();
+    let status = shop.report();
     if let Some(need) = action.needs(status.protections, &status.engine) {
-        return Ok(SystemProblem::needs(need));
+        return Ok(ShopProblem::needs(need));
     }
     let is_sale = matches!(action, Action::FlashSale { .. });
-    let accepted = system.trigger(action).await?;
+    let accepted = shop.trigger(action).await?;
     if is_sale && state.is_teacher(&shown) {
         state.room.set_activity(Activity::buy());
     }
-    take_over(&state, &shown, system.id());
+    take_over(&state, &shown, shop.id());
     Ok((StatusCode::ACCEPTED, Json(accepted)).into_response())
 }
 
 /// `GET /systems/{id}/actions/{action}`.
 async fn result(
-    Found(system): Found,
+    Found(shop): Found,
     Path((_, action)): Path<(String, String)>,
 ) -> Result<Json<ActionResult>, ApiError> {
-    action.parse().ok().and_then(|action| system.action_result(action)).map(Json).ok_or_else(|| {
-        let (id, action) = (system.id(), clip(&action));
+    action.parse().ok().and_then(|action| shop.action_result(action)).map(Json).ok_or_else(|| {
+        let (id, action) = (shop.id(), clip(&action));
         ApiError::NoSuchPath(format!(
-            "{SYSTEMS}/{id}/actions/{action}: action {action} is not among the last {RESULTS_KEPT} since the start \
+            "{SHOPS}/{id}/actions/{action}: action {action} is not among the last {RESULTS_KEPT} since the start \
              or the last reset"
         ))
     })
@@ -216,38 +216,38 @@ async fn result(
 
 /// `GET /systems/{id}/traces/{order_id}`.
 async fn trace(
-    Found(system): Found,
+    Found(shop): Found,
     Path((_, order)): Path<(String, String)>,
 ) -> Result<Json<Trace>, ApiError> {
-    order.parse().ok().and_then(|order| system.trace(order)).map(Json).ok_or_else(|| {
-        let (id, order) = (system.id(), clip(&order));
+    order.parse().ok().and_then(|order| shop.trace(order)).map(Json).ok_or_else(|| {
+        let (id, order) = (shop.id(), clip(&order));
         ApiError::NoSuchPath(format!(
-            "{SYSTEMS}/{id}/traces/{order}: order {order} is not among those of the last {TRACED_TRIGGERS} triggers"
+            "{SHOPS}/{id}/traces/{order}: order {order} is not among those of the last {TRACED_TRIGGERS} triggers"
         ))
     })
 }
 
 /// `GET /systems/{id}/held`.
-async fn held(Found(system): Found) -> Json<Held> {
-    Json(system.held())
+async fn held(Found(shop): Found) -> Json<Held> {
+    Json(shop.held())
 }
 
 /// `GET /systems/{id}/broker`.
-async fn broker(Found(system): Found) -> Json<BrokerState> {
-    Json(system.broker())
+async fn broker(Found(shop): Found) -> Json<BrokerState> {
+    Json(shop.broker())
 }
 
 /// `POST /systems/{id}/orders`.
-async fn order(Found(system): Found, request: Request) -> Result<Response, ApiError> {
+async fn order(Found(shop): Found, request: Request) -> Result<Response, ApiError> {
     let key = idempotency_key(request.headers())?;
     let order: OrderRequest = body::read_any_type(request, &body::ORDER).await?;
-    let placed = system.order(order, key).await?;
+    let placed = shop.order(order, key).await?;
     let replayed = placed.replayed.then_some([(REPLAYED, "true")]);
     Ok((StatusCode::CREATED, replayed, Json(placed)).into_response())
 }
 
-fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, SystemProblem> {
-    let wrong = |why: &str| SystemProblem::bad_field(IDEMPOTENCY_KEY, format!("{IDEMPOTENCY_KEY} {why}."));
+fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, ShopProblem> {
+    let wrong = |why: &str| ShopProblem::bad_field(IDEMPOTENCY_KEY, format!("{IDEMPOTENCY_KEY} {why}."));
     let mut keys = headers.get_all(IDEMPOTENCY_KEY).iter();
     let Some(key) = keys.next() else { return Ok(None) };
     if keys.next().is_some() {
@@ -272,7 +272,7 @@ fn unquote(value: &str) -> Option<String> {
 
 /// `GET /systems/{id}/tables/{name}?limit=N&before=N&order_id=N&product=NAME&wrong=true`.
 async fn table(
-    Found(system): Found,
+    Found(shop): Found,
     Path((_, name)): Path<(String, String)>,
     mut query: Pairs,
 ) -> Result<Json<MarkedRows>, ApiError> {
@@ -284,20 +284,20 @@ async fn table(
         is_wrong: query.name("wrong", WRONG_ONLY) == "true",
     };
     query.end()?;
-    Ok(Json(system.page(&name, &filter, before, limit).await?))
+    Ok(Json(shop.page(&name, &filter, before, limit).await?))
 }
 
 /// `GET /systems/{id}/anomalies/{n}`.
 async fn evidence(
-    Found(system): Found,
+    Found(shop): Found,
     Path((_, number)): Path<(String, String)>,
 ) -> Result<Json<Evidence>, ApiError> {
-    let found = number.parse().ok().and_then(|number| system.anomaly(number));
-    Ok(Json(found.ok_or_else(|| SystemProblem::NoSuchAnomaly(clip(&number)))?))
+    let found = number.parse().ok().and_then(|number| shop.anomaly(number));
+    Ok(Json(found.ok_or_else(|| ShopProblem::NoSuchAnomaly(clip(&number)))?))
 }
 
 /// `DELETE /systems/{id}`.
-async fn stop(Owned(system): Owned) -> StatusCode {
-    system.stop().await;
+async fn stop(Owned(shop): Owned) -> StatusCode {
+    shop.stop().await;
     StatusCode::NO_CONTENT
 }

@@ -1,4 +1,4 @@
-//! Issues and checks run tokens, which prove that a client started a run or a system.
+//! Issues and checks run tokens, which prove that a client started a run or a shop.
 //!
 //! Only a shared server checks them.
 
@@ -25,7 +25,7 @@ pub(crate) fn give(headers: &mut HeaderMap, run: &str) -> String {
     give_for(headers, &format!("/api/v1/runs/{run}"))
 }
 
-/// As [`give`], for the run or the system at `path`.
+/// As [`give`], for the run or the shop at `path`.
 pub(crate) fn give_for(headers: &mut HeaderMap, path: &str) -> String {
     let token = random_token();
     cookies::set(headers, TOKEN_HEADER.as_str(), &token, path);

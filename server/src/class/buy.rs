@@ -18,7 +18,7 @@ use crate::state::AppState;
 
 /// The page's address.
 pub(super) const INVITATION: &str = "/room/buy";
-/// The phone's view of the teacher's system, where each press is an order.
+/// The phone's view of the teacher's shop, where each press is an order.
 pub(super) const BUY: &str = "/dashboard?buy";
 /// The QR code that the dashboard shows during a flash sale.
 const QR_CODE: &str = "/class/qr.svg";
@@ -54,8 +54,8 @@ async fn start_sale(
     let guests = state.room.guests().iter().filter(|guest| guest.online).count();
     // A projector that connects late must not reset this sale.
     state.room.await_console(None);
-    let text = match state.owners.teachers(&state.systems) {
-        Some(system) => match system.trigger(class_sale(guests as u64)).await {
+    let text = match state.owners.teachers(&state.shops) {
+        Some(shop) => match shop.trigger(class_sale(guests as u64)).await {
             Ok(_) => return Ok(Redirect::to(ROOM).into_response()),
             Err(error) => error.to_string(),
         },
@@ -103,7 +103,7 @@ async fn invite(
     } else {
         let instructions = join_instructions(&state, require_teacher(&state, &headers)?, &headers, BUY);
         state.room.set_activity(Activity::buy());
-        let status = match state.owners.teachers(&state.systems) {
+        let status = match state.owners.teachers(&state.shops) {
             Some(_) => "Each press of Buy is a real order on your shop.",
             None => "You have no running shop yet. Open the dashboard to start one.",
         };

@@ -26,8 +26,8 @@ pub(crate) const FOLLOWS: &str = "follow=1";
 pub(crate) const RUNS: &str = "/runs/";
 /// The start of a comparison's address.
 pub(crate) const COMPARE: &str = "/compare?";
-/// The key in a dashboard's address that names its system.
-pub(crate) const SYSTEM: &str = "system=";
+/// The key in a dashboard's address that names its shop.
+pub(crate) const SHOP: &str = "system=";
 /// The polling interval of a waiting screen, in seconds.
 const POLL_INTERVAL_S: u32 = 2;
 
@@ -79,17 +79,17 @@ pub(crate) fn lead(state: &AppState, headers: &HeaderMap, RunSummary { id, spec,
     }
 }
 
-/// If the caller is the leader, sends following screens to the dashboard of the system that it started or changed.
-pub(crate) fn lead_to_system(state: &AppState, headers: &HeaderMap, system: &str) {
-    if leads(state, headers) && state.lead.get().0.as_deref().and_then(system_of) != Some(system) {
-        state.lead.set(format!("{DASHBOARD}?{SYSTEM}{system}"), ViewState::default());
+/// If the caller is the leader, sends following screens to the dashboard of the shop that it started or changed.
+pub(crate) fn lead_to_shop(state: &AppState, headers: &HeaderMap, shop: &str) {
+    if leads(state, headers) && state.lead.get().0.as_deref().and_then(shop_of) != Some(shop) {
+        state.lead.set(format!("{DASHBOARD}?{SHOP}{shop}"), ViewState::default());
     }
 }
 
-/// The id of the system in a dashboard's address.
-pub(crate) fn system_of(page: &str) -> Option<&str> {
+/// The id of the shop in a dashboard's address.
+pub(crate) fn shop_of(page: &str) -> Option<&str> {
     let query = page.strip_prefix(DASHBOARD)?.strip_prefix('?')?;
-    query.split('&').find_map(|pair| pair.strip_prefix(SYSTEM))
+    query.split('&').find_map(|pair| pair.strip_prefix(SHOP))
 }
 
 /// Whether the caller is the leader.
@@ -102,7 +102,7 @@ pub(super) fn routes() -> Router<AppState> {
     Router::new().route("/follow", get(redirect_to_leader))
 }
 
-/// Returns the page that following screens show. It is empty if the run or the system is gone.
+/// Returns the page that following screens show. It is empty if the run or the shop is gone.
 pub(crate) async fn followed_page(state: &AppState) -> Result<Followed, ApiError> {
     let (Some(page), look) = state.lead.get() else { return Ok(Followed::default()) };
     let run = page.strip_prefix(RUNS).map(str::to_owned);
@@ -111,7 +111,7 @@ pub(crate) async fn followed_page(state: &AppState) -> Result<Followed, ApiError
     {
         return Ok(Followed::default());
     }
-    if system_of(&page).is_some_and(|system| state.systems.get(system).is_none()) {
+    if shop_of(&page).is_some_and(|shop| state.shops.get(shop).is_none()) {
         return Ok(Followed::default());
     }
     let separator = if page.contains('?') { '&' } else { '?' };

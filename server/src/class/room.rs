@@ -16,7 +16,7 @@ use lab_runner::{DeleteResult, Lab};
 use leptos::prelude::*;
 use qrcode::QrCode;
 use qrcode::render::svg;
-use shop::System;
+use shop::Shop;
 use tokio::time::sleep;
 
 use super::buy::{BUY, INVITATION};
@@ -160,7 +160,7 @@ async fn begin_class(
     Ok((cookie, Redirect::to(ROOM)))
 }
 
-/// Stops every system and every run, and deletes the runs that are not pinned.
+/// Stops every shop and every run, and deletes the runs that are not pinned.
 async fn clear(
     State(state): State<AppState>,
     layout: Layout,
@@ -173,12 +173,12 @@ async fn clear(
     state.ballot.clear();
     state.lead.clear();
     state.room.clear();
-    let systems = state.systems.all();
-    let stopped = match systems.len() {
+    let shops = state.shops.all();
+    let stopped = match shops.len() {
         0 => String::new(),
         count => format!(" Systems stopped: {count}."),
     };
-    join_all(systems.iter().map(System::stop)).await;
+    join_all(shops.iter().map(Shop::stop)).await;
     let (mut cleared, mut left) = (0, 0);
     let mut before: Option<String> = None;
     for _ in 0..PAGES_CLEARED_MAX {

@@ -4,11 +4,11 @@
 
 use axum::http::HeaderMap;
 use model::shop::Action;
-use shop::System;
+use shop::Shop;
 
 use super::activity::SALE_KEY;
 use super::buy::INVITATION;
-use super::follow::{lead_to_system, leads};
+use super::follow::{lead_to_shop, leads};
 use super::links::{DASHBOARD, path_of, query_value};
 use crate::state::AppState;
 
@@ -25,26 +25,26 @@ pub(super) fn open_stop(state: &AppState, link: &str) {
     let has = |key: &str| query_value(link, key).is_some_and(|value| value != "0");
     let is_console = path_of(link) == DASHBOARD && !has("scene") && !has("system");
     if is_console || path_of(link) == INVITATION {
-        state.owners.put_console_first(&state.systems);
+        state.owners.put_console_first(&state.shops);
     }
     let start = if has(SALE_KEY) || has("random_faults") { ShopStart::Empty } else { ShopStart::Unchanged };
     state.room.await_console(is_console.then_some(start));
 }
 
 /// Gives the class the shop of the first console that the teacher opens at a stop.
-pub(crate) async fn connect_console(state: &AppState, headers: &HeaderMap, system: &System) {
-    if !leads(state, headers) || state.owners.is_guests(system.id()) || system.scene().is_some() {
+pub(crate) async fn connect_console(state: &AppState, headers: &HeaderMap, shop: &Shop) {
+    if !leads(state, headers) || state.owners.is_guests(shop.id()) || shop.scene().is_some() {
         return;
     }
     let Some(start) = state.room.take_awaited_console() else { return };
-    let status = system.report();
+    let status = shop.report();
     let is_used = status.sample.counters.orders > 0 || status.sale.is_some() || !status.down.cut.is_empty();
     if start == ShopStart::Empty
         && is_used
-        && let Err(error) = system.trigger(Action::Reset {}).await
+        && let Err(error) = shop.trigger(Action::Reset {}).await
     {
         tracing::warn!("the shop of this stop could not be reset: {error}");
     }
-    state.owners.put_first(system.id());
-    lead_to_system(state, headers, system.id());
+    state.owners.put_first(shop.id());
+    lead_to_shop(state, headers, shop.id());
 }

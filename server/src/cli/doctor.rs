@@ -308,14 +308,14 @@ async fn scripts(engines: &Engines) -> Vec<Finding> {
     findings
 }
 
-/// Reports how many actors and dashboard systems this PostgreSQL has connections for.
+/// Reports how many actors and dashboard shops this PostgreSQL has connections for.
 async fn connection_limits(engines: &Engines) -> Vec<Finding> {
     let Some(url) = &engines.postgres else { return Vec::new() };
     let Ok(database) = Database::reach(url).await else { return Vec::new() };
     let [most, manual] = [false, true].map(|is_manual| database.connections_of_actors_max(is_manual));
-    let (systems, each) = (database.systems_max(), Database::SYSTEM_CONNECTIONS);
+    let (shops, each) = (database.shops_max(), Database::SHOP_CONNECTIONS);
     vec![
         Ok(format!("connections for the actors of one run: {most}; in manual mode: {manual}")),
-        Ok(format!("dashboard systems on this PostgreSQL: up to {systems}, with {each} connections each")),
+        Ok(format!("dashboard systems on this PostgreSQL: up to {shops}, with {each} connections each")),
     ]
 }

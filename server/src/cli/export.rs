@@ -98,7 +98,7 @@ async fn build(arguments: &ExportArguments, assets: Site) -> Result<(StaticSite,
         state.stop.run_until_cancelled(export::build(&state, &site, arguments.origin.as_deref(), &bar)).await;
     bar.finish_and_clear();
     state.stop.cancel();
-    state.systems.close().await;
+    state.shops.close().await;
     headless.close().await;
     let (exit, cause) = match built {
         Some(Ok(files)) => return Ok((site, files)),

@@ -53,7 +53,7 @@ impl Scratch {
     /// Creates the folder, and removes those that killed commands left behind.
     pub(super) fn new() -> Result<Self, Failure> {
         let temp_dir = std::env::temp_dir();
-        // Errors are ignored: the system cleans its temporary folder.
+        // Errors are ignored: the shop cleans its temporary folder.
         let folders = fs::read_dir(&temp_dir).into_iter().flatten().flatten().map(|entry| entry.path());
         folders.filter(|folder| is_abandoned(folder)).for_each(|folder| drop(fs::remove_dir_all(folder)));
         let folder = temp_dir.join(format!("{NAME}-{}", uuid::Uuid::new_v4().simple()));
@@ -81,7 +81,7 @@ fn is_abandoned(folder: &Path) -> bool {
 
 impl Drop for Scratch {
     fn drop(&mut self) {
-        // Errors are ignored: the system cleans its temporary folder.
+        // Errors are ignored: the shop cleans its temporary folder.
         let _ = fs::remove_dir_all(&self.0);
     }
 }

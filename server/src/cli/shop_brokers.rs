@@ -9,7 +9,7 @@ use lab_runner::backends::broker::shop_brokers::ShopBrokers;
 use lab_runner::{Config, Lab, Priority};
 use model::shop::{KAFKA, OrderRequest, RABBITMQ, SHOP_BROKER_PORT, Settings};
 use model::spec::catalog::EngineCard;
-use shop::{System, Systems};
+use shop::{Shop, Shops};
 use tokio::time::{sleep, timeout};
 
 use self::temporary::Server;
@@ -115,22 +115,22 @@ async fn try_shop(name: &str, brokers: ShopBrokers) -> Result<(), Failure> {
     let scratch = Scratch::new()?;
     let config = Config { data: scratch.folder().to_owned(), shop_brokers: brokers, ..Config::default() };
     let lab = Lab::open(config).await?;
-    let (systems, mut settings) = (Systems::new(lab.clone()), Settings::default());
+    let (shops, mut settings) = (Shops::new(lab.clone()), Settings::default());
     (settings.engine.broker, settings.traffic.orders_per_s) = (name.to_owned(), Some(0));
-    let shipped = match systems.start(settings, Priority::InTurn).await {
-        Ok(system) => ship_one_order(&system).await,
+    let shipped = match shops.start(settings, Priority::InTurn).await {
+        Ok(shop) => ship_one_order(&shop).await,
         Err(error) => Err(error.to_string()),
     };
-    systems.close().await;
+    shops.close().await;
     lab.close().await;
     shipped.map_err(no_engine)
 }
 
-async fn ship_one_order(system: &System) -> Result<(), String> {
-    system.order(OrderRequest::default(), None).await.map_err(|error| error.to_string())?;
+async fn ship_one_order(shop: &Shop) -> Result<(), String> {
+    shop.order(OrderRequest::default(), None).await.map_err(|error| error.to_string())?;
     let settled = async {
         loop {
-            let status = system.report();
+            let status = shop.report();
             match status.down.unreachable.into_values().next() {
                 Some(cause) => return Err(cause),
                 None if status.idle => return Ok(()),

@@ -49,8 +49,8 @@ const SETTINGS: [&str; 5] = [
 ];
 const COMMANDS: [&str; 8] = ["gset", "g", "set", "if", "elif", "else", "endif", "retry"];
 /// Catalogs, and functions that run a text as SQL, change a setting or identify the connection.
-const SYSTEM_PREFIXES: [&str; 6] = ["pg_", "sqlite_", "pragma_", "txid_", "inet_client_", "dblink"];
-const SYSTEM_NAMES: [&str; 6] =
+const SHOP_PREFIXES: [&str; 6] = ["pg_", "sqlite_", "pragma_", "txid_", "inet_client_", "dblink"];
+const SHOP_NAMES: [&str; 6] =
     ["information_schema", "dbstat", "set_config", "ts_stat", "ts_rewrite", "load_extension"];
 
 /// SQL that has passed the guard.
@@ -189,9 +189,9 @@ impl Exercise {
     fn check_name(&self, token: &Token) -> Result<(), ScriptError> {
         let name = token.text.as_str();
         let is_advisory_lock = name.starts_with("pg_advisory_") || name.starts_with("pg_try_advisory_");
-        let is_system = SYSTEM_NAMES.contains(&name)
+        let is_shop = SHOP_NAMES.contains(&name)
             || name.contains("_to_xml")
-            || SYSTEM_PREFIXES.iter().any(|prefix| name.starts_with(prefix)) && !is_advisory_lock;
+            || SHOP_PREFIXES.iter().any(|prefix| name.starts_with(prefix)) && !is_advisory_lock;
         match token.kind {
             Kind::Variable if name == "client_id" => Err(token.error(
                 ":client_id is not available: a real handler does not know which of the requests it is",
@@ -200,7 +200,7 @@ impl Exercise {
                 "{} is a table that the exercise uses to grade your work; a handler cannot use this name",
                 clip(name)
             ))),
-            Kind::Word | Kind::Quoted if is_system => Err(token
+            Kind::Word | Kind::Quoted if is_shop => Err(token
                 .error(format!("{} belongs to the database system; a handler cannot use it", clip(name)))),
             _ => Ok(()),
         }

@@ -7,7 +7,7 @@ use indicatif::ProgressBar;
 use lab_runner::Priority;
 use model::shop::scenes::SceneSpec;
 use model::shop::{EngineNames, PlayState, ScenePlay, SceneRequest};
-use shop::System;
+use shop::Shop;
 
 use super::Files;
 use super::recordings::with_attempts;
@@ -29,14 +29,14 @@ pub(super) async fn record_all(
     if state.lab.catalog().engines_of("store").any(|store| store.available && store.name == PREFERRED_STORE) {
         PREFERRED_STORE.clone_into(&mut settings.engine.store);
     }
-    let started = state.systems.start(settings, Priority::First).await;
-    let system = started.map_err(|error| format!("The shop for the scenes did not start. {error}"))?;
-    // The engine stops a system that has no watcher.
-    let _watcher = system.watch();
+    let started = state.shops.start(settings, Priority::First).await;
+    let shop = started.map_err(|error| format!("The shop for the scenes did not start. {error}"))?;
+    // The engine stops a shop that has no watcher.
+    let _watcher = shop.watch();
     let mut files = Files::new();
     for scene in SceneSpec::all() {
         for (index, side) in scene.sides.iter().enumerate() {
-            let play = with_attempts(|| play(&system, scene, index)).await;
+            let play = with_attempts(|| play(&shop, scene, index)).await;
             let play = play.map_err(|cause| {
                 format!("The scene {} ({}) was not recorded. {cause}", scene.name, side.label)
             })?;
@@ -45,16 +45,16 @@ pub(super) async fn record_all(
             progress.inc(1);
         }
     }
-    let engines = system.report().versions;
-    system.stop().await;
+    let engines = shop.report().versions;
+    shop.stop().await;
     Ok((files, engines))
 }
 
 /// Plays a side to its end. The engine fails a play whose verdict is not the one that the scene describes.
-async fn play(system: &System, scene: &SceneSpec, side: usize) -> Result<ScenePlay, String> {
-    system.open_scene(&SceneRequest::new(scene.name, side, true)).map_err(|error| error.to_string())?;
+async fn play(shop: &Shop, scene: &SceneSpec, side: usize) -> Result<ScenePlay, String> {
+    shop.open_scene(&SceneRequest::new(scene.name, side, true)).map_err(|error| error.to_string())?;
     for _ in 0..POLLS_MAX {
-        match system.scene() {
+        match shop.scene() {
             Some(play) if play.state == PlayState::Ended => return Ok(play),
             Some(ScenePlay { error: Some(error), .. }) => return Err(error),
             _ => tokio::time::sleep(POLL_EVERY).await,

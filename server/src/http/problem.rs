@@ -1,7 +1,7 @@
 //! Formats API errors as `application/problem+json` (RFC 9457), each with one sentence that names the remedy.
 
 mod script;
-mod system;
+mod shop;
 
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -11,7 +11,7 @@ use model::spec::{FieldError, FieldErrors};
 use serde::Serialize;
 
 pub(crate) use self::script::ScriptProblem;
-pub(crate) use self::system::SystemProblem;
+pub(crate) use self::shop::ShopProblem;
 use crate::support::limits::{FEEDS_MAX, SPEC_BYTES_MAX};
 
 /// The content type of every error.
@@ -94,7 +94,7 @@ pub enum ApiError {
     #[error("Only the owner of run {0} or the teacher may do this.")]
     NotYours(String),
     #[error(transparent)]
-    System(#[from] SystemProblem),
+    Shop(#[from] ShopProblem),
     #[error(transparent)]
     Script(#[from] ScriptProblem),
     #[error("The server is stopping.")]
@@ -146,7 +146,7 @@ impl ApiError {
             Self::NotJoined => (StatusCode::UNAUTHORIZED, "not-joined", "Not joined"),
             Self::NotYours(_) => (StatusCode::FORBIDDEN, "not-yours", "Not the owner"),
             Self::NotToldHere => (StatusCode::FORBIDDEN, "not-told-here", "Teacher only"),
-            Self::System(problem) => problem.face(),
+            Self::Shop(problem) => problem.face(),
             Self::Script(problem) => problem.face(),
             Self::Stopping => (StatusCode::SERVICE_UNAVAILABLE, "stopping", "Server stopping"),
             Self::Broken(_) => (StatusCode::INTERNAL_SERVER_ERROR, "broken", "Internal error"),
@@ -164,7 +164,7 @@ impl ApiError {
             Self::BadSpec(faults)
             | Self::BadQuery(faults)
             | Self::BadMove(faults)
-            | Self::System(SystemProblem::BadBody(faults)) => faults.0.clone(),
+            | Self::Shop(ShopProblem::BadBody(faults)) => faults.0.clone(),
             Self::EngineMissing(fault) => vec![fault.clone()],
             _ => Vec::new(),
         };
@@ -183,7 +183,7 @@ impl ApiError {
         match self {
             Self::QueueFull(_) => vec![(header::RETRY_AFTER, QUEUE_RETRY_S.into())],
             Self::Flood { retry_s } => vec![(header::RETRY_AFTER, (*retry_s).into())],
-            Self::System(problem) => {
+            Self::Shop(problem) => {
                 problem.retry_after_s().map(|wait| (header::RETRY_AFTER, wait.into())).into_iter().collect()
             }
             Self::NotAWebsocket(_) => {
@@ -215,7 +215,7 @@ impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
         let (status, name, _) = self.face();
         // A database outage is part of the dashboard, and a load test would fill the log.
-        if status.is_server_error() && !matches!(self, Self::System(_)) {
+        if status.is_server_error() && !matches!(self, Self::Shop(_)) {
             tracing::error!(name, "{self}");
         } else {
             tracing::debug!(name, "{self}");
@@ -280,8 +280,8 @@ pub(crate) fn examples() -> Vec<ApiError> {
         ApiError::Stopping,
         ApiError::Broken(String::new()),
     ];
-    let of_systems = system::examples().into_iter().map(ApiError::System);
-    all.into_iter().chain(of_systems).chain(ScriptProblem::examples().map(ApiError::Script)).collect()
+    let of_shops = shop::examples().into_iter().map(ApiError::Shop);
+    all.into_iter().chain(of_shops).chain(ScriptProblem::examples().map(ApiError::Script)).collect()
 }
 
 impl From<StartError> for ApiError {

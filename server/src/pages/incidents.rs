@@ -13,7 +13,7 @@ use axum::{Json, Router};
 use futures::FutureExt;
 use futures::future::{BoxFuture, Shared};
 use model::shop::incidents::{Attempt, CASE_KEY, CaseFile, Incident, PAGE, RUNS, SEED_KEY, Seed};
-use shop::{SystemError, record_attempt, record_case, record_seeded_attempt, record_seeded_case};
+use shop::{ShopError, record_attempt, record_case, record_seeded_attempt, record_seeded_case};
 use tokio::sync::Semaphore;
 
 use crate::http::problem::ApiError;
@@ -33,7 +33,7 @@ struct Runs<T>(Mutex<HashMap<String, Run<T>>>);
 
 impl<T: Clone + Send + Sync + 'static> Runs<T> {
     /// Starts a run unless one is in progress or has succeeded. Its task outlives a learner who leaves, and stops its shop.
-    fn join_or_start(&self, path: String, record: BoxFuture<'static, Result<T, SystemError>>) -> Run<T> {
+    fn join_or_start(&self, path: String, record: BoxFuture<'static, Result<T, ShopError>>) -> Run<T> {
         let mut runs = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = runs.get(&path).filter(|run| !matches!(run.peek(), Some(Err(_)))) {
             return known.clone();
@@ -146,7 +146,7 @@ async fn case_file(
     Query(query): Query<Pairs>,
 ) -> Result<Json<CaseFile>, ApiError> {
     let shop = CaseShop::find(&name, &number, &query)?;
-    let file = shop.run(&state).await.map_err(SystemError::Unavailable)?;
+    let file = shop.run(&state).await.map_err(ShopError::Unavailable)?;
     drop(shop.for_grading().run(&state));
     Ok(Json(file))
 }
@@ -157,7 +157,7 @@ async fn attempt(
     Query(query): Query<Pairs>,
 ) -> Result<Json<Attempt>, ApiError> {
     let run = CaseShop::find(&name, &number, &query)?.run_attempt(&state, &fix)?;
-    Ok(Json(run.await.map_err(SystemError::Unavailable)?))
+    Ok(Json(run.await.map_err(ShopError::Unavailable)?))
 }
 
 /// Answers like [`attempt`], and counts the attempt for a guest of the class. A run that fails counts for nothing.
@@ -181,7 +181,7 @@ mod tests {
     async fn failed_run_is_repeated_and_a_successful_one_is_shared() {
         let runs = Runs::<u8>::default();
         let run = |result| runs.join_or_start("/case".to_owned(), std::future::ready(result).boxed());
-        assert!(run(Err(SystemError::Stopped)).await.is_err());
+        assert!(run(Err(ShopError::Stopped)).await.is_err());
         assert_eq!(tokio::join!(run(Ok(1)), run(Ok(2))), (Ok(1), Ok(1)));
         assert_eq!(run(Ok(3)).await, Ok(1));
     }

@@ -9,7 +9,7 @@ use axum::Json;
 use axum::extract::State;
 use model::shop::Engines;
 use model::shop::comparison::Comparison;
-use shop::{RunningComparison, SystemError};
+use shop::{RunningComparison, ShopError};
 
 use crate::state::AppState;
 
@@ -51,7 +51,7 @@ fn start(state: AppState) -> Comparison {
 }
 
 /// Copies the rows until the comparison has finished. The engine limits how long that takes.
-async fn measure(state: &AppState) -> Result<(), SystemError> {
+async fn measure(state: &AppState) -> Result<(), ShopError> {
     let running = start_in_turn(state).await?;
     while !latest(state).insert(running.report()).finished {
         tokio::time::sleep(COPY_EVERY).await;
@@ -59,17 +59,17 @@ async fn measure(state: &AppState) -> Result<(), SystemError> {
     Ok(())
 }
 
-async fn start_in_turn(state: &AppState) -> Result<RunningComparison, SystemError> {
+async fn start_in_turn(state: &AppState) -> Result<RunningComparison, ShopError> {
     let mut engines = Engines::default();
     state.lab.start_postgres().await;
     if state.lab.postgres_url().is_some() {
         engines.store = "postgres".into();
     }
     for _ in 1..TRIES_MAX {
-        match state.systems.compare(engines.clone(), state.stop.clone()) {
-            Err(SystemError::Busy(_)) => tokio::time::sleep(COPY_EVERY).await,
+        match state.shops.compare(engines.clone(), state.stop.clone()) {
+            Err(ShopError::Busy(_)) => tokio::time::sleep(COPY_EVERY).await,
             started => return started,
         }
     }
-    state.systems.compare(engines, state.stop.clone())
+    state.shops.compare(engines, state.stop.clone())
 }

@@ -14,7 +14,7 @@ use model::journal::event::{Entry, Event};
 use model::shop::scenes::{SceneSpec, SideSpec};
 use model::spec::{Pace, Spec};
 use model::teaching::lesson_file::LessonFile;
-use shop::{SystemError, record_side};
+use shop::{ShopError, record_side};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -80,10 +80,10 @@ pub(super) async fn recording(
     let lesson = lessons.get(&name).filter(|lesson| lesson.scene.is_some());
     let lesson = lesson.ok_or_else(|| ApiError::NoSuchPath(format!("{RECORDINGS}/{name}")))?;
     let outcome = state.samples.lesson_scenes.wait(&state.lab, lesson, FETCH_WAIT_MAX).await;
-    Ok(Json(outcome.map_err(SystemError::Unavailable)?))
+    Ok(Json(outcome.map_err(ShopError::Unavailable)?))
 }
 
-async fn record(lab: &Lab, lesson: &LessonFile) -> Result<Recording, SystemError> {
+async fn record(lab: &Lab, lesson: &LessonFile) -> Result<Recording, ShopError> {
     let sides = lesson.scene.as_deref().and_then(SceneSpec::opening).map_or(&[][..], SceneSpec::lesson_sides);
     if lesson.sides.is_empty() {
         return record_shops(lab, sides).await;
@@ -91,7 +91,7 @@ async fn record(lab: &Lab, lesson: &LessonFile) -> Result<Recording, SystemError
     let mut journals = Vec::new();
     for (side, written) in sides.iter().zip(&lesson.sides) {
         let spec = lab_runner::content::lessons::spec(&written.run, &lab.catalog())
-            .map_err(SystemError::Unavailable)?;
+            .map_err(ShopError::Unavailable)?;
         let entries = lab.run_headless(Spec { pace: Pace::Instant, ..spec }, |_| ()).await?;
         check_ending(side, is_broken(&entries))?;
         journals.push(entries);
@@ -99,7 +99,7 @@ async fn record(lab: &Lab, lesson: &LessonFile) -> Result<Recording, SystemError
     Ok(Recording::Runs(journals))
 }
 
-async fn record_shops(lab: &Lab, specs: &'static [SideSpec]) -> Result<Recording, SystemError> {
+async fn record_shops(lab: &Lab, specs: &'static [SideSpec]) -> Result<Recording, ShopError> {
     let shops: Vec<_> = specs.iter().map(|side| record_side(lab.clone(), side)).collect();
     let mut sides = Vec::new();
     for (triggers, side) in join_all(shops).await.into_iter().zip(specs) {
@@ -118,11 +118,11 @@ fn is_broken(entries: &[Entry]) -> Option<bool> {
 }
 
 /// Refuses a recording in which the fault missed, because every learner would be shown it.
-fn check_ending(side: &SideSpec, is_broken: Option<bool>) -> Result<(), SystemError> {
+fn check_ending(side: &SideSpec, is_broken: Option<bool>) -> Result<(), ShopError> {
     if is_broken == Some(side.breaks()) {
         return Ok(());
     }
-    Err(SystemError::Unavailable(
+    Err(ShopError::Unavailable(
         "The recording did not end as the lesson describes; the machine may be too busy.".into(),
     ))
 }

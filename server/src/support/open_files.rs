@@ -1,8 +1,8 @@
-//! Raises the process's soft limit on open files, which is 1,024 on most Linux systems and 256 on macOS.
+//! Raises the process's soft limit on open files, which is 1,024 on most Linux shops and 256 on macOS.
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// The number of files that a full server needs: about 1,700 for 64 systems on SQLite, and 1,024 for connections, feeds
+/// The number of files that a full server needs: about 1,700 for 64 shops on SQLite, and 1,024 for connections, feeds
 /// and runs.
 const NEEDED: u64 = 3_000;
 /// The limit to ask for. macOS refuses more, even when its hard limit is unlimited.

@@ -1,4 +1,4 @@
-//! Checks the system's temporary folder, which holds the databases of scripts and exercises.
+//! Checks the shop's temporary folder, which holds the databases of scripts and exercises.
 
 use std::fs;
 

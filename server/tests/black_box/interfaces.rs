@@ -97,7 +97,7 @@ async fn routes_answer_with_a_documented_status() {
             let answer = server.send(&line, &[], b"").await;
             let is_documented = call["responses"].get(answer.status.to_string()).is_some();
             assert!(is_documented && ![405, 500].contains(&answer.status), "{line}: {answer:?}");
-            // No system has a run's id, and only its route says so.
+            // No shop has a run's id, and only its route says so.
             if answer.status == 404 {
                 assert_eq!(answer.problem().kind, "/problems/no-such-system", "{line}");
             }

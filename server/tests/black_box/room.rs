@@ -410,8 +410,8 @@ async fn lessons_runs_survive_their_addresses() {
 async fn flash_sale_opens_buy_and_reports_its_stock() {
     let room = Workshop::open().await;
     let guest = room.join("").await;
-    let system: Value = room.post_json(&room.teacher, "/api/v1/systems", &json!({})).await.json();
-    let path = format!("/api/v1/systems/{}", system["id"].as_str().unwrap());
+    let shop: Value = room.post_json(&room.teacher, "/api/v1/systems", &json!({})).await.json();
+    let path = format!("/api/v1/systems/{}", shop["id"].as_str().unwrap());
     let sale = json!({ "kind": "flash-sale", "tickets": 2, "countdown_s": 0, "payment_check_ms": 0 });
     assert_eq!(room.post_json(&room.teacher, &format!("{path}/actions"), &sale).await.status, 202);
     assert_eq!(room.get(&guest, "/class").await.header("location"), "/dashboard?buy");

@@ -1,4 +1,4 @@
-//! Bad input gets a problem+json that names the cause, and the system runs on.
+//! Bad input gets a problem+json that names the cause, and the shop runs on.
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;

@@ -1,4 +1,4 @@
-//! A client of the calls on systems that sends the same headers with every request.
+//! A client of the calls on shops that sends the same headers with every request.
 
 use std::time::Duration;
 
@@ -52,7 +52,7 @@ impl<'a> Caller<'a> {
         self.send("POST /api/v1/systems", settings).await
     }
 
-    /// Starts a system and returns its id.
+    /// Starts a shop and returns its id.
     pub(crate) async fn create(&self, settings: &str) -> String {
         expect(201, self.try_create(settings).await).json::<Status>().id
     }
@@ -73,7 +73,7 @@ impl<'a> Caller<'a> {
         expect(200, self.call("GET", &format!("{id}/tables/{name_and_query}"), "").await).json()
     }
 
-    /// Polls until the system is idle.
+    /// Polls until the shop is idle.
     pub(crate) async fn idle(&self, id: &str) -> Status {
         let poll = async {
             loop {
@@ -117,7 +117,7 @@ pub(crate) fn refused(status: u16, name: &str, answer: &TestResponse) -> String 
     problem.detail
 }
 
-/// The client's end of a system's feed.
+/// The client's end of a shop's feed.
 pub(crate) struct Feed(pub WebSocketStream<MaybeTlsStream<TcpStream>>);
 
 impl Feed {

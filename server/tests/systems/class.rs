@@ -1,13 +1,13 @@
-//! Systems on a shared server: ownership, limits for guests, following screens, Buy and talks.
+//! Shops on a shared server: ownership, limits for guests, following screens, Buy and talks.
 
 use futures::future::join_all;
 use model::journal::wire::Followed;
 use model::shop::{Frame, Status};
 use model::spec::catalog::Catalog;
-use server::api::systems::owners::{GUEST_ORDERS_PER_S_MAX, GUEST_SYSTEMS_MAX};
+use server::api::shops::owners::{GUEST_ORDERS_PER_S_MAX, GUEST_SHOPS_MAX};
 use server::class::talk::{Stop, Talk};
 use server::http::share::{JOIN, Share, TEACHER};
-use shop::SYSTEMS_MAX;
+use shop::SHOPS_MAX;
 use uuid::Uuid;
 
 use super::caller::{Caller, QUIET, expect, refused};
@@ -39,7 +39,7 @@ impl Room {
 }
 
 #[tokio::test]
-async fn a_guest_cannot_change_the_teachers_system() {
+async fn a_guest_cannot_change_the_teachers_shop() {
     let room = Room::open().await;
     let (teacher, guest) = (room.teacher(), room.guest());
     let id = teacher.create(QUIET).await;
@@ -68,7 +68,7 @@ async fn a_guest_cannot_change_the_teachers_system() {
 }
 
 #[tokio::test]
-async fn a_guests_system_obeys_its_token_and_the_teacher() {
+async fn a_guests_shop_obeys_its_token_and_the_teacher() {
     let room = Room::open().await;
     let created = expect(201, room.guest().try_create(QUIET).await);
     let (id, token) = (created.json::<Status>().id, created.header("interleave-run-token"));
@@ -89,15 +89,15 @@ async fn a_guests_system_obeys_its_token_and_the_teacher() {
 }
 
 #[tokio::test]
-async fn a_guests_systems_and_traffic_are_limited() {
+async fn a_guests_shops_and_traffic_are_limited() {
     let room = Room::open().await;
     let guest = room.guest();
-    let mut answers = join_all((0..GUEST_SYSTEMS_MAX + 2).map(|_| guest.try_create(QUIET))).await;
+    let mut answers = join_all((0..GUEST_SHOPS_MAX + 2).map(|_| guest.try_create(QUIET))).await;
     answers.sort_by_key(|answer| answer.status);
-    let (created, over) = answers.split_at(GUEST_SYSTEMS_MAX);
+    let (created, over) = answers.split_at(GUEST_SHOPS_MAX);
     assert!(created.iter().all(|answer| answer.status == 201), "{created:?}");
     for answer in over {
-        assert!(refused(429, "system-limit", answer).contains(&GUEST_SYSTEMS_MAX.to_string()));
+        assert!(refused(429, "system-limit", answer).contains(&GUEST_SHOPS_MAX.to_string()));
     }
     let id = created[0].json::<Status>().id;
     let owner = guest.with("interleave-run-token", created[0].header("interleave-run-token"));
@@ -112,14 +112,14 @@ async fn a_guests_systems_and_traffic_are_limited() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_full_server_has_room_for_the_teacher() {
     let room = Room::open().await;
-    join_all((1..SYSTEMS_MAX).map(async |_| room.guest().create(QUIET).await)).await;
+    join_all((1..SHOPS_MAX).map(async |_| room.guest().create(QUIET).await)).await;
     let over = room.guest().try_create(QUIET).await;
-    assert!(refused(429, "system-limit", &over).contains(&SYSTEMS_MAX.to_string()), "{over:?}");
+    assert!(refused(429, "system-limit", &over).contains(&SHOPS_MAX.to_string()), "{over:?}");
     let id = room.teacher().create(QUIET).await;
     refused(429, "system-limit", &room.teacher().try_create(QUIET).await);
     expect(201, room.guest().order(&id, "").await);
     let cleared = expect(200, room.teacher().send("POST /room/clear", "").await);
-    assert!(cleared.body.contains(&format!("Systems stopped: {SYSTEMS_MAX}.")), "{cleared:?}");
+    assert!(cleared.body.contains(&format!("Systems stopped: {SHOPS_MAX}.")), "{cleared:?}");
     room.guest().create(QUIET).await;
 }
 
@@ -153,7 +153,7 @@ async fn forty_guests_open_the_dashboard_at_once() {
 }
 
 #[tokio::test]
-async fn followers_find_the_teachers_system() {
+async fn followers_find_the_teachers_shop() {
     let room = Room::open().await;
     let (teacher, guest) = (room.teacher(), room.guest());
     let followed = async || guest.send("GET /api/v1/follow", "").await.json::<Followed>().page;

@@ -9,12 +9,12 @@ use super::caller::{Caller, QUIET, expect, refused};
 use super::class::Room;
 use super::client::{PATIENCE, Server};
 
-/// Polls a system's first comparison.
-async fn until(caller: &Caller<'_>, system: &str, holds: impl Fn(&Value) -> bool) -> Value {
+/// Polls a shop's first comparison.
+async fn until(caller: &Caller<'_>, shop: &str, holds: impl Fn(&Value) -> bool) -> Value {
     let poll = async {
         loop {
             let comparison =
-                expect(200, caller.call("GET", &format!("{system}/comparisons/1"), "").await).json();
+                expect(200, caller.call("GET", &format!("{shop}/comparisons/1"), "").await).json();
             if holds(&comparison) {
                 return comparison;
             }

@@ -1,4 +1,4 @@
-//! A system's feed begins with a snapshot, survives a reconnect without a hole, and says when the system stops.
+//! A shop's feed begins with a snapshot, survives a reconnect without a hole, and says when the shop stops.
 
 use futures::{SinkExt, StreamExt};
 use model::shop::{Frame, NoticeKind};
@@ -56,7 +56,7 @@ async fn a_reconnect_gets_what_it_missed() {
 }
 
 #[tokio::test]
-async fn a_feed_says_when_its_system_is_deleted() {
+async fn a_feed_says_when_its_shop_is_deleted() {
     let server = Server::start().await;
     let caller = Caller::of(&server);
     let id = caller.create(QUIET).await;
@@ -69,7 +69,7 @@ async fn a_feed_says_when_its_system_is_deleted() {
 }
 
 #[tokio::test]
-async fn a_server_that_stops_ends_its_feeds_and_systems() {
+async fn a_server_that_stops_ends_its_feeds_and_shops() {
     let mut server = Server::start().await;
     let caller = Caller::of(&server);
     let mut feed = caller.watch(&caller.create("").await).await;

@@ -1,4 +1,4 @@
-//! Each call on a system does what the API reference says.
+//! Each call on a shop does what the API reference says.
 
 use model::shop::{
     Accepted, ActionResult, AnomalyKind, Counters, Dedup, Evidence, MarkedRows, NoticeKind, OrderPlaced,
@@ -12,7 +12,7 @@ use super::client::Server;
 const NO_INBOX: &str = r#"{"traffic":{"orders_per_s":0},"protections":{"dedup":"none"}}"#;
 
 #[tokio::test]
-async fn post_starts_a_system_and_delete_stops_it() {
+async fn post_starts_a_shop_and_delete_stops_it() {
     let server = Server::start().await;
     let caller = Caller::of(&server);
     let created = expect(201, caller.try_create("").await);

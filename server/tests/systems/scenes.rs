@@ -1,8 +1,8 @@
-//! Tests the calls on scenes, and the standby systems that a browser's tabs use.
+//! Tests the calls on scenes, and the standby shops that a browser's tabs use.
 
 use futures::StreamExt;
 use model::shop::{FrameDetails, PlayState, ScenePlay, Status};
-use server::api::systems::owners::GUEST_SYSTEMS_MAX;
+use server::api::shops::owners::GUEST_SHOPS_MAX;
 use tokio::time::timeout;
 
 use super::caller::{Caller, Feed, QUIET, expect, refused};
@@ -68,13 +68,13 @@ async fn watchers_follow_the_tab_that_played_last() {
 }
 
 #[tokio::test]
-async fn a_new_tab_replaces_only_the_guests_own_unwatched_standby_system() {
+async fn a_new_tab_replaces_only_the_guests_own_unwatched_standby_shop() {
     let room = Room::open().await;
     let (guest, other) = (room.guest(), room.guest());
     let kept = [standby(&other).await, guest.create(QUIET).await];
     let abandoned = standby(&guest).await;
     let mut feeds = Vec::new();
-    for _ in 1..GUEST_SYSTEMS_MAX {
+    for _ in 1..GUEST_SHOPS_MAX {
         let mut feed = guest.watch(&standby(&guest).await).await;
         feed.next().await;
         feeds.push(feed);

@@ -4,10 +4,10 @@ use leptos::prelude::*;
 use model::shop::Engines;
 use model::shop::load::Throttle;
 
-use super::setup::{BUY_KEY, SYSTEM_KEY, Setup};
+use super::setup::{BUY_KEY, SHOP_KEY, Setup};
 use super::state::{Layout, LiveStatus, Measurements, Phase, Shop, ShopConnection};
 use super::{PAGE, session, testids};
-use crate::client::systems::TEACHER;
+use crate::client::shops::TEACHER;
 use crate::parts::widgets::Button;
 use crate::platform::reactive::{piece, piece_when, text};
 use crate::words::dashboard as words;
@@ -49,7 +49,7 @@ pub fn badge(connection: ShopConnection, status: LiveStatus, measurements: Measu
     .into_any()
 }
 
-/// Renders the banners for a stopped system, a guest and an error.
+/// Renders the banners for a stopped shop, a guest and an error.
 pub fn all(shop: Shop) -> AnyView {
     let is_guest = move || match shop.connection.phase.get() {
         Phase::Waiting => true,
@@ -73,7 +73,7 @@ pub fn all(shop: Shop) -> AnyView {
     .into_any()
 }
 
-/// Says that the system is gone, and may offer a new one with the same settings.
+/// Says that the shop is gone, and may offer a new one with the same settings.
 pub fn gone(shop: Shop, offers_start: bool) -> AnyView {
     let reason = move || match shop.connection.phase.get() {
         Phase::Gone(reason) => Some(reason),
@@ -122,15 +122,15 @@ fn guest(shop: Shop) -> AnyView {
     .into_any()
 }
 
-/// The address at which a guest watches the teacher's system.
+/// The address at which a guest watches the teacher's shop.
 pub fn teacher_address() -> String {
-    format!("{PAGE}?{SYSTEM_KEY}={TEACHER}")
+    format!("{PAGE}?{SHOP_KEY}={TEACHER}")
 }
 
-/// The address of the customer's view of the system on the screen.
+/// The address of the customer's view of the shop on the screen.
 pub fn buy_address(connection: ShopConnection) -> String {
     match connection.id.get() {
-        Some(id) => format!("{PAGE}?{BUY_KEY}&{SYSTEM_KEY}={id}"),
+        Some(id) => format!("{PAGE}?{BUY_KEY}&{SHOP_KEY}={id}"),
         None => format!("{PAGE}?{BUY_KEY}"),
     }
 }

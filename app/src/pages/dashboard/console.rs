@@ -32,7 +32,7 @@ use self::result::ResultCard;
 use super::dialogs::costs::Costs;
 use super::dialogs::{rows, settings, steps, why};
 use super::scene::race::RaceControl;
-use super::setup::{SALE_KEY, SYSTEM_KEY};
+use super::setup::{SALE_KEY, SHOP_KEY};
 use super::state::Shop;
 use super::{PAGE, banners, sale, scene, testids};
 use crate::parts::keys;
@@ -59,7 +59,7 @@ pub fn page(shop: Shop, engines: Vec<EngineCard>, has_settings: bool) -> AnyView
             class:shows-sale=flag(move || shop.layout.wants_sale.get())
             data-testid=testids::DASHBOARD
             data-phase=text(move || shop.connection.phase.with(|phase| phase.name()))
-            data-system=text(move || shop.connection.id.get().unwrap_or_default())
+            data-shop=text(move || shop.connection.id.get().unwrap_or_default())
             on:click=keys::blur_clicked_button
         >
             {head::head(shop)}
@@ -100,7 +100,7 @@ fn keep_address(shop: Shop) {
         return;
     }
     let pairs = move || {
-        let named = shop.connection.named_system.get().map(|id| (SYSTEM_KEY.to_owned(), id));
+        let named = shop.connection.named_shop.get().map(|id| (SHOP_KEY.to_owned(), id));
         let flags =
             [(SALE_KEY, shop.layout.wants_sale.get()), (PRESENT_KEY, shop.layout.is_presenting.get())];
         let flags = flags.into_iter().filter(|(_, is_on)| *is_on).map(|(key, _)| (key.into(), "1".into()));
@@ -114,13 +114,13 @@ fn keep_address(shop: Shop) {
     address::keep_updated(Arc::new(pairs), Arc::new(Vec::new));
 }
 
-/// Followers get the system, the selected tile (as `picked`) and `shown`: 0 while the page is frozen, or else the
+/// Followers get the shop, the selected tile (as `picked`) and `shown`: 0 while the page is frozen, or else the
 /// sentence at which the scene is paused, from 1.
 fn sync_followers(shop: Shop) {
     let player = shop.playlist.player;
     following::publish_changes(move || {
         let mut pairs = vec![(
-            SYSTEM_KEY.to_owned(),
+            SHOP_KEY.to_owned(),
             shop.connection.id.get().filter(|_| shop.connection.is_owner.get())?,
         )];
         if shop.layout.wants_sale.get() {

@@ -33,10 +33,10 @@ use self::tabs::{TAB_KEY, Tab};
 use self::what_if::{IDEA_KEY, WhatIf};
 use super::dialogs::steps;
 use super::scene_link::scene_address;
-use super::setup::{PageRequest, SCENE_KEY, SYSTEM_KEY};
+use super::setup::{PageRequest, SCENE_KEY, SHOP_KEY};
 use super::state::Shop;
 use super::{banners, session, testids};
-use crate::client::systems::TEACHER;
+use crate::client::shops::TEACHER;
 use crate::pages::frame::set_title;
 use crate::pages::path::{PATH_KEY, Track, links};
 use crate::pages::subject::{self, Page, Subject};
@@ -65,7 +65,7 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
     request.setup.traffic.orders_per_s = 0;
     let shop = Shop::new(&request);
     let playback =
-        Playback::new(shop, first, move |open| match shop.connection.named_system.get().as_deref() {
+        Playback::new(shop, first, move |open| match shop.connection.named_shop.get().as_deref() {
             Some(TEACHER) => true,
             named => open == Some(first) && (named.is_some() || browser::is_reloaded()),
         });
@@ -97,7 +97,7 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
             class:presenting=flag(move || shop.layout.is_presenting.get())
             data-testid=testids::DASHBOARD
             data-phase=text(move || shop.connection.phase.with(|phase| phase.name()))
-            data-system=text(move || shop.connection.id.get().unwrap_or_default())
+            data-shop=text(move || shop.connection.id.get().unwrap_or_default())
             data-scene=text(move || stop.get().scene.name)
             data-play=text(move || playback.state().name())
             on:click=keys::blur_clicked_button
@@ -206,7 +206,7 @@ fn keep_address(Playback { shop, stop, .. }: Playback, by_hand: ByHand, what_if:
             (SUBJECT_KEY, subject.map(str::to_owned)),
             (TAB_KEY, what_if.is_listed().then(|| Tab::WhatIf.name().to_owned())),
             (IDEA_KEY, what_if.chosen()),
-            (SYSTEM_KEY, shop.connection.named_system.get()),
+            (SHOP_KEY, shop.connection.named_shop.get()),
             (PRESENT_KEY, shop.layout.is_presenting.get().then(|| "1".to_owned())),
         ];
         let own = optional.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?)));
@@ -239,7 +239,7 @@ fn sync_followers(playback: Playback, what_if: WhatIf) {
             player.is_paused().then(sentence),
             playback.play.with(|play| Some(play.number).filter(|number| *number != UNCONFIRMED)),
         );
-        let address = scene_address(SceneSpec::first(), vec![(SYSTEM_KEY.to_owned(), id)]);
+        let address = scene_address(SceneSpec::first(), vec![(SHOP_KEY.to_owned(), id)]);
         Some((
             address,
             ViewState { shown, picked, lit: Vec::from_iter(what_if.position()), ..ViewState::default() },

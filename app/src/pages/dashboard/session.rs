@@ -1,4 +1,4 @@
-//! Finds or starts the page's system, and follows its feed over lost connections.
+//! Finds or starts the page's shop, and follows its feed over lost connections.
 
 mod watching;
 
@@ -9,7 +9,7 @@ use model::shop::{Action, Frame, Status};
 
 use super::setup::{PageRequest, Setup};
 use super::state::{Phase, Shop, storage};
-use crate::client::systems::{self, TEACHER};
+use crate::client::shops::{self, TEACHER};
 use crate::client::transport::{Failure, Socket};
 use crate::platform::browser::sleep;
 use crate::words::client::{OTHER_VERSION, UNREACHABLE};
@@ -18,9 +18,9 @@ use crate::words::dashboard as words;
 /// The wait before the first attempt to reconnect; it doubles each time.
 const BACKOFF_MS: u32 = 250;
 const BACKOFF_MS_MAX: u32 = 4_000;
-/// Failed attempts in a row before the page gives up: about ten minutes, after which the server stops an unwatched system.
+/// Failed attempts in a row before the page gives up: about ten minutes, after which the server stops an unwatched shop.
 const ATTEMPTS_MAX: u32 = 150;
-/// The interval at which a guest polls for the teacher's system.
+/// The interval at which a guest polls for the teacher's shop.
 const POLL_INTERVAL_MS: u32 = 1_000;
 /// The most polls: about a day.
 const POLLS_MAX: u32 = 86_400;
@@ -38,19 +38,19 @@ pub fn page_attribute(name: &str) -> Option<String> {
     if cfg!(feature = "hydrate") { document().document_element()?.get_attribute(name) } else { None }
 }
 
-/// Connects the page to the system that its address and this browser call for.
+/// Connects the page to the shop that its address and this browser call for.
 pub fn open(shop: Shop, request: PageRequest, is_customer: bool) {
     let borrow = |key, is_used: bool| {
         storage::borrow_from_tab(key, move || shop.connection.started().filter(|_| is_used))
     };
-    let of_scenes = borrow(storage::TAB_SCENE_SYSTEM, shop.connection.is_for_scenes);
-    let of_dashboard = borrow(storage::TAB_SYSTEM, !shop.connection.is_for_scenes);
+    let of_scenes = borrow(storage::TAB_SCENE_SHOP, shop.connection.is_for_scenes);
+    let of_dashboard = borrow(storage::TAB_SHOP, !shop.connection.is_for_scenes);
     shop.connection.remember_started(if shop.connection.is_for_scenes { of_scenes } else { of_dashboard });
     if !is_customer {
         watching::keep_matching_view(shop.connection, shop.results, shop.layout);
     }
     spawn_local(async move {
-        let outcome = match request.system.as_deref() {
+        let outcome = match request.shop.as_deref() {
             Some(TEACHER) => watch_teacher(shop).await,
             Some(id) => watch(shop, id).await,
             None if is_customer && is_shared() => watch_teacher(shop).await,
@@ -62,7 +62,7 @@ pub fn open(shop: Shop, request: PageRequest, is_customer: bool) {
     });
 }
 
-/// Starts a system that this browser owns. A running system that it replaces is stopped once the new one exists.
+/// Starts a shop that this browser owns. A running shop that it replaces is stopped once the new one exists.
 pub fn start(shop: Shop, setup: Setup) {
     if shop.connection.phase.get_untracked() == Phase::Starting {
         return;
@@ -73,7 +73,7 @@ pub fn start(shop: Shop, setup: Setup) {
     spawn_local(async move {
         match create(shop, &setup, replaced).await {
             Ok(status) => {
-                shop.connection.forget_named_system();
+                shop.connection.forget_named_shop();
                 follow(shop, status, true).await;
             }
             Err(failure) => shop.cancel_start(before, failure.detail),
@@ -82,21 +82,21 @@ pub fn start(shop: Shop, setup: Setup) {
 }
 
 async fn create(shop: Shop, setup: &Setup, replaced: Option<String>) -> Result<Status, Failure> {
-    let status = systems::create(&setup.settings()).await?;
+    let status = shops::create(&setup.settings()).await?;
     shop.connection.remember_started(Some(status.id.clone()));
     if !shop.connection.is_for_scenes {
-        storage::set(storage::SYSTEM, &status.id);
+        storage::set(storage::SHOP, &status.id);
     }
     if let Some(id) = replaced {
         // If this fails, the server stops it when it has been unwatched for long enough.
-        spawn_local(async move { drop(systems::stop(&id).await) });
+        spawn_local(async move { drop(shops::stop(&id).await) });
     }
     Ok(status)
 }
 
-/// A system and whether this browser owns it, or nothing if there is no such system.
+/// A shop and whether this browser owns it, or nothing if there is no such shop.
 async fn find(id: &str) -> Result<Option<(Status, bool)>, Failure> {
-    match systems::find(id).await {
+    match shops::find(id).await {
         Ok((status, _)) if id == TEACHER => Box::pin(find(&status.id)).await,
         Ok(found) => Ok(Some(found)),
         Err(failure) if failure.is_missing() => Ok(None),
@@ -112,7 +112,7 @@ async fn watch(shop: Shop, id: &str) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Watches whichever system the teacher has used last, until the guest starts their own.
+/// Watches whichever shop the teacher has used last, until the guest starts their own.
 async fn watch_teacher(shop: Shop) -> Result<(), Failure> {
     let mut generation = shop.connection.generation();
     for _ in 0..POLLS_MAX {
@@ -120,7 +120,7 @@ async fn watch_teacher(shop: Shop) -> Result<(), Failure> {
             shop.connection.id.get_untracked().as_deref() == Some(id)
                 && shop.connection.phase.get_untracked() != Phase::Waiting
         };
-        let other = match systems::find(TEACHER).await {
+        let other = match shops::find(TEACHER).await {
             Ok((status, _)) if !is_followed(&status.id) => find(&status.id).await.unwrap_or_default(),
             Err(failure) if !failure.is_missing() && !failure.is_temporary() => return Err(failure),
             _ => None,
@@ -151,13 +151,13 @@ async fn find_own(id: Option<String>) -> Result<Option<Status>, Failure> {
     Ok(find(&id).await?.filter(|(_, is_owner)| *is_owner).map(|(status, _)| status))
 }
 
-/// Uses this tab's system. Another tab's is shared only if the address asks for nothing else, and never for scenes.
+/// Uses this tab's shop. Another tab's is shared only if the address asks for nothing else, and never for scenes.
 async fn reuse_or_start(shop: Shop, request: &PageRequest) -> Result<(), Failure> {
     let own = find_own(shop.connection.started()).await?;
     let mut shared = None;
     if !shop.connection.is_for_scenes {
         if own.is_none() {
-            shared = find_own(storage::get(storage::SYSTEM)).await?;
+            shared = find_own(storage::get(storage::SHOP)).await?;
         }
         if page_attribute("data-teachers-system").is_some()
             && let Some((teachers, is_owner)) = find(TEACHER).await?
@@ -165,7 +165,7 @@ async fn reuse_or_start(shop: Shop, request: &PageRequest) -> Result<(), Failure
             shop.connection.meet_teacher(is_owner);
             match is_owner {
                 _ if own.is_some() || shared.is_some() => {}
-                true => shared = (!systems::has_scene(&teachers.id).await).then_some(teachers),
+                true => shared = (!shops::has_scene(&teachers.id).await).then_some(teachers),
                 false => return watch_teacher(shop).await,
             }
         }
@@ -195,22 +195,22 @@ async fn reuse_or_start(shop: Shop, request: &PageRequest) -> Result<(), Failure
 
 /// Ends a sale that ran under another stock protection, since its result would be shown under the new one's name.
 async fn apply_settings(before: &Status, request: &PageRequest) -> Result<Status, Failure> {
-    let status = systems::patch(&before.id, &request.setup.patch()).await?;
+    let status = shops::patch(&before.id, &request.setup.patch()).await?;
     if status.sale.is_some() && status.protections.stock != before.protections.stock {
-        return systems::act(&status.id, &Action::EndSale {}).await;
+        return shops::act(&status.id, &Action::EndSale {}).await;
     }
     Ok(status)
 }
 
-/// Applies a system's feed until the system is gone or the page switches to another. Each connection begins with a
+/// Applies a shop's feed until the shop is gone or the page switches to another. Each connection begins with a
 /// snapshot, so a lost connection leaves no gap in the charts.
 async fn follow(shop: Shop, status: Status, is_owner: bool) {
     let (generation, id) = (shop.join(&status, is_owner), status.id.clone());
     let is_current = || shop.connection.generation() == generation;
-    let feed = systems::path(&id, shop.connection.feed_path());
-    // A system that the address names may be a program's, which counts on the rate that it has set.
+    let feed = shops::path(&id, shop.connection.feed_path());
+    // A shop that the address names may be a program's, which counts on the rate that it has set.
     let may_pause_traffic =
-        status.traffic.automatic || shop.connection.named_system.with_untracked(Option::is_none);
+        status.traffic.automatic || shop.connection.named_shop.with_untracked(Option::is_none);
     let mut attempts = 0;
     let reason = loop {
         if let Some(mut socket) = Socket::open(&feed) {
@@ -248,7 +248,7 @@ async fn follow(shop: Shop, status: Status, is_owner: bool) {
         shop.connection.begin_reconnect();
         sleep((BACKOFF_MS << attempts.min(8)).min(BACKOFF_MS_MAX)).await;
         attempts += 1;
-        match systems::find(&id).await {
+        match shops::find(&id).await {
             _ if !is_current() => return,
             Err(failure) if failure.is_missing() => break words::GONE.to_owned(),
             Err(failure) if !failure.is_temporary() => break failure.detail,

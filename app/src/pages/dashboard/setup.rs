@@ -1,4 +1,4 @@
-//! Reads a system's settings from the page's address and writes them back.
+//! Reads a shop's settings from the page's address and writes them back.
 
 use std::ops::RangeInclusive;
 
@@ -16,8 +16,8 @@ use crate::words::dashboard as words;
 pub const TRIGGER_KEY: &str = "trigger";
 /// Names the scene to show in place of the full dashboard.
 pub const SCENE_KEY: &str = "scene";
-/// Names the system to watch.
-pub const SYSTEM_KEY: &str = "system";
+/// Names the shop to watch.
+pub const SHOP_KEY: &str = "system";
 /// Opens the flash sale's panel.
 pub const SALE_KEY: &str = "sale";
 /// Opens the customer's view.
@@ -30,7 +30,7 @@ pub const RANDOM_FAULTS_KEY: &str = "random_faults";
 /// The keys of the engines, which are also their ports in the catalog.
 pub const PORTS: [&str; 3] = ["store", "broker", "locks"];
 
-/// All settings of a system.
+/// All settings of a shop.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Setup {
     pub protections: Protections,
@@ -49,7 +49,7 @@ impl Setup {
         Self { protections: status.protections, traffic: status.traffic, engine: status.engine.clone() }
     }
 
-    /// The patch that gives a running system these protections and this traffic.
+    /// The patch that gives a running shop these protections and this traffic.
     pub fn patch(&self) -> Patch {
         let mut patch = Patch::from(self.protections);
         patch.traffic.orders_per_s = Some(self.traffic.orders_per_s);
@@ -61,7 +61,7 @@ impl Setup {
         patch
     }
 
-    /// The body that creates such a system.
+    /// The body that creates such a shop.
     pub fn settings(&self) -> Settings {
         let Patch { protections, traffic, .. } = self.patch();
         Settings { protections, traffic, engine: self.engine.clone() }
@@ -118,11 +118,11 @@ impl Setup {
 pub struct PageRequest {
     /// The settings that the URL names, with defaults for the others.
     pub setup: Setup,
-    /// Whether it names a protection or a traffic setting. If not, a system that is reused keeps its own.
+    /// Whether it names a protection or a traffic setting. If not, a shop that is reused keeps its own.
     pub has_settings: bool,
-    /// Whether it names an engine. If not, a system on any engines is reused.
+    /// Whether it names an engine. If not, a shop on any engines is reused.
     pub has_engine: bool,
-    pub system: Option<String>,
+    pub shop: Option<String>,
     pub scene: Option<String>,
     pub wants_sale: bool,
     pub is_presenting: bool,
@@ -160,8 +160,8 @@ impl PageRequest {
             SALE_KEY => self.wants_sale = value != "0",
             PRESENT_KEY => self.is_presenting = true,
             // The id becomes part of a path.
-            SYSTEM_KEY if is_id(value) => self.system = Some(value.to_owned()),
-            SYSTEM_KEY => return Err(words::AN_ID.to_owned()),
+            SHOP_KEY if is_id(value) => self.shop = Some(value.to_owned()),
+            SHOP_KEY => return Err(words::AN_ID.to_owned()),
             TRIGGER_KEY if triggers::named(value).is_none() => return Err(words::A_TRIGGER.to_owned()),
             port if PORTS.contains(&port) => {
                 self.setup.set_engine(port, value.to_owned());

@@ -72,7 +72,7 @@ impl Shop {
         }
     }
 
-    /// Switches the page to a system whose feed is about to open, and returns the new generation.
+    /// Switches the page to a shop whose feed is about to open, and returns the new generation.
     pub fn join(self, status: &Status, is_owner: bool) -> u64 {
         self.connection.join(status.id.clone(), is_owner);
         self.results.play.set(None);

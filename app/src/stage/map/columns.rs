@@ -43,7 +43,7 @@ impl Column {
         Self::Storage,
     ];
 
-    /// Returns the system whose outage makes this column unreachable.
+    /// Returns the shop whose outage makes this column unreachable.
     pub(super) fn port(self) -> Option<OutageTarget> {
         match self {
             Self::Outbox | Self::Storage => Some(OutageTarget::Database),

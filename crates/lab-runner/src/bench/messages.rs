@@ -121,7 +121,7 @@ impl Tools {
     }
 
     /// Publishes messages side by side, and returns those that the broker has confirmed. This step injects no faults
-    /// and has several calls in flight, so only a standing system may take it.
+    /// and has several calls in flight, so only a standing shop may take it.
     pub async fn publish_together<'a>(&mut self, messages: &[&'a Message]) -> Result<Vec<&'a Message>, Halt> {
         let mut in_flight = FuturesUnordered::new();
         for &message in messages {

@@ -1,4 +1,4 @@
-//! Sets up the benches of a standing system, and adds steps for actors that bring their own SQL and outlive any failure.
+//! Sets up the benches of a standing shop, and adds steps for actors that bring their own SQL and outlive any failure.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,7 +23,7 @@ use crate::schedule::message::LockEffect;
 use crate::schedule::quiet::IdleDetector;
 use crate::schedule::turn::Turn;
 
-/// The settings of a standing system's benches. They run live and inject no faults.
+/// The settings of a standing shop's benches. They run live and inject no faults.
 pub struct StandingSettings {
     /// The names of the engines below.
     pub engines: Engines,
@@ -186,7 +186,7 @@ impl Tools {
         if self.database.is_connected() {
             self.database.disconnect().break_off().await;
             let draft = self.draft(Event::CutOff(CutOff { port: OutageTarget::Database }));
-            // It fails only when the system stops.
+            // It fails only when the shop stops.
             let _ = self.submit_entry(draft, LockEffect::Nothing, None).await;
         }
         self.open_session().await.unwrap_or(false)

@@ -115,7 +115,7 @@ impl Recorder {
         Self { entries, state: Arc::default(), clock: Clock::default(), live, entries_max: ENTRIES_MAX }
     }
 
-    /// Creates a live recorder for a system that runs without end. Its reader must drop old entries.
+    /// Creates a live recorder for a shop that runs without end. Its reader must drop old entries.
     pub fn open_ended(entries: mpsc::Sender<Entry>) -> Self {
         Self { entries_max: u64::MAX, ..Self::new(entries, true) }
     }

@@ -38,7 +38,7 @@ impl Sweeper {
         };
         closing
             .run_until_cancelled(async {
-                tokio::join!(sweeping, self.keep_locks(), self.drop_ended_systems(), self.keep_nodes())
+                tokio::join!(sweeping, self.keep_locks(), self.drop_ended_shops(), self.keep_nodes())
             })
             .await;
     }
@@ -47,15 +47,15 @@ impl Sweeper {
         let Some(database) = &self.postgres else { return };
         loop {
             tokio::time::sleep(RESTORE_EVERY).await;
-            database.restore_system_locks().await;
+            database.restore_shop_locks().await;
         }
     }
 
-    async fn drop_ended_systems(&self) {
+    async fn drop_ended_shops(&self) {
         let Some(database) = &self.postgres else { return };
         loop {
             tokio::time::sleep(RESTORE_EVERY).await;
-            if let Err(error) = database.drop_ended_systems().await {
+            if let Err(error) = database.drop_ended_shops().await {
                 tracing::debug!(%error, "the schemas of ended systems were not dropped yet");
             }
         }

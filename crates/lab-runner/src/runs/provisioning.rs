@@ -130,7 +130,7 @@ impl Provisioner {
         let (wanted, most) = (connections(spec), u64::from(database.connections_of_actors_max(is_by_hand)));
         if wanted > most {
             let kind = if is_by_hand { "a manual run" } else { "a run" };
-            let systems = match database.system_connections() {
+            let shops = match database.shop_connections() {
                 0 => String::new(),
                 reserved => {
                     format!(" Dashboard systems have reserved {reserved}; deleting one frees its share.")
@@ -138,7 +138,7 @@ impl Provisioner {
             };
             let sentence = format!(
                 "The actors of this run need {wanted} of PostgreSQL's connections, and {kind} can have {most} here. \
-                 Ask for fewer actors, or raise max_connections, or the limit of the role or the database.{systems}"
+                 Ask for fewer actors, or raise max_connections, or the limit of the role or the database.{shops}"
             );
             return Err(StartError::missing(STORE, sentence));
         }
@@ -248,7 +248,7 @@ impl Provisioner {
         Ok(Arc::new(opened.map_err(|error| StartError::unreachable(error.into_sentence()))?))
     }
 
-    /// A database for a standing system, which never waits long for connections.
+    /// A database for a standing shop, which never waits long for connections.
     pub(crate) async fn standing_ground(
         &self,
         id: &str,

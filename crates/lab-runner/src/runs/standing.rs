@@ -1,4 +1,4 @@
-//! Provides a dashboard system with its database, lock service and broker.
+//! Provides a dashboard shop with its database, lock service and broker.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,15 +14,15 @@ use crate::backends::locks::LockService;
 use crate::backends::store::RunDatabase;
 use crate::backends::store::postgres::{Database, PostgresRunDatabase};
 
-/// How long a new system waits for connections that runs or a stopping system are using.
+/// How long a new shop waits for connections that runs or a stopping shop are using.
 const CONNECTIONS_WAIT_MAX: Duration = Duration::from_secs(2);
 
 /// The same for a comparison, which waits in the background.
 const SCRATCH_WAIT_MAX: Duration = Duration::from_secs(15);
 
-/// One system's share of the engines.
+/// One shop's share of the engines.
 pub struct StandingEngines {
-    /// The system's own database, which starts without tables. On PostgreSQL its connections can be cut.
+    /// The shop's own database, which starts without tables. On PostgreSQL its connections can be cut.
     pub ground: Arc<dyn RunDatabase>,
     /// `None` where leases are a table of that database.
     pub locks: Option<Arc<dyn LockService>>,
@@ -45,16 +45,16 @@ impl StandingEngines {
     }
 }
 
-/// Reserves connections for a system's actors, and creates its schema.
+/// Reserves connections for a shop's actors, and creates its schema.
 pub(super) async fn open_on_postgres(
     database: &Database,
     id: &str,
     actors: u64,
 ) -> Result<Arc<dyn RunDatabase>, StartError> {
     database.answers().await.map_err(|error| StartError::unreachable(error.to_string()))?;
-    let reserved = tokio::time::timeout(CONNECTIONS_WAIT_MAX, database.reserve_for_system(actors)).await;
-    let reserved = reserved.ok().flatten().ok_or_else(|| StartError::Full(database.why_no_system(actors)))?;
-    let opened = PostgresRunDatabase::open_for_system(database, id, reserved).await;
+    let reserved = tokio::time::timeout(CONNECTIONS_WAIT_MAX, database.reserve_for_shop(actors)).await;
+    let reserved = reserved.ok().flatten().ok_or_else(|| StartError::Full(database.why_no_shop(actors)))?;
+    let opened = PostgresRunDatabase::open_for_shop(database, id, reserved).await;
     Ok(Arc::new(opened.map_err(|error| StartError::unreachable(error.into_sentence()))?))
 }
 
@@ -68,12 +68,12 @@ async fn open_scratch_on_postgres(
     let sentence = "Too few of PostgreSQL's connections are free for a comparison. Wait for runs to end, delete \
                     another system, or raise max_connections.";
     let reserved = reserved.ok().flatten().ok_or_else(|| StartError::Full(sentence.into()))?;
-    let opened = PostgresRunDatabase::open_for_system(database, id, reserved).await;
+    let opened = PostgresRunDatabase::open_for_shop(database, id, reserved).await;
     Ok(Arc::new(opened.map_err(|error| StartError::unreachable(error.into_sentence()))?))
 }
 
 impl Lab {
-    /// Provides the named engines for a system with this many connections and leases of this length.
+    /// Provides the named engines for a shop with this many connections and leases of this length.
     pub async fn standing_engines(
         &self,
         id: &str,

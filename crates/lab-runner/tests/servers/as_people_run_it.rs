@@ -6,43 +6,43 @@ use lab_runner::backends::store::postgres::Database;
 use model::shop::{Action, OrderRequest};
 use model::spec::InjectedFault;
 use serde_json::{Value, json};
-use shop::{System, SystemError};
+use shop::{Shop, ShopError};
 
 use crate::harness::{eventually, interruption, is_full_tier, run_holding, spec};
 use crate::profile::{Profile, count, has_schema, lock_on, schema_of, settled, terminate_owner, trigger};
 
-/// Places an order as soon as the system takes one, and waits until it has shipped.
-async fn assert_works(system: &System) {
-    eventually("an order is placed", async || system.order(OrderRequest::default(), None).await.ok()).await;
-    let sample = settled(system).await.sample;
+/// Places an order as soon as the shop takes one, and waits until it has shipped.
+async fn assert_works(shop: &Shop) {
+    eventually("an order is placed", async || shop.order(OrderRequest::default(), None).await.ok()).await;
+    let sample = settled(shop).await.sample;
     assert_eq!(sample.anomalies.total(), 0, "{sample:#?}");
-    let shipments = system.table("shipments", None, 100).await.expect("the shipments");
+    let shipments = shop.table("shipments", None, 100).await.expect("the shipments");
     let not_shipped = sample.gauges.dead_letters + sample.counters.compensations;
     assert_eq!(shipments.rows.len() as u64 + not_shipped, sample.counters.orders);
 }
 
 /// Brings about what a trigger of this kind needs.
-async fn prepare(system: &System, kind: &str) {
+async fn prepare(shop: &Shop, kind: &str) {
     let stock = match kind {
         "pause-holder" => "distributed-lock",
         "hot-key" => "single-writer",
         "deliver" => {
             return eventually("three events are held", async || {
-                (system.held().events.len() == 3).then_some(())
+                (shop.held().events.len() == 3).then_some(())
             })
             .await;
         }
         _ => return,
     };
     let patch = serde_json::from_value(json!({ "protections": { "stock": stock } })).expect("a patch");
-    system.change(patch).await.expect("the protection is switched");
+    shop.change(patch).await.expect("the protection is switched");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn every_trigger_works() {
     let mut profile = Profile::start().await;
-    let system = profile.try_system().await.expect("a system");
+    let shop = profile.try_shop().await.expect("a system");
     let plain = |kind: &str| vec![json!({ "kind": kind })];
     let aimed = |kind: &str, target: &str| json!({ "kind": kind, "target": target });
     let deliver = json!({ "kind": "deliver", "event": "order-1.3" });
@@ -67,14 +67,14 @@ async fn every_trigger_works() {
     assert_eq!(fired, Action::KINDS.iter().copied().collect());
     for round in rounds {
         for action in round {
-            prepare(&system, action["kind"].as_str().expect("a kind")).await;
-            trigger(&system, action).await;
+            prepare(&shop, action["kind"].as_str().expect("a kind")).await;
+            trigger(&shop, action).await;
         }
-        assert_works(&system).await;
+        assert_works(&shop).await;
         profile.assert_neighbours_survive().await;
     }
-    system.stop().await;
-    assert!(!has_schema(&mut profile.admin, &schema_of(&system)).await);
+    shop.stop().await;
+    assert!(!has_schema(&mut profile.admin, &schema_of(&shop)).await);
     profile.assert_neighbours_survive().await;
 }
 
@@ -126,18 +126,18 @@ async fn every_kind_of_fault_works() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "slow: ./dev test full rust"]
-async fn five_systems_and_a_run_fit() {
+async fn five_shops_and_a_run_fit() {
     let mut profile = Profile::start().await;
-    assert_eq!(Database::reach(&profile.url).await.expect("the database").systems_max(), 5);
-    let mut systems = Vec::new();
+    assert_eq!(Database::reach(&profile.url).await.expect("the database").shops_max(), 5);
+    let mut shops = Vec::new();
     for _ in 0..5 {
-        systems.push(profile.try_system().await.expect("a system"));
+        shops.push(profile.try_shop().await.expect("a system"));
     }
-    for system in &systems {
-        assert_works(system).await;
+    for shop in &shops {
+        assert_works(shop).await;
     }
-    let Err(SystemError::Limit(refusal)) = profile.try_system().await else { panic!("a sixth is refused") };
-    assert!(refusal.contains(&format!("needs {} ", Database::SYSTEM_CONNECTIONS)), "{refusal}");
+    let Err(ShopError::Limit(refusal)) = profile.try_shop().await else { panic!("a sixth is refused") };
+    assert!(refusal.contains(&format!("needs {} ", Database::SHOP_CONNECTIONS)), "{refusal}");
     let run = |buyers: u64| {
         json!({
             "strategy": "row-lock", "engine": { "store": "postgres" }, "schedule": { "kind": "live" },
@@ -147,22 +147,22 @@ async fn five_systems_and_a_run_fit() {
     run_holding(&profile.lab, run(11)).await;
     let refusal = profile.lab.start(spec(&profile.lab, run(12))).await.expect_err("it would wait for ever");
     assert!(refusal.to_string().contains("systems have reserved 75"), "{refusal}");
-    systems.pop().expect("a system").stop().await;
-    systems.push(profile.try_system().await.expect("the connections are free again"));
+    shops.pop().expect("a system").stop().await;
+    shops.push(profile.try_shop().await.expect("the connections are free again"));
     profile.assert_neighbours_survive().await;
 }
 
-/// Cuts a system off, loses its lock, and lets a second process sweep. The fast tier loses only the lock's connection,
+/// Cuts a shop off, loses its lock, and lets a second process sweep. The fast tier loses only the lock's connection,
 /// and the full tier also restarts the server.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs PostgreSQL: ./dev test"]
-async fn a_system_outlasts_losing_its_lock() {
+async fn a_shop_outlasts_losing_its_lock() {
     let mut profile = Profile::start().await;
-    let system = profile.try_system().await.expect("a system");
-    let schema = schema_of(&system);
-    assert_works(&system).await;
+    let shop = profile.try_shop().await.expect("a system");
+    let schema = schema_of(&shop);
+    assert_works(&shop).await;
     for restarts in [false, true].into_iter().filter(|restarts| !restarts || is_full_tier()) {
-        trigger(&system, json!({ "kind": "cut", "target": "database" })).await;
+        trigger(&shop, json!({ "kind": "cut", "target": "database" })).await;
         if restarts {
             profile.restart().await;
         } else {
@@ -177,15 +177,15 @@ async fn a_system_outlasts_losing_its_lock() {
         for _ in 0..3 {
             other_process.drop_leftovers().await.expect("a sweep");
         }
-        trigger(&system, json!({ "kind": "restore", "target": "database" })).await;
-        assert_works(&system).await;
+        trigger(&shop, json!({ "kind": "restore", "target": "database" })).await;
+        assert_works(&shop).await;
     }
     if is_full_tier() {
-        // Without a cut, the system still remembers its backends from before the restart.
+        // Without a cut, the shop still remembers its backends from before the restart.
         profile.restart().await;
-        trigger(&system, json!({ "kind": "cut", "target": "database" })).await;
-        trigger(&system, json!({ "kind": "restore", "target": "database" })).await;
-        assert_works(&system).await;
+        trigger(&shop, json!({ "kind": "cut", "target": "database" })).await;
+        trigger(&shop, json!({ "kind": "restore", "target": "database" })).await;
+        assert_works(&shop).await;
     }
     profile.assert_neighbours_survive().await;
 }

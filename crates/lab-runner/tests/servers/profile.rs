@@ -7,7 +7,7 @@ use lab_runner::backends::store::postgres::resolve_url;
 use lab_runner::{Lab, Priority};
 use model::shop::Status;
 use serde_json::{Value, json};
-use shop::{System, Systems};
+use shop::{Shop, Shops};
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use tempfile::TempDir;
 
@@ -18,7 +18,7 @@ const NEIGHBOURS: usize = 8;
 
 pub(crate) struct Profile {
     pub lab: Lab,
-    pub systems: Systems,
+    pub shops: Shops,
     /// The URL that the lab uses.
     pub url: String,
     /// A superuser's connection to the lab's database.
@@ -61,9 +61,9 @@ impl Profile {
         }
         let url = format!("postgres://app:secret@127.0.0.1:{}/interleave", server.port);
         let (lab, data) = open(&url).await.expect("the lab opens");
-        let (systems, admin) = (Systems::new(lab.clone()), connect_admin(&server).await);
+        let (shops, admin) = (Shops::new(lab.clone()), connect_admin(&server).await);
         let mut profile =
-            Self { lab, systems, url, admin, neighbours: Vec::new(), _folders: [certificates, data], server };
+            Self { lab, shops, url, admin, neighbours: Vec::new(), _folders: [certificates, data], server };
         profile.connect_neighbours().await;
         for neighbour in &mut profile.neighbours[..2] {
             execute(neighbour, "create table invoices as select 42::bigint as total").await;
@@ -95,10 +95,10 @@ impl Profile {
         }
     }
 
-    /// Starts a system on PostgreSQL, without background traffic.
-    pub(crate) async fn try_system(&self) -> Result<System, shop::SystemError> {
+    /// Starts a shop on PostgreSQL, without background traffic.
+    pub(crate) async fn try_shop(&self) -> Result<Shop, shop::ShopError> {
         let settings = json!({ "engine": { "store": "postgres" }, "traffic": { "orders_per_s": 0 } });
-        self.systems.start(serde_json::from_value(settings).expect("settings"), Priority::InTurn).await
+        self.shops.start(serde_json::from_value(settings).expect("settings"), Priority::InTurn).await
     }
 }
 
@@ -106,20 +106,20 @@ async fn connect_admin(server: &Server) -> PgConnection {
     connect(&format!("postgres://{}@127.0.0.1:{}/interleave", server.login(), server.port)).await
 }
 
-pub(crate) async fn trigger(system: &System, action: Value) {
-    let accepted = system.trigger(serde_json::from_value(action.clone()).expect("an action")).await;
+pub(crate) async fn trigger(shop: &Shop, action: Value) {
+    let accepted = shop.trigger(serde_json::from_value(action.clone()).expect("an action")).await;
     accepted.unwrap_or_else(|error| panic!("{action}: {error}"));
 }
 
-/// Waits until the system is connected and has no work left.
-pub(crate) async fn settled(system: &System) -> Status {
+/// Waits until the shop is connected and has no work left.
+pub(crate) async fn settled(shop: &Shop) -> Status {
     let is_settled = |status: &Status| status.idle && status.down.unreachable.is_empty();
-    eventually("the system is idle", async || Some(system.report()).filter(is_settled)).await
+    eventually("the system is idle", async || Some(shop.report()).filter(is_settled)).await
 }
 
-/// Returns the name of a system's schema.
-pub(crate) fn schema_of(system: &System) -> String {
-    format!("interleave_run_{}", system.id().replace('-', ""))
+/// Returns the name of a shop's schema.
+pub(crate) fn schema_of(shop: &Shop) -> String {
+    format!("interleave_run_{}", shop.id().replace('-', ""))
 }
 
 /// Returns the `from` clause that finds the granted advisory lock on a schema's name.

@@ -8,7 +8,7 @@ use crate::harness::eventually;
 use crate::profile::{connect, count, execute, has_schema, terminate_owner};
 
 const RUN_MARK: &str = "Interleave''s mark: runs may make and drop schemas in this database.";
-const SYSTEM_MARK: &str = "Interleave''s mark: the tables of one dashboard system.";
+const SHOP_MARK: &str = "Interleave''s mark: the tables of one dashboard system.";
 
 /// Creates a database on the shared server, where no other test sweeps. It goes with the cluster.
 async fn own_database() -> (Database, PgConnection) {
@@ -49,10 +49,10 @@ async fn an_open_run_is_safe_without_its_lock() {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
-async fn a_system_goes_after_three_sweeps_in_a_row() {
+async fn a_shop_goes_after_three_sweeps_in_a_row() {
     let (database, mut admin) = own_database().await;
     let schema = "interleave_run_system";
-    leave_behind(&mut admin, schema, SYSTEM_MARK).await;
+    leave_behind(&mut admin, schema, SHOP_MARK).await;
     for (is_locked, survives) in [(false, true), (true, true), (false, true), (false, true), (false, false)] {
         let lock = format!("select pg_advisory_lock(hashtextextended('{schema}', 0))");
         execute(&mut admin, if is_locked { &lock } else { "select pg_advisory_unlock_all()" }).await;
@@ -79,11 +79,11 @@ async fn other_peoples_objects_survive() {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
-async fn a_system_that_may_be_asleep_stays_for_a_day() {
+async fn a_shop_that_may_be_asleep_stays_for_a_day() {
     let (database, mut admin) = own_database().await;
     let now = std::time::UNIX_EPOCH.elapsed().expect("a clock").as_secs();
     for (schema, hours) in [("interleave_run_asleep", 23), ("interleave_run_dead", 25)] {
-        let mark = format!(r#"{SYSTEM_MARK} {{"at_s":{}}}"#, now - hours * 3_600);
+        let mark = format!(r#"{SHOP_MARK} {{"at_s":{}}}"#, now - hours * 3_600);
         leave_behind(&mut admin, schema, &mark).await;
     }
     for _ in 0..3 {

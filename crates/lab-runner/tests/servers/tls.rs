@@ -29,7 +29,7 @@ const CASES: &[(&str, &str)] = &[
     ("localhost?sslmode=require&sslrootcert={WRONG}", ""),
     ("localhost?sslrootcert={CA}", ""),
     ("localhost?sslrootcert={WRONG}", ""),
-    // The system trusts the server's CA, but the user has named another.
+    // The shop trusts the server's CA, but the user has named another.
     ("localhost?sslmode=verify-ca&sslrootcert={WRONG}", "SSL_CERT_FILE={CA}"),
     ("localhost?hostaddr=127.0.0.1&sslmode=verify-full&sslrootcert={CA}", ""),
     ("db.invalid?hostaddr=127.0.0.1&sslmode=verify-full&sslrootcert={CA}", ""),

@@ -5,7 +5,7 @@ use std::time::Duration;
 use lab_runner::backends::locks::LockService;
 use lab_runner::backends::locks::zookeeper::ZooKeeper;
 use lab_runner::{Config, Lab, Priority};
-use shop::Systems;
+use shop::Shops;
 use uuid::Uuid;
 use zookeeper_client::{Acls, Client, CreateMode};
 
@@ -49,12 +49,12 @@ async fn a_lost_owner_node_is_restored() {
     let cluster = test_support::ZOOKEEPER.url();
     let (observer, folder) = (Client::connect(&cluster).await.expect("a session"), folder());
     let config = Config { data: folder.path().to_owned(), zookeeper: Some(cluster), ..Config::default() };
-    let systems = Systems::new(Lab::open(config).await.expect("the lab opens"));
+    let shops = Shops::new(Lab::open(config).await.expect("the lab opens"));
     let settings = serde_json::from_str(r#"{ "engine": { "locks": "zookeeper" } }"#).expect("settings");
-    let system = systems.start(settings, Priority::InTurn).await.expect("a system");
-    let owner = format!("/interleave/{}/.owner", system.id());
+    let shop = shops.start(settings, Priority::InTurn).await.expect("a system");
+    let owner = format!("/interleave/{}/.owner", shop.id());
     observer.delete(&owner, None).await.expect("the node exists");
     eventually("the node is back", async || observer.check_stat(&owner).await.expect("it answers")).await;
-    system.stop().await;
+    shop.stop().await;
     assert!(observer.check_stat(&owner).await.expect("it answers").is_none());
 }

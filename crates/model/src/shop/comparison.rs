@@ -20,14 +20,14 @@ pub const CONTENDED: u64 = 1;
 pub const WORKLOADS: [u64; 2] = [SPREAD, CONTENDED];
 /// The simulated payment check, in milliseconds. Orders mostly wait, so the processor's speed matters little.
 pub const CHECK_MS: u64 = 80;
-/// A system keeps this many of its comparisons.
+/// A shop keeps this many of its comparisons.
 pub const KEPT: usize = 10;
 
 /// A comparison, as far as it has come.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemComparison"))]
 pub struct Comparison {
-    /// The comparison's number in its system, from 1.
+    /// The comparison's number in its shop, from 1.
     pub id: u64,
     /// Whether the comparison has ended, with all rows or with an error.
     pub finished: bool,

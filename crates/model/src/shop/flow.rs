@@ -31,7 +31,7 @@ pub enum MarkKind {
 pub struct FlowMark {
     /// The kind of step that this mark records.
     pub kind: MarkKind,
-    /// Milliseconds since the system was created.
+    /// Milliseconds since the shop was created.
     pub at_ms: u64,
     /// The order. For an anomaly of the stock, it is the last that overwrote the row, if that is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]

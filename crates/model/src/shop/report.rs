@@ -38,13 +38,13 @@ pub const RANDOM_CUT: &str = "random-cut";
 pub const RANDOM_RESTORE: &str = "random-restore";
 
 named! {
-    /// The state of a system.
+    /// The state of a shop.
     State as "SystemState" {
-        /// The system runs, and all its engines answer.
+        /// The shop runs, and all its engines answer.
         Running = "running",
-        /// The system runs, but an engine is cut off or does not answer.
+        /// The shop runs, but an engine is cut off or does not answer.
         Degraded = "degraded",
-        /// The system was stopped, and its tables are gone.
+        /// The shop was stopped, and its tables are gone.
         Stopped = "stopped",
     }
 }
@@ -256,7 +256,7 @@ pub struct Latency {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemSample"))]
 pub struct Sample {
-    /// Milliseconds since the system was created.
+    /// Milliseconds since the shop was created.
     pub at_ms: u64,
     /// The totals since the start or the last reset.
     pub counters: Counters,
@@ -268,7 +268,7 @@ pub struct Sample {
     pub latency: Latency,
 }
 
-/// The parts of a system that are down at the moment.
+/// The parts of a shop that are down at the moment.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemDown"))]
 pub struct Down {
@@ -312,11 +312,11 @@ pub struct EngineNames {
     pub locks: String,
 }
 
-/// Everything about a system at one moment.
+/// Everything about a shop at one moment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemStatus"))]
 pub struct Status {
-    /// The system's id.
+    /// The shop's id.
     pub id: String,
     /// Whether it is running, degraded or stopped.
     pub state: State,
@@ -362,7 +362,7 @@ pub struct Status {
 }
 
 impl Status {
-    /// The status of a system with the default settings, in which nothing has happened.
+    /// The status of a shop with the default settings, in which nothing has happened.
     pub fn new(id: String) -> Self {
         Self {
             id,
@@ -401,7 +401,7 @@ impl Status {
 pub struct Notice {
     /// The notice's number, from 1. An anomaly's evidence has the same.
     pub id: u64,
-    /// Milliseconds since the system was created.
+    /// Milliseconds since the shop was created.
     pub at_ms: u64,
     /// The notice's subject.
     pub kind: NoticeKind,
@@ -449,7 +449,7 @@ pub struct Rows {
     pub next: Option<u64>,
 }
 
-/// One message of a system's websocket feed.
+/// One message of a shop's websocket feed.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemFrame"))]
 #[serde(tag = "type", rename_all = "kebab-case")]
@@ -477,7 +477,7 @@ pub enum Frame {
     },
     /// A notice.
     Event(Notice),
-    /// The system has stopped; nothing follows.
+    /// The shop has stopped; nothing follows.
     Stopped {
         /// The reason, as a sentence.
         reason: String,

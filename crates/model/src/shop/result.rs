@@ -37,7 +37,7 @@ pub fn order_of_row(table: &str, row: &TableRow) -> Option<u64> {
 pub struct Accepted {
     /// The number of the trigger's result. Its notice on the feed has the same id.
     pub action: u64,
-    /// The system's status.
+    /// The shop's status.
     #[serde(flatten)]
     pub status: Status,
 }

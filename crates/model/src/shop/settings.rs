@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
-/// Background orders a second. The upper end also limits the sum over all systems.
+/// Background orders a second. The upper end also limits the sum over all shops.
 pub const ORDERS_PER_S: RangeInclusive<u64> = 0..=2_000;
 /// The wait between reading the stock and writing it, in milliseconds.
 pub const PAYMENT_CHECK_MS: RangeInclusive<u64> = 0..=2_000;
@@ -366,7 +366,7 @@ impl PartialEq for Traffic {
 }
 
 impl Traffic {
-    /// The load of a new system.
+    /// The load of a new shop.
     pub const DEFAULT: Self = Self {
         orders_per_s: 20,
         automatic: true,
@@ -427,7 +427,7 @@ fn present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<O
     Option::deserialize(deserializer).map(Some)
 }
 
-/// The engines that a system runs on, named as in a spec.
+/// The engines that a shop runs on, named as in a spec.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemEngines"))]
 #[serde(default, deny_unknown_fields)]
@@ -446,7 +446,7 @@ impl Default for Engines {
     }
 }
 
-/// The body that creates a system. Everything is optional.
+/// The body that creates a shop. Everything is optional.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemSettings"))]
 #[serde(default, deny_unknown_fields)]
@@ -459,7 +459,7 @@ pub struct Settings {
     pub engine: Engines,
 }
 
-/// The body that changes a running system.
+/// The body that changes a running shop.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemPatch"))]
 #[serde(default, deny_unknown_fields)]

@@ -89,7 +89,7 @@ pub struct Need {
 }
 
 impl Need {
-    /// The patch that makes the setting; `None` for an engine, which only a new system can have.
+    /// The patch that makes the setting; `None` for an engine, which only a new shop can have.
     pub fn patch(self) -> Option<ProtectionsPatch> {
         ProtectionsPatch::of(Protection::named(self.setting)?, self.value)
     }

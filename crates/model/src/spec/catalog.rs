@@ -44,7 +44,7 @@ pub struct Catalog {
     pub lessons: Vec<Lesson>,
 }
 
-/// A lab: one way in which a system loses or corrupts data.
+/// A lab: one way in which a shop loses or corrupts data.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct LabCard {

@@ -31,7 +31,7 @@ impl Clause {
     /// Describes an entry of a run; `None` for an entry that explanations never mention.
     pub fn of(entry: &Entry, spec: &Spec) -> Option<Self> {
         let by_actor = || on_rows(entry).or_else(|| on_messages(entry)).or_else(|| failure(entry));
-        by_system(entry, spec).or_else(|| Some(Self::new(actor_of(entry), by_actor()?)))
+        by_shop(entry, spec).or_else(|| Some(Self::new(actor_of(entry), by_actor()?)))
     }
 }
 
@@ -56,7 +56,7 @@ pub(super) fn name(row: &RowRef) -> String {
 }
 
 /// Describes an action of the database, the broker or the network.
-fn by_system(entry: &Entry, spec: &Spec) -> Option<Clause> {
+fn by_shop(entry: &Entry, spec: &Spec) -> Option<Clause> {
     let actor = actor_of(entry);
     let broker = |predicate: String| Clause::new("the broker", predicate);
     Some(match &entry.event {

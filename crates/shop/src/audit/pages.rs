@@ -10,7 +10,7 @@ use model::spec::names::{INBOX, ORDERS, OUTBOX, STOCK};
 use super::stock::StockAudit;
 use crate::schema::{LAST_VERSION, count, event_id, order_of, query, text};
 use crate::tables::unavailable;
-use crate::{Inspector, Products, Progress, ShopNetwork, SystemError, validation};
+use crate::{Inspector, Products, Progress, ShopNetwork, ShopError, validation};
 use lab_runner::backends::broker::{Broker, DeadLetter};
 use lab_runner::bench::integer;
 
@@ -45,7 +45,7 @@ impl Pages<'_> {
         filter: &RowFilter,
         before: Option<u64>,
         limit: u64,
-    ) -> Result<MarkedRows, SystemError> {
+    ) -> Result<MarkedRows, ShopError> {
         let (orders, product) = (filter.order_id.map(|id| vec![id]), filter.product.as_deref());
         let mut selection = Selection { orders, product, wrong_products: None };
         if filter.is_wrong && table == STOCK {
@@ -66,7 +66,7 @@ impl Pages<'_> {
         &self,
         table: &str,
         orders: &[u64],
-    ) -> Result<MarkedRows, SystemError> {
+    ) -> Result<MarkedRows, ShopError> {
         let selection = Selection { orders: Some(orders.to_vec()), ..Selection::default() };
         self.read(table, &selection, None, TABLE_ROWS_MAX).await
     }
@@ -77,10 +77,10 @@ impl Pages<'_> {
         selection: &Selection<'_>,
         before: Option<u64>,
         limit: u64,
-    ) -> Result<MarkedRows, SystemError> {
+    ) -> Result<MarkedRows, ShopError> {
         let Some((key, columns)) = shape(table) else {
             let (name, all) = (validation::echo(table), TABLES.join(", "));
-            return Err(SystemError::NoSuchTable(format!(
+            return Err(ShopError::NoSuchTable(format!(
                 "There is no table {name}; the tables are {all}, {LEASES}."
             )));
         };
@@ -129,7 +129,7 @@ impl Pages<'_> {
         &self,
         selection: &Selection<'_>,
         before: u64,
-    ) -> Result<Vec<(u64, TableRow)>, SystemError> {
+    ) -> Result<Vec<(u64, TableRow)>, ShopError> {
         let letters = self.network.dead_letters().await.map_err(unavailable)?;
         let mut rows: Vec<_> = letters.iter().filter_map(dead_letter_row).collect();
         rows.retain(|(id, _)| *id < before && selection.orders.as_ref().is_none_or(|it| it.contains(id)));

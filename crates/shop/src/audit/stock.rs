@@ -9,7 +9,7 @@ use model::shop::{Anomalies, AnomalyKind, Finding, FlowRow};
 use crate::products::LOW_UNITS;
 use crate::schema::{count, query, text};
 use crate::tables::unavailable;
-use crate::{Audit, Inspector, Products, SystemError};
+use crate::{Audit, Inspector, Products, ShopError};
 use lab_runner::backends::store::BackendError;
 use lab_runner::bench::integer;
 
@@ -80,7 +80,7 @@ struct Account {
     covered: u64,
     /// The level at the last audit.
     level: Level,
-    /// The lost updates and oversold units in the system's totals.
+    /// The lost updates and oversold units in the shop's totals.
     totals: (u64, u64),
     /// The highest totals that were announced. Lost updates can fall again, by a later stale write.
     announced: (u64, u64),
@@ -306,7 +306,7 @@ impl Account {
 impl StockAudit {
     /// One product's level now, including its pruned orders. Only counted orders are pruned, and none is counted while
     /// the audit is borrowed.
-    pub(super) async fn level(&mut self, inspector: &Inspector, product: &str) -> Result<Level, SystemError> {
+    pub(super) async fn level(&mut self, inspector: &Inspector, product: &str) -> Result<Level, ShopError> {
         let select = "select amount, supplied, returned, \
                       (select count(*) from orders where product = $1 and id > $2) as recent \
                       from stock where product = $1";

@@ -3,7 +3,7 @@
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
-use crate::SystemError;
+use crate::ShopError;
 use lab_runner::runs::Priority;
 
 #[derive(Default)]
@@ -20,11 +20,11 @@ struct Admitted {
 
 impl Admission {
     /// Admits a comparison, which keeps its place until `ended` is cancelled: by itself, or for the teacher.
-    pub(super) fn admit(&self, rank: Priority, ended: CancellationToken) -> Result<(), SystemError> {
+    pub(super) fn admit(&self, rank: Priority, ended: CancellationToken) -> Result<(), ShopError> {
         let mut newest = self.newest.lock();
         if let Some(running) = newest.as_ref().filter(|it| !it.ended.is_cancelled()) {
             if rank != Priority::First || running.rank == Priority::First {
-                return Err(SystemError::Busy(
+                return Err(ShopError::Busy(
                     "A comparison is already running on this server; try again in half a minute.".into(),
                 ));
             }

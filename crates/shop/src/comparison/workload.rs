@@ -23,7 +23,7 @@ use crate::schema::{count, query};
 use crate::state::{Resources, SERVICE_CONNECTIONS, Parts};
 use crate::tables::unavailable;
 use crate::{
-    Feed, Inspector, Inventory, Journal, OrderService, Registry, ShopNetwork, Switches, SystemError, Tasks,
+    Feed, Inspector, Inventory, Journal, OrderService, Registry, ShopNetwork, Switches, ShopError, Tasks,
     Tempo, Wiring,
 };
 use lab_runner::StartError;
@@ -35,7 +35,7 @@ const UNITS: u64 = 1_000_000;
 /// How often the journal is read and the current row is updated.
 const COUNT_EVERY: Duration = Duration::from_millis(50);
 
-/// A shop with tables and locks of its own, on the engines of a system.
+/// A shop with tables and locks of its own, on the engines of a shop.
 pub(super) struct ScratchShop {
     resources: Resources,
     parts: Parts,
@@ -43,7 +43,7 @@ pub(super) struct ScratchShop {
 }
 
 impl ScratchShop {
-    pub(super) async fn open(registry: &Registry, engines: &Engines) -> Result<Self, SystemError> {
+    pub(super) async fn open(registry: &Registry, engines: &Engines) -> Result<Self, ShopError> {
         let (id, lease) = (Uuid::now_v7().to_string(), Duration::from_millis(registry.lease_ms));
         let Engines { store, locks, .. } = engines.clone();
         let engine_names = model::spec::Engines { store, locks, broker: Engines::default().broker };
@@ -51,7 +51,7 @@ impl ScratchShop {
         let switches = Arc::new(Switches::new(Protections::ON, traffic));
         let resources = Resources {
             engines: registry.lab.scratch_engines(&id, &engine_names, CONNECTIONS, lease).await?,
-            system_id: id,
+            shop_id: id,
             shops: AtomicU64::new(0),
             engine_names,
             tempo: Arc::new(Tempo::new(switches.clone())),
@@ -74,7 +74,7 @@ impl ScratchShop {
         &mut self,
         row_time: Duration,
         comparison: &Mutex<Comparison>,
-    ) -> Result<(), SystemError> {
+    ) -> Result<(), ShopError> {
         self.workload.measure_all(row_time, comparison).await?;
         if self.resources.engines.locks.as_ref().is_some_and(|locks| locks.was_interrupted()) {
             return Err(voided_by("A connection to the lock service failed"));
@@ -117,7 +117,7 @@ impl Workload {
         &mut self,
         row_time: Duration,
         comparison: &Mutex<Comparison>,
-    ) -> Result<(), SystemError> {
+    ) -> Result<(), ShopError> {
         for name in REGULAR {
             let product = self.inventory.regular_product(name).await?;
             self.inventory.restock(&product, UNITS).await?;
@@ -144,7 +144,7 @@ impl Workload {
         row: Measurement,
         row_time: Duration,
         show: impl Fn(Measurement),
-    ) -> Result<Tally, SystemError> {
+    ) -> Result<Tally, ShopError> {
         let protections = Protections::ON.with_stock(row.stock);
         self.switches.switch(protections, self.switches.traffic(), &*self.network.topic).await?;
         let start_us = self.journal.now_us();
@@ -172,7 +172,7 @@ impl Workload {
     }
 
     /// Checks the journal's count against the stock table: a rate means nothing if updates were lost.
-    async fn check_units_taken(&self, orders: u64) -> Result<(), SystemError> {
+    async fn check_units_taken(&self, orders: u64) -> Result<(), ShopError> {
         let select = query("select supplied - amount as taken from stock", []);
         let stock = self.inspector.run(select).await.map_err(unavailable)?;
         let taken: u64 = stock.iter().map(|product| count(product, "taken")).sum();
@@ -183,8 +183,8 @@ impl Workload {
     }
 }
 
-fn voided_by(failure: &str) -> SystemError {
-    SystemError::Unavailable(format!("{failure}, so this measurement is void. Measure again."))
+fn voided_by(failure: &str) -> ShopError {
+    ShopError::Unavailable(format!("{failure}, so this measurement is void. Measure again."))
 }
 
 /// One client, which orders at least once, and then until `end_us`.
@@ -193,12 +193,12 @@ async fn keep_ordering(
     journal: Arc<Journal>,
     product: &'static str,
     end_us: u64,
-) -> Result<(), SystemError> {
+) -> Result<(), ShopError> {
     loop {
         let body = OrderRequest { product: Some(product.into()), ..OrderRequest::default() };
         match orders.order(&orders.request(body, None).await?).await {
             // The journal counts both.
-            Ok(_) | Err(SystemError::OutOfRetries(_)) => {}
+            Ok(_) | Err(ShopError::OutOfRetries(_)) => {}
             Err(error) => return Err(error),
         }
         if journal.now_us() >= end_us {

@@ -8,12 +8,12 @@ use model::shop::{Action, Process};
 use crate::intake::Intake;
 use crate::orders::placement::Overlap;
 use crate::schema::{CANCELLED, LAST_VERSION, status};
-use crate::{Request, System, SystemError, TargetedFault};
+use crate::{Request, Shop, ShopError, TargetedFault};
 
 /// Places one purchase after the other, so that only a strike's orders race for the stock. No purchase waits for the
 /// events of an earlier one, so the strikes take their time together.
-pub(super) async fn place(system: &System, case: &Case, plan: &Plan) -> Result<(), SystemError> {
-    let parts = system.parts();
+pub(super) async fn place(shop: &Shop, case: &Case, plan: &Plan) -> Result<(), ShopError> {
+    let parts = shop.parts();
     for purchase in &plan.purchases {
         let mut request = parts.orders().own_request(Some(purchase.product)).await?;
         match (purchase.kind, &case.fault) {
@@ -36,7 +36,7 @@ pub(super) async fn place(system: &System, case: &Case, plan: &Plan) -> Result<(
 }
 
 /// Lets both orders read the stock before either writes it.
-async fn race(intake: &Intake, requests: [Request; 2]) -> Result<(), SystemError> {
+async fn race(intake: &Intake, requests: [Request; 2]) -> Result<(), ShopError> {
     let overlap = Some(Arc::new(Overlap::new(requests.len(), 0)));
     let [first, second] = requests.map(|request| Request { overlap: overlap.clone(), ..request });
     tokio::try_join!(intake.place(first), intake.place(second)).map(drop)

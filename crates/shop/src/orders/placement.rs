@@ -13,7 +13,7 @@ use super::{actor, event};
 use crate::protections::{Permit, idempotency_key};
 use crate::schema::{locking, looked, order_name, query, row, status, stored, text};
 use crate::workers::{Worker, recover};
-use crate::{OrderService, Pinned, Point, Request, SystemError, protections};
+use crate::{OrderService, Pinned, Point, Request, ShopError, protections};
 use lab_runner::backends::store::StatementResult;
 use lab_runner::bench::{Bench, Halt, integer};
 
@@ -31,7 +31,7 @@ pub(crate) enum Attempt {
     KeyTaken,
     SoldOut,
     Conflict,
-    Failed(SystemError),
+    Failed(ShopError),
 }
 
 /// One request on its way to an order.
@@ -105,27 +105,27 @@ impl<'a> Placement<'a> {
         self.worker = None;
     }
 
-    pub(crate) async fn run(&mut self) -> Result<OrderPlaced, SystemError> {
+    pub(crate) async fn run(&mut self) -> Result<OrderPlaced, ShopError> {
         let response = self.respond().await;
         self.permit = None;
         response
     }
 
-    async fn respond(&mut self) -> Result<OrderPlaced, SystemError> {
+    async fn respond(&mut self) -> Result<OrderPlaced, ShopError> {
         let product = self.request.product.row.key.to_string();
         if let Some(response) = idempotency_key::stored_response(self).await {
             return response;
         }
         if let Some(sentence) = self.request.not_on_sale {
-            return Err(SystemError::SoldOut(sentence.into()));
+            return Err(ShopError::SoldOut(sentence.into()));
         }
         loop {
             let refusal = match self.try_once().await {
                 Attempt::Placed => return Ok(OrderPlaced { id: self.id, product, replayed: false }),
                 Attempt::Failed(error) => return Err(error),
                 Attempt::Conflict if self.back_off().await => continue,
-                Attempt::SoldOut => SystemError::SoldOut(format!("{product} is sold out.")),
-                Attempt::Conflict | Attempt::KeyTaken => SystemError::OutOfRetries(format!(
+                Attempt::SoldOut => ShopError::SoldOut(format!("{product} is sold out.")),
+                Attempt::Conflict | Attempt::KeyTaken => ShopError::OutOfRetries(format!(
                     "The order for {product} failed in each of {} attempts; try again.",
                     self.attempt
                 )),

@@ -7,7 +7,7 @@ use crate::health::LOCKS;
 use crate::orders::placement::{Attempt, Placement, Write};
 use crate::schema::{counter, locking, text};
 use crate::workers::recover;
-use crate::{Point, SystemError};
+use crate::{Point, ShopError};
 use lab_runner::backends::store::StatementResult;
 use lab_runner::bench::{Bench, Halt, Lease};
 
@@ -42,7 +42,7 @@ pub(super) async fn acquire(
         Err(Halt::Broken(error)) if locks.has_lock_service => {
             locks.health.report(LOCKS, Some(error.to_string()));
             let sentence = format!("The lock service does not answer: {error}");
-            Ok(Err(Attempt::Failed(SystemError::Unavailable(sentence))))
+            Ok(Err(Attempt::Failed(ShopError::Unavailable(sentence))))
         }
         Err(halt) => Err(halt),
     }

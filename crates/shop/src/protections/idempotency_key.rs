@@ -3,7 +3,7 @@
 use model::journal::event::{Effect, Event, Fields};
 use model::shop::{OrderPlaced, Requests};
 
-use crate::SystemError;
+use crate::ShopError;
 use crate::orders::placement::Placement;
 use crate::schema::{REQUESTS, count, locking, query, row, stored, text};
 use lab_runner::bench::{Halt, Isolation, integer};
@@ -19,7 +19,7 @@ fn fingerprint(order: &Placement<'_>) -> String {
 }
 
 /// The response to an earlier request with the same key.
-pub(crate) async fn stored_response(order: &mut Placement<'_>) -> Option<Result<OrderPlaced, SystemError>> {
+pub(crate) async fn stored_response(order: &mut Placement<'_>) -> Option<Result<OrderPlaced, ShopError>> {
     let key = key(order)?;
     let select = "select r.order_id, r.request, o.product from requests r join orders o on o.id = r.order_id \
                       where r.id = $1";
@@ -27,7 +27,7 @@ pub(crate) async fn stored_response(order: &mut Placement<'_>) -> Option<Result<
     let found = found.records.first()?;
     let id = count(found, "order_id");
     if found.text("request") != fingerprint(order) {
-        return Some(Err(SystemError::KeyReused(format!(
+        return Some(Err(ShopError::KeyReused(format!(
             "This Idempotency-Key placed order {id} with a different body. Send the same body, or a new key."
         ))));
     }

@@ -9,7 +9,7 @@ use model::shop::{WRITERS, writer_of};
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
 use crate::orders::placement::{Attempt, Placement, Write};
-use crate::{Journal, Mark, Product, SystemError};
+use crate::{Journal, Mark, Product, ShopError};
 use lab_runner::bench::Halt;
 
 /// A writer refuses orders beyond this many, so that a hot key leaves room in the service for the other writers.
@@ -44,11 +44,11 @@ impl Writers {
     }
 
     /// Refuses a new order whose writer is full.
-    pub(crate) fn check_room(&self, product: &str) -> Result<(), SystemError> {
+    pub(crate) fn check_room(&self, product: &str) -> Result<(), ShopError> {
         if self.0[usize::from(writer_of(product))].backlog.load(Ordering::Relaxed) < WRITER_BACKLOG_MAX {
             return Ok(());
         }
-        Err(SystemError::Busy(format!(
+        Err(ShopError::Busy(format!(
             "The writer of {product} is full: it queues at most {WRITER_BACKLOG_MAX} orders. Try again shortly."
         )))
     }

@@ -12,7 +12,7 @@ use super::buyers::{Buyers, Failure, HeldBuyer};
 use super::upkeep::Upkeep;
 use super::{Command, Races, Reply};
 use crate::products::SCARCE_UNITS;
-use crate::{Breakpoints, Feed, Journal, OrderService, Progress, Request, Switches, SystemError, Wiring};
+use crate::{Breakpoints, Feed, Journal, OrderService, Progress, Request, Switches, ShopError, Wiring};
 
 /// How often a race that waits for the user renews its locks.
 const RENEW_EVERY: Duration = Duration::from_millis(250);
@@ -33,7 +33,7 @@ pub(crate) struct Runner {
 
 impl Runner {
     /// Fails while another race runs.
-    pub(crate) fn new(wiring: &Wiring) -> Result<Self, SystemError> {
+    pub(crate) fn new(wiring: &Wiring) -> Result<Self, ShopError> {
         let Wiring { races, breakpoints, switches, progress, journal, feed, .. } = wiring.clone();
         let (commands, upkeep) = (races.open()?, Upkeep::new(wiring));
         Ok(Self { commands, caller: None, upkeep, races, breakpoints, switches, progress, journal, feed })
@@ -119,7 +119,7 @@ impl Runner {
             }
             _ => format!("Buyer {number} is done; step buyer {rival}."),
         };
-        self.answer(Err(SystemError::NotNow(refusal)));
+        self.answer(Err(ShopError::NotNow(refusal)));
         Ok(())
     }
 
@@ -139,7 +139,7 @@ impl Runner {
         }
     }
 
-    fn answer(&mut self, answer: Result<u64, SystemError>) {
+    fn answer(&mut self, answer: Result<u64, ShopError>) {
         if let Some(caller) = self.caller.take() {
             // The caller may have hung up.
             let _ = caller.send(answer);

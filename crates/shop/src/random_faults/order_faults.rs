@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use super::random_below;
 use crate::orders::placement::Overlap;
 use crate::triggers::lose_response;
-use crate::{Journal, OrderService, Progress, Request, SystemError, TargetedFault, Wiring};
+use crate::{Journal, OrderService, Progress, Request, ShopError, TargetedFault, Wiring};
 
 /// The cards of the deck from which faults are drawn, with their numbers. Unlike dice, a deck leaves no long gap between
 /// two faults of one kind. It lasts for 20 orders, which is a second of the default traffic.
@@ -76,7 +76,7 @@ impl OrderFaults {
         }
     }
 
-    pub(crate) async fn strike(&self, fault: OrderFault, request: Request) -> Result<(), SystemError> {
+    pub(crate) async fn strike(&self, fault: OrderFault, request: Request) -> Result<(), ShopError> {
         match fault {
             OrderFault::Contention => self.contend(request).await,
             OrderFault::LostResponse => {
@@ -109,7 +109,7 @@ impl OrderFaults {
     }
 
     /// Places a burst of two orders.
-    async fn contend(&self, first: Request) -> Result<(), SystemError> {
+    async fn contend(&self, first: Request) -> Result<(), ShopError> {
         let product = first.product.clone();
         let second = self.orders.own_request(Some(product.row.key.as_str())).await?;
         let _no_restock = product.orders.read().await;

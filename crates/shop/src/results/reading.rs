@@ -9,7 +9,7 @@ use super::record::Record;
 use crate::audit::Level;
 use crate::meter::Meter;
 use crate::progress::OrderState;
-use crate::{Audit, Feed, Journal, Results, SystemError};
+use crate::{Audit, Feed, Journal, Results, ShopError};
 
 /// A result has the rows of this many orders: all those of the largest burst.
 const ORDERS_READ_MAX: usize = 64;
@@ -71,7 +71,7 @@ impl Results {
         journal: &Journal,
         feed: &Feed,
         counted_up_to: u64,
-    ) -> Result<(), SystemError> {
+    ) -> Result<(), ShopError> {
         let due = |record: &mut Record| {
             record.follow(&self.progress);
             record.due(counted_up_to)
@@ -113,7 +113,7 @@ impl Results {
         action: u64,
         product: Option<&str>,
         before: Option<Level>,
-    ) -> Result<(), SystemError> {
+    ) -> Result<(), ShopError> {
         let filter = product.map(RowFilter::of_product).unwrap_or_default();
         let mut page = audit.pages().page(STOCK, &filter, None, TABLE_ROWS_MAX).await?;
         let mut rise = (0, 0);

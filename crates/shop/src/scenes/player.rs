@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep};
 
 use super::code;
 use crate::PARTITIONS;
-use crate::SystemError;
+use crate::ShopError;
 use crate::health::engine_in_words;
 use crate::network::partition_of;
 use crate::schema::{LAST_VERSION, order_name};
@@ -45,7 +45,7 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
     }
 
     /// Plays a side until the audit has judged all its orders. The last trigger gets the traces of them all.
-    pub(crate) async fn play(&mut self, side: &SideSpec) -> Result<Vec<Pressed>, SystemError> {
+    pub(crate) async fn play(&mut self, side: &SideSpec) -> Result<Vec<Pressed>, ShopError> {
         let mut pressed = Vec::new();
         for action in side.presses {
             pressed.push(self.press(action, side.adds_order && pressed.is_empty()).await?);
@@ -58,15 +58,15 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
     }
 
     /// Presses one trigger, and waits until its orders have come as far as they can.
-    pub(crate) async fn press(&mut self, action: &Action, adds_order: bool) -> Result<Pressed, SystemError> {
+    pub(crate) async fn press(&mut self, action: &Action, adds_order: bool) -> Result<Pressed, ShopError> {
         let parts = self.parts.clone();
         let number = self.during(parts.trigger(action.clone())).await?;
         self.follow(number, adds_order).await
     }
 
     /// Follows a trigger that was pressed.
-    pub(crate) async fn follow(&mut self, number: u64, adds_order: bool) -> Result<Pressed, SystemError> {
-        self.results.push(self.parts.results().get(number).ok_or(SystemError::Stopped)?);
+    pub(crate) async fn follow(&mut self, number: u64, adds_order: bool) -> Result<Pressed, ShopError> {
+        self.results.push(self.parts.results().get(number).ok_or(ShopError::Stopped)?);
         if adds_order {
             self.add_order().await?;
         }
@@ -74,13 +74,13 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
     }
 
     /// Checks that a side has ended as its texts say, and returns its code.
-    pub(crate) async fn conclude(self, scene: &SceneSpec, side: &SideSpec) -> Result<Listing, SystemError> {
-        let verdict = self.results.last().ok_or(SystemError::Stopped)?;
+    pub(crate) async fn conclude(self, scene: &SceneSpec, side: &SideSpec) -> Result<Listing, ShopError> {
+        let verdict = self.results.last().ok_or(ShopError::Stopped)?;
         if let Some(error) = self.results.iter().find_map(|result| result.error.clone()) {
-            return Err(SystemError::Unavailable(error));
+            return Err(ShopError::Unavailable(error));
         }
         if self.results.iter().any(|result| result.counters.refused > 0) {
-            return Err(SystemError::Unavailable(
+            return Err(ShopError::Unavailable(
                 "The shop refused an order of the scene. Play it again.".into(),
             ));
         }
@@ -93,13 +93,13 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
             }
             sleep(LOOK_EVERY).await;
         }
-        Err(SystemError::Unavailable(
+        Err(ShopError::Unavailable(
             "The scene did not go as described; the machine may be too busy. Play it again.".into(),
         ))
     }
 
     /// Places an ordinary order behind that of the latest trigger. One stock row accounts for both.
-    async fn add_order(&mut self) -> Result<(), SystemError> {
+    async fn add_order(&mut self) -> Result<(), ShopError> {
         let is_held_up = |trace: &Trace| {
             is_written(trace) && trace.steps.iter().any(|step| step.kind == StepKind::PublishFailed)
         };
@@ -127,8 +127,8 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
     /// Waits for a call to the shop, and shows the progress meanwhile.
     async fn during<T>(
         &mut self,
-        call: impl Future<Output = Result<T, SystemError>>,
-    ) -> Result<T, SystemError> {
+        call: impl Future<Output = Result<T, ShopError>>,
+    ) -> Result<T, ShopError> {
         tokio::select! {
             biased;
             outcome = call => outcome,
@@ -136,11 +136,11 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
         }
     }
 
-    async fn until<T>(&mut self, found: impl Fn(&Self) -> Option<T>) -> Result<T, SystemError> {
+    async fn until<T>(&mut self, found: impl Fn(&Self) -> Option<T>) -> Result<T, ShopError> {
         loop {
             // The results first, so that one that has settled has all its steps.
             for result in &mut self.results {
-                *result = self.parts.results().get(result.action).ok_or(SystemError::Stopped)?;
+                *result = self.parts.results().get(result.action).ok_or(ShopError::Stopped)?;
             }
             self.traces = self.parts.journal().tracer().of_triggers();
             (self.show)(&self.results, &self.traces);
@@ -153,9 +153,9 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
     }
 
     /// Gives up on a shop that has stopped, has lost an engine, or is too slow.
-    fn check_shop(&mut self) -> Result<(), SystemError> {
+    fn check_shop(&mut self) -> Result<(), ShopError> {
         if self.parts.is_closed() {
-            return Err(SystemError::Stopped);
+            return Err(ShopError::Stopped);
         }
         let mut silent = self.parts.down().unreachable;
         for result in &self.results {
@@ -167,7 +167,7 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
         match silent.first_key_value() {
             None => self.engines_answered = Instant::now(),
             Some((engine, error)) if has_refusal || self.engines_answered.elapsed() > SILENCE_MAX => {
-                return Err(SystemError::Unavailable(format!(
+                return Err(ShopError::Unavailable(format!(
                     "The {} is down: {error}",
                     engine_in_words(engine)
                 )));
@@ -175,7 +175,7 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
             Some(_) => {}
         }
         if self.began.elapsed() > PLAY_MAX {
-            return Err(SystemError::Unavailable(format!(
+            return Err(ShopError::Unavailable(format!(
                 "The scene did not end within {} s. An engine may be down, or the machine too busy.",
                 PLAY_MAX.as_secs()
             )));

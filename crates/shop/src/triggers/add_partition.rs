@@ -11,7 +11,7 @@ use super::{Strike, Turn};
 use crate::network::partition_of;
 use crate::schema::{LAST_VERSION, order_name};
 use crate::{
-    Breakpoints, Health, Journal, Mark, PARTITIONS, Point, Progress, Request, ShopNetwork, SystemError,
+    Breakpoints, Health, Journal, Mark, PARTITIONS, Point, Progress, Request, ShopNetwork, ShopError,
     Wiring,
 };
 
@@ -22,7 +22,7 @@ const EVENT_LOOK_EVERY: Duration = Duration::from_millis(10);
 const HASH_SCALE: u64 = 100;
 const PAID: u8 = 2;
 
-pub(crate) fn strike(turn: Turn, key_move: KeyMove) -> Result<Strike, SystemError> {
+pub(crate) fn strike(turn: Turn, key_move: KeyMove) -> Result<Strike, ShopError> {
     key_move.check()?;
     Ok(Strike::new("Partition added: keys move", |press| async move {
         let _alone = turn.lock().await;
@@ -30,7 +30,7 @@ pub(crate) fn strike(turn: Turn, key_move: KeyMove) -> Result<Strike, SystemErro
         key_move.check()?;
         // Before a consumer is held back, because Kafka's rebalance needs them all.
         let added = key_move.network.topic.add_partition().await;
-        let partitions = added.map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
+        let partitions = added.map_err(|error| ShopError::Unavailable(error.into_sentence()))?;
         let moved = key_move.run(&press, partitions).await;
         // The publishers use the new partition even if the order has failed.
         key_move.network.set_partitions(partitions);
@@ -53,16 +53,16 @@ impl KeyMove {
         Self { network, health, progress, breakpoints, journal }
     }
 
-    fn check(&self) -> Result<(), SystemError> {
+    fn check(&self) -> Result<(), ShopError> {
         let topic = &self.network.topic;
         if !topic.abilities().adds_partitions {
-            return Err(SystemError::NotNow(format!(
+            return Err(ShopError::NotNow(format!(
                 "{} cannot add a partition; choose another engine.broker.",
                 topic.version()
             )));
         }
         if topic.partitions() >= PARTITIONS_MAX {
-            return Err(SystemError::NotNow(format!(
+            return Err(ShopError::NotNow(format!(
                 "The topic has {PARTITIONS_MAX} partitions, the most that it may; reset the shop first."
             )));
         }
@@ -70,7 +70,7 @@ impl KeyMove {
     }
 
     /// Places an order whose key moves to the last of `partitions`, and tells the publishers of that one between two events.
-    async fn run(&self, press: &Press, partitions: u64) -> Result<(), SystemError> {
+    async fn run(&self, press: &Press, partitions: u64) -> Result<(), ShopError> {
         let (request, to) = (press.request(None).await?, partitions - 1);
         let old_partition = |id| partition_of(&order_name(id), partitions - 1);
         let changes_consumer = |id| {
@@ -97,11 +97,11 @@ impl KeyMove {
     }
 
     /// Waits for a fact, and gives up in an outage.
-    async fn until(&self, holds: impl Fn() -> bool) -> Result<(), SystemError> {
+    async fn until(&self, holds: impl Fn() -> bool) -> Result<(), ShopError> {
         let began = Instant::now();
         while !holds() {
             if self.health.check_links().is_err() || began.elapsed() > EVENT_WAIT_MAX {
-                return Err(SystemError::Unavailable(
+                return Err(ShopError::Unavailable(
                     "The partition was added, but an outage or a backlog held up the order's events.".into(),
                 ));
             }

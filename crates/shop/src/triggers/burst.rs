@@ -10,7 +10,7 @@ use super::press::Press;
 use super::{Strike, misrouted};
 use crate::orders::placement::Overlap;
 use crate::validation::within;
-use crate::{Inventory, Journal, Request, SystemError};
+use crate::{Inventory, Journal, Request, ShopError};
 
 /// A burst's wait between read and write is at least this, so that its overlap shows in the evidence.
 const BURST_PAYMENT_CHECK_MIN: Duration = Duration::from_millis(20);
@@ -19,7 +19,7 @@ pub(crate) fn strike(
     action: Action,
     inventory: Arc<Inventory>,
     journal: Arc<Journal>,
-) -> Result<Strike, SystemError> {
+) -> Result<Strike, ShopError> {
     let Action::Burst { clients } = action else { return Err(misrouted(&action)) };
     within("clients", clients, BURST_CLIENTS)?;
     let clients = clients.unwrap_or(BURST_CLIENTS_DEFAULT);

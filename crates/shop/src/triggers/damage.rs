@@ -7,7 +7,7 @@ use model::spec::names::ORDERS;
 
 use crate::audit::Reopened;
 use crate::reader::Reader;
-use crate::{Audit, ORDERS_KEPT, SystemError};
+use crate::{Audit, ORDERS_KEPT, ShopError};
 
 /// An order whose events are on their way gets this long to settle.
 pub(crate) const SETTLE_WAIT_MAX: Duration = Duration::from_secs(2);
@@ -28,7 +28,7 @@ pub(crate) fn orders_of(rows: &[TableRow]) -> Vec<u64> {
 }
 
 /// Runs a check twice, and keeps the rows that have stayed although their orders have settled.
-pub(super) async fn find(kind: AnomalyKind, reader: &Reader, audit: &Audit) -> Result<Damage, SystemError> {
+pub(super) async fn find(kind: AnomalyKind, reader: &Reader, audit: &Audit) -> Result<Damage, ShopError> {
     let check = kind.check();
     let suspects = orders_of(&reader.rows(check.sql, check.columns, ROWS_MAX).await?.rows);
     audit.until_judged(&suspects, SETTLE_WAIT_MAX).await;

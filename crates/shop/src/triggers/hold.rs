@@ -8,7 +8,7 @@ use model::shop::Action;
 use tokio::time::{sleep, timeout};
 
 use crate::{
-    Health, Journal, Messaging, OrderService, Progress, Results, SystemError, TargetedFault, Tasks, Wiring,
+    Health, Journal, Messaging, OrderService, Progress, Results, ShopError, TargetedFault, Tasks, Wiring,
 };
 
 /// How long a hold's caller waits for the order's events. The hold then goes on without the caller.
@@ -36,7 +36,7 @@ impl Holds {
     }
 
     /// Runs a `hold`, a `deliver` or a `release` to its end, even if the caller hangs up.
-    pub(super) async fn act(self, action: Action) -> Result<u64, SystemError> {
+    pub(super) async fn act(self, action: Action) -> Result<u64, ShopError> {
         let acting = self.tasks.clone().spawn(async move {
             let number = self.carry_out(action).await?;
             // So that the trace has the delivery when the call returns.
@@ -45,12 +45,12 @@ impl Holds {
         });
         match acting.await {
             Ok(Some(number)) => number,
-            _ => Err(SystemError::Unavailable("The system was reset or stopped during this action.".into())),
+            _ => Err(ShopError::Unavailable("The system was reset or stopped during this action.".into())),
         }
     }
 
     /// Carries out an action, and returns the number of its result. A delivery returns its hold's number.
-    async fn carry_out(&self, action: Action) -> Result<u64, SystemError> {
+    async fn carry_out(&self, action: Action) -> Result<u64, ShopError> {
         match action {
             Action::Hold {} => self.hold(TargetedFault::Hold).await,
             Action::HoldDeclined {} => self.hold(TargetedFault::DeclinePayment).await,
@@ -66,7 +66,7 @@ impl Holds {
         }
     }
 
-    async fn hold(&self, fault: TargetedFault) -> Result<u64, SystemError> {
+    async fn hold(&self, fault: TargetedFault) -> Result<u64, ShopError> {
         self.health.check_links()?;
         let number = self.messaging.begin_hold()?;
         if fault == TargetedFault::DeclinePayment {
@@ -94,12 +94,12 @@ impl Holds {
         timeout(ARRIVAL_WAIT_MAX, filled).await.unwrap_or(Ok(number))
     }
 
-    async fn deliver(&self, event: &str, keep: bool) -> Result<u64, SystemError> {
+    async fn deliver(&self, event: &str, keep: bool) -> Result<u64, ShopError> {
         self.health.check_links()?;
         let (action, handled) = self.messaging.deliver_held(event, keep)?;
         match timeout(HANDLING_WAIT_MAX, handled).await {
             Ok(Ok(())) => Ok(action),
-            _ => Err(SystemError::Unavailable(format!(
+            _ => Err(ShopError::Unavailable(format!(
                 "The event {event} is on its way, but no consumer has handled it within {} s.",
                 HANDLING_WAIT_MAX.as_secs()
             ))),

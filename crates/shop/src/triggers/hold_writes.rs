@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use super::Strike;
 use crate::race::Runner;
-use crate::{Inventory, SystemError, Wiring};
+use crate::{Inventory, ShopError, Wiring};
 
-pub(crate) fn strike(wiring: &Wiring, inventory: Arc<Inventory>) -> Result<Strike, SystemError> {
+pub(crate) fn strike(wiring: &Wiring, inventory: Arc<Inventory>) -> Result<Strike, ShopError> {
     let (mut runner, results) = (Runner::new(wiring)?, wiring.results.clone());
     Ok(Strike::new("Hold writes: two buyers wait for you", |press| async move {
         let mut name = inventory.reserve_scarce().await;

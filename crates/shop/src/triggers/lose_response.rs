@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::Strike;
-use crate::{Journal, Mark, OrderService, Request, SystemError};
+use crate::{Journal, Mark, OrderService, Request, ShopError};
 
 pub(super) fn strike(journal: Arc<Journal>) -> Strike {
     Strike::new("Response lost; the customer retries", |press| async move {
@@ -18,7 +18,7 @@ pub(crate) async fn order_unanswered(
     orders: &Arc<OrderService>,
     journal: &Journal,
     request: &Request,
-) -> Result<(), SystemError> {
+) -> Result<(), ShopError> {
     let first = orders.order(request).await?;
     journal.mark(first.id, Mark::ResponseLost).await;
     Ok(())

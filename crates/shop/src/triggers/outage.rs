@@ -6,7 +6,7 @@ use model::shop::Link;
 
 use super::Strike;
 use super::press::Press;
-use crate::{Health, Inspector, Results, ShopNetwork, SystemError, TargetedFault, Wiring};
+use crate::{Health, Inspector, Results, ShopNetwork, ShopError, TargetedFault, Wiring};
 
 pub(super) fn cut(link: Link, links: Links) -> Strike {
     let work = move |press| async move { links.cut(link, &press).await };
@@ -35,7 +35,7 @@ impl Links {
         Self { network, inspector, health, results }
     }
 
-    async fn cut(&self, link: Link, press: &Press) -> Result<(), SystemError> {
+    async fn cut(&self, link: Link, press: &Press) -> Result<(), ShopError> {
         self.health.set_cut(link, true);
         if link == Link::Broker {
             self.network.set_cut(true);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tokio::sync::Notify;
 
 use super::Strike;
-use crate::{Breakpoints, Inventory, OrderService, Point, Progress, Request, SystemError};
+use crate::{Breakpoints, Inventory, OrderService, Point, Progress, Request, ShopError};
 
 pub(crate) fn strike(
     inventory: Arc<Inventory>,
@@ -29,7 +29,7 @@ async fn race(
     progress: &Progress,
     breakpoints: &Breakpoints,
     [mut holder, mut successor]: [Request; 2],
-) -> Result<(), SystemError> {
+) -> Result<(), ShopError> {
     let pause = breakpoints.set(*holder.id.insert(progress.begin(None)), Point::AfterLeasedRead);
     let start = breakpoints.set(*successor.id.insert(progress.begin(None)), Point::BeforeLease);
     let holder_ended = Notify::new();

@@ -4,14 +4,14 @@ use model::shop::Ordering;
 
 use super::Strike;
 use crate::schema::LAST_VERSION;
-use crate::{ShopNetwork, SystemError, TargetedFault};
+use crate::{ShopNetwork, ShopError, TargetedFault};
 
 /// A poison message is refused while this many dead letters wait.
 const DEAD_LETTERS_MAX: u64 = 1_000;
 
-pub(crate) fn strike(network: &ShopNetwork) -> Result<Strike, SystemError> {
+pub(crate) fn strike(network: &ShopNetwork) -> Result<Strike, ShopError> {
     if network.dead_letter_count() >= DEAD_LETTERS_MAX {
-        return Err(SystemError::NotNow(format!(
+        return Err(ShopError::NotNow(format!(
             "{DEAD_LETTERS_MAX} dead letters wait, the most that may; redrive them first."
         )));
     }

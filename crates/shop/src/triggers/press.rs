@@ -7,7 +7,7 @@ use tokio::time::sleep;
 
 use super::check_settings;
 use crate::workers::RECONNECT_EVERY;
-use crate::{Audit, OrderService, Request, Results, Switches, SystemError, TargetedFault, Wiring};
+use crate::{Audit, OrderService, Request, Results, Switches, ShopError, TargetedFault, Wiring};
 
 /// One use of a trigger.
 pub(super) struct Press {
@@ -38,22 +38,22 @@ impl Press {
     }
 
     /// Refuses a trigger that has lost a setting while it waited for its turn.
-    pub(crate) fn check_settings(&self) -> Result<(), SystemError> {
+    pub(crate) fn check_settings(&self) -> Result<(), ShopError> {
         check_settings(&self.action, &self.switches, &self.engines)
     }
 
     /// Places one order with a fault aimed at it, and returns the order's id.
-    pub(super) async fn aim(&self, fault: Option<TargetedFault>) -> Result<u64, SystemError> {
+    pub(super) async fn aim(&self, fault: Option<TargetedFault>) -> Result<u64, ShopError> {
         self.orders.aim(self.number, fault).await
     }
 
     /// A request of this trigger, for one product or for any regular one.
-    pub(super) async fn request(&self, product: Option<&str>) -> Result<Request, SystemError> {
+    pub(super) async fn request(&self, product: Option<&str>) -> Result<Request, ShopError> {
         Ok(Request { action: Some(self.number), ..self.orders.own_request(product).await? })
     }
 
     /// Stores the stock of one product, or of all, in the result.
-    pub(crate) async fn record_stock(&self, product: Option<&str>) -> Result<(), SystemError> {
+    pub(crate) async fn record_stock(&self, product: Option<&str>) -> Result<(), ShopError> {
         self.results.record_stock(&self.audit, self.number, product, None).await
     }
 
@@ -62,7 +62,7 @@ impl Press {
         &self,
         product: &str,
         orders: F,
-    ) -> Result<F::Output, SystemError> {
+    ) -> Result<F::Output, ShopError> {
         let before = self.audit.stock_level(product).await?;
         let outcome = orders.await;
         while self.results.record_stock(&self.audit, self.number, Some(product), Some(before)).await.is_err()

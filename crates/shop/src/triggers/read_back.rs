@@ -10,7 +10,7 @@ use super::press::Press;
 use super::{Strike, Turn, misrouted};
 use crate::reader::{Reader, select_view};
 use crate::{
-    Breakpoints, Health, Journal, Mark, Point, Progress, Request, Results, ShopNetwork, SystemError, Wiring,
+    Breakpoints, Health, Journal, Mark, Point, Progress, Request, Results, ShopNetwork, ShopError, Wiring,
 };
 
 const PLACED: u64 = 1;
@@ -19,7 +19,7 @@ const LAG: Duration = Duration::from_millis(300);
 /// The buyer reads after this long, even if the event has not reached its consumer.
 const DELIVERY_WAIT_MAX: Duration = Duration::from_secs(5);
 
-pub(crate) fn strike(action: Action, turn: Turn, buyer: Buyer) -> Result<Strike, SystemError> {
+pub(crate) fn strike(action: Action, turn: Turn, buyer: Buyer) -> Result<Strike, ShopError> {
     let Action::ReadBack { wait, outage } = action else { return Err(misrouted(&action)) };
     let work = move |press: Press| async move {
         let _alone = turn.lock().await;
@@ -58,7 +58,7 @@ impl Buyer {
         press: &Press,
         waits: bool,
         is_cut: bool,
-    ) -> Result<ReadOutcome, SystemError> {
+    ) -> Result<ReadOutcome, ShopError> {
         let request = press.request(None).await?;
         let id = self.progress.begin(None);
         let consumer = self.breakpoints.set(id, Point::BeforeHandling(PLACED));

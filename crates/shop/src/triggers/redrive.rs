@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use super::{Strike, Turn};
-use crate::{Messaging, SystemError};
+use crate::{Messaging, ShopError};
 
 pub(crate) fn strike(turn: Turn, messaging: Arc<Messaging>) -> Strike {
     Strike::new("Redrive of the dead letters", |press| async move {
         let _alone = turn.lock().await;
-        messaging.redrive(press.number).await.map_err(|error| SystemError::Unavailable(error.into_sentence()))
+        messaging.redrive(press.number).await.map_err(|error| ShopError::Unavailable(error.into_sentence()))
     })
     .needing_both_links()
 }

@@ -13,7 +13,7 @@ use super::{Strike, Turn, misrouted};
 use crate::reader::Reader;
 use crate::schema::{count, order_of, query};
 use crate::tables::unavailable;
-use crate::{Audit, Feed, Inspector, Messaging, Products, Progress, Results, Switches, SystemError, Wiring};
+use crate::{Audit, Feed, Inspector, Messaging, Products, Progress, Results, Switches, ShopError, Wiring};
 
 /// The most orders in one transaction, so that other writers do not wait long.
 const BATCH_MAX: usize = 100;
@@ -24,9 +24,9 @@ const PRODUCT_WAIT_MAX: Duration = Duration::from_secs(20);
 /// How long a repair waits for its effect before it reads the rows again.
 const EFFECT_WAIT_MAX: Duration = Duration::from_secs(20);
 
-pub(crate) fn strike(action: Action, turn: Turn, repairer: Repairer) -> Result<Strike, SystemError> {
+pub(crate) fn strike(action: Action, turn: Turn, repairer: Repairer) -> Result<Strike, ShopError> {
     let Action::Repair { anomaly } = action else { return Err(misrouted(&action)) };
-    let sql = anomaly.remedy().map_err(|reason| SystemError::NotNow(reason.into()))?;
+    let sql = anomaly.remedy().map_err(|reason| ShopError::NotNow(reason.into()))?;
     let strike =
         Strike::new(format!("Repair of {}", anomaly.name().replace('_', " ")), move |press| async move {
             let _alone = turn.lock().await;
@@ -59,7 +59,7 @@ impl Repairer {
         Self { reader, audit, messaging, inspector, products, progress, switches, results, feed }
     }
 
-    async fn run(&self, action: u64, kind: AnomalyKind, sql: &RepairSql) -> Result<(), SystemError> {
+    async fn run(&self, action: u64, kind: AnomalyKind, sql: &RepairSql) -> Result<(), ShopError> {
         let Damage { rows, reopened, skipped } = damage::find(kind, &self.reader, &self.audit).await?;
         self.results.hand_over(action, &orders_of(&rows));
         if let Some(Value::Text(product)) = rows.first().and_then(|row| row.get("product")) {
@@ -102,22 +102,22 @@ impl Repairer {
             || kind != AnomalyKind::LostUpdates && !protections.is_on(Protection::Publishing)
     }
 
-    async fn commit(&self, statements: &[String]) -> Result<Vec<Record>, SystemError> {
+    async fn commit(&self, statements: &[String]) -> Result<Vec<Record>, ShopError> {
         let statements = statements.iter().map(|sql| query(sql.as_str(), [])).collect();
         self.inspector.transaction(statements).await.map_err(unavailable)
     }
 
     /// Commits between two orders of a product. An order that checks no version would write over the repair.
-    async fn commit_to_stock(&self, name: &str, statements: &[String]) -> Result<Vec<Record>, SystemError> {
+    async fn commit_to_stock(&self, name: &str, statements: &[String]) -> Result<Vec<Record>, ShopError> {
         let product = self.products.named(name)?;
         let _no_orders = timeout(PRODUCT_WAIT_MAX, product.orders.write()).await.map_err(|_| {
-            SystemError::Busy(format!("The orders for {name} have not ended; repair again when they have."))
+            ShopError::Busy(format!("The orders for {name} have not ended; repair again when they have."))
         })?;
         self.audit.count_repair(name, self.commit(statements)).await
     }
 
     /// Stops counting the lost events of orders whose view and effect are right now, whichever repairs made them so.
-    async fn close_lost_events(&self, batch: &[TableRow]) -> Result<(), SystemError> {
+    async fn close_lost_events(&self, batch: &[TableRow]) -> Result<(), ShopError> {
         const COMPLETE: &str = "select o.id, o.version from orders o \
             join order_view v on v.order_id = o.id and v.version = o.version where o.id in (:keys) \
             and (exists (select 1 from shipments where order_id = o.id) \
@@ -152,7 +152,7 @@ impl Repairer {
         self.messaging.wake_relay();
     }
 
-    async fn effect(&self, effect: Query, rows: &[TableRow]) -> Result<Rows, SystemError> {
+    async fn effect(&self, effect: Query, rows: &[TableRow]) -> Result<Rows, ShopError> {
         if rows.is_empty() {
             return Ok(Rows::default());
         }

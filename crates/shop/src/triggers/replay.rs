@@ -15,18 +15,18 @@ use crate::schema::{LAST_VERSION, count, event_id, order_of, query, text};
 use crate::tables::unavailable;
 use crate::validation::invalid;
 use crate::{
-    Audit, Feed, Health, Inspector, Journal, Mark, Messaging, Progress, Results, SystemError, Wiring,
+    Audit, Feed, Health, Inspector, Journal, Mark, Messaging, Progress, Results, ShopError, Wiring,
 };
 use lab_runner::backends::store::Custom;
 
-pub(crate) async fn strike(action: Action, turn: Turn, replayer: Replayer) -> Result<Strike, SystemError> {
+pub(crate) async fn strike(action: Action, turn: Turn, replayer: Replayer) -> Result<Strike, ShopError> {
     let Action::Replay { into, order_id } = action else { return Err(misrouted(&action)) };
     replayer.health.check_database()?;
     let alone = turn.lock_owned().await;
     let (wanted, reopened) = replayer.choose(order_id).await?;
     let mut orders = replayer.with_events(&wanted).await?;
     if let (Some(order), true) = (wanted.first(), orders.is_empty()) {
-        return Err(SystemError::NotNow(format!(
+        return Err(ShopError::NotNow(format!(
             "The events of order {order} were never stored, because the outbox was off. Repair stale_views instead."
         )));
     }
@@ -72,7 +72,7 @@ impl Replayer {
     }
 
     /// The order that the caller has named, or else those with a stale view.
-    async fn choose(&self, named: Option<u64>) -> Result<(Vec<u64>, Reopened), SystemError> {
+    async fn choose(&self, named: Option<u64>) -> Result<(Vec<u64>, Reopened), ShopError> {
         let Some(order) = named else {
             let Damage { rows, reopened, .. } =
                 damage::find(AnomalyKind::StaleViews, &self.reader, &self.audit).await?;
@@ -83,7 +83,7 @@ impl Replayer {
         if !reopened.orders.is_empty() {
             Ok((vec![order], reopened))
         } else if self.progress.is_placed(order) {
-            Err(SystemError::NotNow(format!(
+            Err(ShopError::NotNow(format!(
                 "An event of order {order} is still on its way, held or a dead letter; deliver it first."
             )))
         } else {
@@ -95,7 +95,7 @@ impl Replayer {
     }
 
     /// The first of these orders that have rows in the outbox: more than one replay takes, if there are that many.
-    async fn with_events(&self, orders: &[u64]) -> Result<Vec<u64>, SystemError> {
+    async fn with_events(&self, orders: &[u64]) -> Result<Vec<u64>, ShopError> {
         let mut found = Vec::new();
         for orders in orders.chunks(REPLAY_ORDERS_MAX) {
             let select = format!("select distinct key from outbox where id in ({})", event_ids(orders));
@@ -110,7 +110,7 @@ impl Replayer {
     }
 
     /// Marks an order's rows as unsent, so that the relay publishes them again.
-    async fn requeue(&self, order: u64) -> Result<(), SystemError> {
+    async fn requeue(&self, order: u64) -> Result<(), ShopError> {
         let update =
             format!("update outbox set state = $1 where id in ({}) returning revision", event_ids(&[order]));
         for row in self.begin(order, query(update, [text(WAITS)])).await? {
@@ -121,7 +121,7 @@ impl Replayer {
     }
 
     /// Writes an order's events into the view. The version check keeps the view from going back meanwhile.
-    async fn project(&self, order: u64) -> Result<(), SystemError> {
+    async fn project(&self, order: u64) -> Result<(), ShopError> {
         let select = format!(
             "select revision, status from outbox where id in ({}) and state = $1 order by revision",
             event_ids(&[order])
@@ -143,7 +143,7 @@ impl Replayer {
         &self,
         order: u64,
         statement: Custom,
-    ) -> Result<Vec<model::journal::event::Record>, SystemError> {
+    ) -> Result<Vec<model::journal::event::Record>, ShopError> {
         self.journal.mark_statement(order, Mark::ReplayBegan, statement.sql.clone()).await;
         self.inspector.run(statement).await.map_err(unavailable)
     }

@@ -6,7 +6,7 @@ use model::shop::{Action, RESTOCK_AMOUNT};
 
 use super::{Strike, misrouted};
 use crate::validation::within;
-use crate::{Inventory, Products, SystemError};
+use crate::{Inventory, Products, ShopError};
 
 const RESTOCK_DEFAULT: u64 = 100;
 
@@ -14,7 +14,7 @@ pub(crate) fn strike(
     action: Action,
     products: &Products,
     inventory: Arc<Inventory>,
-) -> Result<Strike, SystemError> {
+) -> Result<Strike, ShopError> {
     let Action::Restock { amount, product: name } = action else { return Err(misrouted(&action)) };
     within("amount", amount, RESTOCK_AMOUNT)?;
     let amount = amount.unwrap_or(RESTOCK_DEFAULT);

@@ -6,7 +6,7 @@ use model::shop::{Action, COUNTDOWN_S, PAYMENT_CHECK_MS, SALE_PAYMENT_CHECK_MS_D
 
 use super::{Strike, misrouted};
 use crate::validation::within;
-use crate::{Inventory, Products, Results, SystemError};
+use crate::{Inventory, Products, Results, ShopError};
 
 const TICKETS_DEFAULT: u64 = 5;
 const COUNTDOWN_S_DEFAULT: u64 = 3;
@@ -15,7 +15,7 @@ pub(super) fn open(
     action: Action,
     inventory: Arc<Inventory>,
     results: Arc<Results>,
-) -> Result<Strike, SystemError> {
+) -> Result<Strike, ShopError> {
     let Action::FlashSale { tickets, countdown_s, payment_check_ms } = action else {
         return Err(misrouted(&action));
     };

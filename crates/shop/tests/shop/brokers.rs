@@ -41,10 +41,10 @@ async fn ships_an_order(broker: &str, url: &str) {
     shop.stop().await;
 }
 
-/// Connects without `tlsca` from a process whose system authorities are only `ca`.
+/// Connects without `tlsca` from a process whose shop authorities are only `ca`.
 ///
 /// OpenSSL itself reads only the files of `SSL_CERT_DIR` that are named by a hash. So it cannot find this authority, as
-/// the OpenSSL in a release cannot find those of the system.
+/// the OpenSSL in a release cannot find those of the shop.
 async fn connects_with_system_authority(broker: &str, url: &str, ca: &Path) {
     let authorities = tempfile::tempdir().expect("a folder");
     std::fs::copy(ca, authorities.path().join("ours.pem")).expect("a copy");
@@ -70,7 +70,7 @@ async fn refusal(broker: &str, url: &str) -> String {
         Ok(server) => {
             let settings =
                 serde_json::from_value(json!({ "engine": { "broker": broker } })).expect("settings");
-            server.systems.start(settings, Priority::InTurn).await.err().expect("a refusal").to_string()
+            server.shops.start(settings, Priority::InTurn).await.err().expect("a refusal").to_string()
         }
         Err(refusal) => refusal,
     };
@@ -173,7 +173,7 @@ async fn a_reset_replaces_all_that_the_broker_has(broker: &str) {
     shop.stop().await;
 }
 
-async fn added_partitions_exist_in_the_broker_until_the_system_stops(broker: &str) {
+async fn added_partitions_exist_in_the_broker_until_the_shop_stops(broker: &str) {
     let own = OwnBroker::start(broker, false).await;
     let neighbour = Neighbour::move_in(broker, &own.url).await;
     let server = Server::on_broker(broker, &own.url).await.expect("a server");
@@ -200,7 +200,7 @@ fn hours_ago(hours: u64) -> u64 {
     (std::time::UNIX_EPOCH.elapsed().expect("a time") - Duration::from_hours(hours)).as_secs()
 }
 
-fn dead_letters_of_a_system_aged(hours: u64) -> String {
+fn dead_letters_of_a_shop_aged(hours: u64) -> String {
     let id = uuid::Uuid::new_v7(uuid::Timestamp::from_unix(uuid::NoContext, hours_ago(hours), 0));
     format!("interleave-shop-{id}-0-dead-letters")
 }
@@ -234,8 +234,8 @@ macro_rules! on_both_brokers {
 
             #[tokio::test(flavor = "multi_thread")]
             #[ignore = "needs a broker: ./dev test brokers"]
-            async fn added_partitions_exist_in_the_broker_until_the_system_stops() {
-                super::added_partitions_exist_in_the_broker_until_the_system_stops($broker).await;
+            async fn added_partitions_exist_in_the_broker_until_the_shop_stops() {
+                super::added_partitions_exist_in_the_broker_until_the_shop_stops($broker).await;
             }
 
             #[tokio::test(flavor = "multi_thread")]
@@ -268,7 +268,7 @@ on_both_brokers!(kafka, KAFKA, {
         shop.stop().await;
     }
 
-    async fn only_the_topics_of_dead_systems_are_cleaned_up() {
+    async fn only_the_topics_of_dead_shops_are_cleaned_up() {
         let own = OwnBroker::start(KAFKA, false).await;
         let neighbour = Neighbour::move_in(KAFKA, &own.url).await;
         let first = Server::on_broker(KAFKA, &own.url).await.expect("a server");
@@ -281,8 +281,8 @@ on_both_brokers!(kafka, KAFKA, {
         let mut killed: serde_json::Value = serde_json::from_str(&heartbeat).expect("a heartbeat");
         killed["process"]["id"] = u32::MAX.into();
         let silent_for = |hours| json!({ "at_s": hours_ago(hours) }).to_string();
-        // The cleanup goes from the oldest system to the newest, so the last to go is the last that it judges.
-        let systems = [
+        // The cleanup goes from the oldest shop to the newest, so the last to go is the last that it judges.
+        let shops = [
             (50, silent_for(2), true),
             (49, heartbeat, true),
             (48, silent_for(25), false),
@@ -291,16 +291,16 @@ on_both_brokers!(kafka, KAFKA, {
             (2, killed.to_string(), !cfg!(target_os = "linux")),
             (1, silent_for(25), false),
         ]
-        .map(|(age, metadata, stays)| (dead_letters_of_a_system_aged(age), metadata, stays));
-        for (name, metadata, _) in &systems {
+        .map(|(age, metadata, stays)| (dead_letters_of_a_shop_aged(age), metadata, stays));
+        for (name, metadata, _) in &shops {
             neighbour.leave_behind(name, metadata).await;
         }
         let (_second, began) = (Server::on_broker(KAFKA, &own.url).await.expect("a server"), Instant::now());
-        while !neighbour.things_of(&systems[6].0).await.is_empty() {
+        while !neighbour.things_of(&shops[6].0).await.is_empty() {
             assert!(began.elapsed() < 2 * WAIT_MAX, "the dead system's topic stays");
             sleep(Duration::from_secs(1)).await;
         }
-        for (name, metadata, stays) in &systems {
+        for (name, metadata, stays) in &shops {
             assert_eq!(neighbour.things_of(name).await.len(), if *stays { 2 } else { 0 }, "{metadata}");
         }
         shop.trigger(json!({ "kind": "restore", "target": "broker" })).await;

@@ -48,7 +48,7 @@ async fn on_sqlite_a_row_lock_makes_all_products_take_turns() {
     let comparison = compare(&server.shop(json!({ "protections": { "stock": "none" } })).await).await;
     let row = comparison.row(Stock::RowLock, SPREAD).expect("a row");
     assert_eq!(comparison.reason(row), Some(Reason::DatabaseLocked));
-    server.systems.close().await;
+    server.shops.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -57,7 +57,7 @@ async fn a_comparison_runs_on_postgres_and_zookeeper() {
     let server = Server::start(Limits::default()).await;
     let shop = server.shop(json!({ "engine": { "store": "postgres", "locks": "zookeeper" } })).await;
     assert_eq!(compare(&shop).await.store, "postgres");
-    server.systems.close().await;
+    server.shops.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -76,7 +76,7 @@ async fn a_lost_connection_voids_a_comparison() {
     shop.until("the end", |_| comparison().finished).await;
     let Comparison { error, conclusion, .. } = comparison();
     assert!(conclusion.is_none() && error.as_ref().is_some_and(|it| it.contains("void")), "{error:?}");
-    server.systems.close().await;
+    server.shops.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -87,7 +87,7 @@ async fn a_comparison_that_ends_in_an_outage_drops_its_schema_afterwards() {
     let stop = CancellationToken::new();
     let engines = Engines { store: "postgres".into(), ..Engines::default() };
     let (shop, running) =
-        (server.shop(json!({})).await, server.systems.compare(engines, stop.clone()).expect("it starts"));
+        (server.shop(json!({})).await, server.shops.compare(engines, stop.clone()).expect("it starts"));
     shop.until("an order", |_| running.report().rows.iter().any(|row| row.orders > 0)).await;
 
     // Unlike a restart, this outage lasts for as long as the test needs it.
@@ -114,5 +114,5 @@ async fn a_comparison_that_ends_in_an_outage_drops_its_schema_afterwards() {
         assert!(began.elapsed() < WAIT_MAX, "the schema stays");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    server.systems.close().await;
+    server.shops.close().await;
 }

@@ -2,7 +2,7 @@
 
 use model::shop::OrderRequest;
 use serde_json::json;
-use shop::{Limits, SystemError};
+use shop::{Limits, ShopError};
 use sqlx::Connection;
 
 use crate::harness::{Server, TestShop, postgres_url};
@@ -49,7 +49,7 @@ async fn the_audit_reports_an_abandoned_order() {
     // The row has the id that the refused request below will get.
     execute(&shop, "insert into orders (id, product, status, version) values (1, 'mug', 'placed', 1)").await;
     let refused = shop.order(OrderRequest { product: Some("ticket-1".into()), customer: None }, None).await;
-    assert!(matches!(refused, Err(SystemError::SoldOut(_))), "{refused:?}");
+    assert!(matches!(refused, Err(ShopError::SoldOut(_))), "{refused:?}");
     shop.idle().await;
     assert_eq!(shop.notices().await.iter().filter(|notice| notice.name == "abandoned-order").count(), 1);
     shop.stop().await;

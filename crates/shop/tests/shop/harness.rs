@@ -1,4 +1,4 @@
-//! Starts systems for tests, waits for their states, and recomputes their anomalies from their tables.
+//! Starts shops for tests, waits for their states, and recomputes their anomalies from their tables.
 
 use std::collections::BTreeMap;
 use std::ops::Deref;
@@ -9,7 +9,7 @@ use lab_runner::{Config, Lab, Priority};
 use model::journal::event::Value;
 use model::shop::{Anomalies, Evidence, Frame, KAFKA, Notice, NoticeKind, RABBITMQ, Status};
 use serde_json::{Value as Json, json};
-use shop::{Limits, System, Systems};
+use shop::{Limits, Shop, Shops};
 use tempfile::TempDir;
 use test_support::{NATS, POSTGRES, SharedServer, ZOOKEEPER};
 
@@ -24,7 +24,7 @@ pub(crate) fn postgres_url() -> String {
 
 /// A lab with every engine that the tests have, in a folder that goes with it.
 pub(crate) struct Server {
-    pub systems: Systems,
+    pub shops: Shops,
     _folder: TempDir,
 }
 
@@ -49,7 +49,7 @@ impl Server {
         let lab = Lab::open(config).await.expect("a lab");
         // No page watches the soak, which outlasts the usual limit.
         let limits = Limits { unwatched: Duration::from_hours(1), ..Limits::default() };
-        Ok(Self { systems: Systems::with_limits(lab, limits), _folder: folder })
+        Ok(Self { shops: Shops::with_limits(lab, limits), _folder: folder })
     }
 
     pub(crate) async fn on_postgres(limits: Limits, url: String) -> Self {
@@ -70,7 +70,7 @@ impl Server {
             ..Config::default()
         };
         Self {
-            systems: Systems::with_limits(Lab::open(config).await.expect("a lab"), limits),
+            shops: Shops::with_limits(Lab::open(config).await.expect("a lab"), limits),
             _folder: folder,
         }
     }
@@ -79,16 +79,16 @@ impl Server {
         let mut all = json!({ "traffic": { "orders_per_s": 0 } });
         all.as_object_mut().expect("an object").extend(settings.as_object().expect("an object").clone());
         let settings = serde_json::from_value(all).expect("settings");
-        TestShop(self.systems.start(settings, Priority::InTurn).await.expect("a system"))
+        TestShop(self.shops.start(settings, Priority::InTurn).await.expect("a system"))
     }
 }
 
-pub(crate) struct TestShop(pub System);
+pub(crate) struct TestShop(pub Shop);
 
 impl Deref for TestShop {
-    type Target = System;
+    type Target = Shop;
 
-    fn deref(&self) -> &System {
+    fn deref(&self) -> &Shop {
         &self.0
     }
 }

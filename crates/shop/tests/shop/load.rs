@@ -6,7 +6,7 @@ use lab_runner::Priority;
 use model::shop::load::{BUFFER_DEPTH_MAX, Throttle};
 use model::shop::{Settings, State, Traffic};
 use serde_json::json;
-use shop::{Limits, SystemError};
+use shop::{Limits, ShopError};
 
 use crate::database_errors::execute;
 use crate::harness::{Server, TestShop};
@@ -14,8 +14,8 @@ use crate::harness::{Server, TestShop};
 /// With this limit, traffic pauses after a second, and a shop counts as abandoned after six.
 const UNWATCHED: Duration = Duration::from_mins(1);
 
-async fn start(server: &Server, rank: Priority) -> Result<TestShop, SystemError> {
-    server.systems.start(Settings::default(), rank).await.map(TestShop)
+async fn start(server: &Server, rank: Priority) -> Result<TestShop, ShopError> {
+    server.shops.start(Settings::default(), rank).await.map(TestShop)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
@@ -41,7 +41,7 @@ async fn on_a_busy_server_only_automatic_traffic_yields_and_the_teachers_last() 
     guest.change(json!({ "traffic": { "automatic": true } })).await;
     assert_eq!(guest.until("throttled again", |it| is_slow(it.throttle)).await.traffic, Traffic::DEFAULT);
     load.abort();
-    server.systems.close().await;
+    server.shops.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -62,14 +62,14 @@ async fn traffic_pauses_without_a_visible_page_unless_a_program_uses_the_shop() 
     shop.until("resumed by the page", |it| it.sample.counters.orders > orders).await;
     drop(page);
     let orders = paused().await;
-    let poll = || server.systems.get(shop.id()).expect("the shop runs").report();
+    let poll = || server.shops.get(shop.id()).expect("the shop runs").report();
     shop.until("resumed by requests", |_| poll().sample.counters.orders > orders).await;
-    server.systems.close().await;
+    server.shops.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_full_server_replaces_only_a_shop_whose_page_was_closed() {
-    let server = Server::start(Limits { systems: 5, unwatched: UNWATCHED, ..Limits::default() }).await;
+    let server = Server::start(Limits { shops: 5, unwatched: UNWATCHED, ..Limits::default() }).await;
     let teachers = start(&server, Priority::First).await.expect("a shop");
     let quiet = || server.shop(json!({}));
     let (programs, hidden, closed) = (quiet().await, quiet().await, quiet().await);
@@ -92,9 +92,9 @@ async fn a_full_server_replaces_only_a_shop_whose_page_was_closed() {
     start(&server, Priority::InTurn).await.expect("the abandoned shop's place");
     assert_eq!(closed.report().state, State::Stopped);
     let refusal = start(&server, Priority::InTurn).await.err();
-    assert!(matches!(&refusal, Some(SystemError::Limit(why)) if why.contains("at most 5")), "{refusal:?}");
+    assert!(matches!(&refusal, Some(ShopError::Limit(why)) if why.contains("at most 5")), "{refusal:?}");
     assert_eq!([teachers, programs, hidden, locked].map(|shop| shop.report().state), [State::Running; 4]);
-    server.systems.close().await;
+    server.shops.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

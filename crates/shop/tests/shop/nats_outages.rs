@@ -1,4 +1,4 @@
-//! Tests a system whose NATS is frozen or killed, or comes back without its store.
+//! Tests a shop whose NATS is frozen or killed, or comes back without its store.
 
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use model::shop::{Action, NoticeKind, OrderRequest, PlayState, State};
 use serde_json::json;
-use shop::SystemError;
+use shop::ShopError;
 use tempfile::TempDir;
 
 use crate::harness::Server;
@@ -96,7 +96,7 @@ async fn a_reset_recovers_from_a_lost_store() {
     shop.open("second-delivery", 1, true);
     let play = shop.play_when(|play| play.state != PlayState::Playing).await;
     assert!(play.error.as_ref().is_some_and(|error| error.contains("broker is down")), "{play:?}");
-    assert!(matches!(shop.0.trigger(Action::Reset {}).await, Err(SystemError::Unavailable(_))));
+    assert!(matches!(shop.0.trigger(Action::Reset {}).await, Err(ShopError::Unavailable(_))));
 
     let _nats = NatsServer::start(url.rsplit(':').next().expect("a port")).await;
     shop.until("advice to reset", |it| it.down.unreachable.values().any(|why| why.contains("reset"))).await;

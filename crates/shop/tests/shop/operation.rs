@@ -1,4 +1,4 @@
-//! Tests a system's orders, flash sale, limits, pruning, reset and recovery from outages.
+//! Tests a shop's orders, flash sale, limits, pruning, reset and recovery from outages.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use lab_runner::Priority;
 use model::journal::event::Value;
 use model::shop::{Frame, OrderRequest, Settings, State};
 use serde_json::json;
-use shop::{Limits, ORDERS_IN_FLIGHT_MAX, SystemError};
+use shop::{Limits, ORDERS_IN_FLIGHT_MAX, ShopError};
 use sqlx::Connection;
 
 use crate::harness::{Server, TestShop, number, postgres_url};
@@ -27,7 +27,7 @@ async fn one_key_places_one_order() {
             join_all((0..8).map(|_| order("<b>'ann'</b>"))).await.into_iter().flatten().collect();
         assert_eq!(responses.iter().filter(|it| it.id == responses[0].id).count(), 8, "{responses:?}");
         assert_eq!(responses.iter().filter(|it| !it.replayed).count(), 1);
-        assert!(matches!(order("bob").await, Err(SystemError::KeyReused(_))));
+        assert!(matches!(order("bob").await, Err(ShopError::KeyReused(_))));
         let counters = shop.audited().await.sample.counters;
         assert_eq!((counters.orders, counters.requests_replayed), (1, 7));
         assert_eq!(shop.rows("orders").await[0]["customer"], Value::Text("<b>'ann'</b>".into()));
@@ -46,14 +46,14 @@ async fn an_unprotected_flash_sale_oversells() {
         let product = shop.report().sale.expect("a sale").product;
         let buy = |guest: usize| shop.order(request(&product, &format!("guest {guest}")), None);
         let responses = join_all((0..7).map(buy)).await;
-        let sold_out = responses.iter().filter(|it| matches!(it, Err(SystemError::SoldOut(_)))).count();
+        let sold_out = responses.iter().filter(|it| matches!(it, Err(ShopError::SoldOut(_)))).count();
         let status = shop.audited().await;
         assert_eq!((status.sale.expect("a sale").holders.len(), sold_out), (holders, 7 - holders), "{stock}");
         assert_eq!(status.sample.anomalies.oversold, 2);
     }
     shop.trigger(json!({ "kind": "flash-sale", "countdown_s": 60 })).await;
     let early = shop.order(request(&shop.report().sale.expect("a sale").product, ""), None).await;
-    assert!(matches!(early, Err(SystemError::SoldOut(_))), "{early:?}");
+    assert!(matches!(early, Err(ShopError::SoldOut(_))), "{early:?}");
     shop.stop().await;
 }
 
@@ -136,8 +136,8 @@ async fn a_retry_after_the_sale_gets_its_ticket() {
         shop.trigger(json!({ "kind": ending })).await;
         let again = buy("ann", "a").await.expect("the stored response");
         assert_eq!((again.id, again.replayed), (first.id, true));
-        assert!(matches!(buy("bob", "a").await, Err(SystemError::KeyReused(_))));
-        assert!(matches!(buy("bob", "b").await, Err(SystemError::SoldOut(_))));
+        assert!(matches!(buy("bob", "a").await, Err(ShopError::KeyReused(_))));
+        assert!(matches!(buy("bob", "b").await, Err(ShopError::SoldOut(_))));
     }
     assert_eq!(shop.audited().await.sample.counters.orders, 1);
     shop.stop().await;
@@ -198,13 +198,13 @@ async fn a_reset_keeps_settings_and_watchers() {
         }
         assert_eq!(frames.iter().filter(|it| matches!(it, Frame::Snapshot { .. })).count(), 2);
         assert!(matches!(frames.last(), Some(Frame::Stopped { .. })));
-        assert!(server.systems.get(shop.id()).is_none());
+        assert!(server.shops.get(shop.id()).is_none());
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs PostgreSQL: ./dev test"]
-async fn a_system_survives_lost_connections() {
+async fn a_shop_survives_lost_connections() {
     // A database of its own: the other tests' labs would sweep a schema that is without its owner for a moment.
     let name = format!("recovery_{}", uuid::Uuid::now_v7().simple());
     let mut admin = sqlx::PgConnection::connect(&postgres_url()).await.expect("a connection");
@@ -222,7 +222,7 @@ async fn a_system_survives_lost_connections() {
     more_orders().await;
     shop.trigger(json!({ "kind": "cut", "target": "database" })).await;
     assert_eq!(shop.report().state, State::Degraded);
-    assert!(matches!(shop.order(OrderRequest::default(), None).await, Err(SystemError::Unavailable(_))));
+    assert!(matches!(shop.order(OrderRequest::default(), None).await, Err(ShopError::Unavailable(_))));
     shop.trigger(json!({ "kind": "restore", "target": "database" })).await;
     more_orders().await;
 
@@ -249,37 +249,37 @@ async fn a_system_survives_lost_connections() {
 #[tokio::test(flavor = "multi_thread")]
 async fn limits_refuse_work_and_stop_nothing() {
     let server =
-        Server::start(Limits { systems: 3, orders_in_flight: 2, outbox_depth: 2, ..Limits::default() }).await;
+        Server::start(Limits { shops: 3, orders_in_flight: 2, outbox_depth: 2, ..Limits::default() }).await;
     let shop = server.shop(json!({ "traffic": { "orders_per_s": 0, "payment_check_ms": 300 } })).await;
     let other = server.shop(json!({ "traffic": { "orders_per_s": 1 } })).await;
-    let create = |rank| server.systems.start(Settings::default(), rank);
-    assert!(matches!(create(Priority::InTurn).await, Err(SystemError::Limit(_))));
+    let create = |rank| server.shops.start(Settings::default(), rank);
+    assert!(matches!(create(Priority::InTurn).await, Err(ShopError::Limit(_))));
     create(Priority::First).await.expect("the teacher's place");
-    assert!(matches!(create(Priority::First).await, Err(SystemError::Limit(_))));
+    assert!(matches!(create(Priority::First).await, Err(ShopError::Limit(_))));
     let too_much = serde_json::from_value(json!({ "traffic": { "orders_per_s": 1_990 } })).expect("a patch");
-    assert!(matches!(other.0.change(too_much).await, Err(SystemError::Limit(_))));
+    assert!(matches!(other.0.change(too_much).await, Err(ShopError::Limit(_))));
     assert_eq!(other.report().traffic.orders_per_s, 1);
 
     let responses = join_all((0..3).map(|_| shop.order(OrderRequest::default(), None))).await;
-    assert_eq!(responses.iter().filter(|it| matches!(it, Err(SystemError::Busy(_)))).count(), 1);
+    assert_eq!(responses.iter().filter(|it| matches!(it, Err(ShopError::Busy(_)))).count(), 1);
     shop.idle().await;
     shop.trigger(json!({ "kind": "cut", "target": "broker" })).await;
     shop.until("a full outbox", |it| it.sample.gauges.outbox_depth > 2).await;
-    assert!(matches!(shop.order(OrderRequest::default(), None).await, Err(SystemError::Busy(_))));
+    assert!(matches!(shop.order(OrderRequest::default(), None).await, Err(ShopError::Busy(_))));
     shop.trigger(json!({ "kind": "restore", "target": "broker" })).await;
     assert_eq!(shop.audited().await.sample.counters.orders, 3);
-    server.systems.close().await;
-    assert!(server.systems.all().is_empty());
+    server.shops.close().await;
+    assert!(server.shops.all().is_empty());
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_an_unwatched_system_stops() {
+async fn only_an_unwatched_shop_stops() {
     let server = Server::start(Limits { unwatched: Duration::from_secs(2), ..Limits::default() }).await;
     let watched = server.shop(json!({})).await;
     let _watcher = watched.watch();
     let unwatched = server.shop(json!({})).await;
     unwatched.until("stopped", |it| it.state == State::Stopped).await;
-    assert!(matches!(unwatched.order(OrderRequest::default(), None).await, Err(SystemError::Stopped)));
+    assert!(matches!(unwatched.order(OrderRequest::default(), None).await, Err(ShopError::Stopped)));
     assert_eq!(watched.report().state, State::Running);
     watched.stop().await;
 }

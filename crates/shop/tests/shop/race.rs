@@ -8,7 +8,7 @@ use model::shop::{
     Action, BuyerState, FrameDetails, LEASES, OrderRequest, Race, RowFilter, StepKind, Stock, writer_of,
 };
 use serde_json::{Value as Json, json};
-use shop::{Limits, SystemError};
+use shop::{Limits, ShopError};
 use tokio::time::sleep;
 
 use crate::harness::{Server, TestShop, number};
@@ -145,7 +145,7 @@ async fn impossible_steps_are_refused_with_their_reason() {
     let server = Server::start(Limits::default()).await;
     let shop = open(&server, &json!({}), Stock::RowLock, 1).await;
     let refuses = async |action, cause: &str| match shop.0.trigger(action).await {
-        Err(error @ (SystemError::NotNow(_) | SystemError::Invalid(_))) => {
+        Err(error @ (ShopError::NotNow(_) | ShopError::Invalid(_))) => {
             assert!(error.to_string().contains(cause), "{error}")
         }
         other => panic!("{cause}: {other:?}"),
@@ -233,5 +233,5 @@ async fn other_orders_avoid_the_writer_of_a_held_buyer() {
         assert_ne!(writer_of(&placed.product), writer_of("console"));
     }
     let neighbour = OrderRequest { product: Some("camera".into()), customer: None };
-    assert!(matches!(shop.order(neighbour, None).await, Err(SystemError::NotNow(_))));
+    assert!(matches!(shop.order(neighbour, None).await, Err(ShopError::NotNow(_))));
 }

@@ -5,7 +5,7 @@ use model::journal::event::Value;
 use model::shop::AnomalyKind::{self, *};
 use model::shop::{Action, ActionResult, Link, Process, Protections, READS_MAX, Repair, ReplayTarget};
 use serde_json::{Value as Json, json};
-use shop::{Limits, SystemError};
+use shop::{Limits, ShopError};
 
 use crate::harness::{Row, Server, TestShop, number, surplus};
 use crate::sequences::{Draws, drain, seeds};
@@ -164,7 +164,7 @@ async fn find_and_repair_each_kind(engine: Json) {
         let rows = shop.found(anomaly).await;
         assert_eq!((rows.len(), rows[0].len()), (1, anomaly.check().columns.len()), "{anomaly:?}");
         if !REPAIRABLE.contains(&anomaly) {
-            assert!(matches!(shop.0.trigger(Action::Repair { anomaly }).await, Err(SystemError::NotNow(_))));
+            assert!(matches!(shop.0.trigger(Action::Repair { anomaly }).await, Err(ShopError::NotNow(_))));
             continue;
         }
         let repair = shop.repair(anomaly).await;
@@ -280,9 +280,9 @@ async fn waiting_reads_are_limited() {
     let shop = server.shop(json!({})).await;
     shop.trigger(json!(CUT)).await;
     let reads = join_all((0..=READS_MAX).map(|_| shop.read_order(1, Some(1)))).await;
-    assert_eq!(reads.iter().filter(|read| matches!(read, Err(SystemError::Busy(_)))).count(), 1);
+    assert_eq!(reads.iter().filter(|read| matches!(read, Err(ShopError::Busy(_)))).count(), 1);
     assert_eq!(
-        reads.iter().filter(|read| matches!(read, Err(SystemError::Unavailable(_)))).count(),
+        reads.iter().filter(|read| matches!(read, Err(ShopError::Unavailable(_)))).count(),
         READS_MAX
     );
     shop.stop().await;

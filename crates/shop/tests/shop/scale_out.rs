@@ -5,7 +5,7 @@ use model::shop::{
     Action, ActionResult, HOT_KEY_ORDERS, OrderRequest, Protection, StepKind, Stock, TraceStep, writer_of,
 };
 use serde_json::{Value as Json, json};
-use shop::SystemError;
+use shop::ShopError;
 
 use crate::harness::{Server, TestShop, number};
 use crate::triggers::engines;
@@ -196,7 +196,7 @@ pub(crate) async fn a_full_writer_refuses_and_a_switch_loses_none(on: &str) {
         shop.choose("stock", "atomic-update").await;
     };
     let (responses, ()) = tokio::join!(join_all((0..160).map(|_| shop.order(request("lamp"), None))), switch);
-    assert!(responses.iter().all(|response| matches!(response, Ok(_) | Err(SystemError::Busy(_)))));
+    assert!(responses.iter().all(|response| matches!(response, Ok(_) | Err(ShopError::Busy(_)))));
     shop.change(json!({ "traffic": { "relay_limit_per_s": 0 } })).await;
     let end = shop.audited().await.sample;
     assert_eq!((end.anomalies.total(), end.counters.orders), (0, responses.iter().flatten().count() as u64));
@@ -214,7 +214,7 @@ pub(crate) async fn an_added_partition_reorders_a_moved_key(on: &str) {
     shop.choose("ordering", "buffer").await;
     let buffered = shop.settled("add-partition").await;
     assert_eq!((buffered.counters.events_buffered, shop.versions(&buffered)), (1, vec![1, 2, 3]));
-    assert!(matches!(shop.0.trigger(Action::AddPartition {}).await, Err(SystemError::NotNow(_))));
+    assert!(matches!(shop.0.trigger(Action::AddPartition {}).await, Err(ShopError::NotNow(_))));
     shop.change(json!({ "traffic": { "orders_per_s": 0 } })).await;
     assert_eq!(shop.audited().await.sample.gauges.partition_lag.len(), 6);
     shop.trigger(json!({ "kind": "reset" })).await;

@@ -3,7 +3,7 @@
 use model::shop::{Action, Link, Ordering, Patch, Process, Protection, Protections, Status, Stock};
 use model::spec::dice::NamedRng;
 use serde_json::json;
-use shop::SystemError;
+use shop::ShopError;
 
 use crate::harness::{Server, TestShop};
 use crate::triggers::engines;
@@ -85,11 +85,11 @@ async fn press(shop: &TestShop, action: Action, stays_safe: bool) {
             for action in [Action::Step { buyer: 1 }, Action::Step { buyer: 2 }, Action::Release {}] {
                 let taken = shop.0.trigger(action).await;
                 // A connection that an earlier outage has closed ends the race.
-                assert!(matches!(taken, Ok(_) | Err(SystemError::NotNow(_))), "{taken:?}");
+                assert!(matches!(taken, Ok(_) | Err(ShopError::NotNow(_))), "{taken:?}");
             }
         }
         Ok(_) => {}
-        Err(SystemError::NotNow(_)) if !now.down.cut.is_empty() => {}
+        Err(ShopError::NotNow(_)) if !now.down.cut.is_empty() => {}
         Err(error) => panic!("{action:?}: {error}"),
     }
 }

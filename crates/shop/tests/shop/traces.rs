@@ -5,7 +5,7 @@ use model::shop::{
     TraceStep,
 };
 use serde_json::{Value as Json, json};
-use shop::{Limits, SystemError};
+use shop::{Limits, ShopError};
 
 use crate::harness::{Row, Server, TestShop, WAIT_MAX, number};
 
@@ -53,7 +53,7 @@ impl TestShop {
         (action, self.action_result(action).expect("a result").orders[0])
     }
 
-    async fn deliver(&self, order: u64, version: u64, keep: bool) -> Result<(), SystemError> {
+    async fn deliver(&self, order: u64, version: u64, keep: bool) -> Result<(), ShopError> {
         self.0.trigger(Action::Deliver { event: format!("order-{order}.{version}"), keep }).await.map(drop)
     }
 }
@@ -166,7 +166,7 @@ async fn other_orders_pass_held_ones_and_a_release_keeps_the_order() {
     for _ in 0..HELD_ORDERS_MAX {
         shop.hold().await;
     }
-    assert!(matches!(shop.0.trigger(Action::Hold {}).await, Err(SystemError::NotNow(_))));
+    assert!(matches!(shop.0.trigger(Action::Hold {}).await, Err(ShopError::NotNow(_))));
     shop.change(json!({ "protections": { "routing": "partition-by-key" } })).await;
     shop.order(Default::default(), None).await.expect("it is placed");
     shop.idle().await;

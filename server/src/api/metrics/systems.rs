@@ -1,7 +1,7 @@
-//! Writes the counters, gauges and anomalies of the dashboard's systems, labelled with each system's id.
+//! Writes the counters, gauges and anomalies of the dashboard's shops, labelled with each shop's id.
 
 use model::shop::{AnomalyKind, Sample, Status};
-use shop::{System, Systems};
+use shop::{Shop, Shops};
 
 use super::Families;
 
@@ -47,8 +47,8 @@ const GAUGES: [Family; 8] = [
 
 const ANOMALIES: &str = "interleave_system_anomalies";
 
-pub(super) fn write(systems: &Systems, text: &mut Families) {
-    let all: Vec<Status> = systems.all().iter().map(System::report).collect();
+pub(super) fn write(shops: &Shops, text: &mut Families) {
+    let all: Vec<Status> = shops.all().iter().map(Shop::report).collect();
     text.unlabelled("interleave_systems", "gauge", "Systems that run.", all.len() as u64);
     for (kind, families) in [("counter", &COUNTERS[..]), ("gauge", &GAUGES[..])] {
         for (name, help, value) in families {

@@ -8,7 +8,7 @@ use sql_check::{Database, Script};
 use text::clip;
 
 use crate::http::json_body;
-use crate::http::problem::{ApiError, ScriptProblem, SystemProblem};
+use crate::http::problem::{ApiError, ScriptProblem, ShopProblem};
 
 /// Room for the largest script with JSON's escapes.
 pub(in crate::api) const BYTES_MAX: usize = 4 * SCRIPT_BYTES_MAX;
@@ -83,7 +83,7 @@ impl Fields {
 }
 
 pub(super) fn wrong(field: &str, message: String) -> ApiError {
-    SystemProblem::bad_field(field, message).into()
+    ShopProblem::bad_field(field, message).into()
 }
 
 /// The JSON Schemas of the two bodies, by name.

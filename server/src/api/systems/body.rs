@@ -1,4 +1,4 @@
-//! Reads the JSON bodies of the calls on systems, and names every wrong field with its allowed values.
+//! Reads the JSON bodies of the calls on shops, and names every wrong field with its allowed values.
 //!
 //! serde stops at the first error and does not name its field, so a body is first checked against its type's JSON Schema.
 
@@ -15,7 +15,7 @@ use text::clip;
 
 use crate::api::BODY_BYTES_MAX;
 use crate::http::json_body;
-use crate::http::problem::{ApiError, SystemProblem};
+use crate::http::problem::{ApiError, ShopProblem};
 use crate::support::strict_json;
 
 /// The most faults that one response lists.
@@ -75,7 +75,7 @@ fn parse<T: DeserializeOwned>(bytes: &[u8], schema: &Value) -> Result<T, ApiErro
         Ok(text) => strict_json::read(text, checked),
         Err(error) => Err(whole(format!("The body is not UTF-8: {error}."))),
     };
-    Ok(read.map_err(SystemProblem::BadBody)?)
+    Ok(read.map_err(ShopProblem::BadBody)?)
 }
 
 /// Checks a value against the forms of schema that schemars derives for these bodies.

@@ -1,4 +1,4 @@
-//! Declares the parameters, responses and limits of the calls on systems.
+//! Declares the parameters, responses and limits of the calls on shops.
 
 use axum::http::Method;
 use axum::routing::{delete, get, patch, post};
@@ -6,14 +6,14 @@ use model::shop::{
     CUSTOMER_CHARS_MAX, HELD_ORDERS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, ORDERS_PER_S, RESULT_ORDERS_MAX,
     RESULTS_KEPT, TABLE_ROWS_MAX, TRACED_TRIGGERS,
 };
-use shop::{ORDERS_IN_FLIGHT_MAX, OUTBOX_DEPTH_MAX, SYSTEMS_MAX, UNWATCHED_MAX};
+use shop::{ORDERS_IN_FLIGHT_MAX, OUTBOX_DEPTH_MAX, SHOPS_MAX, UNWATCHED_MAX};
 
 use super::act_text::ACT_TEXT;
 use super::owners::{
-    GUEST_ORDERS_PER_S_MAX, GUEST_SYSTEMS_MAX, GUESTS_ORDERS_PER_S_MAX, PROGRAMS_SYSTEMS_MAX,
+    GUEST_ORDERS_PER_S_MAX, GUEST_SHOPS_MAX, GUESTS_ORDERS_PER_S_MAX, PROGRAMS_SHOPS_MAX,
 };
 use super::{
-    FLAG, OWNER, SYSTEMS, TABLE_ROWS_DEFAULT, WRONG_ONLY, act, change, create, evidence, examples, feed,
+    FLAG, OWNER, SHOPS, TABLE_ROWS_DEFAULT, WRONG_ONLY, act, change, create, evidence, examples, feed,
     held, order, result, show, stop, table, trace,
 };
 use crate::api::calls::{Call, Content, Limit, Parameter, ParameterType, SuccessResponse};
@@ -48,7 +48,7 @@ const GUESTS_TRAFFIC: Limit = Limit {
 pub const CREATE: Call = Call {
     id: "createSystem",
     method: Method::POST,
-    path: SYSTEMS,
+    path: SHOPS,
     summary: "Start a system: the dashboard's shop",
     text: "Every field is optional, and an empty body counts as {}: all protections on, 20 orders a second, SQLite and the \
            embedded broker. The caller gets the owner's token; only a shared server asks for it. A system does not outlive \
@@ -80,17 +80,17 @@ pub const CREATE: Call = Call {
     limits: &[
         Limit {
             name: "systems",
-            max: SYSTEMS_MAX as u64,
+            max: SHOPS_MAX as u64,
             text: "One place is reserved for the teacher. More are refused: system-limit.",
         },
         Limit {
             name: "systems of one guest",
-            max: GUEST_SYSTEMS_MAX as u64,
+            max: GUEST_SHOPS_MAX as u64,
             text: "More are refused: system-limit.",
         },
         Limit {
             name: "systems of all guests' programs that keep no cookies",
-            max: PROGRAMS_SYSTEMS_MAX as u64,
+            max: PROGRAMS_SHOPS_MAX as u64,
             text: "They count as one session.",
         },
         ALL_TRAFFIC,

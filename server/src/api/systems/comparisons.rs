@@ -1,4 +1,4 @@
-//! Declares and handles the calls that compare the stock's protections on a system's engines.
+//! Declares and handles the calls that compare the stock's protections on a shop's engines.
 
 use axum::Json;
 use axum::extract::{Path, Request, State};
@@ -11,7 +11,7 @@ use shop::COMPARISON_ROW_TIME;
 use text::clip;
 
 use super::calls::{json, ok};
-use super::{Found, Owned, SYSTEMS, body};
+use super::{Found, Owned, SHOPS, body};
 use crate::api::calls::{Call, Limit, Parameter, ParameterType, SuccessResponse};
 use crate::api::query::Pairs;
 use crate::http::problem::ApiError;
@@ -85,7 +85,7 @@ pub(in crate::api) const COMPARISON: Call = Call {
 
 async fn start(
     State(state): State<AppState>,
-    Owned(system): Owned,
+    Owned(shop): Owned,
     headers: HeaderMap,
     mut query: Pairs,
     request: Request,
@@ -95,22 +95,22 @@ async fn start(
     body::read::<serde::de::IgnoredAny>(request, &serde_json::json!({ "type": "object" })).await?;
     let rank = if state.is_teacher(&headers) { Priority::First } else { Priority::InTurn };
     let comparison = if wants_postgres {
-        system.compare_on_postgres(rank, COMPARISON_ROW_TIME)?
+        shop.compare_on_postgres(rank, COMPARISON_ROW_TIME)?
     } else {
-        system.compare(rank, COMPARISON_ROW_TIME)?
+        shop.compare(rank, COMPARISON_ROW_TIME)?
     };
-    let location = format!("{SYSTEMS}/{}/comparisons/{}", system.id(), comparison.id);
+    let location = format!("{SHOPS}/{}/comparisons/{}", shop.id(), comparison.id);
     Ok((StatusCode::ACCEPTED, [(header::LOCATION, location)], Json(comparison)))
 }
 
 async fn show(
-    Found(system): Found,
+    Found(shop): Found,
     Path((_, number)): Path<(String, String)>,
 ) -> Result<Json<Comparison>, ApiError> {
-    number.parse().ok().and_then(|number| system.comparison(number)).map(Json).ok_or_else(|| {
-        let (id, number) = (system.id(), clip(&number));
+    number.parse().ok().and_then(|number| shop.comparison(number)).map(Json).ok_or_else(|| {
+        let (id, number) = (shop.id(), clip(&number));
         ApiError::NoSuchPath(format!(
-            "{SYSTEMS}/{id}/comparisons/{number}: comparison {number} is not among this system's last {KEPT}"
+            "{SHOPS}/{id}/comparisons/{number}: comparison {number} is not among this system's last {KEPT}"
         ))
     })
 }

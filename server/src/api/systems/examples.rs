@@ -1,4 +1,4 @@
-//! Example bodies of the calls on systems; a test parses each of them.
+//! Example bodies of the calls on shops; a test parses each of them.
 
 pub(super) const SETTINGS: &str = r#"{
   "protections": { "stock": "none", "dedup": "none" },

@@ -1,4 +1,4 @@
-//! `GET /systems/{id}/feed`: streams a system's samples, notices, traces and flow over a websocket.
+//! `GET /systems/{id}/feed`: streams a shop's samples, notices, traces and flow over a websocket.
 
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ use crate::state::AppState;
 /// Opens the feed.
 pub(super) async fn open(
     State(state): State<AppState>,
-    Found(system): Found,
+    Found(shop): Found,
     shown: HeaderMap,
     mut query: Pairs,
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
@@ -35,7 +35,7 @@ pub(super) async fn open(
     let permit = permit(&state, &shown)?;
     // The console asks for traces, and a scene's page does not.
     if wants_traces {
-        connect_console(&state, &shown, &system).await;
+        connect_console(&state, &shown, &shop).await;
     }
     let (stop, metrics) = (state.stop.clone(), Arc::clone(&state.metrics));
     // The default read buffer is 128 KiB for each watcher, who sends only pongs and single words.
@@ -46,15 +46,15 @@ pub(super) async fn open(
         let mut socket =
             FeedSocket::new(socket, metrics, DeliveryOptions { is_binary: false, is_asked: false });
         let watcher = if wants_flow {
-            system.watch_flow(wants_traces)
+            shop.watch_flow(wants_traces)
         } else if wants_traces {
-            system.watch_with_traces()
+            shop.watch_with_traces()
         } else {
-            system.watch()
+            shop.watch()
         };
         let sent = match send_frames(&mut socket, watcher, stop).await {
             Err(Disconnect::Closed) => socket.hang_up().await,
-            sent => sent.inspect_err(|_| system.note_lost_watcher()),
+            sent => sent.inspect_err(|_| shop.note_lost_watcher()),
         };
         if let Err(cut) = sent {
             tracing::debug!("a system's feed was cut: {cut:?}");
@@ -70,7 +70,7 @@ async fn send_frames(
 ) -> Result<(), Disconnect> {
     let code = loop {
         tokio::select! {
-            // The watcher first, so that a system's own last frame is not followed by a second one.
+            // The watcher first, so that a shop's own last frame is not followed by a second one.
             biased;
             frame = watcher.next() => match frame {
                 Some(frame) => socket.send(frame.as_ref().to_owned()).await?,

@@ -1,4 +1,4 @@
-//! Declares and handles the calls that look for damage in a system's tables, and that read an order from its view.
+//! Declares and handles the calls that look for damage in a shop's tables, and that read an order from its view.
 
 use axum::Json;
 use axum::extract::Path;
@@ -8,7 +8,7 @@ use model::shop::{AnomalyKind, Check, OrderView, READ_WAIT_MS_MAX, READS_MAX, TA
 use text::clip;
 
 use super::calls::{json, ok};
-use super::{Found, ROW_NUMBER_MAX, SYSTEMS};
+use super::{Found, ROW_NUMBER_MAX, SHOPS};
 use crate::api::calls::{Call, Limit, Parameter, ParameterType};
 use crate::api::query::Pairs;
 use crate::http::problem::ApiError;
@@ -67,32 +67,32 @@ pub(in crate::api) const READ_ORDER: Call = Call {
 };
 
 async fn check(
-    Found(system): Found,
+    Found(shop): Found,
     Path((_, name)): Path<(String, String)>,
 ) -> Result<Json<Check>, ApiError> {
     let kind = AnomalyKind::named(&name).ok_or_else(|| {
         let names: Vec<&str> = AnomalyKind::ALL.iter().map(|kind| kind.name()).collect();
-        let (id, name) = (system.id(), clip(&name));
-        ApiError::NoSuchPath(format!("{SYSTEMS}/{id}/checks/{name}: the anomalies are {}", names.join(", ")))
+        let (id, name) = (shop.id(), clip(&name));
+        ApiError::NoSuchPath(format!("{SHOPS}/{id}/checks/{name}: the anomalies are {}", names.join(", ")))
     })?;
-    Ok(Json(system.check(kind).await?))
+    Ok(Json(shop.check(kind).await?))
 }
 
 async fn read_order(
-    Found(system): Found,
+    Found(shop): Found,
     Path((_, order)): Path<(String, String)>,
     mut query: Pairs,
 ) -> Result<Json<OrderView>, ApiError> {
     let min_version = query.number_if_there("min_version", 1..=ROW_NUMBER_MAX);
     query.end()?;
     let view = match order.parse() {
-        Ok(order) => system.read_order(order, min_version).await?,
+        Ok(order) => shop.read_order(order, min_version).await?,
         Err(_) => None,
     };
     view.map(Json).ok_or_else(|| {
-        let (id, order) = (system.id(), clip(&order));
+        let (id, order) = (shop.id(), clip(&order));
         ApiError::NoSuchPath(format!(
-            "{SYSTEMS}/{id}/orders/{order}: the view has no order {order}; it is unknown, pruned, or still on its way"
+            "{SHOPS}/{id}/orders/{order}: the view has no order {order}; it is unknown, pruned, or still on its way"
         ))
     })
 }

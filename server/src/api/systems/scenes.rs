@@ -1,4 +1,4 @@
-//! Declares and handles the calls that open a scene on a system, and report its play.
+//! Declares and handles the calls that open a scene on a shop, and report its play.
 
 use axum::Json;
 use axum::extract::{Request, State};
@@ -66,18 +66,18 @@ pub(in crate::api) const SCENE: Call = Call {
 
 async fn open(
     State(state): State<AppState>,
-    Owned(system): Owned,
+    Owned(shop): Owned,
     shown: HeaderMap,
     request: Request,
 ) -> Result<(StatusCode, Json<ScenePlay>), ApiError> {
     let request: SceneRequest = body::read(request, &body::SCENE).await?;
-    let play = system.open_scene(&request)?;
+    let play = shop.open_scene(&request)?;
     if request.play {
-        take_over(&state, &shown, system.id());
+        take_over(&state, &shown, shop.id());
     }
     Ok((StatusCode::ACCEPTED, Json(play)))
 }
 
-async fn show(Found(system): Found) -> Json<Option<ScenePlay>> {
-    Json(system.scene())
+async fn show(Found(shop): Found) -> Json<Option<ScenePlay>> {
+    Json(shop.scene())
 }

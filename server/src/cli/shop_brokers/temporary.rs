@@ -40,7 +40,7 @@ pub(super) async fn start(name: &str) -> Result<(Server, String), String> {
     // These would ask the scripts for the tests' logins.
     command.env_remove("KAFKA_TLS").env_remove("RABBITMQ_TLS");
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
-    // Ctrl-C must not reach the broker before the systems have removed their topics.
+    // Ctrl-C must not reach the broker before the shops have removed their topics.
     #[cfg(unix)]
     command.process_group(0);
     let mut shell = command.spawn().map_err(|error| failed(&format!("bash cannot be started: {error}.")))?;

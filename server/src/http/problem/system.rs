@@ -1,34 +1,34 @@
-//! The errors of the calls on the dashboard's systems.
+//! The errors of the calls on the dashboard's shops.
 
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use lab_runner::StartError;
 use model::shop::{Need, TABLES};
 use model::spec::{FieldError, FieldErrors};
-use shop::{SYSTEMS_MAX, SystemError};
+use shop::{SHOPS_MAX, ShopError};
 
 use super::{ApiError, PROBLEM_JSON};
 
-/// Seconds after which a caller may try again when a limit on systems or traffic is reached.
+/// Seconds after which a caller may try again when a limit on shops or traffic is reached.
 const LIMIT_RETRY_S: u64 = 5;
-/// The same when a system is overloaded or an engine is down.
+/// The same when a shop is overloaded or an engine is down.
 const BUSY_RETRY_S: u64 = 1;
 
-/// Why a call on a system is refused.
+/// Why a call on a shop is refused.
 #[derive(Debug, thiserror::Error)]
-pub enum SystemProblem {
+pub enum ShopProblem {
     /// A field or a header is wrong.
     #[error("{0}")]
     BadBody(FieldErrors),
-    /// No running system has this id.
+    /// No running shop has this id.
     #[error("There is no system {0}; it may have stopped. POST /api/v1/systems starts a new one.")]
-    NoSuchSystem(String),
-    /// The system stopped during the call.
+    NoSuchShop(String),
+    /// The shop stopped during the call.
     #[error("The system has stopped. POST /api/v1/systems starts a new one.")]
     Stopped,
-    /// The server is not shared, or its teacher runs no system.
+    /// The server is not shared, or its teacher runs no shop.
     #[error("The teacher has no running system. On a shared server, the teacher starts one at /dashboard.")]
-    NoTeachersSystem,
+    NoTeachersShop,
     /// The table's name is unknown.
     #[error("{0}")]
     NoSuchTable(String),
@@ -42,10 +42,10 @@ pub enum SystemProblem {
         "Only the owner of system {0} or the teacher may change it; guests may watch it and place orders."
     )]
     NotYours(String),
-    /// Too many systems, or too much traffic.
+    /// Too many shops, or too much traffic.
     #[error("{0}")]
     Limit(String),
-    /// A queue of the system is full.
+    /// A queue of the shop is full.
     #[error("{0}")]
     Busy(String),
     /// The product is not on sale.
@@ -65,7 +65,7 @@ pub enum SystemProblem {
     Unavailable(String),
 }
 
-impl SystemProblem {
+impl ShopProblem {
     /// One wrong field or header.
     pub(crate) fn bad_field(field: &str, message: String) -> Self {
         Self::BadBody(FieldErrors(vec![FieldError { field: field.into(), message }]))
@@ -83,7 +83,7 @@ impl SystemProblem {
     pub(super) fn face(&self) -> (StatusCode, &'static str, &'static str) {
         match self {
             Self::BadBody(_) => (StatusCode::UNPROCESSABLE_ENTITY, "bad-body", "Invalid request"),
-            Self::NoSuchSystem(_) | Self::Stopped | Self::NoTeachersSystem => {
+            Self::NoSuchShop(_) | Self::Stopped | Self::NoTeachersShop => {
                 (StatusCode::NOT_FOUND, "no-such-system", "No such system")
             }
             Self::NoSuchTable(_) => (StatusCode::NOT_FOUND, "no-such-table", "No such table"),
@@ -113,43 +113,43 @@ impl SystemProblem {
     }
 }
 
-impl From<SystemError> for ApiError {
-    fn from(error: SystemError) -> Self {
+impl From<ShopError> for ApiError {
+    fn from(error: ShopError) -> Self {
         let sentence = error.to_string();
-        Self::System(match error {
-            SystemError::Invalid(fault) | SystemError::Start(StartError::BadSpec(fault)) => {
-                SystemProblem::BadBody(FieldErrors(vec![fault]))
+        Self::Shop(match error {
+            ShopError::Invalid(fault) | ShopError::Start(StartError::BadSpec(fault)) => {
+                ShopProblem::BadBody(FieldErrors(vec![fault]))
             }
-            SystemError::Limit(_) | SystemError::Start(StartError::Full(_)) => SystemProblem::Limit(sentence),
-            SystemError::Start(error) => return error.into(),
-            SystemError::Busy(_) => SystemProblem::Busy(sentence),
-            SystemError::NoSuchTable(_) => SystemProblem::NoSuchTable(sentence),
-            SystemError::SoldOut(_) => SystemProblem::SoldOut(sentence),
-            SystemError::OutOfRetries(_) => SystemProblem::OutOfRetries(sentence),
-            SystemError::KeyReused(_) => SystemProblem::KeyReused(sentence),
-            SystemError::NotNow(_) => SystemProblem::NotPossible(sentence),
-            SystemError::Unavailable(_) => SystemProblem::Unavailable(sentence),
-            SystemError::Stopped => SystemProblem::Stopped,
+            ShopError::Limit(_) | ShopError::Start(StartError::Full(_)) => ShopProblem::Limit(sentence),
+            ShopError::Start(error) => return error.into(),
+            ShopError::Busy(_) => ShopProblem::Busy(sentence),
+            ShopError::NoSuchTable(_) => ShopProblem::NoSuchTable(sentence),
+            ShopError::SoldOut(_) => ShopProblem::SoldOut(sentence),
+            ShopError::OutOfRetries(_) => ShopProblem::OutOfRetries(sentence),
+            ShopError::KeyReused(_) => ShopProblem::KeyReused(sentence),
+            ShopError::NotNow(_) => ShopProblem::NotPossible(sentence),
+            ShopError::Unavailable(_) => ShopProblem::Unavailable(sentence),
+            ShopError::Stopped => ShopProblem::Stopped,
         })
     }
 }
 
-/// One example of each problem type that only systems have.
-pub(super) fn examples() -> Vec<SystemProblem> {
+/// One example of each problem type that only shops have.
+pub(super) fn examples() -> Vec<ShopProblem> {
     vec![
-        SystemProblem::bad_field("clients", "clients is 1; it must be a whole number from 2 to 64.".into()),
-        SystemProblem::NoSuchSystem("01997d3e-8f00-7000-8000-000000000002".into()),
-        SystemProblem::NoSuchTable(format!(
+        ShopProblem::bad_field("clients", "clients is 1; it must be a whole number from 2 to 64.".into()),
+        ShopProblem::NoSuchShop("01997d3e-8f00-7000-8000-000000000002".into()),
+        ShopProblem::NoSuchTable(format!(
             "There is no table \"carts\"; the tables are {}.",
             TABLES.join(", ")
         )),
-        SystemProblem::NoSuchAnomaly("7".into()),
-        SystemProblem::Limit(format!("This server runs {SYSTEMS_MAX} systems at most; stop one first.")),
-        SystemProblem::Busy("The order service's queue is full; try again in a second.".into()),
-        SystemProblem::SoldOut("console is sold out.".into()),
-        SystemProblem::OutOfRetries("Every attempt at the order met a conflict; try again.".into()),
-        SystemProblem::KeyReused("This Idempotency-Key was used with another body; send a new key.".into()),
-        SystemProblem::NotPossible("There is no relay to crash while the outbox is off.".into()),
-        SystemProblem::Unavailable("The database does not answer; try again when it is back.".into()),
+        ShopProblem::NoSuchAnomaly("7".into()),
+        ShopProblem::Limit(format!("This server runs {SHOPS_MAX} systems at most; stop one first.")),
+        ShopProblem::Busy("The order service's queue is full; try again in a second.".into()),
+        ShopProblem::SoldOut("console is sold out.".into()),
+        ShopProblem::OutOfRetries("Every attempt at the order met a conflict; try again.".into()),
+        ShopProblem::KeyReused("This Idempotency-Key was used with another body; send a new key.".into()),
+        ShopProblem::NotPossible("There is no relay to crash while the outbox is off.".into()),
+        ShopProblem::Unavailable("The database does not answer; try again when it is back.".into()),
     ]
 }

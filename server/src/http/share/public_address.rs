@@ -8,7 +8,7 @@ pub(crate) fn reached_at(bound: SocketAddr) -> SocketAddr {
     SocketAddr::new(ip, bound.port())
 }
 
-/// Returns the IP address at which other machines most likely reach this one. No packet is sent: the system only
+/// Returns the IP address at which other machines most likely reach this one. No packet is sent: the shop only
 /// reports which of its addresses it would use.
 fn own_address(bound: SocketAddr) -> IpAddr {
     let look_up = || {

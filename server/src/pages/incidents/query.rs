@@ -6,7 +6,7 @@ use app::state::address::Pairs;
 use axum::Json;
 use axum::extract::{Path, Query, Request, State};
 use model::shop::incidents::{Plan, QueryRequest, QueryResult, ScopeGrade};
-use shop::SystemError;
+use shop::ShopError;
 use sql_check::{Failure, Options, ScriptError};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
@@ -67,7 +67,7 @@ async fn read_sql(request: Request) -> Result<String, ApiError> {
 }
 
 async fn execute(state: &AppState, shop: CaseShop, sql: &str) -> Result<QueryResult, ApiError> {
-    let file = shop.run(state).await.map_err(SystemError::Unavailable)?;
+    let file = shop.run(state).await.map_err(ShopError::Unavailable)?;
     let _turn = timeout(TURN_WAIT_MAX, QUERIES.acquire()).await.map_err(|_| {
         ApiError::QueueFull(format!(
             "The server runs at most {QUERIES_MAX} queries at once; try again shortly."

@@ -5,14 +5,14 @@ use leptos::task::spawn_local;
 use model::shop::{FlowRow, RowFilter, Trace};
 
 use super::{switches, verdict};
-use crate::client::systems;
+use crate::client::shops;
 use crate::client::transport::Failure;
 use crate::pages::dashboard::dialogs::{rows, why};
 use crate::pages::dashboard::state::{Dialogs, Measurements, Phase, Playlist, Shop, ShopConnection};
 use crate::pages::dashboard::testids;
 use crate::parts::shop_stage::flow::{self, Followed, Host};
 use crate::parts::shop_stage::{Subject, Surroundings, Verdict, Zone};
-use crate::parts::system_flow::Trouble;
+use crate::parts::shop_flow::Trouble;
 use crate::parts::widgets::Button;
 use crate::platform::browser;
 use crate::platform::reactive::{effect, flag, text};
@@ -49,9 +49,9 @@ fn open(dialogs: Dialogs, table: &'static str, wrong: Option<FlowRow>) {
 
 /// The order's trace, after that of the order whose request it repeats or whose write it replaces.
 async fn traces(id: &str, order: u64) -> Result<Vec<Trace>, Failure> {
-    let own = systems::trace(id, order).await?;
+    let own = shops::trace(id, order).await?;
     if let Some(other) = own.steps.iter().find_map(|step| step.other_order.or(step.overwrote))
-        && let Ok(earlier) = systems::trace(id, other).await
+        && let Ok(earlier) = shops::trace(id, other).await
     {
         return Ok(vec![earlier, own]);
     }
@@ -76,7 +76,7 @@ pub fn follow(connection: ShopConnection, playlist: Playlist, Followed { order, 
             if !playlist.is_following(order) {
                 return;
             }
-            let Ok(trace) = systems::trace(&id, order).await else { return };
+            let Ok(trace) = shops::trace(&id, order).await else { return };
             playlist.follow_further(trace);
         }
     });

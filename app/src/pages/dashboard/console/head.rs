@@ -1,4 +1,4 @@
-//! Shows the dashboard's title, the system's state and the page's tools.
+//! Shows the dashboard's title, the shop's state and the page's tools.
 
 use leptos::prelude::*;
 use model::shop::Action;
@@ -32,7 +32,7 @@ pub fn head(shop: Shop) -> AnyView {
 /// Renders the page's other tools. The playback buttons are here while the stage has no scene.
 pub fn tools(shop: Shop, costs: Costs) -> AnyView {
     let pause = text(move || if shop.measurements.is_frozen.get() { words::RESUME } else { words::PAUSE });
-    // A guest with their own system needs a link back to the teacher's.
+    // A guest with their own shop needs a link back to the teacher's.
     let is_away = move || shop.connection.has_teacher.get() && shop.connection.can_control();
     let to_teacher = || view! { <a class=QUIET href=banners::teacher_address()>{words::TEACHERS_SHOP}</a> };
     let playback = move || view! { <div class="shop-tools">{shop_stage::step_buttons(shop.playlist.player)}{stage::tools(shop)}</div> };

@@ -4,11 +4,11 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 use model::shop::TraceFrame;
 
-use crate::client::systems;
+use crate::client::shops;
 use crate::pages::dashboard::state::{Phase, Playlist, Results, ShopConnection, storage};
 use crate::platform::reactive::effect;
 
-/// A system, the number of its trigger, and the orders that were drawn.
+/// A shop, the number of its trigger, and the orders that were drawn.
 type Interrupted = (String, u64, Vec<u64>);
 
 /// Resumes the scene that the page before this one was playing, and leaves this page's for the next.
@@ -37,7 +37,7 @@ pub fn resume_and_remember(connection: ShopConnection, results: Results, playlis
                 orders.dedup();
                 let mut frames = Vec::new();
                 for order in orders {
-                    frames.extend(systems::trace(&id, order).await.map(TraceFrame::new));
+                    frames.extend(shops::trace(&id, order).await.map(TraceFrame::new));
                 }
                 playlist.resume(&result, frames);
             }),

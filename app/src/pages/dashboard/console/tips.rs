@@ -78,9 +78,9 @@ pub fn tips(shop: Shop) -> AnyView {
         true => words::DONE,
     };
     let is_shown = move || {
-        let has_system = shop.connection.phase.get() == Phase::Starting || shop.connection.can_control();
+        let has_shop = shop.connection.phase.get() == Phase::Starting || shop.connection.can_control();
         done.get() < TIPS.len()
-            && has_system
+            && has_shop
             && !shop.connection.is_follower
             && !shop.tour.is_running.get()
             && !shop.layout.wants_sale.get()

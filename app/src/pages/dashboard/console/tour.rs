@@ -21,7 +21,7 @@ const KEY: &str = "tour";
 const KEEPS_TOUR: &str =
     ".dash-tour,.shop-told,[data-testid=stage-pause],[data-testid=stage-back],[data-testid=stage-next]";
 
-/// Tidies up after an abandoned tour once the system runs, and starts one if the address asks for it.
+/// Tidies up after an abandoned tour once the shop runs, and starts one if the address asks for it.
 pub fn prepare(shop: Shop, address_has_settings: bool) {
     let wants_tour = address::initial_value(KEY).is_some_and(|value| value != "0");
     let mut is_due = true;

@@ -1,11 +1,11 @@
-//! Runs Compare locks on the page's system, and shows it in a dialog while it grows.
+//! Runs Compare locks on the page's shop, and shows it in a dialog while it grows.
 
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 use model::shop::comparison::Comparison;
 use model::spec::catalog::EngineCard;
 
-use crate::client::systems;
+use crate::client::shops;
 use crate::client::transport::Failure;
 use crate::pages::dashboard::state::{LiveStatus, ShopConnection};
 use crate::pages::dashboard::testids;
@@ -31,10 +31,10 @@ pub struct Costs {
     connection: ShopConnection,
     status: LiveStatus,
     comparison: RwSignal<Comparison>,
-    /// The system that the comparison was started on.
-    system: StoredValue<Option<String>>,
+    /// The shop that the comparison was started on.
+    shop: StoredValue<Option<String>>,
     has_postgres: bool,
-    /// Whether the user has chosen PostgreSQL over the system's SQLite.
+    /// Whether the user has chosen PostgreSQL over the shop's SQLite.
     wants_postgres: RwSignal<bool>,
 }
 
@@ -44,18 +44,18 @@ impl Costs {
             connection,
             status,
             comparison: RwSignal::default(),
-            system: StoredValue::default(),
+            shop: StoredValue::default(),
             has_postgres: engines.iter().any(|card| card.name == "postgres" && card.available),
             wants_postgres: RwSignal::default(),
         }
     }
 
-    /// Renders the button that opens the dialog. It also measures, unless this system has a comparison to show.
+    /// Renders the button that opens the dialog. It also measures, unless this shop has a comparison to show.
     pub fn button(self) -> AnyView {
         Button::new(testids::COMPARE, words::TITLE).enabled(self.connection.control_flag()).on_press(
             move || {
                 let has_failed = self.comparison.with_untracked(|it| it.error.is_some());
-                if has_failed || self.system.get_value() != self.connection.id.get_untracked() {
+                if has_failed || self.shop.get_value() != self.connection.id.get_untracked() {
                     self.wants_postgres.set(false);
                     self.measure();
                 }
@@ -92,7 +92,7 @@ impl Costs {
 
     fn measure(self) {
         let Some(id) = self.connection.id.get_untracked() else { return };
-        self.system.set_value(Some(id.clone()));
+        self.shop.set_value(Some(id.clone()));
         self.comparison.set(Comparison::default());
         spawn_local(async move {
             if let Err(failure) = self.follow(&id).await
@@ -104,14 +104,14 @@ impl Costs {
     }
 
     fn is_about(self, id: &str) -> bool {
-        self.system.with_value(|system| system.as_deref() == Some(id))
+        self.shop.with_value(|shop| shop.as_deref() == Some(id))
     }
 
     async fn start(self, id: &str) -> Result<Comparison, Failure> {
         if self.wants_postgres.get_untracked() {
-            systems::compare_on_postgres(id).await
+            shops::compare_on_postgres(id).await
         } else {
-            systems::compare(id).await
+            shops::compare(id).await
         }
     }
 
@@ -126,12 +126,12 @@ impl Costs {
         self.start(id).await
     }
 
-    /// Starts a comparison, and shows its rows until it ends or one of another system replaces it.
+    /// Starts a comparison, and shows its rows until it ends or one of another shop replaces it.
     async fn follow(self, id: &str) -> Result<(), Failure> {
         let number = self.start_in_turn(id).await?.id;
         for _ in 0..POLLS_MAX {
             sleep(POLL_EVERY_MS).await;
-            match systems::comparison(id, number).await {
+            match shops::comparison(id, number).await {
                 _ if !self.is_about(id) => return Ok(()),
                 Err(failure) if failure.is_temporary() => {}
                 latest => change(self.comparison, latest?),

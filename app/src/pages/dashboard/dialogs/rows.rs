@@ -8,7 +8,7 @@ use model::shop::{
 use model::spec::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 
 use super::steps;
-use crate::client::systems;
+use crate::client::shops;
 use crate::client::transport::Failure;
 use crate::pages::dashboard::state::{Commands, Dialogs, LiveStatus, Measurements, Shop};
 use crate::pages::dashboard::testids;
@@ -50,7 +50,7 @@ pub fn dialog(shop: Shop) -> AnyView {
         };
         let filter = shop.dialogs.filter.get();
         spawn_local(async move {
-            let rows = systems::rows(&id, table, &filter, ROWS_SHOWN).await;
+            let rows = shops::rows(&id, table, &filter, ROWS_SHOWN).await;
             if shop.dialogs.table.get_untracked() == Some(table)
                 && shop.dialogs.filter.get_untracked() == filter
             {

@@ -4,7 +4,7 @@ use leptos::prelude::*;
 use model::shop::{KAFKA, RABBITMQ, SHOP_BROKER_PORT};
 use model::spec::catalog::EngineCard;
 
-use crate::client::systems;
+use crate::client::shops;
 use crate::pages::dashboard::setup::PORTS;
 use crate::pages::dashboard::state::{Shop, ShopConnection};
 use crate::pages::dashboard::{session, testids};
@@ -95,7 +95,7 @@ pub fn footer(connection: ShopConnection) -> AnyView {
     effect(move || {
         let Some(id) = connection.id.get() else { return };
         let origin = window().location().origin().unwrap_or_default();
-        command.set(words::curl(&[origin, systems::path(&id, "/orders")].concat(), session::is_shared()));
+        command.set(words::curl(&[origin, shops::path(&id, "/orders")].concat(), session::is_shared()));
         label.set(words::COPY);
     });
     let copy = move || {

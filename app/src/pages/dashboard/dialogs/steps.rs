@@ -7,7 +7,7 @@ use model::shop::{BUFFER, COMPENSATIONS, MarkedRows, RowFilter, Trace, TraceStep
 use model::spec::names::{ORDERS, SHIPMENTS, VIEW};
 
 use super::rows;
-use crate::client::systems;
+use crate::client::shops;
 use crate::client::transport::Failure;
 use crate::pages::dashboard::state::{Dialogs, ShopConnection};
 use crate::pages::dashboard::testids;
@@ -72,9 +72,9 @@ fn step(step: &TraceStep) -> AnyView {
 }
 
 async fn load(id: &str, order: u64) -> Result<Details, Failure> {
-    let (trace, mut tables) = (systems::trace(id, order).await?, Vec::new());
+    let (trace, mut tables) = (shops::trace(id, order).await?, Vec::new());
     for table in [ORDERS, VIEW, SHIPMENTS, BUFFER, COMPENSATIONS] {
-        let rows = systems::rows(id, table, &RowFilter::of_order(order), ROWS_MAX).await?;
+        let rows = shops::rows(id, table, &RowFilter::of_order(order), ROWS_MAX).await?;
         tables.extend((!rows.page.rows.is_empty()).then_some((table, rows)));
     }
     Ok((trace, tables))

@@ -11,7 +11,7 @@ use model::shop::{
 use model::spec::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 
 use super::rows;
-use crate::client::systems;
+use crate::client::shops;
 use crate::client::transport::Failure;
 use crate::pages::dashboard::state::{
     Commands, Dialogs, LiveStatus, Measurements, Results, Shop, ShopConnection,
@@ -70,7 +70,7 @@ pub fn dialog(shop: Shop) -> AnyView {
 
 /// Fetches the evidence and its rows. Rows that were pruned, or that cannot be read in an outage, are left out.
 async fn load(id: &str, anomaly: u64) -> Result<(Evidence, Tables), Failure> {
-    let evidence = systems::evidence(id, anomaly).await?;
+    let evidence = shops::evidence(id, anomaly).await?;
     let names: &[&'static str] = match evidence.kind {
         AnomalyKind::LostUpdates | AnomalyKind::Oversold => &[STOCK],
         AnomalyKind::DuplicateOrders => &[ORDERS],
@@ -83,7 +83,7 @@ async fn load(id: &str, anomaly: u64) -> Result<(Evidence, Tables), Failure> {
         let mut all = MarkedRows::default();
         // Both orders of a lost update have the same row of stock.
         for order in evidence.orders.iter().take(if *name == STOCK { 1 } else { evidence.orders.len() }) {
-            let Ok(found) = systems::rows(id, name, &RowFilter::of_order(*order), ROWS_MAX).await else {
+            let Ok(found) = shops::rows(id, name, &RowFilter::of_order(*order), ROWS_MAX).await else {
                 break;
             };
             let offset = all.page.rows.len();

@@ -4,8 +4,8 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 use model::shop::{CUSTOMER_CHARS_MAX, OrderRequest};
 
-use crate::client::systems;
-use crate::pages::dashboard::setup::SYSTEM_KEY;
+use crate::client::shops;
+use crate::pages::dashboard::setup::SHOP_KEY;
 use crate::pages::dashboard::state::{LiveStatus, Phase, Shop, ShopConnection, storage};
 use crate::pages::dashboard::{PAGE, banners, sale, session, testids};
 use crate::parts::widgets::Button;
@@ -14,8 +14,8 @@ use crate::words::dashboard::{NO_SCRIPT, NO_TEACHER, sale as words};
 
 /// Renders the customer's view.
 pub fn page(shop: Shop) -> AnyView {
-    let dashboard = move || match shop.connection.named_system.get() {
-        Some(id) => format!("{PAGE}?{SYSTEM_KEY}={id}"),
+    let dashboard = move || match shop.connection.named_shop.get() {
+        Some(id) => format!("{PAGE}?{SHOP_KEY}={id}"),
         None if session::is_shared() => banners::teacher_address(),
         None => PAGE.to_owned(),
     };
@@ -60,7 +60,7 @@ pub fn form(connection: ShopConnection, status: LiveStatus) -> AnyView {
         let order = OrderRequest { product, customer: (!name.is_empty()).then_some(name) };
         is_busy.set(true);
         spawn_local(async move {
-            let (is_placed, sentence) = match systems::order(&id, &order).await {
+            let (is_placed, sentence) = match shops::order(&id, &order).await {
                 Ok(placed) => (true, words::placed(&placed, ticket.is_some())),
                 Err(failure) => (false, failure.detail),
             };

@@ -5,7 +5,7 @@ use leptos::task::spawn_local;
 use model::shop::OrderRequest;
 
 use super::countdown;
-use crate::client::systems;
+use crate::client::shops;
 use crate::pages::dashboard::state::{LiveStatus, ShopConnection};
 use crate::parts::widgets::Button;
 use crate::platform::reactive::{flag, text};
@@ -28,7 +28,7 @@ pub fn button(connection: ShopConnection, status: LiveStatus) -> AnyView {
             let customer = Some(words::simulated_buyer(number));
             let (id, order) = (id.clone(), OrderRequest { product: Some(product.clone()), customer });
             spawn_local(async move {
-                if let Err(failure) = systems::order(&id, &order).await
+                if let Err(failure) = shops::order(&id, &order).await
                     && failure.status != CONFLICT
                 {
                     connection.report_problem(failure.detail);

@@ -3,7 +3,7 @@
 use leptos::prelude::*;
 use model::shop::{PlayState, ScenePlay, SceneRequest};
 
-use crate::client::systems;
+use crate::client::shops;
 use crate::client::transport::{self, Failure, Method};
 use crate::pages::dashboard::setup::PageRequest;
 use crate::pages::dashboard::state::{LiveStatus, Measurements, Shop, ShopConnection};
@@ -33,9 +33,9 @@ pub fn badge(connection: ShopConnection, status: LiveStatus, measurements: Measu
 }
 
 /// Opens or plays a side. A recorded play arrives whole.
-pub async fn play(system: &str, request: &SceneRequest) -> Result<ScenePlay, Failure> {
+pub async fn play(shop: &str, request: &SceneRequest) -> Result<ScenePlay, Failure> {
     if StaticSite::current().is_none() {
-        return systems::scene(system, request).await;
+        return shops::scene(shop, request).await;
     }
     let side = request.side.unwrap_or(0);
     if !request.play {

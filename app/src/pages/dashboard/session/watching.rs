@@ -2,9 +2,9 @@
 
 use leptos::prelude::*;
 
-use crate::client::systems::TEACHER;
+use crate::client::shops::TEACHER;
 use crate::pages::dashboard::PAGE;
-use crate::pages::dashboard::setup::{SCENE_KEY, SYSTEM_KEY};
+use crate::pages::dashboard::setup::{SCENE_KEY, SHOP_KEY};
 use crate::pages::dashboard::state::{Layout, Phase, Results, ShopConnection};
 use crate::platform::reactive::effect;
 use crate::state::draft::{PRESENT_KEY, encode};
@@ -13,9 +13,9 @@ use crate::state::draft::{PRESENT_KEY, encode};
 pub fn keep_matching_view(connection: ShopConnection, results: Results, layout: Layout) {
     let mut is_leaving = false;
     effect(move || {
-        let system = connection.named_system.get();
+        let shop = connection.named_shop.get();
         let is_watcher =
-            !connection.is_follower && (!connection.is_owner.get() || system.as_deref() == Some(TEACHER));
+            !connection.is_follower && (!connection.is_owner.get() || shop.as_deref() == Some(TEACHER));
         let scene = results.play.with(|play| play.as_ref().map(|play| play.scene.clone()));
         if is_leaving
             || !is_watcher
@@ -26,7 +26,7 @@ pub fn keep_matching_view(connection: ShopConnection, results: Results, layout: 
         }
         let optional = [
             (SCENE_KEY, scene),
-            (SYSTEM_KEY, system.or_else(|| Some(TEACHER.to_owned()))),
+            (SHOP_KEY, shop.or_else(|| Some(TEACHER.to_owned()))),
             (PRESENT_KEY, layout.is_presenting.get().then(|| "1".to_owned())),
         ];
         let pairs: Vec<_> =

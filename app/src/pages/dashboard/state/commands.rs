@@ -9,7 +9,7 @@ use model::shop::{Action, Link, Patch, Protection, Protections, ProtectionsPatch
 use super::offer::Offer;
 use super::tour::{Tour, chosen_rate};
 use super::{LiveStatus, Measurements, ReadOnly, Results, ShopConnection, TourProgress, storage};
-use crate::client::systems;
+use crate::client::shops;
 use crate::pages::dashboard::setup::Setup;
 use crate::platform::browser::sleep;
 use crate::platform::reactive::Live;
@@ -22,7 +22,7 @@ const SETTLE_LOOK_EVERY_MS: u32 = 100;
 const SETTLE_LOOKS_MAX: u32 = 30;
 pub const RESTORE: Action = Action::Restore { target: Link::Broker };
 
-/// A request that changes the system, or a wait between two.
+/// A request that changes the shop, or a wait between two.
 #[derive(Debug, Clone)]
 pub enum Command {
     Patch(Patch),
@@ -204,8 +204,8 @@ impl Commands {
     async fn send(self, command: Command) {
         let Some(id) = self.connection.id.get_untracked() else { return };
         let outcome = match &command {
-            Command::Patch(patch) => systems::patch(&id, patch).await,
-            Command::Act(action) => systems::act(&id, action).await,
+            Command::Patch(patch) => shops::patch(&id, patch).await,
+            Command::Act(action) => shops::act(&id, action).await,
             Command::Settle { after } => return self.settle(*after).await,
         };
         match outcome {

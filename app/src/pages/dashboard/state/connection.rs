@@ -7,15 +7,15 @@ use crate::pages::dashboard::setup::{BUY_KEY, PageRequest};
 use crate::platform::reactive::{Live, flag};
 use crate::state::{address, following};
 
-/// The state of the page's connection to its system.
+/// The state of the page's connection to its shop.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Phase {
     Starting,
-    /// The teacher has no system to watch yet.
+    /// The teacher has no shop to watch yet.
     Waiting,
     Live,
     Reconnecting,
-    /// There is no system, for this reason.
+    /// There is no shop, for this reason.
     Gone(String),
 }
 
@@ -37,12 +37,12 @@ pub struct ShopConnection {
     pub phase: ReadOnly<Phase>,
     pub id: ReadOnly<Option<String>>,
     started: StoredValue<Option<String>>,
-    /// The system that the address names, if it names one.
-    pub named_system: ReadOnly<Option<String>>,
+    /// The shop that the address names, if it names one.
+    pub named_shop: ReadOnly<Option<String>>,
     generation: StoredValue<u64>,
     pub is_owner: ReadOnly<bool>,
     pub is_follower: bool,
-    /// Whether this is a guest's browser, and the teacher had a system when the page last looked.
+    /// Whether this is a guest's browser, and the teacher had a shop when the page last looked.
     pub has_teacher: ReadOnly<bool>,
     /// Whether the page shows one scene at a time, on a shop that it may reset.
     pub is_for_scenes: bool,
@@ -58,7 +58,7 @@ impl ShopConnection {
             phase: ReadOnly::new(Phase::Starting),
             id: ReadOnly::default(),
             started: StoredValue::default(),
-            named_system: ReadOnly::new(request.system.clone()),
+            named_shop: ReadOnly::new(request.shop.clone()),
             generation: StoredValue::default(),
             is_owner: ReadOnly::new(true),
             is_follower: following::is_follower(),
@@ -80,7 +80,7 @@ impl ShopConnection {
         }
     }
 
-    /// Whether there is a system that may take a request.
+    /// Whether there is a shop that may take a request.
     pub fn is_running(self) -> bool {
         self.phase.with(|phase| matches!(phase, Phase::Live | Phase::Reconnecting))
     }
@@ -90,12 +90,12 @@ impl ShopConnection {
         self.is_running() && self.is_owner.get() && !self.is_follower
     }
 
-    /// Returns a flag that enables a widget only for the system's owner.
+    /// Returns a flag that enables a widget only for the shop's owner.
     pub fn control_flag(self) -> Live<bool> {
         flag(move || self.can_control())
     }
 
-    /// The system that this tab has started. Only that one takes the settings of an address.
+    /// The shop that this tab has started. Only that one takes the settings of an address.
     pub fn started(self) -> Option<String> {
         self.started.get_value()
     }
@@ -104,21 +104,21 @@ impl ShopConnection {
         self.started.set_value(id);
     }
 
-    /// Rises when the page switches to another system. Tasks of an earlier generation then end.
+    /// Rises when the page switches to another shop. Tasks of an earlier generation then end.
     pub fn generation(self) -> u64 {
         self.generation.get_value()
     }
 
-    pub fn forget_named_system(self) {
-        self.named_system.set(None);
+    pub fn forget_named_shop(self) {
+        self.named_shop.set(None);
     }
 
-    /// Notes that the teacher has a system. Its owner is the teacher, and so has none.
+    /// Notes that the teacher has a shop. Its owner is the teacher, and so has none.
     pub fn meet_teacher(self, is_owner: bool) {
         self.has_teacher.set(!is_owner);
     }
 
-    /// Shows that a new system is being created.
+    /// Shows that a new shop is being created.
     pub fn begin_start(self) {
         self.phase.set(Phase::Starting);
         self.dismiss_problem();
@@ -143,7 +143,7 @@ impl ShopConnection {
         self.phase.change(Phase::Reconnecting);
     }
 
-    /// Leaves the page without a system, and shows the reason.
+    /// Leaves the page without a shop, and shows the reason.
     pub fn end(self, reason: String) {
         self.phase.set(Phase::Gone(reason));
     }

@@ -107,7 +107,7 @@ impl History {
             .take_while(move |(at, _)| *at <= to_ms)
     }
 
-    /// The peak in each of the last `count` periods, oldest first. Periods are aligned to the system's clock, so that a
+    /// The peak in each of the last `count` periods, oldest first. Periods are aligned to the shop's clock, so that a
     /// sparkline keeps its shape as it moves.
     pub fn peaks(&self, series: Series, now_ms: u64, period_ms: u64, count: u64) -> Vec<f64> {
         let peak = |back: u64| {

@@ -1,4 +1,4 @@
-//! Sorts a system's notices into activity and chart markers, each with a limit.
+//! Sorts a shop's notices into activity and chart markers, each with a limit.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -43,7 +43,7 @@ struct State {
     held: Vec<Trace>,
     /// The scene of the latest trigger, once another has replaced it.
     replaced: Option<Scene>,
-    /// When a trigger's scene was last seen playing, on the system's clock.
+    /// When a trigger's scene was last seen playing, on the shop's clock.
     played_ms: u64,
     /// Steps that arrive up to this time happened before the page connected, and are shown without being played.
     catches_up_until_ms: u64,

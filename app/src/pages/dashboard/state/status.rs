@@ -10,7 +10,7 @@ use crate::pages::dashboard::setup::{PageRequest, Setup};
 /// The shop's latest status, without its numbers. Copies share it.
 #[derive(Clone, Copy)]
 pub struct LiveStatus {
-    /// The current settings; before there is a system, those of the URL.
+    /// The current settings; before there is a shop, those of the URL.
     pub setup: ReadOnly<Setup>,
     pub throttle: ReadOnly<Option<Throttle>>,
     pub is_overloaded: ReadOnly<bool>,
@@ -21,7 +21,7 @@ pub struct LiveStatus {
     pub sale: ReadOnly<Option<Sale>>,
     /// The tickets that the sale's stock row shows.
     pub tickets_left: ReadOnly<Option<u64>>,
-    /// The system's clock.
+    /// The shop's clock.
     pub clock_ms: ReadOnly<u64>,
 }
 

@@ -6,16 +6,16 @@ use leptos::prelude::*;
 
 use crate::platform::browser;
 
-/// The id of the system that this browser has started last.
-pub const SYSTEM: &str = "dashboard-system";
-/// The ids of the systems that this tab has started: for the full dashboard, and for its scenes.
-pub const TAB_SYSTEM: &str = "tab-system";
-pub const TAB_SCENE_SYSTEM: &str = "tab-scene-system";
+/// The id of the shop that this browser has started last.
+pub const SHOP: &str = "dashboard-system";
+/// The ids of the shops that this tab has started: for the full dashboard, and for its scenes.
+pub const TAB_SHOP: &str = "tab-system";
+pub const TAB_SCENE_SHOP: &str = "tab-scene-system";
 /// The trigger that the stage was playing when the page closed.
 pub const INTERRUPTED: &str = "interrupted-scene";
 /// The number of first-visit suggestions that are done.
 pub const TIPS: &str = "dashboard-tips";
-/// While a tour runs: its system, and the switches before it.
+/// While a tour runs: its shop, and the switches before it.
 pub const TOUR: &str = "dashboard-tour";
 /// While a tour runs: the background orders a second before it.
 pub const TOUR_TRAFFIC: &str = "dashboard-tour-traffic";

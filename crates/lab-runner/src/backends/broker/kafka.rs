@@ -1,6 +1,6 @@
 //! Runs a shop's topic on Apache Kafka.
 //!
-//! A system has a topic and a consumer group of one name, and a second pair for its dead letters. The group assigns the
+//! A shop has a topic and a consumer group of one name, and a second pair for its dead letters. The group assigns the
 //! partitions, and the committed offsets decide every redelivery. librdkafka blocks, so each consumer has a thread.
 
 mod admin;
@@ -27,13 +27,13 @@ use super::standing::Topic;
 use crate::backends::store::BackendError;
 
 const SCHEMES: Schemes = Schemes { plain: ("kafka", 9092), tls: ("kafkas", 9093) };
-/// The most systems on Kafka. Each has seven clients, with about five threads for each.
-const SYSTEMS_MAX: usize = 16;
+/// The most shops on Kafka. Each has seven clients, with about five threads for each.
+const SHOPS_MAX: usize = 16;
 
 /// A Kafka cluster.
 pub(super) struct Kafka {
     cluster: Cluster,
-    /// The topics of this process's systems.
+    /// The topics of this process's shops.
     in_use: Arc<Mutex<BTreeSet<String>>>,
 }
 
@@ -56,9 +56,9 @@ impl Kafka {
 
     fn reserve(&self, name: &str) -> Result<InUse, BackendError> {
         let mut in_use = self.in_use.lock();
-        if in_use.len() >= SYSTEMS_MAX {
+        if in_use.len() >= SHOPS_MAX {
             return Err(BackendError::Lost(format!(
-                "At most {SYSTEMS_MAX} systems run on Kafka; delete one first."
+                "At most {SHOPS_MAX} systems run on Kafka; delete one first."
             )));
         }
         in_use.insert(name.to_owned());

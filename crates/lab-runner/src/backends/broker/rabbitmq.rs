@@ -25,8 +25,8 @@ use super::standing::Topic;
 use crate::backends::store::BackendError;
 
 const SCHEMES: Schemes = Schemes { plain: ("amqp", 5672), tls: ("amqps", 5671) };
-/// The most systems on RabbitMQ. Each has six connections, with a thread for each, and up to eight queues.
-const SYSTEMS_MAX: usize = 16;
+/// The most shops on RabbitMQ. Each has six connections, with a thread for each, and up to eight queues.
+const SHOPS_MAX: usize = 16;
 
 /// A RabbitMQ server.
 pub(super) struct RabbitMq {
@@ -40,7 +40,7 @@ impl RabbitMq {
         if address.mechanism.is_some() {
             return Err("mechanism is a parameter for Kafka".into());
         }
-        Ok(Self { server: Server::new(address)?, places: Arc::new(Semaphore::new(SYSTEMS_MAX)) })
+        Ok(Self { server: Server::new(address)?, places: Arc::new(Semaphore::new(SHOPS_MAX)) })
     }
 }
 
@@ -69,7 +69,7 @@ impl TopicServer for RabbitMq {
         Box::pin(async move {
             let place = self.places.clone().try_acquire_owned().map_err(|_| {
                 BackendError::Lost(format!(
-                    "At most {SYSTEMS_MAX} systems run on RabbitMQ; delete one first."
+                    "At most {SHOPS_MAX} systems run on RabbitMQ; delete one first."
                 ))
             })?;
             let topic = RabbitTopic::open(self.server.clone(), name, partitions, arrivals, place).await?;

@@ -20,7 +20,7 @@ pub(super) const PREFIX: &str = "interleave-shop-";
 const KAFKA_LEFT_OUT: &str = "This program was built without the client for Kafka. Use a release archive or `./dev full`, \
     or add `--features kafka` to `cargo install`.";
 
-/// A broker on which systems can open their topics.
+/// A broker on which shops can open their topics.
 pub trait TopicServer: Send + Sync {
     /// Its name for people.
     fn title(&self) -> &'static str;
@@ -41,9 +41,9 @@ pub trait TopicServer: Send + Sync {
     }
 }
 
-/// The name of a system's topic. Each reset makes a new one, because brokers delete in the background.
-pub fn topic_name(system: &str, resets: u64) -> String {
-    format!("{PREFIX}{system}-{resets}")
+/// The name of a shop's topic. Each reset makes a new one, because brokers delete in the background.
+pub fn topic_name(shop: &str, resets: u64) -> String {
+    format!("{PREFIX}{shop}-{resets}")
 }
 
 /// Says how to get the broker `kafka` or `rabbitmq`, which this server was not given.
@@ -119,9 +119,9 @@ fn server(name: &str, url: &str) -> Result<(&'static str, Arc<dyn TopicServer>),
     }
 }
 
-/// The system's id in a name that [`topic_name`] gives; `None` for any other name.
+/// The shop's id in a name that [`topic_name`] gives; `None` for any other name.
 #[cfg_attr(not(any(test, feature = "kafka")), expect(dead_code, reason = "only Kafka lists its topics"))]
-pub(super) fn system_of_topic(name: &str) -> Option<Uuid> {
+pub(super) fn shop_of_topic(name: &str) -> Option<Uuid> {
     let (id, resets) = name.strip_prefix(PREFIX)?.rsplit_once('-')?;
     let id = Uuid::try_parse(id).ok()?;
     (topic_name(&id.to_string(), resets.parse().ok()?) == name).then_some(id)
@@ -142,11 +142,11 @@ mod tests {
     #[test]
     fn only_our_own_names_are_recognised() {
         let name = topic_name(&Uuid::now_v7().to_string(), 12);
-        assert!(system_of_topic(&name).is_some());
+        assert!(shop_of_topic(&name).is_some());
         for other in
             [format!("{name}-copy"), format!("my-{name}"), format!("{PREFIX}orders-1"), PREFIX.into()]
         {
-            assert!(system_of_topic(&other).is_none(), "{other}");
+            assert!(shop_of_topic(&other).is_none(), "{other}");
         }
     }
 }

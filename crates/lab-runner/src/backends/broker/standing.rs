@@ -1,4 +1,4 @@
-//! Defines a broker topic for a system that runs without end: it forgets acknowledged messages and keeps real time.
+//! Defines a broker topic for a shop that runs without end: it forgets acknowledged messages and keeps real time.
 
 mod memory;
 mod owners;

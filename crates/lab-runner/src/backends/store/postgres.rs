@@ -46,7 +46,7 @@ const DEADLOCK_TIMEOUT_MS: u64 = 20;
 /// waiting backend, which may be late on a busy machine.
 const SETTLE_MARGIN_US: u64 = 15_000;
 
-/// The schema of one run or dashboard system, and its connections.
+/// The schema of one run or dashboard shop, and its connections.
 pub struct PostgresRunDatabase {
     database: Database,
     options: PgConnectOptions,
@@ -65,8 +65,8 @@ pub struct PostgresRunDatabase {
     /// The link through which the actors' connections can be cut, if outages may be injected.
     cable: Option<Arc<cable::ProxiedLink>>,
     _reserved: Reserved,
-    /// A system's part of the connections that all systems share.
-    _system_share: Option<OwnedSemaphorePermit>,
+    /// A shop's part of the connections that all shops share.
+    _shop_share: Option<OwnedSemaphorePermit>,
 }
 
 /// The server's resources that a run holds until it ends.
@@ -97,15 +97,15 @@ impl PostgresRunDatabase {
         Self::open_for(Tenant::Run, database, run, reserved.into(), scheduled).await
     }
 
-    /// Creates the schema of a dashboard system, whose connections can be cut.
-    pub(crate) async fn open_for_system(
+    /// Creates the schema of a dashboard shop, whose connections can be cut.
+    pub(crate) async fn open_for_shop(
         database: &Database,
         id: &str,
-        reserved: database::SystemConnections,
+        reserved: database::ShopConnections,
     ) -> Result<Self, BackendError> {
-        let tenant = Tenant::System { connections: reserved.count };
+        let tenant = Tenant::Shop { connections: reserved.count };
         let mut opened = Self::open_for(tenant, database, id, reserved.of_all.into(), false).await?;
-        opened._system_share = reserved.of_systems;
+        opened._shop_share = reserved.of_shops;
         opened.lay_cable().await?;
         Ok(opened)
     }
@@ -160,7 +160,7 @@ impl PostgresRunDatabase {
             finished_actors: Arc::new(database.empty_pool()),
             cable: None,
             _reserved: reserved,
-            _system_share: None,
+            _shop_share: None,
         };
         if scheduled {
             ground.learn_deadlock_timeout().await?;
@@ -360,7 +360,7 @@ impl RunDatabase for PostgresRunDatabase {
 
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>> {
         Box::pin(async move {
-            if self.owner.is_system() {
+            if self.owner.is_shop() {
                 // First, because the caller may stop waiting for a server that is down.
                 self.database.undropped().insert(self.schema.clone());
             }

@@ -119,7 +119,7 @@ impl Neighbour {
         committed.expect("the group").elements()[0].metadata().to_owned()
     }
 
-    /// The partitions of a system's topic, or the queues that stand for them.
+    /// The partitions of a shop's topic, or the queues that stand for them.
     pub(crate) async fn partitions_of(&self, name: &str) -> usize {
         if !self.is_kafka {
             return self.things_of(name).await.iter().filter(|thing| thing.contains("-partition-")).count();
@@ -138,7 +138,7 @@ impl Neighbour {
         assert_eq!(committed.expect("its group").elements()[0].offset(), Offset::Offset(1));
     }
 
-    /// The topics and groups, or the queues and the exchange, of the system with this name.
+    /// The topics and groups, or the queues and the exchange, of the shop with this name.
     pub(crate) async fn things_of(&self, name: &str) -> Vec<String> {
         let mut things = Vec::new();
         if self.is_kafka {
@@ -161,7 +161,7 @@ impl Neighbour {
         things
     }
 
-    /// Deletes a system's topic, or its first queue, as an operator might.
+    /// Deletes a shop's topic, or its first queue, as an operator might.
     pub(crate) async fn delete_first_partition_of(&self, name: &str) {
         if self.is_kafka {
             return assert!(

@@ -7,7 +7,7 @@ use leptos::task::spawn_local;
 use model::shop::scenes::TOUR;
 use model::shop::{Action, Link, OrderRequest, ProtectionsPatch, TourStop};
 
-use crate::client::systems;
+use crate::client::shops;
 use crate::pages::dashboard::state::commands::{Command, RESTORE};
 use crate::pages::dashboard::state::tour::{Tour, chosen_rate};
 use crate::pages::dashboard::state::{Phase, Shop, storage};
@@ -88,7 +88,7 @@ async fn add_order(shop: Shop, number: u64) {
         && let Some(id) = shop.connection.id.get_untracked()
     {
         // If the order fails, the outbox only has fewer chips.
-        let _ = systems::order(&id, &OrderRequest { product: product(), customer: None }).await;
+        let _ = shops::order(&id, &OrderRequest { product: product(), customer: None }).await;
     }
 }
 

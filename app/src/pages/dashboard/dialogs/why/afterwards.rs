@@ -4,7 +4,7 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 use model::shop::{AnomalyKind, Check};
 
-use crate::client::systems;
+use crate::client::shops;
 use crate::client::transport::Failure;
 use crate::pages::dashboard::state::{Results, ShopConnection};
 use crate::parts::damage::{self, copy_button, note, outcome};
@@ -42,7 +42,7 @@ pub fn find(connection: ShopConnection, kind: AnomalyKind) -> AnyView {
     let run = Button::new("check-run", words::RUN).enabled(flag(move || connection.is_running())).on_press(
         move || {
             let id = connection.id.get_untracked().unwrap_or_default();
-            send(state, async move { systems::check(&id, kind).await });
+            send(state, async move { shops::check(&id, kind).await });
         },
     );
     let answer = piece(move || match state.get() {
@@ -70,7 +70,7 @@ pub fn repair(connection: ShopConnection, results: Results, kind: AnomalyKind, i
         .enabled(flag(move || is_due && connection.can_control()));
     let run = run.on_press(move || {
         let id = connection.id.get_untracked().unwrap_or_default();
-        send(state, async move { systems::repair(&id, kind).await });
+        send(state, async move { shops::repair(&id, kind).await });
     });
     let answer = piece(move || match state.get() {
         Call::Unsent if is_due => ().into_any(),

@@ -11,7 +11,7 @@ use model::shop::scenes::SceneSpec;
 use model::shop::{Action, ActionResult, HeldEvent, PlayState};
 
 use super::record::{Ending, PAID, PLACED, Record, SHIPPED};
-use crate::client::systems;
+use crate::client::shops;
 use crate::pages::dashboard::scene::playback::{Playback, UNCONFIRMED};
 use crate::pages::dashboard::scene::route::Stop;
 use crate::parts::shop_stage::change;
@@ -260,7 +260,7 @@ impl DeliveryControl {
             browser::sleep(REPEATED_STEP_MS).await;
         }
         let Some(id) = connection.id.get_untracked().filter(|_| is_current()) else { return };
-        let answer = systems::trigger(&id, &action).await;
+        let answer = shops::trigger(&id, &action).await;
         self.load().await;
         match answer {
             _ if !is_current() => {}
@@ -289,7 +289,7 @@ impl DeliveryControl {
         let (Some(id), Some(asked @ (_, action, order))) = (connection.id.get_untracked(), subject()) else {
             return;
         };
-        let answer = systems::trace(&id, order).await;
+        let answer = shops::trace(&id, order).await;
         let known =
             untrack(|| self.read(|record| (record.action == action).then_some(record.trace.steps.len())));
         match answer {
@@ -304,7 +304,7 @@ impl DeliveryControl {
     fn release_on_leaving(self) {
         let has_held = self.attempt.get_untracked().is_some_and(|attempt| attempt.held_on.is_some());
         if let Some(id) = self.playback.shop.connection.id.get_untracked().filter(|_| has_held) {
-            systems::act_on_leaving(&id, &Action::Release {});
+            shops::act_on_leaving(&id, &Action::Release {});
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Creates, grows and deletes a system's topics and groups.
+//! Creates, grows and deletes a shop's topics and groups.
 
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ pub(super) const OPERATION_MAX: Duration = Duration::from_secs(15);
 /// Kafka's default for `group.min.session.timeout.ms`.
 const SESSION_MIN_DEFAULT: Duration = Duration::from_secs(6);
 
-/// The name of a system's topic of dead letters, and of the group that reads it.
+/// The name of a shop's topic of dead letters, and of the group that reads it.
 pub(super) fn dead_letters_name(name: &str) -> String {
     format!("{name}{DEAD_LETTERS_SUFFIX}")
 }
@@ -96,7 +96,7 @@ impl Admin {
         values.next().map_or(SESSION_MIN_DEFAULT, Duration::from_millis)
     }
 
-    /// Deletes a system's groups. False if one has members, or Kafka refuses for another reason.
+    /// Deletes a shop's groups. False if one has members, or Kafka refuses for another reason.
     pub(crate) async fn delete_groups(&self, name: &str) -> Result<bool, BackendError> {
         for group in [&dead_letters_name(name), name] {
             let options = AdminOptions::new().request_timeout(Some(ANSWER_MAX));

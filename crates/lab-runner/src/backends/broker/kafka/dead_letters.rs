@@ -1,4 +1,4 @@
-//! Reads a system's topic of dead letters. The lag of the reader's group is the letters that wait for a redrive.
+//! Reads a shop's topic of dead letters. The lag of the reader's group is the letters that wait for a redrive.
 //!
 //! The reader stays in its group also in a cut, and its commits carry a heartbeat. Both keep other servers' cleanup away.
 
@@ -82,7 +82,7 @@ impl DeadLetters {
         self.0.lock().waiting.retain(|_, letter| letter.place != place);
     }
 
-    /// Reads and commits until the system's group closes.
+    /// Reads and commits until the shop's group closes.
     pub(crate) fn read(&self, client: &BaseConsumer<Causes>, group: &Group) {
         let (name, mut committed) = (dead_letters_name(&group.name), 0);
         let mut heartbeat_due = Instant::now();

@@ -1,7 +1,7 @@
-//! Deletes the topics and groups of dead systems.
+//! Deletes the topics and groups of dead shops.
 //!
-//! A connected system has a member in the group of its dead letters, and Kafka refuses to delete a group with members.
-//! A system without a member is judged by the [`Heartbeat`] in that group's committed offset.
+//! A connected shop has a member in the group of its dead letters, and Kafka refuses to delete a group with members.
+//! A shop without a member is judged by the [`Heartbeat`] in that group's committed offset.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, UNIX_EPOCH};
@@ -13,22 +13,22 @@ use tokio::time::sleep;
 
 use super::admin::{Admin, DEAD_LETTERS_SUFFIX, OPERATION_MAX, dead_letters_name};
 use super::client::{Causes, Client, Cluster, blocking};
-use crate::backends::broker::shop_brokers::system_of_topic;
+use crate::backends::broker::shop_brokers::shop_of_topic;
 use crate::backends::heartbeat::Heartbeat;
 use crate::backends::store::BackendError;
 
-/// A system must seem dead twice, this far apart, so that one that starts or reconnects is left alone.
+/// A shop must seem dead twice, this far apart, so that one that starts or reconnects is left alone.
 const ASK_AGAIN: Duration = Duration::from_secs(15);
 /// The first searches follow each other closely, because the members of a server that was just killed have not expired.
 const QUICK_SEARCHES: u64 = 4;
 /// The wait between later searches that found nothing.
 const SEARCH_EVERY: Duration = Duration::from_mins(10);
 
-/// Keeps deleting what other processes' dead systems have left.
+/// Keeps deleting what other processes' dead shops have left.
 pub(super) async fn keep_removing(cluster: &Cluster, is_in_use: impl Fn(&str) -> bool) {
     let mut suspects = BTreeSet::new();
     for search in 1_u64.. {
-        let others = system_names(cluster).await.map(|mut names| {
+        let others = shop_names(cluster).await.map(|mut names| {
             names.retain(|name| !is_in_use(name));
             names
         });
@@ -45,7 +45,7 @@ pub(super) async fn keep_removing(cluster: &Cluster, is_in_use: impl Fn(&str) ->
     }
 }
 
-/// Deletes the `suspects` that still seem dead. Returns the other systems that seem dead.
+/// Deletes the `suspects` that still seem dead. Returns the other shops that seem dead.
 async fn remove_dead(
     cluster: &Cluster,
     names: BTreeSet<String>,
@@ -88,14 +88,14 @@ fn last_heartbeat(client: &BaseConsumer<Causes>, topic: &str) -> KafkaResult<Opt
     Ok(committed.elements().first().and_then(|offset| Heartbeat::decode(offset.metadata())))
 }
 
-/// The time in a system's id: its only sign of life if Kafka has no heartbeat.
+/// The time in a shop's id: its only sign of life if Kafka has no heartbeat.
 fn start_of(name: &str) -> Option<Heartbeat> {
-    let (seconds, _) = system_of_topic(name)?.get_timestamp()?.to_unix();
+    let (seconds, _) = shop_of_topic(name)?.get_timestamp()?.to_unix();
     UNIX_EPOCH.checked_add(Duration::from_secs(seconds)).map(Heartbeat::at)
 }
 
-/// The names of all systems that have a topic.
-async fn system_names(cluster: &Cluster) -> Result<BTreeSet<String>, BackendError> {
+/// The names of all shops that have a topic.
+async fn shop_names(cluster: &Cluster) -> Result<BTreeSet<String>, BackendError> {
     let cluster = cluster.clone();
     blocking(move || {
         let client: Client<BaseConsumer<Causes>> = cluster.client(&cluster.config("interleave-admin"))?;
@@ -103,7 +103,7 @@ async fn system_names(cluster: &Cluster) -> Result<BTreeSet<String>, BackendErro
             client.fetch_metadata(None, OPERATION_MAX).map_err(|it| cluster.failure(&client, &it))?;
         let topics = metadata.topics().iter().map(|topic| topic.name());
         let names = topics.map(|topic| topic.strip_suffix(DEAD_LETTERS_SUFFIX).unwrap_or(topic));
-        Ok(names.filter(|name| system_of_topic(name).is_some()).map(str::to_owned).collect())
+        Ok(names.filter(|name| shop_of_topic(name).is_some()).map(str::to_owned).collect())
     })
     .await
 }

@@ -1,4 +1,4 @@
-//! Runs one member of a system's consumer group: polls a record, waits until the shop has handled it, and commits.
+//! Runs one member of a shop's consumer group: polls a record, waits until the shop has handled it, and commits.
 //!
 //! As in any poll loop, a member does not poll while its record is being handled, so a long stall costs it its partitions.
 //! Members are static (`group.instance.id`): such a member closes without leaving, which is how a crash looks to Kafka.

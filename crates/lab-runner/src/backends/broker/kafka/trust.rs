@@ -1,7 +1,7 @@
-//! Reads the system's certificate authorities for librdkafka.
+//! Reads the shop's certificate authorities for librdkafka.
 //!
 //! The OpenSSL that a release contains looks for them only in `/usr/local/ssl`. This module finds them as our other
-//! clients do: in `SSL_CERT_FILE` and `SSL_CERT_DIR`, or else in the system's store.
+//! clients do: in `SSL_CERT_FILE` and `SSL_CERT_DIR`, or else in the shop's store.
 
 use std::sync::LazyLock;
 
@@ -10,7 +10,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 /// A line of PEM has 64 characters, which encode this many bytes.
 const PEM_LINE_BYTES: usize = 48;
 
-/// The system's certificate authorities as one PEM text, if there are any.
+/// The shop's certificate authorities as one PEM text, if there are any.
 pub(super) fn system_authorities() -> Option<&'static str> {
     static BUNDLE: LazyLock<String> = LazyLock::new(|| {
         rustls_native_certs::load_native_certs().certs.iter().map(|certificate| pem(certificate)).collect()

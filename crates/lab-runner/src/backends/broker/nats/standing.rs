@@ -44,7 +44,7 @@ const UNREACHED_SEQUENCE: u64 = 1 << 60;
 /// Unacknowledged deliveries of one partition while consumers compete.
 const SHARED_IN_FLIGHT_MAX: i64 = 64;
 
-/// One system's stream.
+/// One shop's stream.
 pub struct NatsTopic {
     nats: Nats,
     stream: Stream,

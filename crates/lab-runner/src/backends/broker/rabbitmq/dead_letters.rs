@@ -1,4 +1,4 @@
-//! Reads a system's queue of dead letters. A letter stays in the queue, ready, until it is redriven.
+//! Reads a shop's queue of dead letters. A letter stays in the queue, ready, until it is redriven.
 
 use lapin::Channel;
 use lapin::options::{BasicAckOptions, BasicGetOptions, BasicNackOptions};

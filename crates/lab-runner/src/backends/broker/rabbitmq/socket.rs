@@ -39,7 +39,7 @@ pub(super) async fn connect(
     Ok((Box::new(Compat::new(stream)), handle))
 }
 
-/// The TLS settings of an address. Without `tlsca`, the system's certificates are trusted.
+/// The TLS settings of an address. Without `tlsca`, the shop's certificates are trusted.
 pub(super) fn tls(address: &Address) -> Result<TlsConnector, String> {
     let certificates = |name: &str, file: &str| {
         let read = CertificateDer::pem_file_iter(file).and_then(Iterator::collect::<Result<Vec<_>, _>>);

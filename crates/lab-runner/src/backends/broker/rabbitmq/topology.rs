@@ -1,4 +1,4 @@
-//! Names, declares and deletes a system's exchange and queues, and encodes its messages.
+//! Names, declares and deletes a shop's exchange and queues, and encodes its messages.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -22,7 +22,7 @@ const PERSISTENT: u8 = 2;
 const PARTITION: &str = "partition";
 const NUMBER: &str = "number";
 
-/// One of a system's queues.
+/// One of a shop's queues.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Queue {
     Partition(u64),

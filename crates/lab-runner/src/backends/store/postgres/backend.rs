@@ -1,6 +1,6 @@
 //! Identifies and terminates the server process behind one of our connections.
 //!
-//! A process ID alone proves nothing. Operating systems reuse IDs, and in a container they start again from 1 with
+//! A process ID alone proves nothing. Operating shops reuse IDs, and in a container they start again from 1 with
 //! every restart, so a remembered ID may now belong to another application. The ID with the start time is unique.
 
 use std::time::Duration;

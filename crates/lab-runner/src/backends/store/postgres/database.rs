@@ -36,16 +36,16 @@ const RUN_OVERHEAD: u32 = 3;
 /// Manual runs may use one in this many connections, because they hold them for as long as the user takes.
 const MANUAL_SHARE_DIVISOR: u32 = 2;
 
-/// The connections that dashboard systems leave to runs: enough for one run with nine actors.
+/// The connections that dashboard shops leave to runs: enough for one run with nine actors.
 const CONNECTIONS_FOR_RUNS: u32 = 12;
 
-/// The connections that one dashboard system has reserved.
-pub(crate) struct SystemConnections {
+/// The connections that one dashboard shop has reserved.
+pub(crate) struct ShopConnections {
     pub(super) count: u32,
-    /// The permit from the budget of all runs and systems.
+    /// The permit from the budget of all runs and shops.
     pub(super) of_all: OwnedSemaphorePermit,
-    /// The permit from the share of systems; a scratch shop has none.
-    pub(super) of_systems: Option<OwnedSemaphorePermit>,
+    /// The permit from the share of shops; a scratch shop has none.
+    pub(super) of_shops: Option<OwnedSemaphorePermit>,
 }
 
 /// A PostgreSQL database that is marked as ours.
@@ -61,11 +61,11 @@ pub struct Database {
     /// The connections that manual runs may use.
     manual: Arc<Semaphore>,
     manual_max: u32,
-    /// The connections that dashboard systems may use.
-    systems: Arc<Semaphore>,
+    /// The connections that dashboard shops may use.
+    shops: Arc<Semaphore>,
     owners: Arc<Owners>,
-    /// The schemas that this process's systems have tried to drop. No sweep takes them while the process lives. The set
-    /// stays small, because no system starts while the server is down.
+    /// The schemas that this process's shops have tried to drop. No sweep takes them while the process lives. The set
+    /// stays small, because no shop starts while the server is down.
     undropped: Arc<parking_lot::Mutex<BTreeSet<String>>>,
     /// The findings of the last sweep. It is locked during a sweep.
     unlocked: Arc<Mutex<Unlocked>>,
@@ -74,8 +74,8 @@ pub struct Database {
 }
 
 impl Database {
-    /// The connections that one dashboard system reserves: 12 for its actors, and those that every run needs.
-    pub const SYSTEM_CONNECTIONS: u32 = 12 + RUN_OVERHEAD;
+    /// The connections that one dashboard shop reserves: 12 for its actors, and those that every run needs.
+    pub const SHOP_CONNECTIONS: u32 = 12 + RUN_OVERHEAD;
 
     /// Connects, checks that the database is empty or ours, marks it, and drops what killed runs left behind.
     ///
@@ -114,7 +114,7 @@ impl Database {
             connections_max,
             manual: Arc::new(Semaphore::new(manual_max as usize)),
             manual_max,
-            systems: Arc::new(Semaphore::new(systems_share(connections_max) as usize)),
+            shops: Arc::new(Semaphore::new(shops_share(connections_max) as usize)),
             owners,
             unlocked: Arc::new(Mutex::new(unlocked)),
             slots,
@@ -126,7 +126,7 @@ impl Database {
         self.slots.as_ref().err().map(String::as_str)
     }
 
-    /// Drops what killed runs left behind, and closes the idle pooled connections. A dashboard system's schema is
+    /// Drops what killed runs left behind, and closes the idle pooled connections. A dashboard shop's schema is
     /// dropped only by the third call in a row that finds it unused.
     ///
     /// # Errors
@@ -142,13 +142,13 @@ impl Database {
         connection.close().await.map_err(unreachable)
     }
 
-    /// Takes the advisory lock of each dashboard system again if it was lost.
-    pub(crate) async fn restore_system_locks(&self) {
-        self.owners.restore_system_locks().await;
+    /// Takes the advisory lock of each dashboard shop again if it was lost.
+    pub(crate) async fn restore_shop_locks(&self) {
+        self.owners.restore_shop_locks().await;
     }
 
-    /// Drops the schemas of this process's systems that ended while the server was down.
-    pub(crate) async fn drop_ended_systems(&self) -> Result<(), DatabaseError> {
+    /// Drops the schemas of this process's shops that ended while the server was down.
+    pub(crate) async fn drop_ended_shops(&self) -> Result<(), DatabaseError> {
         let mut ended = self.undropped().clone();
         ended.retain(|schema| !self.owners.contains(schema));
         if ended.is_empty() {
@@ -220,41 +220,41 @@ impl Database {
         take(&self.manual, self.manual_max, connections).await
     }
 
-    /// Like [`Self::reserve`], for a dashboard system. Systems have their own share, because they keep their
+    /// Like [`Self::reserve`], for a dashboard shop. Shops have their own share, because they keep their
     /// connections until they stop.
-    pub(crate) async fn reserve_for_system(&self, actors: u64) -> Option<SystemConnections> {
-        let of_systems = take(&self.systems, systems_share(self.connections_max), actors).await?;
-        Some(SystemConnections {
-            of_systems: Some(of_systems),
+    pub(crate) async fn reserve_for_shop(&self, actors: u64) -> Option<ShopConnections> {
+        let of_shops = take(&self.shops, shops_share(self.connections_max), actors).await?;
+        Some(ShopConnections {
+            of_shops: Some(of_shops),
             ..self.reserve_for_scratch_shop(actors).await?
         })
     }
 
-    /// Reserves as a run does, so that a comparison is possible while systems have used up their share.
-    pub(crate) async fn reserve_for_scratch_shop(&self, actors: u64) -> Option<SystemConnections> {
+    /// Reserves as a run does, so that a comparison is possible while shops have used up their share.
+    pub(crate) async fn reserve_for_scratch_shop(&self, actors: u64) -> Option<ShopConnections> {
         let of_all = self.reserve(actors).await?;
-        Some(SystemConnections { count: with_overhead(actors), of_all, of_systems: None })
+        Some(ShopConnections { count: with_overhead(actors), of_all, of_shops: None })
     }
 
-    /// Returns the most dashboard systems that this server has connections for.
-    pub fn systems_max(&self) -> u32 {
-        systems_share(self.connections_max) / Self::SYSTEM_CONNECTIONS
+    /// Returns the most dashboard shops that this server has connections for.
+    pub fn shops_max(&self) -> u32 {
+        shops_share(self.connections_max) / Self::SHOP_CONNECTIONS
     }
 
-    /// Explains why a system with this many actors got no connections.
-    pub(crate) fn why_no_system(&self, actors: u64) -> String {
+    /// Explains why a shop with this many actors got no connections.
+    pub(crate) fn why_no_shop(&self, actors: u64) -> String {
         format!(
             "A system needs {} of PostgreSQL's connections, and too few are free: systems may reserve {} in all, and \
              have reserved {}. Delete another system, wait for runs to end, use SQLite, or raise max_connections.",
             with_overhead(actors),
-            systems_share(self.connections_max),
-            self.system_connections(),
+            shops_share(self.connections_max),
+            self.shop_connections(),
         )
     }
 
-    /// Returns the number of connections that dashboard systems have reserved.
-    pub(crate) fn system_connections(&self) -> u32 {
-        self.owners.system_connections()
+    /// Returns the number of connections that dashboard shops have reserved.
+    pub(crate) fn shop_connections(&self) -> u32 {
+        self.owners.shop_connections()
     }
 
     /// Returns an empty pool, for connections that other runs may not use yet.
@@ -267,11 +267,11 @@ impl Database {
         self.idle.take_over(other);
     }
 
-    /// Returns the most connections that the actors of one run can have now. Those of dashboard systems do not count,
+    /// Returns the most connections that the actors of one run can have now. Those of dashboard shops do not count,
     /// because a run could wait for them for hours.
     pub fn connections_of_actors_max(&self, is_manual: bool) -> u32 {
         let most = if is_manual { self.manual_max } else { self.connections_max };
-        most.min(self.connections_max.saturating_sub(self.system_connections())).saturating_sub(RUN_OVERHEAD)
+        most.min(self.connections_max.saturating_sub(self.shop_connections())).saturating_sub(RUN_OVERHEAD)
     }
 
     /// Returns the product name and version.
@@ -301,8 +301,8 @@ fn with_overhead(actors: u64) -> u32 {
     u32::try_from(actors).unwrap_or(u32::MAX).saturating_add(RUN_OVERHEAD)
 }
 
-/// Returns the connections that all systems together may reserve. On a small server it is still half of them.
-fn systems_share(connections_max: u32) -> u32 {
+/// Returns the connections that all shops together may reserve. On a small server it is still half of them.
+fn shops_share(connections_max: u32) -> u32 {
     connections_max.saturating_sub(CONNECTIONS_FOR_RUNS).max(connections_max / 2)
 }
 

@@ -16,15 +16,15 @@ use super::errors::lost;
 use super::pool::PooledConnection;
 use crate::backends::store::BackendError;
 
-/// The time limit for each half of a system's lock check: testing the old connection, and opening a new one.
+/// The time limit for each half of a shop's lock check: testing the old connection, and opening a new one.
 const CHECK_MAX: Duration = Duration::from_secs(5);
 
 /// The user of a schema.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Tenant {
     Run,
-    /// A dashboard system, which outlasts outages and keeps this many connections until it stops.
-    System {
+    /// A dashboard shop, which outlasts outages and keeps this many connections until it stops.
+    Shop {
         connections: u32,
     },
 }
@@ -38,20 +38,20 @@ impl Owners {
         self.by_schema().contains_key(schema)
     }
 
-    /// Returns the number of connections that dashboard systems have reserved.
-    pub(crate) fn system_connections(&self) -> u32 {
+    /// Returns the number of connections that dashboard shops have reserved.
+    pub(crate) fn shop_connections(&self) -> u32 {
         let connections = |owner: &Arc<Owner>| match owner.tenant {
             Tenant::Run => 0,
-            Tenant::System { connections } => connections,
+            Tenant::Shop { connections } => connections,
         };
         self.all().iter().map(connections).sum()
     }
 
-    /// Takes the lock of each dashboard system again if it was lost. A run's watchdog does that for the run.
-    pub(crate) async fn restore_system_locks(&self) {
+    /// Takes the lock of each dashboard shop again if it was lost. A run's watchdog does that for the run.
+    pub(crate) async fn restore_shop_locks(&self) {
         let owners = self.all();
-        let systems = owners.iter().filter(|owner| owner.is_system());
-        futures::future::join_all(systems.map(|owner| owner.restore_lock())).await;
+        let shops = owners.iter().filter(|owner| owner.is_shop());
+        futures::future::join_all(shops.map(|owner| owner.restore_lock())).await;
     }
 
     fn all(&self) -> Vec<Arc<Owner>> {
@@ -94,7 +94,7 @@ impl Owner {
         Ok(owner)
     }
 
-    pub(super) fn is_system(&self) -> bool {
+    pub(super) fn is_shop(&self) -> bool {
         self.tenant != Tenant::Run
     }
 

@@ -1,6 +1,6 @@
 //! Creates the private folder of a proxy's socket, and removes those that a killed process has left.
 //!
-//! A folder's process keeps a file in it locked. The system releases that lock however the process ends.
+//! A folder's process keeps a file in it locked. The shop releases that lock however the process ends.
 
 use std::fs::{self, DirBuilder, DirEntry, File};
 use std::io;
