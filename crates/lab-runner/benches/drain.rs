@@ -19,7 +19,7 @@ use lab_runner::backends::broker::{BrokerSettings, LEASE_US, Topology};
 use lab_runner::backends::outages::Outages;
 use lab_runner::backends::store::postgres::{Database, PostgresRunDatabase, Reserved};
 use lab_runner::backends::store::{ChangeCapture, Layout, RunDatabase};
-use lab_runner::bench::{ActorContext, Bench, CausalOrder, Replies, Requests};
+use lab_runner::bench::{ActorSetup, Bench, CausalOrder, Replies, Requests};
 use lab_runner::content::scenarios;
 use lab_runner::journal::recorder::{Entries, QUEUE_MAX, Recorder, queue};
 use lab_runner::schedule::live::{Crashes, LockWaitSampler};
@@ -133,7 +133,7 @@ impl OutboxRun {
         recorder: &Recorder,
         quiet: &IdleDetector,
     ) -> Result<Bench, Failure> {
-        let seat = ActorContext {
+        let setup = ActorSetup {
             number,
             spec: self.spec.clone(),
             ground: self.ground.clone(),
@@ -158,7 +158,7 @@ impl OutboxRun {
             quiet: quiet.clone(),
         };
         let name = format!("relay-{}", number + 1);
-        Ok(Bench::new(&name, self.ground.session(number, &name).await?, turn, seat))
+        Ok(Bench::new(&name, self.ground.session(number, &name).await?, turn, setup))
     }
 
     /// Runs the relays until no actor can add to the outbox.

@@ -8,7 +8,7 @@ mod causal_order;
 mod change_log;
 mod checkout;
 mod commands;
-mod context;
+mod setup;
 mod crash;
 mod custom_purchase;
 mod database;
@@ -76,7 +76,7 @@ pub use crate::backends::store::{Isolation, Locking};
 pub(crate) use calls::attempt_of;
 pub use causal_order::CausalOrder;
 pub use commands::{Command, Replies};
-pub use context::ActorContext;
+pub use setup::ActorSetup;
 pub(crate) use custom_purchase::{NO_ROW_KNOB, READING_KNOB, TRANSACTION_KNOB, WRITING_KNOB};
 pub(crate) use custom_purchase::{Own, Writing};
 pub use deduplication::INBOX_TABLE;
@@ -143,7 +143,7 @@ pub struct Tools {
 }
 
 impl Tools {
-    fn new(actor: &str, session: Box<dyn Session>, turn: Turn, context: ActorContext) -> Self {
+    fn new(actor: &str, session: Box<dyn Session>, turn: Turn, context: ActorSetup) -> Self {
         Self {
             actor: actor.into(),
             number: context.number,

@@ -14,7 +14,7 @@ use crate::schedule::live::Crashes;
 
 /// An actor's number, and the state that all actors of its run share.
 #[derive(Clone)]
-pub struct ActorContext {
+pub struct ActorSetup {
     /// The actor's number, from 0.
     pub number: usize,
     /// The run's spec.

@@ -6,7 +6,7 @@
 use std::ops::{Deref, DerefMut};
 use std::panic::Location;
 
-use super::{ActorContext, Tools};
+use super::{ActorSetup, Tools};
 use crate::backends::store::Session;
 use crate::schedule::turn::Turn;
 
@@ -19,8 +19,8 @@ pub struct Bench {
 
 impl Bench {
     /// Creates the bench of one actor.
-    pub fn new(actor: &str, session: Box<dyn Session>, turn: Turn, seat: ActorContext) -> Self {
-        Self { tools: Tools::new(actor, session, turn, seat), source_path: "" }
+    pub fn new(actor: &str, session: Box<dyn Session>, turn: Turn, setup: ActorSetup) -> Self {
+        Self { tools: Tools::new(actor, session, turn, setup), source_path: "" }
     }
 
     /// Makes the entries record their line in this file.

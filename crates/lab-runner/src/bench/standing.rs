@@ -10,7 +10,7 @@ use model::spec::schedule::Schedule;
 use model::spec::{Engines, Pace, Spec};
 
 use super::{
-    ActorContext, Bench, CausalOrder, Halt, LEASE_KNOB, MARK_TOGETHER_KNOB, Replies, Requests, Tools,
+    ActorSetup, Bench, CausalOrder, Halt, LEASE_KNOB, MARK_TOGETHER_KNOB, Replies, Requests, Tools,
 };
 use crate::backends::broker::network::{FaultRates, Network};
 use crate::backends::broker::{Broker, Topology};
@@ -51,12 +51,12 @@ impl StandingSettings {
             let turn =
                 Turn::Live { actor: number, recorder, flights, pace: Pace::Instant, quiet, duty: None };
             let session = self.database.session(number, name).await?;
-            benches.push(Bench::new(name, session, turn, ActorContext { number, ..context.clone() }));
+            benches.push(Bench::new(name, session, turn, ActorSetup { number, ..context.clone() }));
         }
         Ok(benches)
     }
 
-    fn context(&self, names: &[Text]) -> ActorContext {
+    fn context(&self, names: &[Text]) -> ActorSetup {
         let (spec, partitions) = (self.to_spec(), self.partitions);
         let no_faults = SupportedFaults { kinds: Vec::new(), takes_leases: false };
         let outages =
@@ -70,7 +70,7 @@ impl StandingSettings {
             NamedRng::new(0),
             1,
         );
-        ActorContext {
+        ActorSetup {
             number: 0,
             spec: Arc::new(spec),
             ground: self.database.clone(),

@@ -24,7 +24,7 @@ use crate::backends::store::{
     BackendError, ChangeCapture, Contents, Layout, LockWatch, RunDatabase, Session, Table,
 };
 use crate::bench::{
-    ACKNOWLEDGED_KNOB, ActorContext, Bench, CausalOrder, INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE,
+    ACKNOWLEDGED_KNOB, ActorSetup, Bench, CausalOrder, INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE,
     OUTBOX_WITH_XID_TABLE, Replies, Requests, Source,
 };
 use crate::content::scenarios::order_placed::{NUMBERS_AGAIN, SLOT_LATE};
@@ -188,7 +188,7 @@ impl Run {
         let (flights, quiet) = (LockWaitSampler::new(actors.len()), IdleDetector::new(actors.len()));
         let names: Vec<Text> = actors.iter().map(|actor| actor.name.clone()).collect();
         let doomed = Crashes::new(&names);
-        let shared_context = self.shared_context(strategy, &outages, &doomed);
+        let shared_setup = self.shared_setup(strategy, &outages, &doomed);
         let hand = if chooser.is_none() { listener.take() } else { None };
         let (recorder, broker) = (self.recorder.clone(), self.broker.clone());
         let loads = Loads::new(
@@ -217,7 +217,7 @@ impl Run {
                 },
             };
             let bench =
-                Bench::new(&actor.name, session, turn, ActorContext { number, ..shared_context.clone() });
+                Bench::new(&actor.name, session, turn, ActorSetup { number, ..shared_setup.clone() });
             let bench = bench.with_source_file(strategy.source_path);
             let strategy = match actor.role {
                 Role::Outsider(_) => strategies::outsider(strategy)
@@ -240,15 +240,15 @@ impl Run {
         let recorder = self.recorder.clone();
         let plan = Plan { spec: self.spec.clone(), chooser, outages };
         let director = Scheduler::new(&names, inbox, watch, recorder, listener, plan)
-            .with_network(shared_context.network.clone());
+            .with_network(shared_setup.network.clone());
         let director =
             if scenario.has_messages() { director.with_tray(self.broker.clone()) } else { director };
         run_scheduler(&mut tasks, director).await
     }
 
     /// Returns the context that all actors share, with the first actor's number.
-    fn shared_context(&self, strategy: &Strategy, outages: &Arc<Outages>, doomed: &Crashes) -> ActorContext {
-        ActorContext {
+    fn shared_setup(&self, strategy: &Strategy, outages: &Arc<Outages>, doomed: &Crashes) -> ActorSetup {
+        ActorSetup {
             number: 0,
             spec: self.spec.clone(),
             ground: self.ground.clone(),

@@ -11,7 +11,7 @@ use lab_runner::backends::store::sqlite::SqliteRunDatabase;
 use lab_runner::backends::store::{
     BackendError, Contents, Guard, Isolation, Layout, RunDatabase, Session, Statement, StatementResult,
 };
-use lab_runner::bench::{ActorContext, Bench, CausalOrder, Locking, Purchase, Replies, Requests};
+use lab_runner::bench::{ActorSetup, Bench, CausalOrder, Locking, Purchase, Replies, Requests};
 use lab_runner::journal::recorder::{QUEUE_MAX, Recorder};
 use lab_runner::schedule::live::{Crashes, LockWaitSampler};
 use lab_runner::schedule::quiet::IdleDetector;
@@ -79,7 +79,7 @@ async fn bench(ground: &Arc<dyn RunDatabase>, number: usize) -> (Bench, mpsc::Re
         NamedRng::new(1),
         1,
     );
-    let seat = ActorContext {
+    let setup = ActorSetup {
         number,
         spec,
         ground: ground.clone(),
@@ -96,7 +96,7 @@ async fn bench(ground: &Arc<dyn RunDatabase>, number: usize) -> (Bench, mpsc::Re
         acks_first: false,
     };
     let session = ground.session(number, "buyer").await.expect("opens");
-    (Bench::new("buyer", session, turn, seat), entries)
+    (Bench::new("buyer", session, turn, setup), entries)
 }
 
 async fn buy_two(mut bench: Bench) -> Outcome {
