@@ -19,7 +19,7 @@ use lab_runner::backends::broker::{BrokerSettings, LEASE_US, Topology};
 use lab_runner::backends::outages::Outages;
 use lab_runner::backends::store::postgres::{Database, PostgresRunDatabase, Reserved};
 use lab_runner::backends::store::{ChangeCapture, Layout, RunDatabase};
-use lab_runner::bench::{ActorSetup, Bench, CausalOrder, Replies, Requests};
+use lab_runner::context::{ActorSetup, ActorContext, CausalOrder, Replies, Requests};
 use lab_runner::content::scenarios;
 use lab_runner::journal::recorder::{Entries, QUEUE_MAX, Recorder, queue};
 use lab_runner::schedule::live::{Crashes, LockWaitSampler};
@@ -126,13 +126,13 @@ impl OutboxRun {
         })
     }
 
-    /// Creates a relay's bench. Actors that are numbered after the relays in `quiet` may still add to the outbox.
-    async fn bench(
+    /// Creates a relay's context. Actors that are numbered after the relays in `quiet` may still add to the outbox.
+    async fn ctx(
         &self,
         number: usize,
         recorder: &Recorder,
         quiet: &IdleDetector,
-    ) -> Result<Bench, Failure> {
+    ) -> Result<ActorContext, Failure> {
         let setup = ActorSetup {
             number,
             spec: self.spec.clone(),
@@ -158,17 +158,17 @@ impl OutboxRun {
             quiet: quiet.clone(),
         };
         let name = format!("relay-{}", number + 1);
-        Ok(Bench::new(&name, self.ground.session(number, &name).await?, turn, setup))
+        Ok(ActorContext::new(&name, self.ground.session(number, &name).await?, turn, setup))
     }
 
     /// Runs the relays until no actor can add to the outbox.
     async fn empty(&self, recorder: &Recorder, quiet: &IdleDetector) -> Result<(), Failure> {
         let mut relaying = Vec::new();
         for number in 0..self.relays {
-            let (mut bench, relay, quiet) =
-                (self.bench(number, recorder, quiet).await?, self.relay, quiet.clone());
+            let (mut ctx, relay, quiet) =
+                (self.ctx(number, recorder, quiet).await?, self.relay, quiet.clone());
             relaying.push(tokio::spawn(async move {
-                relay(&mut bench).await.map_err(|halt| format!("{halt:?}"))?;
+                relay(&mut ctx).await.map_err(|halt| format!("{halt:?}"))?;
                 quiet.finish(number);
                 quiet.changed();
                 Ok::<(), String>(())
@@ -255,17 +255,17 @@ async fn fill(url: &str, strategy: &str, each: u64) -> Result<(), Failure> {
     let (sender, receiver) = queue();
     let collector = tokio::spawn(publications(receiver));
     let (recorder, quiet) = (Recorder::new(sender, true), IdleDetector::new(SERVICES));
-    let mut benches = Vec::new();
+    let mut contexts = Vec::new();
     for number in 0..SERVICES {
-        benches.push(run.bench(number, &recorder, &quiet).await?);
+        contexts.push(run.ctx(number, &recorder, &quiet).await?);
     }
     let began = Instant::now();
     let place = run.place;
-    let services = benches.into_iter().zip(0..).map(|(mut bench, service): (Bench, u64)| {
+    let services = contexts.into_iter().zip(0..).map(|(mut ctx, service): (ActorContext, u64)| {
         tokio::spawn(async move {
             for number in 0..each {
                 let change = change(service * ORDERS_EACH + number % ORDERS_EACH + 1, number);
-                place(&mut bench, &change).await.map_err(|halt| format!("{halt:?}"))?;
+                place(&mut ctx, &change).await.map_err(|halt| format!("{halt:?}"))?;
             }
             Ok::<(), String>(())
         })
@@ -295,9 +295,9 @@ async fn latency(url: &str, strategy: &str, rate: u32) -> Result<(), Failure> {
     let (sender, receiver) = queue();
     let collector = tokio::spawn(publications(receiver));
     let (recorder, quiet) = (Recorder::new(sender, true), IdleDetector::new(2));
-    let mut bench = run.bench(0, &recorder, &quiet).await?;
+    let mut ctx = run.ctx(0, &recorder, &quiet).await?;
     let relay = run.relay;
-    let relaying = tokio::spawn(async move { relay(&mut bench).await.map_err(|halt| format!("{halt:?}")) });
+    let relaying = tokio::spawn(async move { relay(&mut ctx).await.map_err(|halt| format!("{halt:?}")) });
     let committed = commit_at(&mut run.connection, &recorder, rate).await?;
     quiet.finish(1);
     quiet.changed();

@@ -95,7 +95,7 @@ pub(crate) use requests::REQUESTS_TABLE;
 pub(crate) use requests::Reply;
 pub use requests::{CustomerRequest, Requests};
 pub use source::Source;
-pub use source_lines::Bench;
+pub use source_lines::ActorContext;
 pub(crate) use stages::{HANDED_ON_KNOB, QUEUE_KNOB, RECEIPT_KNOB, REQUEST_KNOB, SEQUENCE_KNOB};
 pub(crate) use stages::{HandsOn, Recognises};
 pub use standing::StandingSettings;
@@ -111,7 +111,7 @@ pub struct Purchase {
     pub quantity: i64,
 }
 
-/// One actor's state during a run, reached through its [`Bench`].
+/// One actor's state during a run, reached through its [`ActorContext`].
 ///
 /// Each concern keeps its state in a type of its own. The methods of `Tools` combine them into steps.
 pub struct Tools {
@@ -175,7 +175,7 @@ impl Tools {
         &self.spec
     }
 
-    /// Returns the name of this bench's actor.
+    /// Returns the name of this context's actor.
     pub(crate) fn actor(&self) -> &str {
         &self.actor
     }

@@ -43,7 +43,7 @@
 //! ```
 
 pub mod backends;
-pub mod bench;
+pub mod context;
 pub mod content;
 pub mod journal;
 pub mod runs;

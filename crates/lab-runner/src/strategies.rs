@@ -1,6 +1,6 @@
 //! Defines what a strategy is, and lists the strategies of all scenarios.
 //!
-//! A strategy uses only the bench and the types of `lab`: no SQL, driver, task or other strategy.
+//! A strategy uses only the context and the types of `lab`: no SQL, driver, task or other strategy.
 
 mod about;
 #[macro_use]
@@ -14,7 +14,7 @@ use model::spec::{InjectedFault, Spec};
 
 pub use about::{About, GuaranteeDecl};
 
-use crate::bench::{Bench, Command, Delivery, HANDED_ON_KNOB, Halt, HandsOn, Purchase, QUEUE_KNOB, Transfer};
+use crate::context::{ActorContext, Command, Delivery, HANDED_ON_KNOB, Halt, HandsOn, Purchase, QUEUE_KNOB, Transfer};
 
 /// A strategy's registry entry.
 pub struct Strategy {
@@ -57,7 +57,7 @@ pub enum Play {
     /// Processes one order across several services.
     CheckOut {
         /// Processes the order.
-        check_out: for<'a> fn(&'a mut Bench, &'a str) -> BoxFuture<'a, Result<Outcome, Halt>>,
+        check_out: for<'a> fn(&'a mut ActorContext, &'a str) -> BoxFuture<'a, Result<Outcome, Halt>>,
         /// Recovery for orders that were left open.
         recover: Option<Recovery>,
     },
@@ -99,15 +99,15 @@ pub enum RelayResource {
 }
 
 /// Makes one purchase.
-pub type Buy = for<'a> fn(&'a mut Bench, &'a Purchase) -> BoxFuture<'a, Result<Outcome, Halt>>;
+pub type Buy = for<'a> fn(&'a mut ActorContext, &'a Purchase) -> BoxFuture<'a, Result<Outcome, Halt>>;
 /// Executes a command, including its ack and its reply.
-pub type Carry = for<'a> fn(&'a mut Bench, &'a Command) -> BoxFuture<'a, Result<(), Halt>>;
+pub type Carry = for<'a> fn(&'a mut ActorContext, &'a Command) -> BoxFuture<'a, Result<(), Halt>>;
 /// Executes one transfer.
-pub type Move = for<'a> fn(&'a mut Bench, &'a Transfer) -> BoxFuture<'a, Result<Outcome, Halt>>;
+pub type Move = for<'a> fn(&'a mut ActorContext, &'a Transfer) -> BoxFuture<'a, Result<Outcome, Halt>>;
 /// Begins a transaction.
-pub type Open = for<'a> fn(&'a mut Bench) -> BoxFuture<'a, Result<(), Halt>>;
+pub type Open = for<'a> fn(&'a mut ActorContext) -> BoxFuture<'a, Result<(), Halt>>;
 /// Handles one delivery.
-pub type Handle = for<'a> fn(&'a mut Bench, &'a Delivery) -> BoxFuture<'a, Result<(), Halt>>;
+pub type Handle = for<'a> fn(&'a mut ActorContext, &'a Delivery) -> BoxFuture<'a, Result<(), Halt>>;
 /// Recovery for orders that were left open.
 pub struct Recovery {
     /// Resumes the coordinator's own orders after a crash.
@@ -117,13 +117,13 @@ pub struct Recovery {
 }
 
 /// Ends another coordinator's order.
-pub type TakeOver = for<'a> fn(&'a mut Bench, &'a str) -> BoxFuture<'a, Result<(), Halt>>;
+pub type TakeOver = for<'a> fn(&'a mut ActorContext, &'a str) -> BoxFuture<'a, Result<(), Halt>>;
 /// Resumes open orders.
-pub type Recover = for<'a> fn(&'a mut Bench) -> BoxFuture<'a, Result<(), Halt>>;
+pub type Recover = for<'a> fn(&'a mut ActorContext) -> BoxFuture<'a, Result<(), Halt>>;
 /// Places or changes one order and arranges for its event to be published.
-pub type Place = for<'a> fn(&'a mut Bench, &'a Message) -> BoxFuture<'a, Result<Outcome, Halt>>;
+pub type Place = for<'a> fn(&'a mut ActorContext, &'a Message) -> BoxFuture<'a, Result<Outcome, Halt>>;
 /// Publishes outbox rows.
-pub type Relay = for<'a> fn(&'a mut Bench) -> BoxFuture<'a, Result<(), Halt>>;
+pub type Relay = for<'a> fn(&'a mut ActorContext) -> BoxFuture<'a, Result<(), Halt>>;
 
 mod anomalies;
 mod checkout;

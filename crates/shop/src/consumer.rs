@@ -19,7 +19,7 @@ use super::{
 };
 use lab_runner::backends::broker::Broker;
 use lab_runner::backends::store::StatementResult;
-use lab_runner::bench::{Bench, Delivery, Halt, Isolation, integer};
+use lab_runner::context::{ActorContext, Delivery, Halt, Isolation, integer};
 
 /// The place from which a consumer has an event.
 #[derive(Clone, Copy)]
@@ -53,19 +53,19 @@ impl Consumers {
         self.flush.request(self.progress.work());
     }
 
-    pub(crate) async fn consume(self: Arc<Self>, mut bench: Bench, consumer: u64) {
+    pub(crate) async fn consume(self: Arc<Self>, mut ctx: ActorContext, consumer: u64) {
         loop {
             tokio::select! {
                 () = self.network.wait(consumer) => {}
                 _work = self.flush.requested() => {
-                    for waiting in buffer::all(&mut bench).await {
-                        self.handle_buffered(&mut bench, &waiting).await;
+                    for waiting in buffer::all(&mut ctx).await {
+                        self.handle_buffered(&mut ctx, &waiting).await;
                         self.results.read_again(count(&waiting, "order_id"));
                     }
                 }
             }
-            match bench.take_message(consumer).await {
-                Ok(Some(delivery)) => self.process(&mut bench, consumer, &delivery).await,
+            match ctx.take_message(consumer).await {
+                Ok(Some(delivery)) => self.process(&mut ctx, consumer, &delivery).await,
                 Ok(None) => {}
                 Err(_) => sleep(RECONNECT_EVERY).await,
             }
@@ -73,51 +73,51 @@ impl Consumers {
     }
 
     /// Takes one delivery to its acknowledgement, across any outage.
-    async fn process(&self, bench: &mut Bench, consumer: u64, delivery: &Delivery) {
+    async fn process(&self, ctx: &mut ActorContext, consumer: u64, delivery: &Delivery) {
         let event = &delivery.message;
         let order = order_of(&event.key).unwrap_or(0);
         if event.body.contains_key(POISON) {
-            while bench.nack(delivery, UNREADABLE).await.is_err() {
+            while ctx.nack(delivery, UNREADABLE).await.is_err() {
                 sleep(RECONNECT_EVERY).await;
             }
             return;
         }
         self.breakpoints.pass(order, Point::BeforeHandling(event.version)).await;
         if event.version == LAST_VERSION - 1 && self.progress.take_fault(order, TargetedFault::Stall) {
-            slow_consumer::stall(&self.health, bench, consumer, order).await;
+            slow_consumer::stall(&self.health, ctx, consumer, order).await;
         }
         if event.version == LAST_VERSION && self.progress.take_fault(order, TargetedFault::Rebalance) {
             self.network.topic.stall(consumer, delivery);
-            rebalance::stall(&self.health, &self.progress, bench, consumer, order).await;
+            rebalance::stall(&self.health, &self.progress, ctx, consumer, order).await;
             // The consumer goes on as if the event were still its own.
-            self.handle_to_end(bench, order, event).await;
-            self.acknowledge(bench, consumer, order, delivery).await;
+            self.handle_to_end(ctx, order, event).await;
+            self.acknowledge(ctx, consumer, order, delivery).await;
             return self.network.topic.rejoin(consumer);
         }
-        self.handle_to_end(bench, order, event).await;
+        self.handle_to_end(ctx, order, event).await;
         if event.version == LAST_VERSION && self.progress.take_fault(order, TargetedFault::CrashConsumer) {
-            if let Err(halt) = bench.crash_before("ack").await {
-                recover(bench, &halt).await;
+            if let Err(halt) = ctx.crash_before("ack").await {
+                recover(ctx, &halt).await;
             }
             self.network.lose(delivery);
             let text =
                 format!("Consumer {} crashed after shipping order {order}, before its ack.", consumer + 1);
             self.health.restart(Process::Consumer, text).await;
-            let _ = bench.record(Event::Restarted).await;
+            let _ = ctx.record(Event::Restarted).await;
             return;
         }
         if !self.network.repeat(delivery).await {
-            self.acknowledge(bench, consumer, order, delivery).await;
+            self.acknowledge(ctx, consumer, order, delivery).await;
         }
         self.breakpoints.pass(order, Point::AfterAck(event.version)).await;
     }
 
-    async fn acknowledge(&self, bench: &mut Bench, consumer: u64, order: u64, delivery: &Delivery) {
-        while bench.ack(delivery).await.is_err() {
+    async fn acknowledge(&self, ctx: &mut ActorContext, consumer: u64, order: u64, delivery: &Delivery) {
+        while ctx.ack(delivery).await.is_err() {
             if let Some(why) = self.network.take_refusal(delivery) {
                 let text = format!("Consumer {} could not acknowledge order {order}: {why}.", consumer + 1);
                 self.feed.notice(NoticeKind::Fault, "ack-refused", text.clone());
-                let _ = bench.record(Event::Note { text }).await;
+                let _ = ctx.record(Event::Note { text }).await;
                 return self.network.give_up(delivery);
             }
             sleep(RECONNECT_EVERY).await;
@@ -125,43 +125,43 @@ impl Consumers {
     }
 
     /// Handles a delivered event, and the buffered ones that have waited for it.
-    async fn handle_to_end(&self, bench: &mut Bench, order: u64, event: &Message) {
-        self.handle_from(bench, order, event, Source::Broker).await;
+    async fn handle_to_end(&self, ctx: &mut ActorContext, order: u64, event: &Message) {
+        self.handle_from(ctx, order, event, Source::Broker).await;
         if self.switches.protections().ordering == Ordering::Buffer {
-            while let Some(due) = buffer::next_due(bench, order).await {
-                self.handle_buffered(bench, &due).await;
-                bench.work_on(event.id.clone());
+            while let Some(due) = buffer::next_due(ctx, order).await {
+                self.handle_buffered(ctx, &due).await;
+                ctx.work_on(event.id.clone());
             }
         }
     }
 
-    async fn handle_buffered(&self, bench: &mut Bench, waiting: &Record) {
+    async fn handle_buffered(&self, ctx: &mut ActorContext, waiting: &Record) {
         let order = count(waiting, "order_id");
         let event = event(order, count(waiting, "version"), waiting.text("status"));
-        bench.work_on(event.id.clone());
+        ctx.work_on(event.id.clone());
         self.progress.opened(order);
-        self.handle_from(bench, order, &event, Source::Buffer { id: count(waiting, "id") }).await;
+        self.handle_from(ctx, order, &event, Source::Buffer { id: count(waiting, "id") }).await;
         self.progress.closed(order, None);
     }
 
     /// Handles one event, across any outage.
-    async fn handle_from(&self, bench: &mut Bench, order: u64, event: &Message, source: Source) {
-        while let Err(halt) = self.try_to_handle(bench, order, event, source).await {
-            recover(bench, &halt).await;
+    async fn handle_from(&self, ctx: &mut ActorContext, order: u64, event: &Message, source: Source) {
+        while let Err(halt) = self.try_to_handle(ctx, order, event, source).await {
+            recover(ctx, &halt).await;
         }
     }
 
     async fn try_to_handle(
         &self,
-        bench: &mut Bench,
+        ctx: &mut ActorContext,
         order: u64,
         event: &Message,
         source: Source,
     ) -> Result<(), Halt> {
-        let undo = self.saga.prepare(bench, order, event).await?;
-        let committed = self.commit_effects(bench, order, event, source, undo.as_ref()).await;
+        let undo = self.saga.prepare(ctx, order, event).await?;
+        let committed = self.commit_effects(ctx, order, event, source, undo.as_ref()).await;
         if let Some(undo) = undo {
-            self.saga.finish(undo, bench, committed.is_ok()).await;
+            self.saga.finish(undo, ctx, committed.is_ok()).await;
         }
         committed
     }
@@ -169,7 +169,7 @@ impl Consumers {
     /// One transaction. The inbox and the buffer guard all effects; the version check guards the view alone.
     async fn commit_effects(
         &self,
-        bench: &mut Bench,
+        ctx: &mut ActorContext,
         order: u64,
         event: &Message,
         source: Source,
@@ -180,35 +180,35 @@ impl Consumers {
             Source::Broker => pinned.protections.ordering,
             Source::Buffer { .. } => Ordering::Buffer,
         };
-        bench.begin(Isolation::Standard).await?;
+        ctx.begin(Isolation::Standard).await?;
         let is_due = match source {
-            Source::Buffer { id } => buffer::take(bench, id, event).await?,
+            Source::Buffer { id } => buffer::take(ctx, id, event).await?,
             Source::Broker => {
                 let handled = self.progress.handled(order);
-                inbox::admits(bench, event, pinned.protections.dedup).await?
+                inbox::admits(ctx, event, pinned.protections.dedup).await?
                     && !(ordering == Ordering::Buffer
-                        && buffer::keep_if_early(bench, order, event, handled).await?)
+                        && buffer::keep_if_early(ctx, order, event, handled).await?)
             }
         };
         if is_due {
-            version_check::update_view(bench, order, event, ordering).await?;
+            version_check::update_view(ctx, order, event, ordering).await?;
             if event.version == LAST_VERSION {
-                ship(bench, order, event).await?;
+                ship(ctx, order, event).await?;
             }
             if let Some(undo) = undo {
-                undo.return_unit(bench, order, event).await?;
+                undo.return_unit(ctx, order, event).await?;
             }
         }
-        bench.commit().await
+        ctx.commit().await
     }
 }
 
-async fn ship(bench: &mut Bench, order: u64, event: &Message) -> Result<(), Halt> {
+async fn ship(ctx: &mut ActorContext, order: u64, event: &Message) -> Result<(), Halt> {
     let insert = "insert into shipments (order_id, event) values ($1, $2) returning *";
     let insert = locking(&row(SHIPMENTS, event.id.clone()), insert, [integer(order), text(&event.id)]);
     let shipped = |answer: &StatementResult| {
         let id = answer.records.first().map_or(0, |shipment| shipment.number("id"));
         stored(row(SHIPMENTS, format!("shipment-{id}")), Effect::Inserted, answer)
     };
-    bench.run_sql("ship", insert, shipped).await.map(drop)
+    ctx.run_sql("ship", insert, shipped).await.map(drop)
 }

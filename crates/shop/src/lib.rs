@@ -1,6 +1,6 @@
 //! Runs the dashboard's standing shops, which take orders and triggers until they are stopped.
 //!
-//! A shop uses the labs' adapters and bench steps. Its entries feed counters, evidence and traces and are then dropped, and
+//! A shop uses the labs' adapters and context steps. Its entries feed counters, evidence and traces and are then dropped, and
 //! its anomalies come from an audit of its tables.
 //!
 //! A shop consists of parts that own their state: `orders` behind its `intake`, `messaging` and `consumer`, `audit`, and

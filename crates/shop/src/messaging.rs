@@ -16,7 +16,7 @@ use super::schema::order_of;
 use super::{Feed, Journal, Results, ShopNetwork, ShopError, Wiring};
 use lab_runner::backends::broker::Broker;
 use lab_runner::backends::store::BackendError;
-use lab_runner::bench::{Bench, Halt};
+use lab_runner::context::{ActorContext, Halt};
 
 /// How often the shop looks for abandoned holds.
 const ABANDONED_LOOK_EVERY: Duration = Duration::from_secs(5);
@@ -42,18 +42,18 @@ impl Messaging {
     /// Adds an event to its order's open transaction, if the outbox is on.
     pub(crate) async fn before_commit(
         &self,
-        bench: &mut Bench,
+        ctx: &mut ActorContext,
         order: u64,
         event: &Message,
         publishing: Publishing,
     ) -> Result<(), Halt> {
-        if publishing == Publishing::Outbox { self.outbox.write(bench, order, event).await } else { Ok(()) }
+        if publishing == Publishing::Outbox { self.outbox.write(ctx, order, event).await } else { Ok(()) }
     }
 
     /// Passes a committed event on: wakes the relay, or publishes once.
     pub(crate) async fn after_commit(
         &self,
-        bench: &mut Bench,
+        ctx: &mut ActorContext,
         order: u64,
         event: &Message,
         publishing: Publishing,
@@ -62,9 +62,9 @@ impl Messaging {
         if publishing == Publishing::Outbox {
             return self.outbox.wake_relay();
         }
-        bench.work_as(actor(order), event.id.clone(), 1);
+        ctx.work_as(actor(order), event.id.clone(), 1);
         // Nothing remembers an event whose publish fails. That is the flaw of a dual write.
-        if !matches!(bench.publish(event).await, Ok(true)) {
+        if !matches!(ctx.publish(event).await, Ok(true)) {
             self.give_up_holding(order, event.version);
         }
         // The outage may have begun during the publish.

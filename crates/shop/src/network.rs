@@ -25,7 +25,7 @@ use lab_runner::backends::broker::{
     Availability, Broker, DeadLetter, Delivery, MessagePosition, PollResult, PublishError, Topology,
 };
 use lab_runner::backends::store::BackendError;
-use lab_runner::bench::wait_for_send_entry;
+use lab_runner::context::wait_for_send_entry;
 use lab_runner::journal::recorder::{Draft, Recorder};
 
 /// The field that makes a message unreadable.

@@ -27,7 +27,7 @@ use super::{
     Breakpoints, Health, Inventory, Journal, Mark, Messaging, Pinned, Point, Product, Products, Progress,
     Results, Switches, ShopError, TargetedFault, Tasks, Wiring,
 };
-use lab_runner::bench::{Bench, Halt, Isolation, fields, integer};
+use lab_runner::context::{ActorContext, Halt, Isolation, fields, integer};
 
 /// The time from one version of an order to the next.
 const NEXT_VERSION: Duration = Duration::from_millis(150);
@@ -289,7 +289,7 @@ impl OrderService {
         if is_placed && self.scope == Scope::Whole {
             let publishing = placement.protections.publishing;
             self.messaging
-                .after_commit(placement.bench().await, id, &event(id, 1, status(1)), publishing)
+                .after_commit(placement.ctx().await, id, &event(id, 1, status(1)), publishing)
                 .await;
             let pause = if request.aim.is_some() { NEXT_VERSION_AIMED } else { NEXT_VERSION };
             self.tasks.spawn(self.clone().advance(id, pause));
@@ -304,23 +304,23 @@ impl OrderService {
             sleep(pause).await;
             self.breakpoints.pass(order, Point::BeforeVersion(version)).await;
             let event = event(order, version, status);
-            let (pinned, mut bench) = self.start_operation().await;
+            let (pinned, mut ctx) = self.start_operation().await;
             if is_declined {
                 self.journal.mark(order, Mark::PaymentDeclined).await;
             }
             let publishing = pinned.protections.publishing;
-            bench.work_as(actor(order), event_id(order, version), 1);
-            while let Err(halt) = self.write_version(&mut bench, order, &event, publishing).await {
-                recover(&mut bench, &halt).await;
+            ctx.work_as(actor(order), event_id(order, version), 1);
+            while let Err(halt) = self.write_version(&mut ctx, order, &event, publishing).await {
+                recover(&mut ctx, &halt).await;
             }
             if version < LAST_VERSION || !self.progress.take_fault(order, TargetedFault::CrashService) {
-                self.messaging.after_commit(&mut bench, order, &event, publishing).await;
+                self.messaging.after_commit(&mut ctx, order, &event, publishing).await;
                 continue;
             }
-            if let Err(halt) = bench.crash_before("publish").await {
-                recover(&mut bench, &halt).await;
+            if let Err(halt) = ctx.crash_before("publish").await {
+                recover(&mut ctx, &halt).await;
             }
-            drop((bench, pinned));
+            drop((ctx, pinned));
             let text = format!("The order service crashed after committing order {order} as shipped.");
             self.health.restart(Process::Service, text).await;
         }
@@ -330,7 +330,7 @@ impl OrderService {
     /// Commits an order's next version. The call may be repeated after a commit whose answer was lost.
     async fn write_version(
         &self,
-        bench: &mut Bench,
+        ctx: &mut ActorContext,
         order: u64,
         event: &Message,
         publishing: Publishing,
@@ -340,11 +340,11 @@ impl OrderService {
                       where id = $3 and version < $2 and status <> 'cancelled' returning *";
         let update =
             locking(&row, update, [text(event.text("status")), integer(event.version), integer(order)]);
-        bench.begin(Isolation::Standard).await?;
-        let written = bench.run_sql("change", update, |answer| stored(row, Effect::Updated, answer)).await?;
+        ctx.begin(Isolation::Standard).await?;
+        let written = ctx.run_sql("change", update, |answer| stored(row, Effect::Updated, answer)).await?;
         if !written.records.is_empty() {
-            self.messaging.before_commit(bench, order, event, publishing).await?;
+            self.messaging.before_commit(ctx, order, event, publishing).await?;
         }
-        bench.commit().await
+        ctx.commit().await
     }
 }

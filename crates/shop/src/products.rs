@@ -15,7 +15,7 @@ use super::protections::mutex::Mutexes;
 use super::schema::{query, row, text};
 use super::tables::unavailable;
 use super::{Audit, Feed, Inspector, Switches, ShopError, Wiring, validation};
-use lab_runner::bench::integer;
+use lab_runner::context::integer;
 
 pub(crate) use model::shop::REGULAR_PRODUCTS as REGULAR;
 

@@ -22,7 +22,7 @@ use tokio::sync::OwnedMutexGuard;
 
 use super::orders::placement::{Attempt, Placement};
 use super::{Health, Journal, Pinned, Product, Switches, Wiring};
-use lab_runner::bench::Halt;
+use lab_runner::context::Halt;
 
 /// Makes one attempt at an order, from its first read to its commit, as the `stock` switch says.
 pub(crate) async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {

@@ -14,7 +14,7 @@ use super::schema::{count, query};
 use super::tables::unavailable;
 use super::{Health, Inspector, Progress, ShopError, Wiring};
 use lab_runner::backends::store::Custom;
-use lab_runner::bench::integer;
+use lab_runner::context::integer;
 
 /// How often a waiting read looks at the view.
 const VIEW_LOOK_EVERY: Duration = Duration::from_millis(50);

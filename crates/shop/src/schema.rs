@@ -6,7 +6,7 @@ use model::spec::names::{INBOX, ORDERS, OUTBOX, PARKED, SHIPMENTS, STOCK, VIEW, 
 use smol_str::format_smolstr;
 
 use lab_runner::backends::store::{Custom, Layout, StatementResult, Table};
-use lab_runner::bench::{INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE};
+use lab_runner::context::{INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE};
 
 /// The table of idempotency keys.
 pub(crate) const REQUESTS: &str = "requests";

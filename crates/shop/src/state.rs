@@ -34,7 +34,7 @@ use super::{
 use lab_runner::backends::broker::shop_brokers::topic_name;
 use lab_runner::backends::broker::standing::{MemoryTopic, Topic};
 use lab_runner::backends::store::{BackendError, RunDatabase};
-use lab_runner::bench::{Bench, StandingSettings};
+use lab_runner::context::{ActorContext, StandingSettings};
 use lab_runner::journal::recorder::{QUEUE_MAX, Recorder};
 use lab_runner::runs::StandingEngines;
 use lab_runner::schedule::live::LockWaitSampler;
@@ -88,8 +88,8 @@ struct Actors {
     recorder: Recorder,
     entries: mpsc::Receiver<Entry>,
     flights: LockWaitSampler,
-    relay: Option<Bench>,
-    consumers: Vec<(u64, Bench)>,
+    relay: Option<ActorContext>,
+    consumers: Vec<(u64, ActorContext)>,
 }
 
 impl Parts {
@@ -104,11 +104,11 @@ impl Parts {
         tasks.spawn(async move { topic.drive().await });
         tasks.spawn(network.clone().resolve_doubts());
         tasks.spawn(network.clone().requeue_overtaken());
-        if let Some(bench) = actors.relay {
-            tasks.spawn(parts.outbox.clone().relay(bench));
+        if let Some(ctx) = actors.relay {
+            tasks.spawn(parts.outbox.clone().relay(ctx));
         }
-        for (number, bench) in actors.consumers {
-            tasks.spawn(parts.consumers.clone().consume(bench, number));
+        for (number, ctx) in actors.consumers {
+            tasks.spawn(parts.consumers.clone().consume(ctx, number));
         }
         tasks.spawn(parts.audit.clone().run(resources.tempo.clone()));
         tasks.spawn(parts.messaging.clone().release_abandoned());
@@ -138,13 +138,13 @@ impl Parts {
         let network = Arc::new(ShopNetwork::new(topic.clone(), arrivals, progress.clone(), recorder.clone()));
         let names = actor_names(scope);
         let flights = LockWaitSampler::new(names.len());
-        let benches = benches(resources, &names, &network, &recorder, &flights).await;
-        let mut benches = match benches {
-            Ok(benches) => benches.into_iter(),
+        let contexts = contexts(resources, &names, &network, &recorder, &flights).await;
+        let mut contexts = match contexts {
+            Ok(contexts) => contexts.into_iter(),
             Err(error) => return Err(remove_topic(&*topic, unavailable(error)).await),
         };
         let (relay, consumers) = match scope {
-            Scope::Whole => (benches.next(), (0..PARTITIONS).zip(benches.by_ref()).collect()),
+            Scope::Whole => (contexts.next(), (0..PARTITIONS).zip(contexts.by_ref()).collect()),
             Scope::OrderService => (None, Vec::new()),
         };
         let model::spec::Engines { store, broker, locks } = resources.engine_names.clone();
@@ -166,7 +166,7 @@ impl Parts {
             products: Arc::default(),
             tasks: Tasks::default(),
         };
-        let pool = Pool::new(benches.collect());
+        let pool = Pool::new(contexts.collect());
         let parts = Self::assemble(wiring, scope, pool, resources.engines.locks.is_some());
         if let Err(error) = parts.inventory.add_first_products().await {
             return Err(remove_topic(&*topic, error).await);
@@ -442,14 +442,14 @@ fn actor_names(scope: Scope) -> Vec<Text> {
     }
 }
 
-/// A bench for each connection but the inspector's.
-async fn benches(
+/// A context for each connection but the inspector's.
+async fn contexts(
     resources: &Resources,
     names: &[Text],
     broker: &Arc<ShopNetwork>,
     recorder: &Recorder,
     flights: &LockWaitSampler,
-) -> Result<Vec<Bench>, BackendError> {
+) -> Result<Vec<ActorContext>, BackendError> {
     let settings = StandingSettings {
         engines: resources.engine_names.clone(),
         database: resources.engines.ground.clone(),

@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::sleep;
 
-use lab_runner::bench::{Bench, Halt};
+use lab_runner::context::{ActorContext, Halt};
 
 /// The wait between two tries to reach an engine. An actor tries for as long as its shop runs.
 pub(crate) const RECONNECT_EVERY: Duration = Duration::from_millis(200);
@@ -16,28 +16,28 @@ pub(crate) const RECONNECT_EVERY: Duration = Duration::from_millis(200);
 /// How often the relay and the consumers poll while all orders have settled. A new event wakes them at once.
 pub(crate) const IDLE_POLL_EVERY: Duration = Duration::from_secs(1);
 
-/// Benches that requests borrow, first come first served.
+/// Contexts that requests borrow, first come first served.
 pub(crate) struct Pool {
-    idle: Arc<Mutex<Vec<Bench>>>,
+    idle: Arc<Mutex<Vec<ActorContext>>>,
     free: Arc<Semaphore>,
     /// The queue of operations that have not started.
     entrance: tokio::sync::Mutex<()>,
 }
 
-/// A borrowed bench; it returns to the pool when dropped.
+/// A borrowed context; it returns to the pool when dropped.
 pub(crate) struct Worker {
-    bench: Option<Bench>,
-    idle: Arc<Mutex<Vec<Bench>>>,
+    ctx: Option<ActorContext>,
+    idle: Arc<Mutex<Vec<ActorContext>>>,
     _permit: Option<OwnedSemaphorePermit>,
 }
 
 impl Pool {
-    pub(crate) fn new(benches: Vec<Bench>) -> Self {
-        let free = Arc::new(Semaphore::new(benches.len()));
-        Self { free, idle: Arc::new(Mutex::new(benches)), entrance: ().into() }
+    pub(crate) fn new(contexts: Vec<ActorContext>) -> Self {
+        let free = Arc::new(Semaphore::new(contexts.len()));
+        Self { free, idle: Arc::new(Mutex::new(contexts)), entrance: ().into() }
     }
 
-    /// Lets new operations wait for a bench one at a time, so that those in progress go first. An order that had read
+    /// Lets new operations wait for a context one at a time, so that those in progress go first. An order that had read
     /// the stock and then waited behind a full queue would almost always meet a conflict.
     pub(crate) async fn wait_for_turn(&self) -> tokio::sync::MutexGuard<'_, ()> {
         self.entrance.lock().await
@@ -45,12 +45,12 @@ impl Pool {
 
     pub(crate) async fn borrow(&self) -> Worker {
         let permit = self.free.clone().acquire_owned().await.ok();
-        let bench = self.idle.lock().pop();
-        if bench.is_none() {
+        let ctx = self.idle.lock().pop();
+        if ctx.is_none() {
             // The pool is closed, and the caller's task is being cancelled.
             std::future::pending::<()>().await;
         }
-        Worker { bench, idle: self.idle.clone(), _permit: permit }
+        Worker { ctx, idle: self.idle.clone(), _permit: permit }
     }
 
     /// Closes the connections.
@@ -60,35 +60,35 @@ impl Pool {
 }
 
 impl Deref for Worker {
-    type Target = Bench;
+    type Target = ActorContext;
 
-    fn deref(&self) -> &Bench {
-        self.bench.as_ref().expect("a worker has its bench until it is dropped")
+    fn deref(&self) -> &ActorContext {
+        self.ctx.as_ref().expect("a worker has its context until it is dropped")
     }
 }
 
 impl DerefMut for Worker {
-    fn deref_mut(&mut self) -> &mut Bench {
-        self.bench.as_mut().expect("a worker has its bench until it is dropped")
+    fn deref_mut(&mut self) -> &mut ActorContext {
+        self.ctx.as_mut().expect("a worker has its context until it is dropped")
     }
 }
 
 impl Drop for Worker {
     fn drop(&mut self) {
-        self.idle.lock().extend(self.bench.take());
+        self.idle.lock().extend(self.ctx.take());
     }
 }
 
-/// Returns when the bench has a working connection without an open transaction.
-pub(crate) async fn recover(bench: &mut Bench, halt: &Halt) {
-    if matches!(halt, Halt::Refused(_)) && bench.rollback().await.is_ok() {
+/// Returns when the context has a working connection without an open transaction.
+pub(crate) async fn recover(ctx: &mut ActorContext, halt: &Halt) {
+    if matches!(halt, Halt::Refused(_)) && ctx.rollback().await.is_ok() {
         return;
     }
     if let Halt::Broken(error) = halt {
         tracing::debug!(%error, "a step of a system failed");
         sleep(RECONNECT_EVERY).await;
     }
-    while !bench.replace_connection().await {
+    while !ctx.replace_connection().await {
         sleep(RECONNECT_EVERY).await;
     }
 }

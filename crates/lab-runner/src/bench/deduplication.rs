@@ -84,9 +84,9 @@ impl Tools {
         let Some(kept_us) = kept_us(&self.spec, self.turn.stretch()) else { return Ok(()) };
         let before = i64::try_from(self.now_us.saturating_sub(kept_us)).unwrap_or(i64::MAX);
         let statement = Statement::Prune { table: INBOX, column: HANDLED_US, before };
-        let event = |bench: &Self, answer: &StatementResult| {
+        let event = |ctx: &Self, answer: &StatementResult| {
             let rows = answer.records.iter().map(|record| record.row.key.clone()).collect();
-            let committed = !bench.database.session.in_transaction();
+            let committed = !ctx.database.session.in_transaction();
             (Event::Pruned(Pruned { table: INBOX.into(), rows, committed }), Vec::new())
         };
         self.step("prune", &statement, event).await.map(drop)
@@ -98,9 +98,9 @@ impl Tools {
     /// When the process crashes.
     pub(crate) async fn recall(&mut self, message: &Message) -> Result<bool, Halt> {
         let mut known = false;
-        self.act("recall", |bench| {
-            let kept_us = kept_us(&bench.spec, bench.turn.stretch()).unwrap_or(u64::MAX);
-            known = bench.memory.recall(&message.id, bench.now_us, kept_us);
+        self.act("recall", |ctx| {
+            let kept_us = kept_us(&ctx.spec, ctx.turn.stretch()).unwrap_or(u64::MAX);
+            known = ctx.memory.recall(&message.id, ctx.now_us, kept_us);
             (Event::Recalled { message: message.id.clone(), known }, Vec::new())
         })
         .await?;
@@ -112,8 +112,8 @@ impl Tools {
     /// # Errors
     /// When the process crashes.
     pub(crate) async fn memorise(&mut self, message: &Message) -> Result<(), Halt> {
-        self.act("memorise", |bench| {
-            bench.memory.insert(&message.id, bench.now_us);
+        self.act("memorise", |ctx| {
+            ctx.memory.insert(&message.id, ctx.now_us);
             (Event::Memorised { message: message.id.clone() }, Vec::new())
         })
         .await

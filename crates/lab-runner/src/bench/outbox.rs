@@ -254,14 +254,14 @@ impl Tools {
     /// As [`Tools::write_order`].
     pub(crate) async fn claim_unsent(&mut self, limit: u64) -> Result<Vec<Record>, Halt> {
         self.reset_relay_progress();
-        let statement = |bench: &Self| Statement::Claim {
+        let statement = |ctx: &Self| Statement::Claim {
             table: &OUTBOX_TABLE,
-            which: bench.sendable(None),
+            which: ctx.sendable(None),
             limit,
             claim: Claim {
-                by: bench.actor.clone(),
-                now_us: i64::try_from(bench.now_us).unwrap_or(i64::MAX),
-                until_us: i64::try_from(bench.now_us + bench.lease_us()).unwrap_or(i64::MAX),
+                by: ctx.actor.clone(),
+                now_us: i64::try_from(ctx.now_us).unwrap_or(i64::MAX),
+                until_us: i64::try_from(ctx.now_us + ctx.lease_us()).unwrap_or(i64::MAX),
             },
         };
         let need = self.database.session.need(&statement(self));

@@ -93,9 +93,9 @@ impl Tools {
     /// Deletes a record.
     pub(super) async fn delete_record(&mut self, label: &'static str, row: RowRef) -> Result<(), Halt> {
         let statement = Statement::Remove { row: row.clone() };
-        let event = |bench: &Self, answer: &StatementResult| {
+        let event = |ctx: &Self, answer: &StatementResult| {
             let effect = answer.effect.unwrap_or(Effect::Unchanged);
-            let committed = !bench.database.session.in_transaction();
+            let committed = !ctx.database.session.in_transaction();
             (Event::Stored { row, effect, now: Fields::new(), committed }, Vec::new())
         };
         self.step(label, &statement, event).await.map(drop)
@@ -112,10 +112,10 @@ impl Tools {
     ) -> Result<(Effect, Fields), Halt> {
         let row = RowRef { table: table.into(), key: key.into() };
         let statement = Statement::Put(Put { row: row.clone(), fields, when_there });
-        let event = |bench: &Self, answer: &StatementResult| {
+        let event = |ctx: &Self, answer: &StatementResult| {
             let effect = answer.effect.unwrap_or(Effect::Unchanged);
             let now = answer.records.first().map(|record| record.fields.clone()).unwrap_or_default();
-            let committed = !bench.database.session.in_transaction();
+            let committed = !ctx.database.session.in_transaction();
             (Event::Stored { row, effect, now, committed }, Vec::new())
         };
         let (answer, _) = self.step(label, &statement, event).await?;

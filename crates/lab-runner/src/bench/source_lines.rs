@@ -11,14 +11,14 @@ use crate::backends::store::Session;
 use crate::schedule::turn::Turn;
 
 /// One actor's API during a run. It dereferences to [`Tools`].
-pub struct Bench {
+pub struct ActorContext {
     tools: Tools,
     /// The file whose line numbers are recorded, relative to the repository's root.
     source_path: &'static str,
 }
 
-impl Bench {
-    /// Creates the bench of one actor.
+impl ActorContext {
+    /// Creates the context of one actor.
     pub fn new(actor: &str, session: Box<dyn Session>, turn: Turn, setup: ActorSetup) -> Self {
         Self { tools: Tools::new(actor, session, turn, setup), source_path: "" }
     }
@@ -29,7 +29,7 @@ impl Bench {
     }
 }
 
-impl Deref for Bench {
+impl Deref for ActorContext {
     type Target = Tools;
 
     fn deref(&self) -> &Tools {
@@ -37,7 +37,7 @@ impl Deref for Bench {
     }
 }
 
-impl DerefMut for Bench {
+impl DerefMut for ActorContext {
     #[track_caller]
     fn deref_mut(&mut self) -> &mut Tools {
         let caller = Location::caller();

@@ -1,4 +1,4 @@
-//! Sets up the benches of a standing shop, and adds steps for actors that bring their own SQL and outlive any failure.
+//! Sets up the contexts of a standing shop, and adds steps for actors that bring their own SQL and outlive any failure.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use model::spec::schedule::Schedule;
 use model::spec::{Engines, Pace, Spec};
 
 use super::{
-    ActorSetup, Bench, CausalOrder, Halt, LEASE_KNOB, MARK_TOGETHER_KNOB, Replies, Requests, Tools,
+    ActorSetup, ActorContext, CausalOrder, Halt, LEASE_KNOB, MARK_TOGETHER_KNOB, Replies, Requests, Tools,
 };
 use crate::backends::broker::network::{FaultRates, Network};
 use crate::backends::broker::{Broker, Topology};
@@ -23,7 +23,7 @@ use crate::schedule::message::LockEffect;
 use crate::schedule::quiet::IdleDetector;
 use crate::schedule::turn::Turn;
 
-/// The settings of a standing shop's benches. They run live and inject no faults.
+/// The settings of a standing shop's contexts. They run live and inject no faults.
 pub struct StandingSettings {
     /// The names of the engines below.
     pub engines: Engines,
@@ -37,23 +37,23 @@ pub struct StandingSettings {
 }
 
 impl StandingSettings {
-    /// Connects a bench for each actor in `names`, from the index `first` on.
+    /// Connects a context for each actor in `names`, from the index `first` on.
     pub async fn connect(
         &self,
         names: &[Text],
         first: usize,
         recorder: &Recorder,
         flights: &LockWaitSampler,
-    ) -> Result<Vec<Bench>, BackendError> {
-        let (context, quiet, mut benches) = (self.context(names), IdleDetector::new(names.len()), Vec::new());
+    ) -> Result<Vec<ActorContext>, BackendError> {
+        let (context, quiet, mut contexts) = (self.context(names), IdleDetector::new(names.len()), Vec::new());
         for (number, name) in names.iter().enumerate().skip(first) {
             let (recorder, flights, quiet) = (recorder.clone(), flights.clone(), quiet.clone());
             let turn =
                 Turn::Live { actor: number, recorder, flights, pace: Pace::Instant, quiet, duty: None };
             let session = self.database.session(number, name).await?;
-            benches.push(Bench::new(name, session, turn, ActorSetup { number, ..context.clone() }));
+            contexts.push(ActorContext::new(name, session, turn, ActorSetup { number, ..context.clone() }));
         }
-        Ok(benches)
+        Ok(contexts)
     }
 
     fn context(&self, names: &[Text]) -> ActorSetup {
@@ -88,7 +88,7 @@ impl StandingSettings {
         }
     }
 
-    /// The settings in the form in which the steps read them. The spec names no scenario, and never leaves the bench.
+    /// The settings in the form in which the steps read them. The spec names no scenario, and never leaves the context.
     fn to_spec(&self) -> Spec {
         Spec {
             version: model::spec::VERSION,

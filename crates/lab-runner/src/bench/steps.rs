@@ -16,7 +16,7 @@ use crate::schedule::message::LockEffect;
 /// Numbers an actor's steps, and describes the next one.
 #[derive(Debug, Default)]
 pub(super) struct Steps {
-    /// The line of the strategy's file that last used the bench; `None` if it was used from another file.
+    /// The line of the strategy's file that last used the context; `None` if it was used from another file.
     pub line: Option<u32>,
     /// The subject of the next step, shown in manual mode.
     pub about: Option<Text>,

@@ -236,7 +236,7 @@ impl Tools {
     }
 
     async fn put_counter_now(&mut self, buy: &Purchase, statement: Statement) -> Result<Written, Halt> {
-        let describe = |bench: &Self, answer: &StatementResult| bench.describe_write(buy, &statement, answer);
+        let describe = |ctx: &Self, answer: &StatementResult| ctx.describe_write(buy, &statement, answer);
         let (answer, seq) = self.step("write", &statement, describe).await?;
         match (answer.overwrote, answer.row) {
             (Some(_), Some(counter)) => {

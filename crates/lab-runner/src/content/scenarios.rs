@@ -21,7 +21,7 @@ use model::spec::{DATABASE_OUTAGE_SETTING, Spec};
 use crate::Error;
 use crate::backends::outages;
 use crate::backends::store::Table;
-use crate::bench::Bench;
+use crate::context::ActorContext;
 use crate::strategies::{self, Strategy};
 
 pub(crate) use model::spec::names::SETUP;
@@ -40,7 +40,7 @@ pub struct Scenario {
     /// relay.
     pub actors: fn(&Spec) -> Vec<Actor>,
     /// An actor's task.
-    pub live: fn(Bench, &'static Strategy, Actor) -> ActorTask,
+    pub live: fn(ActorContext, &'static Strategy, Actor) -> ActorTask,
     /// Parameters of the larger runs in which guarantees are tested.
     pub trial: &'static [(&'static str, u64)],
 }

@@ -21,7 +21,7 @@ use crate::backends::store::RunDatabase;
 use crate::backends::store::postgres::socket_folder::remove_abandoned_socket_folders;
 use crate::backends::store::postgres::{self, Database, PostgresRunDatabase};
 use crate::backends::store::sqlite::SqliteRunDatabase;
-use crate::bench::{LEASE_KNOB, kept_us};
+use crate::context::{LEASE_KNOB, kept_us};
 use crate::content::catalog::Missing;
 use crate::content::scenarios::{Actor, Role};
 use crate::strategies::{RelayResource, Strategy};

@@ -23,8 +23,8 @@ use crate::backends::provider::{self, Account};
 use crate::backends::store::{
     BackendError, ChangeCapture, Contents, Layout, LockWatch, RunDatabase, Session, Table,
 };
-use crate::bench::{
-    ACKNOWLEDGED_KNOB, ActorSetup, Bench, CausalOrder, INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE,
+use crate::context::{
+    ACKNOWLEDGED_KNOB, ActorSetup, ActorContext, CausalOrder, INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE,
     OUTBOX_WITH_XID_TABLE, Replies, Requests, Source,
 };
 use crate::content::scenarios::order_placed::{NUMBERS_AGAIN, SLOT_LATE};
@@ -216,15 +216,15 @@ impl Run {
                         .and_then(|work| loads.duty(&actor.name, work, self.recorder.clock())),
                 },
             };
-            let bench =
-                Bench::new(&actor.name, session, turn, ActorSetup { number, ..shared_setup.clone() });
-            let bench = bench.with_source_file(strategy.source_path);
+            let ctx =
+                ActorContext::new(&actor.name, session, turn, ActorSetup { number, ..shared_setup.clone() });
+            let ctx = ctx.with_source_file(strategy.source_path);
             let strategy = match actor.role {
                 Role::Outsider(_) => strategies::outsider(strategy)
                     .ok_or_else(|| Error::new("this strategy has no unprotected writer"))?,
                 _ => strategy,
             };
-            tasks.spawn((scenario.live)(bench, strategy, actor.clone()));
+            tasks.spawn((scenario.live)(ctx, strategy, actor.clone()));
         }
         drop(to_director);
         let watch = self.ground.watch().await?;

@@ -38,37 +38,37 @@ macro_rules! registry {
 
 macro_rules! play {
     (buy $module:ident) => {
-        Play::Buy(|bench, buy| Box::pin($module::buy(bench, buy)))
+        Play::Buy(|ctx, buy| Box::pin($module::buy(ctx, buy)))
     };
     (buy_as_chosen $module:ident) => {
         play!(buy $module)
     };
     (buy_units $module:ident) => {
-        Play::BuyUnits(|bench, buy| Box::pin($module::buy(bench, buy)))
+        Play::BuyUnits(|ctx, buy| Box::pin($module::buy(ctx, buy)))
     };
     (carry $module:ident) => {
-        Play::Carry(|bench, command| Box::pin($module::carry(bench, command)))
+        Play::Carry(|ctx, command| Box::pin($module::carry(ctx, command)))
     };
     (carry_out $module:ident) => {
-        Play::Move(|bench, order| Box::pin($module::carry_out(bench, order)))
+        Play::Move(|ctx, order| Box::pin($module::carry_out(ctx, order)))
     };
     (open $module:ident) => {
-        Play::Open(|bench| Box::pin($module::open(bench)))
+        Play::Open(|ctx| Box::pin($module::open(ctx)))
     };
     (check_out $module:ident) => {
         Play::CheckOut {
-            check_out: |bench, order| Box::pin($module::check_out(bench, order)),
+            check_out: |ctx, order| Box::pin($module::check_out(ctx, order)),
             recover: $module::RECOVER,
         }
     };
     (handle $module:ident) => {
-        Play::Handle(|bench, delivery| Box::pin($module::handle(bench, delivery)))
+        Play::Handle(|ctx, delivery| Box::pin($module::handle(ctx, delivery)))
     };
     (charge $module:ident) => {
         play!(handle $module)
     };
     (charge_windowed $module:ident) => {
-        Play::HandleWindowed(|bench, delivery| Box::pin($module::handle(bench, delivery)))
+        Play::HandleWindowed(|ctx, delivery| Box::pin($module::handle(ctx, delivery)))
     };
     (serve $module:ident) => {
         play!(serve $module chosen false)
@@ -78,9 +78,9 @@ macro_rules! play {
     };
     (serve $module:ident chosen $is_chosen:literal) => {
         Play::Serve {
-            place: |bench, event| Box::pin($module::place(bench, event)),
+            place: |ctx, event| Box::pin($module::place(ctx, event)),
             relay: $module::RELAY,
-            handle: |bench, delivery| Box::pin($module::handle(bench, delivery)),
+            handle: |ctx, delivery| Box::pin($module::handle(ctx, delivery)),
             is_chosen: $is_chosen,
         }
     };
@@ -95,7 +95,7 @@ macro_rules! play {
     };
     (place $module:ident beside $beside:ident) => {
         Play::Place {
-            place: |bench, event| Box::pin($module::place(bench, event)),
+            place: |ctx, event| Box::pin($module::place(ctx, event)),
             relay: $module::RELAY,
             beside: RelayResource::$beside,
         }

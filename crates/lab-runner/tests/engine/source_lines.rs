@@ -9,7 +9,7 @@ use crate::harness::{open_lab, run, spec};
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
-async fn every_cited_line_calls_the_bench() {
+async fn every_cited_line_calls_the_ctx() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     for scenario in &catalog.scenarios {
@@ -22,7 +22,7 @@ async fn every_cited_line_calls_the_bench() {
             for entry in entries.iter() {
                 let Some(number) = entry.line else { continue };
                 let line = source.lines().nth(number as usize - 1).unwrap();
-                assert!(line.contains("bench") && line.starts_with(' '), "{strategy}: {line}: {entry:?}");
+                assert!(line.contains("ctx") && line.starts_with(' '), "{strategy}: {line}: {entry:?}");
             }
         }
     }
@@ -40,8 +40,8 @@ async fn wait_cites_its_read_and_response_no_line() {
         let entry = entries.iter().find(|entry| is_match(&entry.event)).unwrap();
         entry.line.map_or("", |number| source.lines().nth(number as usize - 1).unwrap())
     };
-    assert!(line_of(|event| matches!(event, Event::Blocked { .. })).contains("bench.read_for_update("));
-    assert!(line_of(|event| matches!(event, Event::Wrote { .. })).contains("bench.write("));
-    assert!(line_of(|event| matches!(event, Event::RolledBack)).contains("bench.rollback("));
+    assert!(line_of(|event| matches!(event, Event::Blocked { .. })).contains("ctx.read_for_update("));
+    assert!(line_of(|event| matches!(event, Event::Wrote { .. })).contains("ctx.write("));
+    assert!(line_of(|event| matches!(event, Event::RolledBack)).contains("ctx.rollback("));
     assert_eq!(line_of(|event| matches!(event, Event::OperationEnded { .. })), "");
 }

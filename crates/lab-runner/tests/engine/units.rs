@@ -11,7 +11,7 @@ use lab_runner::backends::store::sqlite::SqliteRunDatabase;
 use lab_runner::backends::store::{
     BackendError, Contents, Guard, Isolation, Layout, RunDatabase, Session, Statement, StatementResult,
 };
-use lab_runner::bench::{ActorSetup, Bench, CausalOrder, Locking, Purchase, Replies, Requests};
+use lab_runner::context::{ActorSetup, ActorContext, CausalOrder, Locking, Purchase, Replies, Requests};
 use lab_runner::journal::recorder::{QUEUE_MAX, Recorder};
 use lab_runner::schedule::live::{Crashes, LockWaitSampler};
 use lab_runner::schedule::quiet::IdleDetector;
@@ -48,8 +48,8 @@ async fn contents(ground: &Arc<dyn RunDatabase>, units: i64) -> Contents {
     ground.contents(&layout(units)).await.expect("reads")
 }
 
-/// Returns the bench of a live actor, and a receiver for its entries.
-async fn bench(ground: &Arc<dyn RunDatabase>, number: usize) -> (Bench, mpsc::Receiver<Entry>) {
+/// Returns the context of a live actor, and a receiver for its entries.
+async fn ctx(ground: &Arc<dyn RunDatabase>, number: usize) -> (ActorContext, mpsc::Receiver<Entry>) {
     let (lab, _folder) = open_lab().await;
     let spec = Arc::new(spec(&lab, "postgres", json!({ "workload": { "think_ms": 0 } })));
     let (sender, entries) = mpsc::channel(QUEUE_MAX);
@@ -96,13 +96,13 @@ async fn bench(ground: &Arc<dyn RunDatabase>, number: usize) -> (Bench, mpsc::Re
         acks_first: false,
     };
     let session = ground.session(number, "buyer").await.expect("opens");
-    (Bench::new("buyer", session, turn, setup), entries)
+    (ActorContext::new("buyer", session, turn, setup), entries)
 }
 
-async fn buy_two(mut bench: Bench) -> Outcome {
+async fn buy_two(mut ctx: ActorContext) -> Outcome {
     let strategy = strategies::find("stock", "units-skip-locked").expect("it is registered");
     let Play::BuyUnits(buy) = &strategy.play else { panic!("it sells units") };
-    buy(&mut bench, &Purchase { row: product(), quantity: 2 }).await.expect("an outcome")
+    buy(&mut ctx, &Purchase { row: product(), quantity: 2 }).await.expect("an outcome")
 }
 
 fn find(locking: Locking) -> Statement {
@@ -161,7 +161,7 @@ async fn sqlite_finds_a_unit_and_has_no_locks_to_skip() {
 async fn two_units_are_two_rows_and_two_sales() {
     let folder = Folder::new();
     let ground = postgres(&folder, 3).await;
-    let (buyer, _entries) = bench(&ground, 0).await;
+    let (buyer, _entries) = ctx(&ground, 0).await;
     assert_eq!(buy_two(buyer).await, Outcome::Done);
     let contents = contents(&ground, 3).await;
     let left: Vec<i64> = contents.rows.iter().map(|row| row.counter.amount).collect();
@@ -179,7 +179,7 @@ async fn short_buyer_unlocks_and_waits() {
     ask(&mut holder, Statement::Begin { isolation: Isolation::Standard }).await;
     ask(&mut holder, find(Locking::SkipLocked)).await;
     let mut watch = ground.watch().await.expect("opens").expect("postgres has one");
-    let (buyer, _entries) = bench(&ground, 1).await;
+    let (buyer, _entries) = ctx(&ground, 1).await;
     let buying = tokio::spawn(buy_two(buyer));
     while watch.waiting().await.expect("reads").is_empty() {}
     let mut other = ground.session(2, "other").await.expect("opens");

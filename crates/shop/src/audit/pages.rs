@@ -12,7 +12,7 @@ use crate::schema::{LAST_VERSION, count, event_id, order_of, query, text};
 use crate::tables::unavailable;
 use crate::{Inspector, Products, Progress, ShopNetwork, ShopError, validation};
 use lab_runner::backends::broker::{Broker, DeadLetter};
-use lab_runner::bench::integer;
+use lab_runner::context::integer;
 
 /// The filter for wrong rows finds those of this many orders, the newest.
 const WRONG_ORDERS_MAX: usize = 1_000;

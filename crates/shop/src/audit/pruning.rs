@@ -5,7 +5,7 @@ use super::newest_rows::NewestRows;
 use crate::Audit;
 use crate::schema::query;
 use lab_runner::backends::store::BackendError;
-use lab_runner::bench::integer;
+use lab_runner::context::integer;
 
 /// The most orders that one audit prunes.
 const PRUNED_MAX: usize = 500;

@@ -17,7 +17,7 @@ use crate::progress::{Order, OrderFindings};
 use crate::schema::{CANCELLED, LAST_VERSION, count, order_of, query, status};
 use crate::{Audit, PARTITIONS, Tempo};
 use lab_runner::backends::store::BackendError;
-use lab_runner::bench::integer;
+use lab_runner::context::integer;
 
 /// The wait between two audits.
 const AUDIT_EVERY: Duration = Duration::from_millis(80);

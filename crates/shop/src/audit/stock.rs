@@ -11,7 +11,7 @@ use crate::schema::{count, query, text};
 use crate::tables::unavailable;
 use crate::{Audit, Inspector, Products, ShopError};
 use lab_runner::backends::store::BackendError;
-use lab_runner::bench::integer;
+use lab_runner::context::integer;
 
 /// A finding waits for this many audits at most until the product has no order in flight.
 const POSTPONED_MAX: u32 = 10;

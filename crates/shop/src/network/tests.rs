@@ -89,7 +89,7 @@ async fn an_unconfirmed_event_is_neither_lost_nor_slow() {
     assert_eq!(progress.settling(false, 1), [], "the audit must not judge the order yet");
 
     let delivery = network.next(0).await.expect("the stored event");
-    assert_eq!(delivery.seq, UNKNOWN_SEQ, "the bench must not wait for the entry of its publish");
+    assert_eq!(delivery.seq, UNKNOWN_SEQ, "the context must not wait for the entry of its publish");
     network.ack(&[delivery]).await.expect("an ack");
     assert!(resolving.now_or_never().is_none());
     assert_eq!(progress.settling(false, 1)[0].1.reached, [true, false, false]);

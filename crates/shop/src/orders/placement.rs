@@ -15,7 +15,7 @@ use crate::schema::{locking, looked, order_name, query, row, status, stored, tex
 use crate::workers::{Worker, recover};
 use crate::{OrderService, Pinned, Point, Request, ShopError, protections};
 use lab_runner::backends::store::StatementResult;
-use lab_runner::bench::{Bench, Halt, integer};
+use lab_runner::context::{ActorContext, Halt, integer};
 
 pub(crate) use stock::{Overlap, Write};
 
@@ -76,7 +76,7 @@ impl<'a> Placement<'a> {
         }
     }
 
-    pub(crate) async fn bench(&mut self) -> &mut Bench {
+    pub(crate) async fn ctx(&mut self) -> &mut ActorContext {
         let mut worker = match self.worker.take() {
             Some(worker) => worker,
             None => self.service.pool.borrow().await,
@@ -141,7 +141,7 @@ impl<'a> Placement<'a> {
             Ok(attempt) => return attempt,
             Err(halt) => halt,
         };
-        recover(self.bench().await, &halt).await;
+        recover(self.ctx().await, &halt).await;
         // Only the table knows whether the order committed: a commit's answer can be lost.
         let exists = query("select id from orders where id = $1", [integer(self.id)]);
         let found = self.look_up(row(ORDERS, order_name(self.id)), exists).await;
@@ -168,11 +168,11 @@ impl<'a> Placement<'a> {
         row: model::journal::event::RowRef,
         select: lab_runner::backends::store::Custom,
     ) -> StatementResult {
-        let bench = self.bench().await;
+        let ctx = self.ctx().await;
         loop {
-            match bench.run_sql("look", select.clone(), |answer| looked(row.clone(), answer)).await {
+            match ctx.run_sql("look", select.clone(), |answer| looked(row.clone(), answer)).await {
                 Ok(answer) => return answer,
-                Err(halt) => recover(bench, &halt).await,
+                Err(halt) => recover(ctx, &halt).await,
             }
         }
     }
@@ -181,9 +181,9 @@ impl<'a> Placement<'a> {
     pub(crate) async fn end(&mut self, attempt: Attempt) -> Result<Attempt, Halt> {
         let (service, request, id, publishing) =
             (self.service, self.request, self.id, self.protections.publishing);
-        let bench = self.bench().await;
+        let ctx = self.ctx().await;
         if !matches!(attempt, Attempt::Placed) {
-            return bench.rollback().await.map(|()| attempt);
+            return ctx.rollback().await.map(|()| attempt);
         }
         let row = row(ORDERS, order_name(id));
         let optional = |value: &Option<String>| value.as_deref().map_or(Value::Null, text);
@@ -191,10 +191,10 @@ impl<'a> Placement<'a> {
         let insert = "insert into orders (id, product, customer, request_key, status, version) \
                       values ($1, $2, $3, $4, $5, 1) returning *";
         let values = [integer(id), text(&request.product.row.key), customer, key, text(status(1))];
-        bench
+        ctx
             .run_sql("order", locking(&row, insert, values), |answer| stored(row, Effect::Inserted, answer))
             .await?;
-        service.messaging.before_commit(bench, id, &event(id, 1, status(1)), publishing).await?;
-        bench.commit().await.map(|()| attempt)
+        service.messaging.before_commit(ctx, id, &event(id, 1, status(1)), publishing).await?;
+        ctx.commit().await.map(|()| attempt)
     }
 }

@@ -1,7 +1,7 @@
 //! The atomic update: one statement checks and lowers the amount, so the payment check cannot depend on a read.
 
 use crate::orders::placement::{Attempt, Placement, Write};
-use lab_runner::bench::Halt;
+use lab_runner::context::Halt;
 
 pub(super) async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
     order.return_connection();

@@ -13,7 +13,7 @@ use crate::progress::Work;
 use crate::schema::{locking, looked, order_name, query, row, stored, text};
 use crate::workers::recover;
 use lab_runner::backends::store::Custom;
-use lab_runner::bench::{Bench, Halt, integer};
+use lab_runner::context::{ActorContext, Halt, integer};
 
 /// The version that the view of order `$1` needs next. The view may have gone back before the buffer was switched on.
 const NEXT_VERSION: &str = "1 + coalesce((select case when v.version > v.previous_version then v.version \
@@ -24,7 +24,7 @@ const NEXT_VERSION: &str = "1 + coalesce((select case when v.version > v.previou
 /// `handled` is the order's highest acknowledged version. Unless it waits in the buffer, it was applied and will not
 /// come again, even if repeated late events have erased it from the view.
 pub(crate) async fn keep_if_early(
-    bench: &mut Bench,
+    ctx: &mut ActorContext,
     order: u64,
     event: &Message,
     handled: u64,
@@ -38,38 +38,38 @@ pub(crate) async fn keep_if_early(
     let row = row(BUFFER, event.id.clone());
     let values = [integer(order), text(&event.id), integer(event.version), text(event.text("status"))];
     let insert = locking(&row, insert, values);
-    let kept = bench.run_sql("buffer", insert, |answer| stored(row, Effect::Inserted, answer)).await?;
+    let kept = ctx.run_sql("buffer", insert, |answer| stored(row, Effect::Inserted, answer)).await?;
     Ok(!kept.records.is_empty())
 }
 
 /// Deletes a row of the buffer in the transaction that applies its event; false if another consumer has done so.
-pub(crate) async fn take(bench: &mut Bench, id: u64, event: &Message) -> Result<bool, Halt> {
+pub(crate) async fn take(ctx: &mut ActorContext, id: u64, event: &Message) -> Result<bool, Halt> {
     let row = row(BUFFER, event.id.clone());
     let delete = locking(&row, "delete from buffer where id = $1 returning *", [integer(id)]);
-    let taken = bench.run_sql("unbuffer", delete, |answer| stored(row, Effect::Removed, answer)).await?;
+    let taken = ctx.run_sql("unbuffer", delete, |answer| stored(row, Effect::Removed, answer)).await?;
     Ok(!taken.records.is_empty())
 }
 
 /// The buffered event that an order's view needs next, if it is there.
-pub(crate) async fn next_due(bench: &mut Bench, order: u64) -> Option<Record> {
+pub(crate) async fn next_due(ctx: &mut ActorContext, order: u64) -> Option<Record> {
     let select = format!(
         "select * from buffer where order_id = $1 and version <= {NEXT_VERSION} order by version, id limit 1"
     );
-    read(bench, &order_name(order), query(select, [integer(order)])).await.pop()
+    read(ctx, &order_name(order), query(select, [integer(order)])).await.pop()
 }
 
 /// All buffered events, each order's by version.
-pub(crate) async fn all(bench: &mut Bench) -> Vec<Record> {
-    bench.work_on(BUFFER.into());
-    read(bench, "all", query("select * from buffer order by order_id, version, id", [])).await
+pub(crate) async fn all(ctx: &mut ActorContext) -> Vec<Record> {
+    ctx.work_on(BUFFER.into());
+    read(ctx, "all", query("select * from buffer order by order_id, version, id", [])).await
 }
 
 /// Reads rows of the buffer, across any outage.
-async fn read(bench: &mut Bench, key: &str, select: Custom) -> Vec<Record> {
+async fn read(ctx: &mut ActorContext, key: &str, select: Custom) -> Vec<Record> {
     loop {
-        match bench.run_sql("look", select.clone(), |answer| looked(row(BUFFER, key), answer)).await {
+        match ctx.run_sql("look", select.clone(), |answer| looked(row(BUFFER, key), answer)).await {
             Ok(answer) => return answer.records,
-            Err(halt) => recover(bench, &halt).await,
+            Err(halt) => recover(ctx, &halt).await,
         }
     }
 }

@@ -9,7 +9,7 @@ use crate::schema::{counter, locking, text};
 use crate::workers::recover;
 use crate::{Point, ShopError};
 use lab_runner::backends::store::StatementResult;
-use lab_runner::bench::{Bench, Halt, Lease};
+use lab_runner::context::{ActorContext, Halt, Lease};
 
 pub(super) async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {
     let lease = match acquire(order, locks).await? {
@@ -17,7 +17,7 @@ pub(super) async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result
         Err(attempt) => return Ok(attempt),
     };
     let attempt = behind_fence(order, lease.token()).await;
-    release(locks, order.bench().await, &lease, attempt.is_ok()).await;
+    release(locks, order.ctx().await, &lease, attempt.is_ok()).await;
     attempt
 }
 
@@ -28,10 +28,10 @@ pub(super) async fn acquire(
 ) -> Result<Result<Lease, Attempt>, Halt> {
     let request = order.request;
     order.pass(Point::BeforeLease).await;
-    let mut acquired = order.bench().await.acquire(&request.product.row).await;
+    let mut acquired = order.ctx().await.acquire(&request.product.row).await;
     // A buyer of a race by hand waits for as long as the race lasts.
     while matches!(acquired, Ok(None)) && order.is_stepped() {
-        acquired = order.bench().await.acquire(&request.product.row).await;
+        acquired = order.ctx().await.acquire(&request.product.row).await;
     }
     match acquired {
         Ok(Some(lease)) => {
@@ -52,17 +52,17 @@ pub(super) async fn acquire(
 /// So does a lease in the table whose holder's connection is not usable.
 pub(super) async fn release(
     locks: &StockLocks,
-    bench: &mut Bench,
+    ctx: &mut ActorContext,
     lease: &Lease,
     is_connection_usable: bool,
 ) {
     if !is_connection_usable && !locks.has_lock_service {
         return;
     }
-    match bench.release(lease).await {
+    match ctx.release(lease).await {
         Ok(()) => {}
-        Err(_) if locks.has_lock_service => bench.close_lock_client(),
-        Err(halt) => recover(bench, &halt).await,
+        Err(_) if locks.has_lock_service => ctx.close_lock_client(),
+        Err(halt) => recover(ctx, &halt).await,
     }
 }
 
@@ -74,7 +74,7 @@ async fn behind_fence(order: &mut Placement<'_>, token: i64) -> Result<Attempt, 
     let raise = locking(&row, raise, [Value::Integer(token), text(&row.key)]);
     let raised =
         |answer: &StatementResult| Event::FenceRaised(FenceRaised { row, token, found: counter(answer) });
-    match counter(&order.bench().await.run_sql("fence", raise, raised).await?) {
+    match counter(&order.ctx().await.run_sql("fence", raise, raised).await?) {
         None => Ok(Attempt::Conflict),
         Some(seen) if seen.amount < 1 => Ok(Attempt::SoldOut),
         Some(seen) => {

@@ -6,7 +6,7 @@ use model::shop::{OrderPlaced, Requests};
 use crate::ShopError;
 use crate::orders::placement::Placement;
 use crate::schema::{REQUESTS, count, locking, query, row, stored, text};
-use lab_runner::bench::{Halt, Isolation, integer};
+use lab_runner::context::{Halt, Isolation, integer};
 
 /// The key, if the protection is on and the request has one.
 fn key<'a>(order: &Placement<'a>) -> Option<&'a str> {
@@ -39,13 +39,13 @@ pub(crate) async fn stored_response(order: &mut Placement<'_>) -> Option<Result<
 /// Begins the transaction and claims the key in it; false if another request has the key.
 pub(crate) async fn begin(order: &mut Placement<'_>, isolation: Isolation) -> Result<bool, Halt> {
     let (key, id, fingerprint) = (key(order), order.id, fingerprint(order));
-    let bench = order.bench().await;
-    bench.begin(isolation).await?;
+    let ctx = order.ctx().await;
+    ctx.begin(isolation).await?;
     let Some(key) = key else { return Ok(true) };
     let row = row(REQUESTS, key);
     let insert = "insert into requests (id, order_id, request) values ($1, $2, $3) \
                       on conflict (id) do nothing returning *";
     let insert = locking(&row, insert, [text(key), integer(id), text(&fingerprint)]);
-    let claimed = bench.run_sql("claim", insert, |answer| stored(row, Effect::Inserted, answer)).await?;
+    let claimed = ctx.run_sql("claim", insert, |answer| stored(row, Effect::Inserted, answer)).await?;
     Ok(!claimed.records.is_empty())
 }

@@ -3,12 +3,12 @@
 use model::journal::event::Message;
 use model::shop::Dedup;
 
-use lab_runner::bench::{Bench, Halt};
+use lab_runner::context::{ActorContext, Halt};
 
 /// Whether the event is to be handled. The id is inserted in the consumer's open transaction.
-pub(crate) async fn admits(bench: &mut Bench, event: &Message, dedup: Dedup) -> Result<bool, Halt> {
+pub(crate) async fn admits(ctx: &mut ActorContext, event: &Message, dedup: Dedup) -> Result<bool, Halt> {
     match dedup {
         Dedup::None => Ok(true),
-        Dedup::Inbox => bench.remember(event).await,
+        Dedup::Inbox => ctx.remember(event).await,
     }
 }

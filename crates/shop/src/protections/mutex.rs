@@ -7,7 +7,7 @@ use tokio::sync::{Mutex, OwnedMutexGuard};
 
 use crate::orders::placement::{Attempt, Placement, Write};
 use crate::{Journal, Mark, Product};
-use lab_runner::bench::Halt;
+use lab_runner::context::Halt;
 
 /// One product's mutex in each replica.
 #[derive(Default)]

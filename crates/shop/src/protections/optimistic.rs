@@ -1,7 +1,7 @@
 //! Optimistic locking: the write matches no row if the version has changed since the read, and the order retries.
 
 use crate::orders::placement::{Attempt, Placement, Write};
-use lab_runner::bench::Halt;
+use lab_runner::context::Halt;
 
 pub(super) async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
     let Some(seen) = order.read_without_lock().await? else { return Ok(Attempt::SoldOut) };

@@ -17,7 +17,7 @@ use self::batch::Batch;
 use crate::schema::{LAST_VERSION, order_of};
 use crate::workers::{IDLE_POLL_EVERY, recover};
 use crate::{Audit, Feed, Health, Progress, Results, ShopNetwork, Switches, TargetedFault, Tempo, Wiring};
-use lab_runner::bench::{Bench, Halt, event_of};
+use lab_runner::context::{ActorContext, Halt, event_of};
 
 /// The automatic limit is this many times the event rate. A backlog of 10 s then drains in 5 s.
 const SPEED_FACTOR: u64 = 3;
@@ -57,37 +57,37 @@ impl Outbox {
     }
 
     /// Puts an event into the outbox, inside the order's transaction.
-    pub(crate) async fn write(&self, bench: &mut Bench, order: u64, event: &Message) -> Result<(), Halt> {
+    pub(crate) async fn write(&self, ctx: &mut ActorContext, order: u64, event: &Message) -> Result<(), Halt> {
         self.progress.queued(order, event.version, self.feed.now_ms());
-        bench.put_into_outbox(event).await
+        ctx.put_into_outbox(event).await
     }
 
     pub(crate) fn wake_relay(&self) {
         self.written.notify_one();
     }
 
-    pub(crate) async fn relay(self: Arc<Self>, mut bench: Bench) {
+    pub(crate) async fn relay(self: Arc<Self>, mut ctx: ActorContext) {
         loop {
-            if let Err(halt) = self.relay_batch(&mut bench).await {
-                recover(&mut bench, &halt).await;
+            if let Err(halt) = self.relay_batch(&mut ctx).await {
+                recover(&mut ctx, &halt).await;
             }
         }
     }
 
-    async fn relay_batch(&self, bench: &mut Bench) -> Result<(), Halt> {
+    async fn relay_batch(&self, ctx: &mut ActorContext) -> Result<(), Halt> {
         let (limit, began) =
             (relay_limit(self.switches.traffic(), self.audit.findings().orders_per_s), Instant::now());
         let size = if limit == 0 { BATCH_MAX } else { (limit / BATCHES_PER_S).clamp(1, BATCH_MAX) };
-        let events: Vec<Message> = bench.unsent(size).await?.iter().map(event_of).collect();
-        let confirmed = self.publish(bench, &events).await?;
+        let events: Vec<Message> = ctx.unsent(size).await?.iter().map(event_of).collect();
+        let confirmed = self.publish(ctx, &events).await?;
         let struck = confirmed.iter().find(|event| self.takes_crash(event));
         if let Some(struck) = struck {
-            return self.crash(bench, struck, &confirmed).await;
+            return self.crash(ctx, struck, &confirmed).await;
         }
         for event in &confirmed {
-            bench.mark_sent_or_later(event).await?;
+            ctx.mark_sent_or_later(event).await?;
         }
-        bench.mark_together().await?;
+        ctx.mark_together().await?;
         if confirmed.len() < events.len() {
             sleep(POLL_EVERY).await;
             return Ok(());
@@ -106,12 +106,12 @@ impl Outbox {
     }
 
     /// Publishes a batch, and returns the events that the broker has confirmed.
-    async fn publish<'a>(&self, bench: &mut Bench, events: &'a [Message]) -> Result<Vec<&'a Message>, Halt> {
+    async fn publish<'a>(&self, ctx: &mut ActorContext, events: &'a [Message]) -> Result<Vec<&'a Message>, Halt> {
         // One event is enough to try a broker that is down.
         let tried = if self.network.is_down() { events.len().min(1) } else { events.len() };
         let (mut batch, mut all_confirmed) = (Batch::new(&events[..tried]), Vec::new());
         while let Some(wave) = batch.next_wave() {
-            let confirmed = bench.publish_together(&wave).await?;
+            let confirmed = ctx.publish_together(&wave).await?;
             batch.stop_failed_keys(&wave, &confirmed);
             all_confirmed.extend(confirmed);
         }
@@ -125,13 +125,13 @@ impl Outbox {
     }
 
     /// Crashes the relay before it marks a batch. All its events will be published again.
-    async fn crash(&self, bench: &mut Bench, struck: &Message, unmarked: &[&Message]) -> Result<(), Halt> {
+    async fn crash(&self, ctx: &mut ActorContext, struck: &Message, unmarked: &[&Message]) -> Result<(), Halt> {
         let order = order_of(&struck.key).unwrap_or(0);
         self.results.add_beside(order, unmarked.iter().filter_map(|event| order_of(&event.key)));
-        bench.work_on(struck.id.clone());
-        bench.crash_before("mark").await?;
+        ctx.work_on(struck.id.clone());
+        ctx.crash_before("mark").await?;
         let text = format!("The relay crashed after publishing order {order}, before marking it as sent.");
         self.health.restart(Process::Relay, text).await;
-        bench.record(Event::Restarted).await
+        ctx.record(Event::Restarted).await
     }
 }

@@ -2,7 +2,7 @@
 
 use super::idempotency_key;
 use crate::orders::placement::{Attempt, Placement, Write};
-use lab_runner::bench::{Halt, Isolation};
+use lab_runner::context::{Halt, Isolation};
 
 pub(super) async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
     if !idempotency_key::begin(order, Isolation::ToWrite).await? {

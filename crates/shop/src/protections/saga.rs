@@ -14,7 +14,7 @@ use super::{Permit, StockLocks, distributed_lock};
 use crate::schema::{CANCELLED, locking, looked, order_name, query, row, stored, text};
 use crate::{Pinned, Product, Products, Progress, Switches, Wiring};
 use lab_runner::backends::store::StatementResult;
-use lab_runner::bench::{Bench, Halt, Lease, integer};
+use lab_runner::context::{ActorContext, Halt, Lease, integer};
 
 /// The right to return a unit to one product's row.
 pub(crate) struct Undo {
@@ -43,7 +43,7 @@ impl Saga {
     /// Prepares the compensation that an event calls for, if any. A saga that has begun ends even if it is switched off.
     pub(crate) async fn prepare(
         &self,
-        bench: &mut Bench,
+        ctx: &mut ActorContext,
         order: u64,
         event: &Message,
     ) -> Result<Option<Undo>, Halt> {
@@ -55,7 +55,7 @@ impl Saga {
         }
         let select = query("select product from orders where id = $1", [integer(order)]);
         let found =
-            bench.run_sql("look", select, |answer| looked(row(ORDERS, order_name(order)), answer)).await?;
+            ctx.run_sql("look", select, |answer| looked(row(ORDERS, order_name(order)), answer)).await?;
         let Some(product) = found.records.first().and_then(|order| self.products.get(order.text("product")))
         else {
             return Ok(None);
@@ -69,7 +69,7 @@ impl Saga {
                 continue;
             }
             let lease = match pinned.protections.stock {
-                Stock::DistributedLock => Some(bench.acquire(&product.row).await?.ok_or_else(no_lease)?),
+                Stock::DistributedLock => Some(ctx.acquire(&product.row).await?.ok_or_else(no_lease)?),
                 _ => None,
             };
             return Ok(Some(Undo {
@@ -83,9 +83,9 @@ impl Saga {
     }
 
     /// Lets the product's orders go on, after the consumer's transaction.
-    pub(crate) async fn finish(&self, undo: Undo, bench: &mut Bench, has_committed: bool) {
+    pub(crate) async fn finish(&self, undo: Undo, ctx: &mut ActorContext, has_committed: bool) {
         if let Some(lease) = &undo.lease {
-            distributed_lock::release(&self.locks, bench, lease, has_committed).await;
+            distributed_lock::release(&self.locks, ctx, lease, has_committed).await;
         }
     }
 }
@@ -99,7 +99,7 @@ impl Undo {
     /// Returns the unit, in the consumer's open transaction. The new version makes an optimistic order retry.
     pub(crate) async fn return_unit(
         &self,
-        bench: &mut Bench,
+        ctx: &mut ActorContext,
         order: u64,
         event: &Message,
     ) -> Result<(), Halt> {
@@ -113,12 +113,12 @@ impl Undo {
         let mut values = vec![text(&stock.key), text(&event.id)];
         values.extend(self.lease.as_ref().map(|lease| Value::Integer(lease.token())));
         let returned = |answer: &StatementResult| stored(stock.clone(), Effect::Updated, answer);
-        if bench.run_sql("return", locking(stock, update, values), returned).await?.records.is_empty() {
+        if ctx.run_sql("return", locking(stock, update, values), returned).await?.records.is_empty() {
             return Err(no_lease());
         }
         let row = row(COMPENSATIONS, event.id.clone());
         let insert = "insert into compensations (order_id, product, event) values ($1, $2, $3) returning *";
         let insert = locking(&row, insert, [integer(order), text(&stock.key), text(&event.id)]);
-        bench.run_sql("compensate", insert, |answer| stored(row, Effect::Inserted, answer)).await.map(drop)
+        ctx.run_sql("compensate", insert, |answer| stored(row, Effect::Inserted, answer)).await.map(drop)
     }
 }

@@ -10,7 +10,7 @@ use tokio::sync::{Mutex, OwnedMutexGuard};
 
 use crate::orders::placement::{Attempt, Placement, Write};
 use crate::{Journal, Mark, Product, ShopError};
-use lab_runner::bench::Halt;
+use lab_runner::context::Halt;
 
 /// A writer refuses orders beyond this many, so that a hot key leaves room in the service for the other writers.
 const WRITER_BACKLOG_MAX: u32 = 128;

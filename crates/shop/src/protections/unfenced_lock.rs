@@ -2,7 +2,7 @@
 
 use super::{StockLocks, distributed_lock};
 use crate::orders::placement::{Attempt, Placement, Write};
-use lab_runner::bench::Halt;
+use lab_runner::context::Halt;
 
 pub(super) async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {
     let lease = match distributed_lock::acquire(order, locks).await? {
@@ -10,7 +10,7 @@ pub(super) async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result
         Err(attempt) => return Ok(attempt),
     };
     let attempt = read_then_write(order).await;
-    distributed_lock::release(locks, order.bench().await, &lease, attempt.is_ok()).await;
+    distributed_lock::release(locks, order.ctx().await, &lease, attempt.is_ok()).await;
     attempt
 }
 

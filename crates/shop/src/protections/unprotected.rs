@@ -1,7 +1,7 @@
 //! No protection of the stock: read, wait, and write over whatever the row holds by then.
 
 use crate::orders::placement::{Attempt, Placement, Write};
-use lab_runner::bench::Halt;
+use lab_runner::context::Halt;
 
 pub(super) async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
     let Some(seen) = order.read_without_lock().await? else { return Ok(Attempt::SoldOut) };

@@ -6,7 +6,7 @@ use model::spec::names::VIEW;
 
 use crate::schema::{locking, row, stored, text};
 use lab_runner::backends::store::{Custom, StatementResult};
-use lab_runner::bench::{Bench, Halt, integer};
+use lab_runner::context::{ActorContext, Halt, integer};
 
 /// The statement that writes an event into its order's row of `order_view`.
 pub(crate) fn upsert(order: u64, event: &Message, ordering: Ordering) -> Custom {
@@ -23,7 +23,7 @@ pub(crate) fn upsert(order: u64, event: &Message, ordering: Ordering) -> Custom 
 
 /// Writes an event into the view, in the consumer's open transaction.
 pub(crate) async fn update_view(
-    bench: &mut Bench,
+    ctx: &mut ActorContext,
     order: u64,
     event: &Message,
     ordering: Ordering,
@@ -33,5 +33,5 @@ pub(crate) async fn update_view(
         let is_new = answer.records.first().is_some_and(|view| view.number("previous_version") == 0);
         stored(row, if is_new { Effect::Inserted } else { Effect::Updated }, answer)
     };
-    bench.run_sql("apply", upsert, applied).await.map(drop)
+    ctx.run_sql("apply", upsert, applied).await.map(drop)
 }

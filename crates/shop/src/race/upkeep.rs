@@ -13,7 +13,7 @@ use crate::held::UNATTENDED_MAX;
 use crate::schema::{query, row, text};
 use crate::state::LEASE_MS;
 use crate::{Feed, Health, Inspector, Journal, Switches, Wiring};
-use lab_runner::bench::integer;
+use lab_runner::context::integer;
 
 /// A race that had a page ends when it has had none for this long. A reload takes less.
 const WITHOUT_PAGE_MAX: Duration = Duration::from_secs(10);

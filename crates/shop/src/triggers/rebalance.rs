@@ -9,7 +9,7 @@ use super::{Strike, Turn};
 use crate::schema::LAST_VERSION;
 use crate::workers::RECONNECT_EVERY;
 use crate::{Health, Progress, TargetedFault};
-use lab_runner::bench::Bench;
+use lab_runner::context::ActorContext;
 
 /// A consumer that stalls for a rebalance goes on after this, even if no other has handled its event.
 const TAKEOVER_WAIT_MAX: Duration = Duration::from_mins(1);
@@ -32,7 +32,7 @@ pub(super) fn strike(turn: Turn, progress: Arc<Progress>) -> Strike {
 pub(crate) async fn stall(
     health: &Health,
     progress: &Progress,
-    bench: &mut Bench,
+    ctx: &mut ActorContext,
     consumer: u64,
     order: u64,
 ) {
@@ -44,5 +44,5 @@ pub(crate) async fn stall(
             sleep(TAKEOVER_LOOK_EVERY).await;
         }
     };
-    health.stall(consumer, "rebalance", text, bench.pause_until(takeover)).await;
+    health.stall(consumer, "rebalance", text, ctx.pause_until(takeover)).await;
 }

@@ -6,7 +6,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::{Strike, Turn};
 use crate::{Health, TargetedFault};
-use lab_runner::bench::Bench;
+use lab_runner::context::ActorContext;
 
 /// How long a slow consumer stalls.
 const STALL: Duration = Duration::from_secs(2);
@@ -25,8 +25,8 @@ pub(super) fn strike(next_start: Turn<Option<Instant>>) -> Strike {
 }
 
 /// The consumer's side of the fault.
-pub(crate) async fn stall(health: &Health, bench: &mut Bench, consumer: u64, order: u64) {
+pub(crate) async fn stall(health: &Health, ctx: &mut ActorContext, consumer: u64, order: u64) {
     let text =
         format!("Consumer {} stalls for {} s with order {order} in hand.", consumer + 1, STALL.as_secs());
-    health.stall(consumer, "slow-consumer", text, bench.pause(STALL)).await;
+    health.stall(consumer, "slow-consumer", text, ctx.pause(STALL)).await;
 }

@@ -10,7 +10,7 @@ use model::spec::catalog::Setting;
 use super::{Actor, Role, knob, named};
 use crate::Error;
 use crate::backends::broker::forwarder;
-use crate::bench::{ACKNOWLEDGED_KNOB, Bench, Delivery, Halt, Precheck, SECOND_HOP_KNOB};
+use crate::context::{ACKNOWLEDGED_KNOB, ActorContext, Delivery, Halt, Precheck, SECOND_HOP_KNOB};
 use crate::strategies::Relay;
 pub(super) use in_flight::InFlight;
 
@@ -66,90 +66,90 @@ pub(super) fn operator(spec: &Spec) -> Option<Actor> {
 }
 
 /// Runs a consumer until no more messages can arrive.
-pub(super) async fn consume(mut bench: Bench, consumer: u64, handle: impl Handle) -> Result<(), Error> {
-    bench.start().await?;
+pub(super) async fn consume(mut ctx: ActorContext, consumer: u64, handle: impl Handle) -> Result<(), Error> {
+    ctx.start().await?;
     loop {
-        match bench.receive(consumer).await {
+        match ctx.receive(consumer).await {
             Ok(Some(delivery)) => {
-                let handled = if bench.takes_several() {
-                    handle_together(&mut bench, delivery, &handle).await
+                let handled = if ctx.takes_several() {
+                    handle_together(&mut ctx, delivery, &handle).await
                 } else {
-                    handle_one(&mut bench, &delivery, &handle).await.map(drop)
+                    handle_one(&mut ctx, &delivery, &handle).await.map(drop)
                 };
-                recover(&mut bench, handled).await?;
+                recover(&mut ctx, handled).await?;
             }
             Ok(None) => break,
-            Err(halt) => recover(&mut bench, Err(halt)).await?,
+            Err(halt) => recover(&mut ctx, Err(halt)).await?,
         }
     }
-    bench.finish().await
+    ctx.finish().await
 }
 
 /// Runs a consumer that commits offsets. Its strategy decides what to do with a message that fails.
-pub(super) async fn consume_log(mut bench: Bench, consumer: u64, handle: impl Handle) -> Result<(), Error> {
-    bench.start().await?;
+pub(super) async fn consume_log(mut ctx: ActorContext, consumer: u64, handle: impl Handle) -> Result<(), Error> {
+    ctx.start().await?;
     loop {
-        let handled = match bench.receive(consumer).await {
-            Ok(Some(delivery)) => handle(&mut bench, &delivery).await,
-            Ok(None) => return bench.finish().await,
+        let handled = match ctx.receive(consumer).await {
+            Ok(Some(delivery)) => handle(&mut ctx, &delivery).await,
+            Ok(None) => return ctx.finish().await,
             Err(halt) => Err(halt),
         };
         let has_crashed = matches!(handled, Err(Halt::Crashed));
-        recover(&mut bench, handled).await?;
+        recover(&mut ctx, handled).await?;
         if has_crashed {
-            bench.resume_from_committed(consumer)?;
+            ctx.resume_from_committed(consumer)?;
         }
     }
 }
 
 /// How a consumer handles a delivery.
 pub(super) trait Handle:
-    for<'a> Fn(&'a mut Bench, &'a Delivery) -> BoxFuture<'a, Result<(), Halt>> + Send + Sync
+    for<'a> Fn(&'a mut ActorContext, &'a Delivery) -> BoxFuture<'a, Result<(), Halt>> + Send + Sync
 {
 }
 
 impl<F> Handle for F where
-    F: for<'a> Fn(&'a mut Bench, &'a Delivery) -> BoxFuture<'a, Result<(), Halt>> + Send + Sync
+    F: for<'a> Fn(&'a mut ActorContext, &'a Delivery) -> BoxFuture<'a, Result<(), Halt>> + Send + Sync
 {
 }
 
 /// Handles a batch in order, stopping at the first message that is returned to the broker.
-async fn handle_together(bench: &mut Bench, first: Delivery, handle: &impl Handle) -> Result<(), Halt> {
-    let batch = bench.open_batch(first).await?;
+async fn handle_together(ctx: &mut ActorContext, first: Delivery, handle: &impl Handle) -> Result<(), Halt> {
+    let batch = ctx.open_batch(first).await?;
     let mut rest = batch.iter();
     for delivery in rest.by_ref() {
-        bench.set_operation(&delivery.message.id);
-        if handle_one(bench, delivery, handle).await? == Precheck::GivenBack {
+        ctx.set_operation(&delivery.message.id);
+        if handle_one(ctx, delivery, handle).await? == Precheck::GivenBack {
             break;
         }
     }
-    bench.close_batch(rest.as_slice()).await
+    ctx.close_batch(rest.as_slice()).await
 }
 
-async fn handle_one(bench: &mut Bench, delivery: &Delivery, handle: &impl Handle) -> Result<Precheck, Halt> {
-    let found = bench.precheck(delivery).await?;
+async fn handle_one(ctx: &mut ActorContext, delivery: &Delivery, handle: &impl Handle) -> Result<Precheck, Halt> {
+    let found = ctx.precheck(delivery).await?;
     if found == Precheck::Fine {
-        bench.ack_first(delivery).await?;
-        handle(bench, delivery).await?;
+        ctx.ack_first(delivery).await?;
+        handle(ctx, delivery).await?;
     }
     Ok(found)
 }
 
 /// Runs a forwarder, which republishes each message from the first topic in order.
-pub(super) async fn forward(mut bench: Bench) -> Result<(), Error> {
-    bench.start().await?;
-    let number = forwarder(bench.spec().knob("consumers"));
+pub(super) async fn forward(mut ctx: ActorContext) -> Result<(), Error> {
+    ctx.start().await?;
+    let number = forwarder(ctx.spec().knob("consumers"));
     loop {
-        match bench.receive(number).await {
+        match ctx.receive(number).await {
             Ok(Some(delivery)) => {
-                let forwarded = bench.forward(&delivery).await;
-                recover(&mut bench, forwarded).await?;
+                let forwarded = ctx.forward(&delivery).await;
+                recover(&mut ctx, forwarded).await?;
             }
             Ok(None) => break,
-            Err(halt) => recover(&mut bench, Err(halt)).await?,
+            Err(halt) => recover(&mut ctx, Err(halt)).await?,
         }
     }
-    bench.finish().await
+    ctx.finish().await
 }
 
 /// How often the operator checks whether all actors are idle, in microseconds of run time.
@@ -157,41 +157,41 @@ const OPERATOR_POLL_US: u64 = 20_000;
 
 /// Runs an operator. Whenever all other actors are idle, it redrives the next dead letter, in source order
 /// and once each. By then the consumers can read poison messages.
-pub(super) async fn redrive(mut bench: Bench) -> Result<(), Error> {
-    bench.start().await?;
+pub(super) async fn redrive(mut ctx: ActorContext) -> Result<(), Error> {
+    ctx.start().await?;
     loop {
-        let redriven = redrive_next(&mut bench).await;
+        let redriven = redrive_next(&mut ctx).await;
         match redriven {
-            Ok(false) => return bench.finish().await,
-            other => recover(&mut bench, other.map(drop)).await?,
+            Ok(false) => return ctx.finish().await,
+            other => recover(&mut ctx, other.map(drop)).await?,
         }
     }
 }
 
 /// Returns false when all actors are idle, no dead letter is left, and nothing more will be published.
-async fn redrive_next(bench: &mut Bench) -> Result<bool, Halt> {
+async fn redrive_next(ctx: &mut ActorContext) -> Result<bool, Halt> {
     // Check before and after the poll: in a live run, a relay may start or stop in between.
-    let had_publishers = bench.has_publishers();
-    if !bench.poll(OPERATOR_POLL_US).await? {
+    let had_publishers = ctx.has_publishers();
+    if !ctx.poll(OPERATOR_POLL_US).await? {
         return Ok(true);
     }
-    let Some(letter) = bench.next_dead_letter().await? else {
-        return Ok(had_publishers || bench.has_publishers());
+    let Some(letter) = ctx.next_dead_letter().await? else {
+        return Ok(had_publishers || ctx.has_publishers());
     };
-    bench.redrive(&letter).await.map(|()| true)
+    ctx.redrive(&letter).await.map(|()| true)
 }
 
 /// Runs a relay until all writers have finished.
-pub(super) async fn run_relay(mut bench: Bench, relay: Relay) -> Result<(), Error> {
-    let may_publish = bench.may_publish();
-    bench.start().await?;
+pub(super) async fn run_relay(mut ctx: ActorContext, relay: Relay) -> Result<(), Error> {
+    let may_publish = ctx.may_publish();
+    ctx.start().await?;
     loop {
-        let sent = relay(&mut bench).await;
+        let sent = relay(&mut ctx).await;
         if sent.is_ok() {
             drop(may_publish);
-            return bench.finish().await;
+            return ctx.finish().await;
         }
-        recover(&mut bench, sent).await?;
+        recover(&mut ctx, sent).await?;
     }
 }
 
@@ -199,30 +199,30 @@ pub(super) async fn run_relay(mut bench: Bench, relay: Relay) -> Result<(), Erro
 const PUBLISH_RETRY_US: u64 = 10_000;
 
 /// Publishes a message, retrying through crashes and outages until the broker confirms it.
-pub(super) async fn publish(bench: &mut Bench, message: &Message) -> Result<(), Error> {
-    let _may_publish = bench.may_publish();
+pub(super) async fn publish(ctx: &mut ActorContext, message: &Message) -> Result<(), Error> {
+    let _may_publish = ctx.may_publish();
     loop {
-        bench.set_operation(&message.id);
-        let published = match bench.publish(message).await {
+        ctx.set_operation(&message.id);
+        let published = match ctx.publish(message).await {
             Ok(true) => return Ok(()),
-            Ok(false) => bench.poll(PUBLISH_RETRY_US).await.map(drop),
+            Ok(false) => ctx.poll(PUBLISH_RETRY_US).await.map(drop),
             Err(halt) => Err(halt),
         };
-        recover(bench, published).await?;
+        recover(ctx, published).await?;
     }
 }
 
 /// Recovers from a failed step: restarts after a crash, rolls back after a database error, and reconnects
 /// after an outage. The broker redelivers any unacknowledged message.
-pub(super) async fn recover(bench: &mut Bench, result: Result<(), Halt>) -> Result<(), Error> {
+pub(super) async fn recover(ctx: &mut ActorContext, result: Result<(), Halt>) -> Result<(), Error> {
     let result = match result {
-        Err(Halt::Refused(_)) => bench.rollback().await,
+        Err(Halt::Refused(_)) => ctx.rollback().await,
         other => other,
     };
     match result {
         Ok(()) => Ok(()),
-        Err(Halt::Crashed) => bench.restart().await,
-        Err(Halt::Lost(_)) if bench.may_be_cut_off() => bench.reconnect().await,
+        Err(Halt::Crashed) => ctx.restart().await,
+        Err(Halt::Lost(_)) if ctx.may_be_cut_off() => ctx.reconnect().await,
         Err(halt) => Err(halt.into_error()),
     }
 }

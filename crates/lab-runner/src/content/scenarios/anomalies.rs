@@ -13,7 +13,7 @@ use model::spec::names::TEST;
 
 use super::{About, Actor, ActorTask, Role, SETUP, Scenario, named};
 use crate::Error;
-use crate::bench::{Bench, Halt};
+use crate::context::{ActorContext, Halt};
 use crate::strategies::{Open, Play, Strategy};
 
 /// The initial rows, by key.
@@ -134,40 +134,40 @@ fn actors(spec: &Spec) -> Vec<Actor> {
     acts.map(|(number, _)| session(number)).collect()
 }
 
-fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> ActorTask {
-    Box::pin(play(bench, strategy, actor))
+fn live(ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> ActorTask {
+    Box::pin(play(ctx, strategy, actor))
 }
 
 /// Runs a session's one transaction. An aborted transaction rolls back and is not retried.
-async fn play(mut bench: Bench, strategy: &'static Strategy, actor: Actor) -> Result<(), Error> {
+async fn play(mut ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> Result<(), Error> {
     let (Role::Session(number), Play::Open(open)) = (actor.role, &strategy.play) else {
         return Err(Error::new(format!(
             "{} cannot run a script with strategy {}",
             actor.name, strategy.about.name
         )));
     };
-    let ops = script(bench.spec())[number];
-    bench.start().await?;
-    bench.set_operation(&format!("transaction-{}", number + 1));
-    let ended = match transact(&mut bench, *open, ops).await {
-        Err(Halt::Refused(_)) => bench.rollback().await,
+    let ops = script(ctx.spec())[number];
+    ctx.start().await?;
+    ctx.set_operation(&format!("transaction-{}", number + 1));
+    let ended = match transact(&mut ctx, *open, ops).await {
+        Err(Halt::Refused(_)) => ctx.rollback().await,
         other => other,
     };
     ended.map_err(Halt::into_error)?;
-    bench.finish().await
+    ctx.finish().await
 }
 
-async fn transact(bench: &mut Bench, open: Open, ops: &[Op]) -> Result<(), Halt> {
-    open(bench).await?;
+async fn transact(ctx: &mut ActorContext, open: Open, ops: &[Op]) -> Result<(), Halt> {
+    open(ctx).await?;
     for op in ops {
         match *op {
-            Read(key) => bench.read(&row(key)).await.map(drop)?,
-            ReadAll => bench.select(None).await.map(drop)?,
-            ReadMultiplesOf(number) => bench.select(Some(number)).await.map(drop)?,
-            Set(key, amount) => bench.set(&row(key), amount).await?,
-            Insert(key, amount) => bench.insert(&row(key), amount).await?,
-            Rollback => return bench.rollback().await,
+            Read(key) => ctx.read(&row(key)).await.map(drop)?,
+            ReadAll => ctx.select(None).await.map(drop)?,
+            ReadMultiplesOf(number) => ctx.select(Some(number)).await.map(drop)?,
+            Set(key, amount) => ctx.set(&row(key), amount).await?,
+            Insert(key, amount) => ctx.insert(&row(key), amount).await?,
+            Rollback => return ctx.rollback().await,
         }
     }
-    bench.commit().await
+    ctx.commit().await
 }

@@ -15,7 +15,7 @@ use super::acting::OUTSIDER_KNOB;
 use super::{About, Actor, ActorTask, Only, Role, Scenario, acting, knob, no_rows};
 use crate::Error;
 use crate::backends::store::{Column, Table};
-use crate::bench::{Bench, Halt, SAGAS_TABLE};
+use crate::context::{ActorContext, Halt, SAGAS_TABLE};
 use crate::strategies::{Play, Recovery, Strategy, TakeOver};
 
 static ORDERS_TABLE: Table = Table {
@@ -141,37 +141,37 @@ fn actors(spec: &Spec) -> Vec<Actor> {
     (0..spec.knob("coordinators")).map(coordinator).chain(outsider).chain(auditor).chain(supervisor).collect()
 }
 
-fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> ActorTask {
+fn live(ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> ActorTask {
     match actor.role {
-        Role::Auditor => Box::pin(audit(bench)),
-        Role::Supervisor => Box::pin(supervise(bench, strategy)),
-        _ => Box::pin(coordinate(bench, strategy, actor)),
+        Role::Auditor => Box::pin(audit(ctx)),
+        Role::Supervisor => Box::pin(supervise(ctx, strategy)),
+        _ => Box::pin(coordinate(ctx, strategy, actor)),
     }
 }
 
 /// Runs a coordinator's orders in sequence. A crash loses the current order's response, and the coordinator
 /// then runs its strategy's recovery.
-async fn coordinate(mut bench: Bench, strategy: &'static Strategy, actor: Actor) -> Result<(), Error> {
+async fn coordinate(mut ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> Result<(), Error> {
     let Play::CheckOut { check_out, recover } = &strategy.play else {
         return Err(Error::new(format!(
             "{} cannot check out with strategy {}",
             actor.name, strategy.about.name
         )));
     };
-    bench.start().await?;
-    for number in orders_of(bench.spec(), actor.role) {
+    ctx.start().await?;
+    for number in orders_of(ctx.spec(), actor.role) {
         let order = format_smolstr!("order-{number}");
         let row = RowRef { table: ORDERS.into(), key: order.clone() };
-        bench.begin_operation(order.clone(), row, 1).await?;
-        let result = check_out(&mut bench, &order).await;
+        ctx.begin_operation(order.clone(), row, 1).await?;
+        let result = check_out(&mut ctx, &order).await;
         let died = matches!(result, Err(Halt::Crashed));
-        bench.end_operation(result).await?;
+        ctx.end_operation(result).await?;
         if died {
-            bench.restart().await?;
-            recover_until_done(&mut bench, recover.as_ref()).await?;
+            ctx.restart().await?;
+            recover_until_done(&mut ctx, recover.as_ref()).await?;
         }
     }
-    bench.finish().await
+    ctx.finish().await
 }
 
 /// Returns the order numbers of one coordinator. They alternate between coordinators, and the unprotected writer's come
@@ -186,12 +186,12 @@ fn orders_of(spec: &Spec, role: Role) -> Vec<u64> {
 }
 
 /// Runs recovery, restarting it after each crash.
-async fn recover_until_done(bench: &mut Bench, recovery: Option<&Recovery>) -> Result<(), Error> {
+async fn recover_until_done(ctx: &mut ActorContext, recovery: Option<&Recovery>) -> Result<(), Error> {
     let Some(recovery) = recovery else { return Ok(()) };
     loop {
-        match (recovery.recover)(bench).await {
+        match (recovery.recover)(ctx).await {
             Ok(()) => return Ok(()),
-            Err(Halt::Crashed) => bench.restart().await?,
+            Err(Halt::Crashed) => ctx.restart().await?,
             Err(halt) => return Err(halt.into_error()),
         }
     }
@@ -202,15 +202,15 @@ async fn recover_until_done(bench: &mut Bench, recovery: Option<&Recovery>) -> R
 const SUPERVISOR_POLL_US: u64 = 250_000;
 
 /// Runs the supervisor, which ends the orders of unresponsive coordinators.
-async fn supervise(mut bench: Bench, strategy: &'static Strategy) -> Result<(), Error> {
-    bench.start().await?;
-    let Play::CheckOut { recover: Some(recovery), .. } = &strategy.play else { return bench.finish().await };
+async fn supervise(mut ctx: ActorContext, strategy: &'static Strategy) -> Result<(), Error> {
+    ctx.start().await?;
+    let Play::CheckOut { recover: Some(recovery), .. } = &strategy.play else { return ctx.finish().await };
     let mut seen = Vec::new();
     loop {
-        match take_over_stalled(&mut bench, recovery.take_over, &mut seen).await {
+        match take_over_stalled(&mut ctx, recovery.take_over, &mut seen).await {
             Ok(true) => {}
-            Ok(false) => return bench.finish().await,
-            Err(halt) => acting::recover(&mut bench, Err(halt)).await?,
+            Ok(false) => return ctx.finish().await,
+            Err(halt) => acting::recover(&mut ctx, Err(halt)).await?,
         }
     }
 }
@@ -218,15 +218,15 @@ async fn supervise(mut bench: Bench, strategy: &'static Strategy) -> Result<(), 
 /// Ends the sagas that made no progress since the last poll. Returns false when all other actors are idle and no saga
 /// is open.
 async fn take_over_stalled(
-    bench: &mut Bench,
+    ctx: &mut ActorContext,
     take_over: TakeOver,
     seen: &mut Vec<(String, String)>,
 ) -> Result<bool, Halt> {
-    let alone = bench.poll(SUPERVISOR_POLL_US).await?;
-    let open = bench.sagas_of_all().await?;
+    let alone = ctx.poll(SUPERVISOR_POLL_US).await?;
+    let open = ctx.sagas_of_all().await?;
     for (order, _) in open.iter().filter(|saga| seen.contains(saga)) {
-        bench.set_operation(order);
-        take_over(bench, order).await?;
+        ctx.set_operation(order);
+        take_over(ctx, order).await?;
     }
     let is_over = alone && open.is_empty();
     *seen = open;
@@ -234,14 +234,14 @@ async fn take_over_stalled(
 }
 
 /// Runs the auditor, which reads the first order's state from each service.
-async fn audit(mut bench: Bench) -> Result<(), Error> {
-    bench.start().await?;
+async fn audit(mut ctx: ActorContext) -> Result<(), Error> {
+    ctx.start().await?;
     for table in [RESERVATIONS, PAYMENTS, PARCELS] {
-        match bench.state_of(table, "order-1").await {
+        match ctx.state_of(table, "order-1").await {
             Ok(_) => {}
-            Err(Halt::Crashed) => bench.restart().await?,
+            Err(Halt::Crashed) => ctx.restart().await?,
             Err(halt) => return Err(halt.into_error()),
         }
     }
-    bench.finish().await
+    ctx.finish().await
 }

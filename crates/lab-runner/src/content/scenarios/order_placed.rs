@@ -18,8 +18,8 @@ use super::{About, Actor, ActorTask, Only, Role, Scenario, acting, no_rows};
 use crate::Error;
 use crate::backends::outages::{CUT_BROKER, CUT_DATABASE};
 use crate::backends::store::{Column, Table};
-use crate::bench::{
-    ALSO_POLLS_SETTING, Bench, Delivery, Halt, INBOX_TABLE, Isolation, OUTBOX_TABLE, PROGRESS_TABLE,
+use crate::context::{
+    ALSO_POLLS_SETTING, ActorContext, Delivery, Halt, INBOX_TABLE, Isolation, OUTBOX_TABLE, PROGRESS_TABLE,
     REMOVES_SENT_KNOB, event_of, fields,
 };
 use crate::strategies::{Place, Play, Strategy};
@@ -127,32 +127,32 @@ fn actors(spec: &Spec) -> Vec<Actor> {
     writers.chain((0..relays).map(relay)).chain(person).chain(administrator).chain([warehouse]).collect()
 }
 
-fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> ActorTask {
+fn live(ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> ActorTask {
     match (actor.role, &strategy.play) {
-        (Role::Service(number), Play::Place { place, .. }) => Box::pin(place_all(bench, *place, number)),
-        (Role::Script, _) => Box::pin(run_unprotected_writer(bench)),
-        (Role::Relay, Play::Place { relay: Some(relay), .. }) => Box::pin(acting::run_relay(bench, *relay)),
-        (Role::Person, _) => Box::pin(repair_all(bench)),
-        (Role::Administrator, _) => Box::pin(drop_slot(bench)),
-        _ => Box::pin(acting::consume(bench, 0, |bench, delivery| {
-            Box::pin(handle_at_warehouse(bench, delivery))
+        (Role::Service(number), Play::Place { place, .. }) => Box::pin(place_all(ctx, *place, number)),
+        (Role::Script, _) => Box::pin(run_unprotected_writer(ctx)),
+        (Role::Relay, Play::Place { relay: Some(relay), .. }) => Box::pin(acting::run_relay(ctx, *relay)),
+        (Role::Person, _) => Box::pin(repair_all(ctx)),
+        (Role::Administrator, _) => Box::pin(drop_slot(ctx)),
+        _ => Box::pin(acting::consume(ctx, 0, |ctx, delivery| {
+            Box::pin(handle_at_warehouse(ctx, delivery))
         })),
     }
 }
 
 /// Runs a service, which alternates between placing an order and changing others.
-async fn place_all(mut bench: Bench, place: Place, service: u64) -> Result<(), Error> {
-    bench.start().await?;
-    let [services, orders, changes] = ["services", "orders", "changes"].map(|knob| bench.spec().knob(knob));
+async fn place_all(mut ctx: ActorContext, place: Place, service: u64) -> Result<(), Error> {
+    ctx.start().await?;
+    let [services, orders, changes] = ["services", "orders", "changes"].map(|knob| ctx.spec().knob(knob));
     for number in 0..orders {
         for change in 0..=changes {
             // The n-th change of an order comes from the n-th service after the one that placed it.
             let placed_by = (service + services - change % services) % services;
             let key = format!("order-{}", number * services + placed_by + 1);
-            run_write(&mut bench, place, order_event(key, change)).await?;
+            run_write(&mut ctx, place, order_event(key, change)).await?;
         }
     }
-    bench.finish().await
+    ctx.finish().await
 }
 
 /// The script that bypasses the strategy, if enabled.
@@ -161,18 +161,18 @@ pub(super) fn outsider(spec: &Spec) -> Option<Actor> {
 }
 
 /// Runs that script, which changes the first order once.
-pub(super) async fn run_unprotected_writer(mut bench: Bench) -> Result<(), Error> {
-    bench.start().await?;
-    let change = order_event("order-1".into(), bench.spec().knob("changes") + 1);
-    run_write(&mut bench, |bench, event| Box::pin(write_without_event(bench, event)), change).await?;
-    bench.finish().await
+pub(super) async fn run_unprotected_writer(mut ctx: ActorContext) -> Result<(), Error> {
+    ctx.start().await?;
+    let change = order_event("order-1".into(), ctx.spec().knob("changes") + 1);
+    run_write(&mut ctx, |ctx, event| Box::pin(write_without_event(ctx, event)), change).await?;
+    ctx.finish().await
 }
 
 /// Updates the order's row once it exists, without writing an event.
-async fn write_without_event(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> {
+async fn write_without_event(ctx: &mut ActorContext, event: &Message) -> Result<Outcome, Halt> {
     for attempt in 0..SCRIPT_ATTEMPTS_MAX {
-        bench.rest(SCRIPT_US << attempt).await?;
-        if bench.write_order(event).await?.is_some() {
+        ctx.rest(SCRIPT_US << attempt).await?;
+        if ctx.write_order(event).await?.is_some() {
             return Ok(Outcome::Done);
         }
     }
@@ -190,69 +190,69 @@ fn order_event(key: String, change: u64) -> Message {
 }
 
 /// Runs one write to an order. A crash loses its response.
-async fn run_write(bench: &mut Bench, place: Place, event: Message) -> Result<(), Error> {
+async fn run_write(ctx: &mut ActorContext, place: Place, event: Message) -> Result<(), Error> {
     let row = RowRef { table: ORDERS.into(), key: event.key.clone() };
     let operation = if event.id.ends_with(".placed") { event.key.clone() } else { event.id.clone() };
-    bench.begin_operation(operation, row, 1).await?;
-    let result = place(bench, &event).await;
-    let result = bench.return_with(result).await;
+    ctx.begin_operation(operation, row, 1).await?;
+    let result = place(ctx, &event).await;
+    let result = ctx.return_with(result).await;
     // After a crash or a lost connection, report an unknown outcome and recover.
     let after = match &result {
         Err(Halt::Crashed) => Err(Halt::Crashed),
         Err(Halt::Lost(reason)) => Err(Halt::Lost(reason.clone())),
         _ => Ok(()),
     };
-    bench.end_operation(result).await?;
-    acting::recover(bench, after).await
+    ctx.end_operation(result).await?;
+    acting::recover(ctx, after).await
 }
 
 /// Runs the operator, which repairs parked rows periodically until none is left.
-async fn repair_all(mut bench: Bench) -> Result<(), Error> {
-    bench.start().await?;
-    let mut left = bench.spec().knob("poison");
+async fn repair_all(mut ctx: ActorContext) -> Result<(), Error> {
+    ctx.start().await?;
+    let mut left = ctx.spec().knob("poison");
     for _ in 0..REPAIR_POLLS_MAX {
         if left == 0 {
             break;
         }
-        bench.rest(REPAIR_POLL_US).await?;
-        let repaired = repair_parked(&mut bench, &mut left).await;
-        acting::recover(&mut bench, repaired).await?;
+        ctx.rest(REPAIR_POLL_US).await?;
+        let repaired = repair_parked(&mut ctx, &mut left).await;
+        acting::recover(&mut ctx, repaired).await?;
     }
-    bench.finish().await
+    ctx.finish().await
 }
 
-async fn repair_parked(bench: &mut Bench, left: &mut u64) -> Result<(), Halt> {
-    for row in &bench.parked(REPAIR_ROWS).await? {
-        bench.mend(&event_of(row)).await?;
+async fn repair_parked(ctx: &mut ActorContext, left: &mut u64) -> Result<(), Halt> {
+    for row in &ctx.parked(REPAIR_ROWS).await? {
+        ctx.mend(&event_of(row)).await?;
         *left = left.saturating_sub(1);
     }
     Ok(())
 }
 
 /// Runs the administrator, which drops the replication slot.
-async fn drop_slot(mut bench: Bench) -> Result<(), Error> {
-    bench.start().await?;
-    let at_us = bench.spec().knob(SLOT_DROPPED) * 1_000;
-    bench.rest(at_us).await?;
+async fn drop_slot(mut ctx: ActorContext) -> Result<(), Error> {
+    ctx.start().await?;
+    let at_us = ctx.spec().knob(SLOT_DROPPED) * 1_000;
+    ctx.rest(at_us).await?;
     loop {
-        match bench.drop_slot().await {
+        match ctx.drop_slot().await {
             // A slot cannot be dropped while a relay is reading it.
-            Err(Halt::Refused(Refusal::Busy)) => bench.rest(DROP_RETRY_US).await?,
-            Err(Halt::Refused(_)) | Ok(()) => return bench.finish().await,
-            Err(halt) => acting::recover(&mut bench, Err(halt)).await?,
+            Err(Halt::Refused(Refusal::Busy)) => ctx.rest(DROP_RETRY_US).await?,
+            Err(Halt::Refused(_)) | Ok(()) => return ctx.finish().await,
+            Err(halt) => acting::recover(&mut ctx, Err(halt)).await?,
         }
     }
 }
 
 /// Handles an event at the warehouse, with the inbox and the shipment in one transaction.
-async fn handle_at_warehouse(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
+async fn handle_at_warehouse(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
     let (has_inbox, checks_versions) =
-        (bench.spec().knob("keeps_inbox") > 0, bench.spec().knob("version_check") > 0);
-    bench.begin(Isolation::Standard).await?;
-    let is_new = !has_inbox || bench.remember(&delivery.message).await?;
-    if is_new && (!checks_versions || bench.is_newest(&delivery.message).await?) {
-        bench.ship(delivery).await?;
+        (ctx.spec().knob("keeps_inbox") > 0, ctx.spec().knob("version_check") > 0);
+    ctx.begin(Isolation::Standard).await?;
+    let is_new = !has_inbox || ctx.remember(&delivery.message).await?;
+    if is_new && (!checks_versions || ctx.is_newest(&delivery.message).await?) {
+        ctx.ship(delivery).await?;
     }
-    bench.commit().await?;
-    bench.ack(delivery).await
+    ctx.commit().await?;
+    ctx.ack(delivery).await
 }

@@ -13,7 +13,7 @@ use super::{About, Actor, ActorTask, Only, Role, Scenario, acting, no_rows};
 use crate::Error;
 use crate::backends::broker::network::ROUTE;
 use crate::backends::store::{Column, Table};
-use crate::bench::{ACKNOWLEDGED_KNOB, BUFFER_TABLE, Bench, STAMP, fields, integer};
+use crate::context::{ACKNOWLEDGED_KNOB, BUFFER_TABLE, ActorContext, STAMP, fields, integer};
 use crate::strategies::{Play, Strategy};
 
 /// The statuses of an order, in sequence.
@@ -92,28 +92,28 @@ fn about() -> About {
     }
 }
 
-fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> ActorTask {
+fn live(ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> ActorTask {
     match (actor.role, &strategy.play) {
         (Role::Consumer(number), Play::Handle(handle)) if strategy.about.commits_offsets => {
-            Box::pin(acting::consume_log(bench, number, *handle))
+            Box::pin(acting::consume_log(ctx, number, *handle))
         }
-        (Role::Consumer(number), Play::Handle(handle)) => Box::pin(acting::consume(bench, number, *handle)),
+        (Role::Consumer(number), Play::Handle(handle)) => Box::pin(acting::consume(ctx, number, *handle)),
         (Role::Outsider(number), Play::Handle(handle)) => {
-            Box::pin(acting::consume(bench, number as u64, *handle))
+            Box::pin(acting::consume(ctx, number as u64, *handle))
         }
-        (Role::Operator, _) => Box::pin(acting::redrive(bench)),
-        (Role::Forwarder, _) => Box::pin(acting::forward(bench)),
-        _ => Box::pin(publish_all(bench, strategy)),
+        (Role::Operator, _) => Box::pin(acting::redrive(ctx)),
+        (Role::Forwarder, _) => Box::pin(acting::forward(ctx)),
+        _ => Box::pin(publish_all(ctx, strategy)),
     }
 }
 
 /// Runs the publisher, which sends each step for every order.
-async fn publish_all(mut bench: Bench, strategy: &'static Strategy) -> Result<(), Error> {
-    bench.start().await?;
+async fn publish_all(mut ctx: ActorContext, strategy: &'static Strategy) -> Result<(), Error> {
+    ctx.start().await?;
     if strategy.about.numbers_messages {
-        bench.number_messages();
+        ctx.number_messages();
     }
-    let spec = bench.spec();
+    let spec = ctx.spec();
     let (orders, steps, deltas) = (spec.knob("orders"), spec.knob("steps"), spec.knob("deltas") == 1);
     // Ignore parameters that the strategy does not use.
     let skew_us = if strategy.about.by_clock { spec.knob("clock_skew_ms") * 1_000 } else { 0 };
@@ -132,11 +132,11 @@ async fn publish_all(mut bench: Bench, strategy: &'static Strategy) -> Result<()
             if let Some(route) = route(order, routed_by) {
                 event.body.insert(ROUTE.into(), Value::Text(route.into()));
             }
-            in_flight.publish(&mut bench, &event, in_flight_max).await?;
+            in_flight.publish(&mut ctx, &event, in_flight_max).await?;
         }
     }
-    in_flight.flush(&mut bench).await?;
-    bench.finish().await
+    in_flight.flush(&mut ctx).await?;
+    ctx.finish().await
 }
 
 /// Returns the version of a step after the source has reset its counter halfway.

@@ -18,7 +18,7 @@ use super::{
 use crate::Error;
 use crate::backends::outages::{CUT_BROKER, CUT_DATABASE};
 use crate::backends::store::{Column, Table};
-use crate::bench::{Bench, INBOX_TABLE, ONE_SNAPSHOT_KNOB, RETENTION_KNOB, fields};
+use crate::context::{ActorContext, INBOX_TABLE, ONE_SNAPSHOT_KNOB, RETENTION_KNOB, fields};
 use crate::strategies::{Play, Strategy};
 
 /// Each payment's amount, in cents.
@@ -201,30 +201,30 @@ fn one_snapshot() -> Setting {
     )
 }
 
-fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> ActorTask {
+fn live(ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> ActorTask {
     match (actor.role, &strategy.play) {
         (Role::Consumer(number), Play::Handle(handle) | Play::HandleWindowed(handle)) => {
-            Box::pin(acting::consume(bench, number, *handle))
+            Box::pin(acting::consume(ctx, number, *handle))
         }
         (Role::Outsider(number), Play::Handle(handle)) => {
-            Box::pin(acting::consume(bench, number as u64, *handle))
+            Box::pin(acting::consume(ctx, number as u64, *handle))
         }
-        _ => Box::pin(publish_all(bench)),
+        _ => Box::pin(publish_all(ctx)),
     }
 }
 
 /// Runs the publisher, which sends each payment once, followed by its correction if it has one.
-async fn publish_all(mut bench: Bench) -> Result<(), Error> {
-    bench.start().await?;
-    let (dice, corrected) = (NamedRng::new(bench.spec().seed), bench.spec().knob("corrections"));
-    for number in 1..=bench.spec().knob("payments") {
+async fn publish_all(mut ctx: ActorContext) -> Result<(), Error> {
+    ctx.start().await?;
+    let (dice, corrected) = (NamedRng::new(ctx.spec().seed), ctx.spec().knob("corrections"));
+    for number in 1..=ctx.spec().knob("payments") {
         let payment = format!("payment-{number}");
-        acting::publish(&mut bench, &payment_request(&payment, 1, AMOUNT, AMOUNT)).await?;
+        acting::publish(&mut ctx, &payment_request(&payment, 1, AMOUNT, AMOUNT)).await?;
         if dice.below(&["correction", &payment], 100) < corrected {
-            acting::publish(&mut bench, &payment_request(&payment, 2, AMOUNT + RAISE, RAISE)).await?;
+            acting::publish(&mut ctx, &payment_request(&payment, 2, AMOUNT + RAISE, RAISE)).await?;
         }
     }
-    bench.finish().await
+    ctx.finish().await
 }
 
 /// Builds a payment request with the total amount and the part that this message adds.

@@ -16,8 +16,8 @@ use super::order_placed::{ORDERS_TABLE, SHIPMENTS_TABLE};
 use super::{About, Actor, ActorTask, Only, Role, Scenario, acting, no_rows, order_placed};
 use crate::Error;
 use crate::backends::outages::{CUT_BROKER, CUT_DATABASE};
-use crate::bench::{
-    Bench, CustomerRequest, HANDED_ON_KNOB, Halt, INBOX_TABLE, OUTBOX_TABLE, PROGRESS_TABLE, QUEUE_KNOB,
+use crate::context::{
+    ActorContext, CustomerRequest, HANDED_ON_KNOB, Halt, INBOX_TABLE, OUTBOX_TABLE, PROGRESS_TABLE, QUEUE_KNOB,
     RECEIPT_KNOB, REQUEST_KNOB, REQUESTS_TABLE, Recognises, Reply, SEQUENCE_KNOB,
 };
 use crate::strategies::{Play, Strategy};
@@ -98,35 +98,35 @@ fn service(number: u64) -> String {
     format!("service-{}", number + 1)
 }
 
-fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> ActorTask {
+fn live(ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> ActorTask {
     match (actor.role, &strategy.play) {
-        (Role::Customer(number), _) => Box::pin(order_all(bench, strategy, number)),
-        (Role::Relay, Play::Serve { relay: Some(relay), .. }) => Box::pin(acting::run_relay(bench, *relay)),
+        (Role::Customer(number), _) => Box::pin(order_all(ctx, strategy, number)),
+        (Role::Relay, Play::Serve { relay: Some(relay), .. }) => Box::pin(acting::run_relay(ctx, *relay)),
         (Role::Consumer(number), Play::Serve { handle, .. }) => {
-            Box::pin(acting::consume(bench, number, *handle))
+            Box::pin(acting::consume(ctx, number, *handle))
         }
-        (Role::Script, _) => Box::pin(order_placed::run_unprotected_writer(bench)),
-        (Role::Operator, _) => Box::pin(acting::redrive(bench)),
-        _ => Box::pin(serve_all(bench, strategy)),
+        (Role::Script, _) => Box::pin(order_placed::run_unprotected_writer(ctx)),
+        (Role::Operator, _) => Box::pin(acting::redrive(ctx)),
+        _ => Box::pin(serve_all(ctx, strategy)),
     }
 }
 
 /// Runs a customer, which places and changes each order before it places the next.
-async fn order_all(mut bench: Bench, strategy: &'static Strategy, number: u64) -> Result<(), Error> {
-    bench.start().await?;
-    let [customers, orders, changes] = ["customers", "orders", "changes"].map(|knob| bench.spec().knob(knob));
-    let makes_new_keys = strategy.is_chosen() && bench.recognises() == Recognises::NewKeys;
+async fn order_all(mut ctx: ActorContext, strategy: &'static Strategy, number: u64) -> Result<(), Error> {
+    ctx.start().await?;
+    let [customers, orders, changes] = ["customers", "orders", "changes"].map(|knob| ctx.spec().knob(knob));
+    let makes_new_keys = strategy.is_chosen() && ctx.recognises() == Recognises::NewKeys;
     let customer = Customer { number, makes_new_keys };
     for order in 0..orders {
         let name = format!("order-{}", order * customers + number + 1);
-        let Some(order) = customer.request_with_retries(&mut bench, &name, &name, 0).await? else { continue };
+        let Some(order) = customer.request_with_retries(&mut ctx, &name, &name, 0).await? else { continue };
         for change in 1..=changes {
             customer
-                .request_with_retries(&mut bench, &CustomerRequest::intent_id(&name, change), &order, change)
+                .request_with_retries(&mut ctx, &CustomerRequest::intent_id(&name, change), &order, change)
                 .await?;
         }
     }
-    bench.finish().await
+    ctx.finish().await
 }
 
 /// A customer.
@@ -142,52 +142,52 @@ impl Customer {
     /// up.
     async fn request_with_retries(
         &self,
-        bench: &mut Bench,
+        ctx: &mut ActorContext,
         intent: &str,
         order: &str,
         change: u64,
     ) -> Result<Option<Text>, Error> {
-        let services = bench.spec().knob("services");
+        let services = ctx.spec().knob("services");
         let mut attempt = 1;
         for _ in 1..=ATTEMPTS_MAX {
             let key = if self.makes_new_keys { format_smolstr!("{intent}#{attempt}") } else { intent.into() };
             // Each attempt goes to the next service.
             let to = service((self.number + attempt - 1) % services);
             let request = CustomerRequest::new(order, change, attempt, key);
-            let replied = bench.request(request.clone(), &to).await;
+            let replied = ctx.request(request.clone(), &to).await;
             // A crash before sending does not count as an attempt.
-            attempt += u64::from(bench.has_sent(&request));
+            attempt += u64::from(ctx.has_sent(&request));
             match replied {
                 Ok(Reply::Done(order)) => return Ok(Some(order)),
                 Ok(Reply::NotThere) => return Ok(None),
                 Ok(Reply::Nothing) => {
                     let doublings = u32::try_from(attempt - 2).unwrap_or(u32::MAX);
-                    bench.rest((BACKOFF_MIN_US << doublings.min(16)).min(BACKOFF_MAX_US)).await?;
+                    ctx.rest((BACKOFF_MIN_US << doublings.min(16)).min(BACKOFF_MAX_US)).await?;
                 }
                 // A customer's keys survive a crash, so it retries with them.
-                Err(halt) => acting::recover(bench, Err(halt)).await?,
+                Err(halt) => acting::recover(ctx, Err(halt)).await?,
             }
         }
-        bench.give_up(intent).await?;
+        ctx.give_up(intent).await?;
         Ok(None)
     }
 }
 
 /// Runs a service until all customers have finished.
-async fn serve_all(mut bench: Bench, strategy: &'static Strategy) -> Result<(), Error> {
-    bench.start().await?;
+async fn serve_all(mut ctx: ActorContext, strategy: &'static Strategy) -> Result<(), Error> {
+    ctx.start().await?;
     loop {
-        match bench.accept().await {
-            Ok(Some(request)) => serve(&mut bench, strategy, &request).await?,
-            Ok(None) => return bench.finish().await,
-            Err(halt) => acting::recover(&mut bench, Err(halt)).await?,
+        match ctx.accept().await {
+            Ok(Some(request)) => serve(&mut ctx, strategy, &request).await?,
+            Ok(None) => return ctx.finish().await,
+            Err(halt) => acting::recover(&mut ctx, Err(halt)).await?,
         }
     }
 }
 
 /// Handles one request. After a crash or a lost connection, there is no response.
 async fn serve(
-    bench: &mut Bench,
+    ctx: &mut ActorContext,
     strategy: &'static Strategy,
     request: &CustomerRequest,
 ) -> Result<(), Error> {
@@ -195,11 +195,11 @@ async fn serve(
         return Err(Error::new(format!("strategy {} cannot serve requests", strategy.about.name)));
     };
     let event = request.event();
-    let placed: BoxFuture<'_, Result<Outcome, Halt>> = place(bench, &event);
+    let placed: BoxFuture<'_, Result<Outcome, Halt>> = place(ctx, &event);
     let result = placed.await;
-    let responded = match bench.return_with(result).await {
-        Ok(outcome) => bench.respond(outcome).await,
-        Err(Halt::Refused(_)) => bench.respond(Outcome::Refused(EngineRefused)).await,
+    let responded = match ctx.return_with(result).await {
+        Ok(outcome) => ctx.respond(outcome).await,
+        Err(Halt::Refused(_)) => ctx.respond(Outcome::Refused(EngineRefused)).await,
         Err(halt) => Err(halt),
     };
     let (ended, after) = match responded {
@@ -208,6 +208,6 @@ async fn serve(
         Err(Halt::Lost(reason)) => (Halt::Lost(reason.clone()), Halt::Lost(reason)),
         Err(halt) => return Err(halt.into_error()),
     };
-    bench.end_operation(Err(ended)).await?;
-    acting::recover(bench, Err(after)).await
+    ctx.end_operation(Err(ended)).await?;
+    acting::recover(ctx, Err(after)).await
 }

@@ -13,8 +13,8 @@ use smol_str::format_smolstr;
 use super::{About, Actor, ActorTask, Only, Role, SETUP, Scenario, acting, knob, named};
 use crate::Error;
 use crate::backends::outages::CUT_NODE;
-use crate::bench::{
-    Bench, Command, Halt, LOCK_TIMEOUT_KNOB, NO_ROW_KNOB, OPENED_KNOB, Purchase, READING_KNOB,
+use crate::context::{
+    ActorContext, Command, Halt, LOCK_TIMEOUT_KNOB, NO_ROW_KNOB, OPENED_KNOB, Purchase, READING_KNOB,
     TRANSACTION_KNOB, WRITING_KNOB,
 };
 use crate::strategies::{Play, Strategy};
@@ -245,53 +245,53 @@ fn actors(spec: &Spec) -> Vec<Actor> {
     (0..buyers).map(buyer).chain(outsider).chain((0..spec.knob("consumers")).map(consumer)).collect()
 }
 
-fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> ActorTask {
+fn live(ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> ActorTask {
     match (actor.role, &strategy.play) {
-        (Role::Buyer(number), Play::Carry(_)) => Box::pin(send_commands(bench, number)),
+        (Role::Buyer(number), Play::Carry(_)) => Box::pin(send_commands(ctx, number)),
         (Role::Consumer(number), Play::Carry(carry)) => {
             let carry = *carry;
-            Box::pin(acting::consume(bench, number, move |bench, delivery| {
+            Box::pin(acting::consume(ctx, number, move |ctx, delivery| {
                 let command = Command::of(delivery, STOCK);
-                bench.set_operation(&command.operation());
-                Box::pin(async move { carry(bench, &command).await })
+                ctx.set_operation(&command.operation());
+                Box::pin(async move { carry(ctx, &command).await })
             }))
         }
-        _ => Box::pin(buy_all(bench, strategy, actor)),
+        _ => Box::pin(buy_all(ctx, strategy, actor)),
     }
 }
 
 /// Runs a buyer that sends a command for each purchase and waits for the reply.
-async fn send_commands(mut bench: Bench, number: usize) -> Result<(), Error> {
-    bench.start().await?;
-    for (index, purchase) in purchases(bench.spec(), number).iter().enumerate() {
-        let operation = format_smolstr!("{}.{}", bench.actor(), index + 1);
-        bench.begin_operation(operation.clone(), purchase.row.clone(), purchase.quantity).await?;
-        acting::publish(&mut bench, &Command::message(&operation, purchase)).await?;
-        let outcome = bench.await_answer().await?;
-        bench.end_operation(Ok(outcome)).await?;
+async fn send_commands(mut ctx: ActorContext, number: usize) -> Result<(), Error> {
+    ctx.start().await?;
+    for (index, purchase) in purchases(ctx.spec(), number).iter().enumerate() {
+        let operation = format_smolstr!("{}.{}", ctx.actor(), index + 1);
+        ctx.begin_operation(operation.clone(), purchase.row.clone(), purchase.quantity).await?;
+        acting::publish(&mut ctx, &Command::message(&operation, purchase)).await?;
+        let outcome = ctx.await_answer().await?;
+        ctx.end_operation(Ok(outcome)).await?;
     }
-    bench.finish().await
+    ctx.finish().await
 }
 
 /// Runs a buyer's purchases in sequence.
-async fn buy_all(mut bench: Bench, strategy: &'static Strategy, actor: Actor) -> Result<(), Error> {
+async fn buy_all(mut ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> Result<(), Error> {
     let (Role::Buyer(number) | Role::Outsider(number), Play::Buy(buy) | Play::BuyUnits(buy)) =
         (actor.role, &strategy.play)
     else {
         return Err(Error::new(format!("{} cannot buy with strategy {}", actor.name, strategy.about.name)));
     };
-    bench.start().await?;
-    for (index, purchase) in purchases(bench.spec(), number).iter().enumerate() {
+    ctx.start().await?;
+    for (index, purchase) in purchases(ctx.spec(), number).iter().enumerate() {
         let operation = format_smolstr!("{}.{}", actor.name, index + 1);
-        bench.begin_operation(operation, purchase.row.clone(), purchase.quantity).await?;
-        let result = buy(&mut bench, purchase).await;
+        ctx.begin_operation(operation, purchase.row.clone(), purchase.quantity).await?;
+        let result = buy(&mut ctx, purchase).await;
         let died = matches!(result, Err(Halt::Crashed));
-        bench.end_operation(result).await?;
+        ctx.end_operation(result).await?;
         if died {
-            bench.restart().await?;
+            ctx.restart().await?;
         }
     }
-    bench.finish().await
+    ctx.finish().await
 }
 
 fn purchases(spec: &Spec, actor: usize) -> Vec<Purchase> {

@@ -14,7 +14,7 @@ use smol_str::format_smolstr;
 
 use super::{About, Actor, ActorTask, Role, SETUP, Scenario, knob, named};
 use crate::Error;
-use crate::bench::{Bench, Halt, Transfer};
+use crate::context::{ActorContext, Halt, Transfer};
 use crate::strategies::{Play, Strategy};
 
 /// A transfer from a two-account customer takes 150% of one balance, so only one transfer is covered.
@@ -155,12 +155,12 @@ fn actors(spec: &Spec) -> Vec<Actor> {
     (0..tellers).map(teller).chain(outsider).collect()
 }
 
-fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> ActorTask {
-    Box::pin(transfer_all(bench, strategy, actor))
+fn live(ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> ActorTask {
+    Box::pin(transfer_all(ctx, strategy, actor))
 }
 
 /// Runs a teller's transfers in sequence. A crash loses the current transfer's response.
-async fn transfer_all(mut bench: Bench, strategy: &'static Strategy, actor: Actor) -> Result<(), Error> {
+async fn transfer_all(mut ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> Result<(), Error> {
     let (Role::Teller(number) | Role::Outsider(number), Play::Move(carry_out)) = (actor.role, &strategy.play)
     else {
         return Err(Error::new(format!(
@@ -168,18 +168,18 @@ async fn transfer_all(mut bench: Bench, strategy: &'static Strategy, actor: Acto
             actor.name, strategy.about.name
         )));
     };
-    bench.start().await?;
-    for (index, order) in orders(bench.spec(), number).iter().enumerate() {
+    ctx.start().await?;
+    for (index, order) in orders(ctx.spec(), number).iter().enumerate() {
         let operation = format_smolstr!("transfer-{}.{}", number + 1, index + 1);
-        bench.begin_transfer(operation, order).await?;
-        let result = carry_out(&mut bench, order).await;
+        ctx.begin_transfer(operation, order).await?;
+        let result = carry_out(&mut ctx, order).await;
         let died = matches!(result, Err(Halt::Crashed));
-        bench.end_operation(result).await?;
+        ctx.end_operation(result).await?;
         if died {
-            bench.restart().await?;
+            ctx.restart().await?;
         }
     }
-    bench.finish().await
+    ctx.finish().await
 }
 
 fn orders(spec: &Spec, actor: usize) -> Vec<Transfer> {

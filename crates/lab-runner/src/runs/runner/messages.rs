@@ -13,7 +13,7 @@ use crate::backends::broker::named::MessageFaults;
 use crate::backends::broker::network::{FaultRates, Network};
 use crate::backends::broker::{Broker, BrokerSettings, DeadLetter, SetAside, Topology};
 use crate::backends::outages::Outages;
-use crate::bench::{SECOND_HOP_KNOB, TOGETHER_KNOB, fields, kept_us};
+use crate::context::{SECOND_HOP_KNOB, TOGETHER_KNOB, fields, kept_us};
 use crate::journal::recorder::{Draft, Recorder};
 use crate::strategies::Strategy;
 

@@ -12,7 +12,7 @@ use super::{
     About, G_SINGLE, G0, G1A, G1B, G1C, G2, G2_ITEM, HAPPENS, OTV, P4, PMP, POSTGRES, SNAPSHOT, WAITS, cell,
     no_such_level,
 };
-use crate::bench::{Bench, Halt, Isolation};
+use crate::context::{ActorContext, Halt, Isolation};
 
 const NOT_HERE: &str = "no such level: in WAL mode, every transaction on its own connection reads one \
     snapshot and is serializable";
@@ -51,6 +51,6 @@ pub const ABOUT: About = About {
 };
 
 /// Begins a transaction.
-pub async fn open(bench: &mut Bench) -> Result<(), Halt> {
-    bench.begin(Isolation::Standard).await
+pub async fn open(ctx: &mut ActorContext) -> Result<(), Halt> {
+    ctx.begin(Isolation::Standard).await
 }

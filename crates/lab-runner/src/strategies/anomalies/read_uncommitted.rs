@@ -12,7 +12,7 @@ use super::{
     About, G_SINGLE, G0, G1A, G1B, G1C, G2, G2_ITEM, HAPPENS, OTV, OTV_DIRTY, P4, PMP, POSTGRES, SNAPSHOT,
     SQLITE, WAITS, cell,
 };
-use crate::bench::{Bench, Halt, Isolation};
+use crate::context::{ActorContext, Halt, Isolation};
 
 /// The strategy's description and guarantees.
 pub const ABOUT: About = About {
@@ -51,6 +51,6 @@ pub const ABOUT: About = About {
 };
 
 /// Begins a transaction.
-pub async fn open(bench: &mut Bench) -> Result<(), Halt> {
-    bench.begin(Isolation::ReadUncommitted).await
+pub async fn open(ctx: &mut ActorContext) -> Result<(), Halt> {
+    ctx.begin(Isolation::ReadUncommitted).await
 }

@@ -12,7 +12,7 @@ use super::{
     About, ERROR, G_SINGLE, G0, G1A, G1B, G1C, G2, G2_ITEM, HAPPENS, OTV, P4, PMP, POSTGRES, SNAPSHOT, cell,
     no_such_level,
 };
-use crate::bench::{Bench, Halt, Isolation};
+use crate::context::{ActorContext, Halt, Isolation};
 
 const NOT_HERE: &str = "no such level: in WAL mode, every transaction on its own connection reads one \
     snapshot and is serializable";
@@ -53,6 +53,6 @@ pub const ABOUT: About = About {
 };
 
 /// Begins a transaction.
-pub async fn open(bench: &mut Bench) -> Result<(), Halt> {
-    bench.begin(Isolation::RepeatableRead).await
+pub async fn open(ctx: &mut ActorContext) -> Result<(), Halt> {
+    ctx.begin(Isolation::RepeatableRead).await
 }

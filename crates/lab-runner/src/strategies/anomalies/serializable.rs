@@ -12,7 +12,7 @@ use super::{
     About, ERROR, G_SINGLE, G0, G1A, G1B, G1C, G2, G2_ITEM, OTV, P4, PMP, POSTGRES, SNAPSHOT, SQLITE, WAITS,
     cell,
 };
-use crate::bench::{Bench, Halt, Isolation};
+use crate::context::{ActorContext, Halt, Isolation};
 
 /// The strategy's description and guarantees.
 pub const ABOUT: About = About {
@@ -48,6 +48,6 @@ pub const ABOUT: About = About {
 };
 
 /// Begins a transaction.
-pub async fn open(bench: &mut Bench) -> Result<(), Halt> {
-    bench.begin(Isolation::Serializable).await
+pub async fn open(ctx: &mut ActorContext) -> Result<(), Halt> {
+    ctx.begin(Isolation::Serializable).await
 }

@@ -8,7 +8,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, ONE_ASIDE};
-use crate::bench::{Bench, End, Halt, Service};
+use crate::context::{ActorContext, End, Halt, Service};
 use crate::strategies::Recovery;
 
 /// There is no state to recover after a crash.
@@ -71,22 +71,22 @@ pub const ABOUT: About = About {
 };
 
 /// Processes one order.
-pub async fn check_out(bench: &mut Bench, order: &str) -> Result<Outcome, Halt> {
+pub async fn check_out(ctx: &mut ActorContext, order: &str) -> Result<Outcome, Halt> {
     let mut taken = Vec::new();
     for service in [Service::Warehouse, Service::Payment, Service::Shipping] {
-        if !bench.call(service, order).await? {
+        if !ctx.call(service, order).await? {
             // A service that did not respond is not compensated, although its step may have succeeded.
             let mut end = End::Cancelled;
             for done in taken.into_iter().rev() {
-                if !bench.cancel(done, order).await? {
+                if !ctx.cancel(done, order).await? {
                     end = End::NeedsAPerson;
                 }
             }
-            bench.conclude(order, end).await?;
+            ctx.conclude(order, end).await?;
             return Ok(Outcome::Refused(Reason::Declined));
         }
         taken.push(service);
     }
-    bench.conclude(order, End::Confirmed).await?;
+    ctx.conclude(order, End::Confirmed).await?;
     Ok(Outcome::Done)
 }

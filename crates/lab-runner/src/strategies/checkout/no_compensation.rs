@@ -8,7 +8,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
-use crate::bench::{Bench, End, Halt, Service};
+use crate::context::{ActorContext, End, Halt, Service};
 use crate::strategies::Recovery;
 
 /// There is no state to recover after a crash.
@@ -49,13 +49,13 @@ pub const ABOUT: About = About {
 };
 
 /// Processes one order.
-pub async fn check_out(bench: &mut Bench, order: &str) -> Result<Outcome, Halt> {
+pub async fn check_out(ctx: &mut ActorContext, order: &str) -> Result<Outcome, Halt> {
     for service in [Service::Warehouse, Service::Payment, Service::Shipping] {
-        if !bench.call(service, order).await? {
-            bench.conclude(order, End::Cancelled).await?;
+        if !ctx.call(service, order).await? {
+            ctx.conclude(order, End::Cancelled).await?;
             return Ok(Outcome::Refused(Reason::Declined));
         }
     }
-    bench.conclude(order, End::Confirmed).await?;
+    ctx.conclude(order, End::Confirmed).await?;
     Ok(Outcome::Done)
 }

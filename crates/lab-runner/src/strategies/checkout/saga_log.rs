@@ -11,13 +11,13 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, ONE_ASIDE};
-use crate::bench::{Bench, End, Halt, Service};
+use crate::context::{ActorContext, End, Halt, Service};
 use crate::strategies::Recovery;
 
 /// Resumes from the log after a crash, and takes over from an unresponsive coordinator.
 pub const RECOVER: Option<Recovery> = Some(Recovery {
-    recover: |bench| Box::pin(recover(bench)),
-    take_over: |bench, order| Box::pin(take_over(bench, order)),
+    recover: |ctx| Box::pin(recover(ctx)),
+    take_over: |ctx, order| Box::pin(take_over(ctx, order)),
 });
 
 const PREMISES: &str = "every coordinator writes the log; a step and its cancellation share the order's \
@@ -65,55 +65,55 @@ pub const ABOUT: About = About {
 };
 
 /// Processes one order.
-pub async fn check_out(bench: &mut Bench, order: &str) -> Result<Outcome, Halt> {
-    go_on(bench, order, "reserve").await
+pub async fn check_out(ctx: &mut ActorContext, order: &str) -> Result<Outcome, Halt> {
+    go_on(ctx, order, "reserve").await
 }
 
 /// Resumes every order that is open in the log.
-async fn recover(bench: &mut Bench) -> Result<(), Halt> {
-    for (order, next) in bench.open_sagas().await? {
-        bench.set_operation(&order);
-        go_on(bench, &order, &next).await?;
+async fn recover(ctx: &mut ActorContext) -> Result<(), Halt> {
+    for (order, next) in ctx.open_sagas().await? {
+        ctx.set_operation(&order);
+        go_on(ctx, &order, &next).await?;
     }
     Ok(())
 }
 
-async fn go_on(bench: &mut Bench, order: &str, next: &str) -> Result<Outcome, Halt> {
+async fn go_on(ctx: &mut ActorContext, order: &str, next: &str) -> Result<Outcome, Halt> {
     if next == CANCEL {
-        return take_back(bench, order).await;
+        return take_back(ctx, order).await;
     }
     for (step, service) in STEPS.into_iter().skip_while(|(step, _)| *step != next) {
-        bench.intend(order, step).await?;
-        if !bench.call(service, order).await? {
-            bench.intend(order, CANCEL).await?;
-            return take_back(bench, order).await;
+        ctx.intend(order, step).await?;
+        if !ctx.call(service, order).await? {
+            ctx.intend(order, CANCEL).await?;
+            return take_back(ctx, order).await;
         }
     }
-    bench.conclude(order, End::Confirmed).await?;
-    bench.close_saga(order, End::Confirmed).await?;
+    ctx.conclude(order, End::Confirmed).await?;
+    ctx.close_saga(order, End::Confirmed).await?;
     Ok(Outcome::Done)
 }
 
 /// Ends the order of an unresponsive coordinator. That coordinator may resume at any time, so nothing is
 /// compensated until it is certain that the parcel has not shipped and cannot ship.
-async fn take_over(bench: &mut Bench, order: &str) -> Result<(), Halt> {
-    bench.intend(order, CANCEL).await?;
-    take_back(bench, order).await.map(drop)
+async fn take_over(ctx: &mut ActorContext, order: &str) -> Result<(), Halt> {
+    ctx.intend(order, CANCEL).await?;
+    take_back(ctx, order).await.map(drop)
 }
 
 /// Cancels every step, whether or not it ran; the tombstones reject late steps. The parcel is cancelled
 /// first. If it has already shipped, nothing is cancelled.
-async fn take_back(bench: &mut Bench, order: &str) -> Result<Outcome, Halt> {
-    if !bench.forbid_parcel(order).await? {
-        bench.conclude(order, End::Confirmed).await?;
-        bench.close_saga(order, End::Confirmed).await?;
+async fn take_back(ctx: &mut ActorContext, order: &str) -> Result<Outcome, Halt> {
+    if !ctx.forbid_parcel(order).await? {
+        ctx.conclude(order, End::Confirmed).await?;
+        ctx.close_saga(order, End::Confirmed).await?;
         return Ok(Outcome::Done);
     }
     let mut end = End::Cancelled;
     for service in [Service::Payment, Service::Warehouse] {
         let mut cancelled = false;
         for _ in 0..CANCELLATIONS_MAX {
-            cancelled = bench.cancel(service, order).await?;
+            cancelled = ctx.cancel(service, order).await?;
             if cancelled {
                 break;
             }
@@ -122,7 +122,7 @@ async fn take_back(bench: &mut Bench, order: &str) -> Result<Outcome, Halt> {
             end = End::NeedsAPerson;
         }
     }
-    bench.conclude(order, end).await?;
-    bench.close_saga(order, end).await?;
+    ctx.conclude(order, end).await?;
+    ctx.close_saga(order, end).await?;
     Ok(Outcome::Refused(Reason::Declined))
 }

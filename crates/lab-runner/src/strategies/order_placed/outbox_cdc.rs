@@ -12,11 +12,11 @@
 use model::journal::event::{Message, Outcome, Reason, Record, Refusal};
 
 use super::{ACTED_UPON, About, GuaranteeDecl, INBOX, POSTGRES, SQLITE, WRITES_ALONE};
-use crate::bench::{Bench, Halt, Isolation, Sent, event_of, is_parked, is_readable};
+use crate::context::{ActorContext, Halt, Isolation, Sent, event_of, is_parked, is_readable};
 use crate::strategies::Relay;
 
 /// This strategy's relay.
-pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
+pub const RELAY: Option<Relay> = Some(|ctx| Box::pin(relay(ctx)));
 
 /// WAL records per order: begin, insert and commit.
 const LINES_OF_ORDER: u64 = 3;
@@ -114,43 +114,43 @@ pub const ABOUT: About = About {
 };
 
 /// Places or changes one order.
-pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
-    if !bench.write_order_with_outbox(event).await? {
+pub async fn place(ctx: &mut ActorContext, event: &Message) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
+    if !ctx.write_order_with_outbox(event).await? {
         return Ok(Outcome::Refused(Reason::NotThere));
     }
-    bench.commit().await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }
 
 /// Publishes events from the slot until all writers have finished.
-async fn relay(bench: &mut Bench) -> Result<(), Halt> {
-    let batch = bench.relay_batch();
+async fn relay(ctx: &mut ActorContext) -> Result<(), Halt> {
+    let batch = ctx.relay_batch();
     let (mut is_last_look, mut looks_in_vain) = (false, 0_u32);
     loop {
-        let rows = match bench.peek_log(batch * LINES_OF_ORDER).await {
+        let rows = match ctx.peek_log(batch * LINES_OF_ORDER).await {
             Ok(rows) => rows,
-            Err(Halt::Refused(Refusal::SlotGone)) => make_slot(bench).await?,
+            Err(Halt::Refused(Refusal::SlotGone)) => make_slot(ctx).await?,
             // Another relay is reading the slot.
             Err(Halt::Refused(Refusal::Busy)) => Vec::new(),
             Err(halt) => return Err(halt),
         };
-        let (last, is_stuck) = send(bench, &rows).await?;
+        let (last, is_stuck) = send(ctx, &rows).await?;
         if let Some(last) = &last {
-            bench.advance_slot(last).await?;
+            ctx.advance_slot(last).await?;
         }
         if is_last_look && last.is_none() && (rows.is_empty() || is_stuck) {
             return Ok(());
         }
         looks_in_vain = if rows.is_empty() { looks_in_vain.saturating_add(1) } else { 0 };
         let poll_us = if looks_in_vain < IDLE_AFTER { POLL_US } else { IDLE_POLL_US };
-        is_last_look = bench.poll(poll_us).await?;
+        is_last_look = ctx.poll(poll_us).await?;
     }
 }
 
 /// Creates the slot. It covers only commits from now on.
-async fn make_slot(bench: &mut Bench) -> Result<Vec<Record>, Halt> {
-    match bench.make_slot().await {
+async fn make_slot(ctx: &mut ActorContext) -> Result<Vec<Record>, Halt> {
+    match ctx.make_slot().await {
         // Another relay created it first, or open transactions delay it. The next poll checks again.
         Ok(()) | Err(Halt::Refused(Refusal::SlotThere | Refusal::TimedOut)) => Ok(Vec::new()),
         Err(halt) => Err(halt),
@@ -159,18 +159,18 @@ async fn make_slot(bench: &mut Bench) -> Result<Vec<Record>, Halt> {
 
 /// Publishes rows in order until one fails. Returns the last event sent, and whether the next row is
 /// unreadable. The WAL holds a row as it was inserted; a later repair is visible only in the table.
-async fn send(bench: &mut Bench, rows: &[Record]) -> Result<(Option<Message>, bool), Halt> {
+async fn send(ctx: &mut ActorContext, rows: &[Record]) -> Result<(Option<Message>, bool), Halt> {
     let mut last = None;
     for row in rows {
         let mut event = event_of(row);
         if !is_readable(&event) {
-            match bench.row_now(&event).await? {
+            match ctx.row_now(&event).await? {
                 Some(now) if is_parked(&now) => return Ok((last, true)),
                 Some(now) => event = event_of(&now),
                 None => {}
             }
         }
-        match bench.send(&event).await? {
+        match ctx.send(&event).await? {
             Sent::Taken => last = Some(event),
             Sent::Parked | Sent::Held => return Ok((last, true)),
             Sent::NotReached => return Ok((last, false)),

@@ -12,11 +12,11 @@ use super::{
     ACTED_UPON, About, EVENT_BESIDE_CHANGE, GuaranteeDecl, INBOX, LEFT_ASIDE, MINDS_VERSIONS, NOTHING_BESIDE,
     POSTGRES, SQLITE, WRITES_ALONE,
 };
-use crate::bench::{Bench, Halt, Isolation, Sent, event_of};
+use crate::context::{ActorContext, Halt, Isolation, Sent, event_of};
 use crate::strategies::Relay;
 
 /// This strategy's relay.
-pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
+pub const RELAY: Option<Relay> = Some(|ctx| Box::pin(relay(ctx)));
 
 /// The polling interval, in microseconds of run time.
 const POLL_US: u64 = 10_000;
@@ -92,29 +92,29 @@ pub const ABOUT: About = About {
 };
 
 /// Places or changes one order.
-pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
-    if !bench.write_order_with_outbox(event).await? {
+pub async fn place(ctx: &mut ActorContext, event: &Message) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
+    if !ctx.write_order_with_outbox(event).await? {
         return Ok(Outcome::Refused(Reason::NotThere));
     }
-    bench.commit().await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }
 
 /// Publishes pending, unlocked rows, oldest first, until all writers have finished.
-async fn relay(bench: &mut Bench) -> Result<(), Halt> {
-    let batch = bench.relay_batch();
+async fn relay(ctx: &mut ActorContext) -> Result<(), Halt> {
+    let batch = ctx.relay_batch();
     let mut is_last_look = false;
     loop {
-        bench.begin(Isolation::Standard).await?;
-        let rows = bench.unsent_skip_locked(batch).await?;
+        ctx.begin(Isolation::Standard).await?;
+        let rows = ctx.unsent_skip_locked(batch).await?;
         if rows.is_empty() && is_last_look {
-            return bench.rollback().await;
+            return ctx.rollback().await;
         }
         let mut has_more = rows.len() as u64 == batch;
         for event in rows.iter().map(event_of) {
-            match bench.send(&event).await? {
-                Sent::Taken => bench.mark_sent_or_later(&event).await?,
+            match ctx.send(&event).await? {
+                Sent::Taken => ctx.mark_sent_or_later(&event).await?,
                 Sent::Parked | Sent::Held => {}
                 Sent::NotReached => {
                     has_more = false;
@@ -122,13 +122,13 @@ async fn relay(bench: &mut Bench) -> Result<(), Halt> {
                 }
             }
         }
-        bench.mark_together().await?;
+        ctx.mark_together().await?;
         // The commit makes the marks visible and releases the unsent rows.
-        bench.commit().await?;
+        ctx.commit().await?;
         // The batch was full, so more rows may be pending.
         if has_more {
             continue;
         }
-        is_last_look = bench.poll(POLL_US).await?;
+        is_last_look = ctx.poll(POLL_US).await?;
     }
 }

@@ -13,11 +13,11 @@ use super::{
     ACTED_UPON, About, EVENT_BESIDE_CHANGE, EVERY_STORE, GuaranteeDecl, INBOX, LOCKED_LATE, NOTHING_BESIDE,
     NUMBERED_BEFORE_LOCKED, OVERTAKES_A_PARKED_ROW, PARKED_ALONE, POSTGRES, WRITES_ALONE,
 };
-use crate::bench::{Bench, Halt, Isolation, Sent, event_of, order_of};
+use crate::context::{ActorContext, Halt, Isolation, Sent, event_of, order_of};
 use crate::strategies::Relay;
 
 /// This strategy's relay.
-pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
+pub const RELAY: Option<Relay> = Some(|ctx| Box::pin(relay(ctx)));
 
 /// Rows that a relay fetches at once.
 const BATCH: u64 = 10;
@@ -91,20 +91,20 @@ pub const ABOUT: About = About {
 };
 
 /// Places or changes one order.
-pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
-    if !bench.write_order_with_outbox(event).await? {
+pub async fn place(ctx: &mut ActorContext, event: &Message) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
+    if !ctx.write_order_with_outbox(event).await? {
         return Ok(Outcome::Refused(Reason::NotThere));
     }
-    bench.commit().await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }
 
 /// Publishes pending events, one order at a time, until all writers have finished.
-async fn relay(bench: &mut Bench) -> Result<(), Halt> {
+async fn relay(ctx: &mut ActorContext) -> Result<(), Halt> {
     let mut is_last_look = false;
     loop {
-        let waiting = bench.unsent(BATCH).await?;
+        let waiting = ctx.unsent(BATCH).await?;
         if waiting.is_empty() && is_last_look {
             return Ok(());
         }
@@ -113,21 +113,21 @@ async fn relay(bench: &mut Bench) -> Result<(), Halt> {
             if is_tried {
                 continue;
             }
-            if let Some(lease) = bench.try_acquire(&order).await? {
-                send_all_of(bench, &order.key).await?;
-                bench.release(&lease).await?;
+            if let Some(lease) = ctx.try_acquire(&order).await? {
+                send_all_of(ctx, &order.key).await?;
+                ctx.release(&lease).await?;
             }
         }
-        is_last_look = bench.poll(POLL_US).await?;
+        is_last_look = ctx.poll(POLL_US).await?;
     }
 }
 
 /// Publishes one order's pending rows. They are read again under the lease, because another relay may have
 /// sent them.
-async fn send_all_of(bench: &mut Bench, key: &str) -> Result<(), Halt> {
-    for event in bench.unsent_of(key, BATCH).await?.iter().map(event_of) {
-        match bench.send(&event).await? {
-            Sent::Taken => bench.mark_sent(&event).await?,
+async fn send_all_of(ctx: &mut ActorContext, key: &str) -> Result<(), Halt> {
+    for event in ctx.unsent_of(key, BATCH).await?.iter().map(event_of) {
+        match ctx.send(&event).await? {
+            Sent::Taken => ctx.mark_sent(&event).await?,
             Sent::Parked | Sent::Held => {}
             Sent::NotReached => break,
         }

@@ -13,11 +13,11 @@ use super::{
     ACTED_UPON, About, EVENT_BESIDE_CHANGE, EVERY_STORE, GuaranteeDecl, INBOX, LEFT_ASIDE, MINDS_VERSIONS,
     NOTHING_BESIDE, WRITES_ALONE,
 };
-use crate::bench::{Bench, Halt, Isolation, Sent, event_of};
+use crate::context::{ActorContext, Halt, Isolation, Sent, event_of};
 use crate::strategies::Relay;
 
 /// This strategy's relay.
-pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
+pub const RELAY: Option<Relay> = Some(|ctx| Box::pin(relay(ctx)));
 
 /// Rows that a relay fetches at once.
 const BATCH: u64 = 10;
@@ -105,31 +105,31 @@ pub const ABOUT: About = About {
 };
 
 /// Places or changes one order.
-pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
-    if !bench.write_order_with_outbox(event).await? {
+pub async fn place(ctx: &mut ActorContext, event: &Message) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
+    if !ctx.write_order_with_outbox(event).await? {
         return Ok(Outcome::Refused(Reason::NotThere));
     }
-    bench.commit().await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }
 
 /// Claims and publishes rows, oldest first, until all writers have finished. An unsent row stays claimed
 /// until its lease expires.
-async fn relay(bench: &mut Bench) -> Result<(), Halt> {
+async fn relay(ctx: &mut ActorContext) -> Result<(), Halt> {
     let mut is_last_look = false;
     loop {
-        let rows = bench.claim_unsent(BATCH).await?;
-        if rows.is_empty() && is_last_look && bench.unsent(1).await?.is_empty() {
+        let rows = ctx.claim_unsent(BATCH).await?;
+        if rows.is_empty() && is_last_look && ctx.unsent(1).await?.is_empty() {
             return Ok(());
         }
         for event in rows.iter().map(event_of) {
-            match bench.send(&event).await? {
-                Sent::Taken => bench.mark_sent(&event).await?,
+            match ctx.send(&event).await? {
+                Sent::Taken => ctx.mark_sent(&event).await?,
                 Sent::Parked | Sent::Held => {}
                 Sent::NotReached => break,
             }
         }
-        is_last_look = bench.poll(POLL_US).await?;
+        is_last_look = ctx.poll(POLL_US).await?;
     }
 }

@@ -13,11 +13,11 @@ use super::{
     ACTED_UPON, About, EVERY_STORE, GuaranteeDecl, INBOX, LOCKED_LATE, NOTHING_BESIDE,
     NUMBERED_BEFORE_LOCKED, POSTGRES, SQLITE, WRITES_ALONE,
 };
-use crate::bench::{Bench, Halt, Isolation, Sent, event_of, place_of};
+use crate::context::{ActorContext, Halt, Isolation, Sent, event_of, place_of};
 use crate::strategies::Relay;
 
 /// This strategy's relay.
-pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
+pub const RELAY: Option<Relay> = Some(|ctx| Box::pin(relay(ctx)));
 
 /// Rows that the relay fetches at once.
 const BATCH: u64 = 10;
@@ -106,34 +106,34 @@ pub const ABOUT: About = About {
 };
 
 /// Places or changes one order.
-pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
-    if !bench.write_order_with_outbox(event).await? {
+pub async fn place(ctx: &mut ActorContext, event: &Message) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
+    if !ctx.write_order_with_outbox(event).await? {
         return Ok(Outcome::Refused(Reason::NotThere));
     }
-    bench.commit().await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }
 
 /// Publishes rows after the cursor until all writers have finished. The cursor is in memory, so a restarted
 /// relay begins at the first row, and the consumer's inbox skips the duplicates. An unreadable row is parked
 /// and never read again.
-async fn relay(bench: &mut Bench) -> Result<(), Halt> {
+async fn relay(ctx: &mut ActorContext) -> Result<(), Halt> {
     let (mut last, mut is_last_look) = (0, false);
     loop {
-        let rows = bench.numbered_after(last, BATCH).await?;
+        let rows = ctx.numbered_after(last, BATCH).await?;
         if rows.is_empty() && is_last_look {
             return Ok(());
         }
         for row in &rows {
             let event = event_of(row);
-            match bench.send(&event).await? {
-                Sent::Taken => bench.clear_away(&event).await?,
+            match ctx.send(&event).await? {
+                Sent::Taken => ctx.clear_away(&event).await?,
                 Sent::NotReached => break,
                 Sent::Parked | Sent::Held => {}
             }
             last = place_of(row);
         }
-        is_last_look = bench.poll(POLL_US).await?;
+        is_last_look = ctx.poll(POLL_US).await?;
     }
 }

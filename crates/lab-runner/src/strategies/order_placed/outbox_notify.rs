@@ -12,11 +12,11 @@ use super::{
     ACTED_UPON, About, GuaranteeDecl, INBOX, LOCKED_LATE, NOTHING_BESIDE, NUMBERED_BEFORE_LOCKED,
     OVERTAKES_A_PARKED_ROW, PARKED_ALONE, POSTGRES, SQLITE, WRITES_ALONE,
 };
-use crate::bench::{ALSO_POLLS_SETTING, Bench, Halt, Isolation, Sent, event_of};
+use crate::context::{ALSO_POLLS_SETTING, ActorContext, Halt, Isolation, Sent, event_of};
 use crate::strategies::Relay;
 
 /// This strategy's relay.
-pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
+pub const RELAY: Option<Relay> = Some(|ctx| Box::pin(relay(ctx)));
 
 /// The fallback polling interval, in microseconds of run time.
 const SAFETY_NET_US: u64 = 100_000;
@@ -86,35 +86,35 @@ pub const ABOUT: About = About {
 };
 
 /// Places or changes one order.
-pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
-    if !bench.write_order_with_outbox(event).await? {
+pub async fn place(ctx: &mut ActorContext, event: &Message) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
+    if !ctx.write_order_with_outbox(event).await? {
         return Ok(Outcome::Refused(Reason::NotThere));
     }
-    bench.notify().await?;
-    bench.commit().await?;
+    ctx.notify().await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }
 
 /// Publishes pending rows, oldest first, on each wake-up until all writers have finished.
-async fn relay(bench: &mut Bench) -> Result<(), Halt> {
+async fn relay(ctx: &mut ActorContext) -> Result<(), Halt> {
     // Listen before the first poll, so that every commit is caught by one or the other.
-    bench.listen().await?;
-    let looks_unasked = bench.spec().knob(ALSO_POLLS_SETTING) == 1;
-    if !looks_unasked && !bench.hear().await? {
+    ctx.listen().await?;
+    let looks_unasked = ctx.spec().knob(ALSO_POLLS_SETTING) == 1;
+    if !looks_unasked && !ctx.hear().await? {
         return Ok(());
     }
-    let batch = bench.relay_batch();
+    let batch = ctx.relay_batch();
     let mut is_last_look = false;
     loop {
-        let rows = bench.unsent(batch).await?;
+        let rows = ctx.unsent(batch).await?;
         if rows.is_empty() && is_last_look {
             return Ok(());
         }
         let mut has_more = rows.len() as u64 == batch;
         for event in rows.iter().map(event_of) {
-            match bench.send(&event).await? {
-                Sent::Taken => bench.mark_sent_or_later(&event).await?,
+            match ctx.send(&event).await? {
+                Sent::Taken => ctx.mark_sent_or_later(&event).await?,
                 Sent::Parked | Sent::Held => {}
                 Sent::NotReached => {
                     has_more = false;
@@ -122,14 +122,14 @@ async fn relay(bench: &mut Bench) -> Result<(), Halt> {
                 }
             }
         }
-        bench.mark_together().await?;
+        ctx.mark_together().await?;
         // The batch was full, so more rows may be pending.
         if has_more {
             continue;
         }
         if looks_unasked {
-            is_last_look = bench.poll_or_hear(SAFETY_NET_US).await?;
-        } else if !bench.hear().await? {
+            is_last_look = ctx.poll_or_hear(SAFETY_NET_US).await?;
+        } else if !ctx.hear().await? {
             return Ok(());
         }
     }

@@ -14,11 +14,11 @@ use super::{
     ACTED_UPON, About, GuaranteeDecl, INBOX, LEFT_ASIDE, MINDS_VERSIONS, NOTHING_BESIDE, POSTGRES, SQLITE,
     WRITES_ALONE,
 };
-use crate::bench::{Bench, Halt, Isolation, Sent, event_of, is_parked};
+use crate::context::{ActorContext, Halt, Isolation, Sent, event_of, is_parked};
 use crate::strategies::Relay;
 
 /// This strategy's relay.
-pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
+pub const RELAY: Option<Relay> = Some(|ctx| Box::pin(relay(ctx)));
 
 /// Rows that the relay fetches at once.
 const BATCH: u64 = 10;
@@ -100,32 +100,32 @@ pub const ABOUT: About = About {
 };
 
 /// Places or changes one order. The database sets the outbox row's transaction ID.
-pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
-    if !bench.write_order_with_outbox(event).await? {
+pub async fn place(ctx: &mut ActorContext, event: &Message) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
+    if !ctx.write_order_with_outbox(event).await? {
         return Ok(Outcome::Refused(Reason::NotThere));
     }
-    bench.commit().await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }
 
 /// Publishes rows after the cursor until all writers have finished. The cursor is in memory, so a restarted
 /// relay begins at the first row, and the consumer's inbox skips the duplicates.
-async fn relay(bench: &mut Bench) -> Result<(), Halt> {
+async fn relay(ctx: &mut ActorContext) -> Result<(), Halt> {
     let (mut last, mut is_last_look): (Option<Record>, _) = (None, false);
     loop {
-        let rows = bench.below_xmin_after(last.as_ref(), BATCH).await?;
+        let rows = ctx.below_xmin_after(last.as_ref(), BATCH).await?;
         if is_last_look && rows.first().is_none_or(is_parked) {
             return Ok(());
         }
         for row in rows {
             // The cursor never passes an unsent row, so an unreadable one blocks the rest until it is
             // repaired.
-            if is_parked(&row) || bench.send(&event_of(&row)).await? != Sent::Taken {
+            if is_parked(&row) || ctx.send(&event_of(&row)).await? != Sent::Taken {
                 break;
             }
             last = Some(row);
         }
-        is_last_look = bench.poll(POLL_US).await?;
+        is_last_look = ctx.poll(POLL_US).await?;
     }
 }

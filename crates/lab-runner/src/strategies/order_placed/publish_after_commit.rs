@@ -8,7 +8,7 @@
 use model::journal::event::{Message, Outcome, Reason};
 
 use super::{ACTED_UPON, About, EVERY_STORE, GuaranteeDecl, INBOX, LEFT_ASIDE, MINDS_VERSIONS, WRITES_ALONE};
-use crate::bench::{Bench, Halt, Isolation};
+use crate::context::{ActorContext, Halt, Isolation};
 use crate::strategies::Relay;
 
 /// There is no relay: the service is the only publisher.
@@ -93,15 +93,15 @@ pub const ABOUT: About = About {
 };
 
 /// Places or changes one order.
-pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
-    let Some(event) = bench.write_order(event).await? else {
+pub async fn place(ctx: &mut ActorContext, event: &Message) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
+    let Some(event) = ctx.write_order(event).await? else {
         return Ok(Outcome::Refused(Reason::NotThere));
     };
-    bench.commit().await?;
+    ctx.commit().await?;
     // The order is now committed and unlocked, but its event is not published yet.
-    while !bench.publish(&event).await? {
-        if !bench.retry().await? {
+    while !ctx.publish(&event).await? {
+        if !ctx.retry().await? {
             return Ok(Outcome::Refused(Reason::GaveUp));
         }
     }

@@ -9,7 +9,7 @@
 use model::journal::event::{Message, Outcome, Reason};
 
 use super::{ACTED_UPON, About, EVERY_STORE, GuaranteeDecl, INBOX, POSTGRES, WRITES_ALONE};
-use crate::bench::{Bench, Halt, Isolation};
+use crate::context::{ActorContext, Halt, Isolation};
 use crate::strategies::Relay;
 
 /// There is no relay: the service is the only publisher.
@@ -121,21 +121,21 @@ pub const ABOUT: About = About {
 };
 
 /// Places or changes one order.
-pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
-    let is_row_last = bench.writes_row_last();
+pub async fn place(ctx: &mut ActorContext, event: &Message) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
+    let is_row_last = ctx.writes_row_last();
     let numbered =
-        if is_row_last { bench.number_order(event).await? } else { bench.write_order(event).await? };
+        if is_row_last { ctx.number_order(event).await? } else { ctx.write_order(event).await? };
     let Some(event) = numbered else { return Ok(Outcome::Refused(Reason::NotThere)) };
-    while !bench.publish(&event).await? {
-        if !bench.retry().await? {
-            bench.rollback().await?;
+    while !ctx.publish(&event).await? {
+        if !ctx.retry().await? {
+            ctx.rollback().await?;
             return Ok(Outcome::Refused(Reason::GaveUp));
         }
     }
     if is_row_last {
-        bench.write_order(&event).await?;
+        ctx.write_order(&event).await?;
     }
-    bench.commit().await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }

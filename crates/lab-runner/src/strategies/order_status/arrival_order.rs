@@ -7,7 +7,7 @@
 //! event is applied twice.
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 /// Each consumer holds one event of the order, and the one with the older event is slower.
 const OVERTAKEN: &[&str] = &[
@@ -63,7 +63,7 @@ pub const ABOUT: About = About {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.apply(&delivery.message).await?;
-    bench.ack(delivery).await
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.apply(&delivery.message).await?;
+    ctx.ack(delivery).await
 }

@@ -8,7 +8,7 @@
 //! redeliveries.
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 const PREMISES: &str = "each order has one publisher, which does not restart, and one partition and one \
     consumer on every hop; no event is delivered twice; every event is readable; none goes to a retry topic or \
@@ -69,7 +69,7 @@ pub const ABOUT: About = About {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.apply(&delivery.message).await?;
-    bench.ack(delivery).await
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.apply(&delivery.message).await?;
+    ctx.ack(delivery).await
 }

@@ -8,7 +8,7 @@
 //! which is skipped or overwritten without an error.
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 /// The first event comes from a fast clock, so the second event looks older.
 const LATER_LOOKS_OLDER: &[&str] =
@@ -75,7 +75,7 @@ pub const ABOUT: About = About {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.apply_if_later(&delivery.message).await?;
-    bench.ack(delivery).await
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.apply_if_later(&delivery.message).await?;
+    ctx.ack(delivery).await
 }

@@ -7,7 +7,7 @@
 //! is never read again. Workers that commit as they finish, in any order, lose events in the same way.
 
 use super::{About, EVERY_STORE, GuaranteeDecl, NOT_WITH_OFFSETS, OLD_GENERATION, WRITES_AFTER_REBALANCE};
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 const COMMITS_PAST: &str = "an event with a delta fails, and the next one's offset is committed";
 /// The second of three deltas fails.
@@ -34,10 +34,10 @@ pub const ABOUT: About = About {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    if let Some(reason) = bench.failure(delivery) {
-        return bench.read_on(delivery, reason).await;
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    if let Some(reason) = ctx.failure(delivery) {
+        return ctx.read_on(delivery, reason).await;
     }
-    bench.apply(&delivery.message).await?;
-    bench.commit_offset(delivery).await
+    ctx.apply(&delivery.message).await?;
+    ctx.commit_offset(delivery).await
 }

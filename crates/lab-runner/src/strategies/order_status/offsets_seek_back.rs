@@ -7,7 +7,7 @@
 //! applied again. The broker refuses a commit from an old generation, but cannot stop that consumer's write.
 
 use super::{About, EVERY_STORE, GuaranteeDecl, NOT_WITH_OFFSETS, OLD_GENERATION, WRITES_AFTER_REBALANCE};
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 const PREMISES: &str = "each order has one publisher with one event in flight, and one partition and one \
     consumer on every hop; no event is delivered again after it was applied; every event is readable; none goes \
@@ -54,10 +54,10 @@ pub const ABOUT: About = About {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    if let Some(reason) = bench.failure(delivery) {
-        return bench.seek_back(delivery, reason).await;
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    if let Some(reason) = ctx.failure(delivery) {
+        return ctx.seek_back(delivery, reason).await;
     }
-    bench.apply(&delivery.message).await?;
-    bench.commit_offset(delivery).await
+    ctx.apply(&delivery.message).await?;
+    ctx.commit_offset(delivery).await
 }

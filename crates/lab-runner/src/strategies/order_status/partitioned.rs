@@ -10,7 +10,7 @@
 //! partitions after a wrong key, a new partition, a hop with another key, or a move to a retry topic.
 
 use super::{About, EVERY_STORE, GuaranteeDecl, RETRY_LANDS_BEHIND};
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 /// The consumer applies the event and crashes before the ack.
 const DIES_BEFORE_ACK: &[&str] =
@@ -242,7 +242,7 @@ pub const ABOUT: About = About {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.apply(&delivery.message).await?;
-    bench.ack(delivery).await
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.apply(&delivery.message).await?;
+    ctx.ack(delivery).await
 }

@@ -8,7 +8,7 @@
 //! key, a move to a retry topic, or a late redrive.
 
 use super::{ANEW, About, EVERY_STORE, GuaranteeDecl, NUMBERED_ANEW};
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 /// Each event has its own key, so the second goes to another partition and overtakes the first.
 const WRONG_KEYS: &[&str] = &[
@@ -139,7 +139,7 @@ pub const ABOUT: About = About {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.apply_if_newer(&delivery.message).await?;
-    bench.ack(delivery).await
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.apply_if_newer(&delivery.message).await?;
+    ctx.ack(delivery).await
 }

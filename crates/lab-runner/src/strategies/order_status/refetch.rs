@@ -10,7 +10,7 @@ use super::{
     ACK_LOST, About, EVERY_STORE, FETCH_TRIAL, FETCHED_AFTER_CHANGE, FETCHED_AGAIN, GuaranteeDecl,
     OLDER_FETCH_WRITTEN_LAST,
 };
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 const OVERLAP: &str = "two consumers handle one order at once, and the one that fetched first writes last";
 
@@ -37,9 +37,9 @@ pub const ABOUT: About = About {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    let order = bench.fetch(&delivery.message.key).await?;
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    let order = ctx.fetch(&delivery.message.key).await?;
     // Another consumer may have fetched and written a newer state by now.
-    bench.apply(&order).await?;
-    bench.ack(delivery).await
+    ctx.apply(&order).await?;
+    ctx.ack(delivery).await
 }

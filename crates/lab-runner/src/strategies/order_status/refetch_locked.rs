@@ -9,7 +9,7 @@
 //! keeps the transaction open. A duplicate event is handled again, so other effects still need an inbox.
 
 use super::{ACK_LOST, About, EVERY_STORE, FETCH_TRIAL, FETCHED_AFTER_CHANGE, FETCHED_AGAIN, GuaranteeDecl};
-use crate::bench::{Bench, Delivery, Halt, Isolation};
+use crate::context::{ActorContext, Delivery, Halt, Isolation};
 
 const IN_TURN: &str = "every consumer holds the order's lock from before its fetch until its commit; a fetch \
     returns the source's latest state";
@@ -39,13 +39,13 @@ pub const ABOUT: About = About {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
     let key = &delivery.message.key;
-    bench.begin(Isolation::ToWrite).await?;
+    ctx.begin(Isolation::ToWrite).await?;
     // Lock before the fetch. A lock around the write alone would let an older response be written last.
-    bench.lock_order(key).await?;
-    let order = bench.fetch(key).await?;
-    bench.apply(&order).await?;
-    bench.commit().await?;
-    bench.ack(delivery).await
+    ctx.lock_order(key).await?;
+    let order = ctx.fetch(key).await?;
+    ctx.apply(&order).await?;
+    ctx.commit().await?;
+    ctx.ack(delivery).await
 }

@@ -14,7 +14,7 @@ use super::{
     ANEW, ANEW_AND_LATE, About, EPOCH, EVERY_STORE, GuaranteeDecl, NO_PREDECESSOR, NUMBERED_ANEW,
     OLDER_LOOKS_NEWER,
 };
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 /// The first event is slow. The second waits in the buffer until the third finds that it has timed out.
 const GIVEN_UP: &[&str] = &[
@@ -127,33 +127,33 @@ pub const ABOUT: About = About {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
     let event = &delivery.message;
-    if bench.apply_if_next(event).await? == Effect::Unchanged {
-        let shown = bench.shown_version(event).await?;
-        if event.source_version() > shown + bench.buffer_span() {
-            return bench.nack(delivery, TOO_FAR_AHEAD).await;
+    if ctx.apply_if_next(event).await? == Effect::Unchanged {
+        let shown = ctx.shown_version(event).await?;
+        if event.source_version() > shown + ctx.buffer_span() {
+            return ctx.nack(delivery, TOO_FAR_AHEAD).await;
         }
         if event.source_version() > shown {
-            bench.put_into_buffer(event).await?;
+            ctx.put_into_buffer(event).await?;
         }
     }
-    drain(bench, event).await?;
-    bench.ack(delivery).await
+    drain(ctx, event).await?;
+    ctx.ack(delivery).await
 }
 
 /// Applies buffered events that are due. It checks again after each one, because another consumer may have
 /// just buffered the next.
-async fn drain(bench: &mut Bench, event: &Message) -> Result<(), Halt> {
-    while let Some(waiting) = bench.first_in_buffer(event).await? {
-        let shown = bench.shown_version(event).await?;
+async fn drain(ctx: &mut ActorContext, event: &Message) -> Result<(), Halt> {
+    while let Some(waiting) = ctx.first_in_buffer(event).await? {
+        let shown = ctx.shown_version(event).await?;
         if waiting.event.source_version() > shown + 1 && !waiting.overdue {
             break;
         }
         if waiting.event.source_version() > shown {
-            bench.apply_buffered(&waiting).await?;
+            ctx.apply_buffered(&waiting).await?;
         }
-        bench.take_out_of_buffer(&waiting).await?;
+        ctx.take_out_of_buffer(&waiting).await?;
     }
     Ok(())
 }

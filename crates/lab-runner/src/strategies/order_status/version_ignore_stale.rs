@@ -8,7 +8,7 @@
 //! it adds an epoch.
 
 use super::{ANEW, ANEW_AND_LATE, About, EVERY_STORE, GuaranteeDecl, NUMBERED_ANEW, OLDER_LOOKS_NEWER};
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 /// Each consumer holds one delta of the order. The older delta is written last, so it is skipped.
 const OVERTAKEN: &[&str] = &[
@@ -72,7 +72,7 @@ pub const ABOUT: About = About {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.apply_if_newer(&delivery.message).await?;
-    bench.ack(delivery).await
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.apply_if_newer(&delivery.message).await?;
+    ctx.ack(delivery).await
 }

@@ -6,7 +6,7 @@
 //! the check, and the older event can be written last. The check belongs in the statement that writes.
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 /// Both consumers read before either writes, and the one with the older event is slower.
 const BOTH_LOOK_FIRST: &[&str] = &[
@@ -87,10 +87,10 @@ pub const ABOUT: About = About {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
     let event = &delivery.message;
-    if bench.shown_version(event).await? < event.source_version() {
-        bench.apply(event).await?;
+    if ctx.shown_version(event).await? < event.source_version() {
+        ctx.apply(event).await?;
     }
-    bench.ack(delivery).await
+    ctx.ack(delivery).await
 }

@@ -13,7 +13,7 @@ use super::{
     ANEW, ANEW_AND_LATE, About, EPOCH, EVERY_STORE, GuaranteeDecl, NO_PREDECESSOR, NUMBERED_ANEW,
     OLDER_LOOKS_NEWER,
 };
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 /// The first event is slow, so the second is early on its only attempt.
 const OUT_OF_ATTEMPTS: &[&str] = &[
@@ -93,12 +93,12 @@ pub const ABOUT: About = About {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
     let event = &delivery.message;
-    if bench.apply_if_next(event).await? == Effect::Unchanged
-        && event.source_version() > bench.shown_version(event).await?
+    if ctx.apply_if_next(event).await? == Effect::Unchanged
+        && event.source_version() > ctx.shown_version(event).await?
     {
-        return bench.nack(delivery, TOO_EARLY).await;
+        return ctx.nack(delivery, TOO_EARLY).await;
     }
-    bench.ack(delivery).await
+    ctx.ack(delivery).await
 }

@@ -6,7 +6,7 @@
 //! Limits: the window expires. It also does not cover redeliveries after a consumer crash or a lost ack.
 
 use super::{About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, Setting};
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 /// The consumer crashes before the ack, so the broker redelivers.
 const DIES_BEFORE_ACK: &[&str] = &["crash consumer-1/ack#1", "publisher/publish#1", "consumer-1/receive#1"];
@@ -75,7 +75,7 @@ pub const AT_PROVIDER: Setting = Setting {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.charge(delivery).await?;
-    bench.ack(delivery).await
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.charge(delivery).await?;
+    ctx.ack(delivery).await
 }

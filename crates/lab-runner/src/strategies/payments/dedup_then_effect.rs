@@ -6,7 +6,7 @@
 //! then skipped as a duplicate.
 
 use super::{About, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, Setting, TROUBLE, TROUBLE_AT_PROVIDER};
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 /// The consumer stores the ID and crashes before the charge.
 const DIES_BEFORE_CHARGE: &[&str] =
@@ -59,10 +59,10 @@ pub const AT_PROVIDER: Setting = Setting {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.prune().await?;
-    if bench.remember(&delivery.message).await? {
-        bench.charge(delivery).await?;
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.prune().await?;
+    if ctx.remember(&delivery.message).await? {
+        ctx.charge(delivery).await?;
     }
-    bench.ack(delivery).await
+    ctx.ack(delivery).await
 }

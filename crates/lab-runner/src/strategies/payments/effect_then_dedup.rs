@@ -9,7 +9,7 @@
 use super::{
     About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, Setting, TROUBLE, TROUBLE_AT_PROVIDER,
 };
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 /// The consumer charges and crashes before it stores the ID.
 const DIES_BEFORE_REMEMBER: &[&str] =
@@ -79,11 +79,11 @@ pub const AT_PROVIDER: Setting = Setting {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.prune().await?;
-    if !bench.was_handled(&delivery.message).await? {
-        bench.charge(delivery).await?;
-        bench.remember(&delivery.message).await?;
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.prune().await?;
+    if !ctx.was_handled(&delivery.message).await? {
+        ctx.charge(delivery).await?;
+        ctx.remember(&delivery.message).await?;
     }
-    bench.ack(delivery).await
+    ctx.ack(delivery).await
 }

@@ -7,7 +7,7 @@
 //! response still causes a second charge.
 
 use super::{About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PAUSED, PROVIDER_CALL, Setting, senseless};
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 const NOT_IN_LEDGER: &str = "a consumer sends heartbeats only while it waits for the provider";
 /// The consumer pauses for a second before the call.
@@ -58,8 +58,8 @@ pub const AT_PROVIDER: Setting = Setting {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.start_heartbeat();
-    bench.charge(delivery).await?;
-    bench.ack(delivery).await
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.start_heartbeat();
+    ctx.charge(delivery).await?;
+    ctx.ack(delivery).await
 }

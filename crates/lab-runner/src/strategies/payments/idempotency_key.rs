@@ -10,7 +10,7 @@
 use model::journal::event::{TRY_LATER, is_retryable};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, Setting, TROUBLE_AND_ERRORS, senseless};
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 const NOT_IN_LEDGER: &str =
     "a ledger row in the consumer's own database needs an inbox, not a key at a provider";
@@ -50,11 +50,11 @@ pub const AT_PROVIDER: Setting = Setting {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    let status = bench.post_charge(delivery, Some(&delivery.message.id)).await?;
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    let status = ctx.post_charge(delivery, Some(&delivery.message.id)).await?;
     // After 409, 429 or 5xx, the charge may never happen. An ack would end the retries.
     if is_retryable(status) {
-        return bench.nack(delivery, TRY_LATER).await;
+        return ctx.nack(delivery, TRY_LATER).await;
     }
-    bench.ack(delivery).await
+    ctx.ack(delivery).await
 }

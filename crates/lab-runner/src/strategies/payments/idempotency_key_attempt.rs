@@ -8,7 +8,7 @@
 use super::{
     About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, Setting, TROUBLE_AT_PROVIDER, senseless,
 };
-use crate::bench::{Bench, Delivery, Halt, attempt_of};
+use crate::context::{ActorContext, Delivery, Halt, attempt_of};
 
 const NOT_IN_LEDGER: &str =
     "a ledger row in the consumer's own database needs an inbox, not a key at a provider";
@@ -45,7 +45,7 @@ pub const AT_PROVIDER: Setting = Setting {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.call_provider(delivery, Some(&attempt_of(delivery))).await?;
-    bench.ack(delivery).await
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.call_provider(delivery, Some(&attempt_of(delivery))).await?;
+    ctx.ack(delivery).await
 }

@@ -6,7 +6,7 @@
 //! difference is never charged. A key must identify one request, not a customer, an order or a payment.
 
 use super::{About, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, Setting, TROUBLE_AT_PROVIDER, senseless};
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 const NOT_IN_LEDGER: &str =
     "a ledger row in the consumer's own database needs an inbox, not a key at a provider";
@@ -47,11 +47,11 @@ pub const AT_PROVIDER: Setting = Setting {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    let is_taken = bench.call_provider(delivery, Some(&delivery.message.key)).await?;
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    let is_taken = ctx.call_provider(delivery, Some(&delivery.message.key)).await?;
     if !is_taken {
         // A retry would not help: the provider rejects this request with this key every time.
-        bench.note(format!("{} is given up: the provider refused it", delivery.message.id)).await?;
+        ctx.note(format!("{} is given up: the provider refused it", delivery.message.id)).await?;
     }
-    bench.ack(delivery).await
+    ctx.ack(delivery).await
 }

@@ -10,7 +10,7 @@ use super::{
     ACKNOWLEDGED_FIRST, About, COMES_AGAIN, DIES_ACKNOWLEDGED, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL,
     Setting, TROUBLE_AND_PAUSES, TROUBLE_AT_PROVIDER,
 };
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 const PREMISES: &str = "the ledger and the inbox are in one database; IDs are retained for as long as \
     duplicates arrive";
@@ -61,12 +61,12 @@ pub const AT_PROVIDER: Setting = Setting {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.prune().await?;
-    bench.begin_with_inbox().await?;
-    if bench.remember(&delivery.message).await? {
-        bench.charge(delivery).await?;
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.prune().await?;
+    ctx.begin_with_inbox().await?;
+    if ctx.remember(&delivery.message).await? {
+        ctx.charge(delivery).await?;
     }
-    bench.commit().await?;
-    bench.ack(delivery).await
+    ctx.commit().await?;
+    ctx.ack(delivery).await
 }

@@ -11,7 +11,7 @@ use super::{
     About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, POSTGRES, PROVIDER_CALL, SQLITE, Setting, TROUBLE,
     TROUBLE_AT_PROVIDER,
 };
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 /// Two consumers each have a copy, and both select before either commits.
 const BOTH_LOOK_FIRST: &[&str] = &[
@@ -74,13 +74,13 @@ pub const AT_PROVIDER: Setting = Setting {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.prune().await?;
-    bench.begin_with_inbox().await?;
-    if !bench.was_handled(&delivery.message).await? {
-        bench.charge(delivery).await?;
-        bench.remember(&delivery.message).await?;
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.prune().await?;
+    ctx.begin_with_inbox().await?;
+    if !ctx.was_handled(&delivery.message).await? {
+        ctx.charge(delivery).await?;
+        ctx.remember(&delivery.message).await?;
     }
-    bench.commit().await?;
-    bench.ack(delivery).await
+    ctx.commit().await?;
+    ctx.ack(delivery).await
 }

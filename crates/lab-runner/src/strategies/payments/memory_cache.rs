@@ -8,7 +8,7 @@
 use super::{
     About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, Setting, TROUBLE, TROUBLE_AT_PROVIDER,
 };
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 /// The consumer crashes before the ack and loses its cache.
 const DIES_WITH_MEMORY: &[&str] = &["crash consumer-1/ack#1", "publisher/publish#1", "consumer-1/receive#1"];
@@ -84,11 +84,11 @@ pub const AT_PROVIDER: Setting = Setting {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    if !bench.recall(&delivery.message).await? {
-        bench.charge(delivery).await?;
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    if !ctx.recall(&delivery.message).await? {
+        ctx.charge(delivery).await?;
         // Cache the ID last. Otherwise a call without a response would make the retry skip an unpaid payment.
-        bench.memorise(&delivery.message).await?;
+        ctx.memorise(&delivery.message).await?;
     }
-    bench.ack(delivery).await
+    ctx.ack(delivery).await
 }

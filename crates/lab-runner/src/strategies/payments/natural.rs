@@ -6,7 +6,7 @@
 //! amount.
 
 use super::{About, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, Setting};
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 const NEWEST_LAST: &str = "no older amount, duplicate or late, is set after a newer one";
 /// The consumer crashes before it acknowledges the first message, which is redelivered after the correction.
@@ -78,7 +78,7 @@ pub const AT_PROVIDER: Setting = Setting {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.set_charge(delivery).await?;
-    bench.ack(delivery).await
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.set_charge(delivery).await?;
+    ctx.ack(delivery).await
 }

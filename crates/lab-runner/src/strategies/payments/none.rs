@@ -9,7 +9,7 @@ use super::{
     ACKNOWLEDGED_FIRST, About, COMES_AGAIN, DIES_ACKNOWLEDGED, EVERY_STORE, GuaranteeDecl, OUTLASTS_TIMEOUT,
     PAUSED, PAUSES_BEFORE_CHARGE, PROVIDER_CALL, SLOW_CALL, Setting, TROUBLE, TROUBLE_AT_PROVIDER,
 };
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 /// The consumer writes the charge and crashes before the ack.
 const DIES_BEFORE_ACK: &[&str] = &["crash consumer-1/ack#1", "publisher/publish#1", "consumer-1/receive#1"];
@@ -57,7 +57,7 @@ pub const AT_PROVIDER: Setting = Setting {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.charge(delivery).await?;
-    bench.ack(delivery).await
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.charge(delivery).await?;
+    ctx.ack(delivery).await
 }

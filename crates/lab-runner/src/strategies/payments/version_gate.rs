@@ -12,7 +12,7 @@ use super::{
     ACKNOWLEDGED_FIRST, About, COMES_AGAIN, DIES_ACKNOWLEDGED, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL,
     Setting, TROUBLE, senseless,
 };
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 const NOT_AT_PROVIDER: &str =
     "a payment's version is stored in the consumer's database; the provider's charges have no version";
@@ -51,14 +51,14 @@ pub const AT_PROVIDER: Setting = Setting {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
     let payment = &delivery.message;
-    if !bench.charge_if_version(payment, payment.number("amount"), payment.version - 1).await? {
-        let (_, version) = bench.charged_so_far(payment).await?;
+    if !ctx.charge_if_version(payment, payment.number("amount"), payment.version - 1).await? {
+        let (_, version) = ctx.charged_so_far(payment).await?;
         if version < payment.version {
             // The predecessor has not arrived. Without an ack, the broker redelivers this message.
             return Ok(());
         }
     }
-    bench.ack(delivery).await
+    ctx.ack(delivery).await
 }

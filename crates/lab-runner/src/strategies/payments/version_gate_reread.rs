@@ -7,7 +7,7 @@
 //! it unchanged, and adds again. The expected version must come from the message.
 
 use super::{About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, Setting, TROUBLE, senseless};
-use crate::bench::{Bench, Delivery, Halt};
+use crate::context::{ActorContext, Delivery, Halt};
 
 const NOT_AT_PROVIDER: &str =
     "a payment's version is stored in the consumer's database; the provider's charges have no version";
@@ -48,12 +48,12 @@ pub const AT_PROVIDER: Setting = Setting {
 };
 
 /// Handles one delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
     let payment = &delivery.message;
-    let (charged, version) = bench.charged_so_far(payment).await?;
-    if !bench.charge_if_version(payment, charged + payment.number("adds"), version).await? {
+    let (charged, version) = ctx.charged_so_far(payment).await?;
+    if !ctx.charge_if_version(payment, charged + payment.number("adds"), version).await? {
         // Another consumer wrote in between. Without an ack, the broker redelivers the message.
         return Ok(());
     }
-    bench.ack(delivery).await
+    ctx.ack(delivery).await
 }

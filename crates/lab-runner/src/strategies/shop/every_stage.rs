@@ -11,11 +11,11 @@
 use model::journal::event::{Message, Outcome, Reason};
 
 use super::{About, EVENT_BESIDE_CHANGE, EVERY_STORE, GuaranteeDecl, NOTHING_BESIDE, WRITES_ALONE};
-use crate::bench::{Bench, Delivery, Halt, Isolation};
+use crate::context::{ActorContext, Delivery, Halt, Isolation};
 use crate::strategies::Relay;
 
 /// The polling relay.
-pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
+pub const RELAY: Option<Relay> = Some(|ctx| Box::pin(relay(ctx)));
 
 const CLAIMED: &str =
     "each request has one key across all retries, stored forever in the same database as the orders";
@@ -78,31 +78,31 @@ pub const ABOUT: About = About {
 };
 
 /// Places or changes one order.
-pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
-    if !bench.claim_request().await? {
+pub async fn place(ctx: &mut ActorContext, event: &Message) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
+    if !ctx.claim_request().await? {
         // The key is known, so the customer gets the earlier result.
-        bench.commit().await?;
+        ctx.commit().await?;
         return Ok(Outcome::Done);
     }
-    if !bench.write_order_with_outbox(event).await? {
+    if !ctx.write_order_with_outbox(event).await? {
         return Ok(Outcome::Refused(Reason::NotThere));
     }
-    bench.commit().await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }
 
 /// Publishes pending outbox rows, as `outbox-polling` does.
-async fn relay(bench: &mut Bench) -> Result<(), Halt> {
-    bench.empty_outbox().await
+async fn relay(ctx: &mut ActorContext) -> Result<(), Halt> {
+    ctx.empty_outbox().await
 }
 
 /// Handles an event if it is new and has a higher version than all handled so far.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.begin(Isolation::Standard).await?;
-    if bench.remember(&delivery.message).await? && bench.is_newest(&delivery.message).await? {
-        bench.ship(delivery).await?;
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.begin(Isolation::Standard).await?;
+    if ctx.remember(&delivery.message).await? && ctx.is_newest(&delivery.message).await? {
+        ctx.ship(delivery).await?;
     }
-    bench.commit().await?;
-    bench.ack(delivery).await
+    ctx.commit().await?;
+    ctx.ack(delivery).await
 }

@@ -8,7 +8,7 @@
 use model::journal::event::{Message, Outcome, Reason};
 
 use super::{ANSWER_LOST, About, DELIVERED_TWICE, DIES_BEFORE_ACK, EVERY_STORE, GuaranteeDecl, TROUBLE};
-use crate::bench::{Bench, Delivery, Halt, Isolation};
+use crate::context::{ActorContext, Delivery, Halt, Isolation};
 use crate::strategies::Relay;
 
 /// There is no relay.
@@ -92,14 +92,14 @@ pub const ABOUT: About = About {
 };
 
 /// Places or changes one order.
-pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
-    let Some(event) = bench.write_order(event).await? else {
+pub async fn place(ctx: &mut ActorContext, event: &Message) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
+    let Some(event) = ctx.write_order(event).await? else {
         return Ok(Outcome::Refused(Reason::NotThere));
     };
-    bench.commit().await?;
-    while !bench.publish(&event).await? {
-        if !bench.retry().await? {
+    ctx.commit().await?;
+    while !ctx.publish(&event).await? {
+        if !ctx.retry().await? {
             return Ok(Outcome::Refused(Reason::GaveUp));
         }
     }
@@ -107,7 +107,7 @@ pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> 
 }
 
 /// Handles every delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.ship(delivery).await?;
-    bench.ack(delivery).await
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.ship(delivery).await?;
+    ctx.ack(delivery).await
 }

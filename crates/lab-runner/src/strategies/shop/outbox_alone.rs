@@ -11,11 +11,11 @@ use super::{
     ANSWER_LOST, About, DELIVERED_TWICE, EVENT_BESIDE_CHANGE, EVERY_STORE, GuaranteeDecl, NOTHING_BESIDE,
     TROUBLE, WRITES_ALONE,
 };
-use crate::bench::{Bench, Delivery, Halt, Isolation};
+use crate::context::{ActorContext, Delivery, Halt, Isolation};
 use crate::strategies::Relay;
 
 /// The polling relay.
-pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
+pub const RELAY: Option<Relay> = Some(|ctx| Box::pin(relay(ctx)));
 
 const PREMISES: &str = "the orders and the outbox are in one database; the relay restarts after a crash; \
     the broker retains what it accepted";
@@ -98,22 +98,22 @@ pub const ABOUT: About = About {
 };
 
 /// Places or changes one order.
-pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
-    if !bench.write_order_with_outbox(event).await? {
+pub async fn place(ctx: &mut ActorContext, event: &Message) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
+    if !ctx.write_order_with_outbox(event).await? {
         return Ok(Outcome::Refused(Reason::NotThere));
     }
-    bench.commit().await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }
 
 /// Publishes pending outbox rows, as `outbox-polling` does.
-async fn relay(bench: &mut Bench) -> Result<(), Halt> {
-    bench.empty_outbox().await
+async fn relay(ctx: &mut ActorContext) -> Result<(), Halt> {
+    ctx.empty_outbox().await
 }
 
 /// Handles every delivery.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.ship(delivery).await?;
-    bench.ack(delivery).await
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.ship(delivery).await?;
+    ctx.ack(delivery).await
 }

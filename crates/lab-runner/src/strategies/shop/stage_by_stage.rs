@@ -11,11 +11,11 @@ use super::{
     About, EVENT_BESIDE_CHANGE, EVERY_STORE, GuaranteeDecl, NOTHING_BESIDE, POSTGRES, SQLITE, Setting,
     TROUBLE,
 };
-use crate::bench::{Bench, Delivery, Halt, HandsOn, Isolation, Recognises};
+use crate::context::{ActorContext, Delivery, Halt, HandsOn, Isolation, Recognises};
 use crate::strategies::Relay;
 
 /// The polling relay, used when stage 2 has an outbox.
-pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
+pub const RELAY: Option<Relay> = Some(|ctx| Box::pin(relay(ctx)));
 
 /// The response is lost, and the service ignores keys or the customer makes a new key for each attempt.
 const ANSWER_LOST: &[&str] =
@@ -271,32 +271,32 @@ const fn breaks(
 }
 
 /// Places or changes one order.
-pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
-    if is_known(bench).await? {
-        bench.commit().await?;
+pub async fn place(ctx: &mut ActorContext, event: &Message) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
+    if is_known(ctx).await? {
+        ctx.commit().await?;
         return Ok(Outcome::Done);
     }
-    let Some(event) = bench.write_order(event).await? else {
+    let Some(event) = ctx.write_order(event).await? else {
         return Ok(Outcome::Refused(Reason::NotThere));
     };
-    if matches!(bench.recognises(), Recognises::LookedUp | Recognises::NewKeys) {
-        bench.keep_request().await?;
+    if matches!(ctx.recognises(), Recognises::LookedUp | Recognises::NewKeys) {
+        ctx.keep_request().await?;
     }
-    match bench.hands_on() {
+    match ctx.hands_on() {
         HandsOn::Outbox => {
-            bench.put_into_outbox(&event).await?;
-            bench.commit().await?;
+            ctx.put_into_outbox(&event).await?;
+            ctx.commit().await?;
         }
         HandsOn::BeforeCommit => {
-            if !publish(bench, &event).await? {
+            if !publish(ctx, &event).await? {
                 return Ok(Outcome::Refused(Reason::GaveUp));
             }
-            bench.commit().await?;
+            ctx.commit().await?;
         }
         HandsOn::AfterCommit => {
-            bench.commit().await?;
-            if !publish(bench, &event).await? {
+            ctx.commit().await?;
+            if !publish(ctx, &event).await? {
                 return Ok(Outcome::Refused(Reason::GaveUp));
             }
         }
@@ -305,18 +305,18 @@ pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> 
 }
 
 /// Whether this stage recognises the request as a retry.
-async fn is_known(bench: &mut Bench) -> Result<bool, Halt> {
-    match bench.recognises() {
+async fn is_known(ctx: &mut ActorContext) -> Result<bool, Halt> {
+    match ctx.recognises() {
         Recognises::Nothing => Ok(false),
-        Recognises::LookedUp | Recognises::NewKeys => bench.knows_request().await,
-        Recognises::Claimed => Ok(!bench.claim_request().await?),
+        Recognises::LookedUp | Recognises::NewKeys => ctx.knows_request().await,
+        Recognises::Claimed => Ok(!ctx.claim_request().await?),
     }
 }
 
 /// Publishes with retries. Returns false if it gives up.
-async fn publish(bench: &mut Bench, event: &Message) -> Result<bool, Halt> {
-    while !bench.publish(event).await? {
-        if !bench.retry().await? {
+async fn publish(ctx: &mut ActorContext, event: &Message) -> Result<bool, Halt> {
+    while !ctx.publish(event).await? {
+        if !ctx.retry().await? {
             return Ok(false);
         }
     }
@@ -324,17 +324,17 @@ async fn publish(bench: &mut Bench, event: &Message) -> Result<bool, Halt> {
 }
 
 /// Publishes pending outbox rows, as `outbox-polling` does.
-async fn relay(bench: &mut Bench) -> Result<(), Halt> {
-    bench.empty_outbox().await
+async fn relay(ctx: &mut ActorContext) -> Result<(), Halt> {
+    ctx.empty_outbox().await
 }
 
 /// Handles an event, unless the protections of stages 4 and 5 skip it.
-pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.begin(Isolation::Standard).await?;
-    let is_new = !bench.has_inbox() || bench.remember(&delivery.message).await?;
-    if is_new && (!bench.minds_versions() || bench.is_newest(&delivery.message).await?) {
-        bench.ship(delivery).await?;
+pub async fn handle(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
+    ctx.begin(Isolation::Standard).await?;
+    let is_new = !ctx.has_inbox() || ctx.remember(&delivery.message).await?;
+    if is_new && (!ctx.minds_versions() || ctx.is_newest(&delivery.message).await?) {
+        ctx.ship(delivery).await?;
     }
-    bench.commit().await?;
-    bench.ack(delivery).await
+    ctx.commit().await?;
+    ctx.ack(delivery).await
 }

@@ -9,7 +9,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, GuaranteeDecl, POSTGRES, SQLITE};
-use crate::bench::{Bench, Halt, Isolation, Purchase};
+use crate::context::{ActorContext, Halt, Isolation, Purchase};
 
 const PREMISES: &str = "every writer takes the lock in a separate statement before it reads, at READ \
     COMMITTED, and holds it until the commit";
@@ -41,18 +41,18 @@ pub const ABOUT: About = About {
 };
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
     // Lock in a separate statement, so that READ COMMITTED takes the read's snapshot after the wait. At
     // higher levels, this statement would take the snapshot before the wait.
-    bench.take_lock(&buy.row).await?;
-    let seen = bench.read(&buy.row).await?;
+    ctx.take_lock(&buy.row).await?;
+    let seen = ctx.read(&buy.row).await?;
     if seen.amount < buy.quantity {
-        bench.rollback().await?;
+        ctx.rollback().await?;
         return Ok(Outcome::Refused(Reason::SoldOut));
     }
-    bench.think().await?;
-    bench.write(buy, seen.amount - buy.quantity).await?;
-    bench.commit().await?;
+    ctx.think().await?;
+    ctx.write(buy, seen.amount - buy.quantity).await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }

@@ -8,7 +8,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, GuaranteeDecl, POSTGRES, SQLITE};
-use crate::bench::{Bench, Halt, Isolation, Purchase};
+use crate::context::{ActorContext, Halt, Isolation, Purchase};
 
 const NOT_HERE: &str = "SQLite has no advisory locks. See row-lock for its database-wide write lock.";
 
@@ -62,16 +62,16 @@ pub const ABOUT: About = About {
 };
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
     // This statement takes its snapshot first, then waits for the lock.
-    let seen = bench.read_with_lock(&buy.row).await?;
+    let seen = ctx.read_with_lock(&buy.row).await?;
     if seen.amount < buy.quantity {
-        bench.rollback().await?;
+        ctx.rollback().await?;
         return Ok(Outcome::Refused(Reason::SoldOut));
     }
-    bench.think().await?;
-    bench.write(buy, seen.amount - buy.quantity).await?;
-    bench.commit().await?;
+    ctx.think().await?;
+    ctx.write(buy, seen.amount - buy.quantity).await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }

@@ -9,7 +9,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
-use crate::bench::{Bench, Halt, Purchase, Written};
+use crate::context::{ActorContext, Halt, Purchase, Written};
 
 const PREMISES: &str = "every writer uses this statement to take units";
 
@@ -31,10 +31,10 @@ pub const ABOUT: About = About {
 };
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
     // Think time comes first, because there is no read that could become stale.
-    bench.think().await?;
-    match bench.take_if_enough(buy).await? {
+    ctx.think().await?;
+    match ctx.take_if_enough(buy).await? {
         Written::Applied(_) => Ok(Outcome::Done),
         // The statement checked the current stock, so this result is not stale.
         Written::TooFew | Written::Conflict | Written::Fenced => Ok(Outcome::Refused(Reason::SoldOut)),

@@ -10,7 +10,7 @@
 use model::journal::event::{Outcome, Reason, Refusal};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
-use crate::bench::{Bench, Halt, Purchase};
+use crate::context::{ActorContext, Halt, Purchase};
 
 /// The strategy's description and guarantees.
 pub const ABOUT: About = About {
@@ -36,9 +36,9 @@ pub const ABOUT: About = About {
 };
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
-    bench.think().await?;
-    match bench.take(buy).await {
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
+    ctx.think().await?;
+    match ctx.take(buy).await {
         Err(Halt::Refused(Refusal::Constraint)) => Ok(Outcome::Refused(Reason::SoldOut)),
         written => written.map(|_| Outcome::Done),
     }

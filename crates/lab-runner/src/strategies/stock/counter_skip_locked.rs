@@ -9,7 +9,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, GuaranteeDecl, POSTGRES, SQLITE};
-use crate::bench::{Bench, Halt, Isolation, Purchase};
+use crate::context::{ActorContext, Halt, Isolation, Purchase};
 
 const PREMISES: &str = "every buyer locks the row before it sells";
 const NOT_HERE: &str = "SQLite has no row locks to skip. See row-lock for its database-wide write lock.";
@@ -45,16 +45,16 @@ pub const ABOUT: About = About {
 };
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
     // A locked row is skipped, and this product has no other row.
-    let seen = bench.read_skip_locked(&buy.row).await?.filter(|seen| seen.amount >= buy.quantity);
+    let seen = ctx.read_skip_locked(&buy.row).await?.filter(|seen| seen.amount >= buy.quantity);
     let Some(seen) = seen else {
-        bench.rollback().await?;
+        ctx.rollback().await?;
         return Ok(Outcome::Refused(Reason::SoldOut));
     };
-    bench.think().await?;
-    bench.write(buy, seen.amount - buy.quantity).await?;
-    bench.commit().await?;
+    ctx.think().await?;
+    ctx.write(buy, seen.amount - buy.quantity).await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }

@@ -9,7 +9,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, TAKES_NO_PART, WRITES_PAST_THE_LEASE};
-use crate::bench::{Bench, Halt, Purchase};
+use crate::context::{ActorContext, Halt, Purchase};
 
 /// The first holder pauses between its read and its write.
 const STANDSTILL: &[&str] = &["pause buyer-1/write#1"];
@@ -44,18 +44,18 @@ pub const ABOUT: About = About {
 };
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
-    let Some(lease) = bench.acquire(&buy.row).await? else {
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
+    let Some(lease) = ctx.acquire(&buy.row).await? else {
         return Ok(Outcome::Refused(Reason::GaveUp));
     };
-    let seen = bench.read(&buy.row).await?;
+    let seen = ctx.read(&buy.row).await?;
     if seen.amount < buy.quantity {
-        bench.release(&lease).await?;
+        ctx.release(&lease).await?;
         return Ok(Outcome::Refused(Reason::SoldOut));
     }
-    bench.think().await?;
+    ctx.think().await?;
     // The lease may have expired by now, and the database does not check it.
-    bench.write(buy, seen.amount - buy.quantity).await?;
-    bench.release(&lease).await?;
+    ctx.write(buy, seen.amount - buy.quantity).await?;
+    ctx.release(&lease).await?;
     Ok(Outcome::Done)
 }

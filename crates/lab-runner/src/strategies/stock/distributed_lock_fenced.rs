@@ -10,7 +10,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
-use crate::bench::{Bench, Halt, Purchase, Written};
+use crate::context::{ActorContext, Halt, Purchase, Written};
 
 const PREMISES: &str = "every writer stores and checks its fencing token, and all tokens come from one lock \
     service";
@@ -41,25 +41,25 @@ pub const ABOUT: About = About {
 };
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
     loop {
-        let Some(lease) = bench.acquire(&buy.row).await? else {
+        let Some(lease) = ctx.acquire(&buy.row).await? else {
             return Ok(Outcome::Refused(Reason::GaveUp));
         };
         // Older holders can no longer write the row. The read stays valid until a newer holder arrives.
-        if let Some(seen) = bench.raise_fence(&buy.row, &lease).await? {
+        if let Some(seen) = ctx.raise_fence(&buy.row, &lease).await? {
             if seen.amount < buy.quantity {
-                bench.release(&lease).await?;
+                ctx.release(&lease).await?;
                 return Ok(Outcome::Refused(Reason::SoldOut));
             }
-            bench.think().await?;
-            let written = bench.write_if_fence(buy, seen.amount - buy.quantity, &lease).await?;
-            bench.release(&lease).await?;
+            ctx.think().await?;
+            let written = ctx.write_if_fence(buy, seen.amount - buy.quantity, &lease).await?;
+            ctx.release(&lease).await?;
             if written != Written::Fenced {
                 return Ok(Outcome::Done);
             }
         }
-        if !bench.retry().await? {
+        if !ctx.retry().await? {
             return Ok(Outcome::Refused(Reason::GaveUp));
         }
     }

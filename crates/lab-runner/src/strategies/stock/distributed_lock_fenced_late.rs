@@ -9,7 +9,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, TAKES_NO_PART, WRITES_PAST_THE_LEASE};
-use crate::bench::{Bench, Halt, Purchase, Written};
+use crate::context::{ActorContext, Halt, Purchase, Written};
 
 /// Both holders pause before their writes, and the first resumes first.
 const BOTH_STAND_STILL: &[&str] = &["pause buyer-1/write#1", "pause buyer-2/write#1"];
@@ -47,24 +47,24 @@ pub const ABOUT: About = About {
 };
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
     loop {
-        let Some(lease) = bench.acquire(&buy.row).await? else {
+        let Some(lease) = ctx.acquire(&buy.row).await? else {
             return Ok(Outcome::Refused(Reason::GaveUp));
         };
-        let seen = bench.read(&buy.row).await?;
+        let seen = ctx.read(&buy.row).await?;
         if seen.amount < buy.quantity {
-            bench.release(&lease).await?;
+            ctx.release(&lease).await?;
             return Ok(Outcome::Refused(Reason::SoldOut));
         }
-        bench.think().await?;
+        ctx.think().await?;
         // The row sees the token only now, which is too late to protect the earlier read.
-        let written = bench.write_if_fence_passes(buy, seen.amount - buy.quantity, &lease).await?;
-        bench.release(&lease).await?;
+        let written = ctx.write_if_fence_passes(buy, seen.amount - buy.quantity, &lease).await?;
+        ctx.release(&lease).await?;
         if written != Written::Fenced {
             return Ok(Outcome::Done);
         }
-        if !bench.retry().await? {
+        if !ctx.retry().await? {
             return Ok(Outcome::Refused(Reason::GaveUp));
         }
     }

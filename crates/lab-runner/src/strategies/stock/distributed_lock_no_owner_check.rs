@@ -10,7 +10,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, RELEASES_LATE, TAKES_NO_PART, WRITES_PAST_THE_LEASE};
-use crate::bench::{Bench, Halt, Purchase};
+use crate::context::{ActorContext, Halt, Purchase};
 
 const FREES_SUCCESSOR: &str =
     "a holder is paused past its lease, and then releases the next holder's lease in the lease table";
@@ -50,18 +50,18 @@ pub const ABOUT: About = About {
 };
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
-    let Some(lease) = bench.acquire(&buy.row).await? else {
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
+    let Some(lease) = ctx.acquire(&buy.row).await? else {
         return Ok(Outcome::Refused(Reason::GaveUp));
     };
-    let seen = bench.read(&buy.row).await?;
+    let seen = ctx.read(&buy.row).await?;
     if seen.amount < buy.quantity {
-        bench.release_without_owner_check(&lease).await?;
+        ctx.release_without_owner_check(&lease).await?;
         return Ok(Outcome::Refused(Reason::SoldOut));
     }
-    bench.think().await?;
-    bench.write(buy, seen.amount - buy.quantity).await?;
+    ctx.think().await?;
+    ctx.write(buy, seen.amount - buy.quantity).await?;
     // If the lease has expired by now, this ends the lease of the next holder.
-    bench.release_without_owner_check(&lease).await?;
+    ctx.release_without_owner_check(&lease).await?;
     Ok(Outcome::Done)
 }

@@ -10,7 +10,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
-use crate::bench::{Bench, Halt, Purchase, Written};
+use crate::context::{ActorContext, Halt, Purchase, Written};
 
 const PREMISES: &str = "every writer checks and increments the version";
 
@@ -36,18 +36,18 @@ pub const ABOUT: About = About {
 };
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
     loop {
-        let seen = bench.read(&buy.row).await?;
+        let seen = ctx.read(&buy.row).await?;
         if seen.amount < buy.quantity {
             return Ok(Outcome::Refused(Reason::SoldOut));
         }
-        bench.think().await?;
-        let written = bench.write_if_version(buy, seen.amount - buy.quantity, seen.version).await?;
+        ctx.think().await?;
+        let written = ctx.write_if_version(buy, seen.amount - buy.quantity, seen.version).await?;
         if let Written::Applied(_) = written {
             return Ok(Outcome::Done);
         }
-        if !bench.retry().await? {
+        if !ctx.retry().await? {
             return Ok(Outcome::Refused(Reason::GaveUp));
         }
     }

@@ -8,7 +8,7 @@
 use model::journal::event::Outcome;
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
-use crate::bench::{Bench, Halt, Purchase};
+use crate::context::{ActorContext, Halt, Purchase};
 
 /// The strategy's description and guarantees.
 pub const ABOUT: About = About {
@@ -33,9 +33,9 @@ pub const ABOUT: About = About {
 };
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
-    bench.think().await?;
-    bench.take(buy).await?;
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
+    ctx.think().await?;
+    ctx.take(buy).await?;
     // The sale succeeds even if the stock is now negative.
     Ok(Outcome::Done)
 }

@@ -10,7 +10,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, GuaranteeDecl, POSTGRES, SQLITE};
-use crate::bench::{Bench, Halt, Isolation, Purchase};
+use crate::context::{ActorContext, Halt, Isolation, Purchase};
 
 const REFUSED: &str = "every writer uses this level or a higher one; the later writer of a row is aborted \
     with 40001 and retries the whole transaction";
@@ -46,28 +46,28 @@ pub const ABOUT: About = About {
 };
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
     loop {
-        match attempt(bench, buy).await {
+        match attempt(ctx, buy).await {
             // The transaction was aborted, so its reads are invalid too. Retry all of it.
-            Err(Halt::Refused(_)) => bench.rollback().await?,
+            Err(Halt::Refused(_)) => ctx.rollback().await?,
             ended => return ended,
         }
-        if !bench.retry().await? {
+        if !ctx.retry().await? {
             return Ok(Outcome::Refused(Reason::GaveUp));
         }
     }
 }
 
-async fn attempt(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::RepeatableRead).await?;
-    let seen = bench.read(&buy.row).await?;
+async fn attempt(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::RepeatableRead).await?;
+    let seen = ctx.read(&buy.row).await?;
     if seen.amount < buy.quantity {
-        bench.commit().await?;
+        ctx.commit().await?;
         return Ok(Outcome::Refused(Reason::SoldOut));
     }
-    bench.think().await?;
-    bench.write(buy, seen.amount - buy.quantity).await?;
-    bench.commit().await?;
+    ctx.think().await?;
+    ctx.write(buy, seen.amount - buy.quantity).await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }

@@ -10,7 +10,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
-use crate::bench::{Bench, Halt, Isolation, Purchase};
+use crate::context::{ActorContext, Halt, Isolation, Purchase};
 
 const PREMISES: &str = "every writer locks before it reads, and uses the value from the locking read";
 
@@ -36,16 +36,16 @@ pub const ABOUT: About = About {
 };
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::ToWrite).await?;
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::ToWrite).await?;
     // No other transaction can write the row until this one ends.
-    let seen = bench.read_for_update(&buy.row).await?;
+    let seen = ctx.read_for_update(&buy.row).await?;
     if seen.amount < buy.quantity {
-        bench.rollback().await?;
+        ctx.rollback().await?;
         return Ok(Outcome::Refused(Reason::SoldOut));
     }
-    bench.think().await?;
-    bench.write(buy, seen.amount - buy.quantity).await?;
-    bench.commit().await?;
+    ctx.think().await?;
+    ctx.write(buy, seen.amount - buy.quantity).await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }

@@ -10,7 +10,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, GuaranteeDecl, POSTGRES, SQLITE};
-use crate::bench::{Bench, Halt, Isolation, Purchase};
+use crate::context::{ActorContext, Halt, Isolation, Purchase};
 
 const PREMISES: &str = "every writer locks before it reads, and uses the value from the locking read";
 const NOT_HERE: &str = "SQLite has no row locks. See row-lock, which waits for its database-wide write lock \
@@ -46,28 +46,28 @@ pub const ABOUT: About = About {
 };
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
     loop {
-        match attempt(bench, buy).await {
+        match attempt(ctx, buy).await {
             // The wait timed out. The error aborted the transaction, so roll it back.
-            Err(Halt::Refused(_)) => bench.rollback().await?,
+            Err(Halt::Refused(_)) => ctx.rollback().await?,
             ended => return ended,
         }
-        if !bench.retry().await? {
+        if !ctx.retry().await? {
             return Ok(Outcome::Refused(Reason::GaveUp));
         }
     }
 }
 
-async fn attempt(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
-    let seen = bench.read_for_update_or_time_out(&buy.row).await?;
+async fn attempt(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
+    let seen = ctx.read_for_update_or_time_out(&buy.row).await?;
     if seen.amount < buy.quantity {
-        bench.rollback().await?;
+        ctx.rollback().await?;
         return Ok(Outcome::Refused(Reason::SoldOut));
     }
-    bench.think().await?;
-    bench.write(buy, seen.amount - buy.quantity).await?;
-    bench.commit().await?;
+    ctx.think().await?;
+    ctx.write(buy, seen.amount - buy.quantity).await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }

@@ -9,7 +9,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, TAKES_NO_PART};
-use crate::bench::{Bench, Command, Halt};
+use crate::context::{ActorContext, Command, Halt};
 
 /// The owner pauses between its read and its write. The partition moves to the other consumer, which executes
 /// the command. Then the old owner writes.
@@ -76,14 +76,14 @@ pub const ABOUT: About = About {
 };
 
 /// Executes one command.
-pub async fn carry(bench: &mut Bench, command: &Command) -> Result<(), Halt> {
+pub async fn carry(ctx: &mut ActorContext, command: &Command) -> Result<(), Halt> {
     let buy = &command.purchase;
-    let seen = bench.read(&buy.row).await?;
+    let seen = ctx.read(&buy.row).await?;
     if seen.amount < buy.quantity {
-        return bench.answer(command, Outcome::Refused(Reason::SoldOut)).await;
+        return ctx.answer(command, Outcome::Refused(Reason::SoldOut)).await;
     }
-    bench.think().await?;
+    ctx.think().await?;
     // This is the row's only writer, as long as it still owns the partition.
-    bench.write(buy, seen.amount - buy.quantity).await?;
-    bench.answer(command, Outcome::Done).await
+    ctx.write(buy, seen.amount - buy.quantity).await?;
+    ctx.answer(command, Outcome::Done).await
 }

@@ -9,7 +9,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
-use crate::bench::{Bench, Command, Halt, Isolation, Written};
+use crate::context::{ActorContext, Command, Halt, Isolation, Written};
 
 const PREMISES: &str = "every writer stores and checks its fencing token, generations come from one broker, \
     and the inbox retains every ID";
@@ -40,27 +40,27 @@ pub const ABOUT: About = About {
 };
 
 /// Executes one command.
-pub async fn carry(bench: &mut Bench, command: &Command) -> Result<(), Halt> {
+pub async fn carry(ctx: &mut ActorContext, command: &Command) -> Result<(), Halt> {
     // Older owners can no longer write the row. The read stays valid until a newer owner arrives.
-    let Some(seen) = bench.raise_generation(command).await? else {
+    let Some(seen) = ctx.raise_generation(command).await? else {
         // The partition has a new owner, which will execute the command and reply.
         return Ok(());
     };
     let buy = &command.purchase;
-    bench.think().await?;
-    bench.begin(Isolation::Standard).await?;
-    if !bench.remember(&command.delivery.message).await? {
-        bench.rollback().await?;
-        return bench.answer(command, Outcome::Done).await;
+    ctx.think().await?;
+    ctx.begin(Isolation::Standard).await?;
+    if !ctx.remember(&command.delivery.message).await? {
+        ctx.rollback().await?;
+        return ctx.answer(command, Outcome::Done).await;
     }
     // A refusal need not be stored: stock only decreases, so a redelivered command is refused again.
     if seen.amount < buy.quantity {
-        bench.rollback().await?;
-        return bench.answer(command, Outcome::Refused(Reason::SoldOut)).await;
+        ctx.rollback().await?;
+        return ctx.answer(command, Outcome::Refused(Reason::SoldOut)).await;
     }
-    if bench.write_if_generation(command, seen.amount - buy.quantity).await? == Written::Fenced {
-        return bench.rollback().await;
+    if ctx.write_if_generation(command, seen.amount - buy.quantity).await? == Written::Fenced {
+        return ctx.rollback().await;
     }
-    bench.commit().await?;
-    bench.answer(command, Outcome::Done).await
+    ctx.commit().await?;
+    ctx.answer(command, Outcome::Done).await
 }

@@ -9,7 +9,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, GuaranteeDecl, POSTGRES, SQLITE};
-use crate::bench::{Bench, Halt, Isolation, Locking, Purchase};
+use crate::context::{ActorContext, Halt, Isolation, Locking, Purchase};
 
 const PREMISES: &str = "every buyer locks a unit before it sells it";
 const CONFIRMED: &str = "an empty result is confirmed by a read that waits for locked units";
@@ -41,23 +41,23 @@ pub const ABOUT: About = About {
 };
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
-    let mut units = bench.find_units(buy, Locking::SkipLocked).await?;
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
+    let mut units = ctx.find_units(buy, Locking::SkipLocked).await?;
     if units.is_none() {
         // Too few units were free. Release any that are held before waiting, or two buyers could deadlock.
-        bench.rollback().await?;
-        bench.begin(Isolation::Standard).await?;
-        units = bench.find_units(buy, Locking::Wait).await?;
+        ctx.rollback().await?;
+        ctx.begin(Isolation::Standard).await?;
+        units = ctx.find_units(buy, Locking::Wait).await?;
     }
     let Some(units) = units else {
-        bench.rollback().await?;
+        ctx.rollback().await?;
         return Ok(Outcome::Refused(Reason::SoldOut));
     };
-    bench.think().await?;
+    ctx.think().await?;
     for unit in &units {
-        bench.write(unit, 0).await?;
+        ctx.write(unit, 0).await?;
     }
-    bench.commit().await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }

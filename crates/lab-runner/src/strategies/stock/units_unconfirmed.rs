@@ -9,7 +9,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, GuaranteeDecl, POSTGRES, SQLITE};
-use crate::bench::{Bench, Halt, Isolation, Locking, Purchase};
+use crate::context::{ActorContext, Halt, Isolation, Locking, Purchase};
 
 const PREMISES: &str = "every buyer locks a unit before it sells it";
 const NOT_HERE: &str = "SQLite has no row locks to skip. See row-lock for its database-wide write lock.";
@@ -45,17 +45,17 @@ pub const ABOUT: About = About {
 };
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::Standard).await?;
-    let Some(units) = bench.find_units(buy, Locking::SkipLocked).await? else {
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::Standard).await?;
+    let Some(units) = ctx.find_units(buy, Locking::SkipLocked).await? else {
         // No unit was free, but the locked ones may not be sold.
-        bench.rollback().await?;
+        ctx.rollback().await?;
         return Ok(Outcome::Refused(Reason::SoldOut));
     };
-    bench.think().await?;
+    ctx.think().await?;
     for unit in &units {
-        bench.write(unit, 0).await?;
+        ctx.write(unit, 0).await?;
     }
-    bench.commit().await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }

@@ -7,7 +7,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
-use crate::bench::{Bench, Halt, Locking, Purchase};
+use crate::context::{ActorContext, Halt, Locking, Purchase};
 
 /// Both buyers read before either writes.
 const BOTH_READ_FIRST: &[&str] = &["buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#1", "buyer-2/write#1"];
@@ -43,14 +43,14 @@ pub const ABOUT: About = About {
 };
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
-    let Some(units) = bench.find_units(buy, Locking::None).await? else {
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
+    let Some(units) = ctx.find_units(buy, Locking::None).await? else {
         return Ok(Outcome::Refused(Reason::SoldOut));
     };
-    bench.think().await?;
+    ctx.think().await?;
     for unit in &units {
         // Another buyer may have taken this unit since the read. Nothing checks that.
-        bench.write(unit, 0).await?;
+        ctx.write(unit, 0).await?;
     }
     Ok(Outcome::Done)
 }

@@ -8,7 +8,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
-use crate::bench::{Bench, Halt, Purchase};
+use crate::context::{ActorContext, Halt, Purchase};
 
 /// Both buyers read before either writes.
 const BOTH_READ_FIRST: &[&str] = &["buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#1", "buyer-2/write#1"];
@@ -44,13 +44,13 @@ pub const ABOUT: About = About {
 };
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
-    let seen = bench.read(&buy.row).await?;
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
+    let seen = ctx.read(&buy.row).await?;
     if seen.amount < buy.quantity {
         return Ok(Outcome::Refused(Reason::SoldOut));
     }
-    bench.think().await?;
+    ctx.think().await?;
     // The read may be stale by now. Nothing checks that.
-    bench.write(buy, seen.amount - buy.quantity).await?;
+    ctx.write(buy, seen.amount - buy.quantity).await?;
     Ok(Outcome::Done)
 }

@@ -9,7 +9,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, SQLITE, Setting};
-use crate::bench::{Bench, Halt, Isolation, Own, Purchase, Writing, Written};
+use crate::context::{ActorContext, Halt, Isolation, Own, Purchase, Writing, Written};
 
 /// Both buyers read before either writes. Any other steps run as they are reached.
 const BOTH_READ_FIRST: &[&str] = &["buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#1", "buyer-2/write#1"];
@@ -133,47 +133,47 @@ const fn breaks(
 }
 
 /// Makes one purchase.
-pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
-    let own = bench.own();
+pub async fn buy(ctx: &mut ActorContext, buy: &Purchase) -> Result<Outcome, Halt> {
+    let own = ctx.own();
     loop {
-        match attempt(bench, buy, own).await {
+        match attempt(ctx, buy, own).await {
             // The transaction was aborted, so its reads are invalid too.
-            Err(Halt::Refused(_)) => bench.rollback().await?,
+            Err(Halt::Refused(_)) => ctx.rollback().await?,
             Err(halt) => return Err(halt),
             Ok(Some(outcome)) => return Ok(outcome),
             // Nothing was written, because the row had changed.
             Ok(None) => {}
         }
-        if !bench.retry().await? {
+        if !ctx.retry().await? {
             return Ok(Outcome::Refused(Reason::GaveUp));
         }
     }
 }
 
-async fn attempt(bench: &mut Bench, buy: &Purchase, own: Own) -> Result<Option<Outcome>, Halt> {
+async fn attempt(ctx: &mut ActorContext, buy: &Purchase, own: Own) -> Result<Option<Outcome>, Halt> {
     if own.in_transaction {
         // On an engine without row locks, a locking read takes the database's write lock at `begin`.
         let isolation = if own.read_locks { Isolation::ToWrite } else { Isolation::Standard };
-        bench.begin(isolation).await?;
+        ctx.begin(isolation).await?;
     }
     let seen = match own.read_locks {
-        true => bench.read_for_update(&buy.row).await?,
-        false => bench.read(&buy.row).await?,
+        true => ctx.read_for_update(&buy.row).await?,
+        false => ctx.read(&buy.row).await?,
     };
     if seen.amount < buy.quantity {
-        bench.rollback().await?;
+        ctx.rollback().await?;
         return Ok(Some(Outcome::Refused(Reason::SoldOut)));
     }
-    bench.think().await?;
+    ctx.think().await?;
     let left = seen.amount - buy.quantity;
     let written = match own.writing {
-        Writing::WorkedOut => bench.write(buy, left).await?,
-        Writing::IfUnchanged => bench.write_if_version(buy, left, seen.version).await?,
-        Writing::Subtract => bench.take(buy).await?,
-        Writing::SubtractIfEnough => bench.take_if_enough(buy).await?,
+        Writing::WorkedOut => ctx.write(buy, left).await?,
+        Writing::IfUnchanged => ctx.write_if_version(buy, left, seen.version).await?,
+        Writing::Subtract => ctx.take(buy).await?,
+        Writing::SubtractIfEnough => ctx.take_if_enough(buy).await?,
     };
     if own.in_transaction {
-        bench.commit().await?;
+        ctx.commit().await?;
     }
     Ok(match written {
         Written::Applied(_) => Some(Outcome::Done),

@@ -9,7 +9,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, SQLITE};
-use crate::bench::{Bench, Halt, Isolation, Transfer, in_key_order};
+use crate::context::{ActorContext, Halt, Isolation, Transfer, in_key_order};
 
 const PREMISES: &str = "every writer locks the rows that it changes before it reads them";
 
@@ -60,34 +60,34 @@ pub const ABOUT: About = About {
 };
 
 /// Executes one transfer.
-pub async fn carry_out(bench: &mut Bench, order: &Transfer) -> Result<Outcome, Halt> {
+pub async fn carry_out(ctx: &mut ActorContext, order: &Transfer) -> Result<Outcome, Halt> {
     loop {
-        match attempt(bench, order).await {
+        match attempt(ctx, order).await {
             // The transaction was aborted, so its reads are invalid too. Retry all of it.
-            Err(Halt::Refused(_)) => bench.rollback().await?,
+            Err(Halt::Refused(_)) => ctx.rollback().await?,
             ended => return ended,
         }
-        if !bench.retry().await? {
+        if !ctx.retry().await? {
             return Ok(Outcome::Refused(Reason::GaveUp));
         }
     }
 }
 
-async fn attempt(bench: &mut Bench, order: &Transfer) -> Result<Outcome, Halt> {
-    bench.begin(Isolation::ToWrite).await?;
-    let mut seen = bench.lock_all(&in_key_order(order.moved())).await?;
+async fn attempt(ctx: &mut ActorContext, order: &Transfer) -> Result<Outcome, Halt> {
+    ctx.begin(Isolation::ToWrite).await?;
+    let mut seen = ctx.lock_all(&in_key_order(order.moved())).await?;
     if let Some(partner) = order.partner.iter().find(|partner| **partner != order.to) {
         // This row is not locked, so it can change after the read.
-        seen.add(bench.read_all(std::slice::from_ref(partner)).await?);
+        seen.add(ctx.read_all(std::slice::from_ref(partner)).await?);
     }
     if !order.is_covered(&seen) {
-        bench.commit().await?;
+        ctx.commit().await?;
         return Ok(Outcome::Refused(Reason::NotCovered));
     }
-    bench.think().await?;
+    ctx.think().await?;
     for change in order.changes(order.moved()) {
-        bench.change(&change, &seen).await?;
+        ctx.change(&change, &seen).await?;
     }
-    bench.commit().await?;
+    ctx.commit().await?;
     Ok(Outcome::Done)
 }

@@ -8,7 +8,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
-use crate::bench::{Bench, Halt, Transfer};
+use crate::context::{ActorContext, Halt, Transfer};
 
 /// Two transfers from one account both read before either writes.
 const BOTH_READ_FIRST: &[&str] =
@@ -68,15 +68,15 @@ pub const ABOUT: About = About {
 };
 
 /// Executes one transfer.
-pub async fn carry_out(bench: &mut Bench, order: &Transfer) -> Result<Outcome, Halt> {
-    let seen = bench.read_all(&order.all_read()).await?;
+pub async fn carry_out(ctx: &mut ActorContext, order: &Transfer) -> Result<Outcome, Halt> {
+    let seen = ctx.read_all(&order.all_read()).await?;
     if !order.is_covered(&seen) {
         return Ok(Outcome::Refused(Reason::NotCovered));
     }
-    bench.think().await?;
+    ctx.think().await?;
     // The reads may be stale, and between these two writes the money is in neither account.
     for change in order.changes(order.moved()) {
-        bench.change(&change, &seen).await?;
+        ctx.change(&change, &seen).await?;
     }
     Ok(Outcome::Done)
 }

@@ -10,7 +10,7 @@
 use model::journal::event::{Outcome, Reason};
 
 use super::{About, EVERY_STORE, GuaranteeDecl};
-use crate::bench::{Accounts, Bench, Halt, Isolation, Transfer, in_key_order};
+use crate::context::{Accounts, ActorContext, Halt, Isolation, Transfer, in_key_order};
 
 const PREMISES: &str = "every writer checks and increments the version of each row that its rule reads";
 
@@ -38,17 +38,17 @@ pub const ABOUT: About = About {
 };
 
 /// Executes one transfer.
-pub async fn carry_out(bench: &mut Bench, order: &Transfer) -> Result<Outcome, Halt> {
+pub async fn carry_out(ctx: &mut ActorContext, order: &Transfer) -> Result<Outcome, Halt> {
     loop {
-        let seen = bench.read_all(&order.all_read()).await?;
+        let seen = ctx.read_all(&order.all_read()).await?;
         if !order.is_covered(&seen) {
             return Ok(Outcome::Refused(Reason::NotCovered));
         }
-        bench.think().await?;
-        if write_all(bench, order, &seen).await? {
+        ctx.think().await?;
+        if write_all(ctx, order, &seen).await? {
             return Ok(Outcome::Done);
         }
-        if !bench.retry().await? {
+        if !ctx.retry().await? {
             return Ok(Outcome::Refused(Reason::GaveUp));
         }
     }
@@ -56,15 +56,15 @@ pub async fn carry_out(bench: &mut Bench, order: &Transfer) -> Result<Outcome, H
 
 /// Writes all rows or none, and returns false if one has changed since it was read. Writing in key order
 /// prevents deadlocks.
-async fn write_all(bench: &mut Bench, order: &Transfer, seen: &Accounts) -> Result<bool, Halt> {
-    bench.begin(Isolation::Standard).await?;
+async fn write_all(ctx: &mut ActorContext, order: &Transfer, seen: &Accounts) -> Result<bool, Halt> {
+    ctx.begin(Isolation::Standard).await?;
     // The payer's other account keeps its balance but gets a new version.
     for change in order.changes(in_key_order(order.all_read())) {
-        if !bench.change_if_version(&change, seen).await? {
-            bench.rollback().await?;
+        if !ctx.change_if_version(&change, seen).await? {
+            ctx.rollback().await?;
             return Ok(false);
         }
     }
-    bench.commit().await?;
+    ctx.commit().await?;
     Ok(true)
 }

@@ -13,7 +13,7 @@ use crate::schema::{counter, locking, order_name, query, text};
 use crate::state::LEASE_MS;
 use crate::{Mark, Point};
 use lab_runner::backends::store::{Custom, StatementResult};
-use lab_runner::bench::{Halt, Isolation};
+use lab_runner::context::{Halt, Isolation};
 
 /// How long a client of a burst waits for the others.
 const OVERLAP_WAIT_MAX: Duration = Duration::from_secs(5);
@@ -106,7 +106,7 @@ impl Placement<'_> {
         };
         let read =
             |answer: &StatementResult| Event::Read { row, found: counter(answer), locking: for_update };
-        Ok(counter(&self.bench().await.run_sql("read", select, read).await?))
+        Ok(counter(&self.ctx().await.run_sql("read", select, read).await?))
     }
 
     pub(crate) async fn write(&mut self, write: Write) -> Result<Attempt, Halt> {
@@ -131,7 +131,7 @@ impl Placement<'_> {
         let otherwise = explanation.map(|select| query(select, [text(&row.key)]).sql);
         let update = Custom { otherwise, ..locking(&row, update, values) };
         let answer =
-            self.bench().await.run_sql("write", update, |answer| written(row, write, answer)).await?;
+            self.ctx().await.run_sql("write", update, |answer| written(row, write, answer)).await?;
         Ok(match write {
             _ if answer.effect != Some(Effect::Unchanged) => Attempt::Placed,
             Write::Decrement => Attempt::SoldOut,
@@ -158,10 +158,10 @@ impl Placement<'_> {
     /// The payment check of a lease's holder, before which a trigger can pause the process.
     pub(crate) async fn check_payment_under_lease(&mut self) -> Result<(), Halt> {
         if let Some(stop) = self.service.breakpoints.take(self.id, Point::AfterLeasedRead) {
-            let bench = self.bench().await;
-            bench.record(Event::PauseBegan { for_us: LEASE_MS * 1_000 }).await?;
+            let ctx = self.ctx().await;
+            ctx.record(Event::PauseBegan { for_us: LEASE_MS * 1_000 }).await?;
             let released = stop.reach();
-            bench
+            ctx
                 .pause_with_lease(async { timeout(TAKEOVER_WAIT_MAX, released).await.unwrap_or(()) })
                 .await?;
         }

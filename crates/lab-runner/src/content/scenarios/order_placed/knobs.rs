@@ -2,7 +2,7 @@
 
 use model::spec::catalog::Setting;
 
-use crate::bench::{ALSO_POLLS_SETTING, REMOVES_SENT_KNOB};
+use crate::context::{ALSO_POLLS_SETTING, REMOVES_SENT_KNOB};
 use crate::content::scenarios::acting::OUTSIDER_KNOB;
 use crate::content::scenarios::{broker_outage, database_outage, knob};
 

@@ -2,7 +2,7 @@
 
 use model::spec::catalog::Setting;
 
-use crate::bench::{HANDED_ON_KNOB, QUEUE_KNOB, RECEIPT_KNOB, REQUEST_KNOB, SEQUENCE_KNOB};
+use crate::context::{HANDED_ON_KNOB, QUEUE_KNOB, RECEIPT_KNOB, REQUEST_KNOB, SEQUENCE_KNOB};
 use crate::content::scenarios::order_placed::outsider_knob;
 use crate::content::scenarios::{broker_outage, database_outage, knob, named, or_at_zero};
 
