@@ -29,11 +29,11 @@ pub struct Strategy {
     /// Its behaviour.
     pub play: Play,
     /// Its guarantees for each combination of parameters. Empty if they do not depend on parameters.
-    pub settings: &'static [Setting],
+    pub cases: &'static [GuaranteeCase],
 }
 
 /// A strategy's guarantees for given parameter values.
-pub struct Setting {
+pub struct GuaranteeCase {
     /// The parameters, in the format of [`GuaranteeDecl::witness`].
     pub knobs: &'static [&'static str],
     /// As [`About::trial`].
@@ -244,7 +244,7 @@ impl Strategy {
 
     /// Whether the spec chooses the parts of a purchase.
     pub(crate) fn is_put_together(&self) -> bool {
-        matches!(self.play, Play::Buy(_)) && !self.settings.is_empty()
+        matches!(self.play, Play::Buy(_)) && !self.cases.is_empty()
     }
 
     /// Whether it uses a relay with this spec.
@@ -269,14 +269,14 @@ impl Strategy {
     /// the parameters that have no effect under this strategy.
     pub fn card(&self, small: &Spec, large: &Spec, unused: Vec<String>) -> StrategyCard {
         let about = self.about;
-        let everywhere = [Setting { knobs: &[], trial: about.trial, promises: about.promises }];
-        let settings = if self.settings.is_empty() { &everywhere[..] } else { self.settings };
+        let everywhere = [GuaranteeCase { knobs: &[], trial: about.trial, promises: about.promises }];
+        let cases = if self.cases.is_empty() { &everywhere[..] } else { self.cases };
         let cells =
-            settings.iter().flat_map(|setting| setting.promises.iter().map(move |cell| (setting, cell)));
+            cases.iter().flat_map(|case| case.promises.iter().map(move |cell| (case, cell)));
         let engines =
-            cells.flat_map(|(setting, cell)| cell.engines.iter().map(move |on| (setting, cell, *on)));
+            cells.flat_map(|(case, cell)| cell.engines.iter().map(move |on| (case, cell, *on)));
         let promises =
-            engines.map(|(setting, cell, on)| self.promise(setting, cell, on, small, large)).collect();
+            engines.map(|(case, cell, on)| self.promise(case, cell, on, small, large)).collect();
         StrategyCard {
             name: about.name.into(),
             scenarios: vec![self.scenario.into()],
@@ -298,14 +298,14 @@ impl Strategy {
 
     fn promise(
         &self,
-        setting: &Setting,
+        case: &GuaranteeCase,
         cell: &GuaranteeDecl,
         engine: &str,
         small: &Spec,
         large: &Spec,
     ) -> Guarantee {
         let on = |spec: &Spec, changes: &[&str]| {
-            let mut spec = with(spec, &[setting.knobs, changes].concat());
+            let mut spec = with(spec, &[case.knobs, changes].concat());
             spec.strategy = self.about.name.into();
             spec.engine.store = engine.into();
             spec
@@ -314,13 +314,13 @@ impl Strategy {
         Guarantee {
             scenario: self.scenario.into(),
             invariant: cell.invariant.into(),
-            knobs: setting.knobs.iter().filter_map(|knob| parse_knob(knob)).collect(),
+            knobs: case.knobs.iter().filter_map(|knob| parse_knob(knob)).collect(),
             engine: engine.into(),
             value: cell.value,
             premises: cell.premises.into(),
             proof: String::new(),
             witness: (!cell.witness.is_empty()).then(|| on(small, &cell.shown())),
-            trial: is_protected.then(|| Spec { schedule: Schedule::Seeded, ..on(large, setting.trial) }),
+            trial: is_protected.then(|| Spec { schedule: Schedule::Seeded, ..on(large, case.trial) }),
         }
     }
 

@@ -31,7 +31,7 @@ macro_rules! registry {
             source: include_str!(concat!($folder, "/", stringify!($module), ".rs")),
             source_path: concat!("crates/lab-runner/src/strategies/", $folder, "/", stringify!($module), ".rs"),
             play: play!($kind $module),
-            settings: settings!($kind $module),
+            cases: cases!($kind $module),
         }),*),+];
     };
 }
@@ -102,10 +102,10 @@ macro_rules! play {
     };
 }
 
-macro_rules! settings {
+macro_rules! cases {
     (charge $module:ident) => {
         &[
-            Setting {
+            GuaranteeCase {
                 knobs: LEDGER_ROW,
                 trial: $module::ABOUT.trial,
                 promises: $module::ABOUT.promises,
@@ -114,13 +114,13 @@ macro_rules! settings {
         ]
     };
     (charge_windowed $module:ident) => {
-        settings!(charge $module)
+        cases!(charge $module)
     };
     (serve_as_chosen $module:ident) => {
-        $module::SETTINGS
+        $module::CASES
     };
     (buy_as_chosen $module:ident) => {
-        $module::SETTINGS
+        $module::CASES
     };
     ($kind:ident $module:ident) => {
         &[]

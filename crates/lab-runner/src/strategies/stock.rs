@@ -1,6 +1,6 @@
 //! Lists the strategies for a purchase.
 
-use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, Play, SQLITE, Setting, Strategy};
+use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, Play, SQLITE, GuaranteeCase, Strategy};
 
 registry! {
     "stock" in "stock", buy:

@@ -5,7 +5,7 @@
 //! Guarantee: a publish retry within the window causes no second charge.
 //! Limits: the window expires. It also does not cover redeliveries after a consumer crash or a lost ack.
 
-use super::{About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, Setting};
+use super::{About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, GuaranteeCase};
 use crate::context::{ActorContext, Delivery, Halt};
 
 /// The consumer crashes before the ack, so the broker redelivers.
@@ -49,7 +49,7 @@ pub const ABOUT: About = About {
 };
 
 /// The guarantees when a charge is a call to the provider.
-pub const AT_PROVIDER: Setting = Setting {
+pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     knobs: PROVIDER_CALL,
     trial: REPETITIONS,
     promises: &[

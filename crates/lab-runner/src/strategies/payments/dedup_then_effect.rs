@@ -5,7 +5,7 @@
 //! Limits: after a crash between the two statements, the ID is stored without a charge. The redelivery is
 //! then skipped as a duplicate.
 
-use super::{About, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, Setting, TROUBLE, TROUBLE_AT_PROVIDER};
+use super::{About, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, GuaranteeCase, TROUBLE, TROUBLE_AT_PROVIDER};
 use crate::context::{ActorContext, Delivery, Halt};
 
 /// The consumer stores the ID and crashes before the charge.
@@ -40,7 +40,7 @@ pub const ABOUT: About = About {
 };
 
 /// The guarantees when a charge is a call to the provider.
-pub const AT_PROVIDER: Setting = Setting {
+pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     knobs: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,
     promises: &[

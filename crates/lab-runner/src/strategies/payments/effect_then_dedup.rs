@@ -7,7 +7,7 @@
 //! copies of one message can also both pass the check.
 
 use super::{
-    About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, Setting, TROUBLE, TROUBLE_AT_PROVIDER,
+    About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, GuaranteeCase, TROUBLE, TROUBLE_AT_PROVIDER,
 };
 use crate::context::{ActorContext, Delivery, Halt};
 
@@ -58,7 +58,7 @@ pub const ABOUT: About = About {
 };
 
 /// The guarantees when a charge is a call to the provider.
-pub const AT_PROVIDER: Setting = Setting {
+pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     knobs: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,
     promises: &[

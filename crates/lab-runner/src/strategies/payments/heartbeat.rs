@@ -6,7 +6,7 @@
 //! Limits: it does not deduplicate. A paused process sends no heartbeats, and a crash, a lost ack or a lost
 //! response still causes a second charge.
 
-use super::{About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PAUSED, PROVIDER_CALL, Setting, senseless};
+use super::{About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PAUSED, PROVIDER_CALL, GuaranteeCase, senseless};
 use crate::context::{ActorContext, Delivery, Halt};
 
 const NOT_IN_LEDGER: &str = "a consumer sends heartbeats only while it waits for the provider";
@@ -29,7 +29,7 @@ pub const ABOUT: About = About {
 };
 
 /// The guarantees when a charge is a call to the provider.
-pub const AT_PROVIDER: Setting = Setting {
+pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     knobs: PROVIDER_CALL,
     trial: &[
         "consumers=2",

@@ -9,7 +9,7 @@
 
 use model::journal::event::{TRY_LATER, is_retryable};
 
-use super::{About, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, Setting, TROUBLE_AND_ERRORS, senseless};
+use super::{About, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, GuaranteeCase, TROUBLE_AND_ERRORS, senseless};
 use crate::context::{ActorContext, Delivery, Halt};
 
 const NOT_IN_LEDGER: &str =
@@ -34,7 +34,7 @@ pub const ABOUT: About = About {
 };
 
 /// The guarantees when a charge is a call to the provider.
-pub const AT_PROVIDER: Setting = Setting {
+pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     knobs: PROVIDER_CALL,
     trial: TROUBLE_AND_ERRORS,
     promises: &[

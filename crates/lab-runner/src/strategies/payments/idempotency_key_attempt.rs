@@ -6,7 +6,7 @@
 //! the caller or the attempt.
 
 use super::{
-    About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, Setting, TROUBLE_AT_PROVIDER, senseless,
+    About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, GuaranteeCase, TROUBLE_AT_PROVIDER, senseless,
 };
 use crate::context::{ActorContext, Delivery, Halt, attempt_of};
 
@@ -30,7 +30,7 @@ pub const ABOUT: About = About {
 };
 
 /// The guarantees when a charge is a call to the provider.
-pub const AT_PROVIDER: Setting = Setting {
+pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     knobs: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,
     promises: &[

@@ -5,7 +5,7 @@
 //! Limits: a correction has the same key and a different body. The provider rejects it with 422, and the
 //! difference is never charged. A key must identify one request, not a customer, an order or a payment.
 
-use super::{About, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, Setting, TROUBLE_AT_PROVIDER, senseless};
+use super::{About, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, GuaranteeCase, TROUBLE_AT_PROVIDER, senseless};
 use crate::context::{ActorContext, Delivery, Halt};
 
 const NOT_IN_LEDGER: &str =
@@ -28,7 +28,7 @@ pub const ABOUT: About = About {
 };
 
 /// The guarantees when a charge is a call to the provider.
-pub const AT_PROVIDER: Setting = Setting {
+pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     knobs: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,
     promises: &[

@@ -8,7 +8,7 @@
 
 use super::{
     ACKNOWLEDGED_FIRST, About, COMES_AGAIN, DIES_ACKNOWLEDGED, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL,
-    Setting, TROUBLE_AND_PAUSES, TROUBLE_AT_PROVIDER,
+    GuaranteeCase, TROUBLE_AND_PAUSES, TROUBLE_AT_PROVIDER,
 };
 use crate::context::{ActorContext, Delivery, Halt};
 
@@ -46,7 +46,7 @@ pub const ABOUT: About = About {
 };
 
 /// The guarantees when a charge is a call to the provider.
-pub const AT_PROVIDER: Setting = Setting {
+pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     knobs: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,
     promises: &[

@@ -8,7 +8,7 @@
 //! because its snapshot is stale.
 
 use super::{
-    About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, POSTGRES, PROVIDER_CALL, SQLITE, Setting, TROUBLE,
+    About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, POSTGRES, PROVIDER_CALL, SQLITE, GuaranteeCase, TROUBLE,
     TROUBLE_AT_PROVIDER,
 };
 use crate::context::{ActorContext, Delivery, Halt};
@@ -59,7 +59,7 @@ pub const ABOUT: About = About {
 };
 
 /// The guarantees when a charge is a call to the provider.
-pub const AT_PROVIDER: Setting = Setting {
+pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     knobs: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,
     promises: &[

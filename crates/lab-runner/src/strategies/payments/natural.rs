@@ -5,7 +5,7 @@
 //! Limits: order still matters. After a correction, a late or redelivered first message restores the old
 //! amount.
 
-use super::{About, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, Setting};
+use super::{About, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, GuaranteeCase};
 use crate::context::{ActorContext, Delivery, Halt};
 
 const NEWEST_LAST: &str = "no older amount, duplicate or late, is set after a newer one";
@@ -58,7 +58,7 @@ pub const ABOUT: About = About {
 };
 
 /// The guarantees when a charge is a call to the provider.
-pub const AT_PROVIDER: Setting = Setting {
+pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     knobs: PROVIDER_CALL,
     trial: NO_OTHER_WRITE_AT_PROVIDER,
     promises: &[

@@ -7,7 +7,7 @@
 
 use super::{
     ACKNOWLEDGED_FIRST, About, COMES_AGAIN, DIES_ACKNOWLEDGED, EVERY_STORE, GuaranteeDecl, OUTLASTS_TIMEOUT,
-    PAUSED, PAUSES_BEFORE_CHARGE, PROVIDER_CALL, SLOW_CALL, Setting, TROUBLE, TROUBLE_AT_PROVIDER,
+    PAUSED, PAUSES_BEFORE_CHARGE, PROVIDER_CALL, SLOW_CALL, GuaranteeCase, TROUBLE, TROUBLE_AT_PROVIDER,
 };
 use crate::context::{ActorContext, Delivery, Halt};
 
@@ -41,7 +41,7 @@ pub const ABOUT: About = About {
 };
 
 /// The guarantees when a charge is a call to the provider.
-pub const AT_PROVIDER: Setting = Setting {
+pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     knobs: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,
     promises: &[

@@ -10,7 +10,7 @@
 
 use super::{
     ACKNOWLEDGED_FIRST, About, COMES_AGAIN, DIES_ACKNOWLEDGED, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL,
-    Setting, TROUBLE, senseless,
+    GuaranteeCase, TROUBLE, senseless,
 };
 use crate::context::{ActorContext, Delivery, Halt};
 
@@ -41,7 +41,7 @@ pub const ABOUT: About = About {
 };
 
 /// The guarantees when a charge is a call to the provider.
-pub const AT_PROVIDER: Setting = Setting {
+pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     knobs: PROVIDER_CALL,
     trial: &[],
     promises: &[

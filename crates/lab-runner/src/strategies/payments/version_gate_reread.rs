@@ -6,7 +6,7 @@
 //! Limits: it does not detect duplicates. A redelivery reads the version that the first delivery left, finds
 //! it unchanged, and adds again. The expected version must come from the message.
 
-use super::{About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, Setting, TROUBLE, senseless};
+use super::{About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, GuaranteeCase, TROUBLE, senseless};
 use crate::context::{ActorContext, Delivery, Halt};
 
 const NOT_AT_PROVIDER: &str =
@@ -38,7 +38,7 @@ pub const ABOUT: About = About {
 };
 
 /// The guarantees when a charge is a call to the provider.
-pub const AT_PROVIDER: Setting = Setting {
+pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     knobs: PROVIDER_CALL,
     trial: &[],
     promises: &[

@@ -8,7 +8,7 @@
 
 use model::journal::event::{Outcome, Reason};
 
-use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, SQLITE, Setting};
+use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, SQLITE, GuaranteeCase};
 use crate::context::{ActorContext, Halt, Isolation, Own, Purchase, Writing, Written};
 
 /// Both buyers read before either writes. Any other steps run as they are reached.
@@ -49,7 +49,7 @@ pub const ABOUT: About = About {
 };
 
 /// The guarantees for each choice.
-pub const SETTINGS: &[Setting] = &[
+pub const CASES: &[GuaranteeCase] = &[
     about(&[], &[holds("no-wrong-refusal", "stock only decreases")]),
     // The write sets the computed value.
     about(
@@ -116,8 +116,8 @@ const UNNOTICED_IN_TRANSACTION: &[GuaranteeDecl] = &[
     GuaranteeDecl::refused(ANSWERED, SQLITE, REFUSED),
 ];
 
-const fn about(knobs: &'static [&'static str], promises: &'static [GuaranteeDecl]) -> Setting {
-    Setting { knobs, trial: &[], promises }
+const fn about(knobs: &'static [&'static str], promises: &'static [GuaranteeDecl]) -> GuaranteeCase {
+    GuaranteeCase { knobs, trial: &[], promises }
 }
 
 const fn holds(invariant: &'static str, premises: &'static str) -> GuaranteeDecl {
