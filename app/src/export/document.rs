@@ -84,7 +84,7 @@ fn page(
                     {diagrams(run, entries, &folded, story, catalog)}
                     <p class="quiet">{time}{is_cut.then(|| own::picture_cut(entries.len(), run.entries))}</p>
                 </section>
-                {story.map(|story| explanation(story, entries.len()))}
+                {story.map(|story| explanation_view(story, entries.len()))}
                 {verdict}
                 <h2>{words::ASKED}</h2>
                 <dl class="facts">{facts}</dl>
@@ -155,7 +155,7 @@ fn with_links(text: &str, listed: usize) -> AnyView {
 }
 
 /// Renders the explanation without its suggestions, which need a server.
-fn explanation(story: &Story, listed: usize) -> AnyView {
+fn explanation_view(story: &Story, listed: usize) -> AnyView {
     let why = story.why.iter().map(|sentence| view! { <li>{with_links(&sentence.text, listed)}</li> }).each();
     let promise = story.promise.iter().map(|pledge| {
         view! { <li><b>{pledge.title.clone()}</b>" "{pledge.text.clone()}</li> }

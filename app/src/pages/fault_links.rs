@@ -4,7 +4,7 @@ use leptos::prelude::*;
 use model::journal::choices;
 use model::journal::event::Entry;
 use model::search::what_if;
-use model::spec::knobs::RELAY_KILLED_MS;
+use model::spec::settings::RELAY_KILLED_MS;
 use model::spec::schedule::{Choice, Schedule};
 use model::spec::{FaultKind, InjectedFault, Spec};
 

@@ -4,7 +4,7 @@ use leptos::prelude::*;
 use model::journal::hand::{ActorState, ActorStatus, MoveAction, Offer};
 use model::journal::wire::RunSummary;
 use model::spec::catalog::{Catalog, Guarantee, GuaranteeValue, ScenarioCard};
-use model::spec::knobs;
+use model::spec::settings;
 use model::spec::{FaultKind, InjectedFault, LEASE_TABLE, Spec};
 use model::view::fold::MarkKind;
 
@@ -24,7 +24,7 @@ const BREACHES_MAX: usize = 2;
 /// The number of actors that can be chosen with a digit key.
 const DIGITS: usize = 9;
 /// The parameters for faults that the user can also cause manually, with in-flight messages or a crash.
-const BY_HAND: [&str; 5] = ["lost_acks", "doubled", "held_back", "lost_messages", knobs::CRASHES];
+const BY_HAND: [&str; 5] = ["lost_acks", "doubled", "held_back", "lost_messages", settings::CRASHES];
 
 /// The choice of the next actor, in a scheduled run that waits for it.
 #[component]
@@ -125,7 +125,7 @@ fn Panel(hand: ManualMode, on_anew: Option<Callback<Restart>>, shelf: CatalogHan
 /// run has the settings, or the others.
 fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String)> {
     let card = catalog.scenario(&spec.lab, &spec.scenario);
-    let knobs = card.map_or(&[][..], |card| &card.knobs);
+    let settings = card.map_or(&[][..], |card| &card.settings);
     // Where the order of delivery alone breaks the strategy, reordering messages does it with one consumer.
     let may_reorder = card.is_some_and(|card| {
         card.messages && card.classic.hardships.is_empty() && card.classic.strategy == spec.strategy
@@ -138,14 +138,14 @@ fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String
             |spec: &Spec| spec.hardships.iter().any(|hardship| hardship.kind == FaultKind::Poison);
         gives_up
             && (is_poisoned(spec) || !witness.is_some_and(is_poisoned))
-            && knobs.iter().all(|knob| {
+            && settings.iter().all(|setting| {
                 let (needed, set) =
-                    (witness.map_or(knob.default, |witness| witness.knob(&knob.name)), spec.knob(&knob.name));
-                let is_alone = set == 1 && needed > 1 && !(may_reorder && knob.name == "consumers");
+                    (witness.map_or(setting.default, |witness| witness.setting(&setting.name)), spec.setting(&setting.name));
+                let is_alone = set == 1 && needed > 1 && !(may_reorder && setting.name == "consumers");
                 !is_alone
-                    && (needed == knob.default
-                        || set != knob.default
-                        || BY_HAND.contains(&knob.name.as_str()))
+                    && (needed == setting.default
+                        || set != setting.default
+                        || BY_HAND.contains(&setting.name.as_str()))
             })
     };
     let promises = catalog.strategy(&spec.scenario, &spec.strategy).map_or(&[][..], |card| &card.promises);
@@ -173,7 +173,7 @@ fn leases_never_expire(spec: &Spec, catalog: &Catalog) -> bool {
     let silences = |hardship: &InjectedFault| {
         matches!(hardship.kind, FaultKind::Pause | FaultKind::Crash | FaultKind::CutNode)
     };
-    has_lock_service(spec, catalog) && spec.knob(knobs::PAUSES) == 0 && !spec.hardships.iter().any(silences)
+    has_lock_service(spec, catalog) && spec.setting(settings::PAUSES) == 0 && !spec.hardships.iter().any(silences)
 }
 
 fn has_lock_service(spec: &Spec, catalog: &Catalog) -> bool {

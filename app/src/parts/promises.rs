@@ -28,7 +28,7 @@ pub fn Promises(
     // One group for each combination of parameters that the guarantees depend on, in catalog order.
     let mut groups: Vec<Vec<Guarantee>> = Vec::new();
     for promise in promises {
-        match groups.iter_mut().find(|group| group[0].knobs == promise.knobs) {
+        match groups.iter_mut().find(|group| group[0].settings == promise.settings) {
             Some(group) => group.push(promise),
             None => groups.push(vec![promise]),
         }
@@ -98,23 +98,23 @@ fn merged(promises: Vec<Guarantee>) -> Vec<Vec<Guarantee>> {
 fn title(promise: &Guarantee, scenario: &str, shelf: CatalogHandle) -> Option<String> {
     shelf.with_value(|catalog| {
         let card = catalog.scenarios.iter().find(|card| card.name == scenario)?;
-        let knobs = card.knobs.iter().filter_map(|knob| {
-            let value = *promise.knobs.get(&knob.name)?;
-            let word = knob.word(value).map_or_else(|| value.to_string(), |word| word.title.clone());
-            Some(format!("{}: {word}", knob.label))
+        let settings = card.settings.iter().filter_map(|setting| {
+            let value = *promise.settings.get(&setting.name)?;
+            let word = setting.word(value).map_or_else(|| value.to_string(), |word| word.title.clone());
+            Some(format!("{}: {word}", setting.label))
         });
-        let title = knobs.collect::<Vec<_>>().join(", ");
+        let title = settings.collect::<Vec<_>>().join(", ");
         (!title.is_empty()).then_some(title)
     })
 }
 
 /// One row for a guarantee that is the same on several databases.
 fn row(merged: Vec<Guarantee>, shelf: CatalogHandle, starting: RunStarter) -> AnyView {
-    let Guarantee { invariant, value, premises, knobs, .. } = merged[0].clone();
+    let Guarantee { invariant, value, premises, settings, .. } = merged[0].clone();
     let title = shelf.with_value(|catalog| {
         catalog.invariant(&invariant).map_or_else(|| invariant.clone(), |card| card.title.clone())
     });
-    let words = if knobs.is_empty() { words::promise(value) } else { words::promise_with_knobs(value) };
+    let words = if settings.is_empty() { words::promise(value) } else { words::promise_with_settings(value) };
     let (icon, class) = match value {
         GuaranteeValue::Holds => (Icon::Tick, "promise-value is-good"),
         GuaranteeValue::Breaks => (Icon::Cross, "promise-value is-bad"),

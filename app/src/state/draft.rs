@@ -176,10 +176,10 @@ impl Draft {
             "pace" => Pace::default().name().into(),
             "seed" => SEED_DEFAULT.to_string(),
             // A kind of fault has no default, unless a parameter has the same name.
-            knob => {
+            setting => {
                 let card = catalog.scenario(&self.lab, &self.get("scenario", catalog));
-                let knob = card.and_then(|card| card.knobs.iter().find(|other| other.name == knob));
-                knob.map(|knob| knob.written(knob.default)).unwrap_or_default()
+                let setting = card.and_then(|card| card.settings.iter().find(|other| other.name == setting));
+                setting.map(|setting| setting.written(setting.default)).unwrap_or_default()
             }
         }
     }

@@ -51,10 +51,10 @@ impl Form {
     fn fit_settings_to_strategy(&self) {
         let Ok(spec) = self.spec.get_untracked() else { return };
         let way_out = self.shelf.with_value(|catalog| {
-            catalog.way_out(&spec).map(|(knob, value)| (knob.name.clone(), knob.written(value)))
+            catalog.way_out(&spec).map(|(setting, value)| (setting.name.clone(), setting.written(value)))
         });
-        if let Some((knob, value)) = way_out {
-            self.draft.update(|draft| draft.set(&knob, &value));
+        if let Some((setting, value)) = way_out {
+            self.draft.update(|draft| draft.set(&setting, &value));
         }
     }
 
@@ -106,14 +106,14 @@ impl Form {
     }
 
     /// The scenario's parameters that affect the chosen strategy (tracked).
-    pub fn knobs(&self) -> Vec<Setting> {
+    pub fn settings(&self) -> Vec<Setting> {
         let (scenario, strategy) = (self.value("scenario"), self.value("strategy"));
         self.shelf.with_value(|catalog| {
             let unused = catalog.strategy(&scenario, &strategy).map_or(&[][..], |card| &card.unused);
             let card = catalog.scenarios.iter().find(|card| card.name == scenario);
-            let mut knobs = card.map(|card| card.knobs.clone()).unwrap_or_default();
-            knobs.retain(|knob| !unused.contains(&knob.name));
-            knobs
+            let mut settings = card.map(|card| card.settings.clone()).unwrap_or_default();
+            settings.retain(|setting| !unused.contains(&setting.name));
+            settings
         })
     }
 
@@ -126,7 +126,7 @@ impl Form {
             "choices" => self.draft.with(Draft::lists_choices),
             kind if InjectedFault::KINDS.contains(&kind) && self.may_meet(kind) => true,
             "retry.policy" | "retry.attempts_max" | "retry.base_ms" => self.retries(),
-            knob => self.knobs().iter().any(|other| other.name == knob),
+            setting => self.settings().iter().any(|other| other.name == setting),
         }
     }
 

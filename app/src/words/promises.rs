@@ -29,7 +29,7 @@ pub fn promise(value: GuaranteeValue) -> &'static str {
 }
 
 /// The label of a guarantee that depends on parameters.
-pub fn promise_with_knobs(value: GuaranteeValue) -> &'static str {
+pub fn promise_with_settings(value: GuaranteeValue) -> &'static str {
     match value {
         GuaranteeValue::NotOnThisEngine => "does not apply",
         other => promise(other),

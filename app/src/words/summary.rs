@@ -13,14 +13,14 @@ use super::units::count;
 use super::{BROKER, DATABASE, LOCK_SERVICE, ORDER, PACE, RETRIES, SCENARIO, SEED, STRATEGY};
 
 /// The number of parameters that describe the size of a run.
-const SIZE_KNOBS: usize = 4;
+const SIZE_SETTINGS: usize = 4;
 
 /// The lines of [`spec`] that give the size of the run.
 pub fn size(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
-    let knobs = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.knobs);
-    let counts = |knob: &&Setting| spec.knob(&knob.name) > 0 && !knob.unit.is_empty();
+    let settings = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.settings);
+    let counts = |setting: &&Setting| spec.setting(&setting.name) > 0 && !setting.unit.is_empty();
     let size: Vec<&str> =
-        knobs.iter().filter(counts).take(SIZE_KNOBS).map(|knob| knob.label.as_str()).collect();
+        settings.iter().filter(counts).take(SIZE_SETTINGS).map(|setting| setting.label.as_str()).collect();
     let mut lines = self::spec(spec, catalog);
     lines.retain(|(label, _)| size.contains(&label.as_str()));
     lines
@@ -28,14 +28,14 @@ pub fn size(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
 
 /// The lines of [`spec`] that are needed to predict the run: the database, the size and all non-default settings.
 pub fn facts(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
-    let knobs = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.knobs);
+    let settings = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.settings);
     let mut plain = Spec { hardships: Vec::new(), ..spec.clone() };
-    for knob in knobs {
-        plain.workload.insert(knob.name.clone(), knob.default);
+    for setting in settings {
+        plain.workload.insert(setting.name.clone(), setting.default);
     }
     let (plain, size) = (self::spec(&plain, catalog), size(spec, catalog));
     // A scenario's only parameter is always listed.
-    let is_all = |label: &str| matches!(knobs, [only] if only.label == label);
+    let is_all = |label: &str| matches!(settings, [only] if only.label == label);
     let mut facts = self::spec(spec, catalog);
     facts
         .retain(|line| line.0 == DATABASE || is_all(&line.0) || size.contains(line) || !plain.contains(line));
@@ -63,13 +63,13 @@ pub fn spec(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
         lines.push((LOCK_SERVICE.to_owned(), title));
     }
     let changes_something =
-        |knob: &&Setting| strategy.is_none_or(|strategy| !strategy.unused.contains(&knob.name));
-    for knob in card.map_or(&[][..], |card| &card.knobs).iter().filter(changes_something) {
-        let value = spec.knob(&knob.name);
-        let is_switch = knob.words.is_empty() && knob.max == 1;
+        |setting: &&Setting| strategy.is_none_or(|strategy| !strategy.unused.contains(&setting.name));
+    for setting in card.map_or(&[][..], |card| &card.settings).iter().filter(changes_something) {
+        let value = spec.setting(&setting.name);
+        let is_switch = setting.words.is_empty() && setting.max == 1;
         let words =
-            if is_switch { Some(yes_or_no(value)) } else { knob.word(value).map(|word| word.title.clone()) };
-        lines.push((knob.label.clone(), words.unwrap_or_else(|| amount(value, &knob.unit))));
+            if is_switch { Some(yes_or_no(value)) } else { setting.word(value).map(|word| word.title.clone()) };
+        lines.push((setting.label.clone(), words.unwrap_or_else(|| amount(value, &setting.unit))));
     }
     if strategy.is_some_and(|card| card.retries) {
         let attempts = count(spec.retry.attempts_max, "attempt", "attempts");
@@ -208,7 +208,7 @@ fn unjudged(verdict: &Verdict, spec: &Spec) -> Option<String> {
         [metrics.done, metrics.replayed, metrics.sold_out].into_iter().fold(failed, u64::saturating_add);
     let bound = if outcomes < all { "at least " } else { "" };
     let (one, many, fate) = match spec.scenario.as_str() {
-        "stock" if all == spec.knob("buyers") => ("buyer", "buyers", "gave up"),
+        "stock" if all == spec.setting("buyers") => ("buyer", "buyers", "gave up"),
         "stock" => ("purchase", "purchases", "failed"),
         "transfer" => ("transfer", "transfers", "failed"),
         "checkout" => ("order", "orders", "failed"),

@@ -78,7 +78,7 @@ fn time(journal: &[Entry]) -> f64 {
 
 /// Returns the spec of a run with about this many entries, which is more than a user may ask for.
 fn spec(lab: &Lab, scenario: &str, entries: u64) -> Result<Spec, Failure> {
-    let (asked, knob, entries_each) = match scenario {
+    let (asked, setting, entries_each) = match scenario {
         // A purchase has three entries: its start, its write and its outcome.
         "stock" => {
             let workload = json!({ "buyers": 16, "products": 100, "quantity": 1_000_000, "think_ms": 0 });
@@ -95,6 +95,6 @@ fn spec(lab: &Lab, scenario: &str, entries: u64) -> Result<Spec, Failure> {
     asked["schedule"] = json!({ "kind": "live" });
     asked["pace"] = json!("instant");
     let mut spec = Spec::read(&asked, &lab.catalog())?;
-    spec.workload.insert(knob.into(), (entries / entries_each).max(1));
+    spec.workload.insert(setting.into(), (entries / entries_each).max(1));
     Ok(spec)
 }

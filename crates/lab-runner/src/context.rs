@@ -61,7 +61,7 @@ use crate::backends::store::Session;
 use crate::schedule::live::Work;
 use crate::schedule::turn::Turn;
 
-pub(crate) use batch::{ACKNOWLEDGED_KNOB, TOGETHER_KNOB};
+pub(crate) use batch::{ACKNOWLEDGED_SETTING, TOGETHER_SETTING};
 pub(crate) use buffer::BUFFER_TABLE;
 pub use buffer::Buffered;
 pub use causal_order::wait_for_send_entry;
@@ -77,18 +77,18 @@ pub(crate) use calls::attempt_of;
 pub use causal_order::CausalOrder;
 pub use commands::{Command, Replies};
 pub use setup::ActorSetup;
-pub(crate) use custom_purchase::{NO_ROW_KNOB, READING_KNOB, TRANSACTION_KNOB, WRITING_KNOB};
+pub(crate) use custom_purchase::{NO_ROW_SETTING, READING_SETTING, TRANSACTION_SETTING, WRITING_SETTING};
 pub(crate) use custom_purchase::{Own, Writing};
 pub use deduplication::INBOX_TABLE;
-pub(crate) use deduplication::{ONE_SNAPSHOT_KNOB, RETENTION_KNOB, kept_us};
+pub(crate) use deduplication::{ONE_SNAPSHOT_SETTING, RETENTION_SETTING, kept_us};
 pub use halt::Halt;
 pub use leases::Lease;
-pub use leases::{LEASE_KNOB, LEASE_TABLE};
-pub(crate) use messages::{Precheck, SECOND_HOP_KNOB, STAMP};
+pub use leases::{LEASE_SETTING, LEASE_TABLE};
+pub(crate) use messages::{Precheck, SECOND_HOP_SETTING, STAMP};
 pub(crate) use notifications::ALSO_POLLS_SETTING;
 pub use outbox::OUTBOX_TABLE;
 pub use outbox::Sent;
-pub(crate) use outbox::{MARK_TOGETHER_KNOB, OUTBOX_WITH_XID_TABLE, REMOVES_SENT_KNOB};
+pub(crate) use outbox::{MARK_TOGETHER_SETTING, OUTBOX_WITH_XID_TABLE, REMOVES_SENT_SETTING};
 pub use outbox::{event_of, is_parked, is_readable, order_of, place_of};
 pub use records::{PROGRESS_TABLE, fields, integer};
 pub(crate) use requests::REQUESTS_TABLE;
@@ -96,11 +96,11 @@ pub(crate) use requests::Reply;
 pub use requests::{CustomerRequest, Requests};
 pub use source::Source;
 pub use source_lines::ActorContext;
-pub(crate) use stages::{HANDED_ON_KNOB, QUEUE_KNOB, RECEIPT_KNOB, REQUEST_KNOB, SEQUENCE_KNOB};
+pub(crate) use stages::{HANDED_ON_SETTING, QUEUE_SETTING, RECEIPT_SETTING, REQUEST_SETTING, SEQUENCE_SETTING};
 pub(crate) use stages::{HandsOn, Recognises};
 pub use standing::StandingSettings;
 pub use transactions::Written;
-pub(crate) use transactions::{LOCK_TIMEOUT_KNOB, OPENED_KNOB};
+pub(crate) use transactions::{LOCK_TIMEOUT_SETTING, OPENED_SETTING};
 
 /// One purchase of some units of one product.
 #[derive(Debug, Clone, PartialEq, Eq)]

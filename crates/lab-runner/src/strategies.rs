@@ -14,7 +14,7 @@ use model::spec::{InjectedFault, Spec};
 
 pub use about::{About, GuaranteeDecl};
 
-use crate::context::{ActorContext, Command, Delivery, HANDED_ON_KNOB, Halt, HandsOn, Purchase, QUEUE_KNOB, Transfer};
+use crate::context::{ActorContext, Command, Delivery, HANDED_ON_SETTING, Halt, HandsOn, Purchase, QUEUE_SETTING, Transfer};
 
 /// A strategy's registry entry.
 pub struct Strategy {
@@ -35,7 +35,7 @@ pub struct Strategy {
 /// A strategy's guarantees for given parameter values.
 pub struct GuaranteeCase {
     /// The parameters, in the format of [`GuaranteeDecl::witness`].
-    pub knobs: &'static [&'static str],
+    pub settings: &'static [&'static str],
     /// As [`About::trial`].
     pub trial: &'static [&'static str],
     /// As [`About::promises`].
@@ -249,12 +249,12 @@ impl Strategy {
 
     /// Whether it uses a relay with this spec.
     pub(crate) fn leaves_to_relay(&self, spec: &Spec) -> bool {
-        self.has_relay() && (!self.is_chosen() || spec.knob(HANDED_ON_KNOB) == HandsOn::Outbox as u64)
+        self.has_relay() && (!self.is_chosen() || spec.setting(HANDED_ON_SETTING) == HandsOn::Outbox as u64)
     }
 
     /// Whether messages are partitioned by key with this spec.
     pub(crate) fn is_partitioned(&self, spec: &Spec) -> bool {
-        self.about.by_key && (!self.is_chosen() || spec.knob(QUEUE_KNOB) > 0)
+        self.about.by_key && (!self.is_chosen() || spec.setting(QUEUE_SETTING) > 0)
     }
 
     /// Returns the database resource that a relay needs besides its connection.
@@ -269,7 +269,7 @@ impl Strategy {
     /// the parameters that have no effect under this strategy.
     pub fn card(&self, small: &Spec, large: &Spec, unused: Vec<String>) -> StrategyCard {
         let about = self.about;
-        let everywhere = [GuaranteeCase { knobs: &[], trial: about.trial, promises: about.promises }];
+        let everywhere = [GuaranteeCase { settings: &[], trial: about.trial, promises: about.promises }];
         let cases = if self.cases.is_empty() { &everywhere[..] } else { self.cases };
         let cells =
             cases.iter().flat_map(|case| case.promises.iter().map(move |cell| (case, cell)));
@@ -305,7 +305,7 @@ impl Strategy {
         large: &Spec,
     ) -> Guarantee {
         let on = |spec: &Spec, changes: &[&str]| {
-            let mut spec = with(spec, &[case.knobs, changes].concat());
+            let mut spec = with(spec, &[case.settings, changes].concat());
             spec.strategy = self.about.name.into();
             spec.engine.store = engine.into();
             spec
@@ -314,7 +314,7 @@ impl Strategy {
         Guarantee {
             scenario: self.scenario.into(),
             invariant: cell.invariant.into(),
-            knobs: case.knobs.iter().filter_map(|knob| parse_knob(knob)).collect(),
+            settings: case.settings.iter().filter_map(|setting| parse_setting(setting)).collect(),
             engine: engine.into(),
             value: cell.value,
             premises: cell.premises.into(),
@@ -356,11 +356,11 @@ pub(crate) fn with(spec: &Spec, changes: &[&str]) -> Spec {
             store.clone_into(&mut spec.engine.store);
         } else if let Some(locks) = word.strip_prefix(LOCKS) {
             locks.clone_into(&mut spec.engine.locks);
-        } else if let Some((knob, value)) = parse_knob(word) {
-            if knob == ATTEMPTS_MAX {
+        } else if let Some((setting, value)) = parse_setting(word) {
+            if setting == ATTEMPTS_MAX {
                 spec.retry.attempts_max = value;
             } else {
-                spec.workload.insert(knob, value);
+                spec.workload.insert(setting, value);
             }
         } else {
             choices.extend(word.parse::<Choice>());
@@ -371,7 +371,7 @@ pub(crate) fn with(spec: &Spec, changes: &[&str]) -> Spec {
 }
 
 /// Parses a parameter written as `name=value`.
-fn parse_knob(word: &str) -> Option<(String, u64)> {
-    let (knob, value) = word.split_once('=')?;
-    Some((knob.to_owned(), value.parse().unwrap_or_default()))
+fn parse_setting(word: &str) -> Option<(String, u64)> {
+    let (setting, value) = word.split_once('=')?;
+    Some((setting.to_owned(), value.parse().unwrap_or_default()))
 }

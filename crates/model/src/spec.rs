@@ -4,7 +4,7 @@ pub mod catalog;
 pub mod counters;
 pub mod dice;
 mod injected_faults;
-pub mod knobs;
+pub mod settings;
 pub mod names;
 mod parse;
 pub(crate) mod partitions;
@@ -181,13 +181,13 @@ impl Spec {
     }
 
     /// A workload value; 0 for a parameter that the scenario does not have.
-    pub fn knob(&self, name: &str) -> u64 {
+    pub fn setting(&self, name: &str) -> u64 {
         self.workload.get(name).copied().unwrap_or_default()
     }
 
     /// The broker's ack timeout, in microseconds of run time.
     pub fn ack_timeout_us(&self) -> u64 {
-        let ms = self.workload.get(knobs::ACK_TIMEOUT_MS).copied().unwrap_or(knobs::ACK_TIMEOUT_MS_DEFAULT);
+        let ms = self.workload.get(settings::ACK_TIMEOUT_MS).copied().unwrap_or(settings::ACK_TIMEOUT_MS_DEFAULT);
         ms.saturating_mul(1_000 * self.stretch())
     }
 

@@ -213,7 +213,7 @@ impl Shop {
         let unavailable = |sentence: &str| Err(ShopError::Unavailable(sentence.to_owned()));
         match timeout(RESPONSE_WAIT_MAX, placing).await {
             Ok(Ok(Some(response))) => response,
-            Ok(_) => unavailable("The system was reset or stopped during this order."),
+            Ok(_) => unavailable("The shop was reset or stopped during this order."),
             Err(_) => {
                 unavailable("The order has no response yet and may still be placed; retry with the same key.")
             }
@@ -401,7 +401,7 @@ impl Shop {
 
     /// Stops the shop and drops its tables.
     pub async fn stop(&self) {
-        self.stop_because("The system was deleted.").await;
+        self.stop_because("The shop was deleted.").await;
     }
 
     pub(crate) async fn stop_because(&self, reason: &str) {
@@ -583,7 +583,7 @@ impl Shop {
             if self.unwatched_for() >= Some(unwatched_max) {
                 let minutes = unwatched_max.as_secs() / 60;
                 return self
-                    .stop_because(&format!("The system had no watcher and no request for {minutes} minutes."))
+                    .stop_because(&format!("The shop had no watcher and no request for {minutes} minutes."))
                     .await;
             }
             tokio::time::sleep_until(began + EAGER_SAMPLE_EVERY).await;

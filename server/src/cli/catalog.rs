@@ -43,7 +43,7 @@ fn list(catalog: &Catalog) -> String {
 
 fn scenario(catalog: &Catalog, card: &ScenarioCard) -> String {
     let mut text = format!("  scenario {}: {}\n", card.name, card.title);
-    for setting in &card.knobs {
+    for setting in &card.settings {
         text += &format!("    setting {}: {}. {}\n", setting.name, values(setting), setting.help);
     }
     for (kind, at) in card.strikes.iter() {

@@ -166,11 +166,11 @@ async fn judge(
     progress::show(&headless.lab, strategy, Some(seeds), judge_all).await?;
     for cell in &proved {
         let word = if cell.proved { "proved" } else { "CONTRADICTED" };
-        let Proof { invariant, engine, value, knobs, .. } = cell;
-        let knobs: String = knobs.iter().map(|(knob, value)| format!("  {knob}={value}")).collect();
+        let Proof { invariant, engine, value, settings, .. } = cell;
+        let settings: String = settings.iter().map(|(setting, value)| format!("  {setting}={value}")).collect();
         let through = if spec.engine.broker == NATS { " through NATS" } else { "" };
         say(&format!(
-            "  {word:<12}  {strategy}/{invariant}/{engine}{knobs}  {value:?}  {} runs{through}\n",
+            "  {word:<12}  {strategy}/{invariant}/{engine}{settings}  {value:?}  {} runs{through}\n",
             cell.seeds
         ));
     }
@@ -191,7 +191,7 @@ async fn try_interleavings(
         let is_selected = |proof: &&mut Proof| {
             (&proof.scenario, &proof.engine) == (&scenario.name, engine)
                 && proof.value == GuaranteeValue::Holds
-                && proof.knobs.is_empty()
+                && proof.settings.is_empty()
         };
         let mut selected: Vec<&mut Proof> = proved.iter_mut().filter(is_selected).collect();
         let Some(spec) = explore::smallest(scenario, card, engine).filter(|_| !selected.is_empty()) else {
@@ -241,12 +241,12 @@ fn is_selected_by(name: &str, patterns: &[String]) -> bool {
 
 /// The result of a cell before its first run.
 fn unproved(strategy: &str, cell: &Guarantee) -> Proof {
-    let Guarantee { scenario, invariant, knobs, engine, value, premises, witness, .. } = cell.clone();
+    let Guarantee { scenario, invariant, settings, engine, value, premises, witness, .. } = cell.clone();
     Proof {
         scenario,
         strategy: strategy.to_owned(),
         invariant,
-        knobs,
+        settings,
         engine,
         value,
         premises,

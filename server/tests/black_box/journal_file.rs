@@ -92,8 +92,8 @@ fn journal_with_fewer_settings_replays() {
     let whole = std::fs::read_to_string(&journal).unwrap();
     let (header, rest) = whole.split_once('\n').unwrap();
     let mut header: serde_json::Value = serde_json::from_str(header).unwrap();
-    let knobs = header["event"]["spec"]["workload"].as_object_mut().unwrap();
-    assert_eq!(knobs.remove("purchases"), Some(1.into()), "it was at its default");
+    let settings = header["event"]["spec"]["workload"].as_object_mut().unwrap();
+    assert_eq!(settings.remove("purchases"), Some(1.into()), "it was at its default");
     let older = folder.file("older.jsonl", &format!("{header}\n{rest}"));
     check(&["replay", show(&older)], 0, &["exact\n"]);
 }

@@ -29,7 +29,7 @@ async fn run_ends_with_a_verdict() {
     assert_eq!(answer.status, 201, "{answer:?}");
     let begun: RunSummary = answer.json();
     assert_eq!(answer.header("location"), format!("/api/v1/runs/{}", begun.id));
-    assert_eq!(begun.spec.knob("buyers"), 8);
+    assert_eq!(begun.spec.setting("buyers"), 8);
     let ended = server.finished(&begun.id).await;
     assert_eq!(ended.state, RunState::Finished, "{ended:?}");
     let verdict = ended.verdict.expect("a finished run has a verdict");

@@ -77,7 +77,7 @@ fn StrategyField(game: Game, chosen: RwSignal<Spec>) -> impl IntoView {
 
 #[component]
 fn StageField(stage: Setting, chosen: RwSignal<Spec>) -> impl IntoView {
-    let given = stage.written(chosen.with_untracked(|spec| spec.knob(&stage.name)));
+    let given = stage.written(chosen.with_untracked(|spec| spec.setting(&stage.name)));
     let mut choices = Vec::from_iter(&stage.words);
     choices.sort_by(|one, other| one.title.cmp(&other.title));
     let options =
@@ -121,8 +121,8 @@ fn with_strategy(given: &Spec, card: &StrategyCard, catalog: &Catalog) -> Option
 /// The settings on which the strategy's guarantees depend.
 fn stages(spec: &Spec, catalog: &Catalog) -> Vec<Setting> {
     let guarantees = catalog.strategy(&spec.scenario, &spec.strategy).map_or(&[][..], |card| &card.promises);
-    let settings = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.knobs);
+    let settings = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.settings);
     let is_stage =
-        |setting: &&Setting| guarantees.iter().any(|guarantee| guarantee.knobs.contains_key(&setting.name));
+        |setting: &&Setting| guarantees.iter().any(|guarantee| guarantee.settings.contains_key(&setting.name));
     settings.iter().filter(is_stage).cloned().collect()
 }

@@ -59,7 +59,7 @@ pub fn SweepPanel(
         let scenario = board.form.value("scenario");
         shelf.with_value(|catalog| {
             let card = catalog.scenarios.iter().find(|card| card.name == scenario)?;
-            sweep::knob(card).map(|knob| knob.label.clone())
+            sweep::setting(card).map(|setting| setting.label.clone())
         })
     });
     let measure = move || {

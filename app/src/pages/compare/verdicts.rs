@@ -98,7 +98,7 @@ fn relies_on_sqlite(spec: &Spec, catalog: &Catalog) -> bool {
         && card.promises.iter().any(|guarantee| {
             guarantee.value == GuaranteeValue::Breaks
                 && guarantee.scenario == spec.scenario
-                && guarantee.knobs.iter().all(|(name, value)| spec.knob(name) == *value)
+                && guarantee.settings.iter().all(|(name, value)| spec.setting(name) == *value)
         })
 }
 

@@ -206,12 +206,12 @@ fn recipe_passages(recipe: &Recipe) -> Vec<String> {
 fn settings(catalog: &Catalog) -> Vec<Document> {
     let mut settings: Vec<Document> = Vec::new();
     for scenario in &catalog.scenarios {
-        for knob in &scenario.knobs {
-            if !settings.iter().any(|known| known.title == knob.label && known.names[0] == knob.name) {
-                let values: Vec<&str> = knob.words.iter().map(|word| word.title.as_str()).collect();
+        for setting in &scenario.settings {
+            if !settings.iter().any(|known| known.title == setting.label && known.names[0] == setting.name) {
+                let values: Vec<&str> = setting.words.iter().map(|word| word.title.as_str()).collect();
                 let address = lab_address(scenario, &[("detail", "all")]);
-                let setting = document(&words::setting_in(&scenario.title), &knob.label, &knob.help, address);
-                settings.push(Document { names: vec![knob.name.clone()], body: values.join(" "), ..setting });
+                let found = document(&words::setting_in(&scenario.title), &setting.label, &setting.help, address);
+                settings.push(Document { names: vec![setting.name.clone()], body: values.join(" "), ..found });
             }
         }
     }

@@ -60,11 +60,11 @@ fn try_all(search: Search, workbench: Workbench, tried_with: RwSignal<String>) {
     spec.hardships.clear();
     tried_with.set(words::tried_with(&workbench.form.shelf.with_value(|catalog| {
         // Do not report the form's value for a parameter that the designs set themselves.
-        let knobs = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.knobs);
-        for knob in
-            knobs.iter().filter(|knob| designs.iter().any(|design| design.knobs.contains_key(&knob.name)))
+        let settings = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.settings);
+        for setting in
+            settings.iter().filter(|setting| designs.iter().any(|design| design.settings.contains_key(&setting.name)))
         {
-            spec.workload.insert(knob.name.clone(), knob.default);
+            spec.workload.insert(setting.name.clone(), setting.default);
         }
         settings(&spec, catalog)
     })));
@@ -100,7 +100,7 @@ fn designs(spec: &Spec, catalog: &Catalog) -> Vec<Design> {
         return card.designs.clone();
     }
     let own = catalog.strategy(&spec.scenario, &spec.strategy);
-    own.map(|card| Design { title: card.title.clone(), strategy: card.name.clone(), knobs: BTreeMap::new() })
+    own.map(|card| Design { title: card.title.clone(), strategy: card.name.clone(), settings: BTreeMap::new() })
         .into_iter()
         .collect()
 }

@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 
-use super::number::KnobField;
+use super::number::SettingField;
 use crate::platform::reactive::{Each, Piece, flag, piece, press, text};
 use crate::state::address;
 use crate::state::form::Form;
@@ -46,23 +46,23 @@ impl Group {
 
     /// Whether the form has a field in this group (tracked).
     pub fn is_used(self, form: Form) -> bool {
-        form.knobs().iter().any(|knob| Self::of(&knob.name) == self)
+        form.settings().iter().any(|setting| Self::of(&setting.name) == self)
     }
 
     /// Whether the page's URL sets one of the group's parameters.
     pub fn is_in_address(self, form: Form) -> bool {
-        let knobs = untrack(|| form.knobs());
-        knobs.iter().any(|knob| Self::of(&knob.name) == self && address::initial_value(&knob.name).is_some())
+        let settings = untrack(|| form.settings());
+        settings.iter().any(|setting| Self::of(&setting.name) == self && address::initial_value(&setting.name).is_some())
     }
 
     /// Renders the group's fields.
     pub fn fields(self, form: Form) -> Piece {
-        let knobs = Memo::new(move |_| {
-            let mut knobs = form.knobs();
-            knobs.retain(|knob| Self::of(&knob.name) == self);
-            knobs
+        let settings = Memo::new(move |_| {
+            let mut settings = form.settings();
+            settings.retain(|setting| Self::of(&setting.name) == self);
+            settings
         });
-        piece(move || knobs.get().into_iter().map(|knob| view! { <KnobField form knob /> }).each())
+        piece(move || settings.get().into_iter().map(|setting| view! { <SettingField form setting /> }).each())
     }
 }
 

@@ -11,13 +11,13 @@ use crate::words::controls as words;
 
 /// The field for one parameter of the scenario.
 #[component]
-pub fn KnobField(
+pub fn SettingField(
     /// The form.
     form: Form,
     /// The parameter.
-    knob: Setting,
+    setting: Setting,
 ) -> impl IntoView {
-    let Setting { name, label, help, unit, min, max, words, .. } = knob;
+    let Setting { name, label, help, unit, min, max, words, .. } = setting;
     let testid = format!("knob-{name}");
     if words.is_empty() && max == 1 {
         let picks = [("0", self::words::NO), ("1", self::words::YES)]

@@ -161,7 +161,7 @@ fn is_minor(run: &Run<'_>, entry: &Entry) -> bool {
         },
         Event::Pruned(pruned) => pruned.rows.is_empty(),
         // An ack matters if the work is still to come.
-        Event::Acked { .. } => run.header.spec.knob("acknowledged") == 0,
+        Event::Acked { .. } => run.header.spec.setting("acknowledged") == 0,
         Event::Claimed { .. } | Event::NothingThere | Event::Restarted => true,
         // The shop has many stages, so a message's arrow leads directly to its effect.
         Event::Delivered { .. } | Event::Looked { .. } => run.header.spec.scenario == "shop",

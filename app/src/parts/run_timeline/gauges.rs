@@ -140,7 +140,7 @@ pub(super) fn choose<'a>(run: &Run<'a>, emphasis: Option<Emphasis>) -> Vec<Gauge
     let calls_provider =
         run.entries.iter().any(|entry| matches!(entry.event, Event::Called { to: None, .. }));
     match (emphasis, spec.scenario.as_str()) {
-        (Some(Emphasis::Backlogs), _) => (0..spec.knob("partitions") as usize).map(Gauge::Backlog).collect(),
+        (Some(Emphasis::Backlogs), _) => (0..spec.setting("partitions") as usize).map(Gauge::Backlog).collect(),
         (Some(Emphasis::Contention), _) => vec![sales, Gauge::Conflicts],
         (Some(Emphasis::Reads), _) => Vec::new(),
         (Some(Emphasis::Holder), _) => vec![sales, Gauge::Holder],

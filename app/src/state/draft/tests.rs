@@ -4,7 +4,7 @@ use model::spec::catalog::{EngineCard, LabCard, ScenarioCard, Setting, StrategyC
 
 use super::*;
 
-fn knob(name: &str, default: u64) -> Setting {
+fn setting(name: &str, default: u64) -> Setting {
     Setting {
         name: name.into(),
         label: name.into(),
@@ -55,7 +55,7 @@ fn catalog() -> Catalog {
         lab: "concurrency".into(),
         title: String::new(),
         story: String::new(),
-        knobs: vec![knob("buyers", 2)],
+        settings: vec![setting("buyers", 2)],
         messages: false,
         invariants: Vec::new(),
         classic,

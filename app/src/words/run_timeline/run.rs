@@ -69,7 +69,7 @@ impl<'a> Run<'a> {
 
     /// Whether events add to the view instead of replacing it.
     pub fn has_deltas(&self) -> bool {
-        self.header.spec.knob("deltas") > 0
+        self.header.spec.setting("deltas") > 0
     }
 
     /// The rows of a table that the run writes.

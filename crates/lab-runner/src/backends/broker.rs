@@ -33,7 +33,7 @@ pub use topology::{Topology, forwarder};
 use tray::InFlightMessages;
 
 /// The default ack timeout, in microseconds of run time.
-pub const LEASE_US: u64 = model::spec::knobs::ACK_TIMEOUT_MS_DEFAULT * 1_000;
+pub const LEASE_US: u64 = model::spec::settings::ACK_TIMEOUT_MS_DEFAULT * 1_000;
 /// The most messages that one run's broker keeps.
 pub(crate) const MESSAGES_MAX: usize = 300_000;
 

@@ -19,9 +19,9 @@ use crate::backends::store::cable::DatabaseLink;
 use crate::journal::recorder::Draft;
 
 /// The setting for when the database's outage begins, in milliseconds of run time.
-pub(crate) const DATABASE_AT_KNOB: &str = "database_at_ms";
+pub(crate) const DATABASE_AT_SETTING: &str = "database_at_ms";
 /// The setting for the mode of that outage: cut or stall.
-pub(crate) const DATABASE_MANNER_KNOB: &str = model::spec::knobs::DATABASE_MANNER;
+pub(crate) const DATABASE_MANNER_SETTING: &str = model::spec::settings::DATABASE_MANNER;
 /// The fault that cuts the database off.
 pub(crate) const CUT_DATABASE: &str = "cut-database";
 /// The fault that cuts the broker off.
@@ -107,11 +107,11 @@ impl Outages {
     ) -> Self {
         let stretch = spec.stretch();
         let window = |port, at: &str, lasts: &str, manner| {
-            let (from_us, for_us) = (spec.knob(at) * 1_000 * stretch, spec.knob(lasts) * 1_000 * stretch);
+            let (from_us, for_us) = (spec.setting(at) * 1_000 * stretch, spec.setting(lasts) * 1_000 * stretch);
             (for_us > 0).then_some(PlannedOutage { port, manner, from_us, to_us: from_us + for_us })
         };
-        let manner = OutageMode::ALL[usize::from(spec.knob(DATABASE_MANNER_KNOB) > 0)];
-        let database = window(OutageTarget::Database, DATABASE_AT_KNOB, DATABASE_OUTAGE_SETTING, manner);
+        let manner = OutageMode::ALL[usize::from(spec.setting(DATABASE_MANNER_SETTING) > 0)];
+        let database = window(OutageTarget::Database, DATABASE_AT_SETTING, DATABASE_OUTAGE_SETTING, manner);
         let broker = window(OutageTarget::Broker, "outage_at_ms", "outage_ms", OutageMode::Cut);
         let mut planned: Vec<PlannedOutage> = database.into_iter().chain(broker).collect();
         planned.sort_by_key(|window| window.from_us);
@@ -121,7 +121,7 @@ impl Outages {
         let real_us = locks.as_ref().and_then(|locks| locks.links()).map(|links| links.lease().as_micros());
         let lease_us = real_us.filter(|_| is_live).and_then(|lease_us| u64::try_from(lease_us).ok());
         let node_us =
-            u64::from(CUT_LEASES) * lease_us.unwrap_or(spec.knob(model::spec::knobs::LEASE_MS) * 1_000);
+            u64::from(CUT_LEASES) * lease_us.unwrap_or(spec.setting(model::spec::settings::LEASE_MS) * 1_000);
         Self { supported, cable, locks, is_live, node_us, stretch, state, changed: Notify::new() }
     }
 
@@ -345,7 +345,7 @@ pub(crate) fn targets_before_step<'a>(
 /// Whether this run's database connections may have to be cut, by the spec or by the user.
 pub(crate) fn need_cable(spec: &Spec, supported: &SupportedFaults) -> bool {
     let asked = |fault: &InjectedFault| matches!(fault.kind, FaultKind::CutDatabase | FaultKind::LostAnswer);
-    let is_asked = spec.knob(DATABASE_OUTAGE_SETTING) > 0
+    let is_asked = spec.setting(DATABASE_OUTAGE_SETTING) > 0
         || spec.hardships.iter().any(asked)
         || OutageMove::is_in(spec.schedule.choices());
     // If the database cannot be cut off, a lost answer refers to another service.

@@ -250,5 +250,5 @@ const PROVIDER_CALL: u64 = 1;
 
 /// Whether a run of this spec calls the provider.
 pub(crate) fn is_used_by(spec: &model::spec::Spec) -> bool {
-    spec.knob(model::spec::knobs::EFFECT) == PROVIDER_CALL
+    spec.setting(model::spec::settings::EFFECT) == PROVIDER_CALL
 }

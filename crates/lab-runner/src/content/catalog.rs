@@ -153,7 +153,7 @@ fn without_log(mut card: StrategyCard, why: &str) -> StrategyCard {
     }
     // Guarantees that differed only in value or assumptions are now duplicates.
     card.promises.retain(|promise| {
-        let cell = format!("{} {} {:?}", promise.engine, promise.invariant, promise.knobs);
+        let cell = format!("{} {} {:?}", promise.engine, promise.invariant, promise.settings);
         let is_new = !seen.contains(&cell);
         seen.push(cell);
         is_new
@@ -169,7 +169,7 @@ fn scenario_card(scenario: &Scenario) -> ScenarioCard {
     let mut classic = broken.map_or_else(|| small.clone(), |strategy| strategy.classic(&small));
     let extra_crashes = pair.map_or(&[][..], |pair| pair.extra_crashes);
     classic.hardships.extend(extra_crashes.iter().filter_map(|at| challenges::crash_at(at)));
-    let crowd = pair.and_then(|pair| crowd(pair, &about.knobs));
+    let crowd = pair.and_then(|pair| crowd(pair, &about.settings));
     ScenarioCard {
         name: scenario.name.into(),
         lab: about.lab.into(),
@@ -177,7 +177,7 @@ fn scenario_card(scenario: &Scenario) -> ScenarioCard {
         story: about.story.into(),
         classic,
         messages: scenario.has_messages(),
-        knobs: about.knobs,
+        settings: about.settings,
         invariants: about.invariants.into_iter().map(str::to_owned).collect(),
         cure: pair.map(|pair| pair.cure.to_owned()).unwrap_or_default(),
         hardships: about.hardships.iter().map(|&(kind, _)| kind.to_owned()).collect(),
@@ -187,13 +187,13 @@ fn scenario_card(scenario: &Scenario) -> ScenarioCard {
     }
 }
 
-fn crowd(pair: &Pair, knobs: &[Setting]) -> Option<Design> {
-    let (count_knob, number) = pair.crowd.first()?;
-    let knob = knobs.iter().find(|knob| knob.name == *count_knob)?;
+fn crowd(pair: &Pair, settings: &[Setting]) -> Option<Design> {
+    let (count_setting, number) = pair.crowd.first()?;
+    let setting = settings.iter().find(|setting| setting.name == *count_setting)?;
     Some(Design {
-        title: format!("{number} {}", knob.unit),
+        title: format!("{number} {}", setting.unit),
         strategy: pair.broken.into(),
-        knobs: pair.crowd.iter().map(|&(knob, value)| (knob.to_owned(), value)).collect(),
+        settings: pair.crowd.iter().map(|&(setting, value)| (setting.to_owned(), value)).collect(),
     })
 }
 
@@ -205,7 +205,7 @@ pub(crate) fn smallest_spec(scenario: &Scenario) -> Spec {
         lab: about.lab.into(),
         scenario: scenario.name.into(),
         strategy: String::new(),
-        workload: about.knobs.into_iter().map(|knob| (knob.name, knob.default)).collect(),
+        workload: about.settings.into_iter().map(|setting| (setting.name, setting.default)).collect(),
         retry: Retry::default(),
         hardships: Vec::new(),
         engine: Engines::default(),
@@ -218,7 +218,7 @@ pub(crate) fn smallest_spec(scenario: &Scenario) -> Spec {
 /// Returns the larger spec in which guarantees are tested.
 fn large(scenario: &Scenario) -> Spec {
     let mut spec = Spec { pace: Pace::Instant, ..smallest_spec(scenario) };
-    spec.workload.extend(scenario.trial.iter().map(|&(knob, value)| (knob.to_owned(), value)));
+    spec.workload.extend(scenario.trial.iter().map(|&(setting, value)| (setting.to_owned(), value)));
     spec
 }
 

@@ -40,7 +40,7 @@ struct Plan {
     strategy: &'static str,
     invariant: &'static str,
     /// Parameters that the guarantee specifies.
-    knobs: &'static [(&'static str, u64)],
+    settings: &'static [(&'static str, u64)],
     premises: &'static str,
     /// Extra crash points: the counterexample's crash, for strategies with different steps.
     extra_crashes: &'static [&'static str],
@@ -79,7 +79,7 @@ impl Plan {
             cell.value == GuaranteeValue::Breaks
                 && (cell.engine.as_str(), cell.scenario.as_str()) == (STORE, self.scenario)
                 && (cell.invariant.as_str(), cell.premises.as_str()) == (self.invariant, self.premises)
-                && self.knobs.iter().all(|(knob, value)| cell.knobs.get(*knob) == Some(value))
+                && self.settings.iter().all(|(setting, value)| cell.settings.get(*setting) == Some(value))
         })
     }
 

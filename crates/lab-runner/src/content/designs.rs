@@ -7,7 +7,7 @@ struct DesignDef {
     scenario: &'static str,
     title: &'static str,
     strategy: &'static str,
-    knobs: &'static [(&'static str, u64)],
+    settings: &'static [(&'static str, u64)],
 }
 
 /// The dual-write scenario.
@@ -55,9 +55,9 @@ const fn of(
     scenario: &'static str,
     title: &'static str,
     strategy: &'static str,
-    knobs: &'static [(&'static str, u64)],
+    settings: &'static [(&'static str, u64)],
 ) -> DesignDef {
-    DesignDef { scenario, title, strategy, knobs }
+    DesignDef { scenario, title, strategy, settings }
 }
 
 /// Returns the designs of a scenario, or none if it is not about crashes.
@@ -66,7 +66,7 @@ pub(crate) fn listed(scenario: &str) -> Vec<Design> {
     let design = |listed: &DesignDef| Design {
         title: listed.title.into(),
         strategy: listed.strategy.into(),
-        knobs: listed.knobs.iter().map(|&(knob, value)| (knob.to_owned(), value)).collect(),
+        settings: listed.settings.iter().map(|&(setting, value)| (setting.to_owned(), value)).collect(),
     };
     here.map(design).collect()
 }
@@ -77,15 +77,15 @@ mod tests {
     use crate::content::catalog::{Missing, catalog};
 
     #[test]
-    fn designs_name_known_strategies_and_knobs() {
+    fn designs_name_known_strategies_and_settings() {
         let catalog = catalog(Missing::default());
         for listed in ALL {
             let label = format!("{} {}", listed.scenario, listed.title);
             assert!(catalog.strategy(listed.scenario, listed.strategy).is_some(), "{label}");
             let card = catalog.scenarios.iter().find(|card| card.name == listed.scenario).expect(&label);
-            for (name, value) in listed.knobs {
-                let knob = card.knobs.iter().find(|knob| knob.name == *name).expect(&label);
-                assert!((knob.min..=knob.max).contains(value), "{label}: {name}");
+            for (name, value) in listed.settings {
+                let setting = card.settings.iter().find(|setting| setting.name == *name).expect(&label);
+                assert!((setting.min..=setting.max).contains(value), "{label}: {name}");
             }
         }
     }

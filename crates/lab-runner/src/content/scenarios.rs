@@ -113,7 +113,7 @@ pub struct About {
     /// A description in a few sentences.
     pub story: &'static str,
     /// The workload's parameters.
-    pub knobs: Vec<Setting>,
+    pub settings: Vec<Setting>,
     /// The invariants to check.
     pub invariants: Vec<&'static str>,
     /// The kinds of fault that a spec may inject, each with an example step.
@@ -127,20 +127,20 @@ pub struct Only {
     /// Selects the strategies that use them.
     pub by: fn(&Strategy) -> bool,
     /// The parameters' names.
-    pub knobs: &'static [&'static str],
+    pub settings: &'static [&'static str],
 }
 
 impl About {
     /// Returns the parameters that have no effect under a strategy.
     pub fn unused(&self, strategy: &Strategy) -> Vec<String> {
         let unused = self.only.iter().filter(|only| !(only.by)(strategy));
-        let names = unused.flat_map(|only| only.knobs).chain(strategy.about.ignores);
+        let names = unused.flat_map(|only| only.settings).chain(strategy.about.ignores);
         names.map(|name| (*name).to_owned()).collect()
     }
 }
 
 /// Defines a numeric parameter with its minimum, maximum and default.
-fn knob(name: &str, label: &str, help: &str, unit: &str, [min, max, default]: [u64; 3]) -> Setting {
+fn setting(name: &str, label: &str, help: &str, unit: &str, [min, max, default]: [u64; 3]) -> Setting {
     Setting {
         name: name.into(),
         label: label.into(),
@@ -155,8 +155,8 @@ fn knob(name: &str, label: &str, help: &str, unit: &str, [min, max, default]: [u
 }
 
 /// Gives a parameter a label for 0, where 0 has a special meaning.
-fn or_at_zero(zero: &str, knob: Setting) -> Setting {
-    Setting { zero: zero.into(), ..knob }
+fn or_at_zero(zero: &str, setting: Setting) -> Setting {
+    Setting { zero: zero.into(), ..setting }
 }
 
 /// Defines a parameter with named values, each a name and a title. They count from 0, and the first is the
@@ -164,20 +164,20 @@ fn or_at_zero(zero: &str, knob: Setting) -> Setting {
 fn named(name: &str, label: &str, help: &str, values: &[(&str, &str)]) -> Setting {
     let word = |(name, title): &(&str, &str)| SettingOption { name: (*name).into(), title: (*title).into() };
     let max = values.len().saturating_sub(1) as u64;
-    Setting { words: values.iter().map(word).collect(), ..knob(name, label, help, "", [0, max, 0]) }
+    Setting { words: values.iter().map(word).collect(), ..setting(name, label, help, "", [0, max, 0]) }
 }
 
 /// The parameters of a broker outage.
 fn broker_outage() -> Vec<Setting> {
     vec![
-        knob(
+        setting(
             "outage_ms",
             "Broker outage duration",
             "How long the simulated network blocks all traffic to the broker. 0 means no outage.",
             "ms",
             [0, 10_000, 0],
         ),
-        knob(
+        setting(
             "outage_at_ms",
             "Broker outage start",
             "When the broker becomes unreachable, in run time. Needs a duration above 0.",
@@ -190,7 +190,7 @@ fn broker_outage() -> Vec<Setting> {
 /// The parameters of a database outage.
 fn database_outage() -> Vec<Setting> {
     vec![
-        knob(
+        setting(
             DATABASE_OUTAGE_SETTING,
             "Database outage duration",
             "How long the database is unreachable. 0 means no outage. Not available on SQLite, which runs \
@@ -198,15 +198,15 @@ fn database_outage() -> Vec<Setting> {
             "ms",
             [0, 10_000, 0],
         ),
-        knob(
-            outages::DATABASE_AT_KNOB,
+        setting(
+            outages::DATABASE_AT_SETTING,
             "Database outage start",
             "When the database becomes unreachable, in run time. Needs a duration above 0.",
             "ms",
             [0, 10_000, 0],
         ),
         named(
-            outages::DATABASE_MANNER_KNOB,
+            outages::DATABASE_MANNER_SETTING,
             "Database outage type",
             "Disconnect: real TCP connections are closed and new ones are refused. Stall: connections stay \
              open, but no data passes.",

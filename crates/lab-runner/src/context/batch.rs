@@ -10,9 +10,9 @@ use model::journal::event::{Event, Text};
 use super::{Delivery, Halt, Isolation, Tools};
 
 /// The setting for the batch size.
-pub(crate) const TOGETHER_KNOB: &str = "together";
+pub(crate) const TOGETHER_SETTING: &str = "together";
 /// The setting for when a consumer acknowledges a message: 1 means before handling it.
-pub(crate) const ACKNOWLEDGED_KNOB: &str = model::spec::knobs::ACKNOWLEDGED;
+pub(crate) const ACKNOWLEDGED_SETTING: &str = model::spec::settings::ACKNOWLEDGED;
 /// The reason for rejecting a message that the consumer has not tried to handle.
 const BEHIND_REJECTED: &str = "one before it in its batch was given back";
 
@@ -64,7 +64,7 @@ impl Batch {
 impl Tools {
     /// Whether a consumer takes a batch when several messages are waiting.
     pub(crate) fn takes_several(&self) -> bool {
-        self.spec.knob(TOGETHER_KNOB) > 1 && self.messages.network.is_partitioned() && !self.batch.acks_first
+        self.spec.setting(TOGETHER_SETTING) > 1 && self.messages.network.is_partitioned() && !self.batch.acks_first
     }
 
     /// Acknowledges a message before it is handled, if this consumer does so. The broker will then never redeliver it.
@@ -81,7 +81,7 @@ impl Tools {
 
     /// Takes the messages that follow `first` in its partition, and begins the transaction that handles them all.
     pub(crate) async fn open_batch(&mut self, first: Delivery) -> Result<Vec<Delivery>, Halt> {
-        let more = self.spec.knob(TOGETHER_KNOB).saturating_sub(1);
+        let more = self.spec.setting(TOGETHER_SETTING).saturating_sub(1);
         let behind = self
             .messages
             .network

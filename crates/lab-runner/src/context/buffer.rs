@@ -24,9 +24,9 @@ pub(crate) const BUFFER_TABLE: Table = Table {
 };
 
 /// The setting for how many versions ahead of the view an event may be and still be buffered.
-const SPAN_KNOB: &str = "buffer_span";
+const SPAN_SETTING: &str = "buffer_span";
 /// The setting for how long a buffered event waits for its predecessor; 0 means no limit.
-const TIMEOUT_KNOB: &str = "buffer_ms";
+const TIMEOUT_SETTING: &str = "buffer_ms";
 /// The most events of one order that are read from the buffer at once: no order has more steps.
 const READ_MAX: u64 = 100;
 
@@ -66,7 +66,7 @@ impl Tools {
 
     /// Returns how many versions ahead of the view an event may be and still be buffered.
     pub fn buffer_span(&self) -> u64 {
-        self.spec.knob(SPAN_KNOB)
+        self.spec.setting(SPAN_SETTING)
     }
 
     /// Stores an event that came too early.
@@ -97,7 +97,7 @@ impl Tools {
         let statement =
             Statement::Waiting { table: &BUFFER_TABLE, which, limit: READ_MAX, locking: Locking::None };
         let (answer, _) = self.step("claim", &statement, claimed).await?;
-        let (now_us, timeout_us) = (self.now_us, self.spec.knob(TIMEOUT_KNOB) * 1_000 * self.turn.stretch());
+        let (now_us, timeout_us) = (self.now_us, self.spec.setting(TIMEOUT_SETTING) * 1_000 * self.turn.stretch());
         let is_overdue =
             |row: &Record| timeout_us > 0 && row.number("since_us").unsigned_abs() + timeout_us <= now_us;
         Ok(answer.records.first().map(|row| Buffered {

@@ -20,13 +20,13 @@ use crate::backends::store::table::Overwrite;
 use crate::schedule::message::LockEffect;
 
 /// The setting for the percentage of calls whose response is lost.
-pub(super) const LOST_KNOB: &str = "lost_answers";
+pub(super) const LOST_SETTING: &str = "lost_answers";
 /// The setting for the percentage of calls whose response is late.
-const LATE_KNOB: &str = "late_answers";
+const LATE_SETTING: &str = "late_answers";
 /// From this delivery on, the seed injects no fault into a call, so that every run ends.
 pub(super) const LOSSES_MAX: u64 = 4;
 /// The setting for the percentage of calls that fail with a retryable status.
-const ERRORS_KNOB: &str = "provider_errors";
+const ERRORS_SETTING: &str = "provider_errors";
 /// The statuses of such calls, which alternate.
 const ERRORS: [u16; 2] = [429, 503];
 /// How long a slow call executes, in microseconds of run time: longer than the default ack timeout, so that another
@@ -220,22 +220,22 @@ impl Tools {
             [FaultKind::LostAnswer, FaultKind::LateAnswer].iter().any(|kind| self.has_fault_at(step, *kind));
         let fails = !is_named
             && delivery.number < LOSSES_MAX
-            && self.is_drawn("provider-error", delivery, ERRORS_KNOB);
+            && self.is_drawn("provider-error", delivery, ERRORS_SETTING);
         fails.then(|| ERRORS[usize::from(delivery.number.is_multiple_of(2))])
     }
 
     fn is_answer_lost(&self, step: &str, delivery: &Delivery) -> bool {
         let asked = self.has_fault_at(step, FaultKind::LostAnswer);
-        asked || delivery.number < LOSSES_MAX && self.is_drawn("lost-answer", delivery, LOST_KNOB)
+        asked || delivery.number < LOSSES_MAX && self.is_drawn("lost-answer", delivery, LOST_SETTING)
     }
 
     fn is_late(&self, step: &str, delivery: &Delivery) -> bool {
         let asked = self.has_fault_at(step, FaultKind::LateAnswer);
-        asked || delivery.number < LOSSES_MAX && self.is_drawn("late-answer", delivery, LATE_KNOB)
+        asked || delivery.number < LOSSES_MAX && self.is_drawn("late-answer", delivery, LATE_SETTING)
     }
 
-    fn is_drawn(&self, what: &str, delivery: &Delivery, knob: &str) -> bool {
-        self.dice.below(&[what, &attempt_of(delivery)], 100) < self.spec.knob(knob)
+    fn is_drawn(&self, what: &str, delivery: &Delivery, setting: &str) -> bool {
+        self.dice.below(&[what, &attempt_of(delivery)], 100) < self.spec.setting(setting)
     }
 }
 

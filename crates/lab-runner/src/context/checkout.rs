@@ -10,14 +10,14 @@ use model::spec::names::{
     RESERVATIONS, SAGAS, TAKEN,
 };
 
-use super::calls::LOST_KNOB;
+use super::calls::LOST_SETTING;
 use super::outbox::claimed;
 use super::{Halt, Tools, fields};
 use crate::backends::store::table::Overwrite;
 use crate::backends::store::{Locking, OnExisting, RecordFilter, Statement, Table};
 
 /// The setting for the percentage of calls that never reach their service.
-const UNANSWERED_KNOB: &str = "unanswered";
+const UNANSWERED_SETTING: &str = "unanswered";
 /// The next step of a saga that has ended.
 const NO_MORE: &str = "nothing more";
 /// The most sagas that a coordinator recovers at once after a restart.
@@ -96,12 +96,12 @@ impl Tools {
 
     /// Calls a service once. Returns whether the step was taken, or `None` if no response comes.
     async fn call_once(&mut self, service: Service, order: &str) -> Result<Option<bool>, Halt> {
-        let (table, label, knob) = service.table_label_and_setting();
-        if self.draws(UNANSWERED_KNOB, &["unanswered", label, order, &self.operation.attempt.to_string()]) {
+        let (table, label, setting) = service.table_label_and_setting();
+        if self.draws(UNANSWERED_SETTING, &["unanswered", label, order, &self.operation.attempt.to_string()]) {
             self.act(label, |_| (Event::Unreachable { port: service.name().into() }, Vec::new())).await?;
             return Ok(None);
         }
-        let declines = self.dice.below(&[knob, order], 100) < self.spec.knob(knob);
+        let declines = self.dice.below(&[setting, order], 100) < self.spec.setting(setting);
         let fields = state_fields(if declines { DECLINED } else { TAKEN });
         let effect = self.put(label, table, order, fields, OnExisting::Leave).await?;
         if self.loses_answer_to(label, order) {
@@ -119,7 +119,7 @@ impl Tools {
     fn loses_answer_to(&self, label: &str, order: &str) -> bool {
         let step = self.steps.latest_name(label);
         self.has_fault_at(&step, FaultKind::LostAnswer)
-            || self.draws(LOST_KNOB, &["lost-answer", label, order, &self.operation.attempt.to_string()])
+            || self.draws(LOST_SETTING, &["lost-answer", label, order, &self.operation.attempt.to_string()])
     }
 
     /// Compensates a step, or prevents it from being taken later. Returns false if the service cannot do that now.
@@ -129,7 +129,7 @@ impl Tools {
     pub async fn cancel(&mut self, service: Service, order: &str) -> Result<bool, Halt> {
         let (table, label, _) = service.table_label_and_setting();
         let (label, fails) = match label {
-            "reserve" => ("release", self.dice.below(&["stuck", order], 100) < self.spec.knob("stuck")),
+            "reserve" => ("release", self.dice.below(&["stuck", order], 100) < self.spec.setting("stuck")),
             _ => ("refund", false),
         };
         if fails {

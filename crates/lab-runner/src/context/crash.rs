@@ -16,18 +16,18 @@ use crate::schedule::live::Crashes;
 use crate::schedule::message::LockEffect;
 
 /// The setting for the percentage of steps before which the seed crashes an actor.
-const CRASH_KNOB: &str = model::spec::knobs::CRASHES;
+const CRASH_SETTING: &str = model::spec::settings::CRASHES;
 /// The seed lets an actor crash at most this often, so that every run ends.
 const CRASHES_MAX: u64 = 3;
 /// The setting for how long a relay lives, if it is killed repeatedly.
-const KILL_KNOB: &str = model::spec::knobs::RELAY_KILLED_MS;
+const KILL_SETTING: &str = model::spec::settings::RELAY_KILLED_MS;
 /// The most crashes of an actor that is killed repeatedly, so that every run ends.
 const KILLS_MAX: u64 = 1_000;
 /// The fewest steps between two kills in a live run. Connecting, or waiting so that a viewer can follow, may take
 /// longer than the relay lives, and it would never do any work.
 const LIVE_STEPS_MIN: u64 = 8;
 /// The setting for the percentage of steps before which the seed pauses an actor.
-const PAUSE_KNOB: &str = model::spec::knobs::PAUSES;
+const PAUSE_SETTING: &str = model::spec::settings::PAUSES;
 /// The most random process pauses of one actor, so that every run ends.
 const PAUSES_MAX: u64 = 3;
 /// A process pause lasts this many leases: long enough for another actor to be granted the lease.
@@ -77,7 +77,7 @@ impl Tools {
     /// Whether the spec, the seed or the user crashes the actor before this step.
     pub(super) fn crashes_before(&self, step: &str) -> bool {
         let asked = self.has_fault_at(step, FaultKind::Crash);
-        let drawn = || self.draws(CRASH_KNOB, &["crash", &self.actor, step]);
+        let drawn = || self.draws(CRASH_SETTING, &["crash", &self.actor, step]);
         asked
             || self.process.crashes < CRASHES_MAX && drawn()
             || self.is_killed()
@@ -86,7 +86,7 @@ impl Tools {
 
     /// Whether the process has lived as long as the spec lets a relay live.
     fn is_killed(&self) -> bool {
-        let lives_us = self.spec.knob(KILL_KNOB) * 1_000 * self.turn.stretch();
+        let lives_us = self.spec.setting(KILL_SETTING) * 1_000 * self.turn.stretch();
         let has_lived = || {
             self.now_us.saturating_sub(self.process.life.since_us) >= lives_us
                 && (self.spec.is_scheduled() || self.process.life.steps >= LIVE_STEPS_MIN)
@@ -96,7 +96,7 @@ impl Tools {
 
     /// Whether the actor is a relay that the spec kills repeatedly.
     fn is_killed_repeatedly(&self) -> bool {
-        self.actor.starts_with(RELAY) && self.spec.knob(KILL_KNOB) > 0
+        self.actor.starts_with(RELAY) && self.spec.setting(KILL_SETTING) > 0
     }
 
     /// Whether the spec injects a fault of this kind at this step of the actor.
@@ -114,8 +114,8 @@ impl Tools {
     }
 
     /// Whether the seed draws the named event, whose percentage is the value of this setting.
-    pub(super) fn draws(&self, knob: &str, name: &[&str]) -> bool {
-        let percent = self.spec.knob(knob);
+    pub(super) fn draws(&self, setting: &str, name: &[&str]) -> bool {
+        let percent = self.spec.setting(setting);
         percent > 0 && self.dice.below(name, 100) < percent
     }
 
@@ -124,7 +124,7 @@ impl Tools {
     pub(super) async fn pause_before(&mut self, step: &str) -> Result<(), Error> {
         let asked = self.fault_at(step, FaultKind::Pause);
         let asked_ms = asked.map(|fault| fault.for_ms);
-        let drawn = self.process.pauses < PAUSES_MAX && self.draws(PAUSE_KNOB, &["pause", &self.actor, step]);
+        let drawn = self.process.pauses < PAUSES_MAX && self.draws(PAUSE_SETTING, &["pause", &self.actor, step]);
         if asked_ms.is_none() && !drawn {
             return Ok(());
         }

@@ -3,13 +3,13 @@
 use super::Tools;
 
 /// The setting for a transaction around the read and the write: 0 for none, 1 for one at the database's default level.
-pub(crate) const TRANSACTION_KNOB: &str = "transaction";
+pub(crate) const TRANSACTION_SETTING: &str = "transaction";
 /// The setting for the read: 0 locks nothing, and 1 locks the row.
-pub(crate) const READING_KNOB: &str = "reading";
+pub(crate) const READING_SETTING: &str = "reading";
 /// The setting for the write; its values are in the order of [`Writing`].
-pub(crate) const WRITING_KNOB: &str = "writing";
+pub(crate) const WRITING_SETTING: &str = "writing";
 /// The setting for a write that changed no row: 0 ignores it, and 1 checks for it.
-pub(crate) const NO_ROW_KNOB: &str = "no_row";
+pub(crate) const NO_ROW_SETTING: &str = "no_row";
 
 /// The form of the purchase's `UPDATE`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,17 +40,17 @@ pub struct Own {
 impl Tools {
     /// Returns the purchase that the spec's settings describe.
     pub fn own(&self) -> Own {
-        let is_on = |knob| self.spec.knob(knob) > 0;
+        let is_on = |setting| self.spec.setting(setting) > 0;
         Own {
-            in_transaction: is_on(TRANSACTION_KNOB),
-            read_locks: is_on(READING_KNOB),
-            writing: match self.spec.knob(WRITING_KNOB) {
+            in_transaction: is_on(TRANSACTION_SETTING),
+            read_locks: is_on(READING_SETTING),
+            writing: match self.spec.setting(WRITING_SETTING) {
                 0 => Writing::WorkedOut,
                 1 => Writing::IfUnchanged,
                 2 => Writing::Subtract,
                 _ => Writing::SubtractIfEnough,
             },
-            looks_if_it_wrote: is_on(NO_ROW_KNOB),
+            looks_if_it_wrote: is_on(NO_ROW_SETTING),
         }
     }
 }

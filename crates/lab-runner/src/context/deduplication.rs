@@ -12,7 +12,7 @@ use crate::backends::store::{Column, Isolation, OnExisting, Statement, Statement
 /// The column for the run time at which a message was handled.
 const HANDLED_US: &str = "handled_us";
 /// The setting for how long ids are retained, in milliseconds of run time; 0 means forever.
-pub(crate) const RETENTION_KNOB: &str = model::spec::knobs::KEPT_MS;
+pub(crate) const RETENTION_SETTING: &str = model::spec::settings::KEPT_MS;
 
 /// The inbox: the ids of handled messages.
 pub const INBOX_TABLE: Table = Table {
@@ -22,7 +22,7 @@ pub const INBOX_TABLE: Table = Table {
 };
 
 /// The setting that runs the inbox's transactions at REPEATABLE READ.
-pub(crate) const ONE_SNAPSHOT_KNOB: &str = "one_snapshot";
+pub(crate) const ONE_SNAPSHOT_SETTING: &str = "one_snapshot";
 
 /// A process's in-memory cache of handled messages: their ids, and the run time at which each was handled.
 #[derive(Debug, Default)]
@@ -50,7 +50,7 @@ impl Tools {
     /// # Errors
     /// When the database refuses, the connection is lost, or the process crashes.
     pub(crate) async fn begin_with_inbox(&mut self) -> Result<(), Halt> {
-        let uses_snapshot = self.spec.knob(ONE_SNAPSHOT_KNOB) == 1;
+        let uses_snapshot = self.spec.setting(ONE_SNAPSHOT_SETTING) == 1;
         self.begin(if uses_snapshot { Isolation::RepeatableRead } else { Isolation::Standard }).await
     }
 
@@ -123,6 +123,6 @@ impl Tools {
 
 /// Returns how long ids are retained, in microseconds of run time, or `None` for forever.
 pub(crate) fn kept_us(spec: &model::spec::Spec, stretch: u64) -> Option<u64> {
-    let kept_ms = spec.knob(RETENTION_KNOB);
+    let kept_ms = spec.setting(RETENTION_SETTING);
     (kept_ms > 0).then_some(kept_ms * 1_000 * stretch)
 }

@@ -29,7 +29,7 @@ pub const LEASE_TABLE: Table = Table {
 };
 
 /// The setting for the length of a lease.
-pub const LEASE_KNOB: &str = model::spec::knobs::LEASE_MS;
+pub const LEASE_SETTING: &str = model::spec::settings::LEASE_MS;
 /// A refused actor retries after this long, and doubles the wait each time.
 const WAIT_MIN_US: u64 = 5_000;
 /// The longest wait between two attempts to acquire a lease.
@@ -306,7 +306,7 @@ impl Tools {
 
     /// The length of a lease, in microseconds of run time.
     pub(super) fn lease_us(&self) -> u64 {
-        self.spec.knob(LEASE_KNOB) * 1_000 * self.turn.stretch()
+        self.spec.setting(LEASE_SETTING) * 1_000 * self.turn.stretch()
     }
 }
 

@@ -27,21 +27,21 @@ pub(crate) use model::spec::names::STAMP;
 /// The field that marks a poison message, whose format no consumer can read yet.
 const POISON: &str = "poison";
 /// The setting for the percentage of messages that the seed poisons.
-const POISON_KNOB: &str = model::spec::knobs::POISONED;
+const POISON_SETTING: &str = model::spec::settings::POISONED;
 /// The setting for the percentage of events whose first handling fails.
-const FAILURES_KNOB: &str = "failures";
+const FAILURES_SETTING: &str = "failures";
 /// The setting that sends such events to a retry topic, if it is 1.
-const RETRY_TOPIC_KNOB: &str = "retry_topic";
+const RETRY_TOPIC_SETTING: &str = "retry_topic";
 /// The setting for a forwarder between two topics: 0 for none, 1 to partition by order, and 2 ([`BY_STEP`]) to
 /// partition by step.
-pub(crate) const SECOND_HOP_KNOB: &str = model::spec::knobs::SECOND_HOP;
+pub(crate) const SECOND_HOP_SETTING: &str = model::spec::settings::SECOND_HOP;
 const BY_STEP: u64 = 2;
 /// The reason with which a forwarder rejects an event.
 const NOT_FORWARDED: &str = "the second topic could not be reached";
 /// The longest backoff while the broker is down, in microseconds of run time. The wait doubles up to this.
 const BACKOFF_MAX_US: u64 = 80_000;
 /// The setting for the percentage of messages whose publisher confirmation is lost.
-const CONFIRMS_KNOB: &str = "lost_confirms";
+const CONFIRMS_SETTING: &str = "lost_confirms";
 
 /// The result of checking a message before it is handled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -232,7 +232,7 @@ impl Tools {
     fn poisoned(&self, mut message: Message, step: &str) -> Message {
         let asked = self.has_fault_at(step, FaultKind::Poison)
             || self.messages.network.named().asked(FaultKind::Poison, &message).is_some();
-        if asked || self.draws(POISON_KNOB, &["poison", &message.id]) {
+        if asked || self.draws(POISON_SETTING, &["poison", &message.id]) {
             message.body.insert(POISON.into(), Value::Integer(1));
         }
         message
@@ -242,7 +242,7 @@ impl Tools {
     /// message.
     fn loses_confirmation(&self, message: &Message, step: &str) -> bool {
         let asked = self.has_fault_at(step, FaultKind::LostConfirm);
-        let drawn = || self.draws(CONFIRMS_KNOB, &["lost-confirm", &message.id]);
+        let drawn = || self.draws(CONFIRMS_SETTING, &["lost-confirm", &message.id]);
         let named = || self.messages.network.named().asked(FaultKind::LostConfirm, message).is_some();
         asked || self.messages.first_sent_us(&message.id).is_none() && (named() || drawn())
     }
@@ -401,7 +401,7 @@ impl Tools {
         }
         let is_first = delivery.attempt == 1 && !delivery.redriven;
         let is_retried = self.messages.network.retry_partition() == Some(delivery.place.partition);
-        (is_first && !is_retried && self.draws(FAILURES_KNOB, &["failure", &delivery.message.id]))
+        (is_first && !is_retried && self.draws(FAILURES_SETTING, &["failure", &delivery.message.id]))
             .then_some(FAILED)
     }
 
@@ -411,7 +411,7 @@ impl Tools {
     pub(crate) async fn precheck(&mut self, delivery: &Delivery) -> Result<Precheck, Halt> {
         let Some(reason) = self.failure(delivery) else { return Ok(Precheck::Fine) };
         if reason == FAILED
-            && self.spec.knob(RETRY_TOPIC_KNOB) == 1
+            && self.spec.setting(RETRY_TOPIC_SETTING) == 1
             && let Some(partition) = self.messages.network.retry_partition()
             && self.retry_elsewhere(delivery, partition).await?
         {
@@ -434,7 +434,7 @@ impl Tools {
         self.set_operation(&delivery.message.id);
         let message = &delivery.message;
         let key =
-            if self.spec.knob(SECOND_HOP_KNOB) == BY_STEP { message.text("status") } else { &message.key };
+            if self.spec.setting(SECOND_HOP_SETTING) == BY_STEP { message.text("status") } else { &message.key };
         let Some(partition) = self.messages.network.second_partition(key) else {
             return self.ack(delivery).await;
         };

@@ -44,17 +44,17 @@ const PLACED: &str = "placed";
 /// The status of an outbox row whose payload is unreadable.
 const UNREADABLE: &str = "unreadable";
 /// The setting for the number of orders whose first outbox row is unreadable.
-const POISON_KNOB: &str = "poison";
+const POISON_SETTING: &str = "poison";
 /// The setting that lets later rows of a key overtake a parked row.
-const PARK_ROW_ONLY_KNOB: &str = "park_row_only";
+const PARK_ROW_ONLY_SETTING: &str = "park_row_only";
 /// The setting for the number of rows that a relay reads at once.
-const RELAY_BATCH_KNOB: &str = "relay_batch";
+const RELAY_BATCH_SETTING: &str = "relay_batch";
 /// The setting that marks a batch of rows as sent in one statement.
-pub(crate) const MARK_TOGETHER_KNOB: &str = "mark_together";
+pub(crate) const MARK_TOGETHER_SETTING: &str = "mark_together";
 /// The setting that makes a relay delete the rows that it has sent.
-pub(crate) const REMOVES_SENT_KNOB: &str = "removes_sent";
+pub(crate) const REMOVES_SENT_SETTING: &str = "removes_sent";
 /// The setting that writes an order's row after its message.
-const ROW_LAST_KNOB: &str = "row_last";
+const ROW_LAST_SETTING: &str = "row_last";
 
 /// A relay's polling interval, in microseconds of run time.
 const POLL_INTERVAL_US: u64 = 100_000;
@@ -145,7 +145,7 @@ impl Tools {
 
     /// Whether the order's row is written last, after its message was sent or put into the outbox.
     pub(crate) fn writes_row_last(&self) -> bool {
-        self.spec.knob(ROW_LAST_KNOB) > 0
+        self.spec.setting(ROW_LAST_SETTING) > 0
     }
 
     /// Writes an event into its order's row and into the outbox. The order's row comes first, so that its lock decides
@@ -184,7 +184,7 @@ impl Tools {
 
     fn is_poisoned(&self, event: &Message) -> bool {
         let number = event.key.rsplit('-').next().and_then(|number| number.parse::<u64>().ok());
-        event.text("status") == PLACED && number.is_some_and(|number| number <= self.spec.knob(POISON_KNOB))
+        event.text("status") == PLACED && number.is_some_and(|number| number <= self.spec.setting(POISON_SETTING))
     }
 
     /// Returns up to `limit` pending outbox rows, oldest first, except those behind a parked row of their key.
@@ -288,7 +288,7 @@ impl Tools {
     }
 
     fn sendable(&self, key: Option<Text>) -> RecordFilter {
-        let blocks_its_key = self.spec.knob(PARK_ROW_ONLY_KNOB) == 0;
+        let blocks_its_key = self.spec.setting(PARK_ROW_ONLY_SETTING) == 0;
         RecordFilter::Free { state: WAITS, key, not_behind: blocks_its_key.then_some(PARKED) }
     }
 
@@ -303,7 +303,7 @@ impl Tools {
         }
         if !is_readable(event) {
             let effect = self.park(event).await?;
-            if self.spec.knob(PARK_ROW_ONLY_KNOB) == 0 {
+            if self.spec.setting(PARK_ROW_ONLY_SETTING) == 0 {
                 self.outbox.block_key(event);
             }
             return Ok(if effect == Effect::Unchanged { Sent::Held } else { Sent::Parked });
@@ -321,7 +321,7 @@ impl Tools {
 
     /// Returns the number of outbox rows that a relay reads at once.
     pub fn relay_batch(&self) -> u64 {
-        self.spec.knob(RELAY_BATCH_KNOB)
+        self.spec.setting(RELAY_BATCH_SETTING)
     }
 
     /// Marks a row of the outbox as sent.
@@ -337,7 +337,7 @@ impl Tools {
     /// # Errors
     /// As [`Tools::write_order`].
     pub(crate) async fn clear_away(&mut self, event: &Message) -> Result<(), Halt> {
-        if self.spec.knob(REMOVES_SENT_KNOB) == 0 {
+        if self.spec.setting(REMOVES_SENT_SETTING) == 0 {
             return Ok(());
         }
         self.delete_record("remove", RowRef { table: OUTBOX.into(), key: event.id.clone() }).await
@@ -348,7 +348,7 @@ impl Tools {
     /// # Errors
     /// As [`Tools::write_order`].
     pub async fn mark_sent_or_later(&mut self, event: &Message) -> Result<(), Halt> {
-        if self.spec.knob(MARK_TOGETHER_KNOB) == 0 {
+        if self.spec.setting(MARK_TOGETHER_SETTING) == 0 {
             return self.mark_sent(event).await;
         }
         self.outbox.mark_later(event);

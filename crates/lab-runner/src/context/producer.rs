@@ -7,7 +7,7 @@ use super::Tools;
 use crate::backends::broker::producer::Sequences;
 
 /// The setting for the percentage of messages whose first send fails.
-const FAILED_KNOB: &str = "failed_sends";
+const FAILED_SETTING: &str = "failed_sends";
 
 impl Tools {
     /// Makes this actor an idempotent producer.
@@ -48,7 +48,7 @@ impl Tools {
     fn send_fails(&mut self, message: &Message, step: &str) -> bool {
         self.has_fault_at(step, FaultKind::FailedSend)
             || self.messages.network.named().strikes(FaultKind::FailedSend, message)
-            || self.draws(FAILED_KNOB, &["failed-send", &message.id])
+            || self.draws(FAILED_SETTING, &["failed-send", &message.id])
                 && self.messages.failed_sends.insert(message.id.clone())
     }
 }

@@ -14,7 +14,7 @@ use model::spec::names::{ORDERS, REPEAT_SEPARATOR};
 use parking_lot::{Mutex, MutexGuard};
 use smol_str::format_smolstr;
 
-use super::calls::{LOSSES_MAX, LOST_KNOB};
+use super::calls::{LOSSES_MAX, LOST_SETTING};
 use super::causal_order::wait_for_send_entry;
 use super::records::fields;
 use super::{Halt, Operation, Tools};
@@ -321,7 +321,7 @@ impl Tools {
     fn loses_response(&self, step: &str, asked: &CustomerRequest) -> bool {
         let is_injected = self.has_fault_at(step, FaultKind::LostAnswer);
         let drawn =
-            || self.draws(LOST_KNOB, &["lost-answer", &self.operation.id, &asked.attempt.to_string()]);
+            || self.draws(LOST_SETTING, &["lost-answer", &self.operation.id, &asked.attempt.to_string()]);
         is_injected || asked.attempt < LOSSES_MAX && drawn()
     }
 

@@ -3,15 +3,15 @@
 use super::Tools;
 
 /// The setting for how a service recognises a repeated request; its values are in the order of [`Recognises`].
-pub(crate) const REQUEST_KNOB: &str = "request";
+pub(crate) const REQUEST_SETTING: &str = "request";
 /// The setting for how an order's event gets to the broker; its values are in the order of [`HandsOn`].
-pub(crate) const HANDED_ON_KNOB: &str = "handed_on";
+pub(crate) const HANDED_ON_SETTING: &str = "handed_on";
 /// The setting for the queue: 0 for one that all consumers share, 1 for partitions by order.
-pub(crate) const QUEUE_KNOB: &str = model::spec::knobs::QUEUE;
+pub(crate) const QUEUE_SETTING: &str = model::spec::settings::QUEUE;
 /// The setting for how a consumer handles duplicates: 0 does nothing, and 1 uses an inbox.
-pub(crate) const RECEIPT_KNOB: &str = "receipt";
+pub(crate) const RECEIPT_SETTING: &str = "receipt";
 /// The setting for how a consumer orders events: 0 by arrival, 1 by version.
-pub(crate) const SEQUENCE_KNOB: &str = "sequence";
+pub(crate) const SEQUENCE_SETTING: &str = "sequence";
 
 /// How a service recognises a repeated request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,7 +40,7 @@ pub(crate) enum HandsOn {
 impl Tools {
     /// Returns how the spec has a service recognise repeated requests.
     pub(crate) fn recognises(&self) -> Recognises {
-        match self.spec.knob(REQUEST_KNOB) {
+        match self.spec.setting(REQUEST_SETTING) {
             0 => Recognises::Nothing,
             1 => Recognises::LookedUp,
             2 => Recognises::NewKeys,
@@ -50,7 +50,7 @@ impl Tools {
 
     /// Returns how the spec has events reach the broker.
     pub(crate) fn hands_on(&self) -> HandsOn {
-        match self.spec.knob(HANDED_ON_KNOB) {
+        match self.spec.setting(HANDED_ON_SETTING) {
             0 => HandsOn::AfterCommit,
             1 => HandsOn::BeforeCommit,
             _ => HandsOn::Outbox,
@@ -59,11 +59,11 @@ impl Tools {
 
     /// Whether consumers have an inbox.
     pub(crate) fn has_inbox(&self) -> bool {
-        self.spec.knob(RECEIPT_KNOB) > 0
+        self.spec.setting(RECEIPT_SETTING) > 0
     }
 
     /// Whether consumers compare versions.
     pub(crate) fn minds_versions(&self) -> bool {
-        self.spec.knob(SEQUENCE_KNOB) > 0
+        self.spec.setting(SEQUENCE_SETTING) > 0
     }
 }

@@ -10,7 +10,7 @@ use model::spec::schedule::Schedule;
 use model::spec::{Engines, Pace, Spec};
 
 use super::{
-    ActorSetup, ActorContext, CausalOrder, Halt, LEASE_KNOB, MARK_TOGETHER_KNOB, Replies, Requests, Tools,
+    ActorSetup, ActorContext, CausalOrder, Halt, LEASE_SETTING, MARK_TOGETHER_SETTING, Replies, Requests, Tools,
 };
 use crate::backends::broker::network::{FaultRates, Network};
 use crate::backends::broker::{Broker, Topology};
@@ -95,7 +95,7 @@ impl StandingSettings {
             lab: String::new(),
             scenario: String::new(),
             strategy: String::new(),
-            workload: [(LEASE_KNOB.to_owned(), self.lease_ms), (MARK_TOGETHER_KNOB.to_owned(), 1)].into(),
+            workload: [(LEASE_SETTING.to_owned(), self.lease_ms), (MARK_TOGETHER_SETTING.to_owned(), 1)].into(),
             retry: Retry::default(),
             hardships: Vec::new(),
             engine: self.engines.clone(),

@@ -8,9 +8,9 @@ use crate::backends::store::{Guard, Isolation, Locking, Statement, StatementResu
 use crate::schedule::live::Work;
 
 /// The setting that runs a single write with an explicit `BEGIN` and `COMMIT`, instead of in autocommit mode.
-pub(crate) const OPENED_KNOB: &str = "opened";
+pub(crate) const OPENED_SETTING: &str = "opened";
 /// The setting for the lock timeout, where a strategy has one.
-pub(crate) const LOCK_TIMEOUT_KNOB: &str = "lock_timeout_ms";
+pub(crate) const LOCK_TIMEOUT_SETTING: &str = "lock_timeout_ms";
 
 /// The result of a write.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -87,7 +87,7 @@ impl Tools {
     /// # Errors
     /// When the wait took too long, and as [`Tools::read_for_update`].
     pub(crate) async fn read_for_update_or_time_out(&mut self, row: &RowRef) -> Result<Counter, Halt> {
-        let ms = self.spec.knob(LOCK_TIMEOUT_KNOB) * self.turn.stretch();
+        let ms = self.spec.setting(LOCK_TIMEOUT_SETTING) * self.turn.stretch();
         self.read_locking(row, Locking::Within(ms)).await?.ok_or_else(|| missing(row))
     }
 
@@ -184,7 +184,7 @@ impl Tools {
     /// # Errors
     /// When the run is over.
     pub(crate) async fn think(&mut self) -> Result<(), Halt> {
-        let mean_us = self.spec.knob("think_ms") * 1_000;
+        let mean_us = self.spec.setting("think_ms") * 1_000;
         if mean_us == 0 {
             return Ok(());
         }
@@ -220,7 +220,7 @@ impl Tools {
         buy: &Purchase,
         statement: Statement,
     ) -> Result<Written, Halt> {
-        if self.spec.knob(OPENED_KNOB) == 0 || self.database.session.in_transaction() {
+        if self.spec.setting(OPENED_SETTING) == 0 || self.database.session.in_transaction() {
             return self.put_counter_now(buy, statement).await;
         }
         // Show autocommit as three steps: `BEGIN`, the statement and `COMMIT`.

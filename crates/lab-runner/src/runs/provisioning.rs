@@ -21,7 +21,7 @@ use crate::backends::store::RunDatabase;
 use crate::backends::store::postgres::socket_folder::remove_abandoned_socket_folders;
 use crate::backends::store::postgres::{self, Database, PostgresRunDatabase};
 use crate::backends::store::sqlite::SqliteRunDatabase;
-use crate::context::{LEASE_KNOB, kept_us};
+use crate::context::{LEASE_SETTING, kept_us};
 use crate::content::catalog::Missing;
 use crate::content::scenarios::{Actor, Role};
 use crate::strategies::{RelayResource, Strategy};
@@ -208,7 +208,7 @@ impl Provisioner {
         id: &str,
         spec: &Spec,
     ) -> Result<Option<Arc<dyn LockService>>, StartError> {
-        let lease = Duration::from_millis(spec.knob(LEASE_KNOB) * spec.stretch());
+        let lease = Duration::from_millis(spec.setting(LEASE_SETTING) * spec.stretch());
         if !leases_from(spec, &spec.engine.locks) {
             return Ok(None);
         }

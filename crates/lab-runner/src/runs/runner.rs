@@ -24,7 +24,7 @@ use crate::backends::store::{
     BackendError, ChangeCapture, Contents, Layout, LockWatch, RunDatabase, Session, Table,
 };
 use crate::context::{
-    ACKNOWLEDGED_KNOB, ActorSetup, ActorContext, CausalOrder, INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE,
+    ACKNOWLEDGED_SETTING, ActorSetup, ActorContext, CausalOrder, INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE,
     OUTBOX_WITH_XID_TABLE, Replies, Requests, Source,
 };
 use crate::content::scenarios::order_placed::{NUMBERS_AGAIN, SLOT_LATE};
@@ -136,7 +136,7 @@ impl Run {
         let layout = Layout {
             rows: if strategy.has_unit_rows() { scenarios::stock::unit_rows(&rows) } else { rows },
             never_below_zero: strategy.about.never_below_zero,
-            numbers_again: strategy.about.by_number && self.spec.knob(NUMBERS_AGAIN) == 1,
+            numbers_again: strategy.about.by_number && self.spec.setting(NUMBERS_AGAIN) == 1,
             tables: tables(scenario, strategy, self.locks.is_none()),
             logged: logged(&self.spec, strategy),
         };
@@ -262,7 +262,7 @@ impl Run {
             replies: Replies::default(),
             requests: Requests::default(),
             takes_messages: strategy.takes_messages(),
-            acks_first: self.spec.knob(ACKNOWLEDGED_KNOB) == 1 && strategy.may_ack_first(),
+            acks_first: self.spec.setting(ACKNOWLEDGED_SETTING) == 1 && strategy.may_ack_first(),
         }
     }
 
@@ -339,7 +339,7 @@ fn tables(scenario: &Scenario, strategy: &Strategy, has_lease_table: bool) -> Ve
 
 /// Returns the changes to read from the database's log: the outbox, if the strategy has a replication slot.
 fn logged(spec: &Spec, strategy: &Strategy) -> Option<ChangeCapture> {
-    let has_slot = spec.knob(SLOT_LATE) == 0;
+    let has_slot = spec.setting(SLOT_LATE) == 0;
     (strategy.beside() == RelayResource::Slot).then_some(ChangeCapture { table: &OUTBOX_TABLE, has_slot })
 }
 

@@ -22,8 +22,8 @@ pub(super) fn check_strategy_supported(spec: &Spec, catalog: &Catalog) -> Result
     let Some(cell) = card.and_then(|card| card.promises.iter().find(is_unsupported)) else { return Ok(()) };
     let (strategy, premises) = (&spec.strategy, &cell.premises);
     Err(match catalog.way_out(spec) {
-        Some((knob, value)) => {
-            let (field, value) = (format!("workload.{}", knob.name), knob.written(value));
+        Some((setting, value)) => {
+            let (field, value) = (format!("workload.{}", setting.name), setting.written(value));
             let sentence = format!("{strategy} makes no sense here: {premises}. Set {field} to {value}.");
             StartError::missing(&field, sentence)
         }

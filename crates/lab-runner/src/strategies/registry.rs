@@ -106,7 +106,7 @@ macro_rules! cases {
     (charge $module:ident) => {
         &[
             GuaranteeCase {
-                knobs: LEDGER_ROW,
+                settings: LEDGER_ROW,
                 trial: $module::ABOUT.trial,
                 promises: $module::ABOUT.promises,
             },

@@ -23,7 +23,7 @@ async fn longer_timeout_fixes_a_slow_call() {
     let story = stories::check("a slow call", &entries, &lab.catalog());
     let mut fixes = story.next.iter().filter_map(|step| step.spec.clone());
     let longer =
-        fixes.find(|spec| spec.knob("ack_timeout_ms") == 5_000).expect("a longer timeout is suggested");
+        fixes.find(|spec| spec.setting("ack_timeout_ms") == 5_000).expect("a longer timeout is suggested");
     let fixed = run(&lab, longer).await;
     assert!(verdict(&fixed).holds());
     assert_eq!(count(&fixed, "delivered"), 1);

@@ -103,9 +103,9 @@ async fn pause_challenge_may_only_drop_its_think_time() {
     let catalog = lab.catalog();
     let challenge = catalog.challenge("the-holder-sleeps").expect("it is there");
     let mut spec = Spec { schedule: Schedule::Seeded, ..challenge.game_spec() };
-    assert_eq!(spec.knob("think_ms"), 0);
+    assert_eq!(spec.setting("think_ms"), 0);
     assert_eq!(outcome(&lab, challenge, spec.clone()).await, ChallengeResult::Held);
-    spec.workload.insert("think_ms".into(), challenge.spec.knob("think_ms") + 1);
+    spec.workload.insert("think_ms".into(), challenge.spec.setting("think_ms") + 1);
     assert_eq!(outcome(&lab, challenge, spec).await, ChallengeResult::Changed(vec!["think_ms".into()]));
 }
 

@@ -62,7 +62,7 @@ async fn check_counterexamples(engine: &str) {
     });
     let specs = groups.iter().map(|group| (group, instantly(group.0)));
     run_all(&lab, specs, |(spec, cells), entries| {
-        let place = format!("{} {} {:?} on {engine}", spec.scenario, spec.strategy, cells[0].knobs);
+        let place = format!("{} {} {:?} on {engine}", spec.scenario, spec.strategy, cells[0].settings);
         let story = stories::check(&place, entries, &catalog);
         assert!(story.why.iter().all(|sentence| sentence.kind != SentenceKind::Untested), "{place}");
         for Guarantee { invariant, .. } in cells {
@@ -95,7 +95,7 @@ async fn check_trials(engine: &str) {
         for cell in cells.iter().filter(|cell| is_protected(cell)) {
             let judgement = verdict(entries).on(&cell.invariant).expect("it is judged");
             let last = entries.iter().rev().nth(1);
-            assert_eq!(judgement.ruling, Ruling::Holds, "{place} {:?}: {judgement:?}\n{last:?}", cell.knobs);
+            assert_eq!(judgement.ruling, Ruling::Holds, "{place} {:?}: {judgement:?}\n{last:?}", cell.settings);
         }
         if seed < EXPLAINED_SEEDS {
             stories::check(&place, entries, &catalog);
@@ -129,17 +129,17 @@ async fn guarantees_hold_on_postgres() {
     check_trials("postgres").await;
 }
 
-/// Returns every combination of the knobs' values.
-fn settings<'a>(knobs: impl Iterator<Item = &'a Setting>) -> Vec<BTreeMap<&'a str, u64>> {
-    knobs.fold(vec![BTreeMap::new()], |settings, knob| {
-        let with = |setting: &BTreeMap<&'a str, u64>, value| {
-            let mut setting = setting.clone();
-            setting.insert(&knob.name, value);
-            setting
+/// Returns every combination of the settings' values.
+fn combinations<'a>(settings: impl Iterator<Item = &'a Setting>) -> Vec<BTreeMap<&'a str, u64>> {
+    settings.fold(vec![BTreeMap::new()], |combinations, setting| {
+        let with = |combination: &BTreeMap<&'a str, u64>, value| {
+            let mut combination = combination.clone();
+            combination.insert(&setting.name, value);
+            combination
         };
-        settings
+        combinations
             .iter()
-            .flat_map(|setting| (knob.min..=knob.max).map(move |value| with(setting, value)))
+            .flat_map(|combination| (setting.min..=setting.max).map(move |value| with(combination, value)))
             .collect()
     })
 }
@@ -155,14 +155,14 @@ async fn guarantees_cover_all_invariants_and_stores() {
             {
                 let made =
                     card.promises.iter().filter(|cell| cell.engine == *store && cell.invariant == *invariant);
-                // Where guarantees depend on knobs, exactly one set applies to each combination of values.
-                let differ = |knob: &&Setting| made.clone().any(|cell| cell.knobs.contains_key(&knob.name));
-                for setting in settings(scenario.knobs.iter().filter(differ)) {
+                // Where guarantees depend on settings, exactly one set applies to each combination of values.
+                let differ = |setting: &&Setting| made.clone().any(|cell| cell.settings.contains_key(&setting.name));
+                for combination in combinations(scenario.settings.iter().filter(differ)) {
                     let is_about = |cell: &&Guarantee| {
-                        cell.knobs.iter().all(|(name, value)| setting.get(name.as_str()) == Some(value))
+                        cell.settings.iter().all(|(name, value)| combination.get(name.as_str()) == Some(value))
                     };
-                    let about: BTreeSet<_> = made.clone().filter(is_about).map(|cell| &cell.knobs).collect();
-                    assert_eq!(about.len(), 1, "{} on {store}: {invariant} with {setting:?}", card.name);
+                    let about: BTreeSet<_> = made.clone().filter(is_about).map(|cell| &cell.settings).collect();
+                    assert_eq!(about.len(), 1, "{} on {store}: {invariant} with {combination:?}", card.name);
                 }
             }
         }

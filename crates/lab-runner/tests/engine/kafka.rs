@@ -34,7 +34,7 @@ async fn both_fixes_keep_a_retried_send_in_order() {
     assert_eq!((stored(&entries), verdict(&entries).is_broken()), (vec![2, 3, 1], true));
     let story = stories::check("a failed send", &entries, &lab.catalog());
     let fixes: Vec<_> = story.next.iter().filter_map(|step| step.spec.clone()).collect();
-    let names: Vec<_> = fixes.iter().map(|fix| (fix.strategy.as_str(), fix.knob("in_flight"))).collect();
+    let names: Vec<_> = fixes.iter().map(|fix| (fix.strategy.as_str(), fix.setting("in_flight"))).collect();
     assert_eq!(names, [("idempotent-producer", 5), ("partitioned", 1)]);
     for fix in fixes {
         let fixed = run(&lab, fix).await;

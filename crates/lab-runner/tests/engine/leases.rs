@@ -9,8 +9,8 @@ use crate::harness::{STORES, open_lab, run, spec, verdict};
 /// Returns the fields of a seeded run with two buyers, this strategy and these further workload settings.
 fn fields(strategy: &str, workload: Value) -> Value {
     let mut all = json!({ "buyers": 2, "purchases": 1, "quantity": 5 });
-    for (knob, value) in workload.as_object().expect("an object") {
-        all[knob] = value.clone();
+    for (setting, value) in workload.as_object().expect("an object") {
+        all[setting] = value.clone();
     }
     json!({ "strategy": strategy, "schedule": { "kind": "seeded" }, "workload": all })
 }

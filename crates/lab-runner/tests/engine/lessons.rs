@@ -55,10 +55,10 @@ async fn labels_are_unique_in_a_scenario() {
     let catalog = lab.catalog();
     for scenario in &catalog.scenarios {
         let mut labels = HashSet::new();
-        for knob in &scenario.knobs {
-            assert!(labels.insert(&knob.label), "{}: {}", scenario.name, knob.label);
-            let values: HashSet<&str> = knob.words.iter().map(|word| word.title.as_str()).collect();
-            assert_eq!(values.len(), knob.words.len(), "{}: {}", scenario.name, knob.label);
+        for setting in &scenario.settings {
+            assert!(labels.insert(&setting.label), "{}: {}", scenario.name, setting.label);
+            let values: HashSet<&str> = setting.words.iter().map(|word| word.title.as_str()).collect();
+            assert_eq!(values.len(), setting.words.len(), "{}: {}", scenario.name, setting.label);
         }
         let mut titles = HashSet::new();
         for card in catalog.strategies_of(&scenario.name) {

@@ -60,7 +60,7 @@ async fn check_scenario(scenario: &str) {
         for cell in holding_guarantees(card).filter(|cell| cell.trial.as_ref() == Some(trial)) {
             let judgement = verdict(entries).on(&cell.invariant).expect("it is judged");
             let last = entries.iter().rev().nth(1);
-            let place = format!("{} {:?} seed {seed}", card.name, cell.knobs);
+            let place = format!("{} {:?} seed {seed}", card.name, cell.settings);
             assert_eq!(judgement.ruling, Ruling::Holds, "{place}: {judgement:?}\n{last:?}");
         }
     })

@@ -269,16 +269,16 @@ async fn crash_loop_is_recorded_and_stopped() {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
-async fn batch_knobs_are_offered_only_if_used() {
+async fn batch_settings_are_offered_only_if_used() {
     let (lab, _folder) = open_lab().await;
     let steps = |entries: &[Entry]| entries.iter().map(|entry| entry.step.clone()).collect::<Vec<_>>();
     for card in lab.catalog().strategies_of("order-placed") {
         let address =
             format!("/labs/outbox?strategy={}&orders=3&outage_ms=50&engine.store=postgres", card.name);
         let plain = steps(&run_at(&lab, &address).await);
-        for knob in ["relay_batch", "mark_together"] {
-            let is_same = plain == steps(&run_at(&lab, &format!("{address}&{knob}=1")).await);
-            assert_eq!(is_same, card.unused.iter().any(|unused| unused == knob), "{}: {knob}", card.name);
+        for setting in ["relay_batch", "mark_together"] {
+            let is_same = plain == steps(&run_at(&lab, &format!("{address}&{setting}=1")).await);
+            assert_eq!(is_same, card.unused.iter().any(|unused| unused == setting), "{}: {setting}", card.name);
         }
     }
 }

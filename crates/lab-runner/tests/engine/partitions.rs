@@ -65,7 +65,7 @@ async fn hot_key_lesson_has_the_right_numbers() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     let lesson = catalog.lessons.iter().find(|lesson| lesson.name == "in-line").expect("it is there");
-    let is_hot = |part: &&LessonPart| part.spec.knob("routed_by") > 0;
+    let is_hot = |part: &&LessonPart| part.spec.setting("routed_by") > 0;
     let hot = &lesson.parts.iter().find(is_hot).expect("it has a hot key").spec;
     let hot = Spec { pace: Pace::Instant, ..hot.clone() };
     let entries = run(&lab, hot.clone()).await;

@@ -154,7 +154,7 @@ async fn named_value_is_read_by_name_or_number() {
     let asked = |effect| json!({ "lab": "duplicates", "workload": { "effect": effect } });
     for effect in [json!("provider-call"), json!(1)] {
         let spec = Spec::read(&asked(effect), &lab.catalog()).expect("a good spec");
-        assert_eq!(spec.knob("effect"), 1);
+        assert_eq!(spec.setting("effect"), 1);
         let pairs = model::spec::query::pairs(&spec, &lab.catalog());
         assert!(pairs.contains(&("effect".to_owned(), "provider-call".to_owned())), "{pairs:?}");
     }

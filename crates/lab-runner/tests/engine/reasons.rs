@@ -302,12 +302,12 @@ async fn lost_update_suggests_the_weakest_safe_level() {
 }
 
 #[tokio::test]
-async fn story_knobs_exist_in_a_scenario() {
+async fn story_settings_exist_in_a_scenario() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
-    for name in model::spec::knobs::ALL {
+    for name in model::spec::settings::ALL {
         assert!(
-            catalog.scenarios.iter().flat_map(|card| &card.knobs).any(|knob| knob.name == name),
+            catalog.scenarios.iter().flat_map(|card| &card.settings).any(|setting| setting.name == name),
             "{name}"
         );
     }

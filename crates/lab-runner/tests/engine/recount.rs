@@ -220,7 +220,7 @@ struct SeenDelivery<'a> {
 
 fn deliveries(entries: &[Entry]) -> impl Iterator<Item = SeenDelivery<'_>> {
     let end = match entries.first().map(|entry| &entry.event) {
-        Some(Event::Header(header)) => header.spec.knob("partitions") + 1,
+        Some(Event::Header(header)) => header.spec.setting("partitions") + 1,
         _ => 0,
     };
     entries.iter().filter_map(move |entry| match &entry.event {

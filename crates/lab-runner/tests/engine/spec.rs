@@ -26,7 +26,7 @@ async fn empty_spec_has_all_defaults() {
     let spec = Spec::read(&json!({}), &lab.catalog()).expect("everything has a default");
     assert_eq!((spec.lab.as_str(), spec.scenario.as_str()), ("concurrency", "stock"));
     assert_eq!((spec.strategy.as_str(), spec.pace, spec.seed), ("unprotected", Pace::Watch, 42));
-    assert_eq!((spec.knob("buyers"), spec.knob("quantity")), (2, 1));
+    assert_eq!((spec.setting("buyers"), spec.setting("quantity")), (2, 1));
     assert!(!spec.is_scheduled());
 }
 
@@ -41,7 +41,7 @@ async fn the_documented_spec_is_read() {
         "schedule": { "kind": "live" }, "pace": "watch", "seed": 42
     });
     let spec = Spec::read(&json, &lab.catalog()).expect("it is good");
-    assert_eq!(spec.knob("buyers"), 16);
+    assert_eq!(spec.setting("buyers"), 16);
 }
 
 #[tokio::test]
@@ -206,7 +206,7 @@ async fn whole_number_may_have_a_decimal_point() {
     let (lab, _folder) = open_lab().await;
     let json = json!({ "lab": "messages", "workload": { "consumers": 3.0, "numbering": 1.0 }, "seed": 1e3 });
     let spec = Spec::read(&json, &lab.catalog()).expect("all are whole");
-    assert_eq!((spec.knob("consumers"), spec.knob("numbering"), spec.seed), (3, 1, 1_000));
+    assert_eq!((spec.setting("consumers"), spec.setting("numbering"), spec.seed), (3, 1, 1_000));
     let message = check_refused(json!({ "seed": 1.5 }), "seed", &["1.5"]).await;
     insta::assert_snapshot!(message);
 }

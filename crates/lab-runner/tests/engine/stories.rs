@@ -172,7 +172,7 @@ async fn stories_of_faulty_runs_match_their_entries() {
     let catalog = lab.catalog();
     for store in STORES {
         for scenario in &catalog.scenarios {
-            let has = |name: &str| scenario.knobs.iter().any(|knob| knob.name == name);
+            let has = |name: &str| scenario.settings.iter().any(|setting| setting.name == name);
             let cards = catalog.strategies_of(&scenario.name).filter(|card| !card.is_missing_on(store));
             for card in sample(cards, 5) {
                 let mut fields =
@@ -182,15 +182,15 @@ async fn stories_of_faulty_runs_match_their_entries() {
                 for (seed, kind) in kinds.into_iter().enumerate() {
                     fields["seed"] = json!(seed);
                     fields["schedule"] = json!({ "kind": kind });
-                    for (knob, value) in [
+                    for (setting, value) in [
                         ("crashes", 20),
                         ("outsider", 1),
                         ("duplicates", 40),
                         ("held_back", 40),
                         ("think_ms", 2),
                     ] {
-                        if has(knob) && seed != 1 {
-                            fields["workload"][knob] = json!(value);
+                        if has(setting) && seed != 1 {
+                            fields["workload"][setting] = json!(value);
                         }
                     }
                     let spec = spec(&lab, store, fields.clone());

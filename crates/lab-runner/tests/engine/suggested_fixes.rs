@@ -50,7 +50,7 @@ async fn check(engine: &str) {
         for cell in card.promises.iter().filter(is_breach) {
             let witness = cell.witness.clone().expect("a guarantee that breaks has a counterexample");
             if !witnesses.iter().any(|(_, known)| *known == witness) {
-                witnesses.push((format!("{} {} {:?}", cell.scenario, card.name, cell.knobs), witness));
+                witnesses.push((format!("{} {} {:?}", cell.scenario, card.name, cell.settings), witness));
             }
         }
     }

@@ -11,7 +11,7 @@ use crate::harness::{open_lab, run, spec};
 /// The largest value to try, which keeps the run short.
 const FAR: u64 = 3;
 
-/// Returns a workload with faults under which a knob could make a difference.
+/// Returns a workload with faults under which a setting could make a difference.
 fn faulty_workload(scenario: &str) -> Value {
     match scenario {
         "order-status" => {
@@ -27,7 +27,7 @@ fn faulty_workload(scenario: &str) -> Value {
 }
 
 async fn journal(lab: &Lab, asked: Spec) -> Vec<String> {
-    // The first entry holds the spec, and with it the knob.
+    // The first entry holds the spec, and with it the setting.
     run(lab, asked).await.iter().skip(1).map(canon::line).collect()
 }
 
@@ -37,14 +37,14 @@ fn is_on_sqlite(card: &StrategyCard) -> bool {
 
 #[tokio::test]
 #[ignore = "slow: ./dev test full rust"]
-async fn unused_knob_changes_no_journal() {
+async fn unused_setting_changes_no_journal() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     let mut tried = 0;
     for card in catalog.strategies.iter().filter(|card| !card.unused.is_empty() && is_on_sqlite(card)) {
         let scenario = catalog.scenarios.iter().find(|scenario| card.scenarios.contains(&scenario.name));
         let scenario = scenario.expect("a strategy plays somewhere");
-        // Some strategies work only with certain knobs, which their test specs set.
+        // Some strategies work only with certain settings, which their test specs set.
         let on_sqlite = card.promises.iter().filter(|cell| cell.engine == "sqlite");
         let trial = on_sqlite.into_iter().find_map(|cell| cell.trial.clone());
         let trial = trial.filter(|_| scenario.name == "payments");
@@ -55,10 +55,10 @@ async fn unused_knob_changes_no_journal() {
         let asked = trial.unwrap_or_else(|| spec(&lab, "sqlite", fields));
         let without = journal(&lab, asked.clone()).await;
         for name in &card.unused {
-            let knob = scenario.knobs.iter().find(|knob| knob.name == *name).expect("the knob is there");
+            let setting = scenario.settings.iter().find(|setting| setting.name == *name).expect("the knob is there");
             let mut with = asked.clone();
             with.workload
-                .insert(name.clone(), if knob.default == knob.max { knob.min } else { knob.max.min(FAR) });
+                .insert(name.clone(), if setting.default == setting.max { setting.min } else { setting.max.min(FAR) });
             assert_eq!(journal(&lab, with).await, without, "{} under {}", name, card.name);
             tried += 1;
         }

@@ -21,7 +21,7 @@ use crate::journal::event::{
     Effect, Entry, Event, Fields, Message, NoAnswer, Record, Request, RowRef, Text, Value, is_retryable,
 };
 use crate::journal::verdict::Evidence;
-use crate::spec::knobs::ACKNOWLEDGED;
+use crate::spec::settings::ACKNOWLEDGED;
 use crate::spec::names::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, SOURCE, VIEW};
 use crate::spec::partitions::retry_partition;
 
@@ -205,7 +205,7 @@ impl MessageHistory {
             Event::Header(header) => {
                 let is_view_check = |invariant: &String| invariant == super::final_view_correct::CHECK.name;
                 self.keeps_view = header.invariants.iter().any(is_view_check);
-                self.acks_first = header.spec.knob(ACKNOWLEDGED) == 1;
+                self.acks_first = header.spec.setting(ACKNOWLEDGED) == 1;
                 self.first_topic_end = retry_partition(&header.spec);
             }
             Event::Published { message, partition, .. } => {

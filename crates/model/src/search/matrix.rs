@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::journal::event::Entry;
 use crate::journal::verdict::Verdict;
-use crate::spec::knobs;
+use crate::spec::settings;
 use crate::spec::schedule::{Choice, Schedule, is_step};
 use crate::spec::{FaultKind, InjectedFault, Selector, Spec};
 
@@ -62,7 +62,7 @@ impl CrashResult {
 pub fn without_crashes(spec: &Spec) -> Spec {
     let mut spec = spec.clone();
     spec.hardships.retain(|fault| fault.kind != FaultKind::Crash);
-    if let Some(crashes) = spec.workload.get_mut(knobs::CRASHES) {
+    if let Some(crashes) = spec.workload.get_mut(settings::CRASHES) {
         *crashes = 0;
     }
     spec.schedule = match spec.schedule {

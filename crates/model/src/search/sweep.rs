@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::journal::verdict::Verdict;
 use crate::spec::catalog::{ScenarioCard, Setting};
-use crate::spec::knobs::OUTSIDER;
+use crate::spec::settings::OUTSIDER;
 use crate::spec::schedule::Schedule;
 use crate::spec::{Pace, Spec};
 
@@ -59,15 +59,15 @@ pub struct SweepPoint {
 }
 
 /// The parameter that is swept in a scenario; `None` if it has none for concurrency.
-pub fn knob(card: &ScenarioCard) -> Option<&Setting> {
+pub fn setting(card: &ScenarioCard) -> Option<&Setting> {
     axis(card).map(|(_, concurrency)| concurrency)
 }
 
 fn axis(card: &ScenarioCard) -> Option<(&'static Axis, &Setting)> {
-    let knob = |name: &str| card.knobs.iter().find(|knob| knob.name == name);
+    let setting = |name: &str| card.settings.iter().find(|setting| setting.name == name);
     AXES.iter().find_map(|axis| {
-        let has_all = axis.set.iter().all(|(name, _)| knob(name).is_some());
-        Some((axis, knob(axis.concurrency).filter(|_| has_all)?))
+        let has_all = axis.set.iter().all(|(name, _)| setting(name).is_some());
+        Some((axis, setting(axis.concurrency).filter(|_| has_all)?))
     })
 }
 
@@ -82,8 +82,8 @@ pub fn at(spec: &Spec, card: &ScenarioCard, value: u64) -> Option<Spec> {
     spec.workload.insert(concurrency.name.clone(), value);
     spec.workload.extend(axis.set.iter().map(|(name, value)| ((*name).to_owned(), *value)));
     if let Some(supply) = axis.supply {
-        let most = card.knobs.iter().find(|knob| knob.name == supply)?.max;
-        spec.workload.insert(supply.to_owned(), most.min(value * REQUESTS * spec.knob("products").max(1)));
+        let most = card.settings.iter().find(|setting| setting.name == supply)?.max;
+        spec.workload.insert(supply.to_owned(), most.min(value * REQUESTS * spec.setting("products").max(1)));
     }
     Some(spec)
 }

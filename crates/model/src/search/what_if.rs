@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::journal::event::{Entry, Event, Message};
-use crate::spec::knobs;
+use crate::spec::settings;
 pub use crate::spec::names::is_always_answered;
 use crate::spec::names::{COORDINATOR, PUBLISHER, SERVICE_CALL_STEPS};
 use crate::spec::schedule::{self, CHOICES_IN_ADDRESS_MAX, Choice, Schedule};
@@ -19,7 +19,7 @@ pub fn faults_at(entry: &Entry, spec: &Spec, strikes: &BTreeMap<String, String>)
     let Some(step) = step_of(entry) else { return Vec::new() };
     let message = match &entry.event {
         // With a second topic, a message's name does not say on which hop the fault strikes.
-        Event::Delivered { message, .. } if spec.knob(knobs::SECOND_HOP) == 0 => Some(name_of(message)),
+        Event::Delivered { message, .. } if spec.setting(settings::SECOND_HOP) == 0 => Some(name_of(message)),
         _ => None,
     };
     let struck = InjectedFault::KINDS.into_iter().filter_map(|name| {
@@ -78,7 +78,7 @@ pub fn with_live_crashes(spec: &Spec, entries: &[Entry], moves: &[Choice]) -> Sp
     let crashes = entries.iter().filter(|entry| matches!(entry.event, Event::Crashed));
     let mut spec =
         with_crashes(spec, crashes.filter(|entry| entry.choice().is_some_and(|at| moves.contains(&at))));
-    spec.workload.entry(knobs::RELAY_KILLED_MS.to_owned()).and_modify(|every_ms| *every_ms = 0);
+    spec.workload.entry(settings::RELAY_KILLED_MS.to_owned()).and_modify(|every_ms| *every_ms = 0);
     spec
 }
 

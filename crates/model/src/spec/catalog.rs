@@ -69,7 +69,7 @@ pub struct ScenarioCard {
     /// The situation, in a few sentences.
     pub story: String,
     /// The workload's parameters.
-    pub knobs: Vec<Setting>,
+    #[serde(rename = "knobs")] pub settings: Vec<Setting>,
     /// Whether messages go through a broker here.
     #[serde(default)]
     pub messages: bool,
@@ -103,7 +103,7 @@ pub struct Design {
     /// The strategy.
     pub strategy: String,
     /// The parameters that differ from design to design.
-    pub knobs: BTreeMap<String, u64>,
+    #[serde(rename = "knobs")] pub settings: BTreeMap<String, u64>,
 }
 
 impl ScenarioCard {
@@ -117,7 +117,7 @@ impl Design {
     /// Returns the spec with this design's strategy and parameters.
     pub fn of(&self, spec: &Spec) -> Spec {
         let mut spec = Spec { strategy: self.strategy.clone(), ..spec.clone() };
-        spec.workload.extend(self.knobs.clone());
+        spec.workload.extend(self.settings.clone());
         spec
     }
 }
@@ -174,7 +174,7 @@ pub struct Guarantee {
     pub invariant: String,
     /// The parameter values that it applies to. Other parameters may have any value that the assumptions allow.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub knobs: BTreeMap<String, u64>,
+    #[serde(rename = "knobs")] pub settings: BTreeMap<String, u64>,
     /// The engine, by its name in a spec.
     pub engine: String,
     /// Whether the invariant holds.
@@ -302,7 +302,7 @@ impl Setting {
 impl Guarantee {
     /// Whether the guarantee applies to a spec's engine and parameters.
     pub fn is_about(&self, spec: &Spec) -> bool {
-        self.engine == spec.engine.store && self.knobs.iter().all(|(name, value)| spec.knob(name) == *value)
+        self.engine == spec.engine.store && self.settings.iter().all(|(name, value)| spec.setting(name) == *value)
     }
 }
 
@@ -313,8 +313,8 @@ impl StrategyCard {
             self.promises.iter().any(|other| {
                 other.engine == engine
                     && matches!(other.value, GuaranteeValue::Holds | GuaranteeValue::Refused)
-                    && (&other.scenario, &other.invariant, &other.knobs)
-                        == (&failure.scenario, &failure.invariant, &failure.knobs)
+                    && (&other.scenario, &other.invariant, &other.settings)
+                        == (&failure.scenario, &failure.invariant, &failure.settings)
             })
         };
         failure.value == GuaranteeValue::Breaks
@@ -348,7 +348,7 @@ impl StrategyCard {
     /// Whether an engine does not support it with any parameters.
     pub fn is_missing_on(&self, engine: &str) -> bool {
         let is_missing = |guarantee: &Guarantee| {
-            guarantee.value == GuaranteeValue::NotOnThisEngine && guarantee.knobs.is_empty()
+            guarantee.value == GuaranteeValue::NotOnThisEngine && guarantee.settings.is_empty()
         };
         self.promises.iter().any(|guarantee| guarantee.engine == engine && is_missing(guarantee))
     }
@@ -364,15 +364,15 @@ impl Catalog {
             };
             card.promises.iter().find(is_match)
         };
-        let conflicting = &unsupported(spec)?.knobs;
-        let knobs = &self.scenario(&spec.lab, &spec.scenario)?.knobs;
-        knobs.iter().filter(|knob| conflicting.contains_key(&knob.name)).find_map(|knob| {
+        let conflicting = &unsupported(spec)?.settings;
+        let settings = &self.scenario(&spec.lab, &spec.scenario)?.settings;
+        settings.iter().filter(|setting| conflicting.contains_key(&setting.name)).find_map(|setting| {
             let mut other = spec.clone();
-            let value = (knob.min..=knob.max).find(|value| {
-                other.workload.insert(knob.name.clone(), *value);
+            let value = (setting.min..=setting.max).find(|value| {
+                other.workload.insert(setting.name.clone(), *value);
                 unsupported(&other).is_none()
             });
-            Some((knob, value?))
+            Some((setting, value?))
         })
     }
 

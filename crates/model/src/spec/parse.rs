@@ -150,31 +150,31 @@ impl Reader<'_> {
     }
 
     fn workload(&mut self, value: Option<&Value>, card: &ScenarioCard) -> BTreeMap<String, u64> {
-        let names: Vec<&str> = card.knobs.iter().map(|knob| knob.name.as_str()).collect();
+        let names: Vec<&str> = card.settings.iter().map(|setting| setting.name.as_str()).collect();
         let map = value.and_then(|value| self.object(value, "workload", &names));
         let map = &*map.unwrap_or(Cow::Owned(Map::new()));
-        let read = |knob: &Setting| {
+        let read = |setting: &Setting| {
             let named = map
-                .get(&knob.name)
+                .get(&setting.name)
                 .and_then(Value::as_str)
-                .and_then(|name| knob.value(&name.to_ascii_lowercase()));
-            let value = named.unwrap_or_else(|| self.knob(map, knob));
-            (knob.name.clone(), value)
+                .and_then(|name| setting.value(&name.to_ascii_lowercase()));
+            let value = named.unwrap_or_else(|| self.setting(map, setting));
+            (setting.name.clone(), value)
         };
-        let workload = card.knobs.iter().map(read).collect();
+        let workload = card.settings.iter().map(read).collect();
         self.operations(&workload);
         workload
     }
 
-    fn knob(&mut self, map: &Map<String, Value>, knob: &Setting) -> u64 {
-        let is_number = map.get(&knob.name).is_none_or(|value| whole_number(value).is_some());
-        if knob.words.is_empty() || is_number {
-            return self.integer(map, "workload", &knob.name, knob.min..=knob.max, knob.default);
+    fn setting(&mut self, map: &Map<String, Value>, setting: &Setting) -> u64 {
+        let is_number = map.get(&setting.name).is_none_or(|value| whole_number(value).is_some());
+        if setting.words.is_empty() || is_number {
+            return self.integer(map, "workload", &setting.name, setting.min..=setting.max, setting.default);
         }
-        let field = join("workload", &knob.name);
-        let names: Vec<&str> = knob.words.iter().map(|word| word.name.as_str()).collect();
-        self.unknown_name(&field, &map[&knob.name], &names);
-        knob.default
+        let field = join("workload", &setting.name);
+        let names: Vec<&str> = setting.words.iter().map(|word| word.name.as_str()).collect();
+        self.unknown_name(&field, &map[&setting.name], &names);
+        setting.default
     }
 
     fn operations(&mut self, workload: &BTreeMap<String, u64>) {

@@ -35,8 +35,8 @@ pub fn pairs(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
             pairs.push((key, value));
         }
     };
-    for knob in catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.knobs) {
-        push(knob.name.clone(), knob.written(spec.knob(&knob.name)), knob.written(knob.default));
+    for setting in catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.settings) {
+        push(setting.name.clone(), setting.written(spec.setting(&setting.name)), setting.written(setting.default));
     }
     let retry = Retry::default();
     push("retry.policy".into(), spec.retry.policy.name().into(), retry.policy.name().into());
@@ -186,7 +186,7 @@ fn reword_for_address(error: FieldError, card: Option<&ScenarioCard>) -> FieldEr
         return error;
     };
     let kinds = card.into_iter().flat_map(|card| &card.hardships);
-    let settings = card.into_iter().flat_map(|card| &card.knobs).map(|knob| &knob.name);
+    let settings = card.into_iter().flat_map(|card| &card.settings).map(|setting| &setting.name);
     let known: Vec<&str> = KEYS.into_iter().chain(kinds.chain(settings).map(String::as_str)).collect();
     let message = if key == "faults" {
         "faults must be a list of kind:place, such as crash:buyer-1/write#1.".to_owned()
@@ -252,7 +252,7 @@ fn place(root: &mut Map<String, Value>, key: &str, value: &str) {
                 let choices: Vec<&str> = value.split(',').filter(|choice| !choice.is_empty()).collect();
                 nest(root, "schedule", "choices", json!(choices));
             }
-            knob => nest(root, "workload", knob, number(value)),
+            setting => nest(root, "workload", setting, number(value)),
         },
     }
 }

@@ -11,7 +11,7 @@ use crate::journal::event::{Entry, Event};
 use crate::journal::verdict::{Ruling, Verdict};
 use crate::spec::catalog::Catalog;
 use crate::spec::names::{COMMIT, PUBLISH, RETURN, is_always_answered};
-use crate::spec::{FaultKind, InjectedFault, Selector, Spec, knobs};
+use crate::spec::{FaultKind, InjectedFault, Selector, Spec, settings};
 
 /// The entry that holds the spec.
 pub(super) const HEADER: u64 = 1;
@@ -119,7 +119,7 @@ impl<'a> Explainer<'a> {
     /// Returns the spec with the default of each parameter that was added after the run was stored.
     fn with_defaults(&self) -> Spec {
         let mut spec = self.spec.clone();
-        for setting in self.catalog.scenario(&spec.lab, &spec.scenario).iter().flat_map(|card| &card.knobs) {
+        for setting in self.catalog.scenario(&spec.lab, &spec.scenario).iter().flat_map(|card| &card.settings) {
             spec.workload.entry(setting.name.clone()).or_insert(setting.default);
         }
         spec
@@ -129,7 +129,7 @@ impl<'a> Explainer<'a> {
     fn forget_irrelevant(&mut self) {
         if !self.catalog.is_partitioned(self.spec) {
             // A scenario without this parameter has one consumer, which reads in order.
-            if self.spec.workload.contains_key(knobs::CONSUMERS) {
+            if self.spec.workload.contains_key(settings::CONSUMERS) {
                 self.seen.forget(Counted::WaitedBehind);
             }
             self.seen.forget(Counted::OneConsumer);

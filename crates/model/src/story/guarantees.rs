@@ -11,8 +11,8 @@ use crate::checks::no_oversell;
 use crate::journal::event::{Entry, Event};
 use crate::journal::verdict::{Judgement, Ruling, Verdict};
 use crate::spec::catalog::{Catalog, Guarantee, GuaranteeValue, ScenarioCard, Setting, StrategyCard};
-use crate::spec::knobs;
-use crate::spec::knobs::ACKNOWLEDGED;
+use crate::spec::settings;
+use crate::spec::settings::ACKNOWLEDGED;
 use crate::spec::names::CONDITIONS_NOT_MET;
 use crate::spec::{FaultKind, InjectedFault, Spec};
 pub(super) use untested_conditions::{is_remedy, is_tested_with_crashes};
@@ -85,8 +85,8 @@ pub(super) const ASSUMPTIONS: &str = " Assumptions: ";
 /// Whether this is a guarantee on SQLite whose invariant breaks on PostgreSQL with the same settings.
 fn holds_only_on_sqlite(guarantee: &Guarantee, card: &StrategyCard) -> bool {
     let is_its_failure = |other: &Guarantee| {
-        (&other.scenario, &other.invariant, &other.knobs)
-            == (&guarantee.scenario, &guarantee.invariant, &guarantee.knobs)
+        (&other.scenario, &other.invariant, &other.settings)
+            == (&guarantee.scenario, &guarantee.invariant, &guarantee.settings)
             && card.is_hidden_by_sqlite(other)
     };
     guarantee.engine == "sqlite" && card.promises.iter().any(is_its_failure)
@@ -186,11 +186,11 @@ impl Circumstances<'_> {
     fn shown(&self, guarantee: &Guarantee, evidence: &[&Entry]) -> Option<bool> {
         let witness = guarantee.witness.as_ref().filter(|_| !evidence.is_empty())?;
         let has = |slot: SlotChange| evidence.iter().any(|entry| SlotChange::of(entry) == Some(slot));
-        if witness.knob(knobs::SLOT_DROPPED_AT_MS) > 0 {
+        if witness.setting(settings::SLOT_DROPPED_AT_MS) > 0 {
             return Some(has(SlotChange::Dropped));
         }
         // A dropped slot is always followed by a new one.
-        if witness.knob(knobs::SLOT_LATE) > 0 {
+        if witness.setting(settings::SLOT_LATE) > 0 {
             return Some(has(SlotChange::Made) && !has(SlotChange::Dropped));
         }
         if has_outage(witness) {
@@ -201,7 +201,7 @@ impl Circumstances<'_> {
             return None;
         }
         // An unprotected writer's damage may show in other actors' entries.
-        let (outsider, _) = self.seen.outsider.as_ref().filter(|_| witness.knob(OUTSIDER) > 0)?;
+        let (outsider, _) = self.seen.outsider.as_ref().filter(|_| witness.setting(OUTSIDER) > 0)?;
         evidence.iter().any(|entry| entry.actor.as_ref() == Some(outsider)).then_some(true)
     }
 
@@ -223,16 +223,16 @@ impl Circumstances<'_> {
     pub fn may_meet(&self, guarantee: &Guarantee) -> bool {
         let Some(witness) = &guarantee.witness else { return false };
         // A violation that needs dead letters to stay put does not occur with a redrive.
-        let is_left = witness.knob(knobs::DELIVERIES_MAX) > 0 && witness.knob(knobs::REDRIVE) == 0;
-        let is_sent_again = is_left && self.spec.knob(knobs::REDRIVE) > 0;
+        let is_left = witness.setting(settings::DELIVERIES_MAX) > 0 && witness.setting(settings::REDRIVE) == 0;
+        let is_sent_again = is_left && self.spec.setting(settings::REDRIVE) > 0;
         if is_sent_again || !self.spec.retry.gives_up_like(&witness.retry) {
             return false;
         }
-        self.scenario.map_or(&[][..], |card| &card.knobs).iter().all(|setting| {
-            let needed = witness.knob(&setting.name);
-            let actual = self.spec.knob(&setting.name);
+        self.scenario.map_or(&[][..], |card| &card.settings).iter().all(|setting| {
+            let needed = witness.setting(&setting.name);
+            let actual = self.spec.setting(&setting.name);
             if !setting.words.is_empty() && !picks_transfers(setting) {
-                let is_irrelevant = !guarantee.knobs.is_empty() && setting.name != ACKNOWLEDGED;
+                let is_irrelevant = !guarantee.settings.is_empty() && setting.name != ACKNOWLEDGED;
                 return is_irrelevant || needed == setting.default || actual == needed;
             }
             // For a number of actors, at least as many as the counterexample has are enough.
@@ -279,13 +279,13 @@ impl Circumstances<'_> {
 
 /// Whether a counterexample uses a broker outage that outlasts the retries.
 fn has_outage(witness: &Spec) -> bool {
-    witness.knob(knobs::OUTAGE_MS) > 0
+    witness.setting(settings::OUTAGE_MS) > 0
 }
 
 /// Whether a parameter chooses the accounts of the transfers; without named values, the same parameter is an amount. A
 /// strategy that breaks with some transfers may break with others.
 fn picks_transfers(setting: &Setting) -> bool {
-    setting.name == knobs::ORDERS && !setting.words.is_empty()
+    setting.name == settings::ORDERS && !setting.words.is_empty()
 }
 
 /// Describes a parameter and its value.

@@ -11,7 +11,7 @@ use super::{Counted, Sentence, SentenceKind};
 use crate::journal::event::{Entry, Event, Lock};
 use crate::spec::catalog::Catalog;
 use crate::spec::names::INBOX;
-use crate::spec::{Spec, knobs};
+use crate::spec::{Spec, settings};
 
 /// Invariants that a transaction can still break after it has waited for a row.
 pub(super) const HARMED_BY_WAITS: [&str; 3] = ["no-lost-write", "no-lost-update", "money-conserved"];
@@ -294,8 +294,8 @@ fn retried(spec: &Spec, seen: &Observations, about: &[String]) -> Option<Sentenc
 
 /// A longer ack timeout outlasted a slow response or a process pause, so nothing was redelivered.
 fn in_time(spec: &Spec, seen: &Observations, about: &[String]) -> Option<Sentence> {
-    let timeout_ms = spec.knob(knobs::ACK_TIMEOUT_MS);
-    if timeout_ms <= knobs::ACK_TIMEOUT_MS_DEFAULT || seen.any(&[Counted::Doubled, Counted::Heartbeats]) {
+    let timeout_ms = spec.setting(settings::ACK_TIMEOUT_MS);
+    if timeout_ms <= settings::ACK_TIMEOUT_MS_DEFAULT || seen.any(&[Counted::Doubled, Counted::Heartbeats]) {
         return None;
     }
     let is_handling = |pause: &&Entry| pause.operation.is_some() && actor_of(pause).starts_with(CONSUMER);

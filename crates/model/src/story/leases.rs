@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::phrases::actor_of;
 use crate::journal::event::{Entry, Event, FreedLease, LeaseReleased, Text};
-use crate::spec::knobs;
+use crate::spec::settings;
 
 /// The remark on a cause in which a release ended another holder's lease.
 pub(super) const NO_OWNER_CHECK: &str = "The release had no owner check.";
@@ -144,7 +144,7 @@ impl Leases {
     fn see_run(&mut self, entry: &Entry) {
         match &entry.event {
             Event::Header(header) => {
-                self.lease_us = header.spec.knob(knobs::LEASE_MS) * 1_000 * header.spec.stretch();
+                self.lease_us = header.spec.setting(settings::LEASE_MS) * 1_000 * header.spec.stretch();
                 self.is_scheduled = header.spec.is_scheduled();
             }
             Event::OutageBegan(outage) if outage.port.node().is_some() => {

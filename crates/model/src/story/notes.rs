@@ -6,7 +6,7 @@ use super::phrases::{actor_of, listed, operation, stored};
 use super::{Counted, Sentence, SentenceKind};
 use crate::journal::event::Event;
 use crate::spec::catalog::Catalog;
-use crate::spec::{Spec, knobs};
+use crate::spec::{Spec, settings};
 
 /// This many deliveries per consumer are enough to keep all of them busy.
 const BUSY_DELIVERIES: u64 = 3;
@@ -38,7 +38,7 @@ pub(super) fn sentences(
 
 /// The anomaly that the script aims at did not occur, so the one that did must not be taken for it.
 fn other_anomaly(spec: &Spec, catalog: &Catalog, seen: &Observations, held: &[String]) -> Option<String> {
-    let place = usize::try_from(spec.knob(knobs::ANOMALY)).ok()?.checked_sub(1)?;
+    let place = usize::try_from(spec.setting(settings::ANOMALY)).ok()?.checked_sub(1)?;
     let name = catalog
         .scenario(&spec.lab, &spec.scenario)?
         .invariants
@@ -114,7 +114,7 @@ fn idle_consumers(spec: &Spec, seen: &Observations) -> Option<String> {
     (is_notable && !was_interrupted && !seen.any(&[Counted::Rebalances])).then(|| {
         // A consumer that joins late may have missed the messages instead.
         let reason =
-            if spec.knob(knobs::JOINS_AT_MS) == 0 { ": each partition has one consumer" } else { "" };
+            if spec.setting(settings::JOINS_AT_MS) == 0 { ": each partition has one consumer" } else { "" };
         format!("{} [{HEADER}] received no message [{end}]{reason}.", listed(&idle))
     })
 }

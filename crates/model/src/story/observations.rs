@@ -392,8 +392,8 @@ pub(super) const OUTSIDER: &str = "outsider";
 
 /// The run's unprotected writer: the actor of that name, or else the last consumer. Empty if the spec has none.
 fn outsider_name(header: &Header) -> Text {
-    let consumers = header.spec.knob("consumers");
-    match header.spec.knob(OUTSIDER) {
+    let consumers = header.spec.setting("consumers");
+    match header.spec.setting(OUTSIDER) {
         0 => Text::default(),
         _ if header.actors.iter().any(|actor| actor == OUTSIDER) => OUTSIDER.into(),
         _ => format!("consumer-{consumers}").into(),

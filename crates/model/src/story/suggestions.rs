@@ -15,7 +15,7 @@ use super::observations::{OUTSIDER, Observations};
 use super::{Counted, SUGGESTIONS_MAX, Sentence, SentenceKind, Suggestion};
 use crate::journal::verdict::{Ruling, Verdict};
 use crate::spec::catalog::{Catalog, ScenarioCard, Setting};
-use crate::spec::knobs;
+use crate::spec::settings;
 use crate::spec::query;
 use crate::spec::schedule::{Choice, Schedule};
 use crate::spec::{FaultKind, InjectedFault, Spec};
@@ -106,7 +106,7 @@ impl Suggester<'_> {
         let mut effective = self.spec.clone();
         effective.hardships.retain(|fault| self.circumstances.struck(fault.name()));
         let suggester = Suggester { choices: self.choices.clone(), ..self.about(&effective) };
-        if effective.knob(knobs::OUTSIDER) > 0 {
+        if effective.setting(settings::OUTSIDER) > 0 {
             // An unprotected writer breaks the other strategies too, even if it did no harm in this run.
             return suggester.without_outsider(broken);
         }
@@ -246,9 +246,9 @@ impl Suggester<'_> {
         };
         // The parameters that its guarantees distinguish define the variant of the strategy.
         for (setting, _) in
-            self.circumstances.card?.promises.iter().flat_map(|guarantee| guarantee.knobs.iter())
+            self.circumstances.card?.promises.iter().flat_map(|guarantee| guarantee.settings.iter())
         {
-            spec.workload.insert(setting.clone(), self.spec.knob(setting));
+            spec.workload.insert(setting.clone(), self.spec.setting(setting));
         }
         let other = self.catalog.strategy(&self.spec.scenario, &classic.strategy)?;
         (classic.strategy != self.spec.strategy && *self.spec != spec).then(|| {
@@ -277,11 +277,11 @@ impl Suggester<'_> {
 
     /// Suggests the same run with an unprotected writer.
     fn outsider(&self) -> Option<Suggestion> {
-        let has = self.scenario.knobs.iter().any(|setting| setting.name == knobs::OUTSIDER);
-        (has && self.spec.knob(knobs::OUTSIDER) == 0 && !self.circumstances.is_unused(knobs::OUTSIDER)).then(|| {
-            let mut spec = self.with(knobs::OUTSIDER, 1);
+        let has = self.scenario.settings.iter().any(|setting| setting.name == settings::OUTSIDER);
+        (has && self.spec.setting(settings::OUTSIDER) == 0 && !self.circumstances.is_unused(settings::OUTSIDER)).then(|| {
+            let mut spec = self.with(settings::OUTSIDER, 1);
             // It replaces one consumer, so at least one other must remain.
-            if let Some(consumers) = spec.workload.get_mut(knobs::CONSUMERS).filter(|_| self.scenario.messages) {
+            if let Some(consumers) = spec.workload.get_mut(settings::CONSUMERS).filter(|_| self.scenario.messages) {
                 *consumers = (*consumers).max(2);
             }
             self.step(
@@ -295,7 +295,7 @@ impl Suggester<'_> {
     /// Suggests the same run without the unprotected writer; with other strategies if this one would still break.
     fn without_outsider(&self, broken: &[&str]) -> Vec<Suggestion> {
         let mut spec = Spec { schedule: self.again().0.schedule, ..self.spec.clone() };
-        spec.workload.insert(knobs::OUTSIDER.to_owned(), 0);
+        spec.workload.insert(settings::OUTSIDER.to_owned(), 0);
         spec.hardships.retain(|fault| fault.at.actor != OUTSIDER);
         if let Schedule::Recorded { choices } = &mut spec.schedule {
             choices.retain(|choice| choice.actor != OUTSIDER);
@@ -335,13 +335,13 @@ impl Suggester<'_> {
     }
 
     /// Returns the first of these parameters that the scenario has and that is below its suggested value.
-    fn raisable_setting(&self, knobs: &[(&str, u64)]) -> Option<(&Setting, u64)> {
+    fn raisable_setting(&self, settings: &[(&str, u64)]) -> Option<(&Setting, u64)> {
         let card = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy);
         let is_unused = |name: &str| card.is_some_and(|card| card.unused.iter().any(|unused| unused == name));
-        knobs.iter().filter(|(name, _)| !is_unused(name)).find_map(|(name, value)| {
-            let setting = self.scenario.knobs.iter().find(|setting| setting.name == *name)?;
+        settings.iter().filter(|(name, _)| !is_unused(name)).find_map(|(name, value)| {
+            let setting = self.scenario.settings.iter().find(|setting| setting.name == *name)?;
             let value = (*value).min(setting.max);
-            (self.spec.knob(name) < value).then_some((setting, value))
+            (self.spec.setting(name) < value).then_some((setting, value))
         })
     }
 

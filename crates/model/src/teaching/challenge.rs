@@ -9,7 +9,7 @@ use crate::journal::event::{Entry, Event};
 use crate::journal::verdict::{Ruling, Verdict};
 pub use crate::spec::catalog::challenge::{Challenge, Goal, Means};
 use crate::spec::catalog::{Catalog, Guarantee, GuaranteeValue};
-use crate::spec::knobs::OUTSIDER;
+use crate::spec::settings::OUTSIDER;
 use crate::spec::schedule::Schedule;
 use crate::spec::{Pace, Spec, query};
 
@@ -137,7 +137,7 @@ impl Challenge {
         if self.means == Means::Pause {
             run.workload.entry(THINK.to_owned()).and_modify(|think_ms| {
                 if *think_ms == 0 {
-                    *think_ms = self.spec.knob(THINK);
+                    *think_ms = self.spec.setting(THINK);
                 }
             });
         }
@@ -146,12 +146,12 @@ impl Challenge {
             // Settings that the initial strategy does not use are free for the chosen one.
             (Means::Strategy, Some(card)) => card.unused.iter().collect(),
             (Means::Stages, Some(card)) => {
-                card.promises.iter().flat_map(|guarantee| guarantee.knobs.keys()).collect()
+                card.promises.iter().flat_map(|guarantee| guarantee.settings.keys()).collect()
             }
             _ => return run,
         };
-        for knob in free {
-            run.workload.insert(knob.clone(), self.spec.knob(knob));
+        for setting in free {
+            run.workload.insert(setting.clone(), self.spec.setting(setting));
         }
         if self.means == Means::Strategy {
             // A strategy that the challenge's database does not support may use another database.
@@ -174,7 +174,7 @@ impl Challenge {
             |example: &&Counterexample| example.has_same_settings && !example.needs_other_faults;
         let is_near = |example: &&Counterexample| {
             let is_weak_stage =
-                self.means == Means::Stages && !example.guarantee.knobs.is_empty() && !example.needs_outsider;
+                self.means == Means::Stages && !example.guarantee.settings.is_empty() && !example.needs_outsider;
             is_weak_stage || is_mistake && !(spec.hardships.is_empty() && example.needs_other_faults)
         };
         let here = examples
@@ -198,7 +198,7 @@ impl Challenge {
     pub fn caveat(&self, spec: &Spec, catalog: &Catalog) -> Option<String> {
         let examples = if self.goal == Goal::Keep { Counterexample::all(spec, catalog) } else { Vec::new() };
         let by_choice = |example: &&Counterexample| {
-            !example.guarantee.knobs.is_empty() && !example.is_known_here(spec, &examples)
+            !example.guarantee.settings.is_empty() && !example.is_known_here(spec, &examples)
         };
         let found = examples
             .iter()
@@ -227,18 +227,18 @@ impl<'a> Counterexample<'a> {
             return Vec::new();
         };
         // For a strategy that is assembled from options, the guarantee itself names the options that matter.
-        let is_choice = |knob: &str| card.promises.iter().any(|guarantee| guarantee.knobs.contains_key(knob));
+        let is_choice = |setting: &str| card.promises.iter().any(|guarantee| guarantee.settings.contains_key(setting));
         let has_kind = |kind| spec.hardships.iter().any(|fault| fault.name() == kind);
         let example = |guarantee: &'a Guarantee| {
             let is_about = guarantee.value == GuaranteeValue::Breaks
                 && guarantee.scenario == spec.scenario
-                && guarantee.knobs.iter().all(|(knob, value)| spec.knob(knob) == *value);
+                && guarantee.settings.iter().all(|(setting, value)| spec.setting(setting) == *value);
             let witness = guarantee.witness.as_ref().filter(|_| is_about)?;
-            let has_same_settings = scenario.knobs.iter().all(|knob| {
-                [knob.default, spec.knob(&knob.name)].contains(&witness.knob(&knob.name))
-                    || is_choice(&knob.name)
+            let has_same_settings = scenario.settings.iter().all(|setting| {
+                [setting.default, spec.setting(&setting.name)].contains(&witness.setting(&setting.name))
+                    || is_choice(&setting.name)
             });
-            let needs_outsider = witness.knob(OUTSIDER) > spec.knob(OUTSIDER);
+            let needs_outsider = witness.setting(OUTSIDER) > spec.setting(OUTSIDER);
             let needs_other_faults =
                 needs_outsider || !witness.hardships.iter().all(|fault| has_kind(fault.name()));
             Some(Self { guarantee, has_same_settings, needs_other_faults, needs_outsider })

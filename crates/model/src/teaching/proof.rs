@@ -29,8 +29,8 @@ impl Proofs {
         for proof in &mut self.cells {
             let scenario = scenarios.iter().find(|scenario| scenario.name == proof.scenario);
             let (Some(scenario), Some(witness)) = (scenario, &mut proof.witness) else { continue };
-            for knob in &scenario.knobs {
-                witness.workload.entry(knob.name.clone()).or_insert(knob.default);
+            for setting in &scenario.settings {
+                witness.workload.entry(setting.name.clone()).or_insert(setting.default);
             }
         }
         self
@@ -48,7 +48,7 @@ pub struct Proof {
     pub invariant: String,
     /// The parameter values that the guarantee applies to.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub knobs: BTreeMap<String, u64>,
+    #[serde(rename = "knobs")] pub settings: BTreeMap<String, u64>,
     /// The engine.
     pub engine: String,
     /// The guarantee.
@@ -85,8 +85,8 @@ impl Proof {
     pub fn is_about(&self, strategy: &str, guarantee: &Guarantee) -> bool {
         let names = (&self.scenario, self.strategy.as_str(), &self.invariant, &self.engine);
         names == (&guarantee.scenario, strategy, &guarantee.invariant, &guarantee.engine)
-            && (&self.knobs, self.value, &self.premises)
-                == (&guarantee.knobs, guarantee.value, &guarantee.premises)
+            && (&self.settings, self.value, &self.premises)
+                == (&guarantee.settings, guarantee.value, &guarantee.premises)
             && self.witness == guarantee.witness
     }
 

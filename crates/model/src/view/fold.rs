@@ -24,7 +24,7 @@ mod waits;
 use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
 
 use crate::journal::event::{Basis, Counter, Entry, Event, Load, RowRef, Text};
-use crate::spec::knobs::ACKNOWLEDGED;
+use crate::spec::settings::ACKNOWLEDGED;
 use crate::spec::names::DEAD_LETTERS;
 use crate::spec::names::VIEW;
 pub use crate::spec::partitions::retry_partition;
@@ -173,11 +173,11 @@ impl Stage {
         match &entry.event {
             Event::Header(header) => {
                 self.retry = retry_partition(&header.spec);
-                self.has_several_orders = header.spec.knob("orders") > 1;
+                self.has_several_orders = header.spec.setting("orders") > 1;
                 self.has_charges = header.spec.scenario == calls::SCENARIO;
-                self.acks_first = header.spec.knob(ACKNOWLEDGED) == 1;
-                self.has_deltas = header.spec.knob("deltas") == 1;
-                self.steps_told = i64::try_from(header.spec.knob("steps")).unwrap_or_default();
+                self.acks_first = header.spec.setting(ACKNOWLEDGED) == 1;
+                self.has_deltas = header.spec.setting("deltas") == 1;
+                self.steps_told = i64::try_from(header.spec.setting("steps")).unwrap_or_default();
                 self.has_one_lock = header.spec.engine.store == locks::SQLITE;
                 self.leases.service.clone_from(&header.spec.engine.locks);
                 header.actors.iter().for_each(|actor| self.add_lane(actor, LaneKind::Actor))

@@ -15,7 +15,7 @@ use super::super::headless::Headless;
 use super::super::{progress, say};
 
 /// The setting for the lifetime of a relay.
-const RELAY_LIFETIME_MS: &str = model::spec::knobs::RELAY_KILLED_MS;
+const RELAY_LIFETIME_MS: &str = model::spec::settings::RELAY_KILLED_MS;
 /// The setting for the number of relays.
 const RELAYS: &str = "relays";
 /// The load: services that place orders and change them, and a relay that publishes row by row.
@@ -34,11 +34,11 @@ pub(super) async fn kill(
     let has_relay = |scenario: &str| {
         let scenario = catalog.scenarios.iter().find(|card| card.name == scenario);
         let has_setting =
-            scenario.is_some_and(|scenario| scenario.knobs.iter().any(|knob| knob.name == RELAY_LIFETIME_MS));
-        has_setting && !card.unused.iter().any(|knob| knob == RELAY_LIFETIME_MS)
+            scenario.is_some_and(|scenario| scenario.settings.iter().any(|setting| setting.name == RELAY_LIFETIME_MS));
+        has_setting && !card.unused.iter().any(|setting| setting == RELAY_LIFETIME_MS)
     };
     let is_selected = |proof: &&mut Proof| {
-        has_relay(&proof.scenario) && proof.value == GuaranteeValue::Holds && proof.knobs.is_empty()
+        has_relay(&proof.scenario) && proof.value == GuaranteeValue::Holds && proof.settings.is_empty()
     };
     let mut selected: Vec<&mut Proof> = proved.iter_mut().filter(is_selected).collect();
     while let Some(first) = selected.first() {
@@ -96,13 +96,13 @@ fn is_kill(entry: &Entry) -> bool {
 fn under_load(catalog: &Catalog, card: &StrategyCard, engine: &str) -> Option<Spec> {
     let trial =
         card.promises.iter().filter(|cell| cell.engine == engine).find_map(|cell| cell.trial.as_ref())?;
-    let knobs = &catalog.scenario(&trial.lab, &trial.scenario)?.knobs;
-    let load = |name: &str| LOAD.iter().find(|(knob, _)| *knob == name).map(|(_, value)| *value);
+    let settings = &catalog.scenario(&trial.lab, &trial.scenario)?.settings;
+    let load = |name: &str| LOAD.iter().find(|(setting, _)| *setting == name).map(|(_, value)| *value);
     // Keep the trial's number of competing relays.
-    let relays = |knob: &Setting| trial.workload.get(&knob.name).copied().filter(|_| knob.name == RELAYS);
+    let relays = |setting: &Setting| trial.workload.get(&setting.name).copied().filter(|_| setting.name == RELAYS);
     let value =
-        |knob: &Setting| load(&knob.name).or_else(|| relays(knob)).unwrap_or(knob.default).min(knob.max);
-    let workload = knobs.iter().map(|knob| (knob.name.clone(), value(knob))).collect();
+        |setting: &Setting| load(&setting.name).or_else(|| relays(setting)).unwrap_or(setting.default).min(setting.max);
+    let workload = settings.iter().map(|setting| (setting.name.clone(), value(setting))).collect();
     Some(Spec {
         workload,
         hardships: Vec::new(),

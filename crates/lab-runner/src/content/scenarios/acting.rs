@@ -7,23 +7,23 @@ use model::journal::event::Message;
 use model::spec::Spec;
 use model::spec::catalog::Setting;
 
-use super::{Actor, Role, knob, named};
+use super::{Actor, Role, setting, named};
 use crate::Error;
 use crate::backends::broker::forwarder;
-use crate::context::{ACKNOWLEDGED_KNOB, ActorContext, Delivery, Halt, Precheck, SECOND_HOP_KNOB};
+use crate::context::{ACKNOWLEDGED_SETTING, ActorContext, Delivery, Halt, Precheck, SECOND_HOP_SETTING};
 use crate::strategies::Relay;
 pub(super) use in_flight::InFlight;
 
 /// The parameter that adds an operator who redrives dead letters.
-const REDRIVE_KNOB: &str = model::spec::knobs::REDRIVE;
+const REDRIVE_SETTING: &str = model::spec::settings::REDRIVE;
 
 /// The parameter that makes the last consumer ignore the strategy.
-pub(super) const OUTSIDER_KNOB: &str = model::spec::knobs::OUTSIDER;
+pub(super) const OUTSIDER_SETTING: &str = model::spec::settings::OUTSIDER;
 
 /// The parameter for when consumers acknowledge.
 pub(super) fn acknowledged() -> Setting {
     named(
-        ACKNOWLEDGED_KNOB,
+        ACKNOWLEDGED_SETTING,
         "Ack timing",
         "Whether a consumer acknowledges a message after handling it, or on receipt. Once the broker has \
          the ack, it does not redeliver, even if the consumer crashes. A lost ack causes a redelivery. Here \
@@ -35,34 +35,34 @@ pub(super) fn acknowledged() -> Setting {
 
 /// The parameter for the broker's ack timeout. Its maximum is the default of SQS and NATS.
 pub(super) fn ack_timeout() -> Setting {
-    knob(
-        model::spec::knobs::ACK_TIMEOUT_MS,
+    setting(
+        model::spec::settings::ACK_TIMEOUT_MS,
         "Ack timeout",
         "How long the broker waits for an ack before it redelivers: the visibility timeout in SQS, ack wait in \
          NATS, and max.poll.interval.ms in Kafka.",
         "ms",
-        [100, 30_000, model::spec::knobs::ACK_TIMEOUT_MS_DEFAULT],
+        [100, 30_000, model::spec::settings::ACK_TIMEOUT_MS_DEFAULT],
     )
 }
 
 /// One publisher and the spec's consumers, plus a forwarder and an operator if enabled.
 pub(super) fn publisher_and_consumers(spec: &Spec) -> Vec<Actor> {
     let publisher = Actor { name: "publisher".into(), role: Role::Publisher };
-    let is_unprotected = |number: u64| spec.knob(OUTSIDER_KNOB) == 1 && number + 1 == spec.knob("consumers");
+    let is_unprotected = |number: u64| spec.setting(OUTSIDER_SETTING) == 1 && number + 1 == spec.setting("consumers");
     let role = |number| match usize::try_from(number) {
         Ok(index) if is_unprotected(number) => Role::Outsider(index),
         _ => Role::Consumer(number),
     };
     let consumer = |number| Actor { name: format!("consumer-{}", number + 1).into(), role: role(number) };
     let forwarder = Actor { name: "forwarder".into(), role: Role::Forwarder };
-    let forwarder = (spec.knob(SECOND_HOP_KNOB) > 0).then_some(forwarder);
-    let consumers = (0..spec.knob("consumers")).map(consumer);
+    let forwarder = (spec.setting(SECOND_HOP_SETTING) > 0).then_some(forwarder);
+    let consumers = (0..spec.setting("consumers")).map(consumer);
     std::iter::once(publisher).chain(forwarder).chain(consumers).chain(operator(spec)).collect()
 }
 
 /// The operator who redrives dead letters, if enabled.
 pub(super) fn operator(spec: &Spec) -> Option<Actor> {
-    (spec.knob(REDRIVE_KNOB) > 0).then(|| Actor { name: "operator".into(), role: Role::Operator })
+    (spec.setting(REDRIVE_SETTING) > 0).then(|| Actor { name: "operator".into(), role: Role::Operator })
 }
 
 /// Runs a consumer until no more messages can arrive.
@@ -138,7 +138,7 @@ async fn handle_one(ctx: &mut ActorContext, delivery: &Delivery, handle: &impl H
 /// Runs a forwarder, which republishes each message from the first topic in order.
 pub(super) async fn forward(mut ctx: ActorContext) -> Result<(), Error> {
     ctx.start().await?;
-    let number = forwarder(ctx.spec().knob("consumers"));
+    let number = forwarder(ctx.spec().setting("consumers"));
     loop {
         match ctx.receive(number).await {
             Ok(Some(delivery)) => {

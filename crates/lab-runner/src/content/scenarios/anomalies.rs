@@ -72,7 +72,7 @@ fn about() -> About {
                 choose. The anomaly table uses an interleaving that produces each anomaly wherever the \
                 engine allows it. In live and seeded runs, the anomaly appears only sometimes. The names \
                 come from Adya (G0 to G2), Berenson (P4) and Kleppmann's Hermitage (OTV, PMP).",
-        knobs: knobs(),
+        settings: settings(),
         invariants: vec![
             "no-dirty-write",
             "no-aborted-read",
@@ -107,7 +107,7 @@ const ANOMALIES: [(&str, &str); 11] = [
 /// The default script: P4, the lost update of the lab's first scenario.
 const DEFAULT: u64 = 7;
 
-fn knobs() -> Vec<Setting> {
+fn settings() -> Vec<Setting> {
     let help = "The anomaly that the transactions try to produce.";
     vec![Setting { default: DEFAULT, ..named("anomaly", "Anomaly", help, &ANOMALIES) }]
 }
@@ -123,7 +123,7 @@ fn row(key: &str) -> RowRef {
 
 fn script(spec: &Spec) -> &'static Script {
     let drawn = || NamedRng::new(spec.seed).below(&["anomaly"], SCRIPTS.len() as u64);
-    let index = spec.knob("anomaly").checked_sub(1).unwrap_or_else(drawn);
+    let index = spec.setting("anomaly").checked_sub(1).unwrap_or_else(drawn);
     &SCRIPTS[usize::try_from(index).unwrap_or_default() % SCRIPTS.len()]
 }
 

@@ -11,8 +11,8 @@ use model::spec::catalog::Setting;
 use model::spec::names::{ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE, RESERVATIONS};
 use smol_str::format_smolstr;
 
-use super::acting::OUTSIDER_KNOB;
-use super::{About, Actor, ActorTask, Only, Role, Scenario, acting, knob, no_rows};
+use super::acting::OUTSIDER_SETTING;
+use super::{About, Actor, ActorTask, Only, Role, Scenario, acting, setting, no_rows};
 use crate::Error;
 use crate::backends::store::{Column, Table};
 use crate::context::{ActorContext, Halt, SAGAS_TABLE};
@@ -55,22 +55,22 @@ fn about() -> About {
                 service. Here the services are three tables in one database, and no transaction touches \
                 more than one. A service may decline, its response may be lost, and the coordinator may \
                 crash. A failed order must be compensated, but a shipped parcel cannot be recalled.",
-        knobs: knobs(),
+        settings: settings(),
         invariants: vec!["no-order-half-way", "nothing-kept-unpaid", "nobody-charged-for-nothing"],
         hardships: &[
             ("crash", "coordinator-1/reserve#1"),
             ("pause", "coordinator-1/pay#1"),
             ("lost-answer", "coordinator-1/pay#1"),
         ],
-        only: &[Only { by: Strategy::recovers, knobs: &["supervisor"] }],
+        only: &[Only { by: Strategy::recovers, settings: &["supervisor"] }],
     }
 }
 
-fn knobs() -> Vec<Setting> {
-    let percent = |name, label, help, default| knob(name, label, help, "%", [0, 100, default]);
+fn settings() -> Vec<Setting> {
+    let percent = |name, label, help, default| setting(name, label, help, "%", [0, 100, default]);
     vec![
-        knob("coordinators", "Coordinators", "Number of concurrent coordinators.", "coordinators", [1, 8, 1]),
-        knob("orders", "Orders each", "Orders that each coordinator processes.", "orders", [1, 100, 1]),
+        setting("coordinators", "Coordinators", "Number of concurrent coordinators.", "coordinators", [1, 8, 1]),
+        setting("orders", "Orders each", "Orders that each coordinator processes.", "orders", [1, 100, 1]),
         percent("sold_out", "Sold-out orders", "Share of orders that the warehouse cannot reserve.", 0),
         percent("declined", "Declined payments", "Share of orders whose payment is declined.", 0),
         percent("unshippable", "Unshippable orders", "Share of orders that the carrier rejects.", 0),
@@ -95,29 +95,29 @@ fn knobs() -> Vec<Setting> {
             "Share of orders whose reservation the warehouse cannot release.",
             0,
         ),
-        knob(
+        setting(
             "auditor",
             "Auditor",
             "Adds a reader that queries the services while the saga runs.",
             "auditors",
             [0, 1, 0],
         ),
-        knob("crashes", "Crash rate", "Chance that a process crashes before a step.", "%", [0, 50, 0]),
-        knob(
+        setting("crashes", "Crash rate", "Chance that a process crashes before a step.", "%", [0, 50, 0]),
+        setting(
             "pauses",
             "Process pause rate",
             "Chance that a process pauses for a second before a step, without noticing.",
             "%",
             [0, 50, 0],
         ),
-        knob(
-            OUTSIDER_KNOB,
+        setting(
+            OUTSIDER_SETTING,
             "Unprotected writer",
             "Adds a coordinator that keeps no log and never compensates.",
             "unprotected writers",
             [0, 1, 0],
         ),
-        knob(
+        setting(
             "supervisor",
             "Supervisor",
             "Adds a process that cancels orders whose coordinator makes no progress. Needs a saga log.",
@@ -133,12 +133,12 @@ fn actors(spec: &Spec) -> Vec<Actor> {
         role: Role::Coordinator(number),
     };
     let outsider = Actor { name: "outsider".into(), role: Role::Outsider(0) };
-    let outsider = (spec.knob(OUTSIDER_KNOB) == 1).then_some(outsider);
+    let outsider = (spec.setting(OUTSIDER_SETTING) == 1).then_some(outsider);
     let auditor = Actor { name: "auditor".into(), role: Role::Auditor };
-    let auditor = (spec.knob("auditor") == 1).then_some(auditor);
+    let auditor = (spec.setting("auditor") == 1).then_some(auditor);
     let supervisor = Actor { name: "supervisor".into(), role: Role::Supervisor };
-    let supervisor = (spec.knob("supervisor") == 1).then_some(supervisor);
-    (0..spec.knob("coordinators")).map(coordinator).chain(outsider).chain(auditor).chain(supervisor).collect()
+    let supervisor = (spec.setting("supervisor") == 1).then_some(supervisor);
+    (0..spec.setting("coordinators")).map(coordinator).chain(outsider).chain(auditor).chain(supervisor).collect()
 }
 
 fn live(ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> ActorTask {
@@ -177,7 +177,7 @@ async fn coordinate(mut ctx: ActorContext, strategy: &'static Strategy, actor: A
 /// Returns the order numbers of one coordinator. They alternate between coordinators, and the unprotected writer's come
 /// last.
 fn orders_of(spec: &Spec, role: Role) -> Vec<u64> {
-    let (coordinators, orders) = (spec.knob("coordinators"), spec.knob("orders"));
+    let (coordinators, orders) = (spec.setting("coordinators"), spec.setting("orders"));
     let number = |index: u64| match role {
         Role::Coordinator(number) => index * coordinators + number + 1,
         _ => coordinators * orders + index + 1,

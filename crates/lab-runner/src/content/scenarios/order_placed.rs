@@ -4,23 +4,23 @@
 //! share no transaction, and a service may crash between the two writes. Runs show lost events, phantom
 //! events, and an outbox that grows during an outage and then drains.
 
-mod knobs;
+mod settings;
 
-pub(super) use self::knobs::outsider as outsider_knob;
+pub(super) use self::settings::outsider as outsider_setting;
 
 use model::journal::event::{Message, Outcome, Reason, Refusal, RowRef, Value};
 use model::spec::Spec;
 use model::spec::names::{EVENT, ORDERS, PREVIOUS_EVENT, RELAY, REVISION, SHIPMENTS, WAREHOUSE};
 use smol_str::format_smolstr;
 
-use super::acting::OUTSIDER_KNOB;
+use super::acting::OUTSIDER_SETTING;
 use super::{About, Actor, ActorTask, Only, Role, Scenario, acting, no_rows};
 use crate::Error;
 use crate::backends::outages::{CUT_BROKER, CUT_DATABASE};
 use crate::backends::store::{Column, Table};
 use crate::context::{
     ALSO_POLLS_SETTING, ActorContext, Delivery, Halt, INBOX_TABLE, Isolation, OUTBOX_TABLE, PROGRESS_TABLE,
-    REMOVES_SENT_KNOB, event_of, fields,
+    REMOVES_SENT_SETTING, event_of, fields,
 };
 use crate::strategies::{Place, Play, Strategy};
 
@@ -56,11 +56,11 @@ const SCRIPT_ATTEMPTS_MAX: u32 = 8;
 /// The administrator's retry delay while the slot is in use, in microseconds of run time.
 const DROP_RETRY_US: u64 = 5_000;
 /// The parameter that lets the outbox reuse row IDs.
-pub(crate) const NUMBERS_AGAIN: &str = model::spec::knobs::NUMBERS_AGAIN;
+pub(crate) const NUMBERS_AGAIN: &str = model::spec::settings::NUMBERS_AGAIN;
 /// The parameter that creates the replication slot late.
-pub(crate) const SLOT_LATE: &str = model::spec::knobs::SLOT_LATE;
+pub(crate) const SLOT_LATE: &str = model::spec::settings::SLOT_LATE;
 /// The parameter that drops the replication slot.
-const SLOT_DROPPED: &str = model::spec::knobs::SLOT_DROPPED_AT_MS;
+const SLOT_DROPPED: &str = model::spec::settings::SLOT_DROPPED_AT_MS;
 
 /// The scenario's registry entry.
 pub(crate) static SCENARIO: Scenario = Scenario {
@@ -81,7 +81,7 @@ fn about() -> About {
                 two share no transaction, so a crash between the writes loses the event. An outbox saves \
                 the event in the order's transaction, and a relay publishes it later. In this lab's first \
                 run, the service crashes after its commit.",
-        knobs: knobs::all(),
+        settings: settings::all(),
         invariants: vec![
             "no-event-lost",
             "no-phantom",
@@ -99,14 +99,14 @@ fn about() -> About {
             (CUT_BROKER, "relay/publish#1"),
         ],
         only: &[
-            Only { by: Strategy::has_relay, knobs: &["relays", "poison", "relay_killed_ms"] },
-            Only { by: |strategy| strategy.about.batches || strategy.reads_log(), knobs: &["relay_batch"] },
-            Only { by: |strategy| strategy.about.batches, knobs: &["mark_together"] },
+            Only { by: Strategy::has_relay, settings: &["relays", "poison", "relay_killed_ms"] },
+            Only { by: |strategy| strategy.about.batches || strategy.reads_log(), settings: &["relay_batch"] },
+            Only { by: |strategy| strategy.about.batches, settings: &["mark_together"] },
             // The WAL is one sequence, so an unreadable row blocks everything after it.
-            Only { by: |strategy| strategy.has_relay() && !strategy.reads_log(), knobs: &["park_row_only"] },
-            Only { by: |strategy| strategy.about.by_number, knobs: &[REMOVES_SENT_KNOB, NUMBERS_AGAIN] },
-            Only { by: Strategy::listens, knobs: &[ALSO_POLLS_SETTING] },
-            Only { by: Strategy::reads_log, knobs: &[SLOT_LATE, SLOT_DROPPED] },
+            Only { by: |strategy| strategy.has_relay() && !strategy.reads_log(), settings: &["park_row_only"] },
+            Only { by: |strategy| strategy.about.by_number, settings: &[REMOVES_SENT_SETTING, NUMBERS_AGAIN] },
+            Only { by: Strategy::listens, settings: &[ALSO_POLLS_SETTING] },
+            Only { by: Strategy::reads_log, settings: &[SLOT_LATE, SLOT_DROPPED] },
         ],
     }
 }
@@ -114,16 +114,16 @@ fn about() -> About {
 fn actors(spec: &Spec) -> Vec<Actor> {
     let service =
         |number| Actor { name: format!("service-{}", number + 1).into(), role: Role::Service(number) };
-    let relays = spec.knob("relays");
+    let relays = spec.setting("relays");
     let relay = |number| {
         let name = if relays == 1 { RELAY.into() } else { format_smolstr!("{RELAY}-{}", number + 1) };
         Actor { name, role: Role::Relay }
     };
-    let person = (spec.knob("poison") > 0).then(|| Actor { name: "person".into(), role: Role::Person });
-    let administrator = (spec.knob(SLOT_DROPPED) > 0)
+    let person = (spec.setting("poison") > 0).then(|| Actor { name: "person".into(), role: Role::Person });
+    let administrator = (spec.setting(SLOT_DROPPED) > 0)
         .then(|| Actor { name: "administrator".into(), role: Role::Administrator });
     let warehouse = Actor { name: WAREHOUSE.into(), role: Role::Consumer(0) };
-    let writers = (0..spec.knob("services")).map(service).chain(outsider(spec));
+    let writers = (0..spec.setting("services")).map(service).chain(outsider(spec));
     writers.chain((0..relays).map(relay)).chain(person).chain(administrator).chain([warehouse]).collect()
 }
 
@@ -143,7 +143,7 @@ fn live(ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> ActorTa
 /// Runs a service, which alternates between placing an order and changing others.
 async fn place_all(mut ctx: ActorContext, place: Place, service: u64) -> Result<(), Error> {
     ctx.start().await?;
-    let [services, orders, changes] = ["services", "orders", "changes"].map(|knob| ctx.spec().knob(knob));
+    let [services, orders, changes] = ["services", "orders", "changes"].map(|setting| ctx.spec().setting(setting));
     for number in 0..orders {
         for change in 0..=changes {
             // The n-th change of an order comes from the n-th service after the one that placed it.
@@ -157,13 +157,13 @@ async fn place_all(mut ctx: ActorContext, place: Place, service: u64) -> Result<
 
 /// The script that bypasses the strategy, if enabled.
 pub(super) fn outsider(spec: &Spec) -> Option<Actor> {
-    (spec.knob(OUTSIDER_KNOB) == 1).then(|| Actor { name: "outsider".into(), role: Role::Script })
+    (spec.setting(OUTSIDER_SETTING) == 1).then(|| Actor { name: "outsider".into(), role: Role::Script })
 }
 
 /// Runs that script, which changes the first order once.
 pub(super) async fn run_unprotected_writer(mut ctx: ActorContext) -> Result<(), Error> {
     ctx.start().await?;
-    let change = order_event("order-1".into(), ctx.spec().knob("changes") + 1);
+    let change = order_event("order-1".into(), ctx.spec().setting("changes") + 1);
     run_write(&mut ctx, |ctx, event| Box::pin(write_without_event(ctx, event)), change).await?;
     ctx.finish().await
 }
@@ -209,7 +209,7 @@ async fn run_write(ctx: &mut ActorContext, place: Place, event: Message) -> Resu
 /// Runs the operator, which repairs parked rows periodically until none is left.
 async fn repair_all(mut ctx: ActorContext) -> Result<(), Error> {
     ctx.start().await?;
-    let mut left = ctx.spec().knob("poison");
+    let mut left = ctx.spec().setting("poison");
     for _ in 0..REPAIR_POLLS_MAX {
         if left == 0 {
             break;
@@ -232,7 +232,7 @@ async fn repair_parked(ctx: &mut ActorContext, left: &mut u64) -> Result<(), Hal
 /// Runs the administrator, which drops the replication slot.
 async fn drop_slot(mut ctx: ActorContext) -> Result<(), Error> {
     ctx.start().await?;
-    let at_us = ctx.spec().knob(SLOT_DROPPED) * 1_000;
+    let at_us = ctx.spec().setting(SLOT_DROPPED) * 1_000;
     ctx.rest(at_us).await?;
     loop {
         match ctx.drop_slot().await {
@@ -247,7 +247,7 @@ async fn drop_slot(mut ctx: ActorContext) -> Result<(), Error> {
 /// Handles an event at the warehouse, with the inbox and the shipment in one transaction.
 async fn handle_at_warehouse(ctx: &mut ActorContext, delivery: &Delivery) -> Result<(), Halt> {
     let (has_inbox, checks_versions) =
-        (ctx.spec().knob("keeps_inbox") > 0, ctx.spec().knob("version_check") > 0);
+        (ctx.spec().setting("keeps_inbox") > 0, ctx.spec().setting("version_check") > 0);
     ctx.begin(Isolation::Standard).await?;
     let is_new = !has_inbox || ctx.remember(&delivery.message).await?;
     if is_new && (!checks_versions || ctx.is_newest(&delivery.message).await?) {

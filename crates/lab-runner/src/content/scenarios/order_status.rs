@@ -4,7 +4,7 @@
 //! can all reorder them. Runs show a view that goes back, events that are lost or applied twice, and how
 //! versions and partitions help, alone and together.
 
-mod knobs;
+mod settings;
 
 use model::journal::event::{Message, Value};
 use model::spec::names::{SOURCE_VERSION, VIEW};
@@ -13,7 +13,7 @@ use super::{About, Actor, ActorTask, Only, Role, Scenario, acting, no_rows};
 use crate::Error;
 use crate::backends::broker::network::ROUTE;
 use crate::backends::store::{Column, Table};
-use crate::context::{ACKNOWLEDGED_KNOB, BUFFER_TABLE, ActorContext, STAMP, fields, integer};
+use crate::context::{ACKNOWLEDGED_SETTING, BUFFER_TABLE, ActorContext, STAMP, fields, integer};
 use crate::strategies::{Play, Strategy};
 
 /// The statuses of an order, in sequence.
@@ -57,7 +57,7 @@ fn about() -> About {
         story: "A shop publishes an event for each step of an order: placed, paid, packed, shipped, \
                 delivered. Each event has a version. Consumers apply the events to the view that customers \
                 see.",
-        knobs: knobs::all(),
+        settings: settings::all(),
         invariants: vec!["final-view-correct", "view-never-goes-back", "no-event-lost", "none-applied-twice"],
         hardships: &[
             ("crash", "consumer-1/receive#1"),
@@ -73,7 +73,7 @@ fn about() -> About {
         only: &[
             Only {
                 by: Strategy::has_partitions,
-                knobs: &[
+                settings: &[
                     "partitions",
                     "routed_by",
                     "second_hop",
@@ -85,9 +85,9 @@ fn about() -> About {
                     "together",
                 ],
             },
-            Only { by: |strategy| strategy.about.by_clock, knobs: &["clock_skew_ms"] },
-            Only { by: |strategy| strategy.about.buffers, knobs: &["buffer_span", "buffer_ms"] },
-            Only { by: Strategy::may_ack_first, knobs: &[ACKNOWLEDGED_KNOB] },
+            Only { by: |strategy| strategy.about.by_clock, settings: &["clock_skew_ms"] },
+            Only { by: |strategy| strategy.about.buffers, settings: &["buffer_span", "buffer_ms"] },
+            Only { by: Strategy::may_ack_first, settings: &[ACKNOWLEDGED_SETTING] },
         ],
     }
 }
@@ -114,12 +114,12 @@ async fn publish_all(mut ctx: ActorContext, strategy: &'static Strategy) -> Resu
         ctx.number_messages();
     }
     let spec = ctx.spec();
-    let (orders, steps, deltas) = (spec.knob("orders"), spec.knob("steps"), spec.knob("deltas") == 1);
+    let (orders, steps, deltas) = (spec.setting("orders"), spec.setting("steps"), spec.setting("deltas") == 1);
     // Ignore parameters that the strategy does not use.
-    let skew_us = if strategy.about.by_clock { spec.knob("clock_skew_ms") * 1_000 } else { 0 };
-    let routed_by = if strategy.has_partitions() { spec.knob("routed_by") } else { 0 };
-    let numbering = if strategy.about.fetches { 0 } else { spec.knob("numbering") };
-    let in_flight_max = spec.knob("in_flight");
+    let skew_us = if strategy.about.by_clock { spec.setting("clock_skew_ms") * 1_000 } else { 0 };
+    let routed_by = if strategy.has_partitions() { spec.setting("routed_by") } else { 0 };
+    let numbering = if strategy.about.fetches { 0 } else { spec.setting("numbering") };
+    let in_flight_max = spec.setting("in_flight");
     let mut in_flight = acting::InFlight::default();
     for step in 1..=steps {
         for order in 1..=orders {

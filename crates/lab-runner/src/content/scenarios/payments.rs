@@ -7,18 +7,18 @@
 use model::journal::event::{Message, Value};
 use model::spec::catalog::Setting;
 use model::spec::dice::NamedRng;
-use model::spec::knobs::EFFECT;
+use model::spec::settings::EFFECT;
 use model::spec::names::{LEDGER, PAYMENTS};
 use smol_str::format_smolstr;
 
-use super::acting::OUTSIDER_KNOB;
+use super::acting::OUTSIDER_SETTING;
 use super::{
-    About, Actor, ActorTask, Only, Role, Scenario, acting, database_outage, knob, named, no_rows, or_at_zero,
+    About, Actor, ActorTask, Only, Role, Scenario, acting, database_outage, setting, named, no_rows, or_at_zero,
 };
 use crate::Error;
 use crate::backends::outages::{CUT_BROKER, CUT_DATABASE};
 use crate::backends::store::{Column, Table};
-use crate::context::{ActorContext, INBOX_TABLE, ONE_SNAPSHOT_KNOB, RETENTION_KNOB, fields};
+use crate::context::{ActorContext, INBOX_TABLE, ONE_SNAPSHOT_SETTING, RETENTION_SETTING, fields};
 use crate::strategies::{Play, Strategy};
 
 /// Each payment's amount, in cents.
@@ -64,7 +64,7 @@ fn about() -> About {
         story: "A shop requests payments by message. The broker delivers at least once: it redelivers every \
                 unacknowledged message. A charge is either a row in the ledger or a call to a payment \
                 provider.",
-        knobs: knobs(),
+        settings: settings(),
         invariants: vec!["no-double-charge", "no-missing-charge"],
         hardships: &[
             ("crash", "consumer-1/receive#1"),
@@ -80,25 +80,25 @@ fn about() -> About {
             (CUT_BROKER, "publisher/publish#1"),
         ],
         only: &[
-            Only { by: |strategy| strategy.about.has_inbox, knobs: &[ONE_SNAPSHOT_KNOB] },
+            Only { by: |strategy| strategy.about.has_inbox, settings: &[ONE_SNAPSHOT_SETTING] },
             // When the broker deduplicates, consumers have no protection to bypass.
-            Only { by: |strategy| !strategy.has_broker_window(), knobs: &[OUTSIDER_KNOB] },
+            Only { by: |strategy| !strategy.has_broker_window(), settings: &[OUTSIDER_SETTING] },
         ],
     }
 }
 
 /// All parameters, in form order.
-fn knobs() -> Vec<Setting> {
-    let percent = |name: &str, label: &str, help: &str, max: u64| knob(name, label, help, "%", [0, max, 0]);
-    let mut knobs = vec![
+fn settings() -> Vec<Setting> {
+    let percent = |name: &str, label: &str, help: &str, max: u64| setting(name, label, help, "%", [0, max, 0]);
+    let mut settings = vec![
         named(
             EFFECT,
             "Charge type",
             "A row in the consumer's own database, or an HTTP call to the built-in payment provider.",
             &[("ledger-row", "Ledger row"), ("provider-call", "Provider call")],
         ),
-        knob("payments", "Payments", "Number of payments requested.", "payments", [1, 200, 1]),
-        knob("consumers", "Consumers", "Number of consumers that receive payments.", "consumers", [1, 8, 1]),
+        setting("payments", "Payments", "Number of payments requested.", "payments", [1, 200, 1]),
+        setting("consumers", "Consumers", "Number of consumers that receive payments.", "consumers", [1, 8, 1]),
         percent(
             "corrections",
             "Corrections",
@@ -107,8 +107,8 @@ fn knobs() -> Vec<Setting> {
         ),
         or_at_zero(
             "forever",
-            knob(
-                RETENTION_KNOB,
+            setting(
+                RETENTION_SETTING,
                 "ID retention",
                 "How long the cache, broker, inbox or provider retains an ID. 0 means forever.",
                 "ms",
@@ -170,8 +170,8 @@ fn knobs() -> Vec<Setting> {
             "Chance that a process pauses before a step for one second, without noticing.",
             50,
         ),
-        knob(
-            OUTSIDER_KNOB,
+        setting(
+            OUTSIDER_SETTING,
             "Unprotected consumer",
             "The last consumer runs an old release that ignores the strategy and charges for every \
              delivery. Use at least two consumers.",
@@ -185,13 +185,13 @@ fn knobs() -> Vec<Setting> {
             50,
         ),
     ];
-    knobs.extend(database_outage());
-    knobs
+    settings.extend(database_outage());
+    settings
 }
 
 fn one_snapshot() -> Setting {
-    knob(
-        ONE_SNAPSHOT_KNOB,
+    setting(
+        ONE_SNAPSHOT_SETTING,
         "Snapshot isolation",
         "Run the inbox transaction at REPEATABLE READ. If two consumers handle the same message at once, \
          PostgreSQL aborts the second instead of letting it find the ID, and the message is redelivered. \
@@ -216,8 +216,8 @@ fn live(ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> ActorTa
 /// Runs the publisher, which sends each payment once, followed by its correction if it has one.
 async fn publish_all(mut ctx: ActorContext) -> Result<(), Error> {
     ctx.start().await?;
-    let (dice, corrected) = (NamedRng::new(ctx.spec().seed), ctx.spec().knob("corrections"));
-    for number in 1..=ctx.spec().knob("payments") {
+    let (dice, corrected) = (NamedRng::new(ctx.spec().seed), ctx.spec().setting("corrections"));
+    for number in 1..=ctx.spec().setting("payments") {
         let payment = format!("payment-{number}");
         acting::publish(&mut ctx, &payment_request(&payment, 1, AMOUNT, AMOUNT)).await?;
         if dice.below(&["correction", &payment], 100) < corrected {

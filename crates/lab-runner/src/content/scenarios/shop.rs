@@ -3,7 +3,7 @@
 //! A customer sends a request, a service saves the order, the broker delivers its event, and the warehouse
 //! ships. Each stage has its own failure and its own protection. Runs show which stage violated an invariant.
 
-mod knobs;
+mod settings;
 
 use futures::future::BoxFuture;
 use model::journal::event::Reason::EngineRefused;
@@ -17,8 +17,8 @@ use super::{About, Actor, ActorTask, Only, Role, Scenario, acting, no_rows, orde
 use crate::Error;
 use crate::backends::outages::{CUT_BROKER, CUT_DATABASE};
 use crate::context::{
-    ActorContext, CustomerRequest, HANDED_ON_KNOB, Halt, INBOX_TABLE, OUTBOX_TABLE, PROGRESS_TABLE, QUEUE_KNOB,
-    RECEIPT_KNOB, REQUEST_KNOB, REQUESTS_TABLE, Recognises, Reply, SEQUENCE_KNOB,
+    ActorContext, CustomerRequest, HANDED_ON_SETTING, Halt, INBOX_TABLE, OUTBOX_TABLE, PROGRESS_TABLE, QUEUE_SETTING,
+    RECEIPT_SETTING, REQUEST_SETTING, REQUESTS_TABLE, Recognises, Reply, SEQUENCE_SETTING,
 };
 use crate::strategies::{Play, Strategy};
 
@@ -47,7 +47,7 @@ fn about() -> About {
                 may change the order later. A service saves the order and notifies the warehouse through a \
                 broker. The warehouse's consumers handle each event. The run checks the invariants of every \
                 stage.",
-        knobs: knobs::all(),
+        settings: settings::all(),
         invariants: vec![
             "no-double-order",
             "no-event-lost",
@@ -73,10 +73,10 @@ fn about() -> About {
         only: &[
             Only {
                 by: Strategy::is_chosen,
-                knobs: &[REQUEST_KNOB, HANDED_ON_KNOB, QUEUE_KNOB, RECEIPT_KNOB, SEQUENCE_KNOB],
+                settings: &[REQUEST_SETTING, HANDED_ON_SETTING, QUEUE_SETTING, RECEIPT_SETTING, SEQUENCE_SETTING],
             },
-            Only { by: Strategy::has_partitions, knobs: &["partitions", "rebalance"] },
-            Only { by: Strategy::has_relay, knobs: &["relay_batch", "relay_killed_ms"] },
+            Only { by: Strategy::has_partitions, settings: &["partitions", "rebalance"] },
+            Only { by: Strategy::has_relay, settings: &["relay_batch", "relay_killed_ms"] },
         ],
     }
 }
@@ -88,7 +88,7 @@ fn actors(spec: &Spec) -> Vec<Actor> {
     let consumer =
         |number| Actor { name: format!("consumer-{}", number + 1).into(), role: Role::Consumer(number) };
     let relay = Actor { name: RELAY.into(), role: Role::Relay };
-    let [customers, services, consumers] = ["customers", "services", "consumers"].map(|knob| spec.knob(knob));
+    let [customers, services, consumers] = ["customers", "services", "consumers"].map(|setting| spec.setting(setting));
     let writers =
         (0..customers).map(customer).chain((0..services).map(service)).chain(order_placed::outsider(spec));
     writers.chain([relay]).chain((0..consumers).map(consumer)).chain(acting::operator(spec)).collect()
@@ -114,7 +114,7 @@ fn live(ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> ActorTa
 /// Runs a customer, which places and changes each order before it places the next.
 async fn order_all(mut ctx: ActorContext, strategy: &'static Strategy, number: u64) -> Result<(), Error> {
     ctx.start().await?;
-    let [customers, orders, changes] = ["customers", "orders", "changes"].map(|knob| ctx.spec().knob(knob));
+    let [customers, orders, changes] = ["customers", "orders", "changes"].map(|setting| ctx.spec().setting(setting));
     let makes_new_keys = strategy.is_chosen() && ctx.recognises() == Recognises::NewKeys;
     let customer = Customer { number, makes_new_keys };
     for order in 0..orders {
@@ -147,7 +147,7 @@ impl Customer {
         order: &str,
         change: u64,
     ) -> Result<Option<Text>, Error> {
-        let services = ctx.spec().knob("services");
+        let services = ctx.spec().setting("services");
         let mut attempt = 1;
         for _ in 1..=ATTEMPTS_MAX {
             let key = if self.makes_new_keys { format_smolstr!("{intent}#{attempt}") } else { intent.into() };

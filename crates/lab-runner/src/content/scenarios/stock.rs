@@ -10,12 +10,12 @@ use model::spec::dice::NamedRng;
 use model::spec::names::STOCK;
 use smol_str::format_smolstr;
 
-use super::{About, Actor, ActorTask, Only, Role, SETUP, Scenario, acting, knob, named};
+use super::{About, Actor, ActorTask, Only, Role, SETUP, Scenario, acting, setting, named};
 use crate::Error;
 use crate::backends::outages::CUT_NODE;
 use crate::context::{
-    ActorContext, Command, Halt, LOCK_TIMEOUT_KNOB, NO_ROW_KNOB, OPENED_KNOB, Purchase, READING_KNOB,
-    TRANSACTION_KNOB, WRITING_KNOB,
+    ActorContext, Command, Halt, LOCK_TIMEOUT_SETTING, NO_ROW_SETTING, OPENED_SETTING, Purchase, READING_SETTING,
+    TRANSACTION_SETTING, WRITING_SETTING,
 };
 use crate::strategies::{Play, Strategy};
 
@@ -40,41 +40,41 @@ fn about() -> About {
         story: "A shop stores the stock of each product in one row. Several buyers want the same product at \
                 once. Each sale is recorded in the same transaction as its stock update, so sales and \
                 remaining stock must add up.",
-        knobs: [custom_strategy_knobs(), knobs(), fault_knobs(), single_writer_knobs()].concat(),
+        settings: [custom_strategy_settings(), settings(), fault_settings(), single_writer_settings()].concat(),
         invariants: vec!["no-lost-update", "no-oversell", "no-wrong-refusal", "every-request-answered"],
         hardships: &[("pause", "buyer-1/read#1"), ("crash", "buyer-1/read#1"), (CUT_NODE, "buyer-1/read#1")],
         only: &[
-            Only { by: |strategy| strategy.about.times_out, knobs: &[LOCK_TIMEOUT_KNOB] },
+            Only { by: |strategy| strategy.about.times_out, settings: &[LOCK_TIMEOUT_SETTING] },
             Only {
                 by: Strategy::has_partitions,
-                knobs: &["consumers", "partitions", "rebalance", model::spec::knobs::ACK_TIMEOUT_MS],
+                settings: &["consumers", "partitions", "rebalance", model::spec::settings::ACK_TIMEOUT_MS],
             },
             Only {
                 by: Strategy::is_put_together,
-                knobs: &[TRANSACTION_KNOB, READING_KNOB, WRITING_KNOB, NO_ROW_KNOB],
+                settings: &[TRANSACTION_SETTING, READING_SETTING, WRITING_SETTING, NO_ROW_SETTING],
             },
         ],
     }
 }
 
 /// The parameters of the custom strategy.
-fn custom_strategy_knobs() -> Vec<Setting> {
+fn custom_strategy_settings() -> Vec<Setting> {
     vec![
         named(
-            TRANSACTION_KNOB,
+            TRANSACTION_SETTING,
             "Transaction",
             "Whether the read and the write share one transaction, at the engine's default isolation level.",
             &[("nothing", "None"), ("transaction", "One transaction")],
         ),
         named(
-            READING_KNOB,
+            READING_SETTING,
             "Read type",
             "Whether the read locks the row (select … for update). SQLite has no row locks; it takes the \
              database's write lock when the transaction begins.",
             &[("plain", "Plain read"), ("locking", "Locking read")],
         ),
         named(
-            WRITING_KNOB,
+            WRITING_SETTING,
             "Write type",
             "What the UPDATE sets, and under which condition. The computed value comes from the earlier \
              read.",
@@ -86,7 +86,7 @@ fn custom_strategy_knobs() -> Vec<Setting> {
             ],
         ),
         named(
-            NO_ROW_KNOB,
+            NO_ROW_SETTING,
             "Row count",
             "An UPDATE whose condition is false succeeds with a row count of 0. A buyer that checks the \
              count reads again, or reports that the product is sold out.",
@@ -95,39 +95,39 @@ fn custom_strategy_knobs() -> Vec<Setting> {
     ]
 }
 
-fn knobs() -> Vec<Setting> {
+fn settings() -> Vec<Setting> {
     vec![
-        knob(
+        setting(
             "buyers",
             "Buyers",
             "Number of concurrent buyers, each with its own connection.",
             "buyers",
             [1, 64, 2],
         ),
-        knob(
+        setting(
             "purchases",
             "Purchases each",
             "Purchases that each buyer makes, one after another.",
             "purchases",
             [1, 1_000, 1],
         ),
-        knob(
+        setting(
             "products",
             "Products",
             "Number of products. Fewer products mean more contention.",
             "products",
             [1, 100, 1],
         ),
-        knob("quantity", "Units in stock", "Initial stock of each product.", "units", [1, 1_000_000, 1]),
-        knob(
+        setting("quantity", "Units in stock", "Initial stock of each product.", "units", [1, 1_000_000, 1]),
+        setting(
             "think_ms",
             "Think time",
             "Average delay between a buyer's read and its write.",
             "ms",
             [0, 1_000, 20],
         ),
-        knob(
-            LOCK_TIMEOUT_KNOB,
+        setting(
+            LOCK_TIMEOUT_SETTING,
             "Lock timeout",
             "How long a buyer waits for one lock holder before PostgreSQL returns an error. Behind several \
              holders, the total wait can be longer. Pausing a live run does not stop this timer.",
@@ -135,7 +135,7 @@ fn knobs() -> Vec<Setting> {
             [1, 1_000, 10],
         ),
         named(
-            OPENED_KNOB,
+            OPENED_SETTING,
             "Single-write transactions",
             "How a write outside a larger transaction runs. Autocommit is one step. Explicit BEGIN and \
              COMMIT are separate steps that you can interleave, and the lock is held until the commit.",
@@ -145,16 +145,16 @@ fn knobs() -> Vec<Setting> {
 }
 
 /// The fault parameters.
-fn fault_knobs() -> Vec<Setting> {
+fn fault_settings() -> Vec<Setting> {
     vec![
-        knob(
+        setting(
             "outsider",
             "Unprotected writer",
             "Adds a buyer that reads and writes without the strategy's protection.",
             "unprotected writers",
             [0, 1, 0],
         ),
-        knob(
+        setting(
             "lease_ms",
             "Lease duration",
             "The lifetime of a distributed lock. A process pause lasts twice as long. The lease table never \
@@ -163,7 +163,7 @@ fn fault_knobs() -> Vec<Setting> {
             "ms",
             [20, 10_000, 200],
         ),
-        knob(
+        setting(
             "pauses",
             "Process pause rate",
             "Chance that a process pauses before a step for two lease durations, without noticing. The seed \
@@ -171,7 +171,7 @@ fn fault_knobs() -> Vec<Setting> {
             "%",
             [0, 100, 0],
         ),
-        knob(
+        setting(
             "crashes",
             "Crash rate",
             "Chance that a process crashes before a step and restarts.",
@@ -182,16 +182,16 @@ fn fault_knobs() -> Vec<Setting> {
 }
 
 /// The parameters of the single-writer strategies.
-fn single_writer_knobs() -> Vec<Setting> {
+fn single_writer_settings() -> Vec<Setting> {
     vec![
-        knob(
+        setting(
             "consumers",
             "Command consumers",
             "Number of consumers that execute the buyers' commands. Single-writer strategies only.",
             "consumers",
             [1, 8, 2],
         ),
-        knob(
+        setting(
             "partitions",
             "Partitions",
             "Number of partitions for the commands. Single-writer strategies only.",
@@ -199,7 +199,7 @@ fn single_writer_knobs() -> Vec<Setting> {
             [1, 16, 2],
         ),
         acting::ack_timeout(),
-        knob(
+        setting(
             "rebalance",
             "Rebalance",
             "Reassign a partition to the next consumer when its owner is silent for the ack timeout. Single-writer strategies only.",
@@ -210,9 +210,9 @@ fn single_writer_knobs() -> Vec<Setting> {
 }
 
 fn rows(spec: &Spec) -> Vec<CounterRow> {
-    let amount = i64::try_from(spec.knob("quantity")).unwrap_or(i64::MAX);
+    let amount = i64::try_from(spec.setting("quantity")).unwrap_or(i64::MAX);
     let counter = Counter { amount, version: 1, last_op: SETUP.into() };
-    (0..spec.knob("products"))
+    (0..spec.setting("products"))
         .map(|number| CounterRow { row: product(number), counter: counter.clone(), unit_of: None })
         .collect()
 }
@@ -233,16 +233,16 @@ pub fn unit_rows(products: &[CounterRow]) -> Vec<CounterRow> {
 
 /// The buyers, then the unprotected writer, then the command consumers.
 fn actors(spec: &Spec) -> Vec<Actor> {
-    let buyers = spec.knob("buyers");
+    let buyers = spec.setting("buyers");
     let buyer = |number| {
         let role = Role::Buyer(usize::try_from(number).unwrap_or_default());
         Actor { name: format!("buyer-{}", number + 1).into(), role }
     };
     let outsider = Role::Outsider(usize::try_from(buyers).unwrap_or_default());
-    let outsider = (spec.knob("outsider") == 1).then(|| Actor { name: "outsider".into(), role: outsider });
+    let outsider = (spec.setting("outsider") == 1).then(|| Actor { name: "outsider".into(), role: outsider });
     let consumer =
         |number| Actor { name: format!("consumer-{}", number + 1).into(), role: Role::Consumer(number) };
-    (0..buyers).map(buyer).chain(outsider).chain((0..spec.knob("consumers")).map(consumer)).collect()
+    (0..buyers).map(buyer).chain(outsider).chain((0..spec.setting("consumers")).map(consumer)).collect()
 }
 
 fn live(ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> ActorTask {
@@ -298,9 +298,9 @@ fn purchases(spec: &Spec, actor: usize) -> Vec<Purchase> {
     let dice = NamedRng::new(spec.seed);
     let product_of = |index: u64| {
         let name = ["product", &actor.to_string(), &index.to_string()];
-        product(dice.below(&name, spec.knob("products")))
+        product(dice.below(&name, spec.setting("products")))
     };
-    (0..spec.knob("purchases")).map(|index| Purchase { row: product_of(index), quantity: UNITS }).collect()
+    (0..spec.setting("purchases")).map(|index| Purchase { row: product_of(index), quantity: UNITS }).collect()
 }
 
 /// Returns a product's row. Keys are padded, so that key order is number order.

@@ -8,11 +8,11 @@ use model::journal::event::{Counter, CounterRow, RowRef};
 use model::spec::Spec;
 use model::spec::catalog::Setting;
 use model::spec::dice::NamedRng;
-use model::spec::knobs::ORDERS;
+use model::spec::settings::ORDERS;
 use model::spec::names::ACCOUNTS;
 use smol_str::format_smolstr;
 
-use super::{About, Actor, ActorTask, Role, SETUP, Scenario, knob, named};
+use super::{About, Actor, ActorTask, Role, SETUP, Scenario, setting, named};
 use crate::Error;
 use crate::context::{ActorContext, Halt, Transfer};
 use crate::strategies::{Play, Strategy};
@@ -46,7 +46,7 @@ fn about() -> About {
                 an account, so two concurrent transfers can break the rule together: write skew. Each \
                 balance change is recorded as a posting in the same transaction, so balances and postings \
                 must agree.",
-        knobs: knobs(),
+        settings: settings(),
         invariants: vec![
             "money-conserved",
             "no-account-below-zero",
@@ -58,16 +58,16 @@ fn about() -> About {
     }
 }
 
-fn knobs() -> Vec<Setting> {
+fn settings() -> Vec<Setting> {
     vec![
-        knob(
+        setting(
             "tellers",
             "Tellers",
             "Number of concurrent tellers, each with its own connection.",
             "tellers",
             [1, 64, 2],
         ),
-        knob(
+        setting(
             "transfers",
             "Transfers each",
             "Transfers that each teller makes, one after another.",
@@ -75,42 +75,42 @@ fn knobs() -> Vec<Setting> {
             [1, 1_000, 1],
         ),
         pattern(),
-        knob(
+        setting(
             "pairs",
             "Two-account customers",
             "Number of customers with accounts a and b.",
             "customers",
             [1, 20, 1],
         ),
-        knob(
+        setting(
             "singles",
             "One-account customers",
             "Number of customers with a single account.",
             "customers",
             [2, 100, 2],
         ),
-        knob(
+        setting(
             "balance",
             "Initial balance",
             "The balance of each account at the start.",
             "units",
             [2, 1_000_000, 100],
         ),
-        knob(
+        setting(
             "think_ms",
             "Think time",
             "Average delay between a teller's reads and its writes.",
             "ms",
             [0, 1_000, 0],
         ),
-        knob(
+        setting(
             "outsider",
             "Unprotected writer",
             "Adds a teller that reads and writes without the strategy's protection.",
             "unprotected writers",
             [0, 1, 0],
         ),
-        knob("crashes", "Crash rate", "Chance that a teller crashes before a step.", "%", [0, 50, 0]),
+        setting("crashes", "Crash rate", "Chance that a teller crashes before a step.", "%", [0, 50, 0]),
     ]
 }
 
@@ -128,9 +128,9 @@ fn pattern() -> Setting {
 }
 
 fn rows(spec: &Spec) -> Vec<CounterRow> {
-    let amount = i64::try_from(spec.knob("balance")).unwrap_or(i64::MAX);
+    let amount = i64::try_from(spec.setting("balance")).unwrap_or(i64::MAX);
     let counter = Counter { amount, version: 1, last_op: SETUP.into() };
-    let (pairs, people) = (spec.knob("pairs"), spec.knob("pairs") + spec.knob("singles"));
+    let (pairs, people) = (spec.setting("pairs"), spec.setting("pairs") + spec.setting("singles"));
     let of_person = |person: u64| {
         let owner = account(format!("person-{person:03}"));
         let of_pair = |name: &str| (account(format!("{}.{name}", owner.key)), Some(owner.clone()));
@@ -146,12 +146,12 @@ fn account(key: String) -> RowRef {
 
 /// The tellers, then the unprotected writer.
 fn actors(spec: &Spec) -> Vec<Actor> {
-    let tellers = spec.knob("tellers");
+    let tellers = spec.setting("tellers");
     let number = |number| usize::try_from(number).unwrap_or_default();
     let teller =
         |index| Actor { name: format!("teller-{}", index + 1).into(), role: Role::Teller(number(index)) };
     let outsider = Role::Outsider(number(tellers));
-    let outsider = (spec.knob("outsider") == 1).then(|| Actor { name: "outsider".into(), role: outsider });
+    let outsider = (spec.setting("outsider") == 1).then(|| Actor { name: "outsider".into(), role: outsider });
     (0..tellers).map(teller).chain(outsider).collect()
 }
 
@@ -184,7 +184,7 @@ async fn transfer_all(mut ctx: ActorContext, strategy: &'static Strategy, actor:
 
 fn orders(spec: &Spec, actor: usize) -> Vec<Transfer> {
     let accounts = rows(spec);
-    (0..spec.knob("transfers")).map(|index| order(spec, &accounts, actor, index)).collect()
+    (0..spec.setting("transfers")).map(|index| order(spec, &accounts, actor, index)).collect()
 }
 
 /// Builds one transfer. The fixed patterns use the first two-account customer and the one-account customers.
@@ -192,7 +192,7 @@ fn order(spec: &Spec, accounts: &[CounterRow], actor: usize, index: u64) -> Tran
     let singles: Vec<&CounterRow> = accounts.iter().filter(|row| row.unit_of.is_none()).collect();
     // Use different destinations where possible, so that transfers conflict only on the intended rows.
     let another = singles[actor % singles.len()];
-    let (from, to) = match spec.knob(ORDERS) {
+    let (from, to) = match spec.setting(ORDERS) {
         JOINT => (&accounts[actor % 2], another),
         SINGLE => (singles[0], singles[1 + actor % (singles.len() - 1)]),
         CROSSING => (singles[actor % 2], singles[(actor + 1) % 2]),

@@ -13,7 +13,7 @@ use crate::backends::broker::named::MessageFaults;
 use crate::backends::broker::network::{FaultRates, Network};
 use crate::backends::broker::{Broker, BrokerSettings, DeadLetter, SetAside, Topology};
 use crate::backends::outages::Outages;
-use crate::context::{SECOND_HOP_KNOB, TOGETHER_KNOB, fields, kept_us};
+use crate::context::{SECOND_HOP_SETTING, TOGETHER_SETTING, fields, kept_us};
 use crate::journal::recorder::{Draft, Recorder};
 use crate::strategies::Strategy;
 
@@ -22,20 +22,20 @@ pub(crate) fn broker_settings(spec: &Spec, strategy: &Strategy) -> BrokerSetting
     BrokerSettings {
         topology: topology(spec, strategy),
         lease_us: spec.ack_timeout_us(),
-        rebalances: spec.knob("rebalance") == 1,
-        attempts_max: spec.knob("deliveries_max"),
+        rebalances: spec.setting("rebalance") == 1,
+        attempts_max: spec.setting("deliveries_max"),
         window_us: strategy.has_broker_window().then(|| kept_us(spec, spec.stretch()).unwrap_or(u64::MAX)),
-        together_max: spec.knob(TOGETHER_KNOB).max(1),
-        joins_us: Some(spec.knob("joins_at_ms") * 1_000 * spec.stretch()).filter(|at_us| *at_us > 0),
+        together_max: spec.setting(TOGETHER_SETTING).max(1),
+        joins_us: Some(spec.setting("joins_at_ms") * 1_000 * spec.stretch()).filter(|at_us| *at_us > 0),
     }
 }
 
 fn topology(spec: &Spec, strategy: &Strategy) -> Topology {
     if strategy.is_partitioned(spec) {
         Topology::Partitioned {
-            partitions: spec.knob("partitions"),
-            consumers: spec.knob("consumers"),
-            second_hop: spec.knob(SECOND_HOP_KNOB) > 0,
+            partitions: spec.setting("partitions"),
+            consumers: spec.setting("consumers"),
+            second_hop: spec.setting(SECOND_HOP_SETTING) > 0,
         }
     } else {
         Topology::Shared
@@ -51,12 +51,12 @@ pub(super) fn network(
 ) -> Network {
     let stretch = spec.stretch();
     let rates = FaultRates {
-        held_back: spec.knob("held_back"),
-        lost_acks: spec.knob("lost_acks"),
-        doubled: spec.knob("doubled"),
-        lost_messages: spec.knob("lost_messages"),
-        wrong_key: spec.knob("wrong_key"),
-        grows_at_us: Some(spec.knob("grows_at_ms") * 1_000 * stretch).filter(|at_us| *at_us > 0),
+        held_back: spec.setting("held_back"),
+        lost_acks: spec.setting("lost_acks"),
+        doubled: spec.setting("doubled"),
+        lost_messages: spec.setting("lost_messages"),
+        wrong_key: spec.setting("wrong_key"),
+        grows_at_us: Some(spec.setting("grows_at_ms") * 1_000 * stretch).filter(|at_us| *at_us > 0),
     };
     Network::new(broker, topology(spec, strategy), rates, outages, NamedRng::new(spec.seed), stretch)
         .with_named(MessageFaults::of(spec))

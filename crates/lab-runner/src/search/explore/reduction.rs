@@ -56,7 +56,7 @@ impl Rules {
         let Some(strategy) = crate::strategies::find(&spec.scenario, &spec.strategy) else {
             return Self::NONE;
         };
-        let has_faults = !spec.hardships.is_empty() || RANDOM_FAULTS.iter().any(|name| spec.knob(name) > 0);
+        let has_faults = !spec.hardships.is_empty() || RANDOM_FAULTS.iter().any(|name| spec.setting(name) > 0);
         let uses_clock = strategy.takes_messages() || strategy.about.leases;
         if has_faults || uses_clock || !DATABASE_ONLY.contains(&spec.scenario.as_str()) {
             return Self::NONE;
@@ -66,7 +66,7 @@ impl Rules {
             // A search for a free unit and a read through SQLite's shared cache take locks without announcing them.
             reads_commute: !strategy.has_unit_rows() && !strategy.about.shares_cache,
             // With several products, each buyer draws its own.
-            buyers_are_identical: spec.scenario == "stock" && spec.knob("products") == 1,
+            buyers_are_identical: spec.scenario == "stock" && spec.setting("products") == 1,
         }
     }
 

@@ -100,7 +100,7 @@ pub async fn place(ctx: &mut ActorContext, event: &Message) -> Result<Outcome, H
 async fn relay(ctx: &mut ActorContext) -> Result<(), Halt> {
     // Listen before the first poll, so that every commit is caught by one or the other.
     ctx.listen().await?;
-    let looks_unasked = ctx.spec().knob(ALSO_POLLS_SETTING) == 1;
+    let looks_unasked = ctx.spec().setting(ALSO_POLLS_SETTING) == 1;
     if !looks_unasked && !ctx.hear().await? {
         return Ok(());
     }

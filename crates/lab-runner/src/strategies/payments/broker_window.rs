@@ -50,7 +50,7 @@ pub const ABOUT: About = About {
 
 /// The guarantees when a charge is a call to the provider.
 pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
-    knobs: PROVIDER_CALL,
+    settings: PROVIDER_CALL,
     trial: REPETITIONS,
     promises: &[
         GuaranteeDecl::holds(

@@ -35,7 +35,7 @@ pub const ABOUT: About = About {
 
 /// The guarantees when a charge is a call to the provider.
 pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
-    knobs: PROVIDER_CALL,
+    settings: PROVIDER_CALL,
     trial: TROUBLE_AND_ERRORS,
     promises: &[
         GuaranteeDecl::holds("no-double-charge", EVERY_STORE, PREMISES),

@@ -29,7 +29,7 @@ pub const ABOUT: About = About {
 
 /// The guarantees when a charge is a call to the provider.
 pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
-    knobs: PROVIDER_CALL,
+    settings: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,
     promises: &[
         GuaranteeDecl::holds(

@@ -116,8 +116,8 @@ const UNNOTICED_IN_TRANSACTION: &[GuaranteeDecl] = &[
     GuaranteeDecl::refused(ANSWERED, SQLITE, REFUSED),
 ];
 
-const fn about(knobs: &'static [&'static str], promises: &'static [GuaranteeDecl]) -> GuaranteeCase {
-    GuaranteeCase { knobs, trial: &[], promises }
+const fn about(settings: &'static [&'static str], promises: &'static [GuaranteeDecl]) -> GuaranteeCase {
+    GuaranteeCase { settings, trial: &[], promises }
 }
 
 const fn holds(invariant: &'static str, premises: &'static str) -> GuaranteeDecl {

@@ -98,9 +98,9 @@ async fn cited_fault_hit_what_it_explains() {
                 RATES.iter().enumerate().filter(|(bit, _)| (seed * 11) >> bit & 1 == 1).map(|(_, rate)| rate);
             let settings = CROWD.iter().chain(rates).chain(&[("crashes", 12)]);
             let settings =
-                settings.filter(|(knob, _)| scenario.knobs.iter().any(|known| known.name == *knob));
+                settings.filter(|(setting, _)| scenario.settings.iter().any(|known| known.name == *setting));
             let workload: serde_json::Map<_, _> =
-                settings.map(|(knob, value)| ((*knob).to_owned(), json!(value))).collect();
+                settings.map(|(setting, value)| ((*setting).to_owned(), json!(value))).collect();
             let fields = json!({
                 "lab": scenario.lab, "scenario": name, "strategy": strategy, "seed": seed,
                 "schedule": { "kind": "seeded" }, "workload": workload,

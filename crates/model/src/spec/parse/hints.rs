@@ -45,7 +45,7 @@ pub(super) fn place_of_field(key: &str, path: &str, catalog: &Catalog) -> Option
     if InjectedFault::KINDS.contains(&key) {
         return Some(format!("It is a kind of fault: \"faults\": [{{\"kind\": \"{key}\", \"at\": ...}}]."));
     }
-    let has_it = |card: &&ScenarioCard| card.knobs.iter().any(|knob| knob.name == key);
+    let has_it = |card: &&ScenarioCard| card.settings.iter().any(|setting| setting.name == key);
     let homes: Vec<&str> = catalog.scenarios.iter().filter(has_it).map(|card| card.name.as_str()).collect();
     match path {
         _ if homes.is_empty() => None,

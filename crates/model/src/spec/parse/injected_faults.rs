@@ -118,15 +118,15 @@ impl Reader<'_> {
         let Some((name, number)) = at.actor.rsplit_once('-').filter(|_| at.step != EVENT) else {
             return true;
         };
-        let knob = format!("{name}s");
-        let (Ok(number), Some(&count)) = (number.parse::<u64>(), workload.get(&knob)) else { return true };
-        let knob = join("workload", &knob);
+        let setting = format!("{name}s");
+        let (Ok(number), Some(&count)) = (number.parse::<u64>(), workload.get(&setting)) else { return true };
+        let setting = join("workload", &setting);
         // A wrong count has already been reported.
-        if (1..=count).contains(&number) || self.errors.iter().any(|error| error.field == knob) {
+        if (1..=count).contains(&number) || self.errors.iter().any(|error| error.field == setting) {
             return true;
         }
         let message =
-            format!("{field} names {}, which is not in this run: {knob} is {count}.", clip(&at.actor));
+            format!("{field} names {}, which is not in this run: {setting} is {count}.", clip(&at.actor));
         self.error(field, message);
         false
     }
@@ -148,7 +148,7 @@ impl Reader<'_> {
             return true;
         };
         // The setting counts per customer or per service.
-        let of = |knob: &str| workload.get(knob).copied();
+        let of = |setting: &str| workload.get(setting).copied();
         let each = of("customers").or_else(|| of("services")).unwrap_or(1);
         let count = of(&format!("{kind}s")).map_or(u64::MAX, |count| count.saturating_mul(each));
         // A redelivered request has the request's name and a suffix.

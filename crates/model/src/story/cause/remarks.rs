@@ -7,7 +7,7 @@ use crate::checks::{
     view_never_goes_back,
 };
 use crate::journal::event::{Effect, Entry, Event, Message};
-use crate::spec::knobs;
+use crate::spec::settings;
 use crate::spec::names::{
     EVENT, INBOX, ORDERS, OUTBOX, PLACE, PROGRESS, SHIPMENTS, STAMP, STEPS, VIEW, WAITS,
 };
@@ -200,7 +200,7 @@ fn skipped_by_id(run: CauseContext<'_>, steps: &[&Entry]) -> Option<String> {
             _ => None,
         }
     });
-    let id = id.filter(|_| uses(run, knobs::NUMBERS_AGAIN))?;
+    let id = id.filter(|_| uses(run, settings::NUMBERS_AGAIN))?;
     let is_repair = |entry: &&Entry| {
         stored(entry).is_some_and(|it| {
             it.row.key == id
@@ -294,8 +294,8 @@ pub(super) fn lost_cache<'a>(run: CauseContext<'a>, steps: &[&'a Entry]) -> Opti
 
 /// An id outlived its retention in a consumer's cache or in the broker's deduplication window.
 fn expired_id<'a>(run: CauseContext<'a>, steps: &[&'a Entry]) -> Option<String> {
-    let kept_us = run.spec.knob(knobs::KEPT_MS).saturating_mul(1_000 * run.spec.stretch());
-    if kept_us == 0 || !uses(run, knobs::KEPT_MS) {
+    let kept_us = run.spec.setting(settings::KEPT_MS).saturating_mul(1_000 * run.spec.stretch());
+    if kept_us == 0 || !uses(run, settings::KEPT_MS) {
         return None;
     }
     if let Some((cached, None)) = cache_miss(run, steps) {

@@ -97,7 +97,7 @@ fn redelivered<'a>(
     // A consumer that takes batches also loses the messages that it was not working on.
     let in_batch = || {
         let mut holding = own().take_while(|entry| !is_done(entry));
-        holding.find(|entry| is_interruption(entry)).filter(|_| run.spec.knob("together") > 1)
+        holding.find(|entry| is_interruption(entry)).filter(|_| run.spec.setting("together") > 1)
     };
     let moved = || {
         between()

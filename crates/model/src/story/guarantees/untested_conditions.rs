@@ -3,7 +3,7 @@
 use super::{Circumstances, describe_setting};
 use crate::journal::event::{Entry, Event, Text, UNREADABLE};
 use crate::spec::catalog::{Guarantee, Setting, StrategyCard};
-use crate::spec::knobs;
+use crate::spec::settings;
 use crate::spec::{DATABASE_OUTAGE_SETTING, Spec};
 use crate::story::Counted;
 use crate::story::observations::OUTSIDER;
@@ -12,12 +12,12 @@ use crate::story::suggestions::is_protective;
 
 /// Time parameters that are no fault: think time, timeouts, and the start of an outage that may not be enabled.
 const HARMLESS_SETTINGS: [&str; 5] =
-    [knobs::ACK_TIMEOUT_MS, "lock_timeout_ms", "think_ms", "outage_at_ms", "database_at_ms"];
+    [settings::ACK_TIMEOUT_MS, "lock_timeout_ms", "think_ms", "outage_at_ms", "database_at_ms"];
 /// Outages that no trial has. They count as crashes, since the actor starts over and its messages are redelivered.
 /// The engine's `outages.rs` tests them separately.
 const OUTAGES: [&str; 2] = ["cut-database", "cut-broker"];
 /// Parameters that cause a timed crash, or an outage that counts as one.
-const CRASH_SETTINGS: [&str; 2] = [DATABASE_OUTAGE_SETTING, knobs::RELAY_KILLED_MS];
+const CRASH_SETTINGS: [&str; 2] = [DATABASE_OUTAGE_SETTING, settings::RELAY_KILLED_MS];
 /// Parameters that are hazards although their unit does not show it. A guarantee for one relay does not cover
 /// several.
 const HAZARD_SETTINGS: [&str; 2] = ["poison", "relays"];
@@ -28,7 +28,7 @@ const DRAWN_WORD: &str = "drawn";
 /// The fault of a message that no consumer can read.
 const POISON: &str = "poison";
 /// Parameters that dead-letter such a message, and redrive it once it is readable.
-const REMEDY_SETTINGS: [&str; 2] = [knobs::DELIVERIES_MAX, knobs::REDRIVE];
+const REMEDY_SETTINGS: [&str; 2] = [settings::DELIVERIES_MAX, settings::REDRIVE];
 
 /// Each kind of fault with the parameter that injects it at random. An actor cut off from the lock service loses its
 /// lease as a paused one does.
@@ -51,13 +51,13 @@ impl<'a> Circumstances<'a> {
     /// Returns why the guarantee does not cover this run; `None` if it does. `evidence` is that of a violation.
     pub(super) fn not_covered_because(&self, guarantee: &Guarantee, evidence: &[&Entry]) -> Option<String> {
         let tested = |setting: &Setting| {
-            guarantee.trial.as_ref().map_or(setting.default, |trial| trial.knob(&setting.name))
+            guarantee.trial.as_ref().map_or(setting.default, |trial| trial.setting(&setting.name))
         };
-        let knobs = self
+        let settings = self
             .untested_settings(guarantee)
             .filter(|setting| self.took_effect(setting))
             .chain(self.other_choices(guarantee));
-        let (own, others): (Vec<&Setting>, Vec<&Setting>) = knobs
+        let (own, others): (Vec<&Setting>, Vec<&Setting>) = settings
             .partition(|setting| is_protective(&setting.name, tested(setting)) && !is_remedy(&setting.name));
         let missing = self.missing(guarantee);
         let is_unreadable =
@@ -72,7 +72,7 @@ impl<'a> Circumstances<'a> {
         let mut needs: Vec<String> = own.iter().map(need).chain(missing).collect();
         needs.extend(outsider.map(|(name, _)| format!("{name} to follow the strategy")));
         let mut untested: Vec<String> =
-            others.iter().map(|setting| describe_setting(setting, self.spec.knob(&setting.name))).collect();
+            others.iter().map(|setting| describe_setting(setting, self.spec.setting(&setting.name))).collect();
         untested.extend(self.untested_faults(guarantee));
         // With no other cause, the interleaving kept a consumer busy beyond the ack timeout.
         if own.is_empty() && untested.is_empty() {
@@ -111,7 +111,7 @@ impl<'a> Circumstances<'a> {
 
     /// Describes a manually redriven dead letter, if the guarantee was never tested with redrives.
     fn untested_redrive(self, guarantee: &Guarantee) -> Option<String> {
-        let was_tested = guarantee.trial.as_ref().is_some_and(|trial| trial.knob(knobs::REDRIVE) > 0);
+        let was_tested = guarantee.trial.as_ref().is_some_and(|trial| trial.setting(settings::REDRIVE) > 0);
         let (message, seq) = self.seen.manual_redrive.as_ref().filter(|_| !was_tested)?;
         Some(format!("a redriven dead letter ({message}, entry {seq})"))
     }
@@ -144,7 +144,7 @@ impl<'a> Circumstances<'a> {
         let missing: Vec<&Setting> =
             self.missing_remedies(guarantee).filter(|_| self.struck(POISON)).collect();
         let lacks = |name: &str| missing.iter().any(|setting| setting.name == name);
-        let remedy = match (lacks(knobs::DELIVERIES_MAX), lacks(knobs::REDRIVE)) {
+        let remedy = match (lacks(settings::DELIVERIES_MAX), lacks(settings::REDRIVE)) {
             (true, true) => "a dead-letter queue and a redrive",
             (true, false) => "a dead-letter queue",
             (false, true) => "a redrive",
@@ -155,21 +155,21 @@ impl<'a> Circumstances<'a> {
 
     /// The run's hazardous settings with which the guarantee was never tested.
     pub fn untested_settings(self, guarantee: &Guarantee) -> impl Iterator<Item = &'a Setting> {
-        let tested = |name: &str| guarantee.trial.as_ref().map_or(0, |trial| trial.knob(name));
+        let tested = |name: &str| guarantee.trial.as_ref().map_or(0, |trial| trial.setting(name));
         // A test that lets the seed draw the value covers every value.
         let was_drawn = move |setting: &Setting| {
             setting.word(tested(&setting.name)).is_some_and(|word| word.name == DRAWN_WORD)
         };
-        let knobs = self.scenario.map_or(&[][..], |card| &card.knobs).iter();
-        knobs.filter(move |setting| {
-            let value = self.spec.knob(&setting.name);
+        let settings = self.scenario.map_or(&[][..], |card| &card.settings).iter();
+        settings.filter(move |setting| {
+            let value = self.spec.setting(&setting.name);
             // For a parameter with named values, any value but the default may be untested.
             (is_hazard(setting) || !setting.words.is_empty())
-                && setting.name != knobs::DATABASE_MANNER
+                && setting.name != settings::DATABASE_MANNER
                 && !(CRASH_SETTINGS.contains(&setting.name.as_str()) && is_tested_with_crashes(guarantee))
                 && setting.name != OUTSIDER
                 // Without leases or redeliveries, a pause is just another interleaving.
-                && (setting.name != knobs::PAUSES || self.card.is_none_or(|card| card.leases || card.messages))
+                && (setting.name != settings::PAUSES || self.card.is_none_or(|card| card.leases || card.messages))
                 && value != setting.default
                 && value != tested(&setting.name)
                 // A test with another amount of it still counts.
@@ -181,25 +181,25 @@ impl<'a> Circumstances<'a> {
 
     /// Choices that differ here from the only value with which the guarantee was tested.
     fn other_choices(self, guarantee: &Guarantee) -> impl Iterator<Item = &'a Setting> {
-        let tested = |name: &str| guarantee.trial.as_ref().map_or(0, |trial| trial.knob(name));
-        let knobs = self.scenario.map_or(&[][..], |card| &card.knobs).iter();
-        knobs.filter(move |setting| {
-            let (is, needed) = (self.spec.knob(&setting.name), tested(&setting.name));
+        let tested = |name: &str| guarantee.trial.as_ref().map_or(0, |trial| trial.setting(name));
+        let settings = self.scenario.map_or(&[][..], |card| &card.settings).iter();
+        settings.filter(move |setting| {
+            let (is, needed) = (self.spec.setting(&setting.name), tested(&setting.name));
             let is_choice = setting.word(needed).is_some_and(|word| word.name != DRAWN_WORD);
             is_choice
                 && needed != setting.default
                 && is != needed
                 && self.is_free(&setting.name)
                 && !self.is_unused(&setting.name)
-                && !guarantee.knobs.contains_key(&setting.name)
+                && !guarantee.settings.contains_key(&setting.name)
         })
     }
 
     /// The settings that injected faults into the run.
     pub fn fault_settings(self) -> impl Iterator<Item = &'a Setting> {
-        let knobs = self.scenario.map_or(&[][..], |card| &card.knobs).iter();
-        knobs.filter(move |setting| {
-            let is_set = self.spec.knob(&setting.name) != setting.default;
+        let settings = self.scenario.map_or(&[][..], |card| &card.settings).iter();
+        settings.filter(move |setting| {
+            let is_set = self.spec.setting(&setting.name) != setting.default;
             // A named value is a design choice, not a fault.
             is_set
                 && is_hazard(setting)
@@ -213,7 +213,7 @@ impl<'a> Circumstances<'a> {
     fn took_effect(&self, setting: &Setting) -> bool {
         let kinds: Vec<&str> =
             RANDOM_FAULTS.iter().filter(|(_, drawn)| *drawn == setting.name).map(|(kind, _)| *kind).collect();
-        if setting.name == knobs::RELAY_KILLED_MS {
+        if setting.name == settings::RELAY_KILLED_MS {
             return self.struck("crash");
         }
         kinds.is_empty() || kinds.iter().any(|kind| self.struck(kind))
@@ -222,13 +222,13 @@ impl<'a> Circumstances<'a> {
     /// Whether a parameter's value cannot make a run untested: it has no effect, or the guarantees name its values.
     fn is_free(&self, setting: &str) -> bool {
         let names =
-            |card: &StrategyCard| card.promises.iter().any(|guarantee| guarantee.knobs.contains_key(setting));
+            |card: &StrategyCard| card.promises.iter().any(|guarantee| guarantee.settings.contains_key(setting));
         self.is_unused(setting) || self.card.is_some_and(names)
     }
 
     /// Whether a parameter has no effect under the strategy, or because the provider is never called.
     pub fn is_unused(&self, setting: &str) -> bool {
-        let has_no_calls = self.spec.workload.get(knobs::EFFECT) == Some(&0);
+        let has_no_calls = self.spec.workload.get(settings::EFFECT) == Some(&0);
         has_no_calls && CALL_SETTINGS.contains(&setting)
             || self.card.is_some_and(|card| card.unused.iter().any(|unused| unused == setting))
     }
@@ -240,7 +240,7 @@ impl<'a> Circumstances<'a> {
             let is_listed = trial.is_some_and(|trial| trial.hardships.iter().any(|each| each.name() == kind));
             let drawn = RANDOM_FAULTS.iter().find(|(drawn, _)| *drawn == kind);
             is_listed
-                || drawn.is_some_and(|(_, setting)| trial.is_some_and(|trial| trial.knob(setting) > 0))
+                || drawn.is_some_and(|(_, setting)| trial.is_some_and(|trial| trial.setting(setting) > 0))
                 || OUTAGES.contains(&kind) && is_tested_with_crashes(guarantee)
         };
         self.spec.hardships.iter().map(|fault| fault.name()).filter(move |kind| !was_tested(kind))
@@ -250,33 +250,33 @@ impl<'a> Circumstances<'a> {
     /// one.
     pub fn untested_dead_letter(self, guarantee: &Guarantee) -> Option<(&'a Text, u64)> {
         let left_some =
-            |trial: &Spec| trial.knob(knobs::DELIVERIES_MAX) > 0 && trial.knob(knobs::REDRIVE) == 0;
+            |trial: &Spec| trial.setting(settings::DELIVERIES_MAX) > 0 && trial.setting(settings::REDRIVE) == 0;
         let was_tested = guarantee.trial.as_ref().is_some_and(left_some);
         self.seen.faults.first_dead_letter().filter(|_| !was_tested && !self.has_poison())
     }
 
     /// Whether the run may have unreadable messages.
     pub fn has_poison(&self) -> bool {
-        self.spec.knob(knobs::POISONED) > 0 || self.spec.hardships.iter().any(|fault| fault.name() == POISON)
+        self.spec.setting(settings::POISONED) > 0 || self.spec.hardships.iter().any(|fault| fault.name() == POISON)
     }
 
     /// The settings against unreadable messages that the guarantee was tested with and the run lacked.
     pub fn missing_remedies(self, guarantee: &Guarantee) -> impl Iterator<Item = &'a Setting> {
         let has_poison = self.has_poison();
-        let tested = |name: &str| guarantee.trial.as_ref().map_or(0, |trial| trial.knob(name));
-        let knobs = self.scenario.map_or(&[][..], |card| &card.knobs).iter();
-        knobs.filter(move |setting| {
+        let tested = |name: &str| guarantee.trial.as_ref().map_or(0, |trial| trial.setting(name));
+        let settings = self.scenario.map_or(&[][..], |card| &card.settings).iter();
+        settings.filter(move |setting| {
             has_poison
                 && is_remedy(&setting.name)
                 && tested(&setting.name) > 0
-                && self.spec.knob(&setting.name) == 0
+                && self.spec.setting(&setting.name) == 0
         })
     }
 }
 
 /// Whether a guarantee was tested with crashes, which cause redeliveries.
 pub(in crate::story) fn is_tested_with_crashes(guarantee: &Guarantee) -> bool {
-    guarantee.trial.as_ref().is_some_and(|trial| trial.knob(knobs::CRASHES) > 0)
+    guarantee.trial.as_ref().is_some_and(|trial| trial.setting(settings::CRASHES) > 0)
 }
 
 /// Whether a parameter dead-letters or redrives messages.

@@ -4,7 +4,7 @@ use super::counted;
 use crate::journal::event::{Effect, Entry, Event, Lock};
 use crate::spec::Spec;
 use crate::spec::catalog::Catalog;
-use crate::spec::knobs::NUMBERS_AGAIN;
+use crate::spec::settings::NUMBERS_AGAIN;
 use crate::story::clause::{cited, database, name};
 use crate::story::observations::{Observations, Occurrences};
 use crate::story::phrases::{actor_of, capitalised, operation, step, stored, wrote};

@@ -3,7 +3,7 @@
 use super::Suggester;
 use super::same_schedule::Similarity;
 use crate::spec::catalog::GuaranteeValue;
-use crate::spec::knobs;
+use crate::spec::settings;
 use crate::story::Suggestion;
 use crate::story::guarantees::describe_setting;
 
@@ -14,7 +14,7 @@ impl Suggester<'_> {
     /// Suggests more attempts, if the strategy guarantees what broke and its messages ran out of attempts.
     pub(super) fn more_attempts(&self, broken: &[&str]) -> Option<Suggestion> {
         let card = self.circumstances.card?;
-        let setting = self.scenario.knobs.iter().find(|setting| setting.name == knobs::DELIVERIES_MAX)?;
+        let setting = self.scenario.settings.iter().find(|setting| setting.name == settings::DELIVERIES_MAX)?;
         let ran_out = |invariant: &&str| {
             self.guarantees(card).any(|guarantee| {
                 guarantee.invariant == **invariant
@@ -30,12 +30,12 @@ impl Suggester<'_> {
                     && guarantee
                         .witness
                         .as_ref()
-                        .is_some_and(|witness| witness.knob(knobs::DELIVERIES_MAX) == 0)
+                        .is_some_and(|witness| witness.setting(settings::DELIVERIES_MAX) == 0)
                     && self.circumstances.meets(guarantee)
             })
         };
         let may_help = broken.iter().all(ran_out) && !broken.iter().any(cannot_help);
-        (self.spec.knob(knobs::DELIVERIES_MAX) < ENOUGH_DELIVERIES && may_help).then(|| {
+        (self.spec.setting(settings::DELIVERIES_MAX) < ENOUGH_DELIVERIES && may_help).then(|| {
             let (mut spec, same) = self.again();
             spec.workload.insert(setting.name.clone(), ENOUGH_DELIVERIES);
             // The steps are the same, so the same faults strike.

@@ -4,7 +4,7 @@ use super::Suggester;
 use crate::checks::{final_view_correct, no_double_charge, view_never_goes_back};
 use crate::spec::names::PUBLISHER;
 use crate::spec::schedule::Schedule;
-use crate::spec::{FaultKind, Spec, knobs};
+use crate::spec::{FaultKind, Spec, settings};
 use crate::story::Suggestion;
 use crate::story::guarantees::describe_setting;
 
@@ -25,7 +25,7 @@ impl Suggester<'_> {
             return None;
         }
         let delay_ms: u64 = self.spec.hardships.iter().map(|fault| fault.for_ms.unwrap_or(DELAY_MS)).sum();
-        let least_ms = delay_ms.max(self.spec.knob(knobs::ACK_TIMEOUT_MS));
+        let least_ms = delay_ms.max(self.spec.setting(settings::ACK_TIMEOUT_MS));
         let timeout_ms = TIMEOUTS_MS.into_iter().find(|timeout_ms| *timeout_ms > least_ms)?;
         let text = "The broker waits longer than this delay before it redelivers. A longer delay, a crash or a lost \
                     ack still causes a duplicate, and recovery from a crash takes longer.";
@@ -35,7 +35,7 @@ impl Suggester<'_> {
             let is_struck = |actor: &str| self.spec.hardships.iter().any(|fault| fault.at.actor == actor);
             choices.retain(|choice| choice.actor == PUBLISHER || is_struck(&choice.actor));
         }
-        self.with_setting(spec, (knobs::ACK_TIMEOUT_MS, timeout_ms), text)
+        self.with_setting(spec, (settings::ACK_TIMEOUT_MS, timeout_ms), text)
     }
 
     /// Suggests one send at a time, if a failed send alone reordered a partition.
@@ -43,12 +43,12 @@ impl Suggester<'_> {
         let is_order =
             |name: &&str| [final_view_correct::CHECK.name, view_never_goes_back::CHECK.name].contains(name);
         let helps = broken.iter().all(is_order)
-            && self.spec.knob(knobs::IN_FLIGHT) > 1
+            && self.spec.setting(settings::IN_FLIGHT) > 1
             && self.catalog.is_partitioned(self.spec)
             && self.had_only(&[FaultKind::FailedSend]);
         let text = "The publisher waits for each confirmation, so a retry cannot land behind a newer event. Each \
                     event then costs a round trip.";
-        self.with_setting(self.spec.clone(), (knobs::IN_FLIGHT, 1), text).filter(|_| helps)
+        self.with_setting(self.spec.clone(), (settings::IN_FLIGHT, 1), text).filter(|_| helps)
     }
 
     /// Suggests the same consumer with a seek after a failure, if that guarantees what broke.
@@ -73,7 +73,7 @@ impl Suggester<'_> {
 
     /// Suggests a run with one parameter changed.
     fn with_setting(&self, mut spec: Spec, (name, value): (&str, u64), text: &str) -> Option<Suggestion> {
-        let setting = self.scenario.knobs.iter().find(|setting| setting.name == name)?;
+        let setting = self.scenario.settings.iter().find(|setting| setting.name == name)?;
         spec.workload.insert(setting.name.clone(), value);
         Some(self.step(format!("Set {}", describe_setting(setting, value)), text.to_owned(), &spec))
     }

@@ -7,8 +7,8 @@ use super::{Suggester, is_concurrency};
 use crate::journal::hand::OutageMove;
 use crate::spec::Spec;
 use crate::spec::catalog::{Guarantee, GuaranteeValue, Setting, StrategyCard};
-use crate::spec::knobs;
-use crate::spec::knobs::ACKNOWLEDGED;
+use crate::spec::settings;
+use crate::spec::settings::ACKNOWLEDGED;
 use crate::story::Suggestion;
 use crate::story::guarantees::{Circumstances, describe_setting, is_remedy, is_tested_with_crashes, titles};
 
@@ -63,8 +63,8 @@ struct Fix<'a> {
 }
 
 /// Whether a setting is a protection and not a hazard.
-pub(in crate::story) fn is_protective(knob: &str, value: u64) -> bool {
-    PROTECTIVE_SETTINGS.contains(&knob) || PROTECTIVE_VALUE == (knob, value)
+pub(in crate::story) fn is_protective(setting: &str, value: u64) -> bool {
+    PROTECTIVE_SETTINGS.contains(&setting) || PROTECTIVE_VALUE == (setting, value)
 }
 
 impl Suggester<'_> {
@@ -226,25 +226,25 @@ impl Suggester<'_> {
                 if !settings.iter().any(|(known, _)| known.name == setting.name) {
                     settings.push((
                         setting,
-                        guarantee.trial.as_ref().map_or(setting.default, |trial| trial.knob(&setting.name)),
+                        guarantee.trial.as_ref().map_or(setting.default, |trial| trial.setting(&setting.name)),
                     ));
                 }
             }
             // A strategy that always acknowledges last fixes an early acknowledgement that way, and the suggestion
             // must say so.
-            let acknowledged = self.scenario.knobs.iter().find(|setting| setting.name == ACKNOWLEDGED);
+            let acknowledged = self.scenario.settings.iter().find(|setting| setting.name == ACKNOWLEDGED);
             if let Some(setting) =
-                acknowledged.filter(|setting| self.spec.knob(ACKNOWLEDGED) != setting.default)
+                acknowledged.filter(|setting| self.spec.setting(ACKNOWLEDGED) != setting.default)
                 && circumstances.is_unused(ACKNOWLEDGED)
                 && !self.circumstances.is_unused(ACKNOWLEDGED)
                 && !settings.iter().any(|(known, _)| known.name == ACKNOWLEDGED)
             {
                 settings.push((setting, setting.default));
             }
-            let redrive = self.scenario.knobs.iter().find(|setting| setting.name == knobs::REDRIVE);
+            let redrive = self.scenario.settings.iter().find(|setting| setting.name == settings::REDRIVE);
             if circumstances.untested_dead_letter(guarantee).is_some()
-                && self.spec.knob(knobs::REDRIVE) == 0
-                && !settings.iter().any(|(known, _)| known.name == knobs::REDRIVE)
+                && self.spec.setting(settings::REDRIVE) == 0
+                && !settings.iter().any(|(known, _)| known.name == settings::REDRIVE)
             {
                 settings.extend(redrive.map(|setting| (setting, 1)));
             }
@@ -265,7 +265,7 @@ impl Suggester<'_> {
         }
         if fix.card.name != self.spec.strategy
             && self.circumstances.struck("poison")
-            && fix.settings.iter().any(|(setting, _)| setting.name == knobs::POISONED)
+            && fix.settings.iter().any(|(setting, _)| setting.name == settings::POISONED)
         {
             text += " No strategy can process an unreadable message, so this run has none.";
         }
@@ -310,7 +310,7 @@ impl Suggester<'_> {
             let mut crowded = self.spec.clone();
             for (setting, value) in crowded.workload.iter_mut().filter(|(setting, _)| is_concurrency(setting))
             {
-                *value = witness.knob(setting).max(*value);
+                *value = witness.setting(setting).max(*value);
             }
             Circumstances { spec: &crowded, card: Some(other), ..self.circumstances }.may_meet(guarantee)
         };
@@ -326,7 +326,7 @@ impl Suggester<'_> {
         self.scenario.invariants.iter().all(|invariant| {
             let mut guarantees =
                 self.guarantees(card).filter(|guarantee| guarantee.invariant == *invariant).peekable();
-            let depends_on_settings = guarantees.peek().is_some_and(|guarantee| !guarantee.knobs.is_empty());
+            let depends_on_settings = guarantees.peek().is_some_and(|guarantee| !guarantee.settings.is_empty());
             !depends_on_settings
                 || guarantees.any(|guarantee| {
                     matches!(guarantee.value, GuaranteeValue::Holds | GuaranteeValue::Refused)

@@ -4,7 +4,7 @@ use super::fixes::is_protective;
 use super::{CONCURRENCY_SETTINGS, Suggester};
 use crate::journal::hand::{NETWORK, OutageMove};
 use crate::spec::catalog::{Setting, StrategyCard};
-use crate::spec::knobs;
+use crate::spec::settings;
 use crate::spec::names::{COMMIT, RELAY, RETURN};
 use crate::spec::schedule::Schedule;
 use crate::spec::{EVENT, FaultKind, InjectedFault, Selector, Spec};
@@ -83,7 +83,7 @@ impl Suggester<'_> {
         // Live and scheduled runs have different clocks, so a timed kill would strike the relay at another step.
         for setting in RANDOM_FAULT_SETTINGS
             .into_iter()
-            .chain((!self.spec.is_scheduled()).then_some(knobs::RELAY_KILLED_MS))
+            .chain((!self.spec.is_scheduled()).then_some(settings::RELAY_KILLED_MS))
         {
             spec.workload.entry(setting.to_owned()).and_modify(|percent| *percent = 0);
         }
@@ -122,26 +122,26 @@ impl Suggester<'_> {
     pub(super) fn similarity_under(&self, other: &StrategyCard, same: Similarity) -> Similarity {
         let own = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy);
         let is_spread_alike =
-            own.is_some_and(|own| is_used(own, knobs::PARTITIONS) == is_used(other, knobs::PARTITIONS));
+            own.is_some_and(|own| is_used(own, settings::PARTITIONS) == is_used(other, settings::PARTITIONS));
         let is_consumer = |fault: &InjectedFault| role(&fault.at.actor) == CONSUMER;
-        let may_miss = self.spec.knob(knobs::CONSUMERS) > 1 && self.spec.hardships.iter().any(is_consumer);
+        let may_miss = self.spec.setting(settings::CONSUMERS) > 1 && self.spec.hardships.iter().any(is_consumer);
         let is_spared = self.circumstances.fault_settings().any(|setting| {
-            !is_used(other, &setting.name) && !is_protective(&setting.name, self.spec.knob(&setting.name))
+            !is_used(other, &setting.name) && !is_protective(&setting.name, self.spec.setting(&setting.name))
         });
         // The other strategy may lack an option that was chosen for this one, such as a retry topic.
         let is_gone = |setting: &Setting| {
-            let value = self.spec.knob(&setting.name);
+            let value = self.spec.setting(&setting.name);
             let is_chosen =
                 !setting.words.is_empty() && value != setting.default && !is_protective(&setting.name, value);
             is_chosen && own.is_some_and(|own| is_used(own, &setting.name)) && !is_used(other, &setting.name)
         };
-        let is_spared = is_spared || self.scenario.knobs.iter().any(is_gone);
+        let is_spared = is_spared || self.scenario.settings.iter().any(is_gone);
         // Another relay takes other steps, and may not have sent the message that a manual action names.
         let is_relayed = self.spec.schedule.choices().iter().any(|choice| role(&choice.actor) == RELAY);
         let is_spared =
             is_spared || is_relayed && has_message_moves(self.spec) && other.name != self.spec.strategy;
         // A message that waited in its partition is delivered at other steps without partitions.
-        let was_in_order = own.is_some_and(|own| is_used(own, knobs::PARTITIONS));
+        let was_in_order = own.is_some_and(|own| is_used(own, settings::PARTITIONS));
         let may_miss = may_miss || was_in_order && has_message_moves(self.spec);
         if is_spared || may_miss && !is_spread_alike { same.without_faults() } else { same }
     }
@@ -173,7 +173,7 @@ impl Suggester<'_> {
         }
         // A changed setting may have removed some faults.
         let is_set_alike = |(setting, value): (&String, &u64)| {
-            RANDOM_FAULT_SETTINGS.contains(&setting.as_str()) || self.spec.knob(setting) == *value
+            RANDOM_FAULT_SETTINGS.contains(&setting.as_str()) || self.spec.setting(setting) == *value
         };
         let is_same_schedule = same == Similarity::Interleaving
             && spec.hardships != offered.hardships
@@ -228,7 +228,7 @@ impl Suggester<'_> {
 
     /// Whether the run has random crashes or pauses.
     pub(super) fn is_drawn(&self) -> bool {
-        RANDOM_FAULT_SETTINGS.iter().any(|setting| self.spec.knob(setting) > 0)
+        RANDOM_FAULT_SETTINGS.iter().any(|setting| self.spec.setting(setting) > 0)
     }
 
     /// Returns the run for comparing all strategies: a service crashes after its commit under each of them.
@@ -242,10 +242,10 @@ impl Suggester<'_> {
 
     /// Whether this run had a crash or pause and the suggested run has none.
     pub(super) fn is_spared_in(&self, offered: &Spec) -> bool {
-        let is_set = |setting: &str| offered.knob(setting) > 0;
+        let is_set = |setting: &str| offered.setting(setting) > 0;
         !self.circumstances.seen.faults.struck().is_empty()
             && offered.hardships.iter().all(|fault| fault.at.step == EVENT)
-            && !RANDOM_FAULT_SETTINGS.into_iter().chain([knobs::RELAY_KILLED_MS]).any(is_set)
+            && !RANDOM_FAULT_SETTINGS.into_iter().chain([settings::RELAY_KILLED_MS]).any(is_set)
     }
 
     /// A strategy's title, followed by what the suggested run shares with this one.
@@ -255,7 +255,7 @@ impl Suggester<'_> {
 
     /// Describes what a suggested run shares with this one.
     pub(super) fn words(&self, same: Similarity) -> String {
-        let setting = |name: &str| self.scenario.knobs.iter().find(|setting| setting.name == name);
+        let setting = |name: &str| self.scenario.settings.iter().find(|setting| setting.name == name);
         let crowd = CONCURRENCY_SETTINGS.iter().find_map(|(name, _)| setting(name));
         match (same, crowd) {
             (Similarity::Schedule, _) => "on the same schedule".to_owned(),
@@ -269,8 +269,8 @@ impl Suggester<'_> {
     fn must_be_listed(&self, fault: &InjectedFault) -> bool {
         let actor = fault.at.actor.as_str();
         let is_killed =
-            role(actor) == RELAY && self.spec.knob(knobs::RELAY_KILLED_MS) > 0 && self.spec.is_scheduled();
-        !is_killed && (actor != OUTSIDER || self.spec.knob(knobs::OUTSIDER) > 0)
+            role(actor) == RELAY && self.spec.setting(settings::RELAY_KILLED_MS) > 0 && self.spec.is_scheduled();
+        !is_killed && (actor != OUTSIDER || self.spec.setting(settings::OUTSIDER) > 0)
     }
 
     /// A service with an outbox does not publish. These crashes strike it after the same commits.
@@ -289,10 +289,10 @@ impl Suggester<'_> {
     /// Whether a buyer writes under every fix. One that finds the product sold out does not, but the first buyer
     /// always finds the full stock.
     fn finds_enough(&self, actor: &str) -> bool {
-        let wanted: u64 = DEMAND_SETTINGS.iter().map(|setting| self.spec.knob(setting)).product();
+        let wanted: u64 = DEMAND_SETTINGS.iter().map(|setting| self.spec.setting(setting)).product();
         let choices = self.choices.as_deref().unwrap_or_else(|| self.spec.schedule.choices());
         let is_first = choices.first().is_some_and(|choice| choice.actor == actor);
-        role(actor) != BUYER || is_first || wanted <= self.spec.knob(knobs::QUANTITY)
+        role(actor) != BUYER || is_first || wanted <= self.spec.setting(settings::QUANTITY)
     }
 }
 
@@ -301,7 +301,7 @@ impl Suggester<'_> {
 pub(super) fn with_auto_redrive(spec: &Spec, seen: &Observations) -> Spec {
     let mut spec = spec.clone();
     if seen.manual_redrive.is_some() && seen.faults.first_dead_letter().is_none() {
-        spec.workload.entry(knobs::REDRIVE.to_owned()).and_modify(|is_on| *is_on = 1);
+        spec.workload.entry(settings::REDRIVE.to_owned()).and_modify(|is_on| *is_on = 1);
     }
     spec
 }

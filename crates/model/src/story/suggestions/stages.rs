@@ -21,12 +21,12 @@ impl Suggester<'_> {
         let (again, same) = self.again();
         // Faults name steps, and another choice has other steps.
         let same = if again.hardships.is_empty() { same } else { same.without_faults() };
-        let knobs = self.scenario.knobs.iter().filter(is_own_option);
-        knobs.flat_map(|setting| (setting.min..=setting.max).map(move |value| (setting, value))).find_map(
+        let settings = self.scenario.settings.iter().filter(is_own_option);
+        settings.flat_map(|setting| (setting.min..=setting.max).map(move |value| (setting, value))).find_map(
             |(setting, value)| {
                 let mut spec = again.clone();
                 spec.workload.insert(setting.name.clone(), value);
-                (value != self.spec.knob(&setting.name) && self.is_fixed(card, &spec, broken)).then(|| {
+                (value != self.spec.setting(&setting.name) && self.is_fixed(card, &spec, broken)).then(|| {
                     let title = format!(
                         "Change one setting: {}, {}",
                         describe_setting(setting, value),

@@ -164,7 +164,7 @@ impl Stage {
         let kept = entry.raw.get(KEPT_BYTES).and_then(|kept| kept.parse().ok());
         outbox.kept_bytes = kept.or(outbox.kept_bytes);
         match &entry.event {
-            Event::Header(header) => outbox.holds_keys = header.spec.knob("park_row_only") == 0,
+            Event::Header(header) => outbox.holds_keys = header.spec.setting("park_row_only") == 0,
             Event::Stored { row, now, committed, .. } if row.table == OUTBOX && !now.is_empty() => {
                 let written = parse_row(&row.key, now, entry);
                 if *committed {

@@ -2,42 +2,42 @@
 
 use model::spec::catalog::Setting;
 
-use crate::context::{ALSO_POLLS_SETTING, REMOVES_SENT_KNOB};
-use crate::content::scenarios::acting::OUTSIDER_KNOB;
-use crate::content::scenarios::{broker_outage, database_outage, knob};
+use crate::context::{ALSO_POLLS_SETTING, REMOVES_SENT_SETTING};
+use crate::content::scenarios::acting::OUTSIDER_SETTING;
+use crate::content::scenarios::{broker_outage, database_outage, setting};
 
 /// All parameters, in form order.
 pub(super) fn all() -> Vec<Setting> {
-    let mut knobs = work();
-    knobs.extend(relays());
-    knobs.push(crate::content::scenarios::acting::ack_timeout());
-    knobs.extend(outbox());
-    knobs.extend(consumer());
-    knobs.extend(broker_outage());
-    knobs.extend(faults());
-    knobs.extend(slots());
-    knobs.extend(database_outage());
-    knobs
+    let mut settings = work();
+    settings.extend(relays());
+    settings.push(crate::content::scenarios::acting::ack_timeout());
+    settings.extend(outbox());
+    settings.extend(consumer());
+    settings.extend(broker_outage());
+    settings.extend(faults());
+    settings.extend(slots());
+    settings.extend(database_outage());
+    settings
 }
 
 fn work() -> Vec<Setting> {
     vec![
-        knob(
+        setting(
             "services",
             "Services",
             "Number of services that place orders concurrently.",
             "services",
             [1, 8, 1],
         ),
-        knob("orders", "Orders each", "Orders that each service places.", "orders", [1, 200, 1]),
-        knob(
+        setting("orders", "Orders each", "Orders that each service places.", "orders", [1, 200, 1]),
+        setting(
             "changes",
             "Changes per order",
             "How often each order is changed later, each time by the next service in turn.",
             "changes",
             [0, 4, 0],
         ),
-        knob(
+        setting(
             "row_last",
             "Write order row last",
             "Write, and so lock, the order's row after its event instead of before it.",
@@ -50,8 +50,8 @@ fn work() -> Vec<Setting> {
 
 /// The parameter that adds a writer who changes an order without an event.
 pub(in crate::content::scenarios) fn outsider() -> Setting {
-    knob(
-        OUTSIDER_KNOB,
+    setting(
+        OUTSIDER_SETTING,
         "Unprotected writer",
         "Adds a script that bypasses the strategy. It changes the first order without publishing an event \
          or writing to the outbox.",
@@ -62,15 +62,15 @@ pub(in crate::content::scenarios) fn outsider() -> Setting {
 
 fn relays() -> Vec<Setting> {
     vec![
-        knob("relays", "Relays", "Number of relays that drain the outbox.", "relays", [1, 4, 1]),
-        knob(
+        setting("relays", "Relays", "Number of relays that drain the outbox.", "relays", [1, 4, 1]),
+        setting(
             "relay_batch",
             "Relay batch size",
             "Rows that a relay fetches at once. Applies to the polling, NOTIFY, SKIP LOCKED and CDC relays.",
             "rows",
             [1, 1_000, 10],
         ),
-        knob(
+        setting(
             "mark_together",
             "Mark rows per batch",
             "Mark a whole batch as sent in one statement, instead of row by row. A crash before that \
@@ -78,7 +78,7 @@ fn relays() -> Vec<Setting> {
             "",
             [0, 1, 0],
         ),
-        knob(
+        setting(
             ALSO_POLLS_SETTING,
             "Fallback polling",
             "The NOTIFY relay also polls after it starts listening, and periodically. When off, it reads \
@@ -86,7 +86,7 @@ fn relays() -> Vec<Setting> {
             "",
             [0, 1, 1],
         ),
-        knob(
+        setting(
             "lease_ms",
             "Lease duration",
             "How long a relay's claim on rows or keys lasts.",
@@ -98,28 +98,28 @@ fn relays() -> Vec<Setting> {
 
 fn outbox() -> Vec<Setting> {
     vec![
-        knob(
+        setting(
             "poison",
             "Unreadable rows",
             "Number of orders whose first outbox row is unreadable until an operator repairs it.",
             "orders",
             [0, 10, 0],
         ),
-        knob(
+        setting(
             "park_row_only",
             "Park only the bad row",
             "An unreadable row blocks no other row. When off, it blocks the later rows of its order.",
             "",
             [0, 1, 0],
         ),
-        knob(
-            REMOVES_SENT_KNOB,
+        setting(
+            REMOVES_SENT_SETTING,
             "Delete sent rows",
             "The last-ID relay deletes each outbox row after sending it.",
             "",
             [0, 1, 0],
         ),
-        knob(
+        setting(
             super::NUMBERS_AGAIN,
             "Reuse row IDs",
             "Create the outbox without AUTOINCREMENT, so that SQLite may reuse the ID of a deleted row. \
@@ -132,14 +132,14 @@ fn outbox() -> Vec<Setting> {
 
 fn consumer() -> Vec<Setting> {
     vec![
-        knob(
+        setting(
             "keeps_inbox",
             "Inbox",
             "The warehouse stores the ID of each event that it handles, and skips duplicates.",
             "",
             [0, 1, 1],
         ),
-        knob(
+        setting(
             "version_check",
             "Version check",
             "The warehouse skips an event if it has seen a later one for the same order.",
@@ -151,22 +151,22 @@ fn consumer() -> Vec<Setting> {
 
 fn faults() -> Vec<Setting> {
     vec![
-        knob(
+        setting(
             "lost_acks",
             "Lost acks",
             "Share of the warehouse's acks that the simulated network drops.",
             "%",
             [0, 100, 0],
         ),
-        knob(
+        setting(
             "lost_confirms",
             "Lost publish confirmations",
             "Share of publishes that reach the broker but are not confirmed to the sender.",
             "%",
             [0, 100, 0],
         ),
-        knob("crashes", "Crash rate", "Chance that a process crashes before a step.", "%", [0, 50, 0]),
-        knob(
+        setting("crashes", "Crash rate", "Chance that a process crashes before a step.", "%", [0, 50, 0]),
+        setting(
             "relay_killed_ms",
             "Kill relay after",
             "Kill each relay at its next step whenever it has run this long (in a live run, after at least \
@@ -175,7 +175,7 @@ fn faults() -> Vec<Setting> {
             "ms",
             [0, 10_000, 0],
         ),
-        knob(
+        setting(
             "pauses",
             "Process pause rate",
             "Chance that a process pauses before a step, for two lease durations and at least a second.",
@@ -187,7 +187,7 @@ fn faults() -> Vec<Setting> {
 
 fn slots() -> Vec<Setting> {
     vec![
-        knob(
+        setting(
             super::SLOT_LATE,
             "Create slot late",
             "The CDC relay creates its replication slot on its first read. When off, the slot exists before \
@@ -195,7 +195,7 @@ fn slots() -> Vec<Setting> {
             "",
             [0, 1, 0],
         ),
-        knob(
+        setting(
             super::SLOT_DROPPED,
             "Drop slot at",
             "When an administrator drops the CDC relay's replication slot, in run time. 0 means never.",

@@ -2,8 +2,8 @@
 
 use model::spec::catalog::Setting;
 
-use crate::content::scenarios::acting::{self, OUTSIDER_KNOB};
-use crate::content::scenarios::{knob, named, or_at_zero};
+use crate::content::scenarios::acting::{self, OUTSIDER_SETTING};
+use crate::content::scenarios::{setting, named, or_at_zero};
 
 const BUFFER_TIME_OUT: &str = "How long a buffered event waits for its predecessor before it is applied \
     anyway. 0 means no limit. The timeout is checked only when the order's next event is handled.";
@@ -16,22 +16,22 @@ pub(super) fn all() -> Vec<Setting> {
 /// The workload and its actors.
 fn work() -> Vec<Setting> {
     vec![
-        knob(
+        setting(
             "orders",
             "Orders",
             "Number of orders that the shop publishes events for.",
             "orders",
             [1, 50, 1],
         ),
-        knob(
+        setting(
             "steps",
             "Events per order",
             "How far each order gets: placed, paid, packed, shipped, delivered.",
             "steps",
             [2, 5, 2],
         ),
-        knob("consumers", "Consumers", "Number of consumers that receive events.", "consumers", [1, 16, 2]),
-        knob(
+        setting("consumers", "Consumers", "Number of consumers that receive events.", "consumers", [1, 16, 2]),
+        setting(
             "partitions",
             "Partitions",
             "Number of partitions, for strategies that use them.",
@@ -45,7 +45,7 @@ fn work() -> Vec<Setting> {
              hot key). There are only two countries (low cardinality).",
             &[("order", "Order"), ("customer", "Customer"), ("country", "Country")],
         ),
-        knob(
+        setting(
             "together",
             "Consumer batch size",
             "The most events that a consumer takes from a partition, applies in one transaction and \
@@ -64,49 +64,49 @@ fn work() -> Vec<Setting> {
              keys them by order again, or by step. Needs partitions.",
             &[("direct", "None"), ("by-order", "Keyed by order"), ("by-step", "Keyed by step")],
         ),
-        knob(
+        setting(
             "deltas",
             "Delta events",
             "Each event carries only a change (one more step) instead of the full state.",
             "",
             [0, 1, 0],
         ),
-        knob(
+        setting(
             "buffer_span",
             "Buffer size",
             "The buffer accepts events that are at most this many versions ahead of the view.",
             "versions",
             [1, 5, 5],
         ),
-        or_at_zero("off", knob("buffer_ms", "Buffer timeout", BUFFER_TIME_OUT, "ms", [0, 10_000, 0])),
+        or_at_zero("off", setting("buffer_ms", "Buffer timeout", BUFFER_TIME_OUT, "ms", [0, 10_000, 0])),
     ]
 }
 
 /// Network and publishing faults.
 fn network() -> Vec<Setting> {
     vec![
-        knob(
+        setting(
             "clock_skew_ms",
             "Clock skew",
             "Every second event gets its timestamp from a simulated clock that is this far ahead.",
             "ms",
             [0, 1_000, 0],
         ),
-        knob(
+        setting(
             "held_back",
             "Delayed messages",
             "Share of messages that the simulated network delays by 60 ms.",
             "%",
             [0, 100, 0],
         ),
-        knob(
+        setting(
             "doubled",
             "Duplicated messages",
             "Share of messages that the simulated network delivers twice.",
             "%",
             [0, 100, 0],
         ),
-        knob(
+        setting(
             "lost_messages",
             "Lost messages",
             "Share of messages whose first delivery the simulated network drops. The broker redelivers \
@@ -114,7 +114,7 @@ fn network() -> Vec<Setting> {
             "%",
             [0, 100, 0],
         ),
-        knob(
+        setting(
             "lost_acks",
             "Lost acks",
             "Share of acks that the simulated network drops. The broker redelivers after the ack timeout, \
@@ -123,21 +123,21 @@ fn network() -> Vec<Setting> {
             "%",
             [0, 100, 0],
         ),
-        knob(
+        setting(
             "lost_confirms",
             "Lost publish confirmations",
             "Share of publishes that reach the broker but are not confirmed. The publisher sends them again.",
             "%",
             [0, 100, 0],
         ),
-        knob(
+        setting(
             "failed_sends",
             "Failed sends",
             "Share of events whose first send fails before it reaches the broker. The publisher sends them again.",
             "%",
             [0, 100, 0],
         ),
-        knob(
+        setting(
             "in_flight",
             "Max in-flight publishes",
             "The most events that the publisher sends without a confirmation. A resent event lands behind \
@@ -145,14 +145,14 @@ fn network() -> Vec<Setting> {
             "events",
             [1, 5, 1],
         ),
-        knob(
+        setting(
             "wrong_key",
             "Wrong partition keys",
             "Share of events that are published under a key of their own instead of their order's key.",
             "%",
             [0, 100, 0],
         ),
-        knob(
+        setting(
             "grows_at_ms",
             "Add partition at",
             "When a partition is added, in run time. Some keys then move to another partition. 0 means \
@@ -177,22 +177,22 @@ fn source() -> Vec<Setting> {
 /// Faults in the consumer group.
 fn group() -> Vec<Setting> {
     vec![
-        knob(
-            OUTSIDER_KNOB,
+        setting(
+            OUTSIDER_SETTING,
             "Unprotected consumer",
             "The last consumer runs an old release that ignores the strategy and applies events as they \
              arrive. Use at least two consumers.",
             "",
             [0, 1, 0],
         ),
-        knob(
+        setting(
             "rebalance",
             "Rebalance",
             "Reassign a partition to the next consumer when its owner is silent for the ack timeout.",
             "",
             [0, 1, 0],
         ),
-        knob(
+        setting(
             "joins_at_ms",
             "Consumer joins at",
             "When the last of several consumers joins, in run time. 0 means at the start. It takes over its \
@@ -200,7 +200,7 @@ fn group() -> Vec<Setting> {
             "ms",
             [0, 10_000, 0],
         ),
-        knob(
+        setting(
             "pauses",
             "Process pause rate",
             "Chance that a process pauses before a step for one second, without noticing.",
@@ -213,7 +213,7 @@ fn group() -> Vec<Setting> {
 /// Failed events, retries and dead letters.
 fn other() -> Vec<Setting> {
     vec![
-        knob(
+        setting(
             "failures",
             "Transient failures",
             "Share of events that fail on the first attempt, because a dependency does not respond, and \
@@ -228,7 +228,7 @@ fn other() -> Vec<Setting> {
              events can overtake it.",
             &[("at-its-place", "In place"), ("retry-topic", "Retry topic")],
         ),
-        knob(
+        setting(
             "poisoned",
             "Poison messages",
             "Share of messages that no consumer can read. The consumers are fixed before a redrive.",
@@ -237,7 +237,7 @@ fn other() -> Vec<Setting> {
         ),
         or_at_zero(
             "off",
-            knob(
+            setting(
                 "deliveries_max",
                 "Delivery limit",
                 "A message moves to the dead-letter queue after this many deliveries. 0 means never.",
@@ -245,14 +245,14 @@ fn other() -> Vec<Setting> {
                 [0, 20, 0],
             ),
         ),
-        knob(
+        setting(
             "redrive",
             "Redrive",
             "When all actors are idle, an operator republishes the dead letters one by one, in order.",
             "",
             [0, 1, 0],
         ),
-        knob(
+        setting(
             "crashes",
             "Crash rate",
             "Chance that a process, including the publisher, crashes before a step.",

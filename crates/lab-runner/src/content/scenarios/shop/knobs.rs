@@ -2,50 +2,50 @@
 
 use model::spec::catalog::Setting;
 
-use crate::context::{HANDED_ON_KNOB, QUEUE_KNOB, RECEIPT_KNOB, REQUEST_KNOB, SEQUENCE_KNOB};
-use crate::content::scenarios::order_placed::outsider_knob;
-use crate::content::scenarios::{broker_outage, database_outage, knob, named, or_at_zero};
+use crate::context::{HANDED_ON_SETTING, QUEUE_SETTING, RECEIPT_SETTING, REQUEST_SETTING, SEQUENCE_SETTING};
+use crate::content::scenarios::order_placed::outsider_setting;
+use crate::content::scenarios::{broker_outage, database_outage, setting, named, or_at_zero};
 
 /// All parameters, in form order.
 pub(super) fn all() -> Vec<Setting> {
     // The stages come first, because they are the custom strategy's main settings.
-    let mut knobs = stages();
-    knobs.extend(work());
-    knobs.extend(faults());
-    knobs.extend(dead_letters());
-    knobs.extend(broker_outage());
-    knobs.extend(database_outage());
-    knobs
+    let mut settings = stages();
+    settings.extend(work());
+    settings.extend(faults());
+    settings.extend(dead_letters());
+    settings.extend(broker_outage());
+    settings.extend(database_outage());
+    settings
 }
 
 fn work() -> Vec<Setting> {
     vec![
-        knob("customers", "Customers", "Number of concurrent customers.", "customers", [1, 8, 1]),
-        knob("orders", "Orders each", "Orders that each customer places.", "orders", [1, 100, 1]),
-        knob(
+        setting("customers", "Customers", "Number of concurrent customers.", "customers", [1, 8, 1]),
+        setting("orders", "Orders each", "Orders that each customer places.", "orders", [1, 100, 1]),
+        setting(
             "changes",
             "Changes per order",
             "How often a customer changes each order.",
             "changes",
             [0, 3, 0],
         ),
-        knob("services", "Services", "Number of services that handle requests.", "services", [1, 4, 1]),
-        knob("consumers", "Consumers", "Number of warehouse consumers.", "consumers", [1, 4, 1]),
-        knob(
+        setting("services", "Services", "Number of services that handle requests.", "services", [1, 4, 1]),
+        setting("consumers", "Consumers", "Number of warehouse consumers.", "consumers", [1, 4, 1]),
+        setting(
             "partitions",
             "Partitions",
             "Number of partitions, when events are partitioned by order.",
             "partitions",
             [1, 8, 2],
         ),
-        knob(
+        setting(
             "relay_batch",
             "Relay batch size",
             "Outbox rows that the relay fetches at once.",
             "rows",
             [1, 1_000, 10],
         ),
-        outsider_knob(),
+        outsider_setting(),
     ]
 }
 
@@ -53,7 +53,7 @@ fn work() -> Vec<Setting> {
 fn stages() -> Vec<Setting> {
     vec![
         named(
-            REQUEST_KNOB,
+            REQUEST_SETTING,
             "Stage 1: repeated requests",
             "How the service uses the request's idempotency key to detect a retry. It can look the key up \
              first and ignore a conflict on the insert, or claim it in the order's transaction. The customer \
@@ -66,26 +66,26 @@ fn stages() -> Vec<Setting> {
             ],
         ),
         named(
-            HANDED_ON_KNOB,
+            HANDED_ON_SETTING,
             "Stage 2: publishing",
             "How the order's event reaches the broker.",
             &[("after-commit", "After commit"), ("before-commit", "Before commit"), ("outbox", "Outbox")],
         ),
         named(
-            QUEUE_KNOB,
+            QUEUE_SETTING,
             "Stage 3: queue",
             "How events are distributed to the consumers.",
             &[("shared", "One shared queue"), ("by-order", "Partitioned by order")],
         ),
         named(
-            RECEIPT_KNOB,
+            RECEIPT_SETTING,
             "Stage 4: duplicate events",
             "How a consumer detects a redelivered event. An inbox stores the event's ID in the shipment's \
              transaction.",
             &[("nothing", "No deduplication"), ("by-inbox", "Inbox")],
         ),
         named(
-            SEQUENCE_KNOB,
+            SEQUENCE_SETTING,
             "Stage 5: late events",
             "What a consumer does with an event that arrives after a later one for the same order. A \
              skipped event is never handled.",
@@ -97,7 +97,7 @@ fn stages() -> Vec<Setting> {
 /// Poison messages and the dead-letter queue.
 fn dead_letters() -> Vec<Setting> {
     vec![
-        knob(
+        setting(
             "poisoned",
             "Poison messages",
             "Share of messages that no consumer can read. The consumers are fixed before a redrive.",
@@ -106,7 +106,7 @@ fn dead_letters() -> Vec<Setting> {
         ),
         or_at_zero(
             "off",
-            knob(
+            setting(
                 "deliveries_max",
                 "Delivery limit",
                 "A message moves to the dead-letter queue after this many deliveries. 0 means never.",
@@ -114,7 +114,7 @@ fn dead_letters() -> Vec<Setting> {
                 [0, 20, 0],
             ),
         ),
-        knob(
+        setting(
             "redrive",
             "Redrive",
             "When all actors are idle, an operator republishes the dead letters one by one, in order.",
@@ -125,7 +125,7 @@ fn dead_letters() -> Vec<Setting> {
 }
 
 fn faults() -> Vec<Setting> {
-    let percent = |name: &str, label: &str, help: &str, max: u64| knob(name, label, help, "%", [0, max, 0]);
+    let percent = |name: &str, label: &str, help: &str, max: u64| setting(name, label, help, "%", [0, max, 0]);
     vec![
         percent(
             "lost_answers",
@@ -172,14 +172,14 @@ fn faults() -> Vec<Setting> {
             "Chance that a process pauses before a step for one second, without noticing.",
             20,
         ),
-        knob(
+        setting(
             "rebalance",
             "Rebalance",
             "Reassign a partition to the next consumer when its owner is silent for the ack timeout.",
             "",
             [0, 1, 0],
         ),
-        knob(
+        setting(
             "relay_killed_ms",
             "Kill relay after",
             "Kill the relay at its next step whenever it has run this long (in a live run, after at least \
