@@ -151,9 +151,9 @@ impl Script {
         self.comment(&words::terminals(&header.actors.join(", ")));
         self.comment(self.shell.open());
         let is_silent =
-            |hardship: &&InjectedFault| hardship.kind == FaultKind::Crash && hardship.for_ms.is_some();
-        let silent = spec.hardships.iter().filter(is_silent).filter(|_| self.shell != Shell::Sqlite3);
-        self.silent_crashes = silent.map(|hardship| hardship.at.to_string()).collect();
+            |fault: &&InjectedFault| fault.kind == FaultKind::Crash && fault.for_ms.is_some();
+        let silent = spec.faults.iter().filter(is_silent).filter(|_| self.shell != Shell::Sqlite3);
+        self.silent_crashes = silent.map(|fault| fault.at.to_string()).collect();
         if self.shell == Shell::Sqlite3 {
             self.type_in(words::OBSERVER, words::WAL_MODE, &["pragma journal_mode=wal;".to_owned()]);
         }

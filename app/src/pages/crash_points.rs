@@ -83,10 +83,10 @@ fn points(replay: Replay, shelf: CatalogHandle) -> Vec<(String, Spec)> {
                 at: at.clone(),
                 for_ms: None,
             });
-            let run = |hardship: InjectedFault| {
-                Some((hardship.at.to_string(), what_if::with(&calm, hardship, Vec::new())?))
+            let run = |fault: InjectedFault| {
+                Some((fault.at.to_string(), what_if::with(&calm, fault, Vec::new())?))
             };
-            faults.filter(|hardship| !calm.hardships.contains(hardship)).filter_map(run).collect()
+            faults.filter(|fault| !calm.faults.contains(fault)).filter_map(run).collect()
         })
     })
 }

@@ -27,10 +27,10 @@ pub fn FaultLinks(
     let starting = RunStarter::default();
     let links = piece(move || {
         let (variants, caveat) = variants(replay, shelf)?;
-        let links = variants.into_iter().map(|(hardship, spec)| {
+        let links = variants.into_iter().map(|(fault, spec)| {
             view! {
-                <Play spec shelf starting class="" testid=testid(&hardship)>
-                    {words::had(&hardship)}
+                <Play spec shelf starting class="" testid=testid(&fault)>
+                    {words::had(&fault)}
                 </Play>
             }
         });
@@ -43,9 +43,9 @@ pub fn FaultLinks(
     }
 }
 
-fn testid(hardship: &InjectedFault) -> String {
-    let gone = if hardship.for_ms.is_some() { "-gone" } else { "" };
-    format!("{}-{}{gone}", testids::WHAT_IF, hardship.name())
+fn testid(fault: &InjectedFault) -> String {
+    let gone = if fault.for_ms.is_some() { "-gone" } else { "" };
+    format!("{}-{}{gone}", testids::WHAT_IF, fault.name())
 }
 
 /// A fault, and the run in which it is injected.
@@ -68,7 +68,7 @@ fn variants(replay: Replay, shelf: CatalogHandle) -> Option<(Vec<Variant>, Optio
         faults.iter().any(|each| each.kind == FaultKind::Crash && what_if::may_shift(&spec, &each.at.actor));
     let (again, choices) = replay.with_entries(|entries| replay_up_to(spec, entries, entry.seq));
     let run =
-        |hardship: InjectedFault| Some((hardship.clone(), what_if::with(&again, hardship, choices.clone())?));
+        |fault: InjectedFault| Some((fault.clone(), what_if::with(&again, fault, choices.clone())?));
     let variants: Vec<Variant> = faults.into_iter().filter_map(run).collect();
     let caveats = [
         (variants.is_empty(), TOO_MANY_MOVES),

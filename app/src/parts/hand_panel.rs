@@ -128,14 +128,14 @@ fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String
     let settings = card.map_or(&[][..], |card| &card.settings);
     // Where the order of delivery alone breaks the strategy, reordering messages does it with one consumer.
     let may_reorder = card.is_some_and(|card| {
-        card.messages && card.classic.hardships.is_empty() && card.classic.strategy == spec.strategy
+        card.messages && card.classic.faults.is_empty() && card.classic.strategy == spec.strategy
     });
     let has_settings = |guarantee: &Guarantee| {
         let witness = guarantee.witness.as_ref();
         let gives_up = witness.is_none_or(|witness| spec.retry.gives_up_like(&witness.retry));
         // Every other fault has a manual equivalent: a crash, a wait, or a change to an in-flight message.
         let is_poisoned =
-            |spec: &Spec| spec.hardships.iter().any(|hardship| hardship.kind == FaultKind::Poison);
+            |spec: &Spec| spec.faults.iter().any(|fault| fault.kind == FaultKind::Poison);
         gives_up
             && (is_poisoned(spec) || !witness.is_some_and(is_poisoned))
             && settings.iter().all(|setting| {
@@ -170,10 +170,10 @@ fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String
 
 /// Whether no interleaving can expire a lease: a lock service grants it, and no holder is paused, crashed or partitioned.
 fn leases_never_expire(spec: &Spec, catalog: &Catalog) -> bool {
-    let silences = |hardship: &InjectedFault| {
-        matches!(hardship.kind, FaultKind::Pause | FaultKind::Crash | FaultKind::CutNode)
+    let silences = |fault: &InjectedFault| {
+        matches!(fault.kind, FaultKind::Pause | FaultKind::Crash | FaultKind::CutNode)
     };
-    has_lock_service(spec, catalog) && spec.setting(settings::PAUSES) == 0 && !spec.hardships.iter().any(silences)
+    has_lock_service(spec, catalog) && spec.setting(settings::PAUSES) == 0 && !spec.faults.iter().any(silences)
 }
 
 fn has_lock_service(spec: &Spec, catalog: &Catalog) -> bool {
@@ -302,8 +302,8 @@ fn trouble(replay: Replay, actor: &str, stand: &ActorState, will_crash: bool) ->
     replay.run.with_untracked(|run| {
         // An actor that has reached a step has already had its pause.
         let is_ahead =
-            |hardship: &&InjectedFault| hardship.at.to_string() == place && hardship.kind != FaultKind::Pause;
-        Some(run.as_ref()?.spec.hardships.iter().find(is_ahead)?.kind)
+            |fault: &&InjectedFault| fault.at.to_string() == place && fault.kind != FaultKind::Pause;
+        Some(run.as_ref()?.spec.faults.iter().find(is_ahead)?.kind)
     })
 }
 

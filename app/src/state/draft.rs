@@ -80,7 +80,7 @@ impl Draft {
     pub fn opening(lab: &str, catalog: &Catalog) -> Vec<(String, String)> {
         let scenario = catalog.scenarios.iter().find(|card| card.lab == lab && card.messages);
         let Some(classic) = scenario.map(|card| &card.classic) else { return Vec::new() };
-        let has_faults = !classic.hardships.is_empty();
+        let has_faults = !classic.faults.is_empty();
         let is_included = |(key, _): &(String, String)| match has_faults {
             true => InjectedFault::KINDS.contains(&key.as_str()),
             false => matches!(key.as_str(), "schedule" | "choices"),

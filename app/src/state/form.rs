@@ -89,19 +89,19 @@ impl Form {
     }
 
     /// Whether this kind of fault can be injected in the chosen scenario (tracked).
-    pub fn may_meet(&self, hardship: &str) -> bool {
-        if hardship == "cut-node" && !(self.takes_leases() && self.value("engine.locks") == RAFT) {
+    pub fn may_meet(&self, fault: &str) -> bool {
+        if fault == "cut-node" && !(self.takes_leases() && self.value("engine.locks") == RAFT) {
             return false;
         }
-        !self.strikes_at(hardship).is_empty()
+        !self.strikes_at(fault).is_empty()
     }
 
     /// An example of a step at which this kind of fault can be injected; empty if there is none (tracked).
-    pub fn strikes_at(&self, hardship: &str) -> String {
+    pub fn strikes_at(&self, fault: &str) -> String {
         let scenario = self.value("scenario");
         self.shelf.with_value(|catalog| {
             let card = catalog.scenarios.iter().find(|card| card.name == scenario);
-            card.and_then(|card| card.strikes.get(hardship)).cloned().unwrap_or_default()
+            card.and_then(|card| card.strikes.get(fault)).cloned().unwrap_or_default()
         })
     }
 

@@ -29,7 +29,7 @@ pub fn size(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
 /// The lines of [`spec`] that are needed to predict the run: the database, the size and all non-default settings.
 pub fn facts(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     let settings = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.settings);
-    let mut plain = Spec { hardships: Vec::new(), ..spec.clone() };
+    let mut plain = Spec { faults: Vec::new(), ..spec.clone() };
     for setting in settings {
         plain.workload.insert(setting.name.clone(), setting.default);
     }

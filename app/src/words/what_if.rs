@@ -12,9 +12,9 @@ pub const MAY_SHIFT: &str =
     "A restarted process repeats some steps, so its other injected faults may hit a different step.";
 
 /// The text of the link that injects this fault.
-pub fn had(hardship: &InjectedFault) -> &'static str {
-    match hardship.kind {
-        FaultKind::Crash if hardship.for_ms.is_some() => {
+pub fn had(fault: &InjectedFault) -> &'static str {
+    match fault.kind {
+        FaultKind::Crash if fault.for_ms.is_some() => {
             "its machine were unreachable for 3 s after its last step"
         }
         FaultKind::Crash => "the process crashed before this step",

@@ -351,7 +351,7 @@ pub(crate) fn with(spec: &Spec, changes: &[&str]) -> Spec {
     for word in changes {
         if let Some((kind, place)) = word.split_once(' ') {
             let at = place.parse::<Choice>().ok();
-            spec.hardships.extend(at.and_then(|at| InjectedFault::new(kind, at.into())));
+            spec.faults.extend(at.and_then(|at| InjectedFault::new(kind, at.into())));
         } else if let Some(store) = word.strip_prefix(STORE) {
             store.clone_into(&mut spec.engine.store);
         } else if let Some(locks) = word.strip_prefix(LOCKS) {

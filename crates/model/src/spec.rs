@@ -56,7 +56,7 @@ pub struct Spec {
     /// The injected faults, at most [`INJECTED_FAULTS_MAX`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(feature = "schema", schemars(description = "The trouble that is injected.", length(max = INJECTED_FAULTS_MAX)))]
-    pub hardships: Vec<InjectedFault>,
+    #[serde(rename = "hardships")] pub faults: Vec<InjectedFault>,
     /// The database, broker and lock service.
     pub engine: Engines,
     /// The schedule, which decides which actor moves next.
@@ -192,12 +192,12 @@ impl Spec {
     }
 
     /// Adds a fault, unless one of its kind is listed for that place. Returns false if the list is full.
-    pub fn add_hardship(&mut self, hardship: InjectedFault) -> bool {
+    pub fn add_fault(&mut self, fault: InjectedFault) -> bool {
         let is_listed =
-            self.hardships.iter().any(|known| known.kind == hardship.kind && known.at == hardship.at);
-        let has_room = self.hardships.len() < INJECTED_FAULTS_MAX;
+            self.faults.iter().any(|known| known.kind == fault.kind && known.at == fault.at);
+        let has_room = self.faults.len() < INJECTED_FAULTS_MAX;
         if has_room && !is_listed {
-            self.hardships.push(hardship);
+            self.faults.push(fault);
         }
         has_room || is_listed
     }

@@ -23,7 +23,7 @@ pub(crate) async fn of(lab: &Lab, run: &RunSummary) -> Result<Option<Story>, Err
     let mut teller = Explainer::new(&run.spec, &verdict, &catalog);
     for_each_entry(lab, run, 0, |entry| teller.see(entry)).await?;
     let mut story = teller.story();
-    if !run.spec.hardships.is_empty() {
+    if !run.spec.faults.is_empty() {
         let before = lab.runs(Some(&run.id), RUNS_SEARCHED).await?;
         if let Some(step) = without::beside(run, &verdict, &before, &catalog) {
             // This replaces the last suggestion, which is the comparison with other strategies.

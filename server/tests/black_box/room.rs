@@ -399,7 +399,7 @@ async fn lessons_runs_survive_their_addresses() {
             let mut specs = [draft.spec(&catalog).unwrap(), part.spec.clone()];
             // An address groups the faults by kind.
             for spec in &mut specs {
-                spec.hardships.sort_by_key(|fault| fault.name().to_owned());
+                spec.faults.sort_by_key(|fault| fault.name().to_owned());
             }
             assert_eq!(specs[0], specs[1], "{}: {}", lesson.name, part.question);
         }

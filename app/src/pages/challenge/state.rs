@@ -234,13 +234,13 @@ impl Game {
 
     /// The kind of fault that the player may inject, if any.
     pub fn fault_kind(self) -> Option<FaultKind> {
-        self.challenge.with_value(|challenge| challenge.means.hardship()).and_then(FaultKind::named)
+        self.challenge.with_value(|challenge| challenge.means.fault()).and_then(FaultKind::named)
     }
 
     /// The number of faults that the player may still inject (tracked).
     pub fn faults_left(self) -> u64 {
         let used =
-            |spec: &Spec| spec.hardships.iter().filter(|fault| Some(fault.kind) == self.fault_kind()).count();
+            |spec: &Spec| spec.faults.iter().filter(|fault| Some(fault.kind) == self.fault_kind()).count();
         let used = self.board.with(|board| board.spec.as_ref().map_or(0, used));
         self.challenge.with_value(|challenge| challenge.most).saturating_sub(used as u64)
     }
@@ -258,7 +258,7 @@ impl Game {
     /// Crashes or pauses an actor before this step.
     pub fn inject(self, kind: FaultKind, point: Choice) {
         let Some(mut spec) = self.record_move() else { return };
-        spec.add_hardship(InjectedFault { kind, at: point.clone().into(), for_ms: None });
+        spec.add_fault(InjectedFault { kind, at: point.clone().into(), for_ms: None });
         // A crash takes the step's turn, whereas a pause begins before the actor reaches the step.
         self.play(if kind == FaultKind::Crash { with_choice(spec, point) } else { spec });
     }

@@ -200,7 +200,7 @@ fn Card(board: Comparison, contender: ComparedRun, shelf: CatalogHandle, painter
 
 /// Whether a run has ended without the crash that its spec asks for (tracked).
 pub(super) fn was_spared(replay: Replay) -> bool {
-    let is_asked = |run: &RunSummary| run.spec.hardships.iter().any(|fault| fault.kind == FaultKind::Crash);
+    let is_asked = |run: &RunSummary| run.spec.faults.iter().any(|fault| fault.kind == FaultKind::Crash);
     let is_spared = |entries: &[Entry]| {
         entries.last().is_some_and(|last| matches!(last.event, Event::Verdict(_)))
             && !entries.iter().any(|entry| matches!(entry.event, Event::Crashed))

@@ -57,7 +57,7 @@ fn try_all(search: Search, workbench: Workbench, tried_with: RwSignal<String>) {
     let Some(mut spec) = search.begin(workbench) else { return };
     let designs = workbench.form.shelf.with_value(|catalog| designs(&spec, catalog));
     // Failures caused by the form's other faults would be blamed on the crash.
-    spec.hardships.clear();
+    spec.faults.clear();
     tried_with.set(words::tried_with(&workbench.form.shelf.with_value(|catalog| {
         // Do not report the form's value for a parameter that the designs set themselves.
         let settings = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.settings);

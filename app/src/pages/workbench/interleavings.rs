@@ -64,8 +64,8 @@ fn column(workbench: Workbench, spec: &Spec, found: Reduced) -> Column {
 fn description(spec: &Spec, catalog: &Catalog) -> String {
     let card = catalog.strategy(&spec.scenario, &spec.strategy);
     let mut description = card.map(|card| card.title.clone()).unwrap_or_default();
-    let hardships = spec.hardships.iter().map(|hardship| [hardship.name(), &hardship.place()].join(" "));
-    for setting in settings(spec, catalog).into_iter().chain(hardships) {
+    let faults = spec.faults.iter().map(|fault| [fault.name(), &fault.place()].join(" "));
+    for setting in settings(spec, catalog).into_iter().chain(faults) {
         description = description + words::AND + &setting;
     }
     description

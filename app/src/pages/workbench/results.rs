@@ -79,7 +79,7 @@ fn PresentedWorkload(form: Form, presenting: RwSignal<bool>) -> impl IntoView {
     piece(move || {
         let spec = form.spec.get().ok().filter(|_| presenting.get())?;
         let content =
-            form.shelf.with_value(|catalog| summary::facts(&Spec { hardships: Vec::new(), ..spec }, catalog));
+            form.shelf.with_value(|catalog| summary::facts(&Spec { faults: Vec::new(), ..spec }, catalog));
         Some(view! { <p class="run-size">{in_a_line(content)}</p> })
     })
 }

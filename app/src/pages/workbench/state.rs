@@ -363,7 +363,7 @@ impl Workbench {
         let live = self.replay.run.with(|run| run.as_ref().map(|run| run.spec.clone()));
         self.live_replay.set(live.filter(|live| !live.is_scheduled()).and_then(|live| {
             let (repeated, _) = self.same_moves()?;
-            (repeated.hardships != live.hardships || OutageMove::is_in(repeated.schedule.choices()))
+            (repeated.faults != live.faults || OutageMove::is_in(repeated.schedule.choices()))
                 .then_some((live, repeated))
         }));
     }

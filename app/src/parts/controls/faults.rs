@@ -186,12 +186,12 @@ fn places(form: Form, replay: Replay, kind: &str) -> Vec<String> {
                 let first = entries.iter().take(ENTRIES_MAX);
                 faults.extend(first.flat_map(|entry| faults_at(entry, ran, &card.strikes)));
             });
-            faults.extend(ran.hardships.iter().cloned());
+            faults.extend(ran.faults.iter().cloned());
         }
         let promises = catalog.strategy(&scenario, &strategy).map_or(&[][..], |card| &card.promises);
         let examples = promises.iter().filter_map(|promise| promise.witness.as_ref());
         faults.extend(
-            examples.filter(|spec| spec.scenario == scenario).flat_map(|spec| spec.hardships.clone()),
+            examples.filter(|spec| spec.scenario == scenario).flat_map(|spec| spec.faults.clone()),
         );
     });
     let (taken, mut places) = (chosen(form, kind), Vec::new());

@@ -42,7 +42,7 @@ pub(super) fn header(actors: usize) -> Event {
         strategy: String::new(),
         workload: BTreeMap::new(),
         retry: model::spec::retry::Retry::default(),
-        hardships: Vec::new(),
+        faults: Vec::new(),
         engine: Engines::default(),
         schedule: model::spec::schedule::Schedule::Live,
         pace: Pace::Watch,

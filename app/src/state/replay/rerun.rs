@@ -59,7 +59,7 @@ impl Replay {
             }
         };
         let mut spec = self.manual_spec(choices)?;
-        spec.hardships.retain(|crash| crash.name() != "crash" || Some(crash.at.to_string()) != removed_crash);
+        spec.faults.retain(|crash| crash.name() != "crash" || Some(crash.at.to_string()) != removed_crash);
         Ok(spec)
     }
 

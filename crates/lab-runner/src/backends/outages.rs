@@ -331,7 +331,7 @@ pub(crate) fn targets_before_step<'a>(
     step: &str,
 ) -> impl Iterator<Item = OutageTarget> + 'a {
     let place = format!("{actor}/{step}");
-    spec.hardships.iter().filter_map(move |fault| {
+    spec.faults.iter().filter_map(move |fault| {
         let port = match fault.kind {
             FaultKind::CutDatabase => OutageTarget::Database,
             FaultKind::CutBroker => OutageTarget::Broker,
@@ -346,7 +346,7 @@ pub(crate) fn targets_before_step<'a>(
 pub(crate) fn need_cable(spec: &Spec, supported: &SupportedFaults) -> bool {
     let asked = |fault: &InjectedFault| matches!(fault.kind, FaultKind::CutDatabase | FaultKind::LostAnswer);
     let is_asked = spec.setting(DATABASE_OUTAGE_SETTING) > 0
-        || spec.hardships.iter().any(asked)
+        || spec.faults.iter().any(asked)
         || OutageMove::is_in(spec.schedule.choices());
     // If the database cannot be cut off, a lost answer refers to another service.
     (is_asked || !spec.is_scheduled()) && supported.includes(CUT_DATABASE)

@@ -168,7 +168,7 @@ fn scenario_card(scenario: &Scenario) -> ScenarioCard {
     let small = smallest_spec(scenario);
     let mut classic = broken.map_or_else(|| small.clone(), |strategy| strategy.classic(&small));
     let extra_crashes = pair.map_or(&[][..], |pair| pair.extra_crashes);
-    classic.hardships.extend(extra_crashes.iter().filter_map(|at| challenges::crash_at(at)));
+    classic.faults.extend(extra_crashes.iter().filter_map(|at| challenges::crash_at(at)));
     let crowd = pair.and_then(|pair| crowd(pair, &about.settings));
     ScenarioCard {
         name: scenario.name.into(),
@@ -180,8 +180,8 @@ fn scenario_card(scenario: &Scenario) -> ScenarioCard {
         settings: about.settings,
         invariants: about.invariants.into_iter().map(str::to_owned).collect(),
         cure: pair.map(|pair| pair.cure.to_owned()).unwrap_or_default(),
-        hardships: about.hardships.iter().map(|&(kind, _)| kind.to_owned()).collect(),
-        strikes: about.hardships.iter().map(|&(kind, at)| (kind.to_owned(), at.to_owned())).collect(),
+        faults: about.faults.iter().map(|&(kind, _)| kind.to_owned()).collect(),
+        strikes: about.faults.iter().map(|&(kind, at)| (kind.to_owned(), at.to_owned())).collect(),
         designs: designs::listed(scenario.name),
         crowd,
     }
@@ -207,7 +207,7 @@ pub(crate) fn smallest_spec(scenario: &Scenario) -> Spec {
         strategy: String::new(),
         workload: about.settings.into_iter().map(|setting| (setting.name, setting.default)).collect(),
         retry: Retry::default(),
-        hardships: Vec::new(),
+        faults: Vec::new(),
         engine: Engines::default(),
         schedule: Schedule::Seeded,
         pace: Pace::Watch,

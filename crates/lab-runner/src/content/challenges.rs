@@ -100,13 +100,13 @@ impl Plan {
     /// Returns the counterexample without the part that the reader must find.
     fn starting_spec(&self, witness: &Spec) -> Spec {
         let mut spec = Spec { pace: Pace::Brisk, ..witness.clone() };
-        if let Some(kind) = self.means.hardship() {
-            spec.hardships.retain(|hardship| hardship.name() != kind);
+        if let Some(kind) = self.means.fault() {
+            spec.faults.retain(|fault| fault.name() != kind);
         }
         if let (Means::Order | Means::Strategy, Some(think_ms)) = (self.means, spec.workload.get_mut(THINK)) {
             *think_ms = 0;
         }
-        spec.hardships.extend(self.extra_crashes.iter().filter_map(|at| crash_at(at)));
+        spec.faults.extend(self.extra_crashes.iter().filter_map(|at| crash_at(at)));
         if self.means == Means::Order {
             (spec.schedule, spec.seed) = (Schedule::ByHand { choices: Vec::new() }, HARMLESS_SEED);
         }

@@ -117,7 +117,7 @@ pub struct About {
     /// The invariants to check.
     pub invariants: Vec<&'static str>,
     /// The kinds of fault that a spec may inject, each with an example step.
-    pub hardships: &'static [(&'static str, &'static str)],
+    pub faults: &'static [(&'static str, &'static str)],
     /// Parameters that only some strategies use.
     pub only: &'static [Only],
 }

@@ -106,11 +106,11 @@ impl Tools {
 
     /// Returns the fault of this kind that the spec injects at this step of the actor.
     fn fault_at(&self, step: &str, kind: FaultKind) -> Option<&InjectedFault> {
-        if self.spec.hardships.is_empty() {
+        if self.spec.faults.is_empty() {
             return None;
         }
         let place = format!("{}/{step}", self.actor);
-        self.spec.hardships.iter().find(|fault| fault.kind == kind && fault.at.to_string() == place)
+        self.spec.faults.iter().find(|fault| fault.kind == kind && fault.at.to_string() == place)
     }
 
     /// Whether the seed draws the named event, whose percentage is the value of this setting.

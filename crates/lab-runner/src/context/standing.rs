@@ -97,7 +97,7 @@ impl StandingSettings {
             strategy: String::new(),
             workload: [(LEASE_SETTING.to_owned(), self.lease_ms), (MARK_TOGETHER_SETTING.to_owned(), 1)].into(),
             retry: Retry::default(),
-            hardships: Vec::new(),
+            faults: Vec::new(),
             engine: self.engines.clone(),
             schedule: Schedule::Live,
             pace: Pace::Instant,

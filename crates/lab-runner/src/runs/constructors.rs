@@ -40,7 +40,7 @@ impl Outages {
 /// Returns the faults that the spec's scenario and strategy support; none if they are unknown.
 pub(super) fn supported_faults(spec: &Spec) -> SupportedFaults {
     let kinds = scenarios::find(&spec.scenario)
-        .map(|scenario| (scenario.about)().hardships.iter().map(|(kind, _)| *kind).collect());
+        .map(|scenario| (scenario.about)().faults.iter().map(|(kind, _)| *kind).collect());
     let strategy = strategies::find(&spec.scenario, &spec.strategy);
     SupportedFaults {
         kinds: kinds.unwrap_or_default(),

@@ -39,7 +39,7 @@ pub(super) fn check_fault_actors(spec: &Spec) -> Result<(), StartError> {
     let Some(scenario) = scenarios::find(&spec.scenario) else { return Ok(()) };
     let actors = (scenario.actors)(spec);
     let is_unknown = |name: &str| actors.iter().all(|actor| actor.name != name);
-    for (index, fault) in spec.hardships.iter().enumerate() {
+    for (index, fault) in spec.faults.iter().enumerate() {
         let name = &fault.at.actor;
         if fault.at.step != EVENT && is_unknown(name) {
             let names: Vec<&str> = actors.iter().map(|actor| actor.name.as_str()).collect();

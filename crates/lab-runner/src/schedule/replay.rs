@@ -85,7 +85,7 @@ impl Scheduler {
             fault.kind == FaultKind::Pause
                 && at.is_ok_and(|at| at.actor == choice.actor && !chosen.has_taken(&at))
         };
-        if self.detour.passed == 0 || !(is_silent || self.spec.hardships.iter().any(is_ahead)) {
+        if self.detour.passed == 0 || !(is_silent || self.spec.faults.iter().any(is_ahead)) {
             return None;
         }
         let mut unnamed =

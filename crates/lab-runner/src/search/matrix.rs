@@ -94,7 +94,7 @@ impl Lab {
             );
             return Err(MatrixError::unfit("scenario", message));
         }
-        if calm.hardships.len() >= INJECTED_FAULTS_MAX {
+        if calm.faults.len() >= INJECTED_FAULTS_MAX {
             let message = format!(
                 "hardships has {INJECTED_FAULTS_MAX} faults, which is the limit, so no crash can be added; remove one."
             );

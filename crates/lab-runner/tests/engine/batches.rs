@@ -16,10 +16,10 @@ async fn journal(lab: &Lab, store: &str, fields: Value) -> Vec<Entry> {
 }
 
 /// Returns a spec in which everything is published before the only consumer polls, so it gets one batch.
-fn all_at_once(strategy: &str, hardships: &Value) -> Value {
+fn all_at_once(strategy: &str, faults: &Value) -> Value {
     let choices: Vec<String> = (1..=4).map(|number| format!("publisher/publish#{number}")).collect();
     json!({
-        "strategy": strategy, "hardships": hardships, "schedule": { "kind": "recorded", "choices": choices },
+        "strategy": strategy, "hardships": faults, "schedule": { "kind": "recorded", "choices": choices },
         "workload": { "steps": 4, "deltas": 1, "consumers": 1, "partitions": 1, "together": 10 },
     })
 }

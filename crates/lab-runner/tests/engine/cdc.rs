@@ -173,7 +173,7 @@ async fn relay_crash_republishes_into_the_inbox() {
     let (lab, _folder) = open_lab().await;
     let mut asked = cdc_spec(&lab, json!({ "orders": 2 }), None);
     let at = "relay/advance#1".parse::<model::spec::schedule::Choice>().expect("a choice");
-    asked.hardships.extend(model::spec::InjectedFault::new("crash", at.into()));
+    asked.faults.extend(model::spec::InjectedFault::new("crash", at.into()));
     let entries = run(&lab, asked).await;
     let all = entries.iter().filter(|entry| matches!(entry.event, Event::Published { .. })).count();
     assert!(all > published(&entries).len(), "something was published twice");

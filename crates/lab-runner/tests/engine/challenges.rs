@@ -23,7 +23,7 @@ fn solution(lab: &Lab, challenge: &Challenge) -> Spec {
     let witness = challenges::witness(challenge, &lab.catalog().strategies).expect("it has a counterexample");
     match challenge.means {
         Means::Order => Spec { schedule: witness.schedule, ..challenge.spec.clone() },
-        _ => Spec { hardships: witness.hardships, ..challenge.spec.clone() },
+        _ => Spec { faults: witness.faults, ..challenge.spec.clone() },
     }
 }
 
@@ -139,12 +139,12 @@ async fn crash_at_an_unreached_step_is_reported() {
     let catalog = lab.catalog();
     let challenge = catalog.challenge("charged-twice").expect("it is there");
     let crash =
-        challenges::witness(challenge, &catalog.strategies).expect("it has a counterexample").hardships;
+        challenges::witness(challenge, &catalog.strategies).expect("it has a counterexample").faults;
     let nowhere = crash.iter().map(|crash| {
         let at = Selector { step: "sing".into(), ..crash.at.clone() };
         InjectedFault::new(crash.name(), at).expect("a known kind of fault")
     });
-    let spec = Spec { hardships: nowhere.collect(), ..challenge.spec.clone() };
+    let spec = Spec { faults: nowhere.collect(), ..challenge.spec.clone() };
     assert_eq!(outcome(&lab, challenge, spec).await, ChallengeResult::NotStruck);
 }
 

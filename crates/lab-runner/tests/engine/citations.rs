@@ -134,9 +134,9 @@ async fn older_event_with_higher_version_is_explained() {
 #[tokio::test]
 async fn duplicate_is_not_called_delayed() {
     let mut stories = Transcript::new().await;
-    let hardships =
+    let faults =
         ["lost-message", "double-message"].map(|kind| json!({ "kind": kind, "at": "order-1/event#1" }));
-    let fields = json!({ "lab": "messages", "schedule": { "kind": "seeded" }, "hardships": hardships });
+    let fields = json!({ "lab": "messages", "schedule": { "kind": "seeded" }, "hardships": faults });
     let story = stories.of(fields).await;
     assert!(story.cites_anywhere("tray"), "{story:?}");
     insta::assert_snapshot!(stories);

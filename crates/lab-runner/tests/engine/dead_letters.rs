@@ -7,9 +7,9 @@ use serde_json::{Value, json};
 
 use crate::harness::{STORES, open_lab, run, seeds, spec, verdict};
 
-async fn journal(lab: &Lab, store: &str, strategy: &str, workload: Value, hardships: Value) -> Vec<Entry> {
+async fn journal(lab: &Lab, store: &str, strategy: &str, workload: Value, faults: Value) -> Vec<Entry> {
     let fields = json!({
-        "lab": "messages", "strategy": strategy, "workload": workload, "hardships": hardships,
+        "lab": "messages", "strategy": strategy, "workload": workload, "hardships": faults,
         "schedule": { "kind": "seeded" },
     });
     run(lab, spec(lab, store, fields)).await.to_vec()

@@ -13,7 +13,7 @@ async fn example_steps_occur_in_their_scenario() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     for scenario in &catalog.scenarios {
-        let kinds: BTreeSet<&String> = scenario.hardships.iter().collect();
+        let kinds: BTreeSet<&String> = scenario.faults.iter().collect();
         assert_eq!(scenario.strikes.keys().collect::<BTreeSet<_>>(), kinds, "{}", scenario.name);
         let mut never_taken: BTreeSet<String> = scenario.strikes.values().cloned().collect();
         let cells = catalog.strategies_of(&scenario.name).flat_map(|card| &card.promises);

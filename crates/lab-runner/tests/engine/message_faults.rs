@@ -14,10 +14,10 @@ async fn run_with_faults(
     store: &str,
     strategy: &str,
     workload: Value,
-    hardships: Value,
+    faults: Value,
 ) -> Vec<Entry> {
     let fields = json!({
-        "lab": "messages", "strategy": strategy, "workload": workload, "hardships": hardships,
+        "lab": "messages", "strategy": strategy, "workload": workload, "hardships": faults,
         "schedule": { "kind": "seeded" },
     });
     run(lab, spec(lab, store, fields)).await.to_vec()
@@ -119,8 +119,8 @@ async fn other_faults_can_name_a_message_too() {
 #[tokio::test]
 async fn invalid_message_targets_are_refused() {
     let (lab, _folder) = open_lab().await;
-    let refused = |hardship: Value| {
-        let asked = json!({ "lab": "messages", "hardships": [hardship] });
+    let refused = |fault: Value| {
+        let asked = json!({ "lab": "messages", "hardships": [fault] });
         Spec::read(&asked, &lab.catalog()).expect_err("it is wrong").0[0].message.clone()
     };
     let step = refused(json!({ "kind": "late-message", "at": "publisher/publish#1" }));

@@ -190,7 +190,7 @@ async fn crash_before_batch_mark_resends_all() {
         let workload = json!({ "orders": 4, "relay_batch": 3, "mark_together": 1, "outage_ms": 30 });
         let mut asked = spec(&lab, store, fields("outbox-polling", workload));
         let at = "relay/mark#1".parse::<model::spec::schedule::Choice>().expect("a choice");
-        asked.hardships.extend(model::spec::InjectedFault::new("crash", at.into()));
+        asked.faults.extend(model::spec::InjectedFault::new("crash", at.into()));
         let entries = run(&lab, asked).await;
         let marked: usize = entries
             .iter()
@@ -218,16 +218,16 @@ fn levels(entries: &[Entry]) -> Vec<(String, i64)> {
 #[tokio::test]
 async fn outbox_lane_drops_a_row_when_marked() {
     let (lab, _folder) = open_lab().await;
-    let asked = |strategy: &str, hardships: Value| {
+    let asked = |strategy: &str, faults: Value| {
         let fields = json!({
             "lab": "outbox", "scenario": "order-placed", "strategy": strategy, "workload": { "orders": 1 },
-            "schedule": { "kind": "seeded" }, "hardships": hardships,
+            "schedule": { "kind": "seeded" }, "hardships": faults,
         });
         spec(&lab, "sqlite", fields)
     };
     let crash = json!([{ "kind": "crash", "at": "relay/mark#1" }]);
-    for hardships in [json!([]), crash] {
-        let levels = levels(&run(&lab, asked("outbox-polling", hardships)).await);
+    for faults in [json!([]), crash] {
+        let levels = levels(&run(&lab, asked("outbox-polling", faults)).await);
         let [(_, 1), (marked, 0)] = levels.as_slice() else { panic!("{levels:?}") };
         assert_eq!(marked, "stored");
     }

@@ -31,8 +31,8 @@ fn raft_spec(lab: &Lab, strategy: &str, fields: Value) -> Spec {
 }
 
 fn at(kind: &str, places: &[&str]) -> Value {
-    let hardships = places.iter().map(|place| json!({ "kind": kind, "at": place }));
-    json!({ "hardships": hardships.collect::<Vec<_>>() })
+    let faults = places.iter().map(|place| json!({ "kind": kind, "at": place }));
+    json!({ "hardships": faults.collect::<Vec<_>>() })
 }
 
 fn tokens(entries: &[Entry]) -> Vec<i64> {
@@ -131,18 +131,18 @@ async fn journal_records_partitions_and_leaders() {
 }
 
 /// Returns a seeded spec with three buyers and these faults.
-fn seeded(lab: &Lab, strategy: &str, seed: u64, pauses: u64, hardships: &Value) -> Spec {
+fn seeded(lab: &Lab, strategy: &str, seed: u64, pauses: u64, faults: &Value) -> Spec {
     let fields = json!({
-        "seed": seed, "schedule": { "kind": "seeded" }, "hardships": hardships["hardships"],
+        "seed": seed, "schedule": { "kind": "seeded" }, "hardships": faults["hardships"],
         "workload": { "buyers": 3, "purchases": 2, "quantity": 4, "think_ms": 3, "pauses": pauses },
     });
     raft_spec(lab, strategy, fields)
 }
 
 /// Checks that the fenced lock holds with each seed.
-async fn check_fenced(lab: &Lab, pauses: u64, hardships: &Value) {
+async fn check_fenced(lab: &Lab, pauses: u64, faults: &Value) {
     let specs =
-        seeds(2, 10).map(|seed| (seed, seeded(lab, "distributed-lock-fenced", seed, pauses, hardships)));
+        seeds(2, 10).map(|seed| (seed, seeded(lab, "distributed-lock-fenced", seed, pauses, faults)));
     run_all(lab, specs, |seed, entries| {
         assert!(verdict(entries).holds(), "seed {seed}: {:?}", verdict(entries))
     })
@@ -178,8 +178,8 @@ async fn same_seed_gives_the_same_journal() {
         ("distributed-lock-fenced", 5, 15, &cuts),
     ];
     // One at a time: a node that gets no CPU for a whole lease would expire a live holder.
-    for (strategy, seed, pauses, hardships) in sample(trials, 3) {
-        let spec = seeded(&lab, strategy, seed, pauses, hardships);
+    for (strategy, seed, pauses, faults) in sample(trials, 3) {
+        let spec = seeded(&lab, strategy, seed, pauses, faults);
         let (first, again) = futures::future::join(run(&lab, spec.clone()), run(&lab, spec)).await;
         let differ = canon::first_difference(&first, &again).map(|seq| {
             let place = usize::try_from(seq).expect("small") - 1;

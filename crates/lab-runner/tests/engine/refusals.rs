@@ -82,8 +82,8 @@ async fn unconfigured_postgres_is_refused() {
 #[tokio::test]
 async fn fault_on_an_unknown_actor_is_refused() {
     let (lab, _folder) = open_lab().await;
-    let hardships = json!([{ "kind": "crash", "at": "buyer1/read#1" }]);
-    match lab.start(spec(&lab, "sqlite", json!({ "hardships": hardships }))).await {
+    let faults = json!([{ "kind": "crash", "at": "buyer1/read#1" }]);
+    match lab.start(spec(&lab, "sqlite", json!({ "hardships": faults }))).await {
         Err(StartError::BadSpec(fault)) => {
             assert_eq!(fault.field, "hardships[0].at");
             check(&fault.message, &["buyer1", "buyer-1, buyer-2"]);

@@ -7,9 +7,9 @@ use serde_json::{Value, json};
 
 use crate::harness::{STORES, open_lab, run, spec, verdict};
 
-fn fields(strategy: &str, workload: Value, hardships: Value) -> Value {
+fn fields(strategy: &str, workload: Value, faults: Value) -> Value {
     json!({
-        "strategy": strategy, "workload": workload, "hardships": hardships,
+        "strategy": strategy, "workload": workload, "hardships": faults,
         "schedule": { "kind": "recorded", "choices": ["buyer-1/publish#1", "buyer-2/publish#1", "consumer-1/receive#1"] },
     })
 }
@@ -84,9 +84,9 @@ async fn paused_owner_is_fenced_by_generation() {
         (inside, "postgres", true),
     ] {
         let pause = |step: &&str| json!({ "kind": "pause", "at": step });
-        let hardships = Value::Array(steps.iter().map(pause).collect());
+        let faults = Value::Array(steps.iter().map(pause).collect());
         let workload = json!({ "partitions": 1, "rebalance": 1, "quantity": 3 });
-        let entries = run(&lab, spec(&lab, store, fields("single-writer-fenced", workload, hardships))).await;
+        let entries = run(&lab, spec(&lab, store, fields("single-writer-fenced", workload, faults))).await;
         let place = format!("{steps:?} on {store}");
         assert!(verdict(&entries).holds(), "{place}: {:?}", verdict(&entries));
         assert!(count(&entries, |event| matches!(event, Event::Rebalanced(_))) > 0, "{place}");
@@ -107,8 +107,8 @@ async fn paused_owner_is_fenced_by_generation() {
 async fn crashed_buyer_sends_its_command_again() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
-        let hardships = json!([{ "kind": "crash", "at": "buyer-1/publish#1" }]);
-        let asked = fields("single-writer-fenced", json!({ "quantity": 3 }), hardships);
+        let faults = json!([{ "kind": "crash", "at": "buyer-1/publish#1" }]);
+        let asked = fields("single-writer-fenced", json!({ "quantity": 3 }), faults);
         let entries = run(&lab, spec(&lab, store, asked)).await;
         assert!(verdict(&entries).holds(), "on {store}");
         assert_eq!(verdict(&entries).price.done, 2, "on {store}");
@@ -134,9 +134,9 @@ async fn live_run_answers_every_buyer() {
 async fn buyer_that_crashes_before_writing_restarts() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
-        let hardships = json!([{ "kind": "crash", "at": "buyer-1/write#1" }]);
+        let faults = json!([{ "kind": "crash", "at": "buyer-1/write#1" }]);
         let entries =
-            run(&lab, spec(&lab, store, fields("optimistic", json!({ "quantity": 3 }), hardships))).await;
+            run(&lab, spec(&lab, store, fields("optimistic", json!({ "quantity": 3 }), faults))).await;
         assert!(verdict(&entries).holds(), "on {store}");
         assert_eq!(count(&entries, |event| matches!(event, Event::Restarted)), 1, "on {store}");
         assert_eq!(sold(&entries), ["buyer-2.1"], "on {store}");

@@ -74,7 +74,7 @@ async fn too_many_unit_rows_are_refused() {
 #[tokio::test]
 async fn invalid_fault_error_shows_the_format() {
     let mut messages = String::new();
-    let with = |hardships: Value| json!({ "lab": "duplicates", "hardships": hardships });
+    let with = |faults: Value| json!({ "lab": "duplicates", "hardships": faults });
     messages += &check_refused(with(json!("rain")), "hardships", &["\"rain\"", "64"]).await;
     messages +=
         &check_refused(with(json!([{ "kind": "rain", "at": "a/b#1" }])), "hardships[0].kind", &["crash"])
@@ -105,7 +105,7 @@ async fn pause_length_is_read_from_json_and_url() {
     let at = json!({ "actor": "buyer-1", "step": "write", "nth": 1 });
     let asked = json!({ "hardships": [{ "kind": "pause", "for_ms": 3000, "at": at }] });
     let spec = Spec::read(&asked, &lab.catalog()).expect("a good spec");
-    assert_eq!(spec.hardships[0].for_ms, Some(3_000));
+    assert_eq!(spec.faults[0].for_ms, Some(3_000));
     let pairs = query::pairs(&spec, &lab.catalog());
     assert!(pairs.contains(&("pause".to_owned(), "buyer-1/write#1@3000".to_owned())), "{pairs:?}");
     assert_eq!(query::read("concurrency", &pairs, &[], &lab.catalog()), Ok(spec.clone()));

@@ -11,8 +11,8 @@ use model::spec::{FaultKind, InjectedFault, Pace, Spec};
 use crate::harness::{open_lab, run, run_at, verdict};
 
 /// Whether a journal shows that this fault occurred. A network fault on a message is recorded in many ways.
-fn has_struck(hardship: &InjectedFault, entries: &[Entry]) -> bool {
-    let shows_it = |entry: &Entry| match hardship.kind {
+fn has_struck(fault: &InjectedFault, entries: &[Entry]) -> bool {
+    let shows_it = |entry: &Entry| match fault.kind {
         FaultKind::Crash => matches!(entry.event, Event::Crashed),
         FaultKind::Pause => matches!(entry.event, Event::Paused { .. }),
         FaultKind::LostAnswer => matches!(entry.event, Event::NoAnswer { .. } | Event::CutOff(_)),
@@ -20,8 +20,8 @@ fn has_struck(hardship: &InjectedFault, entries: &[Entry]) -> bool {
         FaultKind::LostAck => matches!(entry.event, Event::AckLost { .. }),
         _ => true,
     };
-    let is_message = hardship.kind.strikes_message();
-    let by_it = |entry: &&Entry| is_message || entry.actor.as_deref() == Some(&*hardship.at.actor);
+    let is_message = fault.kind.strikes_message();
+    let by_it = |entry: &&Entry| is_message || entry.actor.as_deref() == Some(&*fault.at.actor);
     entries.iter().filter(by_it).any(shows_it)
 }
 
@@ -38,13 +38,13 @@ async fn offered_faults_occur_at_their_entry() {
         // One of a kind for each actor or message is enough.
         let mut tried = BTreeSet::new();
         let firsts = offered.filter(|one| tried.insert((one.name(), one.at.actor.clone())));
-        for hardship in firsts.collect::<Vec<_>>() {
-            let spec = what_if::with(&classic, hardship.clone(), moves.clone()).expect("a short run");
+        for fault in firsts.collect::<Vec<_>>() {
+            let spec = what_if::with(&classic, fault.clone(), moves.clone()).expect("a short run");
             let written = serde_json::to_value(&spec).expect("JSON");
             assert_eq!(Spec::read(&written, &catalog), Ok(spec.clone()), "{}", scenario.name);
             let entries = run(&lab, spec).await;
-            let place = hardship.place();
-            assert!(has_struck(&hardship, &entries), "{}: {} {place}", scenario.name, hardship.name());
+            let place = fault.place();
+            assert!(has_struck(&fault, &entries), "{}: {} {place}", scenario.name, fault.name());
         }
         assert_eq!(tried.is_empty(), scenario.strikes.is_empty(), "{}", scenario.name);
     }

@@ -119,7 +119,7 @@ impl ExploredInterleaving {
             let is_here = |fault: &InjectedFault| {
                 fault.kind == FaultKind::Crash && fault.at.to_string() == [actor, step].join("/")
             };
-            if self.spec.hardships.iter().any(is_here) {
+            if self.spec.faults.iter().any(is_here) {
                 line += "dies before ";
             }
             line += step.split('#').next().unwrap_or(step);
@@ -140,7 +140,7 @@ pub fn smallest(scenario: &ScenarioCard, card: &StrategyCard, engine: &str) -> O
     if card.leases || card.messages && scenario.lab != ORDERING_LAB {
         return None;
     }
-    let mut spec = Spec { strategy: card.name.clone(), hardships: Vec::new(), ..by_hand(&scenario.classic) };
+    let mut spec = Spec { strategy: card.name.clone(), faults: Vec::new(), ..by_hand(&scenario.classic) };
     engine.clone_into(&mut spec.engine.store);
     spec.retry.attempts_max = ATTEMPTS;
     Some(spec)
@@ -161,7 +161,7 @@ mod tests {
             strategy: "unprotected".into(),
             workload: std::collections::BTreeMap::new(),
             retry: Retry::default(),
-            hardships: Vec::new(),
+            faults: Vec::new(),
             engine: Engines::default(),
             schedule: Schedule::Live,
             pace: Pace::Instant,

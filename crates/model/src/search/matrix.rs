@@ -61,7 +61,7 @@ impl CrashResult {
 /// become seeded.
 pub fn without_crashes(spec: &Spec) -> Spec {
     let mut spec = spec.clone();
-    spec.hardships.retain(|fault| fault.kind != FaultKind::Crash);
+    spec.faults.retain(|fault| fault.kind != FaultKind::Crash);
     if let Some(crashes) = spec.workload.get_mut(settings::CRASHES) {
         *crashes = 0;
     }
@@ -108,7 +108,7 @@ impl<'a> CrashPointCollector<'a> {
 /// Returns the spec with a crash at a point.
 pub fn with_crash(calm: &Spec, at: &Selector) -> Spec {
     let mut spec = calm.clone();
-    spec.hardships.push(InjectedFault { kind: FaultKind::Crash, at: at.clone(), for_ms: None });
+    spec.faults.push(InjectedFault { kind: FaultKind::Crash, at: at.clone(), for_ms: None });
     spec
 }
 

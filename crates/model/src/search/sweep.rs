@@ -77,7 +77,7 @@ pub fn at(spec: &Spec, card: &ScenarioCard, value: u64) -> Option<Spec> {
     let (axis, concurrency) = axis(card)?;
     let mut spec = Spec { schedule: Schedule::Live, pace: Pace::Instant, ..spec.clone() };
     // A fault may name an actor that is absent, and an unprotected writer's sales are not the strategy's.
-    spec.hardships.clear();
+    spec.faults.clear();
     spec.workload.entry(OUTSIDER.into()).and_modify(|outsider| *outsider = 0);
     spec.workload.insert(concurrency.name.clone(), value);
     spec.workload.extend(axis.set.iter().map(|(name, value)| ((*name).to_owned(), *value)));

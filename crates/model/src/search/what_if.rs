@@ -35,7 +35,7 @@ pub fn faults_at(entry: &Entry, spec: &Spec, strikes: &BTreeMap<String, String>)
         let with_downtime = may_be_down.then(|| InjectedFault { for_ms: Some(DOWNTIME_MS), ..fault.clone() });
         std::iter::once(fault).chain(with_downtime)
     };
-    struck.flat_map(with_downtime).filter(|fault| !spec.hardships.contains(fault)).collect()
+    struck.flat_map(with_downtime).filter(|fault| !spec.faults.contains(fault)).collect()
 }
 
 /// Whether a fault set for this entry would strike earlier: at a message's first delivery, or before the step began
@@ -57,14 +57,14 @@ pub fn strikes_earlier(kind: FaultKind, entry: &Entry, entries: &[Entry]) -> boo
 /// Whether a crash of this actor may shift its other faults: steps are counted, and a restarted actor repeats some.
 pub fn may_shift(spec: &Spec, actor: &str) -> bool {
     let is_other = |other: &InjectedFault| other.at.actor == actor && other.kind != FaultKind::Crash;
-    actor != PUBLISHER && spec.hardships.iter().any(is_other)
+    actor != PUBLISHER && spec.faults.iter().any(is_other)
 }
 
 /// The spec with the crashes in these entries. Manual crashes in a live run are not in its spec.
 pub fn with_crashes<'a>(spec: &Spec, entries: impl Iterator<Item = &'a Entry>) -> Spec {
     let mut spec = spec.clone();
     for at in entries.filter(|entry| matches!(entry.event, Event::Crashed)).filter_map(step_of) {
-        spec.add_hardship(InjectedFault { kind: FaultKind::Crash, at, for_ms: None });
+        spec.add_fault(InjectedFault { kind: FaultKind::Crash, at, for_ms: None });
     }
     spec
 }
@@ -108,11 +108,11 @@ pub fn with(spec: &Spec, fault: InjectedFault, moves: Vec<Choice>) -> Option<Spe
         let Selector { actor, step, nth } = &fault.at;
         // A step whose confirmation is lost did happen, with all its faults.
         let first = nth + u64::from(fault.kind == FaultKind::LostConfirm);
-        for InjectedFault { at, .. } in &mut spec.hardships {
+        for InjectedFault { at, .. } in &mut spec.faults {
             at.nth += u64::from(at.actor == *actor && at.step == *step && at.nth >= first);
         }
     }
-    spec.hardships.push(fault);
+    spec.faults.push(fault);
     Some(spec)
 }
 

@@ -37,11 +37,11 @@ pub fn beside(
 fn one_more<'a>(spec: &'a Spec, other: &Spec) -> Option<&'a InjectedFault> {
     let is_only_difference = |fault: &&InjectedFault| {
         let mut without = Spec { pace: other.pace, ..spec.clone() };
-        let place = without.hardships.iter().position(|one| one == *fault);
-        place.map(|place| without.hardships.remove(place));
+        let place = without.faults.iter().position(|one| one == *fault);
+        place.map(|place| without.faults.remove(place));
         without == *other
     };
-    spec.hardships.iter().rev().find(is_only_difference)
+    spec.faults.iter().rev().find(is_only_difference)
 }
 
 fn changed(before: &Verdict, now: &Verdict, catalog: &Catalog) -> String {

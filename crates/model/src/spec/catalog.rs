@@ -81,7 +81,7 @@ pub struct ScenarioCard {
     pub cure: String,
     /// The kinds of fault that a spec of this scenario may list.
     #[serde(default)]
-    pub hardships: Vec<String>,
+    #[serde(rename = "hardships")] pub faults: Vec<String>,
     /// For each of these kinds, an example of a step where it can strike (`crash`: `consumer-1/ack#1`).
     #[serde(default)]
     pub strikes: BTreeMap<String, String>,
@@ -109,7 +109,7 @@ pub struct Design {
 impl ScenarioCard {
     /// Whether its actors may crash before a step.
     pub fn may_crash(&self) -> bool {
-        self.hardships.iter().any(|kind| kind == "crash")
+        self.faults.iter().any(|kind| kind == "crash")
     }
 }
 

@@ -115,16 +115,16 @@ impl Reader<'_> {
         };
         let card = catalog.scenario(&lab, &scenario)?;
         let workload = self.workload(map.get("workload"), card);
-        let hardships = self.hardships(map.get("hardships"), card, &workload);
+        let faults = self.faults(map.get("hardships"), card, &workload);
         let strategy = strategy?;
         let strategy_card = catalog.strategy(&scenario, &strategy)?;
         self.units(&workload, strategy_card);
-        self.errors.extend(outage::errors(&engine, strategy_card, &workload, &hardships));
+        self.errors.extend(outage::errors(&engine, strategy_card, &workload, &faults));
         Some(Spec {
             version: VERSION,
             workload,
             retry,
-            hardships,
+            faults,
             engine,
             schedule,
             pace,

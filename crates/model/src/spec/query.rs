@@ -87,7 +87,7 @@ pub fn compare_address(spec: &Spec, strategies: &[&str], catalog: &Catalog) -> S
         scheduled => scheduled,
     };
     let mut strategies = strategies.to_vec();
-    if spec.hardships.iter().any(|fault| fault.kind == FaultKind::CutNode) {
+    if spec.faults.iter().any(|fault| fault.kind == FaultKind::CutNode) {
         let with_leases = catalog.strategies_of(&spec.scenario).filter(|card| card.leases);
         strategies = with_leases.map(|card| card.name.as_str()).collect();
     }
@@ -185,7 +185,7 @@ fn reword_for_address(error: FieldError, card: Option<&ScenarioCard>) -> FieldEr
     else {
         return error;
     };
-    let kinds = card.into_iter().flat_map(|card| &card.hardships);
+    let kinds = card.into_iter().flat_map(|card| &card.faults);
     let settings = card.into_iter().flat_map(|card| &card.settings).map(|setting| &setting.name);
     let known: Vec<&str> = KEYS.into_iter().chain(kinds.chain(settings).map(String::as_str)).collect();
     let message = if key == "faults" {
@@ -225,7 +225,7 @@ fn reword_by_kind(error: FieldError, kinds: &[String]) -> FieldError {
 
 /// The places of the faults of this kind, in the spec's order.
 pub fn places(spec: &Spec, kind: &str) -> Vec<String> {
-    let of_kind = spec.hardships.iter().filter(|fault| fault.name() == kind);
+    let of_kind = spec.faults.iter().filter(|fault| fault.name() == kind);
     of_kind.map(InjectedFault::place).collect()
 }
 
@@ -243,9 +243,9 @@ fn place(root: &mut Map<String, Value>, key: &str, value: &str) {
             // A setting may have the name of a kind of fault. Its value is a number.
             kind if InjectedFault::KINDS.contains(&kind) && value.parse::<u64>().is_err() => {
                 let places = value.split(',').filter(|place| !place.is_empty());
-                let hardships = places.map(|at| json!({ "kind": kind, "at": at }));
+                let faults = places.map(|at| json!({ "kind": kind, "at": at }));
                 if let Some(list) = root.entry("hardships").or_insert_with(|| json!([])).as_array_mut() {
-                    list.extend(hardships);
+                    list.extend(faults);
                 }
             }
             "choices" => {

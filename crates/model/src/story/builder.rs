@@ -40,7 +40,7 @@ impl<'a> Explainer<'a> {
             excerpt: Excerpt::new(verdict),
             seen: Observations::default(),
             choices: Choices::for_an_address(),
-            pending_faults: spec.hardships.iter().collect(),
+            pending_faults: spec.faults.iter().collect(),
         }
     }
 
@@ -145,10 +145,10 @@ impl<'a> Explainer<'a> {
         // The classic failure lists a fault for each strategy, so most of its faults are never reached.
         let card = self.catalog.scenario(&self.spec.lab, &self.spec.scenario);
         let is_classic =
-            |hardship: &InjectedFault| card.is_some_and(|card| card.classic.hardships.contains(hardship));
+            |fault: &InjectedFault| card.is_some_and(|card| card.classic.faults.contains(fault));
         // A crash before publishing and one before returning are the same fault, without and with an outbox.
         let is_paired = |fault: &InjectedFault| {
-            self.spec.hardships.iter().any(|other| {
+            self.spec.faults.iter().any(|other| {
                 let steps = [fault.at.step.as_str(), other.at.step.as_str()];
                 (steps == [PUBLISH, RETURN] || steps == [RETURN, PUBLISH])
                     && [fault.kind, other.kind] == [FaultKind::Crash; 2]

@@ -167,7 +167,7 @@ pub(super) fn conditions(guarantee: &Guarantee) -> String {
 
 /// Scores how many conditions a counterexample has. The more it has, the better it describes a run that meets them all.
 fn weight(guarantee: &Guarantee) -> usize {
-    guarantee.witness.as_ref().map_or(0, |witness| witness.hardships.len() * 2 + witness.workload.len())
+    guarantee.witness.as_ref().map_or(0, |witness| witness.faults.len() * 2 + witness.workload.len())
 }
 
 impl Circumstances<'_> {
@@ -215,8 +215,8 @@ impl Circumstances<'_> {
     /// Whether each fault of a guarantee's counterexample struck. Crashes and pauses must also satisfy the predicate.
     fn had(&self, guarantee: &Guarantee, is_similar: impl Fn(&InjectedFault) -> bool) -> bool {
         let is_of_process = |fault: &InjectedFault| matches!(fault.kind, FaultKind::Crash | FaultKind::Pause);
-        let mut hardships = guarantee.witness.iter().flat_map(|witness| &witness.hardships);
-        hardships.all(|fault| self.struck(fault.name()) && (!is_of_process(fault) || is_similar(fault)))
+        let mut faults = guarantee.witness.iter().flat_map(|witness| &witness.faults);
+        faults.all(|fault| self.struck(fault.name()) && (!is_of_process(fault) || is_similar(fault)))
     }
 
     /// Whether the run's settings allow the counterexample, given the right faults and interleaving.

@@ -104,7 +104,7 @@ impl Suggester<'_> {
     fn remedies(&self, broken: &[&str]) -> Vec<Suggestion> {
         // A fault that never struck had no part in it. Under another strategy it might strike, and rule that one out.
         let mut effective = self.spec.clone();
-        effective.hardships.retain(|fault| self.circumstances.struck(fault.name()));
+        effective.faults.retain(|fault| self.circumstances.struck(fault.name()));
         let suggester = Suggester { choices: self.choices.clone(), ..self.about(&effective) };
         if effective.setting(settings::OUTSIDER) > 0 {
             // An unprotected writer breaks the other strategies too, even if it did no harm in this run.
@@ -143,7 +143,7 @@ impl Suggester<'_> {
         let classic = &self.scenario.classic;
         let mut requested = Spec { pace: classic.pace, seed: classic.seed, ..self.spec.clone() };
         // A failure that a crash causes occurs in any interleaving.
-        if !classic.hardships.is_empty() {
+        if !classic.faults.is_empty() {
             requested.schedule = classic.schedule.clone();
         }
         let card = self.catalog.strategy(&self.spec.scenario, &self.scenario.cure)?;
@@ -220,7 +220,7 @@ impl Suggester<'_> {
         // A late release does harm only in the lease table.
         let needs_only_a_pause =
             |fault: &InjectedFault| fault.kind == FaultKind::Pause && fault.at.step != RELEASE;
-        if witness.hardships.iter().any(needs_only_a_pause) {
+        if witness.faults.iter().any(needs_only_a_pause) {
             witness.engine.locks.clone_from(&self.spec.engine.locks);
         }
         let (own, other) = (&self.spec.engine, &witness.engine);
@@ -296,7 +296,7 @@ impl Suggester<'_> {
     fn without_outsider(&self, broken: &[&str]) -> Vec<Suggestion> {
         let mut spec = Spec { schedule: self.again().0.schedule, ..self.spec.clone() };
         spec.workload.insert(settings::OUTSIDER.to_owned(), 0);
-        spec.hardships.retain(|fault| fault.at.actor != OUTSIDER);
+        spec.faults.retain(|fault| fault.at.actor != OUTSIDER);
         if let Schedule::Recorded { choices } = &mut spec.schedule {
             choices.retain(|choice| choice.actor != OUTSIDER);
         }
@@ -375,7 +375,7 @@ impl Suggester<'_> {
         let again =
             is_replayed.then(|| self.again()).filter(|(_, same)| *same != same_schedule::Similarity::Seed);
         let is_unlisted =
-            |struck: &InjectedFault| !self.spec.hardships.iter().any(|known| known.at == struck.at);
+            |struck: &InjectedFault| !self.spec.faults.iter().any(|known| known.at == struck.at);
         let may_miss =
             again.is_none() && !self.spec.is_scheduled() && seen.faults.struck().iter().any(is_unlisted);
         let spec = again.map_or_else(|| self.for_all(), |(spec, _)| spec);

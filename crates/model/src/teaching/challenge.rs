@@ -71,8 +71,8 @@ impl Challenge {
         if !changed.is_empty() {
             return ChallengeResult::Changed(changed);
         }
-        if let Some(kind) = self.means.hardship()
-            && spec.hardships.iter().filter(|fault| fault.name() == kind).count() as u64 > self.most
+        if let Some(kind) = self.means.fault()
+            && spec.faults.iter().filter(|fault| fault.name() == kind).count() as u64 > self.most
         {
             return ChallengeResult::TooMany;
         }
@@ -81,10 +81,10 @@ impl Challenge {
             Goal::Keep => self.kept(spec, verdict, catalog),
         };
         let never_struck =
-            !struck && spec.hardships.iter().any(|fault| RECORDED_FAULTS.contains(&fault.name()));
+            !struck && spec.faults.iter().any(|fault| RECORDED_FAULTS.contains(&fault.name()));
         match outcome {
             ChallengeResult::Held | ChallengeResult::Solved if never_struck => ChallengeResult::NotStruck,
-            ChallengeResult::Solved if !struck && self.means.hardship().is_some() => {
+            ChallengeResult::Solved if !struck && self.means.fault().is_some() => {
                 ChallengeResult::NotStruck
             }
             outcome => outcome,
@@ -131,8 +131,8 @@ impl Challenge {
     fn with_free_parts(&self, spec: &Spec, catalog: &Catalog) -> Spec {
         let given = self.spec.clone();
         let mut run = Spec { schedule: given.schedule, pace: given.pace, seed: given.seed, ..spec.clone() };
-        if let Some(kind) = self.means.hardship() {
-            run.hardships.retain(|fault| fault.name() != kind);
+        if let Some(kind) = self.means.fault() {
+            run.faults.retain(|fault| fault.name() != kind);
         }
         if self.means == Means::Pause {
             run.workload.entry(THINK.to_owned()).and_modify(|think_ms| {
@@ -175,7 +175,7 @@ impl Challenge {
         let is_near = |example: &&Counterexample| {
             let is_weak_stage =
                 self.means == Means::Stages && !example.guarantee.settings.is_empty() && !example.needs_outsider;
-            is_weak_stage || is_mistake && !(spec.hardships.is_empty() && example.needs_other_faults)
+            is_weak_stage || is_mistake && !(spec.faults.is_empty() && example.needs_other_faults)
         };
         let here = examples
             .iter()
@@ -228,7 +228,7 @@ impl<'a> Counterexample<'a> {
         };
         // For a strategy that is assembled from options, the guarantee itself names the options that matter.
         let is_choice = |setting: &str| card.promises.iter().any(|guarantee| guarantee.settings.contains_key(setting));
-        let has_kind = |kind| spec.hardships.iter().any(|fault| fault.name() == kind);
+        let has_kind = |kind| spec.faults.iter().any(|fault| fault.name() == kind);
         let example = |guarantee: &'a Guarantee| {
             let is_about = guarantee.value == GuaranteeValue::Breaks
                 && guarantee.scenario == spec.scenario
@@ -240,7 +240,7 @@ impl<'a> Counterexample<'a> {
             });
             let needs_outsider = witness.setting(OUTSIDER) > spec.setting(OUTSIDER);
             let needs_other_faults =
-                needs_outsider || !witness.hardships.iter().all(|fault| has_kind(fault.name()));
+                needs_outsider || !witness.faults.iter().all(|fault| has_kind(fault.name()));
             Some(Self { guarantee, has_same_settings, needs_other_faults, needs_outsider })
         };
         card.promises.iter().filter_map(example).collect()

@@ -35,7 +35,7 @@ pub(crate) fn address(text: &str) -> bool {
         Err(errors) => return refused(&errors),
     };
     // An address lists faults by kind.
-    spec.hardships.sort_by_key(|fault| fault.kind as usize);
+    spec.faults.sort_by_key(|fault| fault.kind as usize);
     assert_eq!(query::read(&spec.lab, &query::pairs(&spec, &CATALOG), &[], &CATALOG), Ok(spec), "{text}");
     true
 }

@@ -92,8 +92,8 @@ fn fact_list(spec: &Spec, catalog: &Catalog) -> AnyView {
 fn facts(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     // Omit crashes of actors that this strategy does not have, such as the relay.
     let (mut spec, actors) = (spec.clone(), lab_runner::actors(spec));
-    spec.hardships
-        .retain(|hardship| hardship.kind != FaultKind::Crash || actors.contains(&hardship.at.actor));
+    spec.faults
+        .retain(|fault| fault.kind != FaultKind::Crash || actors.contains(&fault.at.actor));
     let mut facts = summary::facts(&spec, catalog);
     // Avoid "Buyers: 2 buyers" and the URL syntax of steps.
     for (label, value) in &mut facts {
@@ -102,7 +102,7 @@ fn facts(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
         *value = bare.split(", ").map(in_words).collect::<Vec<_>>().join(", ");
     }
     let restarts = |crash: &InjectedFault| crash.kind == FaultKind::Crash && crash.for_ms.is_none();
-    if spec.hardships.iter().any(restarts) {
+    if spec.faults.iter().any(restarts) {
         facts
             .push(("After a crash".to_owned(), "the process restarts with only its stored state".to_owned()));
     }

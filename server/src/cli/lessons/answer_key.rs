@@ -45,7 +45,7 @@ pub(super) async fn check(question: &Question, key: &str, lab: &Lab) -> Result<O
     let missed = missed_faults(&spec, &entries, &verdict, &catalog);
     // A lab's link may list a fault for each of its strategies, so one that strikes is enough there.
     let is_link = question.run.link.is_some();
-    if let Some(fault) = missed.first().filter(|_| !is_link || missed.len() == spec.hardships.len()) {
+    if let Some(fault) = missed.first().filter(|_| !is_link || missed.len() == spec.faults.len()) {
         let message = format!(
             "the fault \"{fault}\" never strikes in this run. Move it to a step that the run takes, or remove it."
         );

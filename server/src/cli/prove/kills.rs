@@ -105,7 +105,7 @@ fn under_load(catalog: &Catalog, card: &StrategyCard, engine: &str) -> Option<Sp
     let workload = settings.iter().map(|setting| (setting.name.clone(), value(setting))).collect();
     Some(Spec {
         workload,
-        hardships: Vec::new(),
+        faults: Vec::new(),
         schedule: Schedule::Live,
         pace: Pace::Instant,
         ..trial.clone()

@@ -14,7 +14,7 @@ pub struct MessageFaults {
 impl MessageFaults {
     /// Collects the faults of this spec that name a message.
     pub fn of(spec: &Spec) -> Self {
-        let asked = spec.hardships.iter().filter(|fault| fault.at.step == EVENT);
+        let asked = spec.faults.iter().filter(|fault| fault.at.step == EVENT);
         Self { asked: asked.map(|fault| (fault.clone(), AtomicBool::new(false))).collect() }
     }
 

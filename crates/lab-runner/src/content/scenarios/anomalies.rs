@@ -85,7 +85,7 @@ fn about() -> About {
             "no-write-skew",
             "no-anti-dependency-cycle",
         ],
-        hardships: &[],
+        faults: &[],
         only: &[],
     }
 }

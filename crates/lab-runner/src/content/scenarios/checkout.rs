@@ -57,7 +57,7 @@ fn about() -> About {
                 crash. A failed order must be compensated, but a shipped parcel cannot be recalled.",
         settings: settings(),
         invariants: vec!["no-order-half-way", "nothing-kept-unpaid", "nobody-charged-for-nothing"],
-        hardships: &[
+        faults: &[
             ("crash", "coordinator-1/reserve#1"),
             ("pause", "coordinator-1/pay#1"),
             ("lost-answer", "coordinator-1/pay#1"),

@@ -90,7 +90,7 @@ fn about() -> About {
             "order-kept-per-key",
             "no-double-effect",
         ],
-        hardships: &[
+        faults: &[
             ("crash", "service-1/begin#1"),
             ("pause", "relay/publish#1"),
             ("lost-answer", "service-1/commit#1"),

@@ -59,7 +59,7 @@ fn about() -> About {
                 see.",
         settings: settings::all(),
         invariants: vec!["final-view-correct", "view-never-goes-back", "no-event-lost", "none-applied-twice"],
-        hardships: &[
+        faults: &[
             ("crash", "consumer-1/receive#1"),
             ("pause", "consumer-1/apply#1"),
             ("poison", "publisher/publish#1"),

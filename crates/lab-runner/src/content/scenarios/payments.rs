@@ -66,7 +66,7 @@ fn about() -> About {
                 provider.",
         settings: settings(),
         invariants: vec!["no-double-charge", "no-missing-charge"],
-        hardships: &[
+        faults: &[
             ("crash", "consumer-1/receive#1"),
             ("pause", "consumer-1/charge#1"),
             ("lost-confirm", "publisher/publish#1"),

@@ -57,7 +57,7 @@ fn about() -> About {
             "order-kept-per-key",
             "no-double-effect",
         ],
-        hardships: &[
+        faults: &[
             ("crash", "service-1/begin#1"),
             ("pause", "service-1/order#1"),
             ("lost-answer", "customer-1/request#1"),

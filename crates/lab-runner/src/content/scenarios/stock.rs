@@ -42,7 +42,7 @@ fn about() -> About {
                 remaining stock must add up.",
         settings: [custom_strategy_settings(), settings(), fault_settings(), single_writer_settings()].concat(),
         invariants: vec!["no-lost-update", "no-oversell", "no-wrong-refusal", "every-request-answered"],
-        hardships: &[("pause", "buyer-1/read#1"), ("crash", "buyer-1/read#1"), (CUT_NODE, "buyer-1/read#1")],
+        faults: &[("pause", "buyer-1/read#1"), ("crash", "buyer-1/read#1"), (CUT_NODE, "buyer-1/read#1")],
         only: &[
             Only { by: |strategy| strategy.about.times_out, settings: &[LOCK_TIMEOUT_SETTING] },
             Only {

@@ -53,7 +53,7 @@ fn about() -> About {
             "joint-limit-kept",
             "every-request-answered",
         ],
-        hardships: &[("crash", "teller-1/write#2")],
+        faults: &[("crash", "teller-1/write#2")],
         only: &[],
     }
 }

@@ -56,7 +56,7 @@ impl Rules {
         let Some(strategy) = crate::strategies::find(&spec.scenario, &spec.strategy) else {
             return Self::NONE;
         };
-        let has_faults = !spec.hardships.is_empty() || RANDOM_FAULTS.iter().any(|name| spec.setting(name) > 0);
+        let has_faults = !spec.faults.is_empty() || RANDOM_FAULTS.iter().any(|name| spec.setting(name) > 0);
         let uses_clock = strategy.takes_messages() || strategy.about.leases;
         if has_faults || uses_clock || !DATABASE_ONLY.contains(&spec.scenario.as_str()) {
             return Self::NONE;

@@ -32,7 +32,7 @@ pub(super) struct Walk {
 
 impl Walk {
     pub(super) fn new(spec: &Spec) -> Self {
-        let is_named = spec.hardships.iter().any(|fault| fault.at.to_string().contains("/receive#"));
+        let is_named = spec.faults.iter().any(|fault| fault.at.to_string().contains("/receive#"));
         let is_drawn = spec.setting("crashes") > 0 || spec.setting("pauses") > 0;
         Self { counts_empty_polls: is_named || is_drawn, ..Self::default() }
     }

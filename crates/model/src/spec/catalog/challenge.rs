@@ -58,7 +58,7 @@ pub enum Means {
 
 impl Means {
     /// The kind of fault that the player may place.
-    pub fn hardship(self) -> Option<&'static str> {
+    pub fn fault(self) -> Option<&'static str> {
         match self {
             Self::Crash => Some("crash"),
             Self::Pause => Some("pause"),

@@ -15,7 +15,7 @@ use crate::spec::{
 };
 
 impl Reader<'_> {
-    pub(super) fn hardships(
+    pub(super) fn faults(
         &mut self,
         value: Option<&Value>,
         card: &ScenarioCard,
@@ -28,33 +28,33 @@ impl Reader<'_> {
             self.error("hardships", message);
             return Vec::new();
         };
-        if card.hardships.is_empty() && !list.is_empty() {
+        if card.faults.is_empty() && !list.is_empty() {
             let message =
                 format!("hardships is {}; this scenario supports no faults, so it must be [].", echo(value));
             self.error("hardships", message);
             return Vec::new();
         }
         let read = |(place, value)| {
-            let hardship = self.hardship(place, value, card)?;
+            let fault = self.fault(place, value, card)?;
             let field = format!("hardships[{place}].at");
-            let is_valid = self.names_a_message(&field, &hardship.at, card, workload)
-                && self.names_an_actor(&field, &hardship.at, workload);
-            is_valid.then_some(hardship)
+            let is_valid = self.names_a_message(&field, &fault.at, card, workload)
+                && self.names_an_actor(&field, &fault.at, workload);
+            is_valid.then_some(fault)
         };
         list.iter().enumerate().filter_map(read).collect()
     }
 
-    fn hardship(&mut self, place: usize, value: &Value, card: &ScenarioCard) -> Option<InjectedFault> {
+    fn fault(&mut self, place: usize, value: &Value, card: &ScenarioCard) -> Option<InjectedFault> {
         let path = format!("hardships[{place}]");
         let kind = field_of(value, "kind").and_then(Value::as_str);
         let kind = kind.and_then(|name| FaultKind::named(&name.to_ascii_lowercase()));
         let lasts = kind.is_some_and(FaultKind::lasts);
         let known: &[&str] = if lasts { &["kind", "at", "for_ms"] } else { &["kind", "at"] };
         let map = &*self.object(value, &path, known)?;
-        let kinds: Vec<&str> = card.hardships.iter().map(String::as_str).collect();
+        let kinds: Vec<&str> = card.faults.iter().map(String::as_str).collect();
         let name = self.name(map, &path, "kind", &kinds)?;
         let kind = FaultKind::named(&name)?;
-        let at = self.hardship_at(map, &path, kind)?;
+        let at = self.fault_at(map, &path, kind)?;
         if let (Some(_), Some(again)) = (&at.1, map.get("for_ms")) {
             let field = join(&path, "for_ms");
             let message = format!("{field} is {}, but `at` already has a duration after its @.", echo(again));
@@ -67,7 +67,7 @@ impl Reader<'_> {
     }
 
     /// The place of a fault, and its duration if `at` includes one.
-    fn hardship_at(
+    fn fault_at(
         &mut self,
         map: &Map<String, Value>,
         path: &str,

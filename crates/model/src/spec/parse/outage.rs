@@ -15,10 +15,10 @@ pub(super) fn errors(
     engine: &Engines,
     strategy: &StrategyCard,
     workload: &BTreeMap<String, u64>,
-    hardships: &[InjectedFault],
+    faults: &[InjectedFault],
 ) -> Vec<FieldError> {
-    let mut errors = of_store(engine, workload, hardships);
-    let struck = hardships.iter().enumerate().filter(|(_, fault)| fault.kind == FaultKind::CutNode);
+    let mut errors = of_store(engine, workload, faults);
+    let struck = faults.iter().enumerate().filter(|(_, fault)| fault.kind == FaultKind::CutNode);
     let node_errors = struck.filter_map(|(place, fault)| {
         let why = match strategy.leases {
             true if engine.locks == RAFT => return None,
@@ -38,7 +38,7 @@ pub(super) fn errors(
 fn of_store(
     engine: &Engines,
     workload: &BTreeMap<String, u64>,
-    hardships: &[InjectedFault],
+    faults: &[InjectedFault],
 ) -> Vec<FieldError> {
     if engine.store != "sqlite" {
         return Vec::new();
@@ -48,7 +48,7 @@ fn of_store(
         let field = format!("workload.{DATABASE_OUTAGE_SETTING}");
         FieldError { message: format!("{field} is {ms}; it must be 0 here: {NO_CONNECTION}"), field }
     });
-    let struck = hardships.iter().enumerate().filter(|(_, fault)| fault.kind == FaultKind::CutDatabase);
+    let struck = faults.iter().enumerate().filter(|(_, fault)| fault.kind == FaultKind::CutDatabase);
     let struck = struck.map(|(place, fault)| {
         let field = format!("hardships[{place}].kind");
         FieldError {

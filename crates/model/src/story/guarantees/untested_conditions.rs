@@ -237,13 +237,13 @@ impl<'a> Circumstances<'a> {
     pub fn untested_fault_kinds(&self, guarantee: &Guarantee) -> impl Iterator<Item = &'static str> {
         let trial = guarantee.trial.as_ref();
         let was_tested = move |kind: &str| {
-            let is_listed = trial.is_some_and(|trial| trial.hardships.iter().any(|each| each.name() == kind));
+            let is_listed = trial.is_some_and(|trial| trial.faults.iter().any(|each| each.name() == kind));
             let drawn = RANDOM_FAULTS.iter().find(|(drawn, _)| *drawn == kind);
             is_listed
                 || drawn.is_some_and(|(_, setting)| trial.is_some_and(|trial| trial.setting(setting) > 0))
                 || OUTAGES.contains(&kind) && is_tested_with_crashes(guarantee)
         };
-        self.spec.hardships.iter().map(|fault| fault.name()).filter(move |kind| !was_tested(kind))
+        self.spec.faults.iter().map(|fault| fault.name()).filter(move |kind| !was_tested(kind))
     }
 
     /// A readable message that was dead-lettered when its attempts ran out, if the guarantee was never tested with
@@ -257,7 +257,7 @@ impl<'a> Circumstances<'a> {
 
     /// Whether the run may have unreadable messages.
     pub fn has_poison(&self) -> bool {
-        self.spec.setting(settings::POISONED) > 0 || self.spec.hardships.iter().any(|fault| fault.name() == POISON)
+        self.spec.setting(settings::POISONED) > 0 || self.spec.faults.iter().any(|fault| fault.name() == POISON)
     }
 
     /// The settings against unreadable messages that the guarantee was tested with and the run lacked.

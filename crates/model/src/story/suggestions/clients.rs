@@ -24,7 +24,7 @@ impl Suggester<'_> {
         {
             return None;
         }
-        let delay_ms: u64 = self.spec.hardships.iter().map(|fault| fault.for_ms.unwrap_or(DELAY_MS)).sum();
+        let delay_ms: u64 = self.spec.faults.iter().map(|fault| fault.for_ms.unwrap_or(DELAY_MS)).sum();
         let least_ms = delay_ms.max(self.spec.setting(settings::ACK_TIMEOUT_MS));
         let timeout_ms = TIMEOUTS_MS.into_iter().find(|timeout_ms| *timeout_ms > least_ms)?;
         let text = "The broker waits longer than this delay before it redelivers. A longer delay, a crash or a lost \
@@ -32,7 +32,7 @@ impl Suggester<'_> {
         let mut spec = if self.spec.schedule.is_by_hand() { self.again().0 } else { self.spec.clone() };
         // A recorded redelivery to another consumer would hold the slow one back until any timeout expires.
         if let Schedule::Recorded { choices } = &mut spec.schedule {
-            let is_struck = |actor: &str| self.spec.hardships.iter().any(|fault| fault.at.actor == actor);
+            let is_struck = |actor: &str| self.spec.faults.iter().any(|fault| fault.at.actor == actor);
             choices.retain(|choice| choice.actor == PUBLISHER || is_struck(&choice.actor));
         }
         self.with_setting(spec, (settings::ACK_TIMEOUT_MS, timeout_ms), text)
@@ -64,7 +64,7 @@ impl Suggester<'_> {
 
     /// Whether the spec lists faults, all of these kinds, and injects no others at random.
     fn had_only(&self, kinds: &[FaultKind]) -> bool {
-        let faults = &self.spec.hardships;
+        let faults = &self.spec.faults;
         !faults.is_empty()
             && faults.iter().all(|fault| kinds.contains(&fault.kind))
             && self.circumstances.fault_settings().next().is_none()

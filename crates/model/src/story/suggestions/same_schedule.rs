@@ -77,7 +77,7 @@ impl Suggester<'_> {
         let without = spec.clone();
         let struck =
             self.circumstances.seen.faults.struck().iter().filter(|fault| self.must_be_listed(fault));
-        if !struck.chain(self.stand_ins()).all(|fault| spec.add_hardship(fault.clone())) {
+        if !struck.chain(self.stand_ins()).all(|fault| spec.add_fault(fault.clone())) {
             return (without, Similarity::Interleaving);
         }
         // Live and scheduled runs have different clocks, so a timed kill would strike the relay at another step.
@@ -88,7 +88,7 @@ impl Suggester<'_> {
             spec.workload.entry(setting.to_owned()).and_modify(|percent| *percent = 0);
         }
         let is_replayable = !self.circumstances.seen.had_manual_outage;
-        let same = if is_replayable && spec.hardships.iter().all(|fault| self.is_shared(fault)) {
+        let same = if is_replayable && spec.faults.iter().all(|fault| self.is_shared(fault)) {
             Similarity::Schedule
         } else {
             Similarity::Interleaving
@@ -124,7 +124,7 @@ impl Suggester<'_> {
         let is_spread_alike =
             own.is_some_and(|own| is_used(own, settings::PARTITIONS) == is_used(other, settings::PARTITIONS));
         let is_consumer = |fault: &InjectedFault| role(&fault.at.actor) == CONSUMER;
-        let may_miss = self.spec.setting(settings::CONSUMERS) > 1 && self.spec.hardships.iter().any(is_consumer);
+        let may_miss = self.spec.setting(settings::CONSUMERS) > 1 && self.spec.faults.iter().any(is_consumer);
         let is_spared = self.circumstances.fault_settings().any(|setting| {
             !is_used(other, &setting.name) && !is_protective(&setting.name, self.spec.setting(&setting.name))
         });
@@ -165,10 +165,10 @@ impl Suggester<'_> {
                 choice.label = FENCE.into();
             }
         }
-        for fault in std::mem::take(&mut spec.hardships) {
+        for fault in std::mem::take(&mut spec.faults) {
             let fault = moved(&fault, own, other).unwrap_or(fault);
-            if !spec.hardships.contains(&fault) {
-                spec.hardships.push(fault);
+            if !spec.faults.contains(&fault) {
+                spec.faults.push(fault);
             }
         }
         // A changed setting may have removed some faults.
@@ -176,21 +176,21 @@ impl Suggester<'_> {
             RANDOM_FAULT_SETTINGS.contains(&setting.as_str()) || self.spec.setting(setting) == *value
         };
         let is_same_schedule = same == Similarity::Interleaving
-            && spec.hardships != offered.hardships
+            && spec.faults != offered.faults
             && !self.circumstances.seen.had_manual_outage
             && !self.crashes_instead(&spec)
             && spec.workload.iter().all(is_set_alike)
-            && spec.hardships.iter().all(|fault| self.is_shared(fault));
+            && spec.faults.iter().all(|fault| self.is_shared(fault));
         (spec, if is_same_schedule { Similarity::Schedule } else { same })
     }
 
     /// Whether a suggested run has a crash where this one lost a commit.
     pub(super) fn crashes_instead(&self, offered: &Spec) -> bool {
         let is_replaced = |lost: &InjectedFault| {
-            !offered.hardships.contains(lost) && offered.hardships.contains(&before_the_ack(lost))
+            !offered.faults.contains(lost) && offered.faults.contains(&before_the_ack(lost))
         };
         self.spec
-            .hardships
+            .faults
             .iter()
             .filter(|fault| DATABASE_FAULTS.contains(&fault.kind) && fault.at.step == COMMIT)
             .any(is_replaced)
@@ -200,7 +200,7 @@ impl Suggester<'_> {
     pub(super) fn reseeded(&self) -> Spec {
         let schedule = if self.spec.schedule == Schedule::Live { Schedule::Live } else { Schedule::Seeded };
         let mut spec = Spec { schedule, ..self.spec.clone() };
-        spec.hardships.retain(|fault| fault.at.step == EVENT);
+        spec.faults.retain(|fault| fault.at.step == EVENT);
         spec
     }
 
@@ -212,7 +212,7 @@ impl Suggester<'_> {
         };
         // It never strikes in that run, but a comparison started from there needs it.
         let is_its_own = |crash: &InjectedFault| {
-            let mut classic = self.scenario.classic.hardships.iter();
+            let mut classic = self.scenario.classic.faults.iter();
             classic.any(|classic| is_alike(classic, crash)) && role(&crash.at.actor) != RELAY
         };
         let struck = self.circumstances.seen.faults.struck().iter();
@@ -221,7 +221,7 @@ impl Suggester<'_> {
             .chain(self.stand_ins())
             .filter(|_| self.scenario.messages && !self.is_drawn());
         for crash in crashes {
-            spec.add_hardship(crash.clone());
+            spec.add_fault(crash.clone());
         }
         spec
     }
@@ -234,8 +234,8 @@ impl Suggester<'_> {
     /// Returns the run for comparing all strategies: a service crashes after its commit under each of them.
     pub(super) fn for_all(&self) -> Spec {
         let mut spec = self.spec.clone();
-        for fault in self.stand_ins().filter(|_| !self.spec.hardships.is_empty()) {
-            spec.add_hardship(fault.clone());
+        for fault in self.stand_ins().filter(|_| !self.spec.faults.is_empty()) {
+            spec.add_fault(fault.clone());
         }
         spec
     }
@@ -244,7 +244,7 @@ impl Suggester<'_> {
     pub(super) fn is_spared_in(&self, offered: &Spec) -> bool {
         let is_set = |setting: &str| offered.setting(setting) > 0;
         !self.circumstances.seen.faults.struck().is_empty()
-            && offered.hardships.iter().all(|fault| fault.at.step == EVENT)
+            && offered.faults.iter().all(|fault| fault.at.step == EVENT)
             && !RANDOM_FAULT_SETTINGS.into_iter().chain([settings::RELAY_KILLED_MS]).any(is_set)
     }
 
@@ -283,7 +283,7 @@ impl Suggester<'_> {
     fn is_shared(&self, fault: &InjectedFault) -> bool {
         let is_similar = |classic: &InjectedFault| is_alike(classic, fault);
         let is_certain = fault.at.step == EVENT || fault.at.nth == 1 && self.finds_enough(&fault.at.actor);
-        is_certain && (is_common_step(fault) || self.scenario.classic.hardships.iter().any(is_similar))
+        is_certain && (is_common_step(fault) || self.scenario.classic.faults.iter().any(is_similar))
     }
 
     /// Whether a buyer writes under every fix. One that finds the product sold out does not, but the first buyer
@@ -315,7 +315,7 @@ pub(super) fn has_message_moves(spec: &Spec) -> bool {
 pub(super) fn cuts_a_node(spec: &Spec) -> bool {
     let mut moves = spec.schedule.choices().iter().filter_map(OutageMove::of);
     moves.any(|made| matches!(made, OutageMove::Cut(port) if port.node().is_some()))
-        || spec.hardships.iter().any(|fault| fault.kind == FaultKind::CutNode)
+        || spec.faults.iter().any(|fault| fault.kind == FaultKind::CutNode)
 }
 
 /// Moves a fault to the equivalent step of a strategy that lacks its step; `None` if it has that step or no equivalent.

@@ -20,7 +20,7 @@ impl Suggester<'_> {
         };
         let (again, same) = self.again();
         // Faults name steps, and another choice has other steps.
-        let same = if again.hardships.is_empty() { same } else { same.without_faults() };
+        let same = if again.faults.is_empty() { same } else { same.without_faults() };
         let settings = self.scenario.settings.iter().filter(is_own_option);
         settings.flat_map(|setting| (setting.min..=setting.max).map(move |value| (setting, value))).find_map(
             |(setting, value)| {
