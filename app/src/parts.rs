@@ -20,7 +20,7 @@ pub mod play;
 pub mod postgres_notice;
 pub mod predict;
 pub mod price;
-pub mod promises;
+pub mod guarantees;
 pub mod replay_bar;
 pub mod result_side;
 pub(crate) mod run_timeline;

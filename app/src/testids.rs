@@ -201,7 +201,7 @@ pub const SOURCE: &str = "source";
 /// The explanation of a run; a reference to an entry is `story-SEQ`.
 pub const STORY: &str = "story";
 /// The strategy's guarantees.
-pub const PROMISES: &str = "promises";
+pub const GUARANTEES: &str = "promises";
 /// The marks above the scrubber: faults, conflicts and violations.
 pub const TIMELINE: &str = "timeline";
 /// The position in the run.

@@ -36,7 +36,7 @@ pub(crate) mod path;
 pub mod playground;
 pub mod predict;
 pub mod price;
-pub mod promises;
+pub mod guarantees;
 pub(crate) mod question;
 pub mod recipes;
 pub mod replay_bar;
@@ -136,7 +136,7 @@ pub const ASKED: &str = "Settings";
 /// The heading of a run's explanation.
 pub const STORY: &str = "Explanation";
 /// The heading of the guarantees in an explanation.
-pub const PROMISED: &str = "Guarantees";
+pub const GUARANTEED: &str = "Guarantees";
 
 /// The number of writes that found their row changed.
 pub const CONFLICTS: &str = "Conflicts";

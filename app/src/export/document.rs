@@ -157,16 +157,16 @@ fn with_links(text: &str, listed: usize) -> AnyView {
 /// Renders the explanation without its suggestions, which need a server.
 fn explanation_view(story: &Story, listed: usize) -> AnyView {
     let why = story.why.iter().map(|sentence| view! { <li>{with_links(&sentence.text, listed)}</li> }).each();
-    let promise = story.promise.iter().map(|pledge| {
+    let guarantee = story.guarantee.iter().map(|pledge| {
         view! { <li><b>{pledge.title.clone()}</b>" "{pledge.text.clone()}</li> }
     });
-    let promise = promise.each();
+    let guarantee = guarantee.each();
     view! {
         <h2>{words::STORY}</h2>
         <p class="quiet">{own::CITED}</p>
         <ol>{why}</ol>
-        <h3>{words::PROMISED}</h3>
-        <ul>{promise}</ul>
+        <h3>{words::GUARANTEED}</h3>
+        <ul>{guarantee}</ul>
     }
     .into_any()
 }

@@ -21,7 +21,7 @@ use crate::parts::inspector::Inspector;
 use crate::parts::outage_panel::OutagePanel;
 use crate::parts::outbox::OutboxPanel;
 use crate::parts::price::PricePanel;
-use crate::parts::promises::Promises;
+use crate::parts::guarantees::Guarantees;
 use crate::parts::replay_bar::ReplayBar;
 use crate::parts::source::SourceFile;
 use crate::parts::stage_view::StageView;
@@ -182,7 +182,7 @@ fn StrategyFacts(card: StrategyCard, scenario: String, shelf: CatalogHandle) -> 
     view! {
         <h3>{card.title.clone()}</h3>
         <dl class="strategy-facts">{facts.each()}{recipe}</dl>
-        <Promises card=card.clone() scenario shelf />
+        <Guarantees card=card.clone() scenario shelf />
         <SourceFile path=card.source_path text=card.source />
     }
 }

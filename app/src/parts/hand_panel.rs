@@ -148,8 +148,8 @@ fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String
                         || BY_HAND.contains(&setting.name.as_str()))
             })
     };
-    let promises = catalog.strategy(&spec.scenario, &spec.strategy).map_or(&[][..], |card| &card.promises);
-    let breaks = promises.iter().filter(|guarantee| {
+    let guarantees = catalog.strategy(&spec.scenario, &spec.strategy).map_or(&[][..], |card| &card.guarantees);
+    let breaks = guarantees.iter().filter(|guarantee| {
         guarantee.value == GuaranteeValue::Breaks
             && guarantee.scenario == spec.scenario
             && guarantee.is_about(spec)

@@ -8,11 +8,11 @@ use crate::parts::play::{Play, RunStarter};
 use crate::platform::reactive::{Each, flag, piece, press, text};
 use crate::state::{CatalogHandle, address};
 use crate::testids;
-use crate::words::promises as words;
+use crate::words::guarantees as words;
 
 /// The guarantees of a strategy in one scenario.
 #[component]
-pub fn Promises(
+pub fn Guarantees(
     /// The strategy.
     card: StrategyCard,
     /// The scenario.
@@ -20,23 +20,23 @@ pub fn Promises(
     /// The catalog, for titles.
     shelf: CatalogHandle,
 ) -> impl IntoView {
-    let promises: Vec<Guarantee> =
-        card.promises.into_iter().filter(|promise| promise.scenario == scenario).collect();
-    if promises.is_empty() {
+    let guarantees: Vec<Guarantee> =
+        card.guarantees.into_iter().filter(|guarantee| guarantee.scenario == scenario).collect();
+    if guarantees.is_empty() {
         return view! { <p class="quiet">{words::EMPTY}</p> }.into_any();
     }
     // One group for each combination of parameters that the guarantees depend on, in catalog order.
     let mut groups: Vec<Vec<Guarantee>> = Vec::new();
-    for promise in promises {
-        match groups.iter_mut().find(|group| group[0].settings == promise.settings) {
-            Some(group) => group.push(promise),
-            None => groups.push(vec![promise]),
+    for guarantee in guarantees {
+        match groups.iter_mut().find(|group| group[0].settings == guarantee.settings) {
+            Some(group) => group.push(guarantee),
+            None => groups.push(vec![guarantee]),
         }
     }
     let starting = RunStarter::default();
     let heads = words::COLUMNS.map(|column| view! { <th scope="col">{column}</th> });
-    let bodies = groups.into_iter().map(|promises| {
-        let title = title(&promises[0], &scenario, shelf);
+    let bodies = groups.into_iter().map(|guarantees| {
+        let title = title(&guarantees[0], &scenario, shelf);
         let mut rows: Vec<AnyView> = Vec::new();
         if let Some(title) = title {
             let head = view! {
@@ -46,12 +46,12 @@ pub fn Promises(
             };
             rows.push(head.into_any());
         }
-        rows.extend(merged(promises).into_iter().map(|merged| row(merged, shelf, starting)));
+        rows.extend(merged(guarantees).into_iter().map(|merged| row(merged, shelf, starting)));
         view! { <tbody>{rows}</tbody> }
     });
     let shows_tests = RwSignal::new(address::opens_all());
     view! {
-        <div class:hides-tests=flag(move || !shows_tests.get()) data-testid=testids::PROMISES>
+        <div class:hides-tests=flag(move || !shows_tests.get()) data-testid=testids::GUARANTEES>
             <p class="fault" role="alert">{piece(move || starting.problem.get())}</p>
             <div class="table-scroll" tabindex="0" role="group" aria-label=words::TABLE>
                 <table class="promises">
@@ -78,28 +78,28 @@ pub fn Promises(
 }
 
 /// Merges the guarantees of a group that differ only in their database.
-fn merged(promises: Vec<Guarantee>) -> Vec<Vec<Guarantee>> {
+fn merged(guarantees: Vec<Guarantee>) -> Vec<Vec<Guarantee>> {
     let mut rows: Vec<Vec<Guarantee>> = Vec::new();
-    for promise in promises {
+    for guarantee in guarantees {
         let is_same = |row: &&mut Vec<Guarantee>| {
             let first = &row[0];
             (&first.invariant, first.value, &first.premises)
-                == (&promise.invariant, promise.value, &promise.premises)
+                == (&guarantee.invariant, guarantee.value, &guarantee.premises)
         };
         match rows.iter_mut().find(is_same) {
-            Some(row) => row.push(promise),
-            None => rows.push(vec![promise]),
+            Some(row) => row.push(guarantee),
+            None => rows.push(vec![guarantee]),
         }
     }
     rows
 }
 
 /// The parameter values that a group's guarantees apply to; nothing if they apply to all.
-fn title(promise: &Guarantee, scenario: &str, shelf: CatalogHandle) -> Option<String> {
+fn title(guarantee: &Guarantee, scenario: &str, shelf: CatalogHandle) -> Option<String> {
     shelf.with_value(|catalog| {
         let card = catalog.scenarios.iter().find(|card| card.name == scenario)?;
         let settings = card.settings.iter().filter_map(|setting| {
-            let value = *promise.settings.get(&setting.name)?;
+            let value = *guarantee.settings.get(&setting.name)?;
             let word = setting.word(value).map_or_else(|| value.to_string(), |word| word.title.clone());
             Some(format!("{}: {word}", setting.label))
         });
@@ -114,7 +114,7 @@ fn row(merged: Vec<Guarantee>, shelf: CatalogHandle, starting: RunStarter) -> An
     let title = shelf.with_value(|catalog| {
         catalog.invariant(&invariant).map_or_else(|| invariant.clone(), |card| card.title.clone())
     });
-    let words = if settings.is_empty() { words::promise(value) } else { words::promise_with_settings(value) };
+    let words = if settings.is_empty() { words::guarantee(value) } else { words::guarantee_with_settings(value) };
     let (icon, class) = match value {
         GuaranteeValue::Holds => (Icon::Tick, "promise-value is-good"),
         GuaranteeValue::Breaks => (Icon::Cross, "promise-value is-bad"),
@@ -122,7 +122,7 @@ fn row(merged: Vec<Guarantee>, shelf: CatalogHandle, starting: RunStarter) -> An
         GuaranteeValue::NotOnThisEngine => (Icon::Dash, "promise-value"),
     };
     let engines: Vec<AnyView> =
-        merged.into_iter().map(|promise| database_item(promise, shelf, starting)).collect();
+        merged.into_iter().map(|guarantee| database_item(guarantee, shelf, starting)).collect();
     view! {
         <tr>
             <th scope="row">{title}</th>
@@ -139,16 +139,16 @@ fn row(merged: Vec<Guarantee>, shelf: CatalogHandle, starting: RunStarter) -> An
 }
 
 /// A guarantee's database, a run that demonstrates it, and how it was tested.
-fn database_item(promise: Guarantee, shelf: CatalogHandle, starting: RunStarter) -> AnyView {
+fn database_item(guarantee: Guarantee, shelf: CatalogHandle, starting: RunStarter) -> AnyView {
     let engine = shelf.with_value(|catalog| {
-        let card = catalog.engines.iter().find(|card| card.name == promise.engine);
-        card.map_or_else(|| promise.engine.clone(), |card| card.title.clone())
+        let card = catalog.engines.iter().find(|card| card.name == guarantee.engine);
+        card.map_or_else(|| guarantee.engine.clone(), |card| card.title.clone())
     });
-    let see = if promise.value == GuaranteeValue::Breaks { words::SEE_IT_BREAK } else { words::SEE_IT };
-    let testid = format!("see-{}-{}", promise.invariant, promise.engine);
+    let see = if guarantee.value == GuaranteeValue::Breaks { words::SEE_IT_BREAK } else { words::SEE_IT };
+    let testid = format!("see-{}-{}", guarantee.invariant, guarantee.engine);
     // The test record already names the database and its version.
-    let on = if promise.proof.is_empty() { engine.clone() } else { promise.proof };
-    let Some(spec) = promise.witness else {
+    let on = if guarantee.proof.is_empty() { engine.clone() } else { guarantee.proof };
+    let Some(spec) = guarantee.witness else {
         let tested = view! { <span class="how-tested">{on}</span><span class="engine-only">{engine}</span> };
         return view! { <li class="quiet">{tested}</li> }.into_any();
     };

@@ -19,7 +19,7 @@ pub const SEE_IT: &str = "See it";
 pub const SEE_IT_BREAK: &str = "See it break";
 
 /// The label of a guarantee.
-pub fn promise(value: GuaranteeValue) -> &'static str {
+pub fn guarantee(value: GuaranteeValue) -> &'static str {
     match value {
         GuaranteeValue::Holds => "holds",
         GuaranteeValue::Breaks => "breaks",
@@ -29,10 +29,10 @@ pub fn promise(value: GuaranteeValue) -> &'static str {
 }
 
 /// The label of a guarantee that depends on parameters.
-pub fn promise_with_settings(value: GuaranteeValue) -> &'static str {
+pub fn guarantee_with_settings(value: GuaranteeValue) -> &'static str {
     match value {
         GuaranteeValue::NotOnThisEngine => "does not apply",
-        other => promise(other),
+        other => guarantee(other),
     }
 }
 /// Shows how each guarantee was tested.

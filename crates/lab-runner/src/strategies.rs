@@ -38,8 +38,8 @@ pub struct GuaranteeCase {
     pub settings: &'static [&'static str],
     /// As [`About::trial`].
     pub trial: &'static [&'static str],
-    /// As [`About::promises`].
-    pub promises: &'static [GuaranteeDecl],
+    /// As [`About::guarantees`].
+    pub guarantees: &'static [GuaranteeDecl],
 }
 
 /// A strategy's entry points, by kind of scenario.
@@ -269,14 +269,14 @@ impl Strategy {
     /// the parameters that have no effect under this strategy.
     pub fn card(&self, small: &Spec, large: &Spec, unused: Vec<String>) -> StrategyCard {
         let about = self.about;
-        let everywhere = [GuaranteeCase { settings: &[], trial: about.trial, promises: about.promises }];
+        let everywhere = [GuaranteeCase { settings: &[], trial: about.trial, guarantees: about.guarantees }];
         let cases = if self.cases.is_empty() { &everywhere[..] } else { self.cases };
         let cells =
-            cases.iter().flat_map(|case| case.promises.iter().map(move |cell| (case, cell)));
+            cases.iter().flat_map(|case| case.guarantees.iter().map(move |cell| (case, cell)));
         let engines =
             cells.flat_map(|(case, cell)| cell.engines.iter().map(move |on| (case, cell, *on)));
-        let promises =
-            engines.map(|(case, cell, on)| self.promise(case, cell, on, small, large)).collect();
+        let guarantees =
+            engines.map(|(case, cell, on)| self.guarantee(case, cell, on, small, large)).collect();
         StrategyCard {
             name: about.name.into(),
             scenarios: vec![self.scenario.into()],
@@ -290,13 +290,13 @@ impl Strategy {
             messages: self.takes_messages(),
             unused,
             units_max: self.has_unit_rows().then_some(UNITS_MAX),
-            promises,
+            guarantees,
             source: self.source.into(),
             source_path: self.source_path.into(),
         }
     }
 
-    fn promise(
+    fn guarantee(
         &self,
         case: &GuaranteeCase,
         cell: &GuaranteeDecl,
@@ -326,7 +326,7 @@ impl Strategy {
 
     /// Returns the smallest spec with this strategy's first counterexample applied, if it has one.
     pub fn classic(&self, small: &Spec) -> Spec {
-        let broken = self.about.promises.iter().find(|cell| cell.value == GuaranteeValue::Breaks);
+        let broken = self.about.guarantees.iter().find(|cell| cell.value == GuaranteeValue::Breaks);
         let mut spec = with(small, &broken.map_or_else(Vec::new, GuaranteeDecl::shown));
         spec.strategy = self.about.name.into();
         // The first engine on which it breaks.

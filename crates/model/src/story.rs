@@ -58,7 +58,7 @@ pub const SUGGESTIONS_MAX: usize = 3;
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Story {
     /// The guarantee for each invariant, with its outcome.
-    pub promise: Vec<GuaranteeCheck>,
+    #[serde(rename = "promise")] pub guarantee: Vec<GuaranteeCheck>,
     /// The sentences on what happened and why.
     pub why: Vec<Sentence>,
     /// The suggestions for what to try next.
@@ -79,7 +79,7 @@ impl Story {
             pledge.outcome == GuaranteeOutcome::HeldThisTime
                 && invariant_held::HARMED_BY_WAITS.contains(&pledge.invariant.as_str())
         };
-        let do_waits_count = all.clone().count() == 1 && !self.promise.iter().any(is_lucky);
+        let do_waits_count = all.clone().count() == 1 && !self.guarantee.iter().any(is_lucky);
         all.filter(move |saved| saved.of != Counted::Waits || do_waits_count)
     }
 }
@@ -130,7 +130,7 @@ pub enum GuaranteeOutcome {
     /// The journal does not say enough.
     Undecided,
     /// There is no guarantee for this engine with these settings.
-    NothingPromised,
+    #[serde(rename = "nothing-promised")] NothingGuaranteed,
 }
 
 /// A sentence about what happened.

@@ -80,7 +80,7 @@ async fn prove_all(
             let name = format!("{}/{}/{}", card.name, cell.invariant, cell.engine);
             engine.is_some_and(|engine| engine.available) && is_selected_by(&name, &arguments.cells)
         };
-        for cell in card.promises.iter().filter(is_available) {
+        for cell in card.guarantees.iter().filter(is_available) {
             match (&cell.witness, &cell.trial) {
                 (Some(witness), _) if cell.value == GuaranteeValue::Breaks => {
                     proved.extend(judge_on_each_broker(headless, catalog, card, &[cell], witness, 1).await?);
@@ -267,7 +267,7 @@ fn merged(catalog: &Catalog, new: Vec<Proof>, old: Vec<Proof>) -> Vec<Proof> {
     let all = [new, old].concat();
     let proof_of =
         |strategy: &str, cell: &Guarantee| all.iter().find(|proof| proof.is_about(strategy, cell)).cloned();
-    let cells = catalog.strategies.iter().flat_map(|card| card.promises.iter().map(move |cell| (card, cell)));
+    let cells = catalog.strategies.iter().flat_map(|card| card.guarantees.iter().map(move |cell| (card, cell)));
     cells.filter_map(|(card, cell)| proof_of(&card.name, cell)).collect()
 }
 

@@ -112,7 +112,7 @@ fn explanation(story: &Story, verdict: &Verdict) -> String {
         matches!(guarantee.outcome, GuaranteeOutcome::OutsideItsPremises | GuaranteeOutcome::Contradicted)
             || verdict.holds() && guarantee.is_known_to_break()
     };
-    if let Some(guarantee) = story.promise.iter().find(is_notable) {
+    if let Some(guarantee) = story.guarantee.iter().find(is_notable) {
         text += &format!("  - {}: {}\n", guarantee.title, guarantee.summary());
     }
     if let Some(step) = story.next.first() {
@@ -127,7 +127,7 @@ fn explanation(story: &Story, verdict: &Verdict) -> String {
 /// Formats the explanation, every guarantee and every run to try.
 fn details(story: &Story) -> String {
     let mut text = what_happened(story) + "\nGuarantees\n";
-    for guarantee in &story.promise {
+    for guarantee in &story.guarantee {
         text += &format!("  {}: {}\n", guarantee.title, guarantee.text);
     }
     text += "\nTry next, in `interleave serve`\n";

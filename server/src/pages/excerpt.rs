@@ -56,8 +56,8 @@ pub(super) fn add_challenge_lessons(excerpt: &mut Catalog, all: &Catalog, challe
 /// Gives an excerpt the failures on PostgreSQL that SQLite hides, without their counterexamples.
 pub(super) fn add_hidden_failures(excerpt: &mut Catalog, all: &Catalog) {
     for (short, card) in excerpt.strategies.iter_mut().zip(&all.strategies) {
-        let hidden = card.promises.iter().filter(|guarantee| card.is_hidden_by_sqlite(guarantee));
-        short.promises.extend(hidden.map(|failure| Guarantee { witness: None, ..failure.clone() }));
+        let hidden = card.guarantees.iter().filter(|guarantee| card.is_hidden_by_sqlite(guarantee));
+        short.guarantees.extend(hidden.map(|failure| Guarantee { witness: None, ..failure.clone() }));
     }
 }
 
@@ -69,7 +69,7 @@ pub(super) fn available_classic(catalog: &Catalog, card: &ScenarioCard) -> Optio
     if is_available(&card.classic.engine.store) {
         return None;
     }
-    let cells = catalog.strategies_of(&card.name).flat_map(|strategy| &strategy.promises);
+    let cells = catalog.strategies_of(&card.name).flat_map(|strategy| &strategy.guarantees);
     let cells = cells.filter(|cell| cell.scenario == card.name && is_available(&cell.engine));
     let broken = cells.filter_map(|cell| cell.witness.as_ref());
     let witness = broken.min_by_key(|spec| spec.workload != card.classic.workload)?;
@@ -79,10 +79,10 @@ pub(super) fn available_classic(catalog: &Catalog, card: &ScenarioCard) -> Optio
 fn trimmed(mut card: StrategyCard, is_shown: bool) -> StrategyCard {
     if is_shown {
         // Only tests use trials.
-        card.promises.iter_mut().for_each(|promise| promise.trial = None);
+        card.guarantees.iter_mut().for_each(|guarantee| guarantee.trial = None);
     } else {
-        card.promises.retain(|promise| promise.value == GuaranteeValue::NotOnThisEngine);
-        card.promises.shrink_to_fit();
+        card.guarantees.retain(|guarantee| guarantee.value == GuaranteeValue::NotOnThisEngine);
+        card.guarantees.shrink_to_fit();
         card.source = String::new();
     }
     card

@@ -74,7 +74,7 @@ async fn record(lab: Lab, idea: &'static Idea, question: &'static Question) -> R
 /// Draws a run, if it supports the label and shows the question's answer and facts.
 fn confirmed(label: Label, question: &Question, entries: &[Entry], catalog: &Catalog) -> Option<Recording> {
     let Event::Verdict(verdict) = &entries.last()?.event else { return None };
-    let outcomes = Vec::from_iter(explain(entries, catalog)?.promise.iter().map(|check| check.outcome));
+    let outcomes = Vec::from_iter(explain(entries, catalog)?.guarantee.iter().map(|check| check.outcome));
     let has_facts = question.shows.iter().all(|fact| fact.is_shown(entries, verdict));
     let recording = Recording::of_asked(question, entries, catalog)?;
     (is_supported(label, &outcomes) && has_facts && recording.right == Some(question.right()))
@@ -91,7 +91,7 @@ fn is_supported(label: Label, outcomes: &[GuaranteeOutcome]) -> bool {
 
 /// The clauses of the assumptions under which a spec's strategy keeps its invariants, each once.
 fn assumptions(spec: &Spec, catalog: &Catalog) -> Vec<String> {
-    let all = catalog.strategy(&spec.scenario, &spec.strategy).into_iter().flat_map(|card| &card.promises);
+    let all = catalog.strategy(&spec.scenario, &spec.strategy).into_iter().flat_map(|card| &card.guarantees);
     let kept = all
         .filter(|guarantee| guarantee.scenario == spec.scenario && guarantee.is_about(spec))
         .filter(|guarantee| matches!(guarantee.value, GuaranteeValue::Holds | GuaranteeValue::Refused));
@@ -107,7 +107,7 @@ fn assumptions(spec: &Spec, catalog: &Catalog) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use model::shop::scenes::SceneSpec;
-    use model::story::GuaranteeOutcome::{Broke, Held, HeldThisTime, NothingPromised, Undecided};
+    use model::story::GuaranteeOutcome::{Broke, Held, HeldThisTime, NothingGuaranteed, Undecided};
 
     use super::*;
 
@@ -129,7 +129,7 @@ mod tests {
 
     #[test]
     fn a_lucky_or_undecided_run_supports_no_label() {
-        for doubtful in [HeldThisTime, NothingPromised, Undecided] {
+        for doubtful in [HeldThisTime, NothingGuaranteed, Undecided] {
             assert!(!is_supported(Label::Works, &[Held, doubtful]));
             assert!(!is_supported(Label::StillBroken, &[Held, doubtful]));
         }

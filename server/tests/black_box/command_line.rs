@@ -415,12 +415,12 @@ fn prove_merges_results_into_its_file() {
     let prove = |cells: &[&str], seeds: &str, words: &str| {
         check(&[&["prove"], cells, &["--seeds", seeds, "--out", show(&out)]].concat(), 0, &[words]);
         let text = std::fs::read_to_string(&out).unwrap();
-        let promises: serde_json::Value = serde_json::from_str(&text).unwrap();
+        let guarantees: serde_json::Value = serde_json::from_str(&text).unwrap();
         let cell = |cell: &serde_json::Value| {
             assert!(cell["engine_version"].as_str().unwrap().starts_with("SQLite") && cell["proved"] == true);
             (cell["strategy"].as_str().unwrap().to_owned(), cell["seeds"].as_u64().unwrap())
         };
-        let mut proved: Vec<(String, u64)> = promises["cells"].as_array().unwrap().iter().map(cell).collect();
+        let mut proved: Vec<(String, u64)> = guarantees["cells"].as_array().unwrap().iter().map(cell).collect();
         proved.sort();
         proved
     };

@@ -34,7 +34,7 @@ async fn html_export_is_complete_and_scriptless() {
     let story: model::story::Story = server.get(&format!("/api/v1/runs/{id}/story")).await.json();
     // The citations in a sentence become links, so only the text between them is compared.
     let causes = story.why.iter().flat_map(|sentence| sentence.text.split(['[', ']']));
-    let titles = story.promise.iter().map(|pledge| pledge.title.as_str());
+    let titles = story.guarantee.iter().map(|pledge| pledge.title.as_str());
     for words in causes.chain(titles).chain(["<svg", "update stock set quantity"]) {
         assert!(answer.body.contains(words), "{words}");
     }

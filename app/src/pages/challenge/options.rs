@@ -120,7 +120,7 @@ fn with_strategy(given: &Spec, card: &StrategyCard, catalog: &Catalog) -> Option
 
 /// The settings on which the strategy's guarantees depend.
 fn stages(spec: &Spec, catalog: &Catalog) -> Vec<Setting> {
-    let guarantees = catalog.strategy(&spec.scenario, &spec.strategy).map_or(&[][..], |card| &card.promises);
+    let guarantees = catalog.strategy(&spec.scenario, &spec.strategy).map_or(&[][..], |card| &card.guarantees);
     let settings = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.settings);
     let is_stage =
         |setting: &&Setting| guarantees.iter().any(|guarantee| guarantee.settings.contains_key(&setting.name));

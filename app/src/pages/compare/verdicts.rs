@@ -95,7 +95,7 @@ fn caveat(board: Comparison, replay: Replay) -> String {
 fn relies_on_sqlite(spec: &Spec, catalog: &Catalog) -> bool {
     let Some(card) = catalog.strategy(&spec.scenario, &spec.strategy) else { return false };
     spec.engine.store == "sqlite"
-        && card.promises.iter().any(|guarantee| {
+        && card.guarantees.iter().any(|guarantee| {
             guarantee.value == GuaranteeValue::Breaks
                 && guarantee.scenario == spec.scenario
                 && guarantee.settings.iter().all(|(name, value)| spec.setting(name) == *value)

@@ -347,7 +347,7 @@ impl Workbench {
         let schedule = self.recorded_schedule(&spec);
         let others = self.form.shelf.with_value(|catalog| {
             let here = |card: &&StrategyCard| {
-                let cells = card.promises.iter().filter(|cell| cell.engine == spec.engine.store);
+                let cells = card.guarantees.iter().filter(|cell| cell.engine == spec.engine.store);
                 card.name != spec.strategy
                     && cells.clone().all(|cell| cell.value != GuaranteeValue::NotOnThisEngine)
             };

@@ -70,7 +70,7 @@ fn GlanceTable(table: Table, shelf: CatalogHandle, is_open: bool) -> impl IntoVi
     let rows = table.rows.into_iter().map(|(name, title)| {
         let cells = columns.iter().map(|column| {
             let label = format!("{}, {}", column.engine.title, column.strategy.title);
-            view! { <td data-label=label>{cell(column, &name).map(|promise| view! { <Cell promise shelf starting /> })}</td> }
+            view! { <td data-label=label>{cell(column, &name).map(|guarantee| view! { <Cell guarantee shelf starting /> })}</td> }
         });
         let cells = cells.each();
         view! {
@@ -105,22 +105,22 @@ fn GlanceTable(table: Table, shelf: CatalogHandle, is_open: bool) -> impl IntoVi
 }
 
 #[component]
-fn Cell(promise: Guarantee, shelf: CatalogHandle, starting: RunStarter) -> impl IntoView {
-    let (icon, class) = match promise.value {
+fn Cell(guarantee: Guarantee, shelf: CatalogHandle, starting: RunStarter) -> impl IntoView {
+    let (icon, class) = match guarantee.value {
         GuaranteeValue::Breaks => (Icon::Cross, "glance-cell is-bad"),
         _ => (Icon::Tick, "glance-cell is-good"),
     };
     let testid = format!(
         "glance-{}-{}-{}",
-        promise.invariant,
-        promise.witness.as_ref().map_or("", |spec| &spec.strategy),
-        promise.engine
+        guarantee.invariant,
+        guarantee.witness.as_ref().map_or("", |spec| &spec.strategy),
+        guarantee.engine
     );
-    promise.witness.map(|spec| {
+    guarantee.witness.map(|spec| {
         view! {
             <Play spec shelf starting class testid>
                 <Sign icon=icon />
-                {promise.premises}
+                {guarantee.premises}
             </Play>
         }
     })
@@ -138,15 +138,15 @@ fn anomaly(title: &str) -> String {
 }
 
 fn cell(column: &Column, invariant: &str) -> Option<Guarantee> {
-    let here = |promise: &&Guarantee| promise.invariant == invariant && promise.engine == column.engine.name;
-    column.strategy.promises.iter().find(here).cloned()
+    let here = |guarantee: &&Guarantee| guarantee.invariant == invariant && guarantee.engine == column.engine.name;
+    column.strategy.guarantees.iter().find(here).cloned()
 }
 
 fn table(scenario: &str, catalog: &Catalog) -> Option<Table> {
     let strategies: Vec<&StrategyCard> = catalog.strategies_of(scenario).collect();
-    let is_missing = |promise: &Guarantee| promise.value == GuaranteeValue::NotOnThisEngine;
-    let can_be_played = |promise: &Guarantee| promise.witness.is_some() || is_missing(promise);
-    if strategies.is_empty() || !strategies.iter().flat_map(|card| &card.promises).all(can_be_played) {
+    let is_missing = |guarantee: &Guarantee| guarantee.value == GuaranteeValue::NotOnThisEngine;
+    let can_be_played = |guarantee: &Guarantee| guarantee.witness.is_some() || is_missing(guarantee);
+    if strategies.is_empty() || !strategies.iter().flat_map(|card| &card.guarantees).all(can_be_played) {
         return None;
     }
     let card = catalog.scenarios.iter().find(|card| card.name == scenario)?;
@@ -164,9 +164,9 @@ fn table(scenario: &str, catalog: &Catalog) -> Option<Table> {
         for strategy in &strategies {
             let column = Column { engine: engine.clone(), strategy: (*strategy).clone() };
             let missing =
-                strategy.promises.iter().find(|promise| promise.engine == engine.name && is_missing(promise));
+                strategy.guarantees.iter().find(|guarantee| guarantee.engine == engine.name && is_missing(guarantee));
             match missing {
-                Some(promise) => table.missing.push((column, promise.premises.clone())),
+                Some(guarantee) => table.missing.push((column, guarantee.premises.clone())),
                 None => table.columns.push(column),
             }
         }

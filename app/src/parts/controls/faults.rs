@@ -188,8 +188,8 @@ fn places(form: Form, replay: Replay, kind: &str) -> Vec<String> {
             });
             faults.extend(ran.faults.iter().cloned());
         }
-        let promises = catalog.strategy(&scenario, &strategy).map_or(&[][..], |card| &card.promises);
-        let examples = promises.iter().filter_map(|promise| promise.witness.as_ref());
+        let guarantees = catalog.strategy(&scenario, &strategy).map_or(&[][..], |card| &card.guarantees);
+        let examples = guarantees.iter().filter_map(|guarantee| guarantee.witness.as_ref());
         faults.extend(
             examples.filter(|spec| spec.scenario == scenario).flat_map(|spec| spec.faults.clone()),
         );

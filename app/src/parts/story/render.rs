@@ -51,9 +51,9 @@ pub fn html(story: &Story) -> String {
 
 /// Says why a run that held does not show that its strategy is safe; empty if nothing is in doubt.
 fn doubt(story: &Story) -> &'static str {
-    if story.promise.iter().any(GuaranteeCheck::is_known_to_break) {
+    if story.guarantee.iter().any(GuaranteeCheck::is_known_to_break) {
         words::compare::ONLY_THIS_RUN
-    } else if story.promise.iter().any(|check| check.outcome != GuaranteeOutcome::Held) {
+    } else if story.guarantee.iter().any(|check| check.outcome != GuaranteeOutcome::Held) {
         words::compare::NO_GUARANTEE
     } else if headline(&story.why).is_some_and(|sentence| sentence.kind == SentenceKind::Untested) {
         words::story::UNTESTED
@@ -71,7 +71,7 @@ fn saves(story: &Story) -> String {
 /// a tick alone would look like a guarantee.
 fn luck(story: &Story) -> String {
     let lucky: Vec<&GuaranteeCheck> =
-        story.promise.iter().filter(|pledge| pledge.is_known_to_break()).collect();
+        story.guarantee.iter().filter(|pledge| pledge.is_known_to_break()).collect();
     // Directly below a violation, this would otherwise read as its cause.
     let beside = if story.why.iter().any(|sentence| sentence.kind == SentenceKind::Cause) {
         words::story::NOT_BROKEN
@@ -99,7 +99,7 @@ fn given_up(why: &[Sentence]) -> Option<String> {
 fn all_the_same(story: &Story) -> Option<String> {
     headline(&story.why)
         .filter(|sentence| matches!(sentence.kind, SentenceKind::Protection | SentenceKind::Trouble))?;
-    let mut lucky = story.promise.iter().filter(|pledge| pledge.is_known_to_break());
+    let mut lucky = story.guarantee.iter().filter(|pledge| pledge.is_known_to_break());
     let said = words::story::all_the_same(&lucky.next()?.title, lucky.count());
     Some(view! { <span class="all-the-same">{said}</span> }.to_html())
 }
@@ -141,7 +141,7 @@ pub fn headline(why: &[Sentence]) -> Option<&Sentence> {
 
 fn full_text(story: &Story) -> AnyView {
     let mut pledges: Vec<(String, &GuaranteeCheck)> = Vec::new();
-    for pledge in &story.promise {
+    for pledge in &story.guarantee {
         // Guarantees with the same text are listed once.
         match pledges.last_mut().filter(|(_, last)| last.text == pledge.text) {
             Some((titles, _)) => *titles += &format!(" \u{b7} {}", pledge.title),
@@ -159,7 +159,7 @@ fn full_text(story: &Story) -> AnyView {
                 <ol class="happened">{why}</ol>
             </div>
             <div>
-                <h3>{words::PROMISED}</h3>
+                <h3>{words::GUARANTEED}</h3>
                 <ul class="pledges">{pledges}</ul>
             </div>
         </div>
@@ -176,7 +176,7 @@ fn guarantee_item(titles: String, pledge: &GuaranteeCheck) -> AnyView {
         GuaranteeOutcome::Broke => (Icon::Cross, ""),
         GuaranteeOutcome::OutsideItsPremises | GuaranteeOutcome::Contradicted => (Icon::Cross, "is-bad"),
         GuaranteeOutcome::Undecided => (Icon::Question, ""),
-        GuaranteeOutcome::NothingPromised => (Icon::Dash, ""),
+        GuaranteeOutcome::NothingGuaranteed => (Icon::Dash, ""),
     };
     view! {
         <li class=class>
@@ -282,7 +282,7 @@ mod tests {
             sentence(SentenceKind::Protection, "It held.", Vec::new()),
             sentence(SentenceKind::Trouble, "One gave up.", gave_up),
         ];
-        let html = html(&Story { promise: Vec::new(), why, next: Vec::new() });
+        let html = html(&Story { guarantee: Vec::new(), why, next: Vec::new() });
         assert!(
             html.split(super::super::BREAK).next().is_some_and(|line| line.contains("But 83 operations")),
             "{html}"
@@ -302,7 +302,7 @@ mod tests {
             outcome: GuaranteeOutcome::HeldThisTime,
             text: "Known to break.".into(),
         };
-        let html = html(&Story { promise: vec![lucky], why, next: Vec::new() });
+        let html = html(&Story { guarantee: vec![lucky], why, next: Vec::new() });
         let line = html.split(super::super::BREAK).next();
         assert!(line.is_some_and(|line| line.contains("can still break \u{201c}No phantom event")), "{html}");
     }
@@ -320,7 +320,7 @@ mod tests {
             about: Vec::new(),
             counts: Vec::new(),
         };
-        let html = html(&Story { promise: Vec::new(), why: vec![sentence], next: Vec::new() });
+        let html = html(&Story { guarantee: Vec::new(), why: vec![sentence], next: Vec::new() });
         assert!(html.contains(&format!("{SEQ}=\"11\"")) && html.contains("&lt;b&gt;buyer-1"), "{html}");
     }
 }

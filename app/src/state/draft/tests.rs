@@ -32,7 +32,7 @@ fn catalog() -> Catalog {
         leases: false,
         messages: false,
         unused: Vec::new(),
-        promises: Vec::new(),
+        guarantees: Vec::new(),
         source: String::new(),
         source_path: String::new(),
     };

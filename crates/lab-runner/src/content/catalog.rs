@@ -145,15 +145,15 @@ pub fn catalog(missing: Missing) -> Catalog {
 /// Marks a CDC strategy's guarantees as unavailable, on a server without logical decoding.
 fn without_log(mut card: StrategyCard, why: &str) -> StrategyCard {
     let mut seen: Vec<String> = Vec::new();
-    for promise in card.promises.iter_mut().filter(|promise| promise.value != GuaranteeValue::NotOnThisEngine)
+    for guarantee in card.guarantees.iter_mut().filter(|guarantee| guarantee.value != GuaranteeValue::NotOnThisEngine)
     {
-        promise.value = GuaranteeValue::NotOnThisEngine;
-        why.clone_into(&mut promise.premises);
-        (promise.witness, promise.trial) = (None, None);
+        guarantee.value = GuaranteeValue::NotOnThisEngine;
+        why.clone_into(&mut guarantee.premises);
+        (guarantee.witness, guarantee.trial) = (None, None);
     }
     // Guarantees that differed only in value or assumptions are now duplicates.
-    card.promises.retain(|promise| {
-        let cell = format!("{} {} {:?}", promise.engine, promise.invariant, promise.settings);
+    card.guarantees.retain(|guarantee| {
+        let cell = format!("{} {} {:?}", guarantee.engine, guarantee.invariant, guarantee.settings);
         let is_new = !seen.contains(&cell);
         seen.push(cell);
         is_new

@@ -75,7 +75,7 @@ impl Plan {
     fn cell<'a>(&self, strategies: &'a [StrategyCard]) -> Option<&'a Guarantee> {
         let card =
             strategies.iter().find(|card| card.name == self.strategy && card.plays_in(self.scenario))?;
-        card.promises.iter().find(|cell| {
+        card.guarantees.iter().find(|cell| {
             cell.value == GuaranteeValue::Breaks
                 && (cell.engine.as_str(), cell.scenario.as_str()) == (STORE, self.scenario)
                 && (cell.invariant.as_str(), cell.premises.as_str()) == (self.invariant, self.premises)

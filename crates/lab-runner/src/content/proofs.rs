@@ -15,7 +15,7 @@ pub fn on_file(scenarios: &[ScenarioCard]) -> Proofs {
 pub(crate) fn attach(strategies: &mut [StrategyCard], scenarios: &[ScenarioCard]) {
     let proofs = on_file(scenarios);
     for card in strategies {
-        for cell in &mut card.promises {
+        for cell in &mut card.guarantees {
             let proof = proofs.cells.iter().find(|proof| proof.is_about(&card.name, cell));
             cell.proof = match (proof, cell.value) {
                 (Some(proof), _) => proof.words(),

@@ -19,7 +19,7 @@ pub(super) fn check_strategy_supported(spec: &Spec, catalog: &Catalog) -> Result
     }
     let is_unsupported =
         |cell: &&Guarantee| cell.is_about(spec) && cell.value == GuaranteeValue::NotOnThisEngine;
-    let Some(cell) = card.and_then(|card| card.promises.iter().find(is_unsupported)) else { return Ok(()) };
+    let Some(cell) = card.and_then(|card| card.guarantees.iter().find(is_unsupported)) else { return Ok(()) };
     let (strategy, premises) = (&spec.strategy, &cell.premises);
     Err(match catalog.way_out(spec) {
         Some((setting, value)) => {

@@ -55,7 +55,7 @@ pub struct About {
     /// The faults under which its guarantees are tested, in the format of [`GuaranteeDecl::witness`].
     pub trial: &'static [&'static str],
     /// Its guarantees on each engine.
-    pub promises: &'static [GuaranteeDecl],
+    pub guarantees: &'static [GuaranteeDecl],
 }
 
 impl About {
@@ -86,7 +86,7 @@ impl About {
         numbers_messages: false,
         ignores: &[],
         trial: &[],
-        promises: &[],
+        guarantees: &[],
     };
 }
 

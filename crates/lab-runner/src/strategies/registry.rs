@@ -108,7 +108,7 @@ macro_rules! cases {
             GuaranteeCase {
                 settings: LEDGER_ROW,
                 trial: $module::ABOUT.trial,
-                promises: $module::ABOUT.promises,
+                guarantees: $module::ABOUT.guarantees,
             },
             $module::AT_PROVIDER,
         ]

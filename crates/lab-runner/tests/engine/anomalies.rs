@@ -36,7 +36,7 @@ async fn every_cell_matches_a_real_run() {
     let mut wrong = Vec::new();
     let mut played = 0;
     for card in lab.catalog().strategies_of("anomalies") {
-        for cell in card.promises.iter().filter(|cell| cell.value != GuaranteeValue::NotOnThisEngine) {
+        for cell in card.guarantees.iter().filter(|cell| cell.value != GuaranteeValue::NotOnThisEngine) {
             let witness = cell.witness.clone().expect("every cell can be played");
             let entries = run(&lab, Spec { pace: Pace::Instant, ..witness }).await;
             let found = outcome(&entries, &cell.invariant);
@@ -62,7 +62,7 @@ async fn postgres_table_agrees_with_hermitage() {
         let card = catalog.strategy("anomalies", level).expect("it is there");
         let of = |invariant: &String| {
             let here = |cell: &&Guarantee| cell.engine == "postgres" && cell.invariant == *invariant;
-            card.promises.iter().find(here).map(|cell| cell.value != GuaranteeValue::Breaks)
+            card.guarantees.iter().find(here).map(|cell| cell.value != GuaranteeValue::Breaks)
         };
         let ours: Vec<bool> = invariants.iter().filter_map(of).collect();
         assert_eq!(ours, prevented, "{level}");
@@ -102,7 +102,7 @@ async fn postgres_has_no_read_uncommitted() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     let weak = catalog.strategy("anomalies", "read-uncommitted").expect("it is there");
-    for cell in weak.promises.iter().filter(|cell| cell.engine == "postgres") {
+    for cell in weak.guarantees.iter().filter(|cell| cell.engine == "postgres") {
         let spec = Spec { pace: Pace::Instant, ..cell.witness.clone().expect("it can be played") };
         let other = Spec { strategy: "read-committed".into(), ..spec.clone() };
         let canonical = |entries: &[Entry]| -> Vec<String> {

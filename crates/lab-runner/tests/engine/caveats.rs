@@ -182,7 +182,7 @@ async fn source_shows_whether_a_strategy_commits() {
     let (lab, _folder) = open_lab().await;
     for card in lab.catalog().strategies_of("payments") {
         let trial =
-            card.promises.iter().filter(|cell| cell.engine == "sqlite").find_map(|cell| cell.trial.clone());
+            card.guarantees.iter().filter(|cell| cell.engine == "sqlite").find_map(|cell| cell.trial.clone());
         let Some(trial) = trial else { continue };
         let entries = run(&lab, trial).await;
         let commits = entries.iter().any(|entry| matches!(entry.event, Event::Committed));

@@ -79,7 +79,7 @@ async fn fix_challenges_have_a_sound_solution() {
             let spec = Spec { strategy: card.name.clone(), ..challenge.spec.clone() };
             let is_missing =
                 |cell: &Guarantee| cell.value == GuaranteeValue::NotOnThisEngine && cell.is_about(&spec);
-            if card.promises.iter().any(is_missing) {
+            if card.guarantees.iter().any(is_missing) {
                 continue;
             }
             if outcome(&lab, challenge, spec.clone()).await != ChallengeResult::Solved {
@@ -130,7 +130,7 @@ async fn strategy_that_held_by_chance_is_lucky() {
     let Some(ChallengeResult::Lucky(assumptions)) = outcome else { panic!("{outcome:?}") };
     let card = catalog.strategy("stock", &challenge.spec.strategy).expect("it is there");
     let explains = |cell: &Guarantee| cell.value == GuaranteeValue::Breaks && cell.premises == assumptions;
-    assert!(card.promises.iter().any(explains), "{assumptions}");
+    assert!(card.guarantees.iter().any(explains), "{assumptions}");
 }
 
 #[tokio::test]

@@ -173,7 +173,7 @@ async fn undrawn_fault_is_not_a_lucky_interleaving() {
         "lab": "messages", "strategy": "partitioned", "schedule": { "kind": "seeded" }, "workload": { "wrong_key": 1 },
     })).await;
     assert!(
-        story.promise.iter().any(|pledge| pledge.outcome == model::story::GuaranteeOutcome::HeldThisTime),
+        story.guarantee.iter().any(|pledge| pledge.outcome == model::story::GuaranteeOutcome::HeldThisTime),
         "{story:?}"
     );
     insta::assert_snapshot!(stories);

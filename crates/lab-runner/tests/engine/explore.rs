@@ -62,7 +62,7 @@ async fn check_all_interleavings(lab: &Lab, card: &StrategyCard, store: &str, sp
             && cell.value == GuaranteeValue::Holds
             && cell.is_about(spec)
     };
-    for cell in card.promises.iter().filter(holds) {
+    for cell in card.guarantees.iter().filter(holds) {
         let worst = explored.orders.iter().find(|order| !order.keeps(&cell.invariant));
         assert!(worst.is_none(), "{place}, {}: {worst:?}", cell.invariant);
     }

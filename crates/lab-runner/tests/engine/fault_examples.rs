@@ -16,7 +16,7 @@ async fn example_steps_occur_in_their_scenario() {
         let kinds: BTreeSet<&String> = scenario.faults.iter().collect();
         assert_eq!(scenario.strikes.keys().collect::<BTreeSet<_>>(), kinds, "{}", scenario.name);
         let mut never_taken: BTreeSet<String> = scenario.strikes.values().cloned().collect();
-        let cells = catalog.strategies_of(&scenario.name).flat_map(|card| &card.promises);
+        let cells = catalog.strategies_of(&scenario.name).flat_map(|card| &card.guarantees);
         let on_sqlite = cells.filter(|cell| cell.engine == "sqlite" && cell.scenario == scenario.name);
         let played = on_sqlite.filter_map(|cell| cell.witness.clone().or_else(|| cell.trial.clone()));
         for spec in played {

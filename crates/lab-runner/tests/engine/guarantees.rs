@@ -22,7 +22,7 @@ fn instantly(spec: &Spec) -> Spec {
 
 fn cells(strategies: &[StrategyCard], engine: &str) -> Vec<(StrategyCard, Guarantee)> {
     let of = |card: &StrategyCard| {
-        card.promises.iter().map(|cell| (card.clone(), cell.clone())).collect::<Vec<_>>()
+        card.guarantees.iter().map(|cell| (card.clone(), cell.clone())).collect::<Vec<_>>()
     };
     strategies.iter().flat_map(of).filter(|(_, cell)| cell.engine == engine).collect()
 }
@@ -41,7 +41,7 @@ fn cells_by_spec<'a>(
     spec_of: impl Fn(&'a Guarantee) -> Option<&'a Spec>,
 ) -> Vec<(&'a Spec, Vec<&'a Guarantee>)> {
     let mut groups: Vec<(&Spec, Vec<&Guarantee>)> = Vec::new();
-    let cells = catalog.strategies.iter().flat_map(|card| &card.promises);
+    let cells = catalog.strategies.iter().flat_map(|card| &card.guarantees);
     for cell in cells.filter(|cell| cell.engine == engine) {
         let Some(spec) = spec_of(cell) else { continue };
         match groups.iter_mut().find(|(other, _)| *other == spec) {
@@ -69,7 +69,7 @@ async fn check_counterexamples(engine: &str) {
             let judgement = verdict(entries).on(invariant).expect("it is judged");
             assert_eq!(judgement.ruling, Ruling::Broken, "{place}: {invariant}");
             assert!((3..=6).contains(&judgement.evidence.len()), "{place}: {judgement:?}");
-            let pledge = story.promise.iter().find(|pledge| pledge.invariant == *invariant);
+            let pledge = story.guarantee.iter().find(|pledge| pledge.invariant == *invariant);
             assert_eq!(
                 pledge.map(|pledge| pledge.outcome),
                 Some(GuaranteeOutcome::Broke),
@@ -154,7 +154,7 @@ async fn guarantees_cover_all_invariants_and_stores() {
                 STORES.iter().flat_map(|store| scenario.invariants.iter().map(move |i| (store, i)))
             {
                 let made =
-                    card.promises.iter().filter(|cell| cell.engine == *store && cell.invariant == *invariant);
+                    card.guarantees.iter().filter(|cell| cell.engine == *store && cell.invariant == *invariant);
                 // Where guarantees depend on settings, exactly one set applies to each combination of values.
                 let differ = |setting: &&Setting| made.clone().any(|cell| cell.settings.contains_key(&setting.name));
                 for combination in combinations(scenario.settings.iter().filter(differ)) {
@@ -245,7 +245,7 @@ async fn unprotected_writer_breaks_stock_strategies() {
     let catalog = lab.catalog();
     for engine in STORES {
         let here = |card: &&StrategyCard| {
-            !card.promises.iter().any(|c| c.engine == engine && c.value == GuaranteeValue::NotOnThisEngine)
+            !card.guarantees.iter().any(|c| c.engine == engine && c.value == GuaranteeValue::NotOnThisEngine)
         };
         for card in catalog.strategies_of("stock").filter(here) {
             let mut broken = false;
@@ -284,7 +284,7 @@ async fn unprotected_consumer_breaks_strategies() {
     for (scenario, strategy, invariant) in NEEDS_ALL_CONSUMERS {
         let card = catalog.strategy(scenario, strategy).expect("it is in the catalog");
         for store in STORES {
-            let holds = card.promises.iter().find(|cell| {
+            let holds = card.guarantees.iter().find(|cell| {
                 cell.engine == store && cell.invariant == invariant && cell.value == GuaranteeValue::Holds
             });
             let trial = holds.and_then(|cell| cell.trial.clone()).expect("it promises to hold");
@@ -320,7 +320,7 @@ async fn assumptions_rule_out_a_wrong_view() {
     let catalog = lab.catalog();
     'cases: for (strategy, faults, words) in RULED_OUT {
         let card = catalog.strategy("order-status", strategy).expect("it is in the catalog");
-        let cell = card.promises.iter().find(|cell| cell.invariant == INVARIANT && is_protected(cell));
+        let cell = card.guarantees.iter().find(|cell| cell.invariant == INVARIANT && is_protected(cell));
         assert!(cell.is_some_and(|cell| cell.premises.contains(words)), "{strategy}: {words}");
         for seed in 0..SEARCHED_SEEDS {
             let address = format!("/labs/messages?strategy={strategy}&orders=3&steps=4&{faults}&seed={seed}");

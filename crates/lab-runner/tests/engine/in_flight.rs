@@ -263,7 +263,7 @@ async fn random_message_moves_replay() {
         for store in STORES {
             let is_here =
                 |cell: &&model::spec::catalog::Guarantee| cell.engine == store && cell.trial.is_some();
-            let Some(trial) = card.promises.iter().find(is_here).and_then(|cell| cell.trial.clone()) else {
+            let Some(trial) = card.guarantees.iter().find(is_here).and_then(|cell| cell.trial.clone()) else {
                 continue;
             };
             let spec = Spec { schedule: Schedule::ByHand { choices: Vec::new() }, ..trial };

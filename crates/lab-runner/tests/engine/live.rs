@@ -52,7 +52,7 @@ async fn guarantees_hold_live_and_the_run_ends() {
     for card in sample(&lab.catalog().strategies, 7) {
         for store in STORES {
             let kept: Vec<_> = card
-                .promises
+                .guarantees
                 .iter()
                 .filter(|cell| cell.engine == store && cell.scenario != "stock" && cell.trial.is_some())
                 .collect();

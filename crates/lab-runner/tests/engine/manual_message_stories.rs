@@ -48,7 +48,7 @@ async fn held_message_is_released_if_another_loops() {
 
 /// Whether an invariant broke outside its guarantee's assumptions or as expected, and none broke within them.
 fn is_explained(story: &Story) -> bool {
-    let has = |outcome| story.promise.iter().any(|pledge| pledge.outcome == outcome);
+    let has = |outcome| story.guarantee.iter().any(|pledge| pledge.outcome == outcome);
     (has(GuaranteeOutcome::OutsideItsPremises) || has(GuaranteeOutcome::Broke))
         && !has(GuaranteeOutcome::Contradicted)
 }

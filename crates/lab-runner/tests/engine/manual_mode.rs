@@ -382,7 +382,7 @@ async fn random_manual_moves_replay() {
             // The trials of a strategy differ little: one on each engine is enough.
             let is_here =
                 |cell: &&model::spec::catalog::Guarantee| cell.engine == store && cell.trial.is_some();
-            let Some(cell) = card.promises.iter().find(is_here) else { continue };
+            let Some(cell) = card.guarantees.iter().find(is_here) else { continue };
             let Some(trial) = cell.trial.clone() else { continue };
             let spec = Spec { schedule: Schedule::ByHand { choices: Vec::new() }, ..trial };
             let mut played = ManualRun::start(&lab, spec.clone()).await;

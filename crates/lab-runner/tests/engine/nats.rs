@@ -44,7 +44,7 @@ async fn counterexamples_break_through_nats() {
         let cells = catalog
             .strategies_of(&scenario.name)
             .filter(|card| card.runs_on_broker("nats"))
-            .flat_map(|card| &card.promises);
+            .flat_map(|card| &card.guarantees);
         let breaking = cells.filter(|cell| cell.engine == "sqlite" && cell.value == GuaranteeValue::Breaks);
         // Both tiers play every counterexample through the embedded broker (`guarantees`).
         let specs = sample(breaking, 5).map(|cell| {
@@ -70,7 +70,7 @@ async fn nats_journal_matches_the_embedded_one() {
             sample(catalog.strategies_of(&scenario.name).filter(|card| card.runs_on_broker("nats")), 4)
         {
             let on_sqlite = |cell: &&model::spec::catalog::Guarantee| cell.engine == "sqlite";
-            let trial = card.promises.iter().filter(on_sqlite).find_map(|cell| cell.trial.as_ref());
+            let trial = card.guarantees.iter().filter(on_sqlite).find_map(|cell| cell.trial.as_ref());
             let Some(trial) = trial else { continue };
             for seed in seeds(1, 2) {
                 let trial = Spec { seed, ..trial.clone() };

@@ -25,7 +25,7 @@ fn through_an_outage(trial: &Spec, seed: u64) -> Spec {
 }
 
 fn holding_guarantees(card: &StrategyCard) -> impl Iterator<Item = &Guarantee> {
-    card.promises.iter().filter(|cell| {
+    card.guarantees.iter().filter(|cell| {
         cell.engine == "postgres" && matches!(cell.value, GuaranteeValue::Holds | GuaranteeValue::Refused)
     })
 }

@@ -63,7 +63,7 @@ async fn other_transfer_pattern_holds_by_luck() {
     let mut stories = Transcript::full().await;
     let (_, story) =
         stories.at("concurrency?scenario=transfer&strategy=unprotected&orders=crossing&seed=1").await;
-    assert_eq!(story.promise[0].outcome, GuaranteeOutcome::HeldThisTime, "{story:?}");
+    assert_eq!(story.guarantee[0].outcome, GuaranteeOutcome::HeldThisTime, "{story:?}");
     insta::assert_snapshot!(stories);
 }
 

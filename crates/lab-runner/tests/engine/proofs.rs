@@ -14,7 +14,7 @@ async fn every_stored_proof_matches_a_guarantee_and_confirms_it() {
     for proof in &proofs.cells {
         let place = format!("{}/{}/{}", proof.strategy, proof.invariant, proof.engine);
         let card = catalog.strategy(&proof.scenario, &proof.strategy).expect(&place);
-        assert!(card.promises.iter().any(|cell| proof.is_about(&card.name, cell)), "{place}: {proof:?}");
+        assert!(card.guarantees.iter().any(|cell| proof.is_about(&card.name, cell)), "{place}: {proof:?}");
         assert!(proof.proved && proof.contradicted_by.is_none() && proof.seeds > 0, "{place}");
         assert!(!proof.engine_version.is_empty() && proof.date.len() == 10, "{place}");
     }
@@ -25,7 +25,7 @@ async fn each_guarantee_describes_its_stored_proof() {
     let (lab, _folder) = open_lab().await;
     let proofs = lab_runner::content::proofs::on_file(&lab.catalog().scenarios);
     for card in &lab.catalog().strategies {
-        for cell in &card.promises {
+        for cell in &card.guarantees {
             let place = format!("{}/{}/{}", card.name, cell.invariant, cell.engine);
             let on_file = proofs.cells.iter().find(|proof| proof.is_about(&card.name, cell));
             let expected = match (on_file, cell.value) {

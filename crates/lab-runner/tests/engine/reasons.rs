@@ -268,7 +268,7 @@ async fn hop_and_early_event_causes_are_named() {
         ("further ahead than the buffer", SentenceKind::Cause),
         ("fewer attempts than", SentenceKind::Cause),
     ] {
-        let cells = catalog.strategies.iter().flat_map(|card| &card.promises);
+        let cells = catalog.strategies.iter().flat_map(|card| &card.guarantees);
         let cells = cells.filter(|cell| cell.engine == "sqlite" && cell.premises.contains(premises));
         let witnesses: Vec<_> = cells.filter_map(|cell| cell.witness.clone()).collect();
         assert!(!witnesses.is_empty(), "{premises}");
@@ -381,7 +381,7 @@ async fn broker_window_blames_no_unprotected_actor() {
     let (holds, story) =
         stories.at("duplicates?strategy=broker-window&lost_acks=20&outsider=1&seed=85").await;
     assert!(
-        !holds && story.promise.iter().all(|pledge| pledge.outcome != GuaranteeOutcome::Contradicted),
+        !holds && story.guarantee.iter().all(|pledge| pledge.outcome != GuaranteeOutcome::Contradicted),
         "{story:?}"
     );
     insta::assert_snapshot!(stories);

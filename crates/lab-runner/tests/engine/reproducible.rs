@@ -79,7 +79,7 @@ async fn run_with_an_unprotected_writer_repeats() {
         let plays_on = |store: &str| {
             let is_there =
                 |cell: &Guarantee| cell.engine == store && cell.value != GuaranteeValue::NotOnThisEngine;
-            card.promises.iter().any(is_there)
+            card.guarantees.iter().any(is_there)
         };
         let places = [("sqlite", 2), ("postgres", 2), ("postgres", 3)];
         for (store, seed) in places.into_iter().filter(|(store, _)| plays_on(store)) {
@@ -101,7 +101,7 @@ async fn runs_with_faults_repeat_and_replay() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     let mut trials: Vec<&Spec> = Vec::new();
-    let cells = catalog.strategies.iter().flat_map(|card| &card.promises);
+    let cells = catalog.strategies.iter().flat_map(|card| &card.guarantees);
     for cell in cells.filter(|cell| cell.scenario != "stock") {
         trials.extend(cell.trial.as_ref().filter(|trial| !trials.contains(trial)));
     }

@@ -209,7 +209,7 @@ async fn pledge(workload: Value, invariant: &str) -> GuaranteeCheck {
     asked["hardships"] = json!([{ "kind": "lost-answer", "at": "customer-1/request#1" }]);
     let entries = run(&lab, spec(&lab, "sqlite", asked)).await;
     let story = model::story::explain(&entries, &lab.catalog()).expect("a journal with a header");
-    story.promise.into_iter().find(|pledge| pledge.invariant == invariant).expect("it is judged")
+    story.guarantee.into_iter().find(|pledge| pledge.invariant == invariant).expect("it is judged")
 }
 
 #[tokio::test]

@@ -101,7 +101,7 @@ pub(crate) fn check(place: &str, entries: &[Entry], catalog: &Catalog) -> Story 
     let words =
         story.why.iter().flat_map(|sentence| sentence.text.split(' ')).filter(|word| !word.starts_with('['));
     assert!(words.count() <= WORDS_MAX, "{place}: too long: {:#?}", story.why);
-    assert_eq!(story.promise.len(), verdict.judgements.len(), "{place}");
+    assert_eq!(story.guarantee.len(), verdict.judgements.len(), "{place}");
     assert!((1..=SUGGESTIONS_MAX).contains(&story.next.len()), "{place}: {:?}", story.next);
     for step in &story.next {
         let is_of_workbench = spec_at(&step.address, catalog).is_some();
@@ -113,7 +113,7 @@ pub(crate) fn check(place: &str, entries: &[Entry], catalog: &Catalog) -> Story 
 /// Returns a strategy's first counterexample for an invariant on a store, at instant pace.
 pub(crate) fn counterexample(catalog: &Catalog, strategy: &str, invariant: &str, store: &str) -> Spec {
     let card = catalog.strategies.iter().find(|card| card.name == strategy).expect("it is in the catalog");
-    let mut cells = card.promises.iter().filter(|cell| cell.invariant == invariant && cell.engine == store);
+    let mut cells = card.guarantees.iter().filter(|cell| cell.invariant == invariant && cell.engine == store);
     Spec { pace: Pace::Instant, ..cells.find_map(|cell| cell.witness.clone()).expect("a counterexample") }
 }
 
@@ -197,7 +197,7 @@ async fn stories_of_faulty_runs_match_their_entries() {
                     let missing = |cell: &model::spec::catalog::Guarantee| {
                         cell.value == GuaranteeValue::NotOnThisEngine
                     };
-                    if card.promises.iter().any(|cell| cell.is_about(&spec) && missing(cell)) {
+                    if card.guarantees.iter().any(|cell| cell.is_about(&spec) && missing(cell)) {
                         continue;
                     }
                     let entries = run(&lab, spec).await;
@@ -224,7 +224,7 @@ async fn unprotected_writer_is_outside_assumptions() {
         });
         let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
         let story = check(&format!("outsider, seed {seed}"), &entries, &catalog);
-        for pledge in &story.promise {
+        for pledge in &story.guarantee {
             assert_ne!(pledge.outcome, GuaranteeOutcome::Contradicted, "{}", pledge.text);
             broken += usize::from(pledge.outcome == GuaranteeOutcome::OutsideItsPremises);
         }
@@ -323,7 +323,7 @@ async fn pledge(fields: serde_json::Value, invariant: &str) -> (GuaranteeOutcome
     let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
     let story = check(invariant, &entries, &lab.catalog());
     let pledge =
-        story.promise.into_iter().find(|pledge| pledge.invariant == invariant).expect("it was judged");
+        story.guarantee.into_iter().find(|pledge| pledge.invariant == invariant).expect("it was judged");
     (pledge.outcome, pledge.text)
 }
 

@@ -47,7 +47,7 @@ async fn check(engine: &str) {
     let mut witnesses: Vec<(String, Spec)> = Vec::new();
     let is_breach = |cell: &&Guarantee| cell.engine == engine && cell.value == GuaranteeValue::Breaks;
     for card in &catalog.strategies {
-        for cell in card.promises.iter().filter(is_breach) {
+        for cell in card.guarantees.iter().filter(is_breach) {
             let witness = cell.witness.clone().expect("a guarantee that breaks has a counterexample");
             if !witnesses.iter().any(|(_, known)| *known == witness) {
                 witnesses.push((format!("{} {} {:?}", cell.scenario, card.name, cell.settings), witness));

@@ -17,7 +17,7 @@ async fn folded_tables_match_the_final_read() {
         .flat_map(|name| catalog.strategies_of(name).map(move |card| (name, card)))
     {
         for store in STORES {
-            let is_missing = card.promises.iter().any(|cell| {
+            let is_missing = card.guarantees.iter().any(|cell| {
                 cell.engine == store
                     && cell.value == GuaranteeValue::NotOnThisEngine
                     && cell.scenario == scenario

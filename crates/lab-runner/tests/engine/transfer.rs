@@ -109,7 +109,7 @@ async fn unprotected_writer_breaks_every_strategy() {
     let catalog = lab.catalog();
     for engine in STORES {
         let here = |card: &&StrategyCard| {
-            !card.promises.iter().any(|c| c.engine == engine && c.value == GuaranteeValue::NotOnThisEngine)
+            !card.guarantees.iter().any(|c| c.engine == engine && c.value == GuaranteeValue::NotOnThisEngine)
         };
         for card in catalog.strategies_of("transfer").filter(here) {
             let mut broken = false;

@@ -32,7 +32,7 @@ async fn journal(lab: &Lab, asked: Spec) -> Vec<String> {
 }
 
 fn is_on_sqlite(card: &StrategyCard) -> bool {
-    card.promises.iter().any(|cell| cell.engine == "sqlite" && cell.value != GuaranteeValue::NotOnThisEngine)
+    card.guarantees.iter().any(|cell| cell.engine == "sqlite" && cell.value != GuaranteeValue::NotOnThisEngine)
 }
 
 #[tokio::test]
@@ -45,7 +45,7 @@ async fn unused_setting_changes_no_journal() {
         let scenario = catalog.scenarios.iter().find(|scenario| card.scenarios.contains(&scenario.name));
         let scenario = scenario.expect("a strategy plays somewhere");
         // Some strategies work only with certain settings, which their test specs set.
-        let on_sqlite = card.promises.iter().filter(|cell| cell.engine == "sqlite");
+        let on_sqlite = card.guarantees.iter().filter(|cell| cell.engine == "sqlite");
         let trial = on_sqlite.into_iter().find_map(|cell| cell.trial.clone());
         let trial = trial.filter(|_| scenario.name == "payments");
         let fields = json!({

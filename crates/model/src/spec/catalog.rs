@@ -156,7 +156,7 @@ pub struct StrategyCard {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unused: Vec<String>,
     /// Its guarantees.
-    pub promises: Vec<Guarantee>,
+    #[serde(rename = "promises")] pub guarantees: Vec<Guarantee>,
     /// The strategy's own source file, as it was compiled.
     pub source: String,
     /// The source file's path in the repository.
@@ -310,7 +310,7 @@ impl StrategyCard {
     /// Whether this is a failure on PostgreSQL of an invariant that the strategy guarantees only on SQLite.
     pub fn is_hidden_by_sqlite(&self, failure: &Guarantee) -> bool {
         let is_kept_on = |engine: &str| {
-            self.promises.iter().any(|other| {
+            self.guarantees.iter().any(|other| {
                 other.engine == engine
                     && matches!(other.value, GuaranteeValue::Holds | GuaranteeValue::Refused)
                     && (&other.scenario, &other.invariant, &other.settings)
@@ -331,7 +331,7 @@ impl StrategyCard {
                 && guarantee.witness.is_some()
         };
         // A counterexample with other settings would wrongly suggest that this run held by luck.
-        let guarantee = self.promises.iter().filter(is_here).find(|guarantee| guarantee.is_about(spec))?;
+        let guarantee = self.guarantees.iter().filter(is_here).find(|guarantee| guarantee.is_about(spec))?;
         Some((guarantee, guarantee.witness.as_ref()?))
     }
 
@@ -350,7 +350,7 @@ impl StrategyCard {
         let is_missing = |guarantee: &Guarantee| {
             guarantee.value == GuaranteeValue::NotOnThisEngine && guarantee.settings.is_empty()
         };
-        self.promises.iter().any(|guarantee| guarantee.engine == engine && is_missing(guarantee))
+        self.guarantees.iter().any(|guarantee| guarantee.engine == engine && is_missing(guarantee))
     }
 }
 
@@ -362,7 +362,7 @@ impl Catalog {
             let is_match = |guarantee: &&Guarantee| {
                 guarantee.value == GuaranteeValue::NotOnThisEngine && guarantee.is_about(spec)
             };
-            card.promises.iter().find(is_match)
+            card.guarantees.iter().find(is_match)
         };
         let conflicting = &unsupported(spec)?.settings;
         let settings = &self.scenario(&spec.lab, &spec.scenario)?.settings;

@@ -111,9 +111,9 @@ impl<'a> Explainer<'a> {
             }
         }
         why.extend(last.into_iter().take(SENTENCES_MAX.saturating_sub(why.len())));
-        let promise = guarantees::checks(spec, self.verdict, catalog, seen, &self.excerpt);
+        let guarantee = guarantees::checks(spec, self.verdict, catalog, seen, &self.excerpt);
         let next = suggestions::steps(spec, self.verdict, catalog, seen, self.choices.list(), &why);
-        Story { promise, why, next }
+        Story { guarantee, why, next }
     }
 
     /// Returns the spec with the default of each parameter that was added after the run was stored.

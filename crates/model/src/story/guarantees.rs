@@ -30,13 +30,13 @@ pub(super) fn checks(
 ) -> Vec<GuaranteeCheck> {
     let card = catalog.strategy(&spec.scenario, &spec.strategy);
     let check = |judgement: &Judgement| {
-        let promises = card.map_or(&[][..], |card| &card.promises);
+        let guarantees = card.map_or(&[][..], |card| &card.guarantees);
         let is_here = |guarantee: &&Guarantee| {
             guarantee.scenario == spec.scenario
                 && guarantee.invariant == judgement.invariant
                 && guarantee.is_about(spec)
         };
-        let guarantees: Vec<&Guarantee> = promises.iter().filter(is_here).collect();
+        let guarantees: Vec<&Guarantee> = guarantees.iter().filter(is_here).collect();
         let scenario = catalog.scenario(&spec.lab, &spec.scenario);
         let evidence: Vec<&Entry> =
             judgement.evidence.iter().filter_map(|piece| excerpt.get(piece.seq)).collect();
@@ -89,7 +89,7 @@ fn holds_only_on_sqlite(guarantee: &Guarantee, card: &StrategyCard) -> bool {
             == (&guarantee.scenario, &guarantee.invariant, &guarantee.settings)
             && card.is_hidden_by_sqlite(other)
     };
-    guarantee.engine == "sqlite" && card.promises.iter().any(is_its_failure)
+    guarantee.engine == "sqlite" && card.guarantees.iter().any(is_its_failure)
 }
 
 /// Compares the guarantee with the ruling.
@@ -128,10 +128,10 @@ fn outcome(
             (GuaranteeOutcome::Broke, format!("{KNOWN_TO_BREAK} with this strategy{how}. It broke."))
         }
         (Ruling::Holds, None, None) => {
-            (GuaranteeOutcome::NothingPromised, "No guarantee with these settings. It held.".into())
+            (GuaranteeOutcome::NothingGuaranteed, "No guarantee with these settings. It held.".into())
         }
         (Ruling::Broken, None, None) => {
-            (GuaranteeOutcome::NothingPromised, "No guarantee with these settings. It broke.".into())
+            (GuaranteeOutcome::NothingGuaranteed, "No guarantee with these settings. It broke.".into())
         }
         (ruling, None, Some(guarantee)) => {
             let (kept, summary) = match (ruling, circumstances.not_covered_because(guarantee, evidence)) {

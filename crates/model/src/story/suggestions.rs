@@ -246,7 +246,7 @@ impl Suggester<'_> {
         };
         // The parameters that its guarantees distinguish define the variant of the strategy.
         for (setting, _) in
-            self.circumstances.card?.promises.iter().flat_map(|guarantee| guarantee.settings.iter())
+            self.circumstances.card?.guarantees.iter().flat_map(|guarantee| guarantee.settings.iter())
         {
             spec.workload.insert(setting.clone(), self.spec.setting(setting));
         }

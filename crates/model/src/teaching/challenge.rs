@@ -146,7 +146,7 @@ impl Challenge {
             // Settings that the initial strategy does not use are free for the chosen one.
             (Means::Strategy, Some(card)) => card.unused.iter().collect(),
             (Means::Stages, Some(card)) => {
-                card.promises.iter().flat_map(|guarantee| guarantee.settings.keys()).collect()
+                card.guarantees.iter().flat_map(|guarantee| guarantee.settings.keys()).collect()
             }
             _ => return run,
         };
@@ -227,7 +227,7 @@ impl<'a> Counterexample<'a> {
             return Vec::new();
         };
         // For a strategy that is assembled from options, the guarantee itself names the options that matter.
-        let is_choice = |setting: &str| card.promises.iter().any(|guarantee| guarantee.settings.contains_key(setting));
+        let is_choice = |setting: &str| card.guarantees.iter().any(|guarantee| guarantee.settings.contains_key(setting));
         let has_kind = |kind| spec.faults.iter().any(|fault| fault.name() == kind);
         let example = |guarantee: &'a Guarantee| {
             let is_about = guarantee.value == GuaranteeValue::Breaks
@@ -243,7 +243,7 @@ impl<'a> Counterexample<'a> {
                 needs_outsider || !witness.faults.iter().all(|fault| has_kind(fault.name()));
             Some(Self { guarantee, has_same_settings, needs_other_faults, needs_outsider })
         };
-        card.promises.iter().filter_map(example).collect()
+        card.guarantees.iter().filter_map(example).collect()
     }
 
     /// Whether the same counterexample exists on the spec's own database.

@@ -76,7 +76,7 @@ impl Explained {
 
     /// What the story says about the guarantee for an invariant.
     pub(crate) fn pledge(&self, invariant: &str) -> &GuaranteeCheck {
-        self.promise.iter().find(|pledge| pledge.invariant == invariant).expect("the invariant is judged")
+        self.guarantee.iter().find(|pledge| pledge.invariant == invariant).expect("the invariant is judged")
     }
 
     /// The strategy of each suggested run, in order. The comparison page is left out.
@@ -101,7 +101,7 @@ impl Explained {
     /// For a snapshot: what happened, the guarantees and the suggested runs.
     pub(crate) fn full_text(&self) -> String {
         let mut lines = Vec::new();
-        for pledge in &self.promise {
+        for pledge in &self.guarantee {
             lines.push(format!("{:?} ({}): {}\n", pledge.outcome, pledge.invariant, pledge.text));
         }
         for step in &self.next {

@@ -81,7 +81,7 @@ fn provider_calls_get_no_inbox_fix() {
 #[test]
 fn unused_outage_mode_changes_no_guarantee() {
     let story = story("no-outage");
-    for pledge in &story.promise {
+    for pledge in &story.guarantee {
         assert_eq!(pledge.outcome, GuaranteeOutcome::Held, "{}", pledge.text);
     }
 }

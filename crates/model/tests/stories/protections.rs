@@ -21,7 +21,7 @@ fn catalog() -> Catalog {
         leases: true,
         messages: false,
         unused: Vec::new(),
-        promises: Vec::new(),
+        guarantees: Vec::new(),
         source: String::new(),
         source_path: String::new(),
     };
@@ -144,7 +144,7 @@ fn interrupted_run_is_undecided() {
     check_kinds("cancelled-and-undecided", &[SentenceKind::Undecided]);
     assert!(
         story("cancelled-and-undecided")
-            .promise
+            .guarantee
             .iter()
             .all(|guarantee| guarantee.outcome == GuaranteeOutcome::Undecided)
     );

@@ -95,7 +95,7 @@ fn is_kill(entry: &Entry) -> bool {
 /// A live spec of the strategy under load, without other faults.
 fn under_load(catalog: &Catalog, card: &StrategyCard, engine: &str) -> Option<Spec> {
     let trial =
-        card.promises.iter().filter(|cell| cell.engine == engine).find_map(|cell| cell.trial.as_ref())?;
+        card.guarantees.iter().filter(|cell| cell.engine == engine).find_map(|cell| cell.trial.as_ref())?;
     let settings = &catalog.scenario(&trial.lab, &trial.scenario)?.settings;
     let load = |name: &str| LOAD.iter().find(|(setting, _)| *setting == name).map(|(_, value)| *value);
     // Keep the trial's number of competing relays.

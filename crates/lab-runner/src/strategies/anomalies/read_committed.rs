@@ -25,7 +25,7 @@ pub const ABOUT: About = About {
            from the row's newest version.",
     costs: "Writers of the same row wait for each other.",
     fails: "Data that was read can change before the next statement.",
-    promises: &[
+    guarantees: &[
         cell(POSTGRES, "no-dirty-write", Holds, WAITS, G0),
         cell(POSTGRES, "no-aborted-read", Holds, SNAPSHOT, G1A),
         cell(POSTGRES, "no-intermediate-read", Holds, SNAPSHOT, G1B),

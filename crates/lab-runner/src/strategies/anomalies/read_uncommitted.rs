@@ -25,7 +25,7 @@ pub const ABOUT: About = About {
     fails: "In the same ways as READ COMMITTED. SQLite also allows dirty reads of data that may be rolled \
             back.",
     shares_cache: true,
-    promises: &[
+    guarantees: &[
         cell(POSTGRES, "no-dirty-write", Holds, WAITS, G0),
         cell(POSTGRES, "no-aborted-read", Holds, SNAPSHOT, G1A),
         cell(POSTGRES, "no-intermediate-read", Holds, SNAPSHOT, G1B),

@@ -27,7 +27,7 @@ pub const ABOUT: About = About {
     fails: "Write skew: rows that are only read are not checked. InnoDB also loses updates at this level, \
             in MySQL and in MariaDB with innodb_snapshot_isolation off: see \
             /sql?example=lost-update-repeatable-read-mysql",
-    promises: &[
+    guarantees: &[
         cell(POSTGRES, "no-dirty-write", Refused, ERROR, G0),
         cell(POSTGRES, "no-aborted-read", Holds, SNAPSHOT, G1A),
         cell(POSTGRES, "no-intermediate-read", Holds, SNAPSHOT, G1B),

@@ -22,7 +22,7 @@ pub const ABOUT: About = About {
            transactions already work this way.",
     costs: "Aborted transactions must be retried, and some aborts are false positives.",
     fails: "When one transaction uses a lower level. The application must also retry aborted transactions.",
-    promises: &[
+    guarantees: &[
         cell(POSTGRES, "no-dirty-write", Refused, ERROR, G0),
         cell(POSTGRES, "no-aborted-read", Holds, SNAPSHOT, G1A),
         cell(POSTGRES, "no-intermediate-read", Holds, SNAPSHOT, G1B),

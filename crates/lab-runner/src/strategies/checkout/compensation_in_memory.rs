@@ -28,7 +28,7 @@ pub const ABOUT: About = About {
     fails: "A step whose response is lost is never compensated. A coordinator crash between two calls loses \
             the list of completed steps.",
     retries: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-order-half-way",
             EVERY_STORE,

@@ -25,7 +25,7 @@ pub const ABOUT: About = About {
     ignores: &["stuck"],
     retries: true,
     trial: &["crashes=4"],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "nothing-kept-unpaid",
             EVERY_STORE,

@@ -43,7 +43,7 @@ pub const ABOUT: About = About {
             from a coordinator that keeps no log are not recovered.",
     retries: true,
     trial: &["retry.attempts_max=4", "crashes=8", "stuck=10", "pauses=6", "supervisor=1", "sold_out=20"],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-order-half-way", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("nothing-kept-unpaid", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("nobody-charged-for-nothing", EVERY_STORE, PREMISES),

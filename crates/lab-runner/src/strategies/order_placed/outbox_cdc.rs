@@ -76,7 +76,7 @@ pub const ABOUT: About = About {
         "outage_ms=40",
         "poison=1",
     ],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-event-lost", POSTGRES, HEARD),
         GuaranteeDecl::breaks("no-event-lost", POSTGRES, LATE, MADE_LATE),
         GuaranteeDecl::breaks(

@@ -66,7 +66,7 @@ pub const ABOUT: About = About {
         "outage_ms=40",
         "poison=1",
     ],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "order-kept-per-key",
             POSTGRES,

@@ -79,7 +79,7 @@ pub const ABOUT: About = About {
         "outage_ms=40",
         "poison=1",
     ],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "order-kept-per-key",
             EVERY_STORE,

@@ -83,7 +83,7 @@ pub const ABOUT: About = About {
         "crashes=8",
         "outage_ms=40",
     ],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks("no-event-lost", POSTGRES, LATE, COMMITS_LATE),
         GuaranteeDecl::holds(
             "no-event-lost",

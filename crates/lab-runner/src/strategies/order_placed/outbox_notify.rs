@@ -48,7 +48,7 @@ pub const ABOUT: About = About {
         "outage_ms=40",
         "poison=1",
     ],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds(
             "no-event-lost",
             POSTGRES,

@@ -53,7 +53,7 @@ pub const ABOUT: About = About {
         "outage_ms=40",
         "poison=1",
     ],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-event-lost", EVERY_STORE, EVENT_BESIDE_CHANGE),
         GuaranteeDecl::breaks("no-event-lost", EVERY_STORE, NOTHING_BESIDE, WRITES_ALONE),
         GuaranteeDecl::holds("no-phantom", EVERY_STORE, PREMISES),

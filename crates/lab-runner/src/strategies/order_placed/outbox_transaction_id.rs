@@ -79,7 +79,7 @@ pub const ABOUT: About = About {
         "outage_ms=40",
         "poison=1",
     ],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-event-lost", POSTGRES, NONE_SKIPPED),
         GuaranteeDecl::holds("outbox-drained", POSTGRES, DRAINED),
         GuaranteeDecl::holds("no-phantom", POSTGRES, "the orders and the outbox are in one database"),

@@ -51,7 +51,7 @@ pub const ABOUT: About = About {
     retries: true,
     by_key: true,
     trial: &["services=2", "lost_acks=20", "lost_confirms=20", "orders=2", "changes=2", "crashes=8"],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-event-lost",
             EVERY_STORE,

@@ -71,7 +71,7 @@ pub const ABOUT: About = About {
         "crashes=8",
         "outage_ms=20",
     ],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-phantom",
             EVERY_STORE,

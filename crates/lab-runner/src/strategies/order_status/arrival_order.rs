@@ -39,7 +39,7 @@ pub const ABOUT: About = About {
         "lost_acks=30",
         "crashes=5",
     ],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "final-view-correct",
             EVERY_STORE,

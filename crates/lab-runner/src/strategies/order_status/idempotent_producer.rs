@@ -47,7 +47,7 @@ pub const ABOUT: About = About {
         "failed_sends=30",
         "lost_confirms=30",
     ],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("final-view-correct", EVERY_STORE, PREMISES),
         GuaranteeDecl::breaks("final-view-correct", EVERY_STORE, RESTARTS, NEW_PRODUCER),
         GuaranteeDecl::holds("view-never-goes-back", EVERY_STORE, PREMISES),

@@ -47,7 +47,7 @@ pub const ABOUT: About = About {
         "lost_acks=30",
         "crashes=5",
     ],
-    promises: &[
+    guarantees: &[
         // Listed first, because an explanation cites the last matching guarantee, which suits a larger skew.
         GuaranteeDecl::breaks("final-view-correct", EVERY_STORE, "two events have equal timestamps", ALIKE),
         GuaranteeDecl::breaks(

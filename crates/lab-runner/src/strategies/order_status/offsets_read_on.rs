@@ -24,7 +24,7 @@ pub const ABOUT: About = About {
     by_key: true,
     commits_offsets: true,
     ignores: NOT_WITH_OFFSETS,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks("no-event-lost", EVERY_STORE, COMMITS_PAST, SECOND_FAILS),
         GuaranteeDecl::breaks("final-view-correct", EVERY_STORE, COMMITS_PAST, SECOND_FAILS),
         GuaranteeDecl::breaks("view-never-goes-back", EVERY_STORE, WRITES_AFTER_REBALANCE, OLD_GENERATION),

@@ -37,7 +37,7 @@ pub const ABOUT: About = About {
         "failures=30",
         "lost_acks=30",
     ],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("final-view-correct", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("view-never-goes-back", EVERY_STORE, PREMISES),
         GuaranteeDecl::breaks("view-never-goes-back", EVERY_STORE, WRITES_AFTER_REBALANCE, OLD_GENERATION),

@@ -127,7 +127,7 @@ pub const ABOUT: About = About {
         "numbering=1",
         "failed_sends=30",
     ],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds(
             "final-view-correct",
             EVERY_STORE,

@@ -101,7 +101,7 @@ pub const ABOUT: About = About {
         "in_flight=3",
         "numbering=2",
     ],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("final-view-correct", EVERY_STORE, READABLE),
         GuaranteeDecl::breaks(
             "final-view-correct",

@@ -27,7 +27,7 @@ pub const ABOUT: About = About {
     fetches: true,
     ignores: &["numbering"],
     trial: FETCH_TRIAL,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks("final-view-correct", EVERY_STORE, OVERLAP, OLDER_FETCH_WRITTEN_LAST),
         GuaranteeDecl::breaks("view-never-goes-back", EVERY_STORE, OVERLAP, OLDER_FETCH_WRITTEN_LAST),
         GuaranteeDecl::holds("no-event-lost", EVERY_STORE, FETCHED_AFTER_CHANGE),

@@ -29,7 +29,7 @@ pub const ABOUT: About = About {
     fetches: true,
     ignores: &["numbering"],
     trial: FETCH_TRIAL,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("final-view-correct", EVERY_STORE, CAUGHT_UP),
         GuaranteeDecl::holds("view-never-goes-back", EVERY_STORE, IN_TURN),
         GuaranteeDecl::holds("no-event-lost", EVERY_STORE, FETCHED_AFTER_CHANGE),

@@ -91,7 +91,7 @@ pub const ABOUT: About = About {
         "lost_confirms=20",
         "in_flight=3",
     ],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("final-view-correct", EVERY_STORE, PREMISES),
         GuaranteeDecl::breaks(
             "final-view-correct",

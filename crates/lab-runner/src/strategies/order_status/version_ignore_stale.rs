@@ -49,7 +49,7 @@ pub const ABOUT: About = About {
         "in_flight=3",
         "numbering=2",
     ],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("final-view-correct", EVERY_STORE, NONE_LEFT),
         GuaranteeDecl::breaks("final-view-correct", EVERY_STORE, DELTA_OVERTAKEN, OVERTAKEN),
         GuaranteeDecl::breaks("final-view-correct", EVERY_STORE, ANEW, NUMBERED_ANEW),

@@ -60,7 +60,7 @@ pub const ABOUT: About = About {
         "crashes=5",
         "clock_skew_ms=50",
     ],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks("final-view-correct", EVERY_STORE, BETWEEN, BOTH_LOOK_FIRST),
         GuaranteeDecl::breaks("view-never-goes-back", EVERY_STORE, BETWEEN, BOTH_LOOK_FIRST),
         GuaranteeDecl::holds(

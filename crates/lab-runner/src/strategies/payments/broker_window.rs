@@ -25,7 +25,7 @@ pub const ABOUT: About = About {
     costs: "The broker stores IDs for the length of the window.",
     fails: "When a retry arrives after the window, and whenever the broker redelivers.",
     trial: REPETITIONS,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds(
             "no-double-charge",
             EVERY_STORE,
@@ -52,7 +52,7 @@ pub const ABOUT: About = About {
 pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     settings: PROVIDER_CALL,
     trial: REPETITIONS,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds(
             "no-double-charge",
             EVERY_STORE,

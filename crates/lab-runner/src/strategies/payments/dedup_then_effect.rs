@@ -23,7 +23,7 @@ pub const ABOUT: About = About {
     fails: "After a crash between the two writes, the ID is stored but the payment is never charged.",
     mistake: true,
     trial: TROUBLE,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds(
             "no-double-charge",
             EVERY_STORE,
@@ -43,7 +43,7 @@ pub const ABOUT: About = About {
 pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     settings: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds(
             "no-double-charge",
             EVERY_STORE,

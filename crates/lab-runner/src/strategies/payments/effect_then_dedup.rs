@@ -39,7 +39,7 @@ pub const ABOUT: About = About {
             consumers can also both pass the check.",
     mistake: true,
     trial: TROUBLE,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-double-charge",
             EVERY_STORE,
@@ -61,7 +61,7 @@ pub const ABOUT: About = About {
 pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     settings: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-double-charge",
             EVERY_STORE,

@@ -24,7 +24,7 @@ pub const ABOUT: About = About {
     costs: "A request to the broker for each heartbeat. A handler that hangs can hold its message for ever.",
     fails: "A paused process sends no heartbeats. Every other redelivery is charged again.",
     ignores: &["kept_ms"],
-    promises: &[senseless("no-double-charge", NOT_IN_LEDGER), senseless("no-missing-charge", NOT_IN_LEDGER)],
+    guarantees: &[senseless("no-double-charge", NOT_IN_LEDGER), senseless("no-missing-charge", NOT_IN_LEDGER)],
     ..About::PLAIN
 };
 
@@ -39,7 +39,7 @@ pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
         "late_answers=60",
         "provider_errors=20",
     ],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds(
             "no-double-charge",
             EVERY_STORE,

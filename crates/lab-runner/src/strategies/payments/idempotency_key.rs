@@ -29,7 +29,7 @@ pub const ABOUT: About = About {
            response to retries.",
     costs: "The provider stores keys and responses.",
     fails: "When a retry arrives after the key has expired at the provider.",
-    promises: &[senseless("no-double-charge", NOT_IN_LEDGER), senseless("no-missing-charge", NOT_IN_LEDGER)],
+    guarantees: &[senseless("no-double-charge", NOT_IN_LEDGER), senseless("no-missing-charge", NOT_IN_LEDGER)],
     ..About::PLAIN
 };
 
@@ -37,7 +37,7 @@ pub const ABOUT: About = About {
 pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     settings: PROVIDER_CALL,
     trial: TROUBLE_AND_ERRORS,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-double-charge", EVERY_STORE, PREMISES),
         GuaranteeDecl::breaks(
             "no-double-charge",

@@ -25,7 +25,7 @@ pub const ABOUT: About = About {
     costs: "The provider stores keys that are never reused.",
     fails: "A retry has a different key, so it is charged again.",
     mistake: true,
-    promises: &[senseless("no-double-charge", NOT_IN_LEDGER), senseless("no-missing-charge", NOT_IN_LEDGER)],
+    guarantees: &[senseless("no-double-charge", NOT_IN_LEDGER), senseless("no-missing-charge", NOT_IN_LEDGER)],
     ..About::PLAIN
 };
 
@@ -33,7 +33,7 @@ pub const ABOUT: About = About {
 pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     settings: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-double-charge",
             EVERY_STORE,

@@ -23,7 +23,7 @@ pub const ABOUT: About = About {
     costs: "The provider stores keys and responses.",
     fails: "A different request with the same key is rejected and never charged.",
     mistake: true,
-    promises: &[senseless("no-double-charge", NOT_IN_LEDGER), senseless("no-missing-charge", NOT_IN_LEDGER)],
+    guarantees: &[senseless("no-double-charge", NOT_IN_LEDGER), senseless("no-missing-charge", NOT_IN_LEDGER)],
     ..About::PLAIN
 };
 
@@ -31,7 +31,7 @@ pub const ABOUT: About = About {
 pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     settings: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds(
             "no-double-charge",
             EVERY_STORE,

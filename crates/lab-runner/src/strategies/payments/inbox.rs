@@ -31,7 +31,7 @@ pub const ABOUT: About = About {
     fails: "When the effect is in another system, or when IDs are deleted too early.",
     has_inbox: true,
     trial: TROUBLE_AND_PAUSES,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-double-charge", EVERY_STORE, PREMISES),
         GuaranteeDecl::breaks(
             "no-double-charge",
@@ -49,7 +49,7 @@ pub const ABOUT: About = About {
 pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     settings: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-double-charge",
             EVERY_STORE,

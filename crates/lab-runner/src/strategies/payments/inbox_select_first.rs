@@ -41,7 +41,7 @@ pub const ABOUT: About = About {
     mistake: true,
     has_inbox: true,
     trial: TROUBLE,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-double-charge",
             POSTGRES,
@@ -62,7 +62,7 @@ pub const ABOUT: About = About {
 pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     settings: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-double-charge",
             EVERY_STORE,

@@ -32,7 +32,7 @@ pub const ABOUT: About = About {
     costs: "Memory for the retained IDs.",
     fails: "The cache is lost in a crash, its entries expire, and other consumers cannot see it.",
     trial: TROUBLE,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-double-charge",
             EVERY_STORE,
@@ -60,7 +60,7 @@ pub const ABOUT: About = About {
 pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     settings: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-double-charge",
             EVERY_STORE,

@@ -40,7 +40,7 @@ pub const ABOUT: About = About {
     fails: "A late or redelivered older amount overwrites a newer one.",
     ignores: &["kept_ms"],
     trial: NO_OTHER_WRITE,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds(
             "no-double-charge",
             EVERY_STORE,
@@ -61,7 +61,7 @@ pub const ABOUT: About = About {
 pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     settings: PROVIDER_CALL,
     trial: NO_OTHER_WRITE_AT_PROVIDER,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds(
             "no-double-charge",
             EVERY_STORE,

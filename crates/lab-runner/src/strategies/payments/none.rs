@@ -26,7 +26,7 @@ pub const ABOUT: About = About {
     fails: "Every redelivery is charged again.",
     ignores: &["kept_ms"],
     trial: TROUBLE,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-double-charge",
             EVERY_STORE,
@@ -44,7 +44,7 @@ pub const ABOUT: About = About {
 pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     settings: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-double-charge",
             EVERY_STORE,

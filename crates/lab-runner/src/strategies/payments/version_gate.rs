@@ -28,7 +28,7 @@ pub const ABOUT: About = About {
             message whose predecessor never arrives is redelivered forever.",
     ignores: &["kept_ms", "lost_answers", "late_answers"],
     trial: TROUBLE,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds(
             "no-double-charge",
             EVERY_STORE,
@@ -44,7 +44,7 @@ pub const ABOUT: About = About {
 pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     settings: PROVIDER_CALL,
     trial: &[],
-    promises: &[
+    guarantees: &[
         senseless("no-double-charge", NOT_AT_PROVIDER),
         senseless("no-missing-charge", NOT_AT_PROVIDER),
     ],

@@ -25,7 +25,7 @@ pub const ABOUT: About = About {
     ignores: &["kept_ms", "lost_answers", "late_answers"],
     mistake: true,
     trial: TROUBLE,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-double-charge",
             EVERY_STORE,
@@ -41,7 +41,7 @@ pub const ABOUT: About = About {
 pub const AT_PROVIDER: GuaranteeCase = GuaranteeCase {
     settings: PROVIDER_CALL,
     trial: &[],
-    promises: &[
+    guarantees: &[
         senseless("no-double-charge", NOT_AT_PROVIDER),
         senseless("no-missing-charge", NOT_AT_PROVIDER),
     ],

@@ -58,7 +58,7 @@ pub const ABOUT: About = About {
         "outage_at_ms=100",
         "outage_ms=200",
     ],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-double-order", EVERY_STORE, CLAIMED),
         GuaranteeDecl::holds("no-event-lost", EVERY_STORE, EVENT_BESIDE_CHANGE),
         GuaranteeDecl::breaks("no-event-lost", EVERY_STORE, NOTHING_BESIDE, WRITES_ALONE),

@@ -53,7 +53,7 @@ pub const ABOUT: About = About {
     fails: "At every stage: requests, events and deliveries can be duplicated or lost.",
     retries: true,
     trial: TROUBLE,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-event-lost",
             EVERY_STORE,

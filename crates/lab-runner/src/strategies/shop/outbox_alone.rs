@@ -63,7 +63,7 @@ pub const ABOUT: About = About {
     costs: "A table, a relay and its polling delay.",
     fails: "When a request is retried, an event is redelivered, or a writer bypasses the outbox.",
     trial: TROUBLE,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks("no-double-order", EVERY_STORE, "a response is lost", ANSWER_LOST),
         GuaranteeDecl::breaks(
             "no-double-order",

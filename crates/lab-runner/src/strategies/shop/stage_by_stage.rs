@@ -114,7 +114,7 @@ pub const ABOUT: About = About {
     fails: "At the weakest stage.",
     retries: true,
     by_key: true,
-    promises: &[],
+    guarantees: &[],
     ..About::PLAIN
 };
 
@@ -246,8 +246,8 @@ const CAUGHT: &str = "the inbox is in the shipments' database, and its IDs are n
 const IN_LINE: &str = "an outbox with one relay, which publishes in outbox order; one consumer per \
     partition at a time; every event is readable, and none is redriven";
 
-const fn about(settings: &'static [&'static str], promises: &'static [GuaranteeDecl]) -> GuaranteeCase {
-    GuaranteeCase { settings, trial: TROUBLE, promises }
+const fn about(settings: &'static [&'static str], guarantees: &'static [GuaranteeDecl]) -> GuaranteeCase {
+    GuaranteeCase { settings, trial: TROUBLE, guarantees }
 }
 
 /// The guarantees of an outbox followed by partitions keyed by order.
@@ -255,7 +255,7 @@ const KEPT_IN_LINE: &[GuaranteeDecl] =
     &[holds("order-kept-per-key", IN_LINE), holds("every-event-acted-upon", IN_LINE)];
 
 const fn in_line(settings: &'static [&'static str]) -> GuaranteeCase {
-    GuaranteeCase { settings, trial: THROUGH_AN_OUTBOX, promises: KEPT_IN_LINE }
+    GuaranteeCase { settings, trial: THROUGH_AN_OUTBOX, guarantees: KEPT_IN_LINE }
 }
 
 const fn holds(invariant: &'static str, premises: &'static str) -> GuaranteeDecl {

@@ -23,7 +23,7 @@ pub const ABOUT: About = About {
            to the row.",
     costs: "All buyers wait for the slowest holder. One extra statement per purchase.",
     fails: "When a writer skips the lock, or takes it in the same statement as the read.",
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-lost-update", POSTGRES, PREMISES),
         GuaranteeDecl::holds("no-oversell", POSTGRES, PREMISES),
         GuaranteeDecl::holds("no-wrong-refusal", POSTGRES, PREMISES),

@@ -30,7 +30,7 @@ pub const ABOUT: About = About {
     costs: "The same waiting as with a separate lock statement.",
     fails: "Whenever the statement waits for the lock: it returns the row as it was before the wait.",
     mistake: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-lost-update",
             POSTGRES,

@@ -21,7 +21,7 @@ pub const ABOUT: About = About {
     costs: "Writers of one row run one at a time. READ COMMITTED needs no retries; at higher levels, \
             PostgreSQL may abort the statement (40001).",
     fails: "When the rule involves more than this row, or another writer updates the row differently.",
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-lost-update", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("no-oversell", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("no-wrong-refusal", EVERY_STORE, PREMISES),

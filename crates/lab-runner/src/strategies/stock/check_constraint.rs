@@ -22,7 +22,7 @@ pub const ABOUT: About = About {
     fails: "When the rule spans several rows. It also misses a lost update that leaves the stock at zero or \
             above.",
     never_below_zero: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-lost-update", EVERY_STORE, "every writer subtracts in the UPDATE"),
         GuaranteeDecl::holds(
             "no-oversell",

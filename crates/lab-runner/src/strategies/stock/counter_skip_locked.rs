@@ -26,7 +26,7 @@ pub const ABOUT: About = About {
     costs: "No waiting, but most concurrent buyers get nothing.",
     fails: "Whenever two buyers overlap: the second is told \"sold out\", however much stock is left.",
     mistake: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-lost-update", POSTGRES, PREMISES),
         GuaranteeDecl::holds("no-oversell", POSTGRES, PREMISES),
         GuaranteeDecl::breaks(

@@ -24,7 +24,7 @@ pub const ABOUT: About = About {
             again.",
     fails: "When a holder pauses past its lease and then writes anyway, or when a writer skips the lock.",
     leases: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks("no-lost-update", EVERY_STORE, PAST_LEASE, STANDSTILL),
         GuaranteeDecl::breaks("no-oversell", EVERY_STORE, PAST_LEASE, STANDSTILL),
         GuaranteeDecl::breaks("no-lost-update", EVERY_STORE, TAKES_NO_PART, WRITES_PAST_THE_LEASE),

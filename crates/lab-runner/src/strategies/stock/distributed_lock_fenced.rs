@@ -27,7 +27,7 @@ pub const ABOUT: About = About {
     retries: true,
     leases: true,
     trial: &["pauses=15"],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-lost-update", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("no-oversell", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("no-wrong-refusal", EVERY_STORE, PREMISES),

@@ -27,7 +27,7 @@ pub const ABOUT: About = About {
     retries: true,
     leases: true,
     mistake: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks("no-lost-update", EVERY_STORE, READ_NOT_WRITTEN, BOTH_STAND_STILL),
         GuaranteeDecl::breaks("no-oversell", EVERY_STORE, READ_NOT_WRITTEN, BOTH_STAND_STILL),
         GuaranteeDecl::breaks("no-lost-update", EVERY_STORE, TAKES_NO_PART, WRITES_PAST_THE_LEASE),

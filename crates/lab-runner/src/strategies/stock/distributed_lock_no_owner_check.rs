@@ -28,7 +28,7 @@ pub const ABOUT: About = About {
             (lease table only). It can also write late, with or without an owner check.",
     leases: true,
     mistake: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks("no-lost-update", EVERY_STORE, FREES_SUCCESSOR, RELEASES_LATE),
         GuaranteeDecl::breaks("no-oversell", EVERY_STORE, FREES_SUCCESSOR, RELEASES_LATE),
         GuaranteeDecl::breaks("no-lost-update", EVERY_STORE, PAST_LEASE, WRITES_LATE),

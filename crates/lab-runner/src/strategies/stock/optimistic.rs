@@ -22,7 +22,7 @@ pub const ABOUT: About = About {
     costs: "Each conflict wastes an attempt, and conflicts grow with contention.",
     fails: "When a writer ignores the version. A buyer with no attempts left gives up without buying.",
     retries: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-lost-update", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("no-oversell", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("no-wrong-refusal", EVERY_STORE, PREMISES),

@@ -18,7 +18,7 @@ pub const ABOUT: About = About {
     costs: "Writers of one row run one at a time. READ COMMITTED needs no retries; at higher levels, \
             PostgreSQL may abort the statement (40001).",
     fails: "It oversells: without a condition, the last unit can be sold any number of times.",
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-lost-update", EVERY_STORE, "every writer subtracts in the UPDATE"),
         GuaranteeDecl::breaks(
             "no-oversell",

@@ -28,7 +28,7 @@ pub const ABOUT: About = About {
             InnoDB loses the update at this level, in MySQL and in MariaDB with innodb_snapshot_isolation \
             off: see /sql?example=lost-update-repeatable-read-mysql",
     retries: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::refused("no-lost-update", POSTGRES, REFUSED),
         GuaranteeDecl::refused("no-oversell", POSTGRES, REFUSED),
         GuaranteeDecl::holds("no-wrong-refusal", POSTGRES, "stock only decreases"),

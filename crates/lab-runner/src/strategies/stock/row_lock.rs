@@ -22,7 +22,7 @@ pub const ABOUT: About = About {
     costs: "All buyers wait for the slowest holder, including its think time.",
     fails: "When the value was read before the lock was taken, or a writer skips the lock. SQLite ends a \
             wait at the busy timeout; PostgreSQL waits forever unless lock_timeout is set.",
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-lost-update", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("no-oversell", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("no-wrong-refusal", EVERY_STORE, PREMISES),

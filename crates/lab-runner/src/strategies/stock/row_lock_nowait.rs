@@ -23,7 +23,7 @@ pub const ABOUT: About = About {
     costs: "Wasted attempts, which grow with the time that others hold the lock.",
     fails: "When a writer skips the lock. A buyer with no attempts left gives up.",
     retries: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-lost-update", POSTGRES, PREMISES),
         GuaranteeDecl::holds("no-oversell", POSTGRES, PREMISES),
         GuaranteeDecl::holds("no-wrong-refusal", POSTGRES, PREMISES),

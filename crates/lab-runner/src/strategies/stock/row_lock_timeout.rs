@@ -28,7 +28,7 @@ pub const ABOUT: About = About {
     times_out: true,
     // Short enough that some waits in a test run time out and others do not.
     trial: &["lock_timeout_ms=4"],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-lost-update", POSTGRES, PREMISES),
         GuaranteeDecl::holds("no-oversell", POSTGRES, PREMISES),
         GuaranteeDecl::holds("no-wrong-refusal", POSTGRES, PREMISES),

@@ -28,7 +28,7 @@ pub const ABOUT: About = About {
     fails: "When a writer reads or writes outside a serializable transaction. A buyer with no attempts left \
             gives up.",
     retries: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::refused("no-lost-update", POSTGRES, REFUSED),
         GuaranteeDecl::refused("no-lost-update", SQLITE, ORDINARY),
         GuaranteeDecl::refused("no-oversell", POSTGRES, REFUSED),

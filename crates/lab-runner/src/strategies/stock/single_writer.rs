@@ -54,7 +54,7 @@ pub const ABOUT: About = About {
             again. It also fails when a writer bypasses the queue.",
     by_key: true,
     trial: &["pauses=10", "rebalance=1"],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks("no-lost-update", EVERY_STORE, REBALANCED, OLD_OWNER),
         GuaranteeDecl::breaks("no-oversell", EVERY_STORE, REBALANCED, OLD_OWNER),
         GuaranteeDecl::breaks("no-lost-update", EVERY_STORE, TAKES_NO_PART, WRITES_PAST_THE_OWNER),

@@ -26,7 +26,7 @@ pub const ABOUT: About = About {
             the command.",
     by_key: true,
     trial: &["pauses=8", "crashes=8", "rebalance=1"],
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-lost-update", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("no-oversell", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("no-wrong-refusal", EVERY_STORE, PREMISES),

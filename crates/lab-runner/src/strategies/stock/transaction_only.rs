@@ -34,7 +34,7 @@ pub const ABOUT: About = About {
     costs: "Locks are held until the commit. On SQLite, whole transactions are retried.",
     fails: "At READ COMMITTED, a row can change after it is read, so updates are lost without an error.",
     retries: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-lost-update",
             POSTGRES,

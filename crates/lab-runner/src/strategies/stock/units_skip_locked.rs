@@ -23,7 +23,7 @@ pub const ABOUT: About = About {
            \"sold out\".",
     costs: "One row per unit. A buyer that finds no free unit waits for the current holders.",
     fails: "When a buyer sells a unit without locking it.",
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-lost-update", POSTGRES, PREMISES),
         GuaranteeDecl::holds("no-oversell", POSTGRES, PREMISES),
         GuaranteeDecl::holds("no-wrong-refusal", POSTGRES, CONFIRMED),

@@ -26,7 +26,7 @@ pub const ABOUT: About = About {
     costs: "One row per unit. No waiting.",
     fails: "A locked unit counts as sold, so buyers are refused although its holder may not buy it.",
     mistake: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("no-lost-update", POSTGRES, PREMISES),
         GuaranteeDecl::holds("no-oversell", POSTGRES, PREMISES),
         GuaranteeDecl::breaks(

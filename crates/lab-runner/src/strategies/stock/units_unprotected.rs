@@ -19,7 +19,7 @@ pub const ABOUT: About = About {
     idea: "Store one row per unit. Read the first unsold one and mark it as sold.",
     costs: "One row per unit.",
     fails: "When two buyers read the same unit before either marks it. No error is reported.",
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-lost-update",
             EVERY_STORE,

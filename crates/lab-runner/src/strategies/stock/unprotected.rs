@@ -20,7 +20,7 @@ pub const ABOUT: About = About {
     idea: "Read the stock, compute the new value, and write it back, with no lock or check.",
     costs: "None.",
     fails: "When two buyers read before either writes. No error is reported.",
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "no-lost-update",
             EVERY_STORE,

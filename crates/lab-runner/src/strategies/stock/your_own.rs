@@ -44,7 +44,7 @@ pub const ABOUT: About = About {
     costs: "Depends on your choices.",
     fails: "Wherever your choices leave a protection out.",
     retries: true,
-    promises: &[],
+    guarantees: &[],
     ..About::PLAIN
 };
 
@@ -116,8 +116,8 @@ const UNNOTICED_IN_TRANSACTION: &[GuaranteeDecl] = &[
     GuaranteeDecl::refused(ANSWERED, SQLITE, REFUSED),
 ];
 
-const fn about(settings: &'static [&'static str], promises: &'static [GuaranteeDecl]) -> GuaranteeCase {
-    GuaranteeCase { settings, trial: &[], promises }
+const fn about(settings: &'static [&'static str], guarantees: &'static [GuaranteeDecl]) -> GuaranteeCase {
+    GuaranteeCase { settings, trial: &[], guarantees }
 }
 
 const fn holds(invariant: &'static str, premises: &'static str) -> GuaranteeDecl {

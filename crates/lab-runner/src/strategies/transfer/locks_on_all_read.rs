@@ -22,7 +22,7 @@ pub const ABOUT: About = About {
     fails: "When a writer does not lock every row that its rule reads. Rows that do not exist yet cannot be \
             locked.",
     retries: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("money-conserved", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("no-account-below-zero", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("joint-limit-kept", EVERY_STORE, PREMISES),

@@ -35,7 +35,7 @@ pub const ABOUT: About = About {
             check, but together overdraw (write skew).",
     retries: true,
     mistake: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("money-conserved", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("no-account-below-zero", EVERY_STORE, PREMISES),
         GuaranteeDecl::breaks(

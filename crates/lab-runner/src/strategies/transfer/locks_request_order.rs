@@ -40,7 +40,7 @@ pub const ABOUT: About = About {
     fails: "Two opposite transfers each lock one row and wait for the other. The engine ends this deadlock \
             by aborting one. It cannot happen on SQLite.",
     retries: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("money-conserved", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("no-account-below-zero", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("joint-limit-kept", EVERY_STORE, PREMISES),

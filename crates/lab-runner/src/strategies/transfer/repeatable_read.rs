@@ -40,7 +40,7 @@ pub const ABOUT: About = About {
             level, in MySQL and in MariaDB with innodb_snapshot_isolation off: see \
             /sql?example=lost-update-repeatable-read-mysql",
     retries: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "joint-limit-kept",
             POSTGRES,

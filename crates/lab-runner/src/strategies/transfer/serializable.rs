@@ -29,7 +29,7 @@ pub const ABOUT: About = About {
     fails: "When a writer reads or writes outside a serializable transaction. A teller with no attempts \
             left gives up.",
     retries: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::refused("money-conserved", POSTGRES, REFUSED),
         GuaranteeDecl::refused("no-account-below-zero", POSTGRES, REFUSED),
         GuaranteeDecl::refused("joint-limit-kept", POSTGRES, REFUSED),

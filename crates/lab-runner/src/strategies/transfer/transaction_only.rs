@@ -45,7 +45,7 @@ pub const ABOUT: About = About {
     fails: "At READ COMMITTED, rows can change after they are read. Updates are lost, and rules over \
             several rows break.",
     retries: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "money-conserved",
             POSTGRES,

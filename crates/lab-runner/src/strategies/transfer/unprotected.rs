@@ -33,7 +33,7 @@ pub const ABOUT: About = About {
     costs: "None.",
     fails: "When two tellers read before either writes, or one crashes between its two writes. No error is \
             reported.",
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "money-conserved",
             EVERY_STORE,

@@ -24,7 +24,7 @@ pub const ABOUT: About = About {
     fails: "The reads share no snapshot, and declining checks no version, so a transfer can be declined \
             although it was always covered. Rows that do not exist yet have no version.",
     retries: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::holds("money-conserved", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("no-account-below-zero", EVERY_STORE, PREMISES),
         GuaranteeDecl::holds("joint-limit-kept", EVERY_STORE, PREMISES),

@@ -35,7 +35,7 @@ pub const ABOUT: About = About {
             each pass the check, but together overdraw (write skew).",
     retries: true,
     mistake: true,
-    promises: &[
+    guarantees: &[
         GuaranteeDecl::breaks(
             "joint-limit-kept",
             EVERY_STORE,

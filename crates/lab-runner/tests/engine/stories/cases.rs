@@ -98,7 +98,7 @@ async fn equal_timestamps_are_not_called_clock_skew() {
     });
     let story = Transcript::new().await.of(fields).await;
     assert!(story.why[0].text.contains("timestamps are equal"), "{story:?}");
-    assert!(story.promise.iter().all(|pledge| !pledge.text.contains("clocks")), "{story:?}");
+    assert!(story.guarantee.iter().all(|pledge| !pledge.text.contains("clocks")), "{story:?}");
 }
 
 #[tokio::test]

@@ -222,7 +222,7 @@ impl<'a> Circumstances<'a> {
     /// Whether a parameter's value cannot make a run untested: it has no effect, or the guarantees name its values.
     fn is_free(&self, setting: &str) -> bool {
         let names =
-            |card: &StrategyCard| card.promises.iter().any(|guarantee| guarantee.settings.contains_key(setting));
+            |card: &StrategyCard| card.guarantees.iter().any(|guarantee| guarantee.settings.contains_key(setting));
         self.is_unused(setting) || self.card.is_some_and(names)
     }
 

@@ -39,7 +39,7 @@ struct Fix<'a> {
     breaks_nothing_else: bool,
     /// Whether it guarantees every invariant for this kind of run. An inbox, for example, does not prevent a second
     /// call to a provider.
-    is_promised: bool,
+    is_guaranteed: bool,
     /// Whether it was tested with redeliveries. Another strategy's interleaving may keep a consumer busy beyond the
     /// ack timeout.
     is_tested_with_redelivery: bool,
@@ -105,7 +105,7 @@ impl Suggester<'_> {
         let is_closest = |fix: &Fix<'_>| CLOSEST_FIXES.contains(&(&self.spec.strategy, &fix.card.name));
         // The most important criterion comes first. One that no candidate meets is ignored.
         let criteria: [fn(&Fix<'_>) -> bool; 10] = [
-            |fix| fix.is_promised,
+            |fix| fix.is_guaranteed,
             |fix| fix.is_tested_with_redelivery,
             |fix| fix.has_same_faults,
             |fix| fix.same != Similarity::Clients,
@@ -120,7 +120,7 @@ impl Suggester<'_> {
             if fixes.iter().any(criterion) {
                 // The scenario's own fix is tested best, and stays unless it needs a fault removed.
                 let is_known = |fix: &Fix<'_>| {
-                    fix.is_promised && (fix.card.name == self.scenario.cure || is_closest(fix))
+                    fix.is_guaranteed && (fix.card.name == self.scenario.cure || is_closest(fix))
                 };
                 let keeps_hazards = |fix: &Fix<'_>| {
                     fix.settings.iter().all(|(setting, value)| is_protective(&setting.name, *value))
@@ -165,7 +165,7 @@ impl Suggester<'_> {
                 && then.would_meet(guarantee)
         };
         let known: Vec<&str> =
-            card.promises.iter().filter(is_known).map(|guarantee| guarantee.invariant.as_str()).collect();
+            card.guarantees.iter().filter(is_known).map(|guarantee| guarantee.invariant.as_str()).collect();
         if known.iter().any(|invariant| broken.contains(invariant)) {
             return None;
         }
@@ -186,9 +186,9 @@ impl Suggester<'_> {
         let keeps_hazards = settings.iter().all(|(setting, value)| is_protective(&setting.name, *value));
         Some(Fix {
             card,
-            holds_elsewhere: !card.promises.iter().any(breaks_elsewhere),
+            holds_elsewhere: !card.guarantees.iter().any(breaks_elsewhere),
             breaks_nothing_else,
-            is_promised: self.promises_all(card),
+            is_guaranteed: self.guarantees_all(card),
             is_tested_with_redelivery: !self.scenario.messages
                 || self.guarantees(card).any(is_tested_with_crashes),
             protects: card.name != self.scenario.classic.strategy,
@@ -322,7 +322,7 @@ impl Suggester<'_> {
 
     /// Whether a strategy guarantees each invariant of the scenario, for the parameter values that its guarantees
     /// distinguish.
-    fn promises_all(&self, card: &StrategyCard) -> bool {
+    fn guarantees_all(&self, card: &StrategyCard) -> bool {
         self.scenario.invariants.iter().all(|invariant| {
             let mut guarantees =
                 self.guarantees(card).filter(|guarantee| guarantee.invariant == *invariant).peekable();
@@ -337,13 +337,13 @@ impl Suggester<'_> {
     /// Whether a strategy guarantees all of these, and has no counterexample with the run's settings.
     pub(super) fn keeps(&self, card: &StrategyCard, broken: &[&str]) -> bool {
         let breaches = self.known_breaches(card);
-        let is_promised = |invariant: &&str| {
+        let is_guaranteed = |invariant: &&str| {
             self.guarantees(card).any(|guarantee| {
                 guarantee.invariant == **invariant
                     && matches!(guarantee.value, GuaranteeValue::Holds | GuaranteeValue::Refused)
             })
         };
-        broken.iter().all(|invariant| is_promised(invariant) && !breaches.contains(invariant))
+        broken.iter().all(|invariant| is_guaranteed(invariant) && !breaches.contains(invariant))
     }
 
     /// Whether the run had an unreadable message, and lacked the dead-lettering or redrive that a guarantee needs.
@@ -371,7 +371,7 @@ impl Suggester<'_> {
     /// Returns a strategy's guarantees for a run like this one.
     pub(super) fn guarantees<'c>(&self, card: &'c StrategyCard) -> impl Iterator<Item = &'c Guarantee> {
         let spec = self.spec;
-        card.promises
+        card.guarantees
             .iter()
             .filter(move |guarantee| guarantee.scenario == spec.scenario && guarantee.is_about(spec))
     }

@@ -41,7 +41,7 @@ impl Suggester<'_> {
     /// Whether a strategy with these settings guarantees what broke and breaks nothing else, on every database. What
     /// one database happens to refuse is not a fix worth learning.
     fn is_fixed(&self, card: &StrategyCard, spec: &Spec, broken: &[&str]) -> bool {
-        let stores: BTreeSet<&String> = card.promises.iter().map(|guarantee| &guarantee.engine).collect();
+        let stores: BTreeSet<&String> = card.guarantees.iter().map(|guarantee| &guarantee.engine).collect();
         stores.into_iter().all(|store| {
             let [mut before, mut after] = [self.spec.clone(), spec.clone()];
             before.engine.store.clone_from(store);
