@@ -19,7 +19,7 @@ pub mod play;
 #[cfg(feature = "ssr")]
 pub mod postgres_notice;
 pub mod predict;
-pub mod price;
+pub mod metrics;
 pub mod guarantees;
 pub mod replay_bar;
 pub mod result_side;

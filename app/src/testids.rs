@@ -181,7 +181,7 @@ pub const OUTBOX_SUMMARY: &str = "outbox-summary";
 /// The contents of the tables.
 pub const TABLES: &str = "tables";
 /// The metrics.
-pub const PRICE: &str = "price";
+pub const METRICS: &str = "price";
 /// The list of entries.
 pub const ENTRIES: &str = "entries";
 /// The range of entries that the list shows.
@@ -247,7 +247,7 @@ pub const OUTCOMES: &str = "outcomes";
 /// The note that the compared runs do not match the form.
 pub const OLD_RUNS: &str = "old-runs";
 /// The note that the load of the run was reduced.
-pub const PRICE_SLOWED: &str = "price-slowed";
+pub const METRICS_SLOWED: &str = "price-slowed";
 /// Opens the list of keys.
 pub const KEYS_OPEN: &str = "keys-open";
 /// The manual panel. It has `data-mover` (`hand`, or `everybody` in a live run) and `data-offer`, the offer's number.

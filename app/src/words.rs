@@ -35,7 +35,7 @@ pub mod outbox;
 pub(crate) mod path;
 pub mod playground;
 pub mod predict;
-pub mod price;
+pub mod metrics;
 pub mod guarantees;
 pub(crate) mod question;
 pub mod recipes;

@@ -20,7 +20,7 @@ use crate::parts::hand_panel::HandPanel;
 use crate::parts::inspector::Inspector;
 use crate::parts::outage_panel::OutagePanel;
 use crate::parts::outbox::OutboxPanel;
-use crate::parts::price::PricePanel;
+use crate::parts::metrics::MetricsPanel;
 use crate::parts::guarantees::Guarantees;
 use crate::parts::replay_bar::ReplayBar;
 use crate::parts::source::SourceFile;
@@ -115,7 +115,7 @@ pub fn Screen(
                 <StoryPanel replay />
                 <div class="findings">
                     <VerdictPanel replay shelf />
-                    <PricePanel replay />
+                    <MetricsPanel replay />
                 </div>
             }.into_any())}
             {more}

@@ -1,6 +1,6 @@
 //! Texts for the comparison page.
 
-use model::journal::price::Metrics;
+use model::journal::metrics::Metrics;
 use model::spec::FieldError;
 
 use super::NAME;
@@ -104,7 +104,7 @@ pub const RESULTS: &str = "Results";
 /// The heading of the invariants.
 pub const VERDICTS: &str = "Verdict";
 /// The heading of the metrics.
-pub const PRICES: &str = "Metrics";
+pub const ALL_METRICS: &str = "Metrics";
 /// The heading of the first differences between runs.
 pub const DIVERGENCES: &str = "Where the runs diverge";
 /// Explains a divergence.
@@ -144,7 +144,7 @@ pub fn done(done: u64, all: u64) -> String {
 }
 
 /// The note below the metrics.
-pub const PRICE: &str = "Scheduled runs use virtual time, which compares the strategies but does not \
+pub const METRICS: &str = "Scheduled runs use virtual time, which compares the strategies but does not \
     measure the database. The interleaving is the same only while the steps are the same: waits and retries add \
     steps.";
 
@@ -197,7 +197,7 @@ pub fn broke(strategy: &str) -> String {
 pub const ANSWERED_WITHIN: &str = "p95 latency";
 
 /// The p95 latency, or a dash if no operation returned.
-pub fn answered_within(price: &Metrics) -> String {
-    let is_answered = price.operations_per_second > 0.0 || price.p99_us > 0;
-    if is_answered { duration(price.p95_us) } else { "\u{2013}".to_owned() }
+pub fn answered_within(metrics: &Metrics) -> String {
+    let is_answered = metrics.operations_per_second > 0.0 || metrics.p99_us > 0;
+    if is_answered { duration(metrics.p95_us) } else { "\u{2013}".to_owned() }
 }

@@ -1,6 +1,6 @@
 //! Texts for a run's metrics.
 
-use model::journal::price::Metrics;
+use model::journal::metrics::Metrics;
 use model::spec::Pace;
 
 use super::units::{count, duration};
@@ -77,8 +77,8 @@ pub fn operations_per_second(rate: f64) -> String {
 }
 
 /// The rate of completed operations; the throughput also counts those that gave up.
-pub fn done_rate(price: &Metrics) -> String {
-    operations_per_second(price.done as f64 * 1e6 / price.elapsed_us.max(1) as f64)
+pub fn done_rate(metrics: &Metrics) -> String {
+    operations_per_second(metrics.done as f64 * 1e6 / metrics.elapsed_us.max(1) as f64)
 }
 
 /// A rate of rows.
@@ -112,8 +112,8 @@ pub fn time(is_scheduled: bool, pace: Pace) -> &'static str {
 }
 
 /// The longest wait of an outbox row, or a dash if the outbox was never used.
-pub fn outbox_wait(price: &Metrics) -> String {
-    if price.outbox_peak == 0 { "\u{2013}".to_owned() } else { duration(price.outbox_wait_us) }
+pub fn outbox_wait(metrics: &Metrics) -> String {
+    if metrics.outbox_peak == 0 { "\u{2013}".to_owned() } else { duration(metrics.outbox_wait_us) }
 }
 /// The accessible name of a live run's tiles.
 pub const LIVE: &str = "Live metrics";

@@ -201,7 +201,7 @@ pub fn breaches(verdict: &Verdict, catalog: &Catalog) -> String {
 
 /// The failures that break no invariant, such as `11 of 16 buyers gave up`.
 fn unjudged(verdict: &Verdict, spec: &Spec) -> Option<String> {
-    let metrics = &verdict.price;
+    let metrics = &verdict.metrics;
     let (failed, all) = (metrics.gave_up, metrics.operations);
     // An operation that crashed has no outcome.
     let outcomes =

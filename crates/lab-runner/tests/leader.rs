@@ -108,7 +108,7 @@ async fn locks_survive_the_loss_of_the_leader() {
     let killed = killed.expect("a lease was granted");
     let verdict = checks::judge(&entries);
     assert!(verdict.holds(), "{verdict:?}");
-    assert_eq!(verdict.price.done, 7, "everything was sold");
+    assert_eq!(verdict.metrics.done, 7, "everything was sold");
     assert!(grants_exclude_each_other(&entries) >= 9, "every purchase had a lease");
 
     // After the kill, another server leads, and the earlier lease still holds.

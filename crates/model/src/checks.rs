@@ -147,7 +147,7 @@ impl Judge {
     pub fn verdict(self) -> Verdict {
         let judgements = self.invariants.iter().map(|name| judgement(name, &self.history)).collect();
         let needs_a_person = checkouts::needs_a_person(&self.history);
-        Verdict { judgements, price: self.meter.price(self.history.mail), needs_a_person }
+        Verdict { judgements, metrics: self.meter.metrics(self.history.mail), needs_a_person }
     }
 }
 

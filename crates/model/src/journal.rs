@@ -4,7 +4,7 @@ pub mod canon;
 pub mod choices;
 pub mod event;
 pub mod hand;
-pub mod price;
+pub mod metrics;
 pub mod source;
 pub mod verdict;
 pub mod wire;

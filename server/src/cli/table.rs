@@ -2,7 +2,7 @@
 
 use model::checks::money_conserved;
 use model::journal::event::{Entry, Event, Header};
-use model::journal::price::Metrics;
+use model::journal::metrics::Metrics;
 use model::journal::verdict::{Judgement, Ruling, Verdict};
 use model::story::{GuaranteeCheck, GuaranteeOutcome, Story};
 use serde_json::json;
@@ -88,7 +88,7 @@ fn title(header: &Header) -> String {
 fn summary(header: &Header, verdict: &Verdict, outcome: &str) -> String {
     let row = |judgement: &Judgement| format!("  {:<9}  {}\n", ruling(judgement), judgement.invariant);
     let rows: String = verdict.judgements.iter().map(row).collect();
-    format!("{}{rows}\n{}\nverdict: {outcome}\n", title(header), totals(header, &verdict.price))
+    format!("{}{rows}\n{}\nverdict: {outcome}\n", title(header), totals(header, &verdict.metrics))
 }
 
 /// Formats the rulings with their evidence, and all metrics.
@@ -96,7 +96,7 @@ fn table(header: &Header, verdict: &Verdict, outcome: &str) -> String {
     let width =
         verdict.judgements.iter().map(|judgement| judgement.invariant.len()).max().unwrap_or_default();
     let rows: String = verdict.judgements.iter().map(|judgement| row(judgement, width)).collect();
-    let metrics = totals(header, &verdict.price) + &metrics(&verdict.price, header.spec.is_scheduled());
+    let metrics = totals(header, &verdict.metrics) + &metrics(&verdict.metrics, header.spec.is_scheduled());
     format!("{}{rows}\n{metrics}\nverdict: {outcome}\n", title(header))
 }
 
@@ -158,42 +158,42 @@ fn row(judgement: &Judgement, width: usize) -> String {
 }
 
 /// Formats the numbers of operations and messages.
-fn totals(header: &Header, price: &Metrics) -> String {
+fn totals(header: &Header, metrics: &Metrics) -> String {
     let moves_money = header.invariants.iter().any(|name| name == money_conserved::CHECK.name);
     let refused = if moves_money { "declined for insufficient funds" } else { "sold out" };
     let mut lines = Vec::new();
-    if price.operations > 0 {
-        let operations = counted(price.operations, "operation");
+    if metrics.operations > 0 {
+        let operations = counted(metrics.operations, "operation");
         let rare = listed(&[
-            (price.replayed, "answered with a stored response"),
-            (price.sold_out, refused),
-            (price.gave_up, "gave up"),
+            (metrics.replayed, "answered with a stored response"),
+            (metrics.sold_out, refused),
+            (metrics.gave_up, "gave up"),
         ]);
-        lines.push(format!("{operations}: {} done{rare}", price.done));
+        lines.push(format!("{operations}: {} done{rare}", metrics.done));
     }
-    if price.published > 0 {
+    if metrics.published > 0 {
         let (published, deliveries) =
-            (counted(price.published, "message"), counted_as(price.deliveries, "delivery", "deliveries"));
-        let rare = listed(&[(price.redeliveries, "redelivered")]);
+            (counted(metrics.published, "message"), counted_as(metrics.deliveries, "delivery", "deliveries"));
+        let rare = listed(&[(metrics.redeliveries, "redelivered")]);
         lines.push(format!("{published} published, {deliveries}{rare}"));
     }
     lines.into_iter().map(|line| format!("  {line}\n")).collect()
 }
 
-fn metrics(price: &Metrics, is_scheduled: bool) -> String {
+fn metrics(metrics: &Metrics, is_scheduled: bool) -> String {
     let mut lines = Vec::new();
     let waits = if is_scheduled { "waits" } else { "waits (sampled)" };
     lines.push(format!(
         "conflicts {}, refusals {}, retries {}, wasted statements {}, {waits} {}, crashes {}",
-        price.conflicts, price.refusals, price.retries, price.wasted, price.waits, price.crashes
+        metrics.conflicts, metrics.refusals, metrics.retries, metrics.wasted, metrics.waits, metrics.crashes
     ));
     lines.push(format!(
         "{} ms in total, {} operations/s; latency p50 {} ms, p95 {} ms, p99 {} ms",
-        ms(price.elapsed_us),
-        price.operations_per_second,
-        ms(price.p50_us),
-        ms(price.p95_us),
-        ms(price.p99_us),
+        ms(metrics.elapsed_us),
+        metrics.operations_per_second,
+        ms(metrics.p50_us),
+        ms(metrics.p95_us),
+        ms(metrics.p99_us),
     ));
     lines.into_iter().map(|line| format!("  {line}\n")).collect()
 }
@@ -222,9 +222,9 @@ mod tests {
 
     #[test]
     fn refusals_are_worded_for_the_scenario() {
-        let price = Metrics { operations: 2, done: 1, sold_out: 1, ..Metrics::default() };
-        assert_eq!(totals(&header(), &price), "  2 operations: 1 done, 1 sold out\n");
+        let metrics = Metrics { operations: 2, done: 1, sold_out: 1, ..Metrics::default() };
+        assert_eq!(totals(&header(), &metrics), "  2 operations: 1 done, 1 sold out\n");
         let transfers = Header { invariants: vec![money_conserved::CHECK.name.into()], ..header() };
-        assert_eq!(totals(&transfers, &price), "  2 operations: 1 done, 1 declined for insufficient funds\n");
+        assert_eq!(totals(&transfers, &metrics), "  2 operations: 1 done, 1 declined for insufficient funds\n");
     }
 }

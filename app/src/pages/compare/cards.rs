@@ -163,7 +163,7 @@ fn Card(board: Comparison, contender: ComparedRun, shelf: CatalogHandle, painter
     // On the axis of entries, widths would be misread as durations, so state the duration.
     let extent = text(move || {
         replay.count.track();
-        let elapsed_us = replay.verdict.with(|verdict| Some(verdict.as_ref()?.price.elapsed_us));
+        let elapsed_us = replay.verdict.with(|verdict| Some(verdict.as_ref()?.metrics.elapsed_us));
         let Some((elapsed_us, Event::Header(header))) =
             elapsed_us.zip(replay.entry(1).map(|entry| entry.event))
         else {

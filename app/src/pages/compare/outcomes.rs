@@ -3,7 +3,7 @@
 use leptos::prelude::*;
 use model::checks::outbox_drained::NO_ROW;
 use model::journal::event::Event;
-use model::journal::price::Metrics;
+use model::journal::metrics::Metrics;
 use model::journal::verdict::{Judgement, Ruling, Verdict};
 
 use super::divergence::Divergences;
@@ -14,7 +14,7 @@ use crate::parts::story;
 use crate::platform::reactive::{Each, piece};
 use crate::state::CatalogHandle;
 use crate::testids;
-use crate::words::price::{
+use crate::words::metrics::{
     CALLS, DELIVERIES, DONE, GAVE_UP, OUTBOX_WAIT, PARTITION_PEAK, REDELIVERIES, REFUSALS, REPLAYED, SAMPLED,
     SOLD_OUT, messages, outbox_wait,
 };
@@ -63,19 +63,19 @@ pub fn Outcomes(
         (is_at_end && !judged.is_empty()).then(|| {
             let titles: Vec<String> = judged.iter().map(|(strategy, _)| title(strategy)).collect();
             // Label broken runs, so that their throughput does not look like a merit.
-            let priced = |(strategy, verdict): &(String, Verdict)| {
+            let measured = |(strategy, verdict): &(String, Verdict)| {
                 if verdict.is_broken() { words::broke(&title(strategy)) } else { title(strategy) }
             };
-            let priced: Vec<String> = judged.iter().map(priced).collect();
+            let measured: Vec<String> = judged.iter().map(measured).collect();
             view! {
                 <section class="panel outcomes" aria-labelledby="outcomes-title">
                     <h2 id="outcomes-title">{words::RESULTS}</h2>
                     <div class="outcome-tables" data-testid=testids::OUTCOMES>
                         {table(words::VERDICTS, &titles, rulings(&judged, board, shelf))}
-                        {table(words::PRICES, &priced, metric_rows(&judged))}
+                        {table(words::ALL_METRICS, &measured, metric_rows(&judged))}
                     </div>
                     <Divergences runs beside=board.beside />
-                    <p class="quiet">{if is_live { SAMPLED } else { words::PRICE }}</p>
+                    <p class="quiet">{if is_live { SAMPLED } else { words::METRICS }}</p>
                 </section>
             }
         })
@@ -87,30 +87,30 @@ pub fn Outcomes(
 const METRICS: usize = 17;
 
 /// Returns each metric's name, its value, and whether it applies. A metric that applies to no run is left out.
-fn metrics(price: &Metrics) -> [(&'static str, String, bool); METRICS] {
+fn metrics(metrics: &Metrics) -> [(&'static str, String, bool); METRICS] {
     let counted = |name, count: u64| (name, count.to_string(), count > 0);
     // Customers retry, so it is no loss if some of their requests are not carried out.
     let done =
-        if price.calls > 0 { price.done.to_string() } else { words::done(price.done, price.operations) };
+        if metrics.calls > 0 { metrics.done.to_string() } else { words::done(metrics.done, metrics.operations) };
     [
-        (DONE, done, price.done > 0),
-        counted(REPLAYED, price.replayed),
-        counted(SOLD_OUT, price.sold_out),
-        counted(GAVE_UP, price.gave_up),
-        counted(DELIVERIES, price.deliveries),
-        counted(REDELIVERIES, price.redeliveries),
-        (PARTITION_PEAK, messages(price.partition_peak), price.partition_peak > 0),
-        (OUTBOX_WAIT, outbox_wait(price), price.outbox_wait_us > 0),
-        counted(CALLS, price.calls),
-        counted(CRASHES, price.crashes),
-        counted(CONFLICTS, price.conflicts),
-        counted(REFUSALS, price.refusals),
-        counted(RETRIES, price.retries),
-        counted(WASTED, price.wasted),
-        counted(LOCK_WAITS, price.waits),
+        (DONE, done, metrics.done > 0),
+        counted(REPLAYED, metrics.replayed),
+        counted(SOLD_OUT, metrics.sold_out),
+        counted(GAVE_UP, metrics.gave_up),
+        counted(DELIVERIES, metrics.deliveries),
+        counted(REDELIVERIES, metrics.redeliveries),
+        (PARTITION_PEAK, messages(metrics.partition_peak), metrics.partition_peak > 0),
+        (OUTBOX_WAIT, outbox_wait(metrics), metrics.outbox_wait_us > 0),
+        counted(CALLS, metrics.calls),
+        counted(CRASHES, metrics.crashes),
+        counted(CONFLICTS, metrics.conflicts),
+        counted(REFUSALS, metrics.refusals),
+        counted(RETRIES, metrics.retries),
+        counted(WASTED, metrics.wasted),
+        counted(LOCK_WAITS, metrics.waits),
         // Queueing for a single writer is not a lock wait, so it shows only in the latency.
-        (words::ANSWERED_WITHIN, words::answered_within(price), price.operations > 0 && price.p95_us > 0),
-        (FIRST_TO_LAST, duration(price.elapsed_us), true),
+        (words::ANSWERED_WITHIN, words::answered_within(metrics), metrics.operations > 0 && metrics.p95_us > 0),
+        (FIRST_TO_LAST, duration(metrics.elapsed_us), true),
     ]
 }
 
@@ -169,7 +169,7 @@ fn ruled(judgement: Option<&Judgement>, luck: Option<&'static str>) -> (Icon, &'
 
 /// Returns a row for each metric that applies to any run.
 fn metric_rows(judged: &[(String, Verdict)]) -> Vec<Line> {
-    let all: Vec<_> = judged.iter().map(|(_, verdict)| metrics(&verdict.price)).collect();
+    let all: Vec<_> = judged.iter().map(|(_, verdict)| metrics(&verdict.metrics)).collect();
     let line = |at: usize| {
         let (head, ..) = all.iter().map(|metrics| &metrics[at]).find(|(.., applies)| *applies)?;
         let values: Vec<&str> = all.iter().map(|metrics| metrics[at].1.as_str()).collect();

@@ -11,7 +11,7 @@ use crate::parts::tile::Tile;
 use crate::platform::reactive::{Each, Live, piece_when, text};
 use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::{CONFLICTS, LOCK_WAITS, RETRIES, price as words};
+use crate::words::{CONFLICTS, LOCK_WAITS, RETRIES, metrics as words};
 
 /// The number of points in a sparkline.
 const POINTS: u64 = 40;

@@ -42,7 +42,7 @@ impl Section {
     const ALL: [(Self, &'static str, &'static str); 8] = [
         (Self::Explanation, "explanation", words::EXPLANATION),
         (Self::Checks, "checks", words::CHECKS),
-        (Self::Metrics, "metrics", crate::words::price::TITLE),
+        (Self::Metrics, "metrics", crate::words::metrics::TITLE),
         (Self::Steps, "steps", words::STEPS),
         (Self::Tables, "tables", words::TABLES),
         (Self::Strategy, "strategy", crate::words::STRATEGY),

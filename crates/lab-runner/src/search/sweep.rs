@@ -28,7 +28,7 @@ impl Lab {
             while runs.len() < RUNS_MAX {
                 let verdict = model::checks::judge(&self.run_headless(spec.clone(), |_| ()).await?);
                 runs.push(SweepPoint::of(value, &verdict));
-                if runs.len() == 1 && verdict.price.elapsed_us > STEADY_US {
+                if runs.len() == 1 && verdict.metrics.elapsed_us > STEADY_US {
                     break;
                 }
             }

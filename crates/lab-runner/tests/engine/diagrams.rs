@@ -94,13 +94,13 @@ async fn repeated_sale_shows_before_the_final_read() {
 #[tokio::test]
 async fn blocked_partition_costs_time() {
     let entries = played("messages?strategy=partitioned&poison=order-1/event#1").await;
-    assert!(verdict(&entries).price.elapsed_us > 1_000_000);
+    assert!(verdict(&entries).metrics.elapsed_us > 1_000_000);
 }
 
 #[tokio::test]
 async fn rolled_back_id_is_not_counted() {
     let entries = played("duplicates?strategy=inbox&crash=consumer-1/commit#1").await;
-    assert_eq!(verdict(&entries).price.remembered, 1);
+    assert_eq!(verdict(&entries).metrics.remembered, 1);
 }
 
 /// Returns the named lane's level after these entries.

@@ -39,7 +39,7 @@ async fn missing_step_causes_no_redelivery() {
     ] {
         let address = format!("messages?strategy={strategy}&orders=1&steps=2&consumers=2");
         let entries = played(&address, &format!("{deliveries},{then}")).await;
-        assert_eq!(verdict(&entries).price.redeliveries, 0, "{strategy}");
+        assert_eq!(verdict(&entries).metrics.redeliveries, 0, "{strategy}");
     }
 }
 

@@ -215,7 +215,7 @@ async fn refused_guarantee_meets_a_real_refusal() {
             let mut refusals = 0;
             for seed in 0..SEARCHED_SEEDS {
                 let entries = run(&lab, Spec { seed, ..trial.clone() }).await;
-                refusals = verdict(&entries).price.refusals;
+                refusals = verdict(&entries).metrics.refusals;
                 if refusals > 0 {
                     break;
                 }

@@ -55,7 +55,7 @@ async fn fence_rejects_a_late_holder() {
         };
         assert!(entries.iter().any(|entry| is_failed_release(&entry)), "the old lease was gone on {store}");
         assert!(verdict(&entries).holds(), "on {store}");
-        assert_eq!(verdict(&entries).price.done, 2, "both have bought in the end on {store}");
+        assert_eq!(verdict(&entries).metrics.done, 2, "both have bought in the end on {store}");
     }
 }
 

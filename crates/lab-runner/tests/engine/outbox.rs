@@ -289,8 +289,8 @@ async fn drain_rate_excludes_the_outage() {
     for at_ms in (0..40).step_by(4) {
         let address = "/labs/outbox?strategy=outbox-polling&orders=5&outage_ms=5000";
         let entries = run_at(&lab, &format!("{address}&outage_at_ms={at_ms}")).await;
-        let price = &verdict(&entries).price;
-        assert!(at_ms > 0 || price.outbox_wait_us > 4_900_000, "{price:?}");
-        assert!(price.outbox_drain_per_second > 5.0, "at {at_ms} ms: {price:?}");
+        let metrics = &verdict(&entries).metrics;
+        assert!(at_ms > 0 || metrics.outbox_wait_us > 4_900_000, "{metrics:?}");
+        assert!(metrics.outbox_drain_per_second > 5.0, "at {at_ms} ms: {metrics:?}");
     }
 }

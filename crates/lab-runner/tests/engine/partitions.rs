@@ -70,7 +70,7 @@ async fn hot_key_lesson_has_the_right_numbers() {
     let hot = Spec { pace: Pace::Instant, ..hot.clone() };
     let entries = run(&lab, hot.clone()).await;
     assert_eq!(spread(&entries), BTreeMap::from([(0, 2), (1, 10)]));
-    assert_eq!(verdict(&entries).price.partition_peak, 10);
+    assert_eq!(verdict(&entries).metrics.partition_peak, 10);
     let acked: Vec<&str> = entries
         .iter()
         .filter(|entry| matches!(entry.event, Event::Acked { .. }))

@@ -98,7 +98,7 @@ async fn key_survives_lost_responses_in_live_runs() {
     });
     let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
     assert!(verdict(&entries).holds(), "{:?}", verdict(&entries));
-    assert!(verdict(&entries).price.calls >= 5);
+    assert!(verdict(&entries).metrics.calls >= 5);
 }
 
 #[tokio::test]
@@ -124,10 +124,10 @@ async fn inbox_grows_unless_it_is_pruned() {
             "workload": { "payments": 40, "kept_ms": kept_ms },
         });
         let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
-        let price = &verdict(&entries).price;
+        let metrics = &verdict(&entries).metrics;
         assert!(verdict(&entries).holds());
-        assert!(price.remembered <= remembered && price.forgotten >= forgotten, "{price:?}");
-        assert!(kept_ms > 0 || price.remembered == remembered, "{price:?}");
+        assert!(metrics.remembered <= remembered && metrics.forgotten >= forgotten, "{metrics:?}");
+        assert!(kept_ms > 0 || metrics.remembered == remembered, "{metrics:?}");
     }
 }
 

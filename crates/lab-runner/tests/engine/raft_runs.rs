@@ -100,7 +100,7 @@ async fn partitioned_holder_needs_fencing() {
         run(&lab, raft_spec(&lab, "distributed-lock-fenced", at("cut-node", &["buyer-1/fence#1"]))).await;
     assert!(fenced.iter().any(|entry| matches!(entry.event, Event::Fenced { token: 1, .. })));
     assert!(verdict(&fenced).holds());
-    assert_eq!((tokens(&fenced), verdict(&fenced).price.done), (vec![1, 2, 3], 2), "both buy in the end");
+    assert_eq!((tokens(&fenced), verdict(&fenced).metrics.done), (vec![1, 2, 3], 2), "both buy in the end");
 }
 
 #[tokio::test]

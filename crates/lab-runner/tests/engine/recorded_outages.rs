@@ -107,10 +107,10 @@ async fn outage_counts_in_retries_and_outbox_wait() {
     let entries = run_at(&lab, "/labs/outbox?strategy=outbox-polling&outage_ms=200").await;
     let failed: Vec<_> =
         entries.iter().filter(|entry| matches!(entry.event, Event::Unreachable { .. })).collect();
-    assert_eq!(verdict(&entries).price.retries, failed.len() as u64);
+    assert_eq!(verdict(&entries).metrics.retries, failed.len() as u64);
     let mut stopped = entries[..failed.last().expect("a try").seq as usize].to_vec();
     stopped.last_mut().expect("an entry").event = Event::Interrupted { reason: "stopped".into() };
-    assert!(model::checks::judge(&stopped).price.outbox_wait_us > 100_000);
+    assert!(model::checks::judge(&stopped).metrics.outbox_wait_us > 100_000);
 }
 
 #[tokio::test]

@@ -37,9 +37,9 @@ async fn single_writer_holds_without_rebalances() {
             let workload = json!({ "buyers": 4, "purchases": 3, "products": 3, "quantity": 3, "consumers": 3, "partitions": 3 });
             let entries = run(&lab, spec(&lab, store, fields(strategy, workload, json!([])))).await;
             assert!(verdict(&entries).holds(), "{strategy} on {store}: {:?}", verdict(&entries));
-            let price = &verdict(&entries).price;
-            assert_eq!((price.published, price.redeliveries), (12, 0), "{strategy} on {store}");
-            assert_eq!(price.done + price.sold_out, 12, "{strategy} on {store}");
+            let metrics = &verdict(&entries).metrics;
+            assert_eq!((metrics.published, metrics.redeliveries), (12, 0), "{strategy} on {store}");
+            assert_eq!(metrics.done + metrics.sold_out, 12, "{strategy} on {store}");
         }
     }
 }
@@ -57,10 +57,10 @@ async fn redelivery_sells_twice_without_an_inbox() {
         assert_eq!(judgement.ruling, Ruling::Broken, "on {store}");
 
         let entries = run(&lab, spec(&lab, store, fields("single-writer-fenced", workload(), crash()))).await;
-        assert_eq!(verdict(&entries).price.redeliveries, 1, "on {store}");
+        assert_eq!(verdict(&entries).metrics.redeliveries, 1, "on {store}");
         assert_eq!(sold(&entries), ["buyer-1.1", "buyer-2.1"], "on {store}");
         assert!(verdict(&entries).holds(), "on {store}: {:?}", verdict(&entries));
-        assert_eq!(verdict(&entries).price.done, 2, "both were answered on {store}");
+        assert_eq!(verdict(&entries).metrics.done, 2, "both were answered on {store}");
     }
 }
 
@@ -98,7 +98,7 @@ async fn paused_owner_is_fenced_by_generation() {
         let sold = sold(&entries);
         let requests: Vec<&str> = sold.iter().map(|operation| request_of(operation)).collect();
         assert_eq!(requests, ["buyer-1.1", "buyer-2.1"], "{place}");
-        assert_eq!(verdict(&entries).price.done, 2, "{place}");
+        assert_eq!(verdict(&entries).metrics.done, 2, "{place}");
     }
 }
 
@@ -111,7 +111,7 @@ async fn crashed_buyer_sends_its_command_again() {
         let asked = fields("single-writer-fenced", json!({ "quantity": 3 }), faults);
         let entries = run(&lab, spec(&lab, store, asked)).await;
         assert!(verdict(&entries).holds(), "on {store}");
-        assert_eq!(verdict(&entries).price.done, 2, "on {store}");
+        assert_eq!(verdict(&entries).metrics.done, 2, "on {store}");
     }
 }
 
@@ -125,7 +125,7 @@ async fn live_run_answers_every_buyer() {
         asked["schedule"] = json!({ "kind": "live" });
         let entries = run(&lab, spec(&lab, store, asked)).await;
         assert!(verdict(&entries).holds(), "on {store}: {:?}", verdict(&entries));
-        assert_eq!(verdict(&entries).price.done, 5, "on {store}");
+        assert_eq!(verdict(&entries).metrics.done, 5, "on {store}");
     }
 }
 

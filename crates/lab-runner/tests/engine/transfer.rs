@@ -38,7 +38,7 @@ async fn deadlock_victim_is_always_the_closer() {
         let first = run(&lab, spec.clone()).await;
         assert_eq!(deadlocks(&first), [closer]);
         assert!(verdict(&first).holds(), "{:?}", verdict(&first));
-        assert_eq!((verdict(&first).price.done, verdict(&first).price.retries), (2, 1));
+        assert_eq!((verdict(&first).metrics.done, verdict(&first).metrics.retries), (2, 1));
         for _ in seeds(3, 20).skip(1) {
             assert_eq!(canon::form(&first), canon::form(&run(&lab, spec.clone()).await));
         }

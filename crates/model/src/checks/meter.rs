@@ -12,7 +12,7 @@ use hashbrown::{HashMap, HashSet};
 use crate::checks::mail::{MessageHistory, is_relay};
 use crate::journal::event::{Entry, Event, OutageTarget, Outcome, Pruned, Reason, Text};
 use crate::journal::hand::LOAD_FULL;
-use crate::journal::price::Metrics;
+use crate::journal::metrics::Metrics;
 use crate::spec::names::PUBLISHER;
 use inbox_size::InboxSize;
 use outbox::Outbox;
@@ -27,7 +27,7 @@ const SERVER_FAILED: u16 = 500;
 /// Measures a run's metrics, entry by entry.
 #[derive(Debug, Default)]
 pub struct Meter {
-    price: Metrics,
+    metrics: Metrics,
     ids: InboxSize,
     began_us: HashMap<Text, u64>,
     latencies_us: Vec<u64>,
@@ -54,44 +54,44 @@ impl Meter {
         if self.has_customers {
             self.served.see(entry);
         }
-        self.price.remembered = self.price.remembered.max(self.ids.see(entry));
-        self.price.wasted += self.wasted.see(entry);
+        self.metrics.remembered = self.metrics.remembered.max(self.ids.see(entry));
+        self.metrics.wasted += self.wasted.see(entry);
         if let Some(began_us) = entry.began_us.filter(|_| entry.step.is_some()) {
             let first_us = self.steps_us.map_or(began_us, |(first_us, _)| first_us);
             self.steps_us = Some((first_us, entry.at_us));
         }
         if let Some(depth) = self.partitions.see(entry) {
-            self.price.partition_peak = self.price.partition_peak.max(depth);
+            self.metrics.partition_peak = self.metrics.partition_peak.max(depth);
         }
         if let Some(is_done) = self.recovered.see(entry) {
-            *if is_done { &mut self.price.done } else { &mut self.price.gave_up } += 1;
+            *if is_done { &mut self.metrics.done } else { &mut self.metrics.gave_up } += 1;
             self.last_us = self.last_us.max(entry.at_us);
         }
         match &entry.event {
             Event::OperationBegan { .. } => self.began(entry),
             Event::OperationEnded { outcome } => self.ended(entry, outcome),
-            Event::Conflict { .. } | Event::Fenced { .. } => self.price.conflicts += 1,
-            Event::EngineRefused { .. } => self.price.refusals += 1,
-            Event::RetryPlanned { .. } => self.price.retries += 1,
+            Event::Conflict { .. } | Event::Fenced { .. } => self.metrics.conflicts += 1,
+            Event::EngineRefused { .. } => self.metrics.refusals += 1,
+            Event::RetryPlanned { .. } => self.metrics.retries += 1,
             Event::Unreachable { port }
                 if port == OutageTarget::Broker.name() && retries_without_policy(entry) =>
             {
-                self.price.retries += 1
+                self.metrics.retries += 1
             }
-            Event::Crashed => self.price.crashes += 1,
+            Event::Crashed => self.metrics.crashes += 1,
             Event::Published { .. } | Event::Redriven(_) => {
-                self.price.published += 1;
+                self.metrics.published += 1;
                 self.first_us.get_or_insert(entry.at_us);
             }
             Event::Called { to, .. } => {
-                self.price.calls += 1;
+                self.metrics.calls += 1;
                 if to.is_some() {
                     self.asked(entry);
                 }
             }
             Event::CallAnswered { status, .. } if *status < SERVER_FAILED => self.answered(entry),
-            Event::LoadSet(load) => self.price.was_slowed |= load.percent < LOAD_FULL,
-            Event::Pruned(Pruned { rows, .. }) => self.price.forgotten += rows.len() as u64,
+            Event::LoadSet(load) => self.metrics.was_slowed |= load.percent < LOAD_FULL,
+            Event::Pruned(Pruned { rows, .. }) => self.metrics.forgotten += rows.len() as u64,
             Event::Acked { .. }
             | Event::AckLost { .. }
             | Event::Nacked { .. }
@@ -108,42 +108,42 @@ impl Meter {
     }
 
     /// Returns the metrics of all entries seen; the message counts come from the argument.
-    pub fn price(mut self, mail: MessageHistory) -> Metrics {
-        self.price.deliveries = mail.deliveries.len() as u64;
-        self.price.redeliveries = mail.traces.handed_again;
+    pub fn metrics(mut self, mail: MessageHistory) -> Metrics {
+        self.metrics.deliveries = mail.deliveries.len() as u64;
+        self.metrics.redeliveries = mail.traces.handed_again;
         if self.has_customers {
             self.latencies_us = self.answered_us;
-            (self.price.done, self.price.replayed) = (self.served.carried_out, self.served.replayed);
-        } else if self.price.operations == 0 {
+            (self.metrics.done, self.metrics.replayed) = (self.served.carried_out, self.served.replayed);
+        } else if self.metrics.operations == 0 {
             self.latencies_us = mail.traces.waited_us;
         }
-        let mut price = self.price;
+        let mut metrics = self.metrics;
         let (first_us, last_us) =
             self.first_us.map(|first_us| (first_us, self.last_us)).or(self.steps_us).unwrap_or_default();
-        price.elapsed_us = last_us.saturating_sub(first_us);
+        metrics.elapsed_us = last_us.saturating_sub(first_us);
         let answered = self.latencies_us.len() as f64;
-        let seconds = price.elapsed_us as f64 / 1e6;
+        let seconds = metrics.elapsed_us as f64 / 1e6;
         let rate = if seconds > 0.0 { answered / seconds } else { 0.0 };
         // Round to tenths, so that the figure reads the same everywhere.
-        price.operations_per_second = (rate * 10.0).round() / 10.0;
-        self.outbox.write_to(&mut price);
-        price.p50_us = percentile(&mut self.latencies_us, 50);
-        price.p95_us = percentile(&mut self.latencies_us, 95);
-        price.p99_us = percentile(&mut self.latencies_us, 99);
-        price
+        metrics.operations_per_second = (rate * 10.0).round() / 10.0;
+        self.outbox.write_to(&mut metrics);
+        metrics.p50_us = percentile(&mut self.latencies_us, 50);
+        metrics.p95_us = percentile(&mut self.latencies_us, 95);
+        metrics.p99_us = percentile(&mut self.latencies_us, 99);
+        metrics
     }
 
     /// Counts a wait. A step that is queued and then blocked counts once.
     fn waited(&mut self, entry: &Entry) {
         let step = (entry.actor.clone().unwrap_or_default(), entry.step.clone().unwrap_or_default());
-        self.price.waits += u64::from(self.waited.insert(step));
+        self.metrics.waits += u64::from(self.waited.insert(step));
     }
 
     /// Repeated requests for one lease count as one wait.
     fn waited_for_lease(&mut self, entry: &Entry) {
         let attempt =
             format!("{} {}", entry.operation.as_deref().unwrap_or_default(), entry.attempt.unwrap_or(1));
-        self.price.waits +=
+        self.metrics.waits +=
             u64::from(self.waited.insert((entry.actor.clone().unwrap_or_default(), attempt.into())));
     }
 
@@ -151,7 +151,7 @@ impl Meter {
     fn asked(&mut self, entry: &Entry) {
         self.has_customers = true;
         self.first_us.get_or_insert(entry.at_us);
-        self.price.retries += u64::from(entry.attempt.is_some_and(|attempt| attempt > 1));
+        self.metrics.retries += u64::from(entry.attempt.is_some_and(|attempt| attempt > 1));
         if let Some(request) = &entry.operation {
             self.asked_us.entry(request.clone()).or_insert(entry.at_us);
         }
@@ -165,7 +165,7 @@ impl Meter {
     }
 
     fn began(&mut self, entry: &Entry) {
-        self.price.operations += 1;
+        self.metrics.operations += 1;
         self.first_us.get_or_insert(entry.at_us);
         if let Some(operation) = &entry.operation {
             self.began_us.insert(operation.clone(), entry.at_us);
@@ -174,11 +174,11 @@ impl Meter {
 
     fn ended(&mut self, entry: &Entry, outcome: &Outcome) {
         match outcome {
-            Outcome::Done => self.price.done += 1,
-            Outcome::Refused(Reason::SoldOut | Reason::NotCovered) => self.price.sold_out += 1,
+            Outcome::Done => self.metrics.done += 1,
+            Outcome::Refused(Reason::SoldOut | Reason::NotCovered) => self.metrics.sold_out += 1,
             Outcome::Refused(
                 Reason::GaveUp | Reason::EngineRefused | Reason::Declined | Reason::NotThere,
-            ) => self.price.gave_up += 1,
+            ) => self.metrics.gave_up += 1,
             Outcome::Unknown(_) => {
                 entry.operation.iter().for_each(|operation| self.recovered.leave(operation))
             }
@@ -210,7 +210,7 @@ mod tests {
     use super::{Metrics, percentile};
     use crate::checks::Judge;
 
-    fn price(entries: &[Value]) -> Metrics {
+    fn metrics(entries: &[Value]) -> Metrics {
         let mut judge = Judge::default();
         for (place, entry) in entries.iter().enumerate() {
             let mut entry = entry.clone();
@@ -218,7 +218,7 @@ mod tests {
             entry["wall_us"] = json!(0);
             judge.see(&serde_json::from_value(entry).expect("an entry"));
         }
-        judge.verdict().price
+        judge.verdict().metrics
     }
 
     fn called(at_us: u64, attempt: u64) -> Value {
@@ -237,15 +237,15 @@ mod tests {
                 "event": { "type": "call-answered", "status": status, "replayed": false, "body": {} },
             })
         };
-        let price = price(&[
+        let metrics = metrics(&[
             called(1_000, 1),
             called(5_000, 2),
             answered(6_000, 503),
             called(7_000, 3),
             answered(9_000, 201),
         ]);
-        assert_eq!((price.p50_us, price.retries, price.calls), (8_000, 2, 3));
-        assert_eq!(price.operations_per_second, 125.0);
+        assert_eq!((metrics.p50_us, metrics.retries, metrics.calls), (8_000, 2, 3));
+        assert_eq!(metrics.operations_per_second, 125.0);
     }
 
     #[test]
@@ -262,9 +262,9 @@ mod tests {
         };
         let acked = |id: u64| on(json!({ "type": "acked", "message": id.to_string() }));
         let shallow = [published(1, 1), delivered(1), acked(1), published(2, 1), published(3, 0)];
-        assert_eq!(price(&shallow).partition_peak, 1);
+        assert_eq!(metrics(&shallow).partition_peak, 1);
         let deep = [published(1, 1), delivered(1), published(2, 1), acked(1), published(3, 1)];
-        assert_eq!(price(&deep).partition_peak, 2);
+        assert_eq!(metrics(&deep).partition_peak, 2);
     }
 
     #[test]

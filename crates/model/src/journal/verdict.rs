@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::journal::price::Metrics;
+use crate::journal::metrics::Metrics;
 
 /// The most entries that one judgement cites.
 pub const EVIDENCE_MAX: usize = 6;
@@ -14,7 +14,7 @@ pub struct Verdict {
     /// One judgement for each invariant, in the scenario's order.
     pub judgements: Vec<Judgement>,
     /// The run's metrics.
-    pub price: Metrics,
+    #[serde(rename = "price")] pub metrics: Metrics,
     /// Whether an order is marked for manual repair. That breaks no invariant, but is not a clean result either.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub needs_a_person: bool,

@@ -91,21 +91,21 @@ pub fn at(spec: &Spec, card: &ScenarioCard, value: u64) -> Option<Spec> {
 impl SweepPoint {
     /// Summarizes the verdict of a run with `value` concurrent actors.
     pub fn of(value: u64, verdict: &Verdict) -> Self {
-        let seconds = verdict.price.elapsed_us as f64 / 1_000_000.0;
-        let per_second = match verdict.price.operations {
+        let seconds = verdict.metrics.elapsed_us as f64 / 1_000_000.0;
+        let per_second = match verdict.metrics.operations {
             // There are no requests here, only messages.
-            0 => verdict.price.operations_per_second,
-            _ if seconds > 0.0 => verdict.price.done as f64 / seconds,
+            0 => verdict.metrics.operations_per_second,
+            _ if seconds > 0.0 => verdict.metrics.done as f64 / seconds,
             _ => 0.0,
         };
         let breaches = verdict.judgements.iter().map(|judgement| judgement.count).sum();
         Self {
             value,
             per_second,
-            p95_us: verdict.price.p95_us,
+            p95_us: verdict.metrics.p95_us,
             holds: verdict.holds(),
             breaches,
-            gave_up: verdict.price.gave_up,
+            gave_up: verdict.metrics.gave_up,
         }
     }
 
@@ -121,7 +121,7 @@ impl SweepPoint {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::journal::price::Metrics;
+    use crate::journal::metrics::Metrics;
 
     #[test]
     fn median_run_keeps_the_worst_violations() {
@@ -137,9 +137,9 @@ mod tests {
 
     #[test]
     fn giving_up_adds_no_throughput() {
-        let price =
+        let metrics =
             Metrics { operations: 100, done: 5, gave_up: 95, elapsed_us: 500_000, ..Metrics::default() };
-        let swept = SweepPoint::of(16, &Verdict { price, ..Verdict::default() });
+        let swept = SweepPoint::of(16, &Verdict { metrics, ..Verdict::default() });
         assert!((swept.per_second - 10.0).abs() < 1e-9, "{swept:?}");
     }
 }

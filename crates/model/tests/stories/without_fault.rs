@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use model::journal::price::Metrics;
+use model::journal::metrics::Metrics;
 use model::journal::wire::RunSummary;
 use model::search::without::beside;
 use model::spec::catalog::Catalog;

@@ -71,7 +71,7 @@ async fn a_deadlock_is_named_and_lock_ordering_prevents_it() {
     assert!(story.why[0].text.starts_with("Deadlock") && story.why[0].text.contains("40P01"), "{story:?}");
     assert_eq!(story.fixes()[0], "locks-on-all-read");
     let fixed = run_at(&stories.lab, &story.next[0].address).await;
-    assert!(verdict(&fixed).holds() && verdict(&fixed).price.refusals == 0);
+    assert!(verdict(&fixed).holds() && verdict(&fixed).metrics.refusals == 0);
 }
 
 #[tokio::test]
@@ -105,7 +105,7 @@ async fn equal_timestamps_are_not_called_clock_skew() {
 async fn a_declined_transfer_is_not_sold_out() {
     let story =
         Transcript::new().await.of(json!({ "scenario": "transfer", "strategy": "locks-on-all-read" })).await;
-    assert!(verdict(&story.entries).price.sold_out > 0);
+    assert!(verdict(&story.entries).metrics.sold_out > 0);
     let stage = model::view::fold::Stage::of(&story.entries);
     assert!(stage.marks.iter().any(|mark| mark.label == "insufficient funds"));
     assert!(!story.full_text().contains("sold"), "{story:?}");

@@ -3,7 +3,7 @@
 use hashbrown::HashMap;
 
 use crate::journal::event::{Effect, Entry, Event, OutageTarget, Text};
-use crate::journal::price::Metrics;
+use crate::journal::metrics::Metrics;
 use crate::spec::names::OUTBOX;
 
 /// Tracks the outbox's pending rows.
@@ -83,11 +83,11 @@ impl Outbox {
     }
 
     /// Writes its figures into the metrics.
-    pub fn write_to(&self, price: &mut Metrics) {
+    pub fn write_to(&self, metrics: &mut Metrics) {
         let drained = self.drained_us.map(|us| us.saturating_sub(self.peak_us) as f64 / 1e6);
         let drain = drained.filter(|seconds| *seconds > 0.0).map(|seconds| self.peak as f64 / seconds);
-        price.outbox_drain_per_second = (drain.unwrap_or_default() * 10.0).round() / 10.0;
-        (price.outbox_peak, price.outbox_wait_us) = (self.peak, self.wait_us);
+        metrics.outbox_drain_per_second = (drain.unwrap_or_default() * 10.0).round() / 10.0;
+        (metrics.outbox_peak, metrics.outbox_wait_us) = (self.peak, self.wait_us);
     }
 }
 
