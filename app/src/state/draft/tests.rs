@@ -54,7 +54,7 @@ fn catalog() -> Catalog {
         name: "stock".into(),
         lab: "concurrency".into(),
         title: String::new(),
-        story: String::new(),
+        description: String::new(),
         settings: vec![setting("buyers", 2)],
         messages: false,
         invariants: Vec::new(),

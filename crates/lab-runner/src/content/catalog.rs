@@ -174,7 +174,7 @@ fn scenario_card(scenario: &Scenario) -> ScenarioCard {
         name: scenario.name.into(),
         lab: about.lab.into(),
         title: about.title.into(),
-        story: about.story.into(),
+        description: about.description.into(),
         classic,
         messages: scenario.has_messages(),
         settings: about.settings,

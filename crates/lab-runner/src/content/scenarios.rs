@@ -111,7 +111,7 @@ pub struct About {
     /// The title.
     pub title: &'static str,
     /// A description in a few sentences.
-    pub story: &'static str,
+    pub description: &'static str,
     /// The workload's parameters.
     pub settings: Vec<Setting>,
     /// The invariants to check.

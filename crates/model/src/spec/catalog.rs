@@ -67,7 +67,7 @@ pub struct ScenarioCard {
     /// The title.
     pub title: String,
     /// The situation, in a few sentences.
-    pub story: String,
+    #[serde(rename = "story")] pub description: String,
     /// The workload's parameters.
     #[serde(rename = "knobs")] pub settings: Vec<Setting>,
     /// Whether messages go through a broker here.

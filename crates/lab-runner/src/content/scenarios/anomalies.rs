@@ -68,7 +68,7 @@ fn about() -> About {
     About {
         lab: "concurrency",
         title: "Isolation anomalies",
-        story: "Two or three transactions run on a table with two rows, at the isolation level that you \
+        description: "Two or three transactions run on a table with two rows, at the isolation level that you \
                 choose. The anomaly table uses an interleaving that produces each anomaly wherever the \
                 engine allows it. In live and seeded runs, the anomaly appears only sometimes. The names \
                 come from Adya (G0 to G2), Berenson (P4) and Kleppmann's Hermitage (OTV, PMP).",

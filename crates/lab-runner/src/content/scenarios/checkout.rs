@@ -51,7 +51,7 @@ fn about() -> About {
     About {
         lab: "concurrency",
         title: "Saga across three services",
-        story: "A coordinator reserves goods, takes a payment and ships a parcel, each through a different \
+        description: "A coordinator reserves goods, takes a payment and ships a parcel, each through a different \
                 service. Here the services are three tables in one database, and no transaction touches \
                 more than one. A service may decline, its response may be lost, and the coordinator may \
                 crash. A failed order must be compensated, but a shipped parcel cannot be recalled.",

@@ -77,7 +77,7 @@ fn about() -> About {
     About {
         lab: "outbox",
         title: "Dual write: database and broker",
-        story: "A service saves an order in its database and notifies the warehouse through a broker. The \
+        description: "A service saves an order in its database and notifies the warehouse through a broker. The \
                 two share no transaction, so a crash between the writes loses the event. An outbox saves \
                 the event in the order's transaction, and a relay publishes it later. In this lab's first \
                 run, the service crashes after its commit.",

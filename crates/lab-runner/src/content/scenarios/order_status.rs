@@ -54,7 +54,7 @@ fn about() -> About {
     About {
         lab: "messages",
         title: "Order status",
-        story: "A shop publishes an event for each step of an order: placed, paid, packed, shipped, \
+        description: "A shop publishes an event for each step of an order: placed, paid, packed, shipped, \
                 delivered. Each event has a version. Consumers apply the events to the view that customers \
                 see.",
         settings: settings::all(),

@@ -61,7 +61,7 @@ fn about() -> About {
     About {
         lab: "duplicates",
         title: "Duplicate payments",
-        story: "A shop requests payments by message. The broker delivers at least once: it redelivers every \
+        description: "A shop requests payments by message. The broker delivers at least once: it redelivers every \
                 unacknowledged message. A charge is either a row in the ledger or a call to a payment \
                 provider.",
         settings: settings(),

@@ -43,7 +43,7 @@ fn about() -> About {
     About {
         lab: "whole",
         title: "Shop",
-        story: "A customer places an order over a simulated network, retries if there is no response, and \
+        description: "A customer places an order over a simulated network, retries if there is no response, and \
                 may change the order later. A service saves the order and notifies the warehouse through a \
                 broker. The warehouse's consumers handle each event. The run checks the invariants of every \
                 stage.",

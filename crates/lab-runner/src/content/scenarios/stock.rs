@@ -37,7 +37,7 @@ fn about() -> About {
     About {
         lab: "concurrency",
         title: "Lost update: many buyers, few items",
-        story: "A shop stores the stock of each product in one row. Several buyers want the same product at \
+        description: "A shop stores the stock of each product in one row. Several buyers want the same product at \
                 once. Each sale is recorded in the same transaction as its stock update, so sales and \
                 remaining stock must add up.",
         settings: [custom_strategy_settings(), settings(), fault_settings(), single_writer_settings()].concat(),

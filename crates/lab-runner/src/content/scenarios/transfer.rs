@@ -41,7 +41,7 @@ fn about() -> About {
     About {
         lab: "concurrency",
         title: "Write skew: bank transfers",
-        story: "A bank transfers money between accounts. A customer with two accounts, a and b, may \
+        description: "A bank transfers money between accounts. A customer with two accounts, a and b, may \
                 overdraw one if the other covers it. A teller takes 1.5 times the initial balance from such \
                 an account, so two concurrent transfers can break the rule together: write skew. Each \
                 balance change is recorded as a posting in the same transaction, so balances and postings \
