@@ -28,7 +28,7 @@ pub(crate) mod shop_stage;
 pub mod source;
 pub mod stage_view;
 pub mod step_view;
-pub mod story;
+pub mod explanation;
 pub mod switch;
 pub mod shop_flow;
 pub mod tables;

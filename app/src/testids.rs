@@ -199,7 +199,7 @@ pub const INSPECTOR_SQL: &str = "inspector-sql";
 /// The strategy's own source.
 pub const SOURCE: &str = "source";
 /// The explanation of a run; a reference to an entry is `story-SEQ`.
-pub const STORY: &str = "story";
+pub const EXPLANATION: &str = "story";
 /// The strategy's guarantees.
 pub const GUARANTEES: &str = "promises";
 /// The marks above the scrubber: faults, conflicts and violations.

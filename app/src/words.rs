@@ -50,7 +50,7 @@ pub mod shells;
 pub mod stage;
 pub(crate) mod static_site;
 pub mod step_view;
-pub mod story;
+pub mod explanation;
 pub mod strategy;
 pub(crate) mod subjects;
 pub mod summary;
@@ -134,7 +134,7 @@ pub const SEED: &str = "Seed";
 /// The heading of a run's settings.
 pub const ASKED: &str = "Settings";
 /// The heading of a run's explanation.
-pub const STORY: &str = "Explanation";
+pub const EXPLANATION: &str = "Explanation";
 /// The heading of the guarantees in an explanation.
 pub const GUARANTEED: &str = "Guarantees";
 

@@ -24,7 +24,7 @@ mod room;
 mod runs;
 pub mod scripts;
 mod spec;
-mod story;
+mod explanation;
 mod sweep;
 pub mod shops;
 mod token;

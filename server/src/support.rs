@@ -5,7 +5,7 @@ pub mod engines;
 pub(crate) mod limited_read;
 pub mod limits;
 pub(crate) mod open_files;
-pub(crate) mod story;
+pub(crate) mod explanation;
 pub(crate) mod strict_json;
 pub(crate) mod temp_folder;
 pub(crate) mod text_file;

@@ -100,7 +100,7 @@ pub async fn followed() -> Result<Followed, Problem> {
 ///
 /// # Errors
 /// As [`start`].
-pub async fn story(id: &str) -> Result<String, Problem> {
+pub async fn explanation(id: &str) -> Result<String, Problem> {
     call(Get, &format!("/api/v1/runs/{id}/story?as=html"), None).await
 }
 

@@ -6,11 +6,11 @@ use model::journal::event::Entry;
 use model::journal::verdict::{Judgement, Ruling, Verdict};
 use model::journal::wire::RunSummary;
 use model::spec::catalog::Catalog;
-use model::story::Story;
+use model::explanation::Explanation;
 use model::view::fold::Stage;
 
 use crate::parts::stage_view::LegendItems;
-use crate::parts::story::render::{headline, pieces};
+use crate::parts::explanation::render::{headline, pieces};
 use crate::sql::filled;
 use crate::stage::axis::Axis;
 use crate::stage::picture::{DiagramOptions, Picture, View, Violation};
@@ -36,15 +36,15 @@ const STYLE: &str = concat!(
 const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'";
 
 /// Renders the document. `entries` is the journal, or its first [`ENTRIES_MAX`] entries.
-pub fn document(run: &RunSummary, entries: &[Entry], story: Option<&Story>, catalog: &Catalog) -> String {
+pub fn document(run: &RunSummary, entries: &[Entry], explanation: Option<&Explanation>, catalog: &Catalog) -> String {
     // Views need a reactive owner even if nothing in them changes.
-    Owner::new().with(|| format!("<!DOCTYPE html>\n{}", page(run, entries, story, catalog).to_html()))
+    Owner::new().with(|| format!("<!DOCTYPE html>\n{}", page(run, entries, explanation, catalog).to_html()))
 }
 
 fn page(
     run: &RunSummary,
     entries: &[Entry],
-    story: Option<&Story>,
+    explanation: Option<&Explanation>,
     catalog: &Catalog,
 ) -> impl IntoView + use<> {
     let facts = summary::spec(&run.spec, catalog);
@@ -56,8 +56,8 @@ fn page(
         .verdict
         .as_ref()
         .map(|verdict| view! { <h2>{own::VERDICT}{summary::verdict(verdict, catalog)}</h2> });
-    let first = story
-        .and_then(|story| headline(&story.why))
+    let first = explanation
+        .and_then(|explanation| headline(&explanation.why))
         .map(|first| view! { <p class="lead">{with_links(&first.text, entries.len())}</p> });
     let left_out = usize::try_from(run.entries).unwrap_or(usize::MAX).saturating_sub(entries.len());
     let is_cut = left_out > 0;
@@ -81,10 +81,10 @@ fn page(
                 <section class:is-wide=is_wide>
                     {outcome}
                     {first}
-                    {diagrams(run, entries, &folded, story, catalog)}
+                    {diagrams(run, entries, &folded, explanation, catalog)}
                     <p class="quiet">{time}{is_cut.then(|| own::picture_cut(entries.len(), run.entries))}</p>
                 </section>
-                {story.map(|story| explanation_view(story, entries.len()))}
+                {explanation.map(|explanation| explanation_view(explanation, entries.len()))}
                 {verdict}
                 <h2>{words::ASKED}</h2>
                 <dl class="facts">{facts}</dl>
@@ -105,19 +105,19 @@ fn diagrams(
     run: &RunSummary,
     entries: &[Entry],
     stage: &Stage,
-    story: Option<&Story>,
+    explanation: Option<&Explanation>,
     catalog: &Catalog,
 ) -> AnyView {
     let width = PICTURE_WIDTHS[usize::from(entries.len() > SHORT_RUN_ENTRIES_MAX)];
     let breaches = run.verdict.as_ref().map(|verdict| Violation::of(verdict, catalog, entries));
     let look = DiagramOptions {
-        cited: story
-            .and_then(|story| headline(&story.why))
+        cited: explanation
+            .and_then(|explanation| headline(&explanation.why))
             .map(|first| first.entries.clone())
             .unwrap_or_default(),
-        saves: story
+        saves: explanation
             .iter()
-            .flat_map(|story| story.saves())
+            .flat_map(|explanation| explanation.saves())
             .map(|saved| (saved.seq, saved.words.clone()))
             .collect(),
         ..DiagramOptions::still(width, Axis::best_for(entries.len()), breaches.unwrap_or_default())
@@ -155,14 +155,14 @@ fn with_links(text: &str, listed: usize) -> AnyView {
 }
 
 /// Renders the explanation without its suggestions, which need a server.
-fn explanation_view(story: &Story, listed: usize) -> AnyView {
-    let why = story.why.iter().map(|sentence| view! { <li>{with_links(&sentence.text, listed)}</li> }).each();
-    let guarantee = story.guarantee.iter().map(|pledge| {
+fn explanation_view(explanation: &Explanation, listed: usize) -> AnyView {
+    let why = explanation.why.iter().map(|sentence| view! { <li>{with_links(&sentence.text, listed)}</li> }).each();
+    let guarantee = explanation.guarantee.iter().map(|pledge| {
         view! { <li><b>{pledge.title.clone()}</b>" "{pledge.text.clone()}</li> }
     });
     let guarantee = guarantee.each();
     view! {
-        <h2>{words::STORY}</h2>
+        <h2>{words::EXPLANATION}</h2>
         <p class="quiet">{own::CITED}</p>
         <ol>{why}</ol>
         <h3>{words::GUARANTEED}</h3>
@@ -236,7 +236,7 @@ mod tests {
             "version": "1", "labs": [], "scenarios": [], "strategies": [], "invariants": [], "engines": []
         }))
         .expect("a catalog");
-        let html = document(&run, &entries, model::story::explain(&entries, &catalog).as_ref(), &catalog);
+        let html = document(&run, &entries, model::explanation::explain(&entries, &catalog).as_ref(), &catalog);
         assert!(html.starts_with("<!DOCTYPE html>\n<html"), "{}", &html[..60]);
         for entry in &entries {
             assert!(html.contains(&format!("id=\"entry-{}\"", entry.seq)), "{}", entry.seq);

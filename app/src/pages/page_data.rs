@@ -32,5 +32,5 @@ pub struct EmbeddedRun {
     /// The run's first entries.
     pub entries: Vec<Entry>,
     /// The run's explanation as HTML, if the page shows it and the run is finished and not too long.
-    pub story: Option<String>,
+    pub explanation: Option<String>,
 }

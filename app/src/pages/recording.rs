@@ -97,8 +97,8 @@ pub fn deciding_seq(entries: &[Entry], catalog: &Catalog) -> Option<u64> {
     for judgement in verdict.judgements.iter().filter(|judgement| judgement.ruling == Ruling::Broken) {
         seqs.extend(decisive(judgement, entries));
     }
-    if let Some(story) = model::story::explain(entries, catalog) {
-        for saved in story.saves() {
+    if let Some(explanation) = model::explanation::explain(entries, catalog) {
+        for saved in explanation.saves() {
             seqs.push(saved.seq);
         }
     }

@@ -27,9 +27,9 @@ use crate::testids;
 use crate::words::{run as words, summary, units};
 
 /// The delay before a failed request for the explanation is retried. It doubles each time.
-const STORY_RETRY_DELAY: Duration = Duration::from_millis(500);
+const EXPLANATION_RETRY_DELAY: Duration = Duration::from_millis(500);
 /// The most retries: about two minutes.
-const STORY_FAILURES_MAX: u32 = 8;
+const EXPLANATION_FAILURES_MAX: u32 = 8;
 
 /// Renders the run, or an error page.
 pub fn show(data: PageData) -> AnyView {
@@ -53,14 +53,14 @@ pub fn show(data: PageData) -> AnyView {
 
 #[component]
 fn RunBody(shown: EmbeddedRun, shelf: CatalogHandle) -> impl IntoView {
-    let EmbeddedRun { run, entries, story } = shown;
+    let EmbeddedRun { run, entries, explanation } = shown;
     let (spec, created) = (run.spec.clone(), units::moment(run.created_ms));
     let names = (spec.scenario.clone(), spec.strategy.clone());
     let facts = shelf.with_value(|catalog| summary::spec(&spec, catalog));
     let query = shelf.with_value(|catalog| encode(&model::spec::query::pairs(&spec, catalog)));
     let title = facts.iter().take(2).map(|(_, value)| value.as_str()).collect::<Vec<_>>().join(": ");
     let replay = Replay::of(run, entries);
-    replay.story.set(story);
+    replay.explanation.set(explanation);
     let hand = ManualMode::new(replay);
     let starting = RunStarter { problem: hand.problem, ..RunStarter::default() };
     let take_over = Callback::new(move |()| match replay.taken_over() {
@@ -77,7 +77,7 @@ fn RunBody(shown: EmbeddedRun, shelf: CatalogHandle) -> impl IntoView {
         address::keep_updated(Arc::new(Vec::new), Arc::new(move || replay.told(presenting)));
     }
     start_feed(replay);
-    start_story(replay);
+    start_explanation(replay);
     following::follow_presenter(move |look| replay.look_like(look));
     let facts = facts.into_iter().map(|(label, value)| {
         view! {
@@ -176,29 +176,29 @@ fn Pin(replay: Replay) -> impl IntoView {
 }
 
 /// Requests the explanation once there is a verdict, unless it is loaded.
-pub fn start_story(replay: Replay) {
+pub fn start_explanation(replay: Replay) {
     effect(move || {
         let id = replay.run.with(|run| run.as_ref().map(|run| run.id.clone()));
         let is_judged = replay.verdict.with(Option::is_some);
-        let Some(id) = id.filter(|_| is_judged && replay.story.with_untracked(Option::is_none)) else {
+        let Some(id) = id.filter(|_| is_judged && replay.explanation.with_untracked(Option::is_none)) else {
             return;
         };
-        ask_for_story(replay, id, replay.generation.get_untracked(), 0);
+        ask_for_explanation(replay, id, replay.generation.get_untracked(), 0);
     });
 }
 
-fn ask_for_story(replay: Replay, id: String, generation: u64, failures: u32) {
+fn ask_for_explanation(replay: Replay, id: String, generation: u64, failures: u32) {
     spawn_local(async move {
-        let story = runs::story(&id).await;
+        let explanation = runs::explanation(&id).await;
         // Another run may have been opened meanwhile.
         if replay.generation.try_get_untracked() != Some(generation) {
             return;
         }
-        match story {
-            Ok(story) => replay.story.set(Some(story)),
-            Err(_) if failures < STORY_FAILURES_MAX => {
-                let again = move || ask_for_story(replay, id, generation, failures + 1);
-                set_timeout(again, STORY_RETRY_DELAY * (1 << failures));
+        match explanation {
+            Ok(explanation) => replay.explanation.set(Some(explanation)),
+            Err(_) if failures < EXPLANATION_FAILURES_MAX => {
+                let again = move || ask_for_explanation(replay, id, generation, failures + 1);
+                set_timeout(again, EXPLANATION_RETRY_DELAY * (1 << failures));
             }
             Err(_) => {}
         }

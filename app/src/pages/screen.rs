@@ -25,7 +25,7 @@ use crate::parts::guarantees::Guarantees;
 use crate::parts::replay_bar::ReplayBar;
 use crate::parts::source::SourceFile;
 use crate::parts::stage_view::StageView;
-use crate::parts::story::StoryPanel;
+use crate::parts::explanation::ExplanationPanel;
 use crate::parts::tables::TablesPanel;
 use crate::parts::verdict::VerdictPanel;
 use crate::parts::wait_graph::WaitGraph;
@@ -112,7 +112,7 @@ pub fn Screen(
             {piece_when(had_waits, move || view! { <div class="waits-panel panel"><WaitGraph replay /></div> })}
             {children.map(|children| children())}
             {soon(has_run, move || view! {
-                <StoryPanel replay />
+                <ExplanationPanel replay />
                 <div class="findings">
                     <VerdictPanel replay shelf />
                     <MetricsPanel replay />
@@ -136,14 +136,14 @@ fn AboutStrategy(shelf: CatalogHandle, names: Signal<(String, String)>) -> impl 
     let names = Memo::new(move |_| names.get());
     let facts = piece(move || {
         let (scenario, strategy) = names.get();
-        let (card, story) = shelf.with_value(|catalog| {
+        let (card, explanation) = shelf.with_value(|catalog| {
             let of = catalog.scenarios.iter().find(|card| card.name == scenario);
-            (catalog.strategy(&scenario, &strategy).cloned(), of.map(|card| card.story.clone()))
+            (catalog.strategy(&scenario, &strategy).cloned(), of.map(|card| card.description.clone()))
         });
         card.map(|card| {
             view! {
                 // A presentation shows the scenario before the run; elsewhere it is in the form.
-                <p class="scenario-story">{story}</p>
+                <p class="scenario-story">{explanation}</p>
                 <StrategyFacts card scenario shelf />
             }
         })

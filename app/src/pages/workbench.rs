@@ -63,7 +63,7 @@ fn WorkbenchBody(
     let is_gone = is_open && address::value(&pairs, RUN_KEY).is_some();
     let replay = shown.map_or_else(Replay::default, |shown| {
         let replay = Replay::of(shown.run, shown.entries);
-        replay.story.set(shown.story);
+        replay.explanation.set(shown.explanation);
         replay
     });
     replay.look_like(address::parse_view(&pairs));

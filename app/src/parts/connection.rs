@@ -6,7 +6,7 @@ use model::journal::verdict::{Judgement, Ruling, Verdict};
 use model::journal::wire::RunState;
 use model::spec::catalog::Catalog;
 
-use super::story::Headline;
+use super::explanation::Headline;
 use super::verdict::headline;
 use crate::platform::browser;
 use crate::platform::reactive::{Live, effect, piece, piece_when, press, text};

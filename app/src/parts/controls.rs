@@ -78,14 +78,14 @@ fn ScenarioField(form: Form) -> impl IntoView {
             cards.map(|card| SelectOption::of(&card.name, &card.title)).collect::<Vec<_>>()
         })
     };
-    let story = move || {
+    let explanation = move || {
         let name = form.value("scenario");
         form.shelf.with_value(|catalog| {
             let card = catalog.scenarios.iter().find(|card| card.name == name);
-            card.map(|card| card.story.clone()).unwrap_or_default()
+            card.map(|card| card.description.clone()).unwrap_or_default()
         })
     };
-    view! { <SelectField form key="scenario" testid=testids::SCENARIO label=crate::words::SCENARIO help=Signal::derive(story) picks=Signal::derive(picks) /> }
+    view! { <SelectField form key="scenario" testid=testids::SCENARIO label=crate::words::SCENARIO help=Signal::derive(explanation) picks=Signal::derive(picks) /> }
 }
 
 #[component]

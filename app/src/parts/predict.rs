@@ -4,7 +4,7 @@ use leptos::prelude::*;
 use model::journal::event::Entry;
 use model::journal::verdict::{Evidence, Ruling, Verdict};
 
-use super::story;
+use super::explanation;
 use crate::platform::browser;
 use crate::platform::reactive::{effect, piece, press, text};
 use crate::stage::picture::decisive;
@@ -79,7 +79,7 @@ pub fn Answer(
             Some(replay.with_entries(|entries| answer(guess, verdict, entries)))
         })?;
         let is_luck = replay.verdict.with(|verdict| verdict.as_ref().is_some_and(Verdict::holds))
-            && !story::luck(replay).is_empty();
+            && !explanation::luck(replay).is_empty();
         let words = if is_luck { words + self::words::KNOWN_TO_BREAK } else { words };
         let link = settles.map(|Evidence { seq, sentence }| {
             view! {

@@ -18,21 +18,21 @@ use crate::words;
 
 /// The explanation's panel. It is in the page from the start, so that screen readers announce its content.
 #[component]
-pub fn StoryPanel(
+pub fn ExplanationPanel(
     /// The run.
     replay: Replay,
 ) -> impl IntoView {
     let waiting = move || match replay.state.get() {
-        Some(RunState::Finished | RunState::Interrupted) => words::story::COMES,
-        _ => words::story::EMPTY,
+        Some(RunState::Finished | RunState::Interrupted) => words::explanation::COMES,
+        _ => words::explanation::EMPTY,
     };
     // The server escaped the text in this HTML.
     let body =
         text(move || part(replay, 1).unwrap_or_else(|| format!("<p class=\"quiet\">{}</p>", waiting())));
     view! {
         <section class="story panel" aria-labelledby="story-title">
-            <h2 id="story-title">{words::STORY}</h2>
-            <div data-testid=testids::STORY on:click=select_cited_entry(replay) inner_html=body></div>
+            <h2 id="story-title">{words::EXPLANATION}</h2>
+            <div data-testid=testids::EXPLANATION on:click=select_cited_entry(replay) inner_html=body></div>
         </section>
     }
 }
@@ -100,7 +100,7 @@ pub fn takes_more(replay: Replay, invariant: &str) -> bool {
 /// Returns the cause of the violation whose evidence is highlighted (tracked).
 fn highlighted_cause(replay: Replay) -> Option<String> {
     let proven = replay.proven()?;
-    let index = replay.story.with(|story| story.as_ref()?.split(BREAK).position(|part| part == proven))?;
+    let index = replay.explanation.with(|explanation| explanation.as_ref()?.split(BREAK).position(|part| part == proven))?;
     part(replay, index + 1)
 }
 

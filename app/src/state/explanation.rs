@@ -12,7 +12,7 @@ pub const BREAK: &str = "<!--all-->";
 
 /// One part of the explanation (tracked).
 pub fn part(replay: Replay, index: usize) -> Option<String> {
-    replay.story.with(|story| story.as_ref()?.split(BREAK).nth(index).map(str::to_owned))
+    replay.explanation.with(|explanation| explanation.as_ref()?.split(BREAK).nth(index).map(str::to_owned))
 }
 
 /// The entries that the first sentence cites (tracked).

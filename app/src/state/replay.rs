@@ -86,7 +86,7 @@ pub struct Replay {
     /// The verdict.
     pub verdict: RwSignal<Option<Verdict>>,
     /// The explanation as HTML, once it is loaded.
-    pub story: RwSignal<Option<String>>,
+    pub explanation: RwSignal<Option<String>>,
     /// The axis that the user chose.
     pub axis: RwSignal<Option<Axis>>,
     /// The kind of diagram.
@@ -119,7 +119,7 @@ impl Default for Replay {
             lit: RwSignal::new(Vec::new()),
             evidence: StoredValue::new(Vec::new()),
             verdict: RwSignal::new(None),
-            story: RwSignal::new(None),
+            explanation: RwSignal::new(None),
             axis: RwSignal::new(None),
             view: RwSignal::default(),
             zoom: RwSignal::new(Zoom::Auto),
@@ -156,13 +156,13 @@ impl Replay {
         self.lit.set(Vec::new());
         self.zoom.set(Zoom::Auto);
         self.verdict.set(run.verdict.clone());
-        self.story.set(None);
+        self.explanation.set(None);
         self.state.set(Some(run.state));
         self.connection.set(Connection::Idle);
         self.run.set(Some(run));
-        let Self { run, state, connection, count, position, selected, lit, verdict, story, offer, .. } = self;
+        let Self { run, state, connection, count, position, selected, lit, verdict, explanation, offer, .. } = self;
         let followed: [&dyn Source; 10] =
-            [run, state, connection, count, position, selected, lit, verdict, story, offer];
+            [run, state, connection, count, position, selected, lit, verdict, explanation, offer];
         followed.into_iter().for_each(clear_subscribers);
     }
 

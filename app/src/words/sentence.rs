@@ -273,7 +273,7 @@ fn crashed(entry: &Entry) -> String {
     let point = failure_point(actor, step).map_or("", |point| point.then);
     format!(
         "crashes {}: committed data stays, and everything else is lost.{point}",
-        model::story::step::before(step, "can")
+        model::explanation::step::before(step, "can")
     )
 }
 

@@ -65,7 +65,7 @@ mod lock_timeout;
 #[path = "engine/machine_down.rs"]
 mod machine_down;
 #[path = "engine/manual_message_stories.rs"]
-mod manual_message_stories;
+mod manual_message_explanations;
 #[path = "engine/manual_mode.rs"]
 mod manual_mode;
 #[path = "engine/message_faults.rs"]
@@ -79,7 +79,7 @@ mod outbox;
 #[path = "engine/owner_check.rs"]
 mod owner_check;
 #[path = "engine/ownership_stories.rs"]
-mod ownership_stories;
+mod ownership_explanations;
 #[path = "engine/partitions.rs"]
 mod partitions;
 #[path = "engine/payments.rs"]
@@ -115,7 +115,7 @@ mod spec;
 #[path = "engine/store_contract.rs"]
 mod store_contract;
 #[path = "engine/stories.rs"]
-mod stories;
+mod explanations;
 #[path = "engine/suggested_fixes.rs"]
 mod suggested_fixes;
 #[path = "engine/tables.rs"]

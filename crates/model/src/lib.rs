@@ -9,7 +9,7 @@
 //! | [`shop`] | defines what the dashboard's shop accepts and reports |
 //! | [`teaching`] | grades lessons and challenges |
 //! | [`search`] | plans sets of related runs: crash points, interleavings, contention |
-//! | [`story`] | explains a run in sentences |
+//! | [`explanation`] | explains a run in sentences |
 //! | [`view`] | turns a journal into diagrams and tables |
 //! | [`checks`] | checks invariants and measures cost, which gives the verdict |
 //! | [`journal`] | defines entries, verdicts and the messages of the API |
@@ -32,8 +32,8 @@
 //! let verdict = model::checks::judge(&entries);
 //! assert_eq!(verdict.broken()[0].0, "no-lost-update");
 //!
-//! let story = model::story::explain(&entries, &catalog).expect("the journal has a header");
-//! assert!(story.why[0].text.starts_with("Lost update"));
+//! let explanation = model::explanation::explain(&entries, &catalog).expect("the journal has a header");
+//! assert!(explanation.why[0].text.starts_with("Lost update"));
 //! # Ok::<(), serde_json::Error>(())
 //! ```
 
@@ -44,6 +44,6 @@ pub mod journal;
 pub mod search;
 pub mod shop;
 pub mod spec;
-pub mod story;
+pub mod explanation;
 pub mod teaching;
 pub mod view;

@@ -56,7 +56,8 @@ pub const SUGGESTIONS_MAX: usize = 3;
 /// The explanation of a run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-pub struct Story {
+#[cfg_attr(feature = "schema", schemars(rename = "Story"))]
+pub struct Explanation {
     /// The guarantee for each invariant, with its outcome.
     #[serde(rename = "promise")] pub guarantee: Vec<GuaranteeCheck>,
     /// The sentences on what happened and why.
@@ -65,7 +66,7 @@ pub struct Story {
     pub next: Vec<Suggestion>,
 }
 
-impl Story {
+impl Explanation {
     /// The protections that a diagram marks. There are none beside a violation or a caveat, where they would suggest
     /// success.
     pub fn saves(&self) -> impl Iterator<Item = &ProtectionMarker> {

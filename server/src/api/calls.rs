@@ -9,7 +9,7 @@ use axum::routing::MethodRouter;
 
 use super::{
     catalog, docs, exercises, explore, export, feed, follow, hand, health, journal, journal_schema, matrix,
-    metrics, openapi, postgres, query, room, runs, scripts, story, sweep, shops,
+    metrics, openapi, postgres, query, room, runs, scripts, explanation, sweep, shops,
 };
 use crate::state::AppState;
 
@@ -29,7 +29,7 @@ pub(super) const ALL: &[&Call] = &[
     &hand::OFFER,
     &hand::MOVE,
     &journal::JOURNAL,
-    &story::STORY,
+    &explanation::EXPLANATION,
     &export::EXPORT,
     &feed::FEED,
     &shops::CREATE,

@@ -30,7 +30,7 @@ pub(super) const RUN: &str = r#"{
 }"#;
 
 /// The shortened explanation of a lost update.
-pub(super) const STORY: &str = r#"{
+pub(super) const EXPLANATION: &str = r#"{
   "promise": [
     { "invariant": "no-lost-update", "title": "No lost update", "outcome": "broke",
       "text": "Known to break: two buyers of one product at the same time. It broke." }
@@ -73,7 +73,7 @@ mod tests {
     use model::journal::hand::{ManualMove, Offer};
     use model::journal::wire::{Frame, RunSummary};
     use model::spec::Spec;
-    use model::story::Story;
+    use model::explanation::Explanation;
 
     use super::*;
 
@@ -84,7 +84,7 @@ mod tests {
         serde_json::from_str::<Frame>(FRAME).expect("a frame");
         serde_json::from_str::<Offer>(OFFER).expect("an offer");
         ManualMove::parse(MOVE).expect("a move");
-        serde_json::from_str::<Story>(STORY).expect("a story");
+        serde_json::from_str::<Explanation>(EXPLANATION).expect("a story");
         let run: RunSummary = serde_json::from_str(RUN).expect("a run");
         let draft: serde_json::Value = serde_json::from_str(SPEC).expect("JSON");
         assert_eq!(Spec { seed: 42, ..run.spec }.strategy, draft["strategy"]);

@@ -16,7 +16,7 @@ use crate::class::plain::page;
 use crate::http::headers::PageNonce;
 use crate::http::problem::ApiError;
 use crate::state::AppState;
-use crate::support::story;
+use crate::support::explanation;
 
 /// The export formats.
 const FORMATS: [&str; 3] = ["html", "psql", "sqlite3"];
@@ -93,8 +93,8 @@ async fn export(
 
 async fn html_document(state: &AppState, run: &RunSummary) -> Result<Response, ApiError> {
     let entries = state.lab.entries(&run.id, 0, document::ENTRIES_MAX).await?;
-    let story = story::of(&state.lab, run).await?;
-    let document = document(run, &entries, story.as_ref(), &state.lab.catalog());
+    let explanation = explanation::of(&state.lab, run).await?;
+    let document = document(run, &entries, explanation.as_ref(), &state.lab.catalog());
     Ok(attachment(run, "html", "text/html; charset=utf-8", document))
 }
 

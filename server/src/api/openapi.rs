@@ -15,7 +15,7 @@ use model::search::sweep::Sweep;
 use model::shop;
 use model::spec::Spec;
 use model::spec::catalog::Catalog;
-use model::story::Story;
+use model::explanation::Explanation;
 use schemars::generate::{SchemaGenerator, SchemaSettings};
 use serde_json::{Map, Value, json};
 
@@ -292,7 +292,7 @@ fn schemas() -> Map<String, Value> {
     generator.subschema_for::<RunSummary>();
     generator.subschema_for::<runs::Page>();
     generator.subschema_for::<Spec>();
-    generator.subschema_for::<Story>();
+    generator.subschema_for::<Explanation>();
     generator.subschema_for::<Sweep>();
     generator.subschema_for::<shop::Accepted>();
     generator.subschema_for::<shop::Action>();

@@ -1,25 +1,25 @@
 //! `GET /runs/{id}/story`: returns the explanation of a finished run.
 
-use app::parts::story::render::html;
+use app::parts::explanation::render::html;
 use axum::Json;
 use axum::extract::State;
 use axum::http::Method;
 use axum::response::{Html, IntoResponse, Response};
 use axum::routing::get;
-use model::story::{SENTENCES_MAX, SUGGESTIONS_MAX};
+use model::explanation::{SENTENCES_MAX, SUGGESTIONS_MAX};
 
 use super::query::Pairs;
 use super::{RunId, runs};
 use crate::api::calls::{Call, Content, Limit, Parameter, ParameterType, SuccessResponse};
 use crate::http::problem::ApiError;
 use crate::state::AppState;
-use crate::support::story;
+use crate::support::explanation;
 
 /// The formats of an explanation.
 const FORMATS: [&str; 2] = ["json", "html"];
 
 /// `GET /runs/{id}/story`.
-pub(crate) const STORY: Call = Call {
+pub(crate) const EXPLANATION: Call = Call {
     id: "getStory",
     method: Method::GET,
     path: "/api/v1/runs/{id}/story",
@@ -40,7 +40,7 @@ pub(crate) const STORY: Call = Call {
         content: Some(Content {
             media: "application/json, text/html",
             schema: Some("Story"),
-            example: Some(super::examples::STORY),
+            example: Some(super::examples::EXPLANATION),
         }),
     }],
     refusals: &["bad-query", "no-such-run", "not-over"],
@@ -67,6 +67,6 @@ async fn show(
     let format_name = query.name("as", &FORMATS);
     query.end()?;
     let run = runs::find(&state, id).await?;
-    let story = story::of(&state.lab, &run).await?.ok_or(ApiError::NotOver(run.id))?;
-    Ok(if format_name == "html" { Html(html(&story)).into_response() } else { Json(story).into_response() })
+    let explanation = explanation::of(&state.lab, &run).await?.ok_or(ApiError::NotOver(run.id))?;
+    Ok(if format_name == "html" { Html(html(&explanation)).into_response() } else { Json(explanation).into_response() })
 }

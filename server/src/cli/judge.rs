@@ -59,7 +59,7 @@ fn judge_file(arguments: &JudgeArguments) -> Result<Exit, Failure> {
         false => single_line::all_texts(&(header, verdict, interruption))?,
     };
     let beside =
-        RunDetails { cut: interruption.as_deref(), story: None, written_agrees: agrees, entries: &skipped };
+        RunDetails { cut: interruption.as_deref(), explanation: None, written_agrees: agrees, entries: &skipped };
     table::report(&header, &verdict, beside, &arguments.verdict)
 }
 

@@ -62,8 +62,8 @@ pub(super) async fn run(arguments: RunArguments) -> Result<Exit, Failure> {
         Event::Interrupted { reason } => Some(reason.as_str()),
         _ => None,
     });
-    let story = model::story::explain(&entries, &catalog);
-    let beside = RunDetails { cut, story: story.as_ref(), written_agrees: None, entries: &entries };
+    let explanation = model::explanation::explain(&entries, &catalog);
+    let beside = RunDetails { cut, explanation: explanation.as_ref(), written_agrees: None, entries: &entries };
     report(header, &model::checks::judge(&entries), beside, &arguments.verdict)
 }
 

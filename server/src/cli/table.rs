@@ -4,7 +4,7 @@ use model::checks::money_conserved;
 use model::journal::event::{Entry, Event, Header};
 use model::journal::metrics::Metrics;
 use model::journal::verdict::{Judgement, Ruling, Verdict};
-use model::story::{GuaranteeCheck, GuaranteeOutcome, Story};
+use model::explanation::{GuaranteeCheck, GuaranteeOutcome, Explanation};
 use serde_json::json;
 use text::{counted, counted_as};
 
@@ -18,7 +18,7 @@ pub(super) struct RunDetails<'a> {
     /// The reason for the run's interruption, if there was one.
     pub cut: Option<&'a str>,
     /// Its explanation, if a catalog is available.
-    pub story: Option<&'a Story>,
+    pub explanation: Option<&'a Explanation>,
     /// For a journal that is judged again: whether its recorded verdict agrees.
     pub written_agrees: Option<bool>,
     /// Its journal, or at least the entries about skipped choices.
@@ -29,7 +29,7 @@ pub(super) struct RunDetails<'a> {
 pub(super) fn report(
     header: &Header,
     verdict: &Verdict,
-    RunDetails { cut, story, written_agrees, entries }: RunDetails<'_>,
+    RunDetails { cut, explanation, written_agrees, entries }: RunDetails<'_>,
     arguments: &VerdictArguments,
 ) -> Result<Exit, Failure> {
     let is_incomplete = cut.is_some();
@@ -47,8 +47,8 @@ pub(super) fn report(
             json!({ "outcome": outcome, "as_expected": is_expected, "interrupted": cut, "verdict": verdict });
         json["skipped_choices"] =
             skipped.map(|(choice, reason)| json!({ "choice": choice, "reason": reason })).collect();
-        if let Some(story) = story {
-            json["story"] = json!(story);
+        if let Some(explanation) = explanation {
+            json["story"] = json!(explanation);
         }
         if let Some(agrees) = written_agrees {
             json["written_verdict_agrees"] = json!(agrees);
@@ -62,10 +62,10 @@ pub(super) fn report(
             warn(&format!("The run was interrupted: {}.", reason.trim_end_matches('.')));
         }
         // Without an explanation, the evidence is all there is to show.
-        let brief = story.filter(|_| !arguments.verbose);
+        let brief = explanation.filter(|_| !arguments.verbose);
         let text = match brief {
-            Some(story) => summary(header, verdict, outcome) + &explanation(story, verdict),
-            None => table(header, verdict, outcome) + &story.map(details).unwrap_or_default(),
+            Some(explanation) => summary(header, verdict, outcome) + &explanation(explanation, verdict),
+            None => table(header, verdict, outcome) + &explanation.map(details).unwrap_or_default(),
         };
         say(&text);
     }
@@ -100,22 +100,22 @@ fn table(header: &Header, verdict: &Verdict, outcome: &str) -> String {
     format!("{}{rows}\n{metrics}\nverdict: {outcome}\n", title(header))
 }
 
-fn what_happened(story: &Story) -> String {
-    let sentences: String = story.why.iter().map(|sentence| format!("  - {}\n", sentence.text)).collect();
+fn what_happened(explanation: &Explanation) -> String {
+    let sentences: String = explanation.why.iter().map(|sentence| format!("  - {}\n", sentence.text)).collect();
     format!("\nWhat happened ([n] is a journal entry)\n{sentences}")
 }
 
 /// Formats the explanation, the most notable guarantee and the first run to try.
-fn explanation(story: &Story, verdict: &Verdict) -> String {
-    let mut text = what_happened(story);
+fn explanation(explanation: &Explanation, verdict: &Verdict) -> String {
+    let mut text = what_happened(explanation);
     let is_notable = |guarantee: &&GuaranteeCheck| {
         matches!(guarantee.outcome, GuaranteeOutcome::OutsideItsPremises | GuaranteeOutcome::Contradicted)
             || verdict.holds() && guarantee.is_known_to_break()
     };
-    if let Some(guarantee) = story.guarantee.iter().find(is_notable) {
+    if let Some(guarantee) = explanation.guarantee.iter().find(is_notable) {
         text += &format!("  - {}: {}\n", guarantee.title, guarantee.summary());
     }
-    if let Some(step) = story.next.first() {
+    if let Some(step) = explanation.next.first() {
         let is_fix = verdict.is_broken() && step.address.starts_with("/labs/");
         let (label, how) =
             if is_fix { ("Fix", format!(" {}", step.text)) } else { ("Try next", String::new()) };
@@ -125,13 +125,13 @@ fn explanation(story: &Story, verdict: &Verdict) -> String {
 }
 
 /// Formats the explanation, every guarantee and every run to try.
-fn details(story: &Story) -> String {
-    let mut text = what_happened(story) + "\nGuarantees\n";
-    for guarantee in &story.guarantee {
+fn details(explanation: &Explanation) -> String {
+    let mut text = what_happened(explanation) + "\nGuarantees\n";
+    for guarantee in &explanation.guarantee {
         text += &format!("  {}: {}\n", guarantee.title, guarantee.text);
     }
     text += "\nTry next, in `interleave serve`\n";
-    for step in &story.next {
+    for step in &explanation.next {
         text += &format!("  {}: {}\n    {}\n", step.title, step.text, step.address);
     }
     text

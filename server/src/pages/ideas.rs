@@ -13,7 +13,7 @@ use lab_runner::Lab;
 use model::journal::event::{Entry, Event};
 use model::spec::catalog::{Catalog, GuaranteeValue};
 use model::spec::{Pace, Spec};
-use model::story::{GuaranteeOutcome, explain};
+use model::explanation::{GuaranteeOutcome, explain};
 use model::teaching::lesson_file::{Lessons, Question};
 use serde::Deserialize;
 
@@ -107,7 +107,7 @@ fn assumptions(spec: &Spec, catalog: &Catalog) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use model::shop::scenes::SceneSpec;
-    use model::story::GuaranteeOutcome::{Broke, Held, HeldThisTime, NothingGuaranteed, Undecided};
+    use model::explanation::GuaranteeOutcome::{Broke, Held, HeldThisTime, NothingGuaranteed, Undecided};
 
     use super::*;
 

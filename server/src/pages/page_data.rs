@@ -2,7 +2,7 @@
 
 use app::pages::page_data::{COMPARED_MAX, EmbeddedRun, PageData};
 use app::pages::route::Route;
-use app::parts::story::render::html;
+use app::parts::explanation::render::html;
 use app::state::address::{listed, value};
 use app::state::draft::RUN_KEY;
 use lab_runner::{Error, Lab};
@@ -13,12 +13,12 @@ use model::teaching::challenge::Goal;
 
 use super::excerpt::{Course, add_challenge_lessons, add_hidden_failures, excerpt};
 use crate::state::AppState;
-use crate::support::story;
+use crate::support::explanation;
 
 /// The number of entries that are embedded in the page. The feed sends the rest.
 const ENTRIES_IN_PAGE: usize = 200;
 /// For a run with more entries than this, the browser fetches the explanation, so that the page need not wait for it.
-const INLINE_STORY_ENTRIES_MAX: u64 = 20_000;
+const INLINE_EXPLANATION_ENTRIES_MAX: u64 = 20_000;
 /// The maximum number of pinned runs in the list, and also of recent runs.
 const RUNS_LISTED: usize = 100;
 /// The number of recent runs that are searched for the labs' pictures.
@@ -36,8 +36,8 @@ pub(super) async fn page_data(
     let lab = &state.lab;
     let found = match (page, value(query, RUN_KEY)) {
         (Route::Home | Route::Labs, _) => classics(state).await,
-        (Route::Workbench, Some(id)) => run_with_story(lab, &id).await,
-        (Route::Run, _) => run_with_story(lab, name).await,
+        (Route::Workbench, Some(id)) => run_with_explanation(lab, &id).await,
+        (Route::Run, _) => run_with_explanation(lab, name).await,
         (Route::Runs, _) => latest(lab).await,
         (Route::Compare, _) => compared_runs(lab, &listed(query, "runs")).await,
         _ => Ok(Vec::new()),
@@ -73,13 +73,13 @@ pub(super) async fn page_data(
 async fn run(lab: &Lab, id: &str) -> Result<Vec<EmbeddedRun>, Error> {
     let Some(run) = lab.run(id).await? else { return Ok(Vec::new()) };
     let entries = lab.entries(id, 0, ENTRIES_IN_PAGE).await?;
-    Ok(vec![EmbeddedRun { run, entries, story: None }])
+    Ok(vec![EmbeddedRun { run, entries, explanation: None }])
 }
 
-async fn run_with_story(lab: &Lab, id: &str) -> Result<Vec<EmbeddedRun>, Error> {
+async fn run_with_explanation(lab: &Lab, id: &str) -> Result<Vec<EmbeddedRun>, Error> {
     let mut found = run(lab, id).await?;
-    for shown in found.iter_mut().filter(|shown| shown.run.entries <= INLINE_STORY_ENTRIES_MAX) {
-        shown.story = story::of(lab, &shown.run).await?.as_ref().map(html);
+    for shown in found.iter_mut().filter(|shown| shown.run.entries <= INLINE_EXPLANATION_ENTRIES_MAX) {
+        shown.explanation = explanation::of(lab, &shown.run).await?.as_ref().map(html);
     }
     Ok(found)
 }
@@ -101,7 +101,7 @@ async fn latest(lab: &Lab) -> Result<Vec<EmbeddedRun>, Error> {
     {
         judgement.evidence.clear();
     }
-    Ok(runs.into_iter().map(|run| EmbeddedRun { run, entries: Vec::new(), story: None }).collect())
+    Ok(runs.into_iter().map(|run| EmbeddedRun { run, entries: Vec::new(), explanation: None }).collect())
 }
 
 /// Wraps a sample run. It is not stored, so it has no id.
@@ -120,7 +120,7 @@ fn sample(classic: &Spec, entries: Vec<Entry>) -> EmbeddedRun {
         pinned: false,
         position: None,
     };
-    EmbeddedRun { run, entries, story: None }
+    EmbeddedRun { run, entries, explanation: None }
 }
 
 /// Returns a run of each scenario's classic failure: the latest finished one, or else the server's sample.
@@ -135,7 +135,7 @@ async fn classics(AppState { lab, samples, .. }: &AppState) -> Result<Vec<Embedd
         };
         if let Some(run) = runs.iter().find(is_classic) {
             let entries = lab.entries(&run.id, 0, ENTRIES_IN_PAGE).await?;
-            found.push(EmbeddedRun { run: run.clone(), entries, story: None });
+            found.push(EmbeddedRun { run: run.clone(), entries, explanation: None });
         } else if let Some(entries) = samples.of(&card.name) {
             found.push(sample(&card.classic, entries));
         }

@@ -6,7 +6,7 @@ use model::journal::event::{Entry, Event};
 use model::journal::verdict::Verdict;
 use model::journal::wire::{RunState, RunSummary};
 use model::search::without;
-use model::story::{Explainer, SUGGESTIONS_MAX, Story};
+use model::explanation::{Explainer, SUGGESTIONS_MAX, Explanation};
 
 /// The number of entries that are read from the journal at once.
 const PAGE: usize = 1_000;
@@ -17,21 +17,21 @@ const RUNS_SEARCHED: usize = 20;
 ///
 /// # Errors
 /// When the journal cannot be read.
-pub(crate) async fn of(lab: &Lab, run: &RunSummary) -> Result<Option<Story>, Error> {
+pub(crate) async fn of(lab: &Lab, run: &RunSummary) -> Result<Option<Explanation>, Error> {
     let Some(verdict) = verdict(lab, run).await? else { return Ok(None) };
     let catalog = lab.catalog();
     let mut teller = Explainer::new(&run.spec, &verdict, &catalog);
     for_each_entry(lab, run, 0, |entry| teller.see(entry)).await?;
-    let mut story = teller.story();
+    let mut explanation = teller.explanation();
     if !run.spec.faults.is_empty() {
         let before = lab.runs(Some(&run.id), RUNS_SEARCHED).await?;
         if let Some(step) = without::beside(run, &verdict, &before, &catalog) {
             // This replaces the last suggestion, which is the comparison with other strategies.
-            story.next.truncate(SUGGESTIONS_MAX - 1);
-            story.next.push(step);
+            explanation.next.truncate(SUGGESTIONS_MAX - 1);
+            explanation.next.push(step);
         }
     }
-    Ok(Some(story))
+    Ok(Some(explanation))
 }
 
 /// The verdict of a run, or `None` while it is in progress.

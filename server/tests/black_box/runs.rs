@@ -44,16 +44,16 @@ async fn run_ends_with_a_verdict() {
 async fn explanation_is_ready_with_the_verdict() {
     const ALONE: &str = r#"{"strategy":"optimistic","pace":"instant","workload":{"buyers":1}}"#;
     let server = Server::start().await;
-    for (spec, kind) in [(QUICK, None), (ALONE, Some(model::story::SentenceKind::Untested))] {
+    for (spec, kind) in [(QUICK, None), (ALONE, Some(model::explanation::SentenceKind::Untested))] {
         let id = server.run(spec).await;
         let entries = server.feed(&id, 0).await.entries().await;
         let answer = server.get(&format!("/api/v1/runs/{id}/story")).await;
         assert_eq!(answer.status, 200, "{answer:?}");
-        let story: model::story::Story = answer.json();
-        assert!(story.why.iter().any(|sentence| kind.is_none_or(|kind| sentence.kind == kind)), "{story:#?}");
+        let explanation: model::explanation::Explanation = answer.json();
+        assert!(explanation.why.iter().any(|sentence| kind.is_none_or(|kind| sentence.kind == kind)), "{explanation:#?}");
         let last = entries.last().map_or(0, |entry| entry.seq);
-        let cited = story.why.iter().flat_map(|sentence| &sentence.entries);
-        assert!(cited.clone().count() > 0 && cited.clone().all(|seq| *seq <= last), "{story:#?}");
+        let cited = explanation.why.iter().flat_map(|sentence| &sentence.entries);
+        assert!(cited.clone().count() > 0 && cited.clone().all(|seq| *seq <= last), "{explanation:#?}");
     }
     let slow = server.run(SLOW).await;
     let answer = server.get(&format!("/api/v1/runs/{slow}/story")).await;

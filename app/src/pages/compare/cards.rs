@@ -8,12 +8,12 @@ use model::journal::wire::RunSummary;
 use model::spec::FaultKind;
 
 use super::state::{CLOCK, ComparedRun, Comparison};
-use crate::pages::run::start_story;
+use crate::pages::run::start_explanation;
 use crate::parts::icon::{Icon, Sign};
 use crate::parts::replay_bar::StepButton;
 use crate::parts::stage_view::{Legend, Painter, StageLanes};
-use crate::parts::story;
-use crate::parts::story::Reason;
+use crate::parts::explanation;
+use crate::parts::explanation::Reason;
 use crate::parts::switch::Switch;
 use crate::parts::verdict::VerdictLine;
 use crate::platform::reactive::{Each, attribute, flag, piece, piece_when, press, text};
@@ -147,7 +147,7 @@ pub fn RunCards(
 #[component]
 fn Card(board: Comparison, contender: ComparedRun, shelf: CatalogHandle, painter: Painter) -> impl IntoView {
     let (ComparedRun { strategy, replay }, presenting) = (contender, board.presenting);
-    start_story(replay);
+    start_explanation(replay);
     let run = replay.run.get_untracked();
     let (scenario, href) =
         run.map(|run| (run.spec.scenario, format!("/runs/{}", run.id))).unwrap_or_default();
@@ -185,7 +185,7 @@ fn Card(board: Comparison, contender: ComparedRun, shelf: CatalogHandle, painter
             </div>
             <div>
                 <VerdictLine replay shelf />
-                <div inner_html=text(move || if replay.position.get().is_none() { story::luck(replay) } else { String::new() })></div>
+                <div inner_html=text(move || if replay.position.get().is_none() { explanation::luck(replay) } else { String::new() })></div>
             </div>
             <StageLanes replay shelf presenting painter hover />
             <p class="stage-caption">{latest}</p>

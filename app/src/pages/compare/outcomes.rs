@@ -10,7 +10,7 @@ use super::divergence::Divergences;
 use super::state::{ComparedRun, Comparison};
 use crate::parts::challenge::invariant_title;
 use crate::parts::icon::{Icon, Sign};
-use crate::parts::story;
+use crate::parts::explanation;
 use crate::platform::reactive::{Each, piece};
 use crate::state::CatalogHandle;
 use crate::testids;
@@ -132,7 +132,7 @@ fn are_alike(values: &[&str]) -> bool {
 fn rulings(judged: &[(String, Verdict)], board: Comparison, shelf: CatalogHandle) -> Vec<Line> {
     let line = |name: &str| {
         let was_luck = |strategy: &str| {
-            let is_it = |run: &&ComparedRun| run.strategy == strategy && story::was_luck(run.replay, name);
+            let is_it = |run: &&ComparedRun| run.strategy == strategy && explanation::was_luck(run.replay, name);
             board.contenders.with(|runs| runs.iter().find(is_it).map(|run| luck(run, name)))
         };
         let ruled = judged.iter().map(|(strategy, verdict)| ruled(verdict.on(name), was_luck(strategy)));
@@ -153,7 +153,7 @@ fn rulings(judged: &[(String, Verdict)], board: Comparison, shelf: CatalogHandle
 
 /// The label for an invariant that held but has a counterexample. The explanation says whether it held by chance.
 fn luck(run: &ComparedRun, invariant: &str) -> &'static str {
-    if story::takes_more(run.replay, invariant) { words::TAKES_MORE } else { words::HELD_THIS_TIME }
+    if explanation::takes_more(run.replay, invariant) { words::TAKES_MORE } else { words::HELD_THIS_TIME }
 }
 
 /// Returns a ruling's icon and label. A tick would make a strategy without an outbox look as if it had drained one.

@@ -9,7 +9,7 @@ use model::spec::catalog::{Catalog, GuaranteeValue};
 use super::cards::{PICTURES, was_spared};
 use super::state::{ComparedRun, Comparison};
 use crate::parts::stage_view::small_picture;
-use crate::parts::story;
+use crate::parts::explanation;
 use crate::parts::verdict::VerdictLine;
 use crate::platform::reactive::{Each, flag, piece, text};
 use crate::state::replay::Replay;
@@ -54,7 +54,7 @@ fn row(board: Comparison, ComparedRun { strategy, replay }: ComparedRun) -> AnyV
     view! {
         <div
             class="compared-run panel"
-            class:has-caveat=flag(move || story::doubt(replay).is_none() || !caveat(board, replay).is_empty())
+            class:has-caveat=flag(move || explanation::doubt(replay).is_none() || !caveat(board, replay).is_empty())
             data-testid=format!("compared-{strategy}")
         >
             <div>
@@ -87,7 +87,7 @@ fn caveat(board: Comparison, replay: Replay) -> String {
     } else if was_spared(replay) {
         words::NOT_CRASHED.to_owned()
     } else {
-        story::doubt(replay).filter(|_| holds).unwrap_or_default()
+        explanation::doubt(replay).filter(|_| holds).unwrap_or_default()
     }
 }
 

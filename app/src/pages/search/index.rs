@@ -109,7 +109,7 @@ pub fn documents(catalog: &Catalog) -> Vec<Document> {
         let names = catalog.lab(&scenario.lab).map(|lab| lab.title.clone()).into_iter().collect();
         all.push(Document {
             names,
-            ..document(words::SCENARIO, &scenario.title, &scenario.story, lab_address(scenario, &[]))
+            ..document(words::SCENARIO, &scenario.title, &scenario.description, lab_address(scenario, &[]))
         });
         all.extend(catalog.strategies_of(&scenario.name).map(|card| {
             let path = format!("{}/{}", scenario.name, card.name);

@@ -11,7 +11,7 @@ use super::interleavings::InterleavingsPanel;
 use super::sections::Tabs;
 use super::state::Workbench;
 use super::strategy_table::StrategyTable;
-use crate::pages::run::{start_feed, start_story};
+use crate::pages::run::{start_feed, start_explanation};
 use crate::pages::screen::Screen;
 use crate::parts::challenge::invariant_title;
 use crate::parts::keys::RunKeys;
@@ -30,7 +30,7 @@ pub fn played(workbench: Workbench, presenting: RwSignal<bool>) -> AnyView {
     let every_order = view! { <InterleavingsPanel workbench /> }.into_any();
     let invitation = ViewFn::from(move || view! { <ClassicPicture workbench /><BreakIt workbench /> });
     start_feed(replay);
-    start_story(replay);
+    start_explanation(replay);
     effect(move || workbench.note_trouble());
     view! {
         <RunKeys hand=workbench.hand presenting on_run=Some(Callback::new(move |()| workbench.run())) />

@@ -21,7 +21,7 @@ use crate::pages::lazy::once_alive;
 use crate::pages::subject::Subject;
 use crate::pages::symptoms;
 use crate::parts::predict::Guess;
-use crate::parts::story;
+use crate::parts::explanation;
 use crate::platform::browser;
 use crate::platform::reactive::effect;
 use crate::state::address;
@@ -231,7 +231,7 @@ impl Workbench {
     pub fn next(&self) -> Option<(String, Spec)> {
         let is_broken = self.replay.verdict.with(|verdict| verdict.as_ref().is_some_and(Verdict::is_broken));
         let is_new = |spec: &Spec| !self.played.with_value(|played| played.contains(&unpaced(spec)));
-        story::next(self.replay).into_iter().find(|(_, spec)| is_broken || is_new(spec))
+        explanation::next(self.replay).into_iter().find(|(_, spec)| is_broken || is_new(spec))
     }
 
     fn remember_played(&self) {

@@ -105,7 +105,7 @@ impl Scene {
         Self { script, traces, ..Self::idle(protections) }
     }
 
-    /// Whether a followed order stands before a cut broker at this journal entry. A later cut is no part of its story.
+    /// Whether a followed order stands before a cut broker at this journal entry. A later cut is no part of its explanation.
     pub fn meets_cut(&self, seq: u64, is_cut_now: bool) -> bool {
         let is_publish =
             |step: &&TraceStep| matches!(step.kind, StepKind::Published | StepKind::PublishFailed);

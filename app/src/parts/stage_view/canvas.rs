@@ -9,7 +9,7 @@ use wasm_bindgen::closure::Closure;
 use web_sys::{HtmlElement, MouseEvent, PointerEvent, ResizeObserver};
 
 use super::height;
-use crate::parts::story;
+use crate::parts::explanation;
 use crate::platform::browser::{self, THEME_EVENT};
 use crate::stage::axis::Zoom;
 use crate::stage::paint::{Colours, paint};
@@ -364,7 +364,7 @@ pub fn watch(
             lit,
             cited,
             breaches: replay.breaches(shelf),
-            saves: story::saves(replay),
+            saves: explanation::saves(replay),
             shares_queue: replay.shares_queue(shelf),
             reach: painter.reach(),
         };

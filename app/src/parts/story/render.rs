@@ -1,7 +1,7 @@
 //! Renders the explanation of a run as HTML on the server.
 
 use leptos::prelude::*;
-use model::story::{Counted, GuaranteeCheck, GuaranteeOutcome, Sentence, SentenceKind, Story, Suggestion};
+use model::explanation::{Counted, GuaranteeCheck, GuaranteeOutcome, Sentence, SentenceKind, Explanation, Suggestion};
 
 use crate::parts::icon::{Icon, Sign};
 use crate::state::draft::START_KEY;
@@ -19,30 +19,30 @@ const PUNCTUATION: [char; 5] = ['.', ',', ';', ':', ')'];
 /// Renders the explanation as separated parts: the sentence above the diagram, the full text, the suggested runs for
 /// [`super::next`], the invariants that held by chance, the protections, the doubt about a run that held, and the name
 /// and cause of each further violation.
-pub fn html(story: &Story) -> String {
+pub fn html(explanation: &Explanation) -> String {
     // Views need a reactive owner even if nothing in them changes.
     Owner::new().with(|| {
-        let first = headline(&story.why).map(|sentence| match sentence.kind {
+        let first = headline(&explanation.why).map(|sentence| match sentence.kind {
             // A fault that did not occur is not worth the headline.
             SentenceKind::Untested => {
-                let link = story
+                let link = explanation
                     .next
                     .first()
                     .map(|step| view! { " " <a href=address(step)>{step.title.clone()}</a> }.to_html());
-                words::story::UNTESTED.to_owned() + &link.unwrap_or_default()
+                words::explanation::UNTESTED.to_owned() + &link.unwrap_or_default()
             }
             // This appears below the statement that every invariant holds.
-            SentenceKind::Caveat => words::story::but(&line(&sentence.text)),
-            SentenceKind::Protection => every_stage(&story.why).unwrap_or_else(|| line(&sentence.text)),
+            SentenceKind::Caveat => words::explanation::but(&line(&sentence.text)),
+            SentenceKind::Protection => every_stage(&explanation.why).unwrap_or_else(|| line(&sentence.text)),
             _ => line(&sentence.text),
         });
         let first: String =
-            [first, given_up(&story.why), all_the_same(story)].into_iter().flatten().collect();
-        let next = story.next.iter().filter_map(|step| Some((&step.title, step.spec.as_ref()?)));
+            [first, given_up(&explanation.why), all_the_same(explanation)].into_iter().flatten().collect();
+        let next = explanation.next.iter().filter_map(|step| Some((&step.title, step.spec.as_ref()?)));
         let next = serde_json::to_string(&next.collect::<Vec<_>>()).unwrap_or_default();
         let mut parts =
-            vec![first, full_text(story).to_html(), next, luck(story), saves(story), doubt(story).to_owned()];
-        for cause in story.why.iter().skip(1).filter(|sentence| sentence.kind == SentenceKind::Cause) {
+            vec![first, full_text(explanation).to_html(), next, luck(explanation), saves(explanation), doubt(explanation).to_owned()];
+        for cause in explanation.why.iter().skip(1).filter(|sentence| sentence.kind == SentenceKind::Cause) {
             parts.extend(cause.about.iter().flat_map(|name| [name.clone().to_html(), line(&cause.text)]));
         }
         parts.join(super::BREAK)
@@ -50,31 +50,31 @@ pub fn html(story: &Story) -> String {
 }
 
 /// Says why a run that held does not show that its strategy is safe; empty if nothing is in doubt.
-fn doubt(story: &Story) -> &'static str {
-    if story.guarantee.iter().any(GuaranteeCheck::is_known_to_break) {
+fn doubt(explanation: &Explanation) -> &'static str {
+    if explanation.guarantee.iter().any(GuaranteeCheck::is_known_to_break) {
         words::compare::ONLY_THIS_RUN
-    } else if story.guarantee.iter().any(|check| check.outcome != GuaranteeOutcome::Held) {
+    } else if explanation.guarantee.iter().any(|check| check.outcome != GuaranteeOutcome::Held) {
         words::compare::NO_GUARANTEE
-    } else if headline(&story.why).is_some_and(|sentence| sentence.kind == SentenceKind::Untested) {
-        words::story::UNTESTED
+    } else if headline(&explanation.why).is_some_and(|sentence| sentence.kind == SentenceKind::Untested) {
+        words::explanation::UNTESTED
     } else {
         ""
     }
 }
 
 /// Lists the protections that the diagram labels, one per line, for [`super::saves`].
-fn saves(story: &Story) -> String {
-    story.saves().map(|saved| format!("{} {}\n", saved.seq, saved.words)).collect()
+fn saves(explanation: &Explanation) -> String {
+    explanation.saves().map(|saved| format!("{} {}\n", saved.seq, saved.words)).collect()
 }
 
 /// The invariants that held although they have a counterexample, with their names for [`super::was_luck`]. In a comparison,
 /// a tick alone would look like a guarantee.
-fn luck(story: &Story) -> String {
+fn luck(explanation: &Explanation) -> String {
     let lucky: Vec<&GuaranteeCheck> =
-        story.guarantee.iter().filter(|pledge| pledge.is_known_to_break()).collect();
+        explanation.guarantee.iter().filter(|pledge| pledge.is_known_to_break()).collect();
     // Directly below a violation, this would otherwise read as its cause.
-    let beside = if story.why.iter().any(|sentence| sentence.kind == SentenceKind::Cause) {
-        words::story::NOT_BROKEN
+    let beside = if explanation.why.iter().any(|sentence| sentence.kind == SentenceKind::Cause) {
+        words::explanation::NOT_BROKEN
     } else {
         ""
     };
@@ -92,15 +92,15 @@ fn given_up(why: &[Sentence]) -> Option<String> {
     headline(why).filter(|sentence| sentence.kind == SentenceKind::Protection)?;
     let mut counts = why.iter().flat_map(|sentence| &sentence.counts);
     let times = counts.find(|count| count.of == Counted::GaveUp)?.times;
-    Some(format!(" {}", words::story::given_up(times)))
+    Some(format!(" {}", words::explanation::given_up(times)))
 }
 
 /// Names what can still break; a headline about a protection would make the strategy look like a complete fix.
-fn all_the_same(story: &Story) -> Option<String> {
-    headline(&story.why)
+fn all_the_same(explanation: &Explanation) -> Option<String> {
+    headline(&explanation.why)
         .filter(|sentence| matches!(sentence.kind, SentenceKind::Protection | SentenceKind::Trouble))?;
-    let mut lucky = story.guarantee.iter().filter(|pledge| pledge.is_known_to_break());
-    let said = words::story::all_the_same(&lucky.next()?.title, lucky.count());
+    let mut lucky = explanation.guarantee.iter().filter(|pledge| pledge.is_known_to_break());
+    let said = words::explanation::all_the_same(&lucky.next()?.title, lucky.count());
     Some(view! { <span class="all-the-same">{said}</span> }.to_html())
 }
 
@@ -139,9 +139,9 @@ pub fn headline(why: &[Sentence]) -> Option<&Sentence> {
     Some(protection.filter(|_| first.kind == SentenceKind::Trouble).unwrap_or(first))
 }
 
-fn full_text(story: &Story) -> AnyView {
+fn full_text(explanation: &Explanation) -> AnyView {
     let mut pledges: Vec<(String, &GuaranteeCheck)> = Vec::new();
-    for pledge in &story.guarantee {
+    for pledge in &explanation.guarantee {
         // Guarantees with the same text are listed once.
         match pledges.last_mut().filter(|(_, last)| last.text == pledge.text) {
             Some((titles, _)) => *titles += &format!(" \u{b7} {}", pledge.title),
@@ -150,12 +150,12 @@ fn full_text(story: &Story) -> AnyView {
     }
     let pledges: Vec<AnyView> =
         pledges.into_iter().map(|(titles, pledge)| guarantee_item(titles, pledge)).collect();
-    let why: Vec<AnyView> = story.why.iter().map(sentence_item).collect();
-    let next: Vec<AnyView> = story.next.iter().map(next_step).collect();
+    let why: Vec<AnyView> = explanation.why.iter().map(sentence_item).collect();
+    let next: Vec<AnyView> = explanation.next.iter().map(next_step).collect();
     view! {
         <div class="story-blocks">
             <div>
-                <h3>{words::story::HAPPENED}</h3>
+                <h3>{words::explanation::HAPPENED}</h3>
                 <ol class="happened">{why}</ol>
             </div>
             <div>
@@ -163,7 +163,7 @@ fn full_text(story: &Story) -> AnyView {
                 <ul class="pledges">{pledges}</ul>
             </div>
         </div>
-        <h3>{words::story::TRY_NEXT}</h3>
+        <h3>{words::explanation::TRY_NEXT}</h3>
         <ul class="try-next">{next}</ul>
     }
     .into_any()
@@ -277,12 +277,12 @@ mod tests {
             about: Vec::new(),
             counts,
         };
-        let gave_up = vec![model::story::Count { of: Counted::GaveUp, times: 83 }];
+        let gave_up = vec![model::explanation::Count { of: Counted::GaveUp, times: 83 }];
         let why = vec![
             sentence(SentenceKind::Protection, "It held.", Vec::new()),
             sentence(SentenceKind::Trouble, "One gave up.", gave_up),
         ];
-        let html = html(&Story { guarantee: Vec::new(), why, next: Vec::new() });
+        let html = html(&Explanation { guarantee: Vec::new(), why, next: Vec::new() });
         assert!(
             html.split(super::super::BREAK).next().is_some_and(|line| line.contains("But 83 operations")),
             "{html}"
@@ -302,7 +302,7 @@ mod tests {
             outcome: GuaranteeOutcome::HeldThisTime,
             text: "Known to break.".into(),
         };
-        let html = html(&Story { guarantee: vec![lucky], why, next: Vec::new() });
+        let html = html(&Explanation { guarantee: vec![lucky], why, next: Vec::new() });
         let line = html.split(super::super::BREAK).next();
         assert!(line.is_some_and(|line| line.contains("can still break \u{201c}No phantom event")), "{html}");
     }
@@ -320,7 +320,7 @@ mod tests {
             about: Vec::new(),
             counts: Vec::new(),
         };
-        let html = html(&Story { guarantee: Vec::new(), why: vec![sentence], next: Vec::new() });
+        let html = html(&Explanation { guarantee: Vec::new(), why: vec![sentence], next: Vec::new() });
         assert!(html.contains(&format!("{SEQ}=\"11\"")) && html.contains("&lt;b&gt;buyer-1"), "{html}");
     }
 }

@@ -16,7 +16,7 @@ const DELAY_US_MIN: u64 = 200_000;
 /// The table of a service's idempotency keys.
 const REQUESTS: &str = "requests";
 
-/// Returns `None` for an entry that is no step of the story, such as think time.
+/// Returns `None` for an entry that is no step of the explanation, such as think time.
 pub(crate) fn label(run: &Run<'_>, entry: &Entry) -> Option<Label> {
     [of_database, of_lease, of_message, of_call, of_fault].into_iter().find_map(|label| label(run, entry))
 }

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::harness::{nats_url, open_lab, run, run_at, seeds, spec, verdict};
 use crate::nats::{open_at, through_nats};
-use crate::stories;
+use crate::explanations;
 
 /// Two consumers, and a first call that takes 600 ms.
 const SLOW_CALL: &str = "/labs/duplicates?effect=1&consumers=2&late-answer=consumer-1/call#1";
@@ -20,14 +20,14 @@ async fn longer_timeout_fixes_a_slow_call() {
     let (lab, _folder) = open_lab().await;
     let entries = run_at(&lab, &format!("{SLOW_CALL}&strategy=none")).await;
     assert!(verdict(&entries).is_broken());
-    let story = stories::check("a slow call", &entries, &lab.catalog());
-    let mut fixes = story.next.iter().filter_map(|step| step.spec.clone());
+    let explanation = explanations::check("a slow call", &entries, &lab.catalog());
+    let mut fixes = explanation.next.iter().filter_map(|step| step.spec.clone());
     let longer =
         fixes.find(|spec| spec.setting("ack_timeout_ms") == 5_000).expect("a longer timeout is suggested");
     let fixed = run(&lab, longer).await;
     assert!(verdict(&fixed).holds());
     assert_eq!(count(&fixed, "delivered"), 1);
-    stories::check("a longer timeout", &fixed, &lab.catalog());
+    explanations::check("a longer timeout", &fixed, &lab.catalog());
 }
 
 #[tokio::test]
@@ -91,7 +91,7 @@ async fn retry_in_progress_gets_409_and_is_nacked() {
     let answers = after_retryable(&entries);
     assert!(!answers.is_empty() && answers.iter().all(|answer| *answer == (409, "nacked")), "{answers:?}");
     assert!(verdict(&entries).holds());
-    stories::check("409", &entries, &lab.catalog());
+    explanations::check("409", &entries, &lab.catalog());
 }
 
 #[tokio::test]
@@ -105,7 +105,7 @@ async fn no_strategy_acknowledges_429_or_503() {
         let (statuses, next): (Vec<u16>, Vec<&str>) = after_retryable(&entries).into_iter().unzip();
         assert_eq!(statuses, [429, 503, 429], "{strategy}");
         assert!(!next.contains(&"acked") && verdict(&entries).holds(), "{strategy}: {next:?}");
-        stories::check(strategy, &entries, &lab.catalog());
+        explanations::check(strategy, &entries, &lab.catalog());
     }
 }
 
@@ -167,6 +167,6 @@ async fn scheduled_run_reports_unused_deliveries() {
     let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
     let (made, set_aside) = nats_counts(&entries);
     assert!(set_aside > 0 && made == count(&entries, "delivered") + set_aside, "{made} {set_aside}");
-    let story = model::story::explain(&entries, &lab.catalog()).expect("a story");
-    assert!(story.why.iter().any(|sentence| sentence.text.contains(&format!("set {set_aside} aside"))));
+    let explanation = model::explanation::explain(&entries, &lab.catalog()).expect("a story");
+    assert!(explanation.why.iter().any(|sentence| sentence.text.contains(&format!("set {set_aside} aside"))));
 }

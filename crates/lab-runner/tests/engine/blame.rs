@@ -1,14 +1,14 @@
-//! Tests that a story blames the fault that did the harm, and never one that did not strike.
+//! Tests that an explanation blames the fault that did the harm, and never one that did not strike.
 
 use model::journal::event::Event;
-use model::story::SentenceKind;
+use model::explanation::SentenceKind;
 
 use crate::citations::transcript::Transcript;
 use crate::harness::{open_lab, run_at, verdict};
 
 #[tokio::test]
 async fn unrecorded_first_charge_is_blamed() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     for (strategy, faults, cited) in [
         (
             "effect-then-dedup",
@@ -18,30 +18,30 @@ async fn unrecorded_first_charge_is_blamed() {
         ("inbox", "lost-answer=consumer-1/call#1&lost-confirm=publisher/publish#1", "consumer-1 no-answer"),
         ("inbox", "crash=consumer-1/commit#1&double-message=payment-1/event#1", "consumer-1 crashed"),
     ] {
-        let (_, story) =
-            stories.at(&format!("duplicates?effect=1&strategy={strategy}&seed=1&{faults}")).await;
-        assert!(story.cites(SentenceKind::Cause, cited), "{faults}: {story:?}");
+        let (_, explanation) =
+            explanations.at(&format!("duplicates?effect=1&strategy={strategy}&seed=1&{faults}")).await;
+        assert!(explanation.cites(SentenceKind::Cause, cited), "{faults}: {explanation:?}");
     }
-    insta::assert_snapshot!(stories);
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 async fn crash_in_a_transfer_is_cited() {
-    let mut stories = Transcript::full().await;
-    let (_, story) = stories
+    let mut explanations = Transcript::full().await;
+    let (_, explanation) = explanations
         .at("concurrency?scenario=transfer&strategy=versions-of-moved&seed=8&crash=teller-1/commit#1")
         .await;
-    assert!(story.cites_anywhere("teller-1 crashed"), "{story:?}");
-    insta::assert_snapshot!(stories);
+    assert!(explanation.cites_anywhere("teller-1 crashed"), "{explanation:?}");
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 async fn impossible_lost_response_is_reported() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let checkout = "concurrency?scenario=checkout&strategy=compensation-in-memory&declined=100&seed=4";
-    let (_, story) = stories.at(&format!("{checkout}&lost-answer=coordinator-1/release#1")).await;
-    assert!(story.cites_anywhere("header"), "{story:?}");
-    insta::assert_snapshot!(stories);
+    let (_, explanation) = explanations.at(&format!("{checkout}&lost-answer=coordinator-1/release#1")).await;
+    assert!(explanation.cites_anywhere("header"), "{explanation:?}");
+    insta::assert_snapshot!(explanations);
 }
 
 const ON_RAFT: &str =
@@ -49,35 +49,35 @@ const ON_RAFT: &str =
 
 #[tokio::test]
 async fn lost_majority_expires_no_lease() {
-    let mut stories = Transcript::new().await;
-    let (_, story) = stories
+    let mut explanations = Transcript::new().await;
+    let (_, explanation) = explanations
         .at(&format!("{ON_RAFT}&quantity=3&buyers=3&cut-node=buyer-2/acquire#1,buyer-1/write#1"))
         .await;
-    assert!(story.cites_anywhere("outage-began"), "{story:?}");
-    insta::assert_snapshot!(stories);
+    assert!(explanation.cites_anywhere("outage-began"), "{explanation:?}");
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 async fn second_pause_does_not_hide_the_first() {
-    let mut stories = Transcript::new().await;
-    let (_, story) =
-        stories.at(&format!("{ON_RAFT}&quantity=2&pause=buyer-2/write#1,buyer-2/release#1")).await;
-    assert!(story.has(SentenceKind::Caveat), "{story:?}");
-    assert!(story.cites_anywhere("paused"), "{story:?}");
-    insta::assert_snapshot!(stories);
+    let mut explanations = Transcript::new().await;
+    let (_, explanation) =
+        explanations.at(&format!("{ON_RAFT}&quantity=2&pause=buyer-2/write#1,buyer-2/release#1")).await;
+    assert!(explanation.has(SentenceKind::Caveat), "{explanation:?}");
+    assert!(explanation.cites_anywhere("paused"), "{explanation:?}");
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 async fn pause_before_the_grant_is_not_blamed() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let faults = "lease_ms=40&think_ms=100&quantity=3&pause=buyer-1/acquire#1@5,buyer-2/acquire#1@5&seed=1";
-    let (_, story) =
-        stories.at(&format!("concurrency?strategy=distributed-lock&schedule=seeded&{faults}")).await;
+    let (_, explanation) =
+        explanations.at(&format!("concurrency?strategy=distributed-lock&schedule=seeded&{faults}")).await;
     assert!(
-        story.cites(SentenceKind::Cause, "lease-granted") && !story.cites_anywhere("paused"),
-        "{story:?}"
+        explanation.cites(SentenceKind::Cause, "lease-granted") && !explanation.cites_anywhere("paused"),
+        "{explanation:?}"
     );
-    insta::assert_snapshot!(stories);
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]

@@ -2,7 +2,7 @@
 
 use model::journal::event::Event;
 use model::spec::{Pace, Spec};
-use model::story::SentenceKind;
+use model::explanation::SentenceKind;
 use model::view::fold::{PROVIDER, Stage};
 use serde_json::{Value, json};
 
@@ -10,37 +10,37 @@ use crate::citations::transcript::Transcript;
 use crate::harness::{open_lab, run, verdict};
 
 /// Checks that a run holds, and that a caveat cites these entries.
-async fn check_caveat(stories: &mut Transcript, fields: Value, cited: &str) {
-    let story = stories.of(fields).await;
-    assert!(verdict(&story.entries).holds(), "{:?}", verdict(&story.entries).broken());
-    assert!(story.cites(SentenceKind::Caveat, cited), "{story:?}");
+async fn check_caveat(explanations: &mut Transcript, fields: Value, cited: &str) {
+    let explanation = explanations.of(fields).await;
+    assert!(verdict(&explanation.entries).holds(), "{:?}", verdict(&explanation.entries).broken());
+    assert!(explanation.cites(SentenceKind::Caveat, cited), "{explanation:?}");
 }
 
 #[tokio::test]
 async fn covered_lost_event_is_a_caveat() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let fields = json!({
         "lab": "messages", "strategy": "partitioned-versioned", "seed": 8,
         "workload": { "orders": 2, "steps": 3, "consumers": 3, "acknowledged": "before", "crashes": 15 },
     });
-    check_caveat(&mut stories, fields, "order-1.placed, acked").await;
-    insta::assert_snapshot!(stories);
+    check_caveat(&mut explanations, fields, "order-1.placed, acked").await;
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 async fn event_dropped_by_clock_skew_is_a_caveat() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let fields = json!({
         "lab": "messages", "strategy": "newest-timestamp", "seed": 11,
         "workload": { "orders": 2, "steps": 3, "consumers": 3, "clock_skew_ms": 50, "held_back": 30 },
     });
-    check_caveat(&mut stories, fields, "order-1.paid").await;
-    insta::assert_snapshot!(stories);
+    check_caveat(&mut explanations, fields, "order-1.paid").await;
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 async fn late_write_is_a_caveat_without_a_fence() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let under = |strategy: &str| {
         json!({
             "strategy": strategy, "seed": 3,
@@ -48,90 +48,90 @@ async fn late_write_is_a_caveat_without_a_fence() {
         })
     };
     let fields = under("distributed-lock");
-    check_caveat(&mut stories, fields, "").await;
-    let fenced = stories.of(under("distributed-lock-fenced")).await;
+    check_caveat(&mut explanations, fields, "").await;
+    let fenced = explanations.of(under("distributed-lock-fenced")).await;
     assert!(!fenced.has(SentenceKind::Caveat), "{fenced:?}");
-    insta::assert_snapshot!(stories);
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 async fn manual_repair_is_counted_once() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let fields = json!({
         "scenario": "checkout", "strategy": "saga-log", "seed": 4,
         "workload": { "coordinators": 3, "unshippable": 60, "stuck": 50, "pauses": 15, "supervisor": 1 },
     });
-    check_caveat(&mut stories, fields, "order-1").await;
-    insta::assert_snapshot!(stories);
+    check_caveat(&mut explanations, fields, "order-1").await;
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 async fn remaining_dead_letter_is_a_caveat() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let fields = json!({
         "lab": "whole", "strategy": "every-stage", "workload": { "poisoned": 100, "deliveries_max": 2 },
     });
-    check_caveat(&mut stories, fields, "dead-lettered").await;
-    insta::assert_snapshot!(stories);
+    check_caveat(&mut explanations, fields, "dead-lettered").await;
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 async fn checkout_diagram_has_no_provider_lane() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let fields =
         json!({ "scenario": "checkout", "strategy": "saga-log", "workload": { "lost_answers": 100 } });
-    let entries = stories.of(fields).await.entries;
+    let entries = explanations.of(fields).await.entries;
     assert!(entries.iter().any(|entry| matches!(entry.event, Event::NoAnswer(_))));
     assert_eq!(Stage::of(&entries).lane(PROVIDER), None);
 }
 
 #[tokio::test]
 async fn suggested_key_meets_the_same_crash() {
-    let mut stories = Transcript::full().await;
-    let story = stories
+    let mut explanations = Transcript::full().await;
+    let explanation = explanations
         .of(json!({
             "lab": "duplicates", "strategy": "inbox", "workload": { "effect": "provider-call" },
             "hardships": [{ "kind": "crash", "at": "consumer-1/commit#1" }],
         }))
         .await;
-    assert_eq!(story.fixes()[0], "idempotency-key");
-    let offered = story.next[0].spec.clone().expect("a run");
-    let entries = run(&stories.lab, Spec { pace: Pace::Instant, ..offered }).await;
+    assert_eq!(explanation.fixes()[0], "idempotency-key");
+    let offered = explanation.next[0].spec.clone().expect("a run");
+    let entries = run(&explanations.lab, Spec { pace: Pace::Instant, ..offered }).await;
     assert!(verdict(&entries).holds());
     assert!(entries.iter().any(|entry| matches!(entry.event, Event::Crashed)));
     assert!(entries.iter().any(|entry| matches!(entry.event, Event::CallAnswered { replayed: true, .. })));
-    insta::assert_snapshot!(stories);
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 async fn fix_without_retry_topic_is_another_schedule() {
-    let mut stories = Transcript::full().await;
-    stories.of(json!({
+    let mut explanations = Transcript::full().await;
+    explanations.of(json!({
         "lab": "messages", "strategy": "partitioned", "seed": 3,
         "workload": { "orders": 2, "steps": 3, "consumers": 3, "failures": 40, "retry_topic": "retry-topic" },
     }))
     .await;
 
-    insta::assert_snapshot!(stories);
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 async fn buffered_event_is_not_called_stale() {
-    let mut stories = Transcript::new().await;
-    let story = stories
+    let mut explanations = Transcript::new().await;
+    let explanation = explanations
         .of(json!({
             "lab": "messages", "strategy": "version-buffer", "seed": 9,
             "workload": { "steps": 4, "consumers": 3, "deliveries_max": 2 },
             "hardships": [{ "kind": "poison", "at": "order-1/event#2" }],
         }))
         .await;
-    assert!(story.cites(SentenceKind::Cause, "[17], order-1.packed"), "{story:?}");
-    insta::assert_snapshot!(stories);
+    assert!(explanation.cites(SentenceKind::Cause, "[17], order-1.packed"), "{explanation:?}");
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 async fn write_after_a_rebalance_is_a_caveat() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let under = |strategy: &str| {
         json!({
             "strategy": strategy, "seed": 2,
@@ -139,16 +139,16 @@ async fn write_after_a_rebalance_is_a_caveat() {
         })
     };
     let fields = under("single-writer");
-    check_caveat(&mut stories, fields, "consumer-2").await;
-    let fenced = stories.of(under("single-writer-fenced")).await;
+    check_caveat(&mut explanations, fields, "consumer-2").await;
+    let fenced = explanations.of(under("single-writer-fenced")).await;
     assert!(fenced.cites_anywhere("rebalanced"), "{fenced:?}");
     assert!(fenced.cites_anywhere("stored"), "{fenced:?}");
-    insta::assert_snapshot!(stories);
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 async fn processed_or_stale_events_are_no_caveat() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     for fields in [
         json!({
             "lab": "messages", "strategy": "partitioned-versioned", "seed": 8,
@@ -159,21 +159,21 @@ async fn processed_or_stale_events_are_no_caveat() {
             "workload": { "steps": 4, "acknowledged": "before", "crashes": 20 },
         }),
     ] {
-        let story = stories.of(fields).await;
-        assert!(verdict(&story.entries).holds());
-        assert!(!story.has(SentenceKind::Caveat), "{story:?}");
+        let explanation = explanations.of(fields).await;
+        assert!(verdict(&explanation.entries).holds());
+        assert!(!explanation.has(SentenceKind::Caveat), "{explanation:?}");
     }
 }
 
 #[tokio::test]
 async fn forwarded_dead_letter_is_a_caveat() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let fields = json!({
         "lab": "messages", "strategy": "partitioned-versioned", "seed": 2,
         "workload": { "orders": 1, "steps": 3, "poisoned": 40, "deliveries_max": 1, "second_hop": 1 },
     });
-    check_caveat(&mut stories, fields, "dead-lettered").await;
-    insta::assert_snapshot!(stories);
+    check_caveat(&mut explanations, fields, "dead-lettered").await;
+    insta::assert_snapshot!(explanations);
 }
 
 /// The suggestions read a strategy's source to learn whether it has a commit to crash before.

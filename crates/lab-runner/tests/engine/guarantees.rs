@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::journal::verdict::Ruling;
 use model::spec::catalog::{Catalog, Guarantee, GuaranteeValue, Setting, StrategyCard};
 use model::spec::{Pace, Spec};
-use model::story::{GuaranteeOutcome, SentenceKind};
+use model::explanation::{GuaranteeOutcome, SentenceKind};
 use serde_json::json;
 
 use crate::harness::{STORES, open_lab, run, run_all, run_at, seeds, spec, verdict};
-use crate::stories;
+use crate::explanations;
 
 /// A search for a seed that shows something stops at the first one, and gives up after this many in either tier.
 const SEARCHED_SEEDS: u64 = 30;
@@ -63,13 +63,13 @@ async fn check_counterexamples(engine: &str) {
     let specs = groups.iter().map(|group| (group, instantly(group.0)));
     run_all(&lab, specs, |(spec, cells), entries| {
         let place = format!("{} {} {:?} on {engine}", spec.scenario, spec.strategy, cells[0].settings);
-        let story = stories::check(&place, entries, &catalog);
-        assert!(story.why.iter().all(|sentence| sentence.kind != SentenceKind::Untested), "{place}");
+        let explanation = explanations::check(&place, entries, &catalog);
+        assert!(explanation.why.iter().all(|sentence| sentence.kind != SentenceKind::Untested), "{place}");
         for Guarantee { invariant, .. } in cells {
             let judgement = verdict(entries).on(invariant).expect("it is judged");
             assert_eq!(judgement.ruling, Ruling::Broken, "{place}: {invariant}");
             assert!((3..=6).contains(&judgement.evidence.len()), "{place}: {judgement:?}");
-            let pledge = story.guarantee.iter().find(|pledge| pledge.invariant == *invariant);
+            let pledge = explanation.guarantee.iter().find(|pledge| pledge.invariant == *invariant);
             assert_eq!(
                 pledge.map(|pledge| pledge.outcome),
                 Some(GuaranteeOutcome::Broke),
@@ -98,7 +98,7 @@ async fn check_trials(engine: &str) {
             assert_eq!(judgement.ruling, Ruling::Holds, "{place} {:?}: {judgement:?}\n{last:?}", cell.settings);
         }
         if seed < EXPLAINED_SEEDS {
-            stories::check(&place, entries, &catalog);
+            explanations::check(&place, entries, &catalog);
         }
     })
     .await;

@@ -78,7 +78,7 @@ pub(crate) async fn run(lab: &Lab, spec: Spec) -> Arc<[Entry]> {
 
 /// Executes the run at a lab page's address; seeded, if the address names no schedule.
 pub(crate) async fn run_at(lab: &Lab, address: &str) -> Arc<[Entry]> {
-    let mut spec = crate::stories::spec_at(address, &lab.catalog()).expect("the address of a workbench");
+    let mut spec = crate::explanations::spec_at(address, &lab.catalog()).expect("the address of a workbench");
     if !address.contains("schedule=") {
         spec.schedule = Schedule::Seeded;
     }

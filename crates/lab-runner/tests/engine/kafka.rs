@@ -6,7 +6,7 @@ use serde_json::json;
 
 use crate::harness::{nats_url, open_lab, run, run_at, seeds, spec, verdict};
 use crate::nats::{open_at, through_nats};
-use crate::stories;
+use crate::explanations;
 
 /// The versions of the events that the broker stored, in order.
 fn stored(entries: &[Entry]) -> Vec<u64> {
@@ -32,14 +32,14 @@ async fn both_fixes_keep_a_retried_send_in_order() {
     let address = "/labs/messages?strategy=partitioned&in_flight=5&steps=3&failed-send=publisher/publish#1";
     let entries = run_at(&lab, address).await;
     assert_eq!((stored(&entries), verdict(&entries).is_broken()), (vec![2, 3, 1], true));
-    let story = stories::check("a failed send", &entries, &lab.catalog());
-    let fixes: Vec<_> = story.next.iter().filter_map(|step| step.spec.clone()).collect();
+    let explanation = explanations::check("a failed send", &entries, &lab.catalog());
+    let fixes: Vec<_> = explanation.next.iter().filter_map(|step| step.spec.clone()).collect();
     let names: Vec<_> = fixes.iter().map(|fix| (fix.strategy.as_str(), fix.setting("in_flight"))).collect();
     assert_eq!(names, [("idempotent-producer", 5), ("partitioned", 1)]);
     for fix in fixes {
         let fixed = run(&lab, fix).await;
         assert_eq!((stored(&fixed), verdict(&fixed).holds()), (vec![1, 2, 3], true));
-        stories::check("its fix", &fixed, &lab.catalog());
+        explanations::check("its fix", &fixed, &lab.catalog());
     }
 }
 
@@ -95,14 +95,14 @@ async fn commit_past_a_failure_suggests_a_seek() {
     // Without deltas, the third event hides the loss.
     for (deltas, is_broken) in [(1, true), (0, false)] {
         let entries = run_at(&lab, &format!("{address}&deltas={deltas}")).await;
-        let story = stories::check(address, &entries, &lab.catalog());
+        let explanation = explanations::check(address, &entries, &lab.catalog());
         let commit =
             entries.iter().find(|entry| entry.event.name() == "committed-past").expect("a commit past it");
-        let sentences = if is_broken { &story.why[..1] } else { &story.why[..] };
-        assert!(sentences.iter().any(|sentence| sentence.entries.contains(&commit.seq)), "{:#?}", story.why);
+        let sentences = if is_broken { &explanation.why[..1] } else { &explanation.why[..] };
+        assert!(sentences.iter().any(|sentence| sentence.entries.contains(&commit.seq)), "{:#?}", explanation.why);
         assert_eq!(verdict(&entries).is_broken(), is_broken);
         if is_broken {
-            let fix = story.next[0].spec.clone().expect("a fix");
+            let fix = explanation.next[0].spec.clone().expect("a fix");
             assert_eq!(fix.strategy, "offsets-seek-back");
             assert!(verdict(&run(&lab, fix).await).holds());
         }
@@ -124,7 +124,7 @@ async fn seeking_back_loses_no_event() {
             "seed {seed}"
         );
         assert!(entries.iter().all(|entry| entry.event.name() != "committed-past"), "seed {seed}");
-        stories::check(&address, &entries, &lab.catalog());
+        explanations::check(&address, &entries, &lab.catalog());
     }
 }
 

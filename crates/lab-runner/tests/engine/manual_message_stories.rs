@@ -1,7 +1,7 @@
-//! Tests that a manual move on a message hits the right message, lets the run end, and appears in the story.
+//! Tests that a manual move on a message hits the right message, lets the run end, and appears in the explanation.
 
 use model::journal::event::Event;
-use model::story::{GuaranteeOutcome, SentenceKind, Story};
+use model::explanation::{GuaranteeOutcome, SentenceKind, Explanation};
 
 use crate::citations::transcript::Transcript;
 use crate::harness::{nats_url, open_lab, run_at, verdict};
@@ -36,81 +36,81 @@ async fn acked_copy_prevents_redelivery() {
 
 #[tokio::test]
 async fn held_message_is_released_if_another_loops() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let gate = format!("duplicates?strategy=version-gate&corrections=100&{SENT},network/hold:payment-1#1");
-    assert!(stories.at(&gate).await.0);
+    assert!(explanations.at(&gate).await.0);
     let requeue =
         format!("messages?strategy=version-requeue&consumers=1&{SENT},network/hold:order-1.placed#1");
-    assert!(stories.at(&requeue).await.0);
-    let (holds, story) = stories.at(&format!("{requeue}&deliveries_max=2")).await;
-    assert!(!holds && stories.first_fix(&story).await.0, "{:#?}", story.next[0]);
+    assert!(explanations.at(&requeue).await.0);
+    let (holds, explanation) = explanations.at(&format!("{requeue}&deliveries_max=2")).await;
+    assert!(!holds && explanations.first_fix(&explanation).await.0, "{:#?}", explanation.next[0]);
 }
 
 /// Whether an invariant broke outside its guarantee's assumptions or as expected, and none broke within them.
-fn is_explained(story: &Story) -> bool {
-    let has = |outcome| story.guarantee.iter().any(|pledge| pledge.outcome == outcome);
+fn is_explained(explanation: &Explanation) -> bool {
+    let has = |outcome| explanation.guarantee.iter().any(|pledge| pledge.outcome == outcome);
     (has(GuaranteeOutcome::OutsideItsPremises) || has(GuaranteeOutcome::Broke))
         && !has(GuaranteeOutcome::Contradicted)
 }
 
 #[tokio::test]
 async fn manual_redrive_contradicts_no_guarantee() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let moves = "network/drop:order-1.placed#1,consumer-1/ack#1,network/redrive:order-1.placed#1";
     for strategy in ["partitioned", "partitioned-versioned&deltas=1"] {
-        let (_, story) = stories
+        let (_, explanation) = explanations
             .at(&format!("messages?strategy={strategy}&consumers=1&deliveries_max=1&{SENT},{moves}"))
             .await;
-        assert!(is_explained(&story), "{story:?}");
-        let (holds, cure) = stories.first_fix(&story).await;
+        assert!(is_explained(&explanation), "{explanation:?}");
+        let (holds, cure) = explanations.first_fix(&explanation).await;
         assert!(holds);
         assert!(cure.cites_anywhere("order-1.placed"), "{cure:?}");
     }
-    insta::assert_snapshot!(stories);
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 async fn long_hold_contradicts_no_guarantee() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let nacks: String = (1..=lab_runner::backends::broker::ledger::NACKS_MAX)
         .map(|nth| format!(",consumer-1/nack#{nth}"))
         .collect();
     let moves = format!("network/hold:order-1.placed#1{nacks},consumer-1/receive#13");
-    let (_, story) =
-        stories.at(&format!("messages?strategy=version-requeue&consumers=1&{SENT},{moves}")).await;
-    assert!(is_explained(&story), "{story:?}");
+    let (_, explanation) =
+        explanations.at(&format!("messages?strategy=version-requeue&consumers=1&{SENT},{moves}")).await;
+    assert!(is_explained(&explanation), "{explanation:?}");
 }
 
 #[tokio::test]
 async fn waiting_partition_is_cited_as_protection() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let address = format!("messages?strategy=partitioned&consumers=1&{SENT},network/drop:order-1.placed#1");
-    stories.check(&address, SentenceKind::Protection, "[5], order-1.placed, order-1.paid").await;
-    insta::assert_snapshot!(stories);
+    explanations.check(&address, SentenceKind::Protection, "[5], order-1.placed, order-1.paid").await;
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 async fn harmless_hold_is_not_blamed_for_a_swap() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let moves = "network/hold:order-1.placed#1,network/release:order-1.placed#1,network/put:order-1.paid:order-1.placed#1";
-    stories
+    explanations
         .check(
             &format!("messages?strategy=arrival-order&consumers=1&{SENT},{moves}"),
             SentenceKind::Cause,
             "[7]",
         )
         .await;
-    insta::assert_snapshot!(stories);
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 async fn twice_skipped_event_cites_first_delivery() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let asked = "customer-1/request#1,service-1/respond#1,customer-1/request#2,service-1/publish#2";
     let moves = "network/lose-ack:order-1.placed#1,network/put:order-1.placed#1";
     let address = format!(
         "whole?strategy=stage-by-stage&sequence=by-version&changes=1&schedule=recorded&choices={asked},{moves}"
     );
-    stories.check(&address, SentenceKind::Cause, "").await;
-    insta::assert_snapshot!(stories);
+    explanations.check(&address, SentenceKind::Cause, "").await;
+    insta::assert_snapshot!(explanations);
 }

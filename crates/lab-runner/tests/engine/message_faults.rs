@@ -59,9 +59,9 @@ async fn delayed_event_is_overtaken() {
             let entries = run_with_faults(&lab, store, strategy, json!({ "consumers": 1 }), late).await;
             assert_eq!(deliveries(&entries), pairs(&[("order-1.paid", 1), ("order-1.placed", 1)]));
             assert_eq!(message_faults(&entries), [(InFlightActionKind::Hold, "order-1.placed".into())]);
-            let story = model::story::explain(&entries, &lab.catalog()).expect("a story");
+            let explanation = model::explanation::explain(&entries, &lab.catalog()).expect("a story");
             // A fault that never struck would be reported with the header, entry 1.
-            assert!(story.why.iter().all(|sentence| sentence.entries != [1]), "{story:?}");
+            assert!(explanation.why.iter().all(|sentence| sentence.entries != [1]), "{explanation:?}");
             assert_eq!(is_broken(&entries, "view-never-goes-back"), breaks, "{strategy} on {store}");
         }
     }

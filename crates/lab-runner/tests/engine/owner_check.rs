@@ -4,7 +4,7 @@ use model::journal::event::{Entry, Event, LeaseReleased};
 use model::spec::{Pace, Spec};
 
 use crate::harness::{STORES, open_lab, run, run_at, seeds, verdict};
-use crate::stories::{check, counterexample, spec_at, wording};
+use crate::explanations::{check, counterexample, spec_at, wording};
 
 const UNCHECKED: &str = "distributed-lock-no-owner-check";
 
@@ -42,12 +42,12 @@ async fn owner_check_fixes_a_late_release() {
         // The second buyer has lost its lease without knowing, so its own release ends the third one's.
         assert_eq!(freed(&entries), ["buyer-2", "buyer-3"], "on {store}");
         assert!(verdict(&entries).is_broken() && has_two_holders(&entries), "on {store}");
-        let story = check(store, &entries, &catalog);
-        let fix = spec_at(&story.next[0].address, &catalog).expect("a run");
+        let explanation = check(store, &entries, &catalog);
+        let fix = spec_at(&explanation.next[0].address, &catalog).expect("a run");
         assert_eq!(fix.strategy, "distributed-lock");
         let fixed = run(&lab, Spec { pace: Pace::Instant, ..fix }).await;
         assert!(verdict(&fixed).holds() && !has_two_holders(&fixed), "on {store}");
-        let both = format!("{}\n\n{}", wording(&story), wording(&check(store, &fixed, &catalog)));
+        let both = format!("{}\n\n{}", wording(&explanation), wording(&check(store, &fixed, &catalog)));
         insta::allow_duplicates!(insta::assert_snapshot!("late_release", both));
     }
 }

@@ -184,17 +184,17 @@ async fn snapshot_inbox_charges_once() {
 
 #[tokio::test]
 async fn rollback_undoes_the_inbox_not_the_call() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     for (fault, is_taken_back) in [
         ("crash=consumer-1/commit#1", true),
         ("crash=consumer-1/answer#1", true),
         ("crash=consumer-1/ack#1&kept_ms=100", false),
     ] {
-        let (holds, story) = stories.at(&format!("duplicates?strategy=inbox&effect=1&{fault}")).await;
+        let (holds, explanation) = explanations.at(&format!("duplicates?strategy=inbox&effect=1&{fault}")).await;
         assert!(!holds);
-        assert_eq!(story.why[0].text.contains("rollback"), is_taken_back, "{story:?}");
+        assert_eq!(explanation.why[0].text.contains("rollback"), is_taken_back, "{explanation:?}");
     }
-    insta::assert_snapshot!(stories);
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]

@@ -1,14 +1,14 @@
 //! Tests that the diagram marks a protection for each classic fix, and none for a lucky run.
 
 use model::spec::{Pace, Spec};
-use model::story::{Counted, Story};
+use model::explanation::{Counted, Explanation};
 use serde_json::json;
 
 use crate::harness::{open_lab, run, spec};
-use crate::stories::check;
+use crate::explanations::check;
 
-fn signs(story: &Story) -> Vec<Counted> {
-    story.saves().map(|saved| saved.of).collect()
+fn signs(explanation: &Explanation) -> Vec<Counted> {
+    explanation.saves().map(|saved| saved.of).collect()
 }
 
 #[tokio::test]
@@ -49,11 +49,11 @@ async fn lucky_wait_is_not_marked_as_protection() {
         "strategy": "transaction-only", "schedule": { "kind": "recorded", "choices": choices },
         "hardships": [{ "kind": "crash", "at": "buyer-1/commit#1" }],
     });
-    let story = check("a lucky run", &run(&lab, spec(&lab, "postgres", fields)).await, &lab.catalog());
+    let explanation = check("a lucky run", &run(&lab, spec(&lab, "postgres", fields)).await, &lab.catalog());
     assert!(
-        story.why.iter().any(|sentence| sentence.saved.is_some()),
+        explanation.why.iter().any(|sentence| sentence.saved.is_some()),
         "somebody has waited: {:#?}",
-        story.why
+        explanation.why
     );
-    assert!(signs(&story).is_empty(), "{:?}", signs(&story));
+    assert!(signs(&explanation).is_empty(), "{:?}", signs(&explanation));
 }

@@ -1,11 +1,11 @@
-//! Tests that a manual outage replays from its list of moves, and that a story says what the outage did.
+//! Tests that a manual outage replays from its list of moves, and that an explanation says what the outage did.
 
 use model::journal::canon;
 use model::journal::choices::of_journal;
 use model::journal::event::Event;
 use model::spec::Spec;
 use model::spec::schedule::Schedule;
-use model::story::{GuaranteeOutcome, SentenceKind};
+use model::explanation::{GuaranteeOutcome, SentenceKind};
 
 use crate::citations::transcript::Transcript;
 use crate::harness::{open_lab, run, run_at, verdict};
@@ -18,19 +18,19 @@ fn broker_outage(who: &str, times: u64) -> String {
 
 #[tokio::test]
 async fn recorded_outage_also_tests_the_fix() {
-    let mut stories = Transcript::full().await;
+    let mut explanations = Transcript::full().await;
     assert!(
-        stories
+        explanations
             .at(&format!("outbox?strategy=publish-after-commit&{}", broker_outage("service-1", 7)))
             .await
             .0
     );
-    let (holds, story) =
-        stories.at(&format!("outbox?strategy=publish-after-commit&{}", broker_outage("service-1", 8))).await;
-    assert!(!holds && story.next[0].address.contains("cut"), "{story:?}");
-    let (holds, fix) = stories.first_fix(&story).await;
+    let (holds, explanation) =
+        explanations.at(&format!("outbox?strategy=publish-after-commit&{}", broker_outage("service-1", 8))).await;
+    assert!(!holds && explanation.next[0].address.contains("cut"), "{explanation:?}");
+    let (holds, fix) = explanations.first_fix(&explanation).await;
     assert!(holds && fix.cites(SentenceKind::Protection, "unreachable"), "{fix:?}");
-    insta::assert_snapshot!(stories);
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
@@ -62,43 +62,43 @@ async fn any_recorded_outage_ends_and_replays() {
 
 #[tokio::test]
 async fn lost_event_blames_what_ended_the_retries() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let address = "outbox?strategy=publish-after-commit&outage_ms=2000";
-    stories.check(address, SentenceKind::Cause, "service-1").await;
-    stories
+    explanations.check(address, SentenceKind::Cause, "service-1").await;
+    explanations
         .check(&format!("{address}&crash=service-1/publish#4"), SentenceKind::Cause, "service-1, crashed")
         .await;
-    insta::assert_snapshot!(stories);
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn rollback_after_a_cut_is_a_protection() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let address = "outbox?strategy=outbox-polling&engine.store=postgres&cut-database=service-1/outbox#1";
-    stories.check(address, SentenceKind::Protection, "").await;
-    insta::assert_snapshot!(stories);
+    explanations.check(address, SentenceKind::Protection, "").await;
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 async fn outbox_is_credited_before_the_inbox() {
-    let mut stories = Transcript::new().await;
-    let (_, story) =
-        stories.at("outbox?strategy=outbox-polling&orders=6&outage_ms=500&outage_at_ms=25").await;
-    let first = story.of_kind(SentenceKind::Protection).next().expect("a protection");
-    assert!(story.cited(first).contains("published"), "{story:?}");
-    assert!(story.cites(SentenceKind::Protection, "stored"), "{story:?}");
-    insta::assert_snapshot!(stories);
+    let mut explanations = Transcript::new().await;
+    let (_, explanation) =
+        explanations.at("outbox?strategy=outbox-polling&orders=6&outage_ms=500&outage_at_ms=25").await;
+    let first = explanation.of_kind(SentenceKind::Protection).next().expect("a protection");
+    assert!(explanation.cited(first).contains("published"), "{explanation:?}");
+    assert!(explanation.cites(SentenceKind::Protection, "stored"), "{explanation:?}");
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn harmful_outage_of_two_is_cited() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let cuts = "cut-database=consumer-1/remember#1,consumer-1/charge#2";
     let address = format!("duplicates?strategy=dedup-then-effect&payments=3&engine.store=postgres&{cuts}");
-    stories.check(&address, SentenceKind::Cause, "[19]").await;
-    insta::assert_snapshot!(stories);
+    explanations.check(&address, SentenceKind::Cause, "[19]").await;
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
@@ -115,30 +115,30 @@ async fn outage_counts_in_retries_and_outbox_wait() {
 
 #[tokio::test]
 async fn dual_write_survives_by_luck() {
-    let mut stories = Transcript::full().await;
-    let (holds, story) = stories.at("outbox?strategy=publish-after-commit&outage_ms=50").await;
-    assert!(holds && story.pledge("no-event-lost").outcome == GuaranteeOutcome::HeldThisTime, "{story:?}");
-    insta::assert_snapshot!(stories);
+    let mut explanations = Transcript::full().await;
+    let (holds, explanation) = explanations.at("outbox?strategy=publish-after-commit&outage_ms=50").await;
+    assert!(holds && explanation.pledge("no-event-lost").outcome == GuaranteeOutcome::HeldThisTime, "{explanation:?}");
+    insta::assert_snapshot!(explanations);
 }
 
 #[tokio::test]
 async fn dual_write_fails_only_in_a_long_outage() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let address = "outbox?strategy=publish-after-commit&orders=2";
-    assert!(!stories.at(&format!("{address}&{}", broker_outage("relay", 9))).await.0);
+    assert!(!explanations.at(&format!("{address}&{}", broker_outage("relay", 9))).await.0);
     let short = broker_outage("relay", 2).replace(",network/lift", ",service-1/begin#2,network/lift");
-    assert!(stories.at(&format!("{address}&{short}")).await.0);
+    assert!(explanations.at(&format!("{address}&{short}")).await.0);
 }
 
 #[tokio::test]
 async fn guarantee_names_only_a_real_outage() {
-    let mut stories = Transcript::full().await;
+    let mut explanations = Transcript::full().await;
     for (given, outcome) in [
         (broker_outage("service-1", 8), GuaranteeOutcome::Broke),
         ("outage_ms=2000&outage_at_ms=5000".to_owned(), GuaranteeOutcome::HeldThisTime),
     ] {
-        let (_, story) = stories.at(&format!("outbox?strategy=publish-after-commit&{given}")).await;
-        assert_eq!(story.pledge("no-event-lost").outcome, outcome, "{story:?}");
+        let (_, explanation) = explanations.at(&format!("outbox?strategy=publish-after-commit&{given}")).await;
+        assert_eq!(explanation.pledge("no-event-lost").outcome, outcome, "{explanation:?}");
     }
-    insta::assert_snapshot!(stories);
+    insta::assert_snapshot!(explanations);
 }

@@ -1,10 +1,10 @@
-//! Recounts a story's numbers independently: by event names in JSON, and by searching the whole journal for whatever
+//! Recounts an explanation's numbers independently: by event names in JSON, and by searching the whole journal for whatever
 //! depends on other entries.
 
 use std::collections::HashSet;
 
 use model::journal::event::{Entry, Event, FenceRaised, OutageTarget, Refusal, RowRef};
-use model::story::Counted;
+use model::explanation::Counted;
 use serde_json::Value;
 
 /// Whether a request is a retry.
@@ -87,7 +87,7 @@ pub(crate) fn recount(of: Counted, entries: &[Entry]) -> u64 {
     match of {
         Counted::Overlaps => overlaps(entries),
         Counted::AtOnce => at_once(entries),
-        // For these, a story gives the first example and no number.
+        // For these, an explanation gives the first example and no number.
         Counted::Glances | Counted::KeptInOutbox | Counted::HeldInOutbox | Counted::RolledBack => 1,
         Counted::WaitedBehind | Counted::OneConsumer | Counted::KnownToRow | Counted::Gated => 1,
         Counted::TakenUp | Counted::KnownToService | Counted::TooLate | Counted::LookedFirst => 1,

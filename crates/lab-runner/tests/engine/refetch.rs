@@ -4,7 +4,7 @@ use model::journal::verdict::Ruling;
 use model::spec::{Pace, Spec};
 
 use crate::harness::{STORES, open_lab, run, run_at, seeds, verdict};
-use crate::stories::{check, counterexample, spec_at, wording};
+use crate::explanations::{check, counterexample, spec_at, wording};
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
@@ -13,12 +13,12 @@ async fn lock_fixes_a_stale_fetch() {
     let catalog = lab.catalog();
     for store in STORES {
         let entries = run(&lab, counterexample(&catalog, "refetch", "final-view-correct", store)).await;
-        let story = check(store, &entries, &catalog);
-        let fix = spec_at(&story.next[0].address, &catalog).expect("a run");
+        let explanation = check(store, &entries, &catalog);
+        let fix = spec_at(&explanation.next[0].address, &catalog).expect("a run");
         assert_eq!(fix.strategy, "refetch-locked");
         let fixed = run(&lab, Spec { pace: Pace::Instant, ..fix }).await;
         assert!(verdict(&fixed).holds(), "on {store}");
-        let both = format!("{}\n\n{}", wording(&story), wording(&check(store, &fixed, &catalog)));
+        let both = format!("{}\n\n{}", wording(&explanation), wording(&check(store, &fixed, &catalog)));
         insta::assert_snapshot!(format!("older_response_on_{store}"), both);
     }
 }

@@ -2,7 +2,7 @@
 
 use model::journal::event::{Entry, Event};
 use model::journal::verdict::Ruling;
-use model::story::{Counted, GuaranteeCheck, GuaranteeOutcome};
+use model::explanation::{Counted, GuaranteeCheck, GuaranteeOutcome};
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, open_lab, run, run_all, seeds, spec, verdict};
@@ -116,8 +116,8 @@ async fn every_stage_survives_the_classic_faults() {
         let mut died: Vec<&str> = crashes.filter_map(|entry| entry.actor.as_deref()).collect();
         died.sort_unstable();
         assert_eq!(died, ["consumer-1", "service-1"], "{store}");
-        let story = model::story::explain(&entries, &catalog).expect("a journal with a header");
-        let protections: Vec<_> = story.saves().map(|saved| saved.of).collect();
+        let explanation = model::explanation::explain(&entries, &catalog).expect("a journal with a header");
+        let protections: Vec<_> = explanation.saves().map(|saved| saved.of).collect();
         let expected = [Counted::KnownToProvider, Counted::KnownToInbox, Counted::KeptInOutbox];
         assert_eq!(protections, expected, "{store}");
     }
@@ -196,24 +196,24 @@ async fn unprotected_stages_are_not_suggested() {
     let catalog = lab.catalog();
     let classic = catalog.scenario("whole", "shop").expect("it is registered").classic.clone();
     let entries = run(&lab, model::spec::Spec { pace: model::spec::Pace::Instant, ..classic }).await;
-    let story = model::story::explain(&entries, &catalog).expect("a journal with a header");
-    let addresses: Vec<&str> = story.next.iter().map(|step| step.address.as_str()).collect();
+    let explanation = model::explanation::explain(&entries, &catalog).expect("a journal with a header");
+    let addresses: Vec<&str> = explanation.next.iter().map(|step| step.address.as_str()).collect();
     assert!(addresses[0].contains("strategy=every-stage"), "{addresses:?}");
     assert!(!addresses.iter().any(|address| address.contains("strategy=stage-by-stage")), "{addresses:?}");
 }
 
-/// Returns what the story says about an invariant's guarantee.
+/// Returns what the explanation says about an invariant's guarantee.
 async fn pledge(workload: Value, invariant: &str) -> GuaranteeCheck {
     let (lab, _folder) = open_lab().await;
     let mut asked = fields("stage-by-stage", workload);
     asked["hardships"] = json!([{ "kind": "lost-answer", "at": "customer-1/request#1" }]);
     let entries = run(&lab, spec(&lab, "sqlite", asked)).await;
-    let story = model::story::explain(&entries, &lab.catalog()).expect("a journal with a header");
-    story.guarantee.into_iter().find(|pledge| pledge.invariant == invariant).expect("it is judged")
+    let explanation = model::explanation::explain(&entries, &lab.catalog()).expect("a journal with a header");
+    explanation.guarantee.into_iter().find(|pledge| pledge.invariant == invariant).expect("it is judged")
 }
 
 #[tokio::test]
-async fn story_follows_the_chosen_stages() {
+async fn explanation_follows_the_chosen_stages() {
     let open = pledge(json!({ "handed_on": "outbox" }), "no-double-order").await;
     let closed = pledge(json!({ "handed_on": "outbox", "request": "claimed" }), "no-double-order").await;
     let versions = pledge(json!({ "consumers": 2, "sequence": "by-version" }), "order-kept-per-key").await;

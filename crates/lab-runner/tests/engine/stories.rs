@@ -13,8 +13,8 @@ use model::journal::event::{Entry, Event};
 use model::journal::verdict::Ruling;
 use model::spec::catalog::{Catalog, GuaranteeValue};
 use model::spec::{Pace, Spec};
-use model::story::{
-    Counted, GuaranteeOutcome, SENTENCES_MAX, SUGGESTIONS_MAX, Sentence, SentenceKind, Story, explain,
+use model::explanation::{
+    Counted, GuaranteeOutcome, SENTENCES_MAX, SUGGESTIONS_MAX, Sentence, SentenceKind, Explanation, explain,
 };
 use serde_json::json;
 
@@ -80,9 +80,9 @@ fn check_sentence(place: &str, sentence: &Sentence, entries: &[Entry], catalog: 
     }
 }
 
-pub(crate) fn check(place: &str, entries: &[Entry], catalog: &Catalog) -> Story {
-    let story = explain(entries, catalog).expect("a journal with a header");
-    for sentence in &story.why {
+pub(crate) fn check(place: &str, entries: &[Entry], catalog: &Catalog) -> Explanation {
+    let explanation = explain(entries, catalog).expect("a journal with a header");
+    for sentence in &explanation.why {
         check_sentence(place, sentence, entries, catalog);
     }
     let verdict = verdict(entries);
@@ -92,22 +92,22 @@ pub(crate) fn check(place: &str, entries: &[Entry], catalog: &Catalog) -> Story 
             sentence.kind == SentenceKind::Cause && sentence.about.contains(&judgement.invariant)
         };
         assert!(
-            story.why.iter().any(|sentence| is_told(&sentence)),
+            explanation.why.iter().any(|sentence| is_told(&sentence)),
             "{place}: {} has no cause",
             judgement.invariant
         );
     }
-    assert!(!story.why.is_empty() && story.why.len() <= SENTENCES_MAX, "{place}: {:#?}", story.why);
+    assert!(!explanation.why.is_empty() && explanation.why.len() <= SENTENCES_MAX, "{place}: {:#?}", explanation.why);
     let words =
-        story.why.iter().flat_map(|sentence| sentence.text.split(' ')).filter(|word| !word.starts_with('['));
-    assert!(words.count() <= WORDS_MAX, "{place}: too long: {:#?}", story.why);
-    assert_eq!(story.guarantee.len(), verdict.judgements.len(), "{place}");
-    assert!((1..=SUGGESTIONS_MAX).contains(&story.next.len()), "{place}: {:?}", story.next);
-    for step in &story.next {
+        explanation.why.iter().flat_map(|sentence| sentence.text.split(' ')).filter(|word| !word.starts_with('['));
+    assert!(words.count() <= WORDS_MAX, "{place}: too long: {:#?}", explanation.why);
+    assert_eq!(explanation.guarantee.len(), verdict.judgements.len(), "{place}");
+    assert!((1..=SUGGESTIONS_MAX).contains(&explanation.next.len()), "{place}: {:?}", explanation.next);
+    for step in &explanation.next {
         let is_of_workbench = spec_at(&step.address, catalog).is_some();
         assert!(is_of_workbench || step.address.starts_with("/compare?"), "{place}: {}", step.address);
     }
-    story
+    explanation
 }
 
 /// Returns a strategy's first counterexample for an invariant on a store, at instant pace.
@@ -117,10 +117,10 @@ pub(crate) fn counterexample(catalog: &Catalog, strategy: &str, invariant: &str,
     Spec { pace: Pace::Instant, ..cells.find_map(|cell| cell.witness.clone()).expect("a counterexample") }
 }
 
-/// Returns a story's explanation and the titles of its suggestions, one on each line.
-pub(crate) fn wording(story: &Story) -> String {
-    let why = story.why.iter().map(|sentence| sentence.text.as_str());
-    why.chain(story.next.iter().map(|step| step.title.as_str())).collect::<Vec<_>>().join("\n")
+/// Returns an explanation's explanation and the titles of its suggestions, one on each line.
+pub(crate) fn wording(explanation: &Explanation) -> String {
+    let why = explanation.why.iter().map(|sentence| sentence.text.as_str());
+    why.chain(explanation.next.iter().map(|step| step.title.as_str())).collect::<Vec<_>>().join("\n")
 }
 
 /// Returns the spec behind the address of a lab page, or `None` for another page.
@@ -144,12 +144,12 @@ async fn lone_buyer_is_reported_as_untested() {
                 "strategy": card.name, "schedule": { "kind": "seeded" }, "workload": { "buyers": 1, "quantity": 3 },
             });
             let entries = run(&lab, spec(&lab, store, fields)).await;
-            let story = check(&format!("{} alone on {store}", card.name), &entries, &catalog);
+            let explanation = check(&format!("{} alone on {store}", card.name), &entries, &catalog);
             assert!(
-                story.why.iter().any(|sentence| sentence.kind == SentenceKind::Untested),
+                explanation.why.iter().any(|sentence| sentence.kind == SentenceKind::Untested),
                 "{}: {:#?}",
                 card.name,
-                story.why
+                explanation.why
             );
         }
         for scenario in &catalog.scenarios {
@@ -158,16 +158,16 @@ async fn lone_buyer_is_reported_as_untested() {
             cured.engine.store = store.into();
             let entries = run(&lab, cured).await;
             let place = format!("the cure {} on {store}", scenario.cure);
-            let story = check(&place, &entries, &catalog);
-            let met = story.why.iter().any(|told| told.kind != SentenceKind::Untested);
-            assert!(met, "{place}: {:#?}", story.why);
+            let explanation = check(&place, &entries, &catalog);
+            let met = explanation.why.iter().any(|told| told.kind != SentenceKind::Untested);
+            assert!(met, "{place}: {:#?}", explanation.why);
         }
     }
 }
 
 #[tokio::test]
 #[ignore = "slow: ./dev test full rust"]
-async fn stories_of_faulty_runs_match_their_entries() {
+async fn explanations_of_faulty_runs_match_their_entries() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     for store in STORES {
@@ -223,8 +223,8 @@ async fn unprotected_writer_is_outside_assumptions() {
             "workload": { "buyers": 2, "purchases": 2, "quantity": 6, "outsider": 1, "think_ms": 3 },
         });
         let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
-        let story = check(&format!("outsider, seed {seed}"), &entries, &catalog);
-        for pledge in &story.guarantee {
+        let explanation = check(&format!("outsider, seed {seed}"), &entries, &catalog);
+        for pledge in &explanation.guarantee {
             assert_ne!(pledge.outcome, GuaranteeOutcome::Contradicted, "{}", pledge.text);
             broken += usize::from(pledge.outcome == GuaranteeOutcome::OutsideItsPremises);
         }
@@ -232,72 +232,72 @@ async fn unprotected_writer_is_outside_assumptions() {
     assert!(broken > 0, "the outsider never broke anything");
 }
 
-/// Returns the story of a run on SQLite, in the concurrency lab unless another is named.
-pub(crate) async fn story_of(fields: serde_json::Value) -> Story {
-    story_and_journal(fields).await.0
+/// Returns the explanation of a run on SQLite, in the concurrency lab unless another is named.
+pub(crate) async fn explanation_of(fields: serde_json::Value) -> Explanation {
+    explanation_and_journal(fields).await.0
 }
 
-/// Returns the story of a run on SQLite, with its journal.
-async fn story_and_journal(fields: serde_json::Value) -> (Story, Arc<[Entry]>) {
+/// Returns the explanation of a run on SQLite, with its journal.
+async fn explanation_and_journal(fields: serde_json::Value) -> (Explanation, Arc<[Entry]>) {
     let (lab, _folder) = open_lab().await;
     let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
     (check("a run", &entries, &lab.catalog()), entries)
 }
 
 /// Returns the first sentence that cites an entry which counts as `of`.
-fn sentence_citing<'a>(story: &'a Story, entries: &[Entry], of: Counted) -> Option<&'a Sentence> {
+fn sentence_citing<'a>(explanation: &'a Explanation, entries: &[Entry], of: Counted) -> Option<&'a Sentence> {
     let counts =
         |seq: &u64| recount(of, &entries[..*seq as usize]) > recount(of, &entries[..*seq as usize - 1]);
-    story.why.iter().find(|sentence| sentence.entries.iter().any(counts))
+    explanation.why.iter().find(|sentence| sentence.entries.iter().any(counts))
 }
 
 #[tokio::test]
 async fn first_fix_removes_the_unprotected_writer() {
-    let story = story_of(json!({
+    let explanation = explanation_of(json!({
         "strategy": "optimistic", "workload": { "outsider": 1, "quantity": 5 },
         "schedule": { "kind": "recorded", "choices": ["outsider/read#1", "buyer-1/read#1", "buyer-1/write#1", "outsider/write#1"] },
     }))
     .await;
-    let first = &story.next[0];
+    let first = &explanation.next[0];
     assert!(first.address.contains("strategy=optimistic"), "{first:?}");
     assert!(!first.address.contains("outsider"), "{first:?}");
 }
 
 #[tokio::test]
 async fn crash_before_commit_is_explained() {
-    let (story, entries) = story_and_journal(json!({
+    let (explanation, entries) = explanation_and_journal(json!({
         "scenario": "transfer", "strategy": "transaction-only", "workload": { "tellers": 1 },
         "schedule": { "kind": "seeded" }, "hardships": [{ "kind": "crash", "at": "teller-1/write#2" }],
     }))
     .await;
-    let told = sentence_citing(&story, &entries, Counted::Crashes);
-    assert!(told.is_some_and(|told| told.about.contains(&"money-conserved".to_owned())), "{:?}", story.why);
+    let told = sentence_citing(&explanation, &entries, Counted::Crashes);
+    assert!(told.is_some_and(|told| told.about.contains(&"money-conserved".to_owned())), "{:?}", explanation.why);
 }
 
 #[tokio::test]
 async fn stuck_reservation_is_reported_unresolved() {
-    let (story, entries) = story_and_journal(json!({
+    let (explanation, entries) = explanation_and_journal(json!({
         "scenario": "checkout", "strategy": "saga-log", "schedule": { "kind": "seeded" },
         "workload": { "declined": 100, "stuck": 100 },
     }))
     .await;
-    assert!(sentence_citing(&story, &entries, Counted::Unresolved).is_some(), "{:?}", story.why);
+    assert!(sentence_citing(&explanation, &entries, Counted::Unresolved).is_some(), "{:?}", explanation.why);
     let claims_compensation =
         |told: &Sentence| told.saved.as_ref().is_some_and(|saved| saved.of == Counted::TakenBack);
-    assert!(!story.why.iter().any(claims_compensation), "{:?}", story.why);
+    assert!(!explanation.why.iter().any(claims_compensation), "{:?}", explanation.why);
 }
 
 #[tokio::test]
 async fn change_before_its_order_is_explained() {
     let steps = ["begin#1", "order#1", "outbox#1", "commit#1", "begin#2", "change#1"];
     let choices = steps.map(|step| format!("service-2/{step}"));
-    let (story, entries) = story_and_journal(json!({
+    let (explanation, entries) = explanation_and_journal(json!({
         "lab": "outbox", "scenario": "order-placed", "strategy": "outbox-polling",
         "workload": { "services": 2, "changes": 1 },
         "schedule": { "kind": "recorded", "choices": choices },
     }))
     .await;
-    let told = sentence_citing(&story, &entries, Counted::NotThere).expect("the refusal is explained");
+    let told = sentence_citing(&explanation, &entries, Counted::NotThere).expect("the refusal is explained");
     assert_eq!(told.kind, SentenceKind::Trouble, "{told:?}");
     assert!(told.text.contains("order-1.changed-1") && told.text.contains("service-2"), "{told:?}");
 }
@@ -310,20 +310,20 @@ async fn unreached_fault_is_reported() {
         "hardships": [{ "kind": "crash", "at": "consumer-1/charge#99" }, { "kind": "crash", "at": "consumer-1/ack#1" }],
     });
     let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
-    let story = model::story::explain(&entries, &lab.catalog()).expect("a journal with a header");
-    let told = story.why.iter().find(|sentence| sentence.text.contains("consumer-1/charge#99"));
+    let explanation = model::explanation::explain(&entries, &lab.catalog()).expect("a journal with a header");
+    let told = explanation.why.iter().find(|sentence| sentence.text.contains("consumer-1/charge#99"));
     let told = told.expect("the crash that never happened is named");
     assert_eq!((told.kind, told.entries.as_slice()), (SentenceKind::Untested, &[1][..]), "{told:?}");
     assert!(!told.text.contains("consumer-1/ack#1"), "{told:?}");
 }
 
-/// Runs a spec that breaks, and returns what its story says about this invariant's guarantee.
+/// Runs a spec that breaks, and returns what its explanation says about this invariant's guarantee.
 async fn pledge(fields: serde_json::Value, invariant: &str) -> (GuaranteeOutcome, String) {
     let (lab, _folder) = open_lab().await;
     let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
-    let story = check(invariant, &entries, &lab.catalog());
+    let explanation = check(invariant, &entries, &lab.catalog());
     let pledge =
-        story.guarantee.into_iter().find(|pledge| pledge.invariant == invariant).expect("it was judged");
+        explanation.guarantee.into_iter().find(|pledge| pledge.invariant == invariant).expect("it was judged");
     (pledge.outcome, pledge.text)
 }
 

@@ -1,14 +1,14 @@
-//! Runs every fix that a story suggests for a counterexample, and checks that the broken invariant then holds.
+//! Runs every fix that an explanation suggests for a counterexample, and checks that the broken invariant then holds.
 
 use futures::future::join_all;
 use lab_runner::Lab;
 use model::journal::verdict::{Ruling, Verdict};
 use model::spec::catalog::{Guarantee, GuaranteeValue};
 use model::spec::{Pace, Spec};
-use model::story::explain;
+use model::explanation::explain;
 
 use crate::harness::{open_lab, run, sample, verdict};
-use crate::stories::spec_at;
+use crate::explanations::spec_at;
 
 /// The runs in progress at once: most of a run is waiting for its engine.
 const AT_ONCE: usize = 6;
@@ -22,9 +22,9 @@ fn broken(verdict: &Verdict) -> impl Iterator<Item = &str> {
 async fn failures(lab: &Lab, place: &str, witness: &Spec) -> Vec<String> {
     let catalog = lab.catalog();
     let entries = run(lab, Spec { pace: Pace::Instant, ..witness.clone() }).await;
-    let story = explain(&entries, &catalog).expect("a journal with a header");
+    let explanation = explain(&entries, &catalog).expect("a journal with a header");
     let mut found = Vec::new();
-    let fixes: Vec<_> = story.next.iter().filter(|step| spec_at(&step.address, &catalog).is_some()).collect();
+    let fixes: Vec<_> = explanation.next.iter().filter(|step| spec_at(&step.address, &catalog).is_some()).collect();
     for step in &fixes {
         let fix = spec_at(&step.address, &catalog).expect("it was read before");
         let fixed = run(lab, Spec { pace: Pace::Instant, ..fix }).await;

@@ -8,7 +8,7 @@ use model::spec::{Pace, Spec};
 use sqlx::{Connection, PgConnection};
 
 use crate::harness::{open_lab, postgres_url, run, run_at, seeds, verdict};
-use crate::stories::{check, counterexample, spec_at, wording};
+use crate::explanations::{check, counterexample, spec_at, wording};
 
 const STRATEGY: &str = "outbox-transaction-id";
 

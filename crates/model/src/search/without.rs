@@ -4,7 +4,7 @@ use crate::journal::verdict::Verdict;
 use crate::journal::wire::RunSummary;
 use crate::spec::catalog::Catalog;
 use crate::spec::{InjectedFault, Spec};
-use crate::story::Suggestion;
+use crate::explanation::Suggestion;
 
 /// Links to the latest of `others` that differs only by having one fault less, and says how the verdicts differ.
 /// `others` are earlier runs, the latest first.

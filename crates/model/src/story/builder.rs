@@ -4,7 +4,7 @@ use super::cause::{self, CauseContext};
 use super::excerpt::Excerpt;
 use super::observations::{OUTSIDER, Observations};
 use super::phrases::listed;
-use super::{Counted, SENTENCES_MAX, Sentence, SentenceKind, Story};
+use super::{Counted, SENTENCES_MAX, Sentence, SentenceKind, Explanation};
 use super::{caveat, guarantees, invariant_held, notes, suggestions, unresolved};
 use crate::journal::choices::Choices;
 use crate::journal::event::{Entry, Event};
@@ -18,7 +18,7 @@ pub(super) const HEADER: u64 = 1;
 /// Once an explanation has this many words, it takes only sentences that the reader must not miss.
 const WORDS_MAX: usize = 70;
 
-/// Builds a [`Story`] entry by entry, so that a long journal need not be held in memory.
+/// Builds a [`Explanation`] entry by entry, so that a long journal need not be held in memory.
 pub struct Explainer<'a> {
     spec: &'a Spec,
     verdict: &'a Verdict,
@@ -72,7 +72,7 @@ impl<'a> Explainer<'a> {
     }
 
     /// Explains the entries seen so far.
-    pub fn story(mut self) -> Story {
+    pub fn explanation(mut self) -> Explanation {
         self.forget_irrelevant();
         let (spec, catalog, seen) = (&self.with_defaults(), self.catalog, &self.seen);
         let outsider = seen.outsider.as_ref().map(|(outsider, _)| outsider);
@@ -113,7 +113,7 @@ impl<'a> Explainer<'a> {
         why.extend(last.into_iter().take(SENTENCES_MAX.saturating_sub(why.len())));
         let guarantee = guarantees::checks(spec, self.verdict, catalog, seen, &self.excerpt);
         let next = suggestions::steps(spec, self.verdict, catalog, seen, self.choices.list(), &why);
-        Story { guarantee, why, next }
+        Explanation { guarantee, why, next }
     }
 
     /// Returns the spec with the default of each parameter that was added after the run was stored.
@@ -202,7 +202,7 @@ fn is_at(place: &Selector, actor: &str, step: &str) -> bool {
 }
 
 /// Explains a whole journal; `None` if it has no header. A journal without a verdict is judged first.
-pub fn explain(entries: &[Entry], catalog: &Catalog) -> Option<Story> {
+pub fn explain(entries: &[Entry], catalog: &Catalog) -> Option<Explanation> {
     let Event::Header(header) = &entries.first()?.event else { return None };
     let written = entries.iter().rev().find_map(|entry| match &entry.event {
         Event::Verdict(verdict) => Some((**verdict).clone()),
@@ -211,5 +211,5 @@ pub fn explain(entries: &[Entry], catalog: &Catalog) -> Option<Story> {
     let verdict = written.unwrap_or_else(|| crate::checks::judge(entries));
     let mut explainer = Explainer::new(&header.spec, &verdict, catalog);
     entries.iter().for_each(|entry| explainer.see(entry));
-    Some(explainer.story())
+    Some(explainer.explanation())
 }

@@ -10,7 +10,7 @@ use super::phrases::field;
 use crate::checks::mail::is_relay;
 use crate::journal::event::{Effect, Entry, Event, Message, Text};
 use crate::spec::names::{OUTBOX, PARKED, VIEW};
-use crate::story::delivery_tracker::DeliveryTracker;
+use crate::explanation::delivery_tracker::DeliveryTracker;
 
 /// Tracks the order and the number of deliveries.
 #[derive(Debug, Default)]

@@ -1,31 +1,31 @@
 //! Tests that the cause of a broken invariant cites the right entries when several things went wrong.
 
 use model::checks;
-use model::story::SentenceKind;
+use model::explanation::SentenceKind;
 
 use crate::explained::Explained;
 use crate::recorded;
 
-fn story(name: &str) -> Explained {
+fn explanation(name: &str) -> Explained {
     recorded::explained(recorded::entries("causes.jsonl", name), &recorded::catalog("promises.json"))
 }
 
 fn evidence(name: &str, invariant: &str) -> Vec<u64> {
-    recorded::evidence(&story(name).entries, invariant)
+    recorded::evidence(&explanation(name).entries, invariant)
 }
 
 /// Checks the entries that the cause of a broken invariant cites.
 #[track_caller]
 fn check(name: &str, invariant: &str, expected: &str) {
-    let story = story(name);
+    let explanation = explanation(name);
     let cause =
-        story.of_kind(SentenceKind::Cause).find(|cause| cause.about.iter().any(|about| about == invariant));
-    assert_eq!(story.cited(cause.expect("a cause")), expected, "{name}: {story:?}");
+        explanation.of_kind(SentenceKind::Cause).find(|cause| cause.about.iter().any(|about| about == invariant));
+    assert_eq!(explanation.cited(cause.expect("a cause")), expected, "{name}: {explanation:?}");
 }
 
 #[test]
 fn wording() {
-    insta::assert_snapshot!(recorded::all_stories(
+    insta::assert_snapshot!(recorded::all_explanations(
         "causes.jsonl",
         &recorded::catalog("promises.json"),
         Explained::why_text
@@ -34,9 +34,9 @@ fn wording() {
 
 #[test]
 fn applied_dead_letter_is_not_blamed() {
-    let story = story("applied-and-put-aside");
-    assert!(story.next.iter().all(|step| !step.address.contains("redrive=1")), "{story:?}");
-    insta::assert_snapshot!(story.full_text());
+    let explanation = explanation("applied-and-put-aside");
+    assert!(explanation.next.iter().all(|step| !step.address.contains("redrive=1")), "{explanation:?}");
+    insta::assert_snapshot!(explanation.full_text());
 }
 
 #[test]
@@ -66,14 +66,14 @@ fn lost_commit_response_loses_the_event() {
 
 #[test]
 fn sqlite_cannot_lose_a_commit_response() {
-    let story = story("commit-heard-on-sqlite");
-    assert!(story.cites(SentenceKind::Untested, "[1] header"), "{story:?}");
+    let explanation = explanation("commit-heard-on-sqlite");
+    assert!(explanation.cites(SentenceKind::Untested, "[1] header"), "{explanation:?}");
 }
 
 #[test]
 fn wait_behind_several_actors_is_cited() {
-    let story = story("several-before-one-lock");
-    assert!(story.cites(SentenceKind::Protection, "[19] buyer-5 blocked"), "{story:?}");
+    let explanation = explanation("several-before-one-lock");
+    assert!(explanation.cites(SentenceKind::Protection, "[19] buyer-5 blocked"), "{explanation:?}");
 }
 
 #[test]
@@ -113,7 +113,7 @@ fn read_before_a_commit_is_stale() {
 fn brief_overdraft_reports_the_balances() {
     let name = "lost-update-below-on-the-way";
     assert_eq!(evidence(name, "joint-limit-kept"), [2, 11, 16, 17, 19]);
-    let verdict = checks::judge(&story(name).entries);
+    let verdict = checks::judge(&explanation(name).entries);
     let found = &verdict.on("joint-limit-kept").expect("it is judged").found;
     assert!(found.contains("-20"), "{found}");
     insta::assert_snapshot!(found);
@@ -180,9 +180,9 @@ fn only_decisive_entries_are_cited() {
         ("reached-the-warehouse-at-last", SentenceKind::Cause, "[10] crashed", "unreachable"),
         ("lost-update-between-two-accounts", SentenceKind::Cause, "[8] read, [13] wrote, [18] wrote", ""),
     ] {
-        let story = story(name);
-        assert!(story.cites(kind, cited), "{name}: {story:?}");
-        assert!(absent.is_empty() || !story.cites(kind, absent), "{name}: {story:?}");
+        let explanation = explanation(name);
+        assert!(explanation.cites(kind, cited), "{name}: {explanation:?}");
+        assert!(absent.is_empty() || !explanation.cites(kind, absent), "{name}: {explanation:?}");
     }
 }
 

@@ -1,4 +1,4 @@
-//! A story with its journal, for assertions that do not depend on wording; the engine's tests include this file too.
+//! An explanation with its journal, for assertions that do not depend on wording; the engine's tests include this file too.
 //!
 //! A test asserts facts: the kind of a sentence, the entries that it cites, the outcome of a guarantee, the strategy of a
 //! suggested run. The wording goes into a snapshot. After a rewording, run the tests with `INSTA_UPDATE=always` and review
@@ -8,19 +8,19 @@ use std::fmt;
 use std::ops::Deref;
 
 use model::journal::event::Entry;
-use model::story::{GuaranteeCheck, Sentence, SentenceKind, Story};
+use model::explanation::{GuaranteeCheck, Sentence, SentenceKind, Explanation};
 
-/// A story and the journal that it explains.
+/// An explanation and the journal that it explains.
 pub(crate) struct Explained {
     pub entries: Vec<Entry>,
-    pub story: Story,
+    pub explanation: Explanation,
 }
 
 impl Deref for Explained {
-    type Target = Story;
+    type Target = Explanation;
 
-    fn deref(&self) -> &Story {
-        &self.story
+    fn deref(&self) -> &Explanation {
+        &self.explanation
     }
 }
 
@@ -50,7 +50,7 @@ impl Explained {
         self.why.iter().filter(move |sentence| sentence.kind == kind)
     }
 
-    /// Whether the story has a sentence of this kind.
+    /// Whether the explanation has a sentence of this kind.
     pub(crate) fn has(&self, kind: SentenceKind) -> bool {
         self.of_kind(kind).next().is_some()
     }
@@ -74,7 +74,7 @@ impl Explained {
         })
     }
 
-    /// What the story says about the guarantee for an invariant.
+    /// What the explanation says about the guarantee for an invariant.
     pub(crate) fn pledge(&self, invariant: &str) -> &GuaranteeCheck {
         self.guarantee.iter().find(|pledge| pledge.invariant == invariant).expect("the invariant is judged")
     }

@@ -1,29 +1,29 @@
-//! Tests that a story cites the fault that did the damage.
+//! Tests that an explanation cites the fault that did the damage.
 
-use model::story::SentenceKind;
+use model::explanation::SentenceKind;
 
 use crate::explained::Explained;
 use crate::recorded::{self, citations};
 
-fn story(name: &str) -> Explained {
+fn explanation(name: &str) -> Explained {
     recorded::explained(recorded::entries("silent.jsonl", name), &recorded::catalog("promises.json"))
 }
 
 /// Checks the entries that each sentence of a kind cites.
 #[track_caller]
 fn check(name: &str, kind: SentenceKind, expected: &[&str]) {
-    assert_eq!(citations(&story(name), kind), expected, "{name}");
+    assert_eq!(citations(&explanation(name), kind), expected, "{name}");
 }
 
 /// Checks the entries that the verdict cites for a broken invariant.
 #[track_caller]
 fn check_evidence(name: &str, invariant: &str, expected: &[u64]) {
-    assert_eq!(recorded::evidence(&story(name).entries, invariant), expected, "{name}");
+    assert_eq!(recorded::evidence(&explanation(name).entries, invariant), expected, "{name}");
 }
 
 #[test]
 fn wording() {
-    insta::assert_snapshot!(recorded::all_stories(
+    insta::assert_snapshot!(recorded::all_explanations(
         "silent.jsonl",
         &recorded::catalog("promises.json"),
         Explained::why_text
@@ -48,8 +48,8 @@ fn pause_before_the_read_is_harmless() {
 fn network_duplicate_is_cited() {
     let name = "delivered-twice-at-once";
     check_evidence(name, "no-double-effect", &[8, 9, 10, 12, 14, 64]);
-    let story = story(name);
-    assert!(story.cites(SentenceKind::Cause, "[9] network tray, [10] consumer-1 delivered, [12] consumer-2 stored, [14] consumer-1 stored, [64] final-read"), "{story:?}");
+    let explanation = explanation(name);
+    assert!(explanation.cites(SentenceKind::Cause, "[9] network tray, [10] consumer-1 delivered, [12] consumer-2 stored, [14] consumer-1 stored, [64] final-read"), "{explanation:?}");
 }
 
 /// Each row has a run, a kind of sentence, the entries that one such sentence cites, and an entry that none cites.
@@ -89,9 +89,9 @@ fn only_decisive_entries_are_cited() {
         ),
         ("ran-out-before-the-commit", SentenceKind::Cause, "[16] lease-granted, [21] paused", ""),
     ] {
-        let story = story(name);
-        assert!(story.cites(kind, cited), "{name}: {story:?}");
-        assert!(absent.is_empty() || !story.cites(kind, absent), "{name}: {story:?}");
+        let explanation = explanation(name);
+        assert!(explanation.cites(kind, cited), "{name}: {explanation:?}");
+        assert!(absent.is_empty() || !explanation.cites(kind, absent), "{name}: {explanation:?}");
     }
 }
 

@@ -1,23 +1,23 @@
-//! Tests which fixes a story suggests; each of them was run, and kept the invariant that had broken.
+//! Tests which fixes an explanation suggests; each of them was run, and kept the invariant that had broken.
 
-use model::story::GuaranteeOutcome;
+use model::explanation::GuaranteeOutcome;
 
 use crate::explained::Explained;
 use crate::recorded;
 
-fn story(name: &str) -> Explained {
+fn explanation(name: &str) -> Explained {
     recorded::explained(recorded::entries("cures.jsonl", name), &recorded::catalog("cures.json"))
 }
 
 /// Checks the strategies of the suggested runs.
 #[track_caller]
 fn check(name: &str, expected: &[&str]) {
-    assert_eq!(story(name).fixes(), expected, "{name}");
+    assert_eq!(explanation(name).fixes(), expected, "{name}");
 }
 
 #[test]
 fn wording() {
-    insta::assert_snapshot!(recorded::all_stories(
+    insta::assert_snapshot!(recorded::all_explanations(
         "cures.jsonl",
         &recorded::catalog("cures.json"),
         Explained::full_text
@@ -33,7 +33,7 @@ fn outage_gets_a_fix_tested_with_crashes() {
 fn long_outage_rules_out_the_broker_window() {
     // “Broker window” would charge twice here.
     check("cut-off-for-long", &["inbox"]);
-    assert!(!story("cut-off-for-long").next[0].address.contains("acknowledged="));
+    assert!(!explanation("cut-off-for-long").next[0].address.contains("acknowledged="));
 }
 
 #[test]
@@ -41,16 +41,16 @@ fn fix_must_be_tested_with_redeliveries() {
     // “Broker window” would fail here too: consumer-1 waits so long that the broker redelivers its message, and both
     // consumers charge.
     check("handed-out-twice", &["inbox"]);
-    let story = story("held-for-longer-than-the-broker-waits");
-    let check = story.guarantee.iter().find(|check| check.outcome != GuaranteeOutcome::Held).expect("it broke");
+    let explanation = explanation("held-for-longer-than-the-broker-waits");
+    let check = explanation.guarantee.iter().find(|check| check.outcome != GuaranteeOutcome::Held).expect("it broke");
     assert_eq!(check.outcome, GuaranteeOutcome::OutsideItsPremises);
     assert!(check.text.contains("payment-2"), "{}", check.text);
 }
 
 #[test]
 fn outage_is_outside_untested_guarantees() {
-    let story = story("charged-twice-after-an-outage");
-    let check = story.guarantee.iter().find(|check| check.outcome != GuaranteeOutcome::Held).expect("it broke");
+    let explanation = explanation("charged-twice-after-an-outage");
+    let check = explanation.guarantee.iter().find(|check| check.outcome != GuaranteeOutcome::Held).expect("it broke");
     // This must not be reported as a bug.
     assert_eq!(check.outcome, GuaranteeOutcome::OutsideItsPremises);
 }
@@ -65,7 +65,7 @@ fn fix_keeps_the_faults_where_it_can() {
 fn fix_names_the_guarantees_it_gives_up() {
     let name = "redriven-after-a-later-event";
     check(name, &["outbox-alone"]);
-    let (text, catalog) = (&story(name).next[0].text, recorded::catalog("cures.json"));
+    let (text, catalog) = (&explanation(name).next[0].text, recorded::catalog("cures.json"));
     for invariant in ["no-double-effect", "no-double-order", "order-kept-per-key"] {
         let card = catalog.invariants.iter().find(|card| card.name == invariant).expect("an invariant");
         assert!(text.contains(&card.title), "{invariant}: {text}");

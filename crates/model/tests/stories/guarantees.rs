@@ -1,10 +1,10 @@
-//! Tests what a story says about the guarantees, and which runs it suggests next.
+//! Tests what an explanation says about the guarantees, and which runs it suggests next.
 
 use model::checks::judge;
 use model::journal::event::{Entry, Event};
 use model::spec::catalog::Catalog;
 use model::spec::query::workbench_address;
-use model::story::{GuaranteeOutcome, SentenceKind};
+use model::explanation::{GuaranteeOutcome, SentenceKind};
 
 use crate::explained::Explained;
 use crate::recorded;
@@ -17,19 +17,19 @@ fn entries(name: &str) -> Vec<Entry> {
     recorded::entries("promises.jsonl", name)
 }
 
-fn story(name: &str) -> Explained {
+fn explanation(name: &str) -> Explained {
     recorded::explained(entries(name), &catalog())
 }
 
 #[test]
 fn wording() {
-    insta::assert_snapshot!(recorded::all_stories("promises.jsonl", &catalog(), Explained::full_text));
+    insta::assert_snapshot!(recorded::all_explanations("promises.jsonl", &catalog(), Explained::full_text));
 }
 
 #[test]
 fn only_a_harmful_crash_is_the_cause() {
     let (there, elsewhere) =
-        (story("crash-before-the-acknowledgement"), story("crash-before-the-first-message"));
+        (explanation("crash-before-the-acknowledgement"), explanation("crash-before-the-first-message"));
     assert!(there.cites(SentenceKind::Cause, "crashed") && !elsewhere.cites(SentenceKind::Cause, "crashed"));
     let (there, elsewhere) = (there.pledge("no-double-charge"), elsewhere.pledge("no-double-charge"));
     assert_eq!((there.outcome, elsewhere.outcome), (GuaranteeOutcome::Broke, GuaranteeOutcome::Broke));
@@ -38,16 +38,16 @@ fn only_a_harmful_crash_is_the_cause() {
 
 #[test]
 fn dead_letter_is_outside_the_assumptions() {
-    let story = story("attempts-run-out");
-    let pledge = story.pledge("final-view-correct");
+    let explanation = explanation("attempts-run-out");
+    let pledge = explanation.pledge("final-view-correct");
     assert_eq!(pledge.outcome, GuaranteeOutcome::OutsideItsPremises);
     assert!(pledge.text.contains("order-1.placed"), "{}", pledge.text);
 }
 
 #[test]
 fn suggests_more_attempts_or_a_redrive() {
-    let story = story("attempts-run-out");
-    let [more, again, ..] = story.next.as_slice() else { panic!("{:?}", story.next) };
+    let explanation = explanation("attempts-run-out");
+    let [more, again, ..] = explanation.next.as_slice() else { panic!("{:?}", explanation.next) };
     assert!(more.address.contains("deliveries_max=") && !more.address.contains("redrive="), "{more:?}");
     assert!(more.address.contains("strategy=version-ignore-stale"), "{more:?}");
     assert!(again.address.contains("strategy=version-ignore-stale"), "{again:?}");
@@ -56,51 +56,51 @@ fn suggests_more_attempts_or_a_redrive() {
 
 #[test]
 fn outsider_at_the_provider_is_named() {
-    let story = story("outsider-at-the-provider");
-    let pledge = story.pledge("no-double-charge");
+    let explanation = explanation("outsider-at-the-provider");
+    let pledge = explanation.pledge("no-double-charge");
     assert_eq!(pledge.outcome, GuaranteeOutcome::OutsideItsPremises);
     assert!(pledge.text.contains("consumer-2"), "{}", pledge.text);
-    assert!(!story.next[0].address.contains("outsider"), "{story:?}");
+    assert!(!explanation.next[0].address.contains("outsider"), "{explanation:?}");
 }
 
 #[test]
 fn late_response_is_named() {
-    let story = story("late-answer");
-    let pledge = story.pledge("no-double-charge");
+    let explanation = explanation("late-answer");
+    let pledge = explanation.pledge("no-double-charge");
     assert_eq!(pledge.outcome, GuaranteeOutcome::OutsideItsPremises);
     assert!(pledge.text.contains("100"), "{}", pledge.text);
 }
 
 #[test]
 fn provider_calls_get_no_inbox_fix() {
-    let story = story("acknowledged-before-the-call");
-    assert_eq!(story.fixes()[0], "idempotency-key");
-    assert!(story.fixes().iter().all(|fix| !fix.starts_with("inbox")), "{story:?}");
+    let explanation = explanation("acknowledged-before-the-call");
+    assert_eq!(explanation.fixes()[0], "idempotency-key");
+    assert!(explanation.fixes().iter().all(|fix| !fix.starts_with("inbox")), "{explanation:?}");
 }
 
 #[test]
 fn unused_outage_mode_changes_no_guarantee() {
-    let story = story("no-outage");
-    for pledge in &story.guarantee {
+    let explanation = explanation("no-outage");
+    for pledge in &explanation.guarantee {
         assert_eq!(pledge.outcome, GuaranteeOutcome::Held, "{}", pledge.text);
     }
 }
 
 #[test]
 fn other_stage_option_voids_the_guarantee() {
-    let story = story("published-before-the-commit");
-    let pledge = story.pledge("every-event-acted-upon");
+    let explanation = explanation("published-before-the-commit");
+    let pledge = explanation.pledge("every-event-acted-upon");
     assert_eq!(pledge.outcome, GuaranteeOutcome::OutsideItsPremises);
 }
 
 #[test]
 fn fix_replays_the_fault_at_the_same_step() {
-    let paused = story("standstill-past-a-lease");
+    let paused = explanation("standstill-past-a-lease");
     assert_eq!(paused.fixes(), ["distributed-lock-fenced"]);
     assert!(paused.next[0].address.contains("&pause=buyer-1/write%231&"), "{:?}", paused.next[0]);
 
     // A random crash would strike another step, because this strategy has more steps.
-    let crashed = &story("death-between-two-calls").next[0];
+    let crashed = &explanation("death-between-two-calls").next[0];
     assert!(crashed.address.contains("strategy=saga-log"), "{crashed:?}");
     assert!(crashed.address.contains("&crash=coordinator-1/pay%231&"), "{crashed:?}");
     assert!(!crashed.address.contains("crashes="), "{crashed:?}");
@@ -108,76 +108,76 @@ fn fix_replays_the_fault_at_the_same_step() {
 
 #[test]
 fn fix_drops_crashes_that_never_struck() {
-    let first = &story("crashes-that-never-came").next[0];
+    let first = &explanation("crashes-that-never-came").next[0];
     assert!(first.address.contains("strategy=optimistic"), "{first:?}");
     assert!(!first.address.contains("crash"), "{first:?}");
 }
 
 #[test]
 fn fix_with_other_actors_drops_their_faults() {
-    let story = story("standstill-of-a-single-writer");
-    assert_eq!(story.fixes(), ["optimistic", "single-writer-fenced"]);
+    let explanation = explanation("standstill-of-a-single-writer");
+    assert_eq!(explanation.fixes(), ["optimistic", "single-writer-fenced"]);
     // That strategy has no actor of that name.
-    assert!(!story.next[0].address.contains("pause="), "{:?}", story.next[0]);
-    assert!(story.next[1].address.contains("&pause=consumer-1/write%231&"), "{:?}", story.next[1]);
+    assert!(!explanation.next[0].address.contains("pause="), "{:?}", explanation.next[0]);
+    assert!(explanation.next[1].address.contains("&pause=consumer-1/write%231&"), "{:?}", explanation.next[1]);
 }
 
 #[test]
 fn fix_drops_an_outsider_that_did_no_harm() {
-    let story = story("outsider-who-died-first");
-    let fixes = story.fixes();
+    let explanation = explanation("outsider-who-died-first");
+    let fixes = explanation.fixes();
     assert_eq!(fixes[0], "optimistic");
-    for step in &story.next[..fixes.len()] {
+    for step in &explanation.next[..fixes.len()] {
         assert!(!step.address.contains("outsider"), "{step:?}");
     }
 }
 
 #[test]
 fn unused_fault_rules_out_no_fix() {
-    let story = story("hardship-that-never-struck");
-    let pledge = story.pledge("no-double-charge");
+    let explanation = explanation("hardship-that-never-struck");
+    let pledge = explanation.pledge("no-double-charge");
     assert_eq!(pledge.outcome, GuaranteeOutcome::OutsideItsPremises);
 
-    assert_eq!(story.fixes(), ["inbox"]);
-    assert!(!story.next[0].address.contains("lost-answer"), "{:?}", story.next[0]);
+    assert_eq!(explanation.fixes(), ["inbox"]);
+    assert!(!explanation.next[0].address.contains("lost-answer"), "{:?}", explanation.next[0]);
 }
 
 #[test]
 fn clock_skew_gets_version_fixes() {
-    assert_eq!(story("skewed-clocks").fixes(), ["version-ignore-stale", "version-buffer"]);
+    assert_eq!(explanation("skewed-clocks").fixes(), ["version-ignore-stale", "version-buffer"]);
 }
 
 #[test]
 fn missing_dead_letter_settings_are_named() {
-    let stories = ["unreadable-and-never-put-aside", "unreadable-and-never-sent-again"].map(story);
-    let [both_off, redrive_off] = stories.each_ref().map(|story| story.pledge("no-event-lost"));
+    let explanations = ["unreadable-and-never-put-aside", "unreadable-and-never-sent-again"].map(explanation);
+    let [both_off, redrive_off] = explanations.each_ref().map(|explanation| explanation.pledge("no-event-lost"));
     assert_eq!([both_off.outcome, redrive_off.outcome], [GuaranteeOutcome::OutsideItsPremises; 2]);
     assert_ne!(both_off.text, redrive_off.text);
 }
 
 #[test]
 fn fix_keeps_the_redrive_and_holds() {
-    let story = story("redriven-by-a-false-clock");
-    assert_eq!(story.fixes(), ["version-ignore-stale", "version-buffer"]);
+    let explanation = explanation("redriven-by-a-false-clock");
+    assert_eq!(explanation.fixes(), ["version-ignore-stale", "version-buffer"]);
     // The suggested run, as it was recorded.
     let fixed = entries("redriven-under-the-cure");
     let Event::Header(header) = &fixed[0].event else { panic!("a journal begins with its header") };
-    assert_eq!(story.next[0].address, workbench_address(&header.spec, &catalog()));
+    assert_eq!(explanation.next[0].address, workbench_address(&header.spec, &catalog()));
     assert!(judge(&fixed).holds(), "{:?}", judge(&fixed));
 }
 
 #[test]
 fn missing_version_gets_no_more_attempts() {
-    let story = story("numbered-anew-with-an-epoch");
-    let fixes = story.fixes();
+    let explanation = explanation("numbered-anew-with-an-epoch");
+    let fixes = explanation.fixes();
     assert_eq!(fixes[0], "version-ignore-stale");
-    assert!(!fixes.contains(&"version-requeue"), "{story:?}");
+    assert!(!fixes.contains(&"version-requeue"), "{explanation:?}");
 }
 
 #[test]
 fn slot_drop_is_named_only_if_it_is_the_cause() {
-    let stories = ["slot-made-late-and-dropped-later", "slot-dropped-before-it-was-read"].map(story);
-    let [late, dropped] = stories.each_ref().map(|story| story.pledge("no-event-lost"));
+    let explanations = ["slot-made-late-and-dropped-later", "slot-dropped-before-it-was-read"].map(explanation);
+    let [late, dropped] = explanations.each_ref().map(|explanation| explanation.pledge("no-event-lost"));
     assert_eq!([late.outcome, dropped.outcome], [GuaranteeOutcome::Broke; 2]);
     // These words come from the recorded catalog, so a rewording of the product leaves them alone.
     assert!(late.text.contains("the slot is made after the first order"), "{}", late.text);
@@ -186,17 +186,17 @@ fn slot_drop_is_named_only_if_it_is_the_cause() {
 
 #[test]
 fn outsider_past_a_lease_is_named() {
-    let story = story("outsider-past-the-lease");
-    assert!(story.cites(SentenceKind::Cause, "[17] outsider"), "{story:?}");
-    assert_eq!(story.pledge("no-lost-update").outcome, GuaranteeOutcome::Broke);
+    let explanation = explanation("outsider-past-the-lease");
+    assert!(explanation.cites(SentenceKind::Cause, "[17] outsider"), "{explanation:?}");
+    assert_eq!(explanation.pledge("no-lost-update").outcome, GuaranteeOutcome::Broke);
 }
 
 #[test]
 fn outsider_is_not_blamed_for_poison() {
-    let story = story("outsider-beside-an-unreadable-message");
-    assert_eq!(story.pledge("every-event-acted-upon").outcome, GuaranteeOutcome::OutsideItsPremises);
+    let explanation = explanation("outsider-beside-an-unreadable-message");
+    assert_eq!(explanation.pledge("every-event-acted-upon").outcome, GuaranteeOutcome::OutsideItsPremises);
     // Removing only the unprotected writer would leave the message stuck.
-    assert_eq!(story.fixes(), ["stage-by-stage"]);
-    let fix = &story.next[0].address;
+    assert_eq!(explanation.fixes(), ["stage-by-stage"]);
+    let fix = &explanation.next[0].address;
     assert!(fix.contains("deliveries_max=6") && !fix.contains("outsider"), "{fix}");
 }

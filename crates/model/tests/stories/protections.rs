@@ -1,7 +1,7 @@
-//! Tests what a story credits when little or nothing broke: a protection, a crash or luck.
+//! Tests what an explanation credits when little or nothing broke: a protection, a crash or luck.
 
 use model::spec::catalog::{Catalog, StrategyCard};
-use model::story::{GuaranteeOutcome, SentenceKind};
+use model::explanation::{GuaranteeOutcome, SentenceKind};
 
 use crate::explained::Explained;
 use crate::recorded;
@@ -28,31 +28,31 @@ fn catalog() -> Catalog {
     Catalog { strategies: vec![card], ..recorded::bare_catalog() }
 }
 
-fn story(name: &str) -> Explained {
+fn explanation(name: &str) -> Explained {
     recorded::explained(recorded::entries("held.jsonl", name), &catalog())
 }
 
 /// Checks that a sentence of this kind cites these entries.
 #[track_caller]
 fn check(name: &str, kind: SentenceKind, cited: &str) {
-    let story = story(name);
-    assert!(story.cites(kind, cited), "{name}: {story:?}");
+    let explanation = explanation(name);
+    assert!(explanation.cites(kind, cited), "{name}: {explanation:?}");
 }
 
-/// Checks that the story has these kinds of sentences and no others, in this order.
+/// Checks that the explanation has these kinds of sentences and no others, in this order.
 #[track_caller]
 fn check_kinds(name: &str, expected: &[SentenceKind]) {
-    let story = story(name);
+    let explanation = explanation(name);
     assert_eq!(
-        story.why.iter().map(|sentence| sentence.kind).collect::<Vec<_>>(),
+        explanation.why.iter().map(|sentence| sentence.kind).collect::<Vec<_>>(),
         expected,
-        "{name}: {story:?}"
+        "{name}: {explanation:?}"
     );
 }
 
 #[test]
 fn wording() {
-    insta::assert_snapshot!(recorded::all_stories("held.jsonl", &catalog(), Explained::why_text));
+    insta::assert_snapshot!(recorded::all_explanations("held.jsonl", &catalog(), Explained::why_text));
 }
 
 #[test]
@@ -82,9 +82,9 @@ fn saga_is_resumed_from_its_log() {
 
 #[test]
 fn handled_retry_tests_no_event_lost() {
-    let story = story("failed-and-handled-again");
-    let back = story.why.iter().find(|sentence| sentence.entries.contains(&6)).expect("the nack is cited");
-    assert!(back.about.iter().any(|name| name == "no-event-lost"), "{story:?}");
+    let explanation = explanation("failed-and-handled-again");
+    let back = explanation.why.iter().find(|sentence| sentence.entries.contains(&6)).expect("the nack is cited");
+    assert!(back.about.iter().any(|name| name == "no-event-lost"), "{explanation:?}");
     check_kinds("failed-and-handled-again", &[SentenceKind::Trouble, SentenceKind::Protection]);
 }
 
@@ -123,19 +123,19 @@ fn refused_relay_lease_is_a_protection() {
 fn event_dropped_by_clock_skew_is_a_caveat() {
     let name = "turned-away-by-a-false-clock";
     check(name, SentenceKind::Caveat, "[10] consumer-1 stored");
-    assert!(!story(name).has(SentenceKind::Protection), "{:?}", story(name));
+    assert!(!explanation(name).has(SentenceKind::Protection), "{:?}", explanation(name));
 }
 
 #[test]
 fn lease_is_not_blamed_for_an_outsider() {
-    let story = story("lease-of-a-victim");
-    assert!(story.has(SentenceKind::Cause) && !story.has(SentenceKind::Trouble), "{story:?}");
+    let explanation = explanation("lease-of-a-victim");
+    assert!(explanation.has(SentenceKind::Cause) && !explanation.has(SentenceKind::Trouble), "{explanation:?}");
 }
 
 #[test]
 fn harmless_pause_is_not_mentioned() {
-    let story = story("standstill-without-a-part");
-    assert!(story.has(SentenceKind::Cause) && !story.has(SentenceKind::Trouble), "{story:?}");
+    let explanation = explanation("standstill-without-a-part");
+    assert!(explanation.has(SentenceKind::Cause) && !explanation.has(SentenceKind::Trouble), "{explanation:?}");
 }
 
 #[test]
@@ -143,7 +143,7 @@ fn interrupted_run_is_undecided() {
     check("cancelled-and-undecided", SentenceKind::Undecided, "[9] interrupted");
     check_kinds("cancelled-and-undecided", &[SentenceKind::Undecided]);
     assert!(
-        story("cancelled-and-undecided")
+        explanation("cancelled-and-undecided")
             .guarantee
             .iter()
             .all(|guarantee| guarantee.outcome == GuaranteeOutcome::Undecided)
@@ -177,8 +177,8 @@ fn only_decisive_entries_are_cited() {
         ("wanted-another-row", SentenceKind::Untested, "final-read", ""),
         ("unseen-and-taken-back", SentenceKind::Trouble, "[15] wrote, [17] crashed", ""),
     ] {
-        let story = story(name);
-        assert!(story.cites(kind, cited), "{name}: {story:?}");
-        assert!(absent.is_empty() || !story.cites(kind, absent), "{name}: {story:?}");
+        let explanation = explanation(name);
+        assert!(explanation.cites(kind, cited), "{name}: {explanation:?}");
+        assert!(absent.is_empty() || !explanation.cites(kind, absent), "{name}: {explanation:?}");
     }
 }

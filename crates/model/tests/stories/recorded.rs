@@ -4,7 +4,7 @@ use model::checks;
 use model::journal::event::Entry;
 use model::journal::verdict::EVIDENCE_MAX;
 use model::spec::catalog::Catalog;
-use model::story::{SentenceKind, explain};
+use model::explanation::{SentenceKind, explain};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
@@ -52,21 +52,21 @@ pub(crate) fn bare_catalog() -> Catalog {
     }
 }
 
-/// The story of a journal.
+/// The explanation of a journal.
 pub(crate) fn explained(entries: Vec<Entry>, catalog: &Catalog) -> Explained {
-    Explained { story: explain(&entries, catalog).expect("a journal with a header"), entries }
+    Explained { explanation: explain(&entries, catalog).expect("a journal with a header"), entries }
 }
 
-/// The stories of all runs in a file, for one snapshot.
-pub(crate) fn all_stories(file: &str, catalog: &Catalog, text: fn(&Explained) -> String) -> String {
+/// The explanations of all runs in a file, for one snapshot.
+pub(crate) fn all_explanations(file: &str, catalog: &Catalog, text: fn(&Explained) -> String) -> String {
     let runs = lines::<Run>(&format!("excerpts/{file}")).into_iter();
-    let stories = runs.map(|run| format!("# {}\n{}", run.name, text(&explained(run.entries, catalog))));
-    stories.collect::<Vec<_>>().join("\n")
+    let explanations = runs.map(|run| format!("# {}\n{}", run.name, text(&explained(run.entries, catalog))));
+    explanations.collect::<Vec<_>>().join("\n")
 }
 
 /// For each sentence of a kind, the entries that it cites.
-pub(crate) fn citations(story: &Explained, kind: SentenceKind) -> Vec<String> {
-    story.of_kind(kind).map(|sentence| story.cited(sentence)).collect()
+pub(crate) fn citations(explanation: &Explained, kind: SentenceKind) -> Vec<String> {
+    explanation.of_kind(kind).map(|sentence| explanation.cited(sentence)).collect()
 }
 
 /// The entries that the verdict cites for a broken invariant.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use model::checks;
 use model::journal::event::{Entry, Event};
-use model::story::{Sentence, SentenceKind, explain};
+use model::explanation::{Sentence, SentenceKind, explain};
 use serde::Deserialize;
 
 use crate::explained::Explained;
@@ -30,7 +30,7 @@ fn excerpts() -> Vec<Excerpt> {
     recorded::lines("excerpts/stories.jsonl")
 }
 
-fn story_of_charges(name: &str) -> Explained {
+fn explanation_of_charges(name: &str) -> Explained {
     explained(recorded::entries("charges.jsonl", name), &bare_catalog())
 }
 
@@ -38,13 +38,13 @@ fn journal(name: &str) -> Vec<Entry> {
     recorded::lines(&format!("golden/{name}.jsonl"))
 }
 
-fn story(name: &str) -> Explained {
+fn explanation(name: &str) -> Explained {
     explained(journal(name), &bare_catalog())
 }
 
 #[test]
 fn wording_of_charges() {
-    insta::assert_snapshot!(recorded::all_stories("charges.jsonl", &bare_catalog(), Explained::why_text));
+    insta::assert_snapshot!(recorded::all_explanations("charges.jsonl", &bare_catalog(), Explained::why_text));
 }
 
 #[test]
@@ -53,18 +53,18 @@ fn each_excerpt_gets_its_sentence() {
     let mut text = Vec::new();
     for (line, Excerpt { cites, entries }) in (1..).zip(excerpts()) {
         let known: BTreeSet<u64> = entries.iter().map(|entry| entry.seq).collect();
-        let mut story = explained(entries, &catalog);
-        assert!(!story.why.is_empty(), "line {line}");
+        let mut explanation = explained(entries, &catalog);
+        assert!(!explanation.why.is_empty(), "line {line}");
         // An excerpt lacks most entries, so what it says about the others means nothing.
         let is_about_them = |sentence: &Sentence| {
             sentence.entries.iter().any(|seq| cites.contains(seq))
                 && sentence.entries.iter().all(|seq| known.contains(seq))
         };
-        story.story.why.retain(|sentence| sentence.kind != SentenceKind::Untested && is_about_them(sentence));
-        if story.why.is_empty() {
+        explanation.explanation.why.retain(|sentence| sentence.kind != SentenceKind::Untested && is_about_them(sentence));
+        if explanation.why.is_empty() {
             continue;
         }
-        text.push(format!("# line {line}\n{}", story.why_text()));
+        text.push(format!("# line {line}\n{}", explanation.why_text()));
     }
     insta::assert_snapshot!(text.join("\n"));
 }
@@ -75,7 +75,7 @@ fn every_invariant_has_a_broken_excerpt() {
     let covered: Vec<String> = excerpts()
         .iter()
         .filter_map(|excerpt| explain(&excerpt.entries, &catalog))
-        .flat_map(|story| story.why)
+        .flat_map(|explanation| explanation.why)
         .filter(|sentence| sentence.kind == SentenceKind::Cause)
         .flat_map(|sentence| sentence.about)
         .collect();
@@ -86,17 +86,17 @@ fn every_invariant_has_a_broken_excerpt() {
 
 #[test]
 fn lost_update_cites_reads_and_writes() {
-    let story = story("unprotected-sqlite");
+    let explanation = explanation("unprotected-sqlite");
     assert_eq!(
-        citations(&story, SentenceKind::Cause),
+        citations(&explanation, SentenceKind::Cause),
         [
             "[5] buyer-1 read, [6] buyer-2 read, [9] buyer-1 wrote, [11] buyer-2 wrote, [13] final-read",
             "[13] final-read"
         ]
     );
 
-    assert!(!story.has(SentenceKind::Untested));
-    insta::assert_snapshot!(story.why_text());
+    assert!(!explanation.has(SentenceKind::Untested));
+    insta::assert_snapshot!(explanation.why_text());
 }
 
 #[test]
@@ -108,32 +108,32 @@ fn lost_update_follows_the_database_order() {
     let (first, second) = (at(9), at(11));
     entries.swap(first, second);
     (entries[first].seq, entries[second].seq) = (9, 11);
-    let story = explained(entries, &bare_catalog());
-    assert!(story.why[0].text.contains("buyer-1 wrote 0 to sku-001 [11]. buyer-2 overwrote"), "{story:?}");
-    insta::assert_snapshot!(story.why_text());
+    let explanation = explained(entries, &bare_catalog());
+    assert!(explanation.why[0].text.contains("buyer-1 wrote 0 to sku-001 [11]. buyer-2 overwrote"), "{explanation:?}");
+    insta::assert_snapshot!(explanation.why_text());
 }
 
 #[test]
 fn optimistic_locking_cites_its_conflict() {
-    let story = story("optimistic-sqlite");
-    assert!(story.cites(SentenceKind::Protection, "conflict"), "{story:?}");
-    insta::assert_snapshot!(story.why_text());
+    let explanation = explanation("optimistic-sqlite");
+    assert!(explanation.cites(SentenceKind::Protection, "conflict"), "{explanation:?}");
+    insta::assert_snapshot!(explanation.why_text());
 }
 
 #[test]
 fn row_lock_cites_the_wait() {
-    let story = story("row-lock-postgres");
-    assert!(story.cites(SentenceKind::Protection, "buyer-1 blocked"), "{story:?}");
-    insta::assert_snapshot!(story.why_text());
+    let explanation = explanation("row-lock-postgres");
+    assert!(explanation.cites(SentenceKind::Protection, "buyer-1 blocked"), "{explanation:?}");
+    insta::assert_snapshot!(explanation.why_text());
 }
 
 #[test]
 fn cut_journal_is_undecided() {
     let mut entries = journal("optimistic-sqlite");
     entries.truncate(10);
-    let story = explained(entries, &bare_catalog());
-    assert!(story.cites(SentenceKind::Undecided, "[10]") && !story.has(SentenceKind::Untested), "{story:?}");
-    insta::assert_snapshot!(story.why_text());
+    let explanation = explained(entries, &bare_catalog());
+    assert!(explanation.cites(SentenceKind::Undecided, "[10]") && !explanation.has(SentenceKind::Untested), "{explanation:?}");
+    insta::assert_snapshot!(explanation.why_text());
 }
 
 #[test]
@@ -148,29 +148,29 @@ fn single_buyer_tests_nothing() {
             rows[0].counter.last_op = "buyer-1.1".into();
         }
     }
-    let story = explained(entries, &bare_catalog());
-    assert_eq!(citations(&story, SentenceKind::Untested), ["[13] final-read"]);
-    insta::assert_snapshot!(story.why_text());
+    let explanation = explained(entries, &bare_catalog());
+    assert_eq!(citations(&explanation, SentenceKind::Untested), ["[13] final-read"]);
+    insta::assert_snapshot!(explanation.why_text());
 }
 
 #[test]
 fn id_without_a_charge_is_no_protection() {
     for name in ["remembered-and-never-charged", "correction-charged-alone"] {
-        let story = story_of_charges(name);
-        assert!(!story.has(SentenceKind::Protection), "{name}: {:#?}", story.why);
+        let explanation = explanation_of_charges(name);
+        assert!(!explanation.has(SentenceKind::Protection), "{name}: {:#?}", explanation.why);
     }
 }
 
 #[test]
 fn id_recorded_early_skips_the_payment() {
-    let story = story_of_charges("correction-charged-alone");
-    assert!(story.cites(SentenceKind::Cause, "[6] stored, [7] crashed, delivered, [14] stored"), "{story:?}");
+    let explanation = explanation_of_charges("correction-charged-alone");
+    assert!(explanation.cites(SentenceKind::Cause, "[6] stored, [7] crashed, delivered, [14] stored"), "{explanation:?}");
 }
 
 #[test]
 fn replayed_call_is_not_the_second_charge() {
     assert_eq!(
-        citations(&story_of_charges("key-forgotten"), SentenceKind::Cause),
+        citations(&explanation_of_charges("key-forgotten"), SentenceKind::Cause),
         [
             "[6] consumer-1 called, [8] consumer-1 ack-lost, [13] consumer-1 delivered, [14] consumer-1 called, [15] consumer-1 call-answered, [21] service-read"
         ]
@@ -180,7 +180,7 @@ fn replayed_call_is_not_the_second_charge() {
 #[test]
 fn correction_is_not_blamed_for_the_original() {
     assert_eq!(
-        citations(&story_of_charges("correction-handled-twice"), SentenceKind::Cause),
+        citations(&explanation_of_charges("correction-handled-twice"), SentenceKind::Cause),
         [
             "[11] consumer-1 stored, [12] consumer-1 crashed, [14] consumer-1 delivered, [15] consumer-1 looked, [16] consumer-1 stored, [18] final-read"
         ]
@@ -194,7 +194,7 @@ fn fault_between_two_charges_is_cited() {
         ("answer-lost", "[7] consumer-1 no-answer"),
         ("both-looked", "consumer-2 stored"),
     ] {
-        let story = story_of_charges(name);
-        assert!(story.cites(SentenceKind::Cause, cited), "{name}: {story:?}");
+        let explanation = explanation_of_charges(name);
+        assert!(explanation.cites(SentenceKind::Cause, cited), "{name}: {explanation:?}");
     }
 }

@@ -74,11 +74,11 @@ fn prompt(question: &Question) -> AnyView {
 
 /// Describes the run after voting has closed, including how its strategy works.
 pub(super) fn about(spec: &Spec, catalog: &Catalog) -> AnyView {
-    let story = catalog.scenario(&spec.lab, &spec.scenario).map(|card| view! { <p>{card.story.clone()}</p> });
+    let explanation = catalog.scenario(&spec.lab, &spec.scenario).map(|card| view! { <p>{card.description.clone()}</p> });
     let strategy = catalog.strategy(&spec.scenario, &spec.strategy).map(|card| {
         view! { <p><strong>{format!("{}.", card.title)}</strong>{format!(" {}", card.idea)}</p> }
     });
-    view! { <div class="asked">{story}{strategy}{fact_list(spec, catalog)}</div> }.into_any()
+    view! { <div class="asked">{explanation}{strategy}{fact_list(spec, catalog)}</div> }.into_any()
 }
 
 fn fact_list(spec: &Spec, catalog: &Catalog) -> AnyView {

@@ -12,7 +12,7 @@ use model::spec::names::{
     CANCELLED, CONFIRMED, DECLINED, NOTHING, OPEN, PARCELS, PAYMENTS, RESERVATIONS, TAKEN,
 };
 use model::spec::{Pace, Spec};
-use model::story::Explainer;
+use model::explanation::Explainer;
 use model::teaching::lesson::Fact;
 use model::teaching::lesson_file::{LessonFile, Picture, Question, check_name};
 

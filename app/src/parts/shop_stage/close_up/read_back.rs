@@ -24,7 +24,7 @@ pub const WITH_LAG: CloseUp = CloseUp {
 };
 pub const IN_OUTAGE: CloseUp = CloseUp { draw: |scene, picture| draw(scene, picture, true), ..WITH_LAG };
 
-/// Keeps the request, its first event and the read. A read that gives up ends the story.
+/// Keeps the request, its first event and the read. A read that gives up ends the explanation.
 fn select(scene: &Scene, steps: &mut Vec<OrderStep<'_>>) {
     select_main(scene, steps);
     let end =

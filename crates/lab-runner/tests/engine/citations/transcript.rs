@@ -1,16 +1,16 @@
-//! Runs specs, checks their stories, and collects the wording for one snapshot per test.
+//! Runs specs, checks their explanations, and collects the wording for one snapshot per test.
 
 use std::fmt;
 
 use lab_runner::Lab;
 use model::journal::event::Entry;
 use model::spec::{Pace, Spec};
-use model::story::SentenceKind;
+use model::explanation::SentenceKind;
 use serde_json::Value;
 
 use super::explained::Explained;
 use crate::harness::{Folder, open_lab, run, run_at, spec, verdict};
-use crate::stories::check;
+use crate::explanations::check;
 
 impl Explained {
     /// Whether one sentence, of any kind, cites all these entries.
@@ -19,19 +19,19 @@ impl Explained {
     }
 }
 
-/// The stories of a test's runs. Only scheduled runs belong in a snapshot: a live run differs each time.
+/// The explanations of a test's runs. Only scheduled runs belong in a snapshot: a live run differs each time.
 pub(crate) struct Transcript {
     pub lab: Lab,
     _folder: Folder,
     render: fn(&Explained) -> String,
-    stories: Vec<String>,
+    explanations: Vec<String>,
 }
 
 impl Transcript {
     /// Collects the sentences on what happened.
     pub(crate) async fn new() -> Self {
         let (lab, _folder) = open_lab().await;
-        Self { lab, _folder, render: Explained::why_text, stories: Vec::new() }
+        Self { lab, _folder, render: Explained::why_text, explanations: Vec::new() }
     }
 
     /// Also collects the guarantees and the suggested runs.
@@ -39,15 +39,15 @@ impl Transcript {
         Self { render: Explained::full_text, ..Self::new().await }
     }
 
-    /// Adds and returns the story of a journal; `label` heads it in the snapshot.
+    /// Adds and returns the explanation of a journal; `label` heads it in the snapshot.
     pub(crate) fn add(&mut self, label: &str, entries: &[Entry]) -> Explained {
-        let story = check(label, entries, &self.lab.catalog());
-        let story = Explained { entries: entries.to_vec(), story };
-        self.stories.push(format!("# {label}\n{}", (self.render)(&story)));
-        story
+        let explanation = check(label, entries, &self.lab.catalog());
+        let explanation = Explained { entries: entries.to_vec(), explanation };
+        self.explanations.push(format!("# {label}\n{}", (self.render)(&explanation)));
+        explanation
     }
 
-    /// Runs an address below `/labs/`. Returns whether every invariant holds, and the story.
+    /// Runs an address below `/labs/`. Returns whether every invariant holds, and the explanation.
     pub(crate) async fn at(&mut self, address: &str) -> (bool, Explained) {
         let entries = run_at(&self.lab, &format!("/labs/{address}")).await;
         (verdict(&entries).holds(), self.add(address, &entries))
@@ -55,20 +55,20 @@ impl Transcript {
 
     /// Runs an address, and checks that a sentence of this kind cites these entries; the list may be empty.
     pub(crate) async fn check(&mut self, address: &str, kind: SentenceKind, cited: &str) -> Explained {
-        let (_, story) = self.at(address).await;
-        assert!(story.cites(kind, cited), "{address}: no {kind:?} cites {cited}: {story:?}");
-        story
+        let (_, explanation) = self.at(address).await;
+        assert!(explanation.cites(kind, cited), "{address}: no {kind:?} cites {cited}: {explanation:?}");
+        explanation
     }
 
     /// Runs an address, and checks that a sentence of any kind cites these entries.
     pub(crate) async fn check_anywhere(&mut self, address: &str, cited: &str) {
-        let (_, story) = self.at(address).await;
-        assert!(story.cites_anywhere(cited), "{address}: nothing cites {cited}: {story:?}");
+        let (_, explanation) = self.at(address).await;
+        assert!(explanation.cites_anywhere(cited), "{address}: nothing cites {cited}: {explanation:?}");
     }
 
-    /// Runs the first suggestion of a story.
-    pub(crate) async fn first_fix(&mut self, story: &Explained) -> (bool, Explained) {
-        self.at(&story.next[0].address.trim_start_matches("/labs/").replace("%23", "#")).await
+    /// Runs the first suggestion of an explanation.
+    pub(crate) async fn first_fix(&mut self, explanation: &Explained) -> (bool, Explained) {
+        self.at(&explanation.next[0].address.trim_start_matches("/labs/").replace("%23", "#")).await
     }
 
     /// Runs a spec at instant pace.
@@ -94,7 +94,7 @@ impl Transcript {
 
 impl fmt::Display for Transcript {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str(&self.stories.join("\n"))
+        out.write_str(&self.explanations.join("\n"))
     }
 }
 

@@ -1,7 +1,7 @@
 //! Tests runs that are easy to explain wrongly, one for each kind of mistake.
 
 use model::journal::event::Event;
-use model::story::{GuaranteeOutcome, SentenceKind};
+use model::explanation::{GuaranteeOutcome, SentenceKind};
 use serde_json::{Value, json};
 
 use crate::citations::transcript::Transcript;
@@ -21,30 +21,30 @@ async fn a_crash_during_another_message_is_not_blamed() {
         "workload": { "effect": 1, "consumers": 2, "payments": 3 },
         "hardships": [{ "kind": "crash", "at": "consumer-1/commit#1" }],
     });
-    let story = Transcript::new().await.of(fields).await;
-    assert!(story.entries.iter().any(|entry| entry.event == Event::Crashed));
+    let explanation = Transcript::new().await.of(fields).await;
+    assert!(explanation.entries.iter().any(|entry| entry.event == Event::Crashed));
     assert!(
-        story.cites(SentenceKind::Cause, "consumer-1 engine-refused, rolled-back, delivered"),
-        "{story:?}"
+        explanation.cites(SentenceKind::Cause, "consumer-1 engine-refused, rolled-back, delivered"),
+        "{explanation:?}"
     );
-    assert!(!story.cites_anywhere("crashed"), "{story:?}");
-    assert!(!story.pledge("no-double-charge").text.contains("crash"), "{story:?}");
+    assert!(!explanation.cites_anywhere("crashed"), "{explanation:?}");
+    assert!(!explanation.pledge("no-double-charge").text.contains("crash"), "{explanation:?}");
 }
 
 #[tokio::test]
 async fn ample_stock_gets_the_credit_and_not_the_interleaving() {
-    let story = Transcript::new().await.of(json!({ "workload": { "quantity": 5 }, "seed": 3 })).await;
-    assert_eq!(story.pledge("no-lost-update").outcome, GuaranteeOutcome::Broke);
-    assert!(story.pledge("no-oversell").text.contains("only 2 of the 5 in stock"), "{story:?}");
+    let explanation = Transcript::new().await.of(json!({ "workload": { "quantity": 5 }, "seed": 3 })).await;
+    assert_eq!(explanation.pledge("no-lost-update").outcome, GuaranteeOutcome::Broke);
+    assert!(explanation.pledge("no-oversell").text.contains("only 2 of the 5 in stock"), "{explanation:?}");
 }
 
 #[tokio::test]
 async fn a_lost_acknowledgement_is_called_that() {
     let fields =
         json!({ "lab": "duplicates", "hardships": [{ "kind": "lost-ack", "at": "payment-1/event#1" }] });
-    let story = Transcript::new().await.of(fields).await;
-    assert!(story.why[0].text.contains("acknowledgement of payment-1 was lost"), "{story:?}");
-    let evidence = &verdict(&story.entries).judgements[0].evidence;
+    let explanation = Transcript::new().await.of(fields).await;
+    assert!(explanation.why[0].text.contains("acknowledgement of payment-1 was lost"), "{explanation:?}");
+    let evidence = &verdict(&explanation.entries).judgements[0].evidence;
     assert!(evidence.iter().any(|piece| piece.sentence.contains("acknowledgement of payment-1 is lost")));
 }
 
@@ -53,24 +53,24 @@ async fn an_unmet_assumption_says_what_the_guarantee_needs() {
     let fields = json!({
         "lab": "outbox", "strategy": "outbox-polling", "workload": { "keeps_inbox": 0, "lost_acks": 100 },
     });
-    let story = Transcript::new().await.of(fields).await;
-    let pledge = story.pledge("no-double-effect");
+    let explanation = Transcript::new().await.of(fields).await;
+    let pledge = explanation.pledge("no-double-effect");
     assert_eq!(pledge.outcome, GuaranteeOutcome::OutsideItsPremises);
-    assert!(pledge.summary().starts_with("Not guaranteed here: it needs an inbox."), "{story:?}");
+    assert!(pledge.summary().starts_with("Not guaranteed here: it needs an inbox."), "{explanation:?}");
 }
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_deadlock_is_named_and_lock_ordering_prevents_it() {
-    let mut stories = Transcript::new().await;
+    let mut explanations = Transcript::new().await;
     let fields = json!({
         "scenario": "transfer", "strategy": "locks-request-order", "workload": { "orders": "crossing" },
         "schedule": recorded("teller-1/read#1 teller-2/read#1 teller-1/read#2 teller-2/read#2"),
     });
-    let story = stories.on("postgres", fields).await;
-    assert!(story.why[0].text.starts_with("Deadlock") && story.why[0].text.contains("40P01"), "{story:?}");
-    assert_eq!(story.fixes()[0], "locks-on-all-read");
-    let fixed = run_at(&stories.lab, &story.next[0].address).await;
+    let explanation = explanations.on("postgres", fields).await;
+    assert!(explanation.why[0].text.starts_with("Deadlock") && explanation.why[0].text.contains("40P01"), "{explanation:?}");
+    assert_eq!(explanation.fixes()[0], "locks-on-all-read");
+    let fixed = run_at(&explanations.lab, &explanation.next[0].address).await;
     assert!(verdict(&fixed).holds() && verdict(&fixed).metrics.refusals == 0);
 }
 
@@ -82,11 +82,11 @@ async fn a_late_commit_that_was_sent_says_why() {
     let fields = json!({
         "lab": "outbox", "strategy": "outbox-polling", "workload": { "services": 2 }, "schedule": recorded(choices),
     });
-    let story = Transcript::new().await.on("postgres", fields).await;
-    assert!(story.cites(SentenceKind::Protection, "service-1 committed, relay published"), "{story:?}");
+    let explanation = Transcript::new().await.on("postgres", fields).await;
+    assert!(explanation.cites(SentenceKind::Protection, "service-1 committed, relay published"), "{explanation:?}");
     assert!(
-        story.why[0].text.contains("by state, not by id") && !story.has(SentenceKind::Untested),
-        "{story:?}"
+        explanation.why[0].text.contains("by state, not by id") && !explanation.has(SentenceKind::Untested),
+        "{explanation:?}"
     );
 }
 
@@ -96,17 +96,17 @@ async fn equal_timestamps_are_not_called_clock_skew() {
         "lab": "messages", "strategy": "newest-timestamp", "workload": { "consumers": 1, "clock_skew_ms": 1 },
         "schedule": recorded("publisher/publish#1 publisher/publish#2"),
     });
-    let story = Transcript::new().await.of(fields).await;
-    assert!(story.why[0].text.contains("timestamps are equal"), "{story:?}");
-    assert!(story.guarantee.iter().all(|pledge| !pledge.text.contains("clocks")), "{story:?}");
+    let explanation = Transcript::new().await.of(fields).await;
+    assert!(explanation.why[0].text.contains("timestamps are equal"), "{explanation:?}");
+    assert!(explanation.guarantee.iter().all(|pledge| !pledge.text.contains("clocks")), "{explanation:?}");
 }
 
 #[tokio::test]
 async fn a_declined_transfer_is_not_sold_out() {
-    let story =
+    let explanation =
         Transcript::new().await.of(json!({ "scenario": "transfer", "strategy": "locks-on-all-read" })).await;
-    assert!(verdict(&story.entries).metrics.sold_out > 0);
-    let stage = model::view::fold::Stage::of(&story.entries);
+    assert!(verdict(&explanation.entries).metrics.sold_out > 0);
+    let stage = model::view::fold::Stage::of(&explanation.entries);
     assert!(stage.marks.iter().any(|mark| mark.label == "insufficient funds"));
-    assert!(!story.full_text().contains("sold"), "{story:?}");
+    assert!(!explanation.full_text().contains("sold"), "{explanation:?}");
 }

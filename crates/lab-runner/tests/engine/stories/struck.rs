@@ -3,7 +3,7 @@
 use model::checks::mail::is_relay;
 use model::journal::event::{Entry, Event};
 use model::spec::names::request_of;
-use model::story::{Sentence, SentenceKind};
+use model::explanation::{Sentence, SentenceKind};
 use serde_json::json;
 
 use super::check;
@@ -110,8 +110,8 @@ async fn cited_fault_hit_what_it_explains() {
     }
     let (runs, mut faults) = (specs.len(), 0);
     run_all(&lab, specs, |place, entries| {
-        let story = check(&place, entries, &catalog);
-        for cause in story.why.iter().filter(|sentence| sentence.kind == SentenceKind::Cause) {
+        let explanation = check(&place, entries, &catalog);
+        for cause in explanation.why.iter().filter(|sentence| sentence.kind == SentenceKind::Cause) {
             faults += check_faults(&place, cause, entries);
         }
     })

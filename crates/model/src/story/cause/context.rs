@@ -4,8 +4,8 @@ use super::steps::previous_write;
 use super::{CauseContext, repeats};
 use crate::journal::event::{Effect, Entry, Event, Fields};
 use crate::spec::names::{BUFFER, EVENT, OUTBOX, VIEW, WAITS};
-use crate::story::clause::{Clause, name};
-use crate::story::phrases::{
+use crate::explanation::clause::{Clause, name};
+use crate::explanation::phrases::{
     actor_of, compares_stamps, fetched, field, message, number, operation, stored, wrote,
 };
 

@@ -11,10 +11,10 @@ use crate::spec::settings;
 use crate::spec::names::{
     EVENT, INBOX, ORDERS, OUTBOX, PLACE, PROGRESS, SHIPMENTS, STAMP, STEPS, VIEW, WAITS,
 };
-use crate::story::phrases::{
+use crate::explanation::phrases::{
     actor_of, compares_stamps, fetched, field, message, number, operation, read, stored, wrote,
 };
-use crate::story::{held_back_rows, leases};
+use crate::explanation::{held_back_rows, leases};
 
 /// The most remarks on one cause.
 const REMARKS_MAX: usize = 2;

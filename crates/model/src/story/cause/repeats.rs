@@ -5,8 +5,8 @@ use crate::checks::mail::is_relay;
 use crate::journal::event::{Effect, Entry, Event};
 use crate::journal::hand::InFlightActionKind;
 use crate::spec::names::{LEDGER, PAYMENTS, PUBLISHER, SHIPMENTS, VIEW, request_of};
-use crate::story::clause::Clause;
-use crate::story::phrases::{actor_of, message, operation, stored, wrote};
+use crate::explanation::clause::Clause;
+use crate::explanation::phrases::{actor_of, message, operation, stored, wrote};
 
 /// The entries that explain a repetition.
 #[derive(Default)]

@@ -5,10 +5,10 @@ use crate::journal::event::{Entry, Event, Text, UNREADABLE};
 use crate::spec::catalog::{Guarantee, Setting, StrategyCard};
 use crate::spec::settings;
 use crate::spec::{DATABASE_OUTAGE_SETTING, Spec};
-use crate::story::Counted;
-use crate::story::observations::OUTSIDER;
-use crate::story::phrases::listed;
-use crate::story::suggestions::is_protective;
+use crate::explanation::Counted;
+use crate::explanation::observations::OUTSIDER;
+use crate::explanation::phrases::listed;
+use crate::explanation::suggestions::is_protective;
 
 /// Time parameters that are no fault: think time, timeouts, and the start of an outage that may not be enabled.
 const HARMLESS_SETTINGS: [&str; 5] =
@@ -275,12 +275,12 @@ impl<'a> Circumstances<'a> {
 }
 
 /// Whether a guarantee was tested with crashes, which cause redeliveries.
-pub(in crate::story) fn is_tested_with_crashes(guarantee: &Guarantee) -> bool {
+pub(in crate::explanation) fn is_tested_with_crashes(guarantee: &Guarantee) -> bool {
     guarantee.trial.as_ref().is_some_and(|trial| trial.setting(settings::CRASHES) > 0)
 }
 
 /// Whether a parameter dead-letters or redrives messages.
-pub(in crate::story) fn is_remedy(setting: &str) -> bool {
+pub(in crate::explanation) fn is_remedy(setting: &str) -> bool {
     REMEDY_SETTINGS.contains(&setting)
 }
 

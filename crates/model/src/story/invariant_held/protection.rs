@@ -5,10 +5,10 @@ use crate::journal::event::{Effect, Entry, Event, Lock};
 use crate::spec::Spec;
 use crate::spec::catalog::Catalog;
 use crate::spec::settings::NUMBERS_AGAIN;
-use crate::story::clause::{cited, database, name};
-use crate::story::observations::{Observations, Occurrences};
-use crate::story::phrases::{actor_of, capitalised, operation, step, stored, wrote};
-use crate::story::{Counted, ProtectionMarker, Sentence, SentenceKind, snapshot};
+use crate::explanation::clause::{cited, database, name};
+use crate::explanation::observations::{Observations, Occurrences};
+use crate::explanation::phrases::{actor_of, capitalised, operation, step, stored, wrote};
+use crate::explanation::{Counted, ProtectionMarker, Sentence, SentenceKind, snapshot};
 
 /// Returns the sentence on one kind of protection.
 pub(super) fn sentence(

@@ -3,10 +3,10 @@
 use super::protection;
 use crate::journal::event::{Basis, Event, Outcome, Reason};
 use crate::spec::Spec;
-use crate::story::clause::cited;
-use crate::story::observations::Observations;
-use crate::story::phrases::{actor_of, read};
-use crate::story::{Counted, ProtectionMarker, Sentence, SentenceKind};
+use crate::explanation::clause::cited;
+use crate::explanation::observations::Observations;
+use crate::explanation::phrases::{actor_of, read};
+use crate::explanation::{Counted, ProtectionMarker, Sentence, SentenceKind};
 
 /// The index of the attempted write in an overlap, after the read and the other actor's write.
 const ATTEMPT: usize = 2;

@@ -20,7 +20,7 @@ const EFFECT_TABLES: [&str; 4] = [VIEW, SHIPMENTS, LEDGER, PAYMENTS];
 
 /// The faults that struck a run's actors and messages.
 #[derive(Debug, Default)]
-pub(in crate::story) struct FaultLog {
+pub(in crate::explanation) struct FaultLog {
     /// Where crashes and pauses struck: the fault, the kind of actor and the step's label.
     places: BTreeSet<(&'static str, String, String)>,
     /// The same faults as a spec would list them. One more than a spec allows means that there were too many.

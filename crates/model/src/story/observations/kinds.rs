@@ -10,9 +10,9 @@ use crate::spec::names::{
     BUFFER, CANCELLED, DECLINED, INBOX, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE, PROGRESS,
     RESERVATIONS, TAKEN, VIEW,
 };
-use crate::story::Counted;
-use crate::story::phrases::{actor_of, step};
-use crate::story::saga::CALLS;
+use crate::explanation::Counted;
+use crate::explanation::phrases::{actor_of, step};
+use crate::explanation::saga::CALLS;
 
 /// Returns the kind of occurrence that an entry is, if any.
 pub(super) fn counted(entry: &Entry) -> Option<Counted> {

@@ -4,8 +4,8 @@ use super::Suggester;
 use super::same_schedule::Similarity;
 use crate::spec::catalog::GuaranteeValue;
 use crate::spec::settings;
-use crate::story::Suggestion;
-use crate::story::guarantees::describe_setting;
+use crate::explanation::Suggestion;
+use crate::explanation::guarantees::describe_setting;
 
 /// A number of deliveries that is enough for any temporary failure.
 const ENOUGH_DELIVERIES: u64 = 6;

@@ -5,8 +5,8 @@ use crate::checks::{final_view_correct, no_double_charge, view_never_goes_back};
 use crate::spec::names::PUBLISHER;
 use crate::spec::schedule::Schedule;
 use crate::spec::{FaultKind, Spec, settings};
-use crate::story::Suggestion;
-use crate::story::guarantees::describe_setting;
+use crate::explanation::Suggestion;
+use crate::explanation::guarantees::describe_setting;
 
 /// The strategy that commits past a failed event, and the one that does not.
 const READS_ON: &str = "offsets-read-on";

@@ -9,8 +9,8 @@ use crate::spec::Spec;
 use crate::spec::catalog::{Guarantee, GuaranteeValue, Setting, StrategyCard};
 use crate::spec::settings;
 use crate::spec::settings::ACKNOWLEDGED;
-use crate::story::Suggestion;
-use crate::story::guarantees::{Circumstances, describe_setting, is_remedy, is_tested_with_crashes, titles};
+use crate::explanation::Suggestion;
+use crate::explanation::guarantees::{Circumstances, describe_setting, is_remedy, is_tested_with_crashes, titles};
 
 /// Parameters that configure a protection; all others are hazards.
 const PROTECTIVE_SETTINGS: [&str; 8] = [
@@ -63,7 +63,7 @@ struct Fix<'a> {
 }
 
 /// Whether a setting is a protection and not a hazard.
-pub(in crate::story) fn is_protective(setting: &str, value: u64) -> bool {
+pub(in crate::explanation) fn is_protective(setting: &str, value: u64) -> bool {
     PROTECTIVE_SETTINGS.contains(&setting) || PROTECTIVE_VALUE == (setting, value)
 }
 

@@ -4,8 +4,8 @@ use super::Suggester;
 use crate::checks::no_dirty_write;
 use crate::spec::Spec;
 use crate::spec::catalog::StrategyCard;
-use crate::story::Suggestion;
-use crate::story::guarantees::title;
+use crate::explanation::Suggestion;
+use crate::explanation::guarantees::title;
 
 impl Suggester<'_> {
     /// Suggests the weakest level that prevents the first broken invariant, which is the most specific one. The

@@ -8,8 +8,8 @@ use crate::spec::settings;
 use crate::spec::names::{COMMIT, RELAY, RETURN};
 use crate::spec::schedule::Schedule;
 use crate::spec::{EVENT, FaultKind, InjectedFault, Selector, Spec};
-use crate::story::guarantees::Circumstances;
-use crate::story::observations::{OUTSIDER, Observations, role};
+use crate::explanation::guarantees::Circumstances;
+use crate::explanation::observations::{OUTSIDER, Observations, role};
 
 /// Parameters for random crashes and pauses. They are drawn by step name, so they would strike another strategy
 /// elsewhere.
