@@ -84,9 +84,9 @@ fn figure(EmbeddedRun { run, entries, .. }: &EmbeddedRun, catalog: &Catalog) -> 
 fn scenario(card: &ScenarioCard, is_first: bool, catalog: &Catalog) -> AnyView {
     let started = |address: String| format!("{address}&{START_KEY}=1");
     let store = &card.classic.engine.store;
-    let has_fix = catalog.strategy(&card.name, &card.cure).is_some_and(|fix| !fix.is_missing_on(store));
+    let has_fix = catalog.strategy(&card.name, &card.fix).is_some_and(|fix| !fix.is_missing_on(store));
     let compare = has_fix.then(|| {
-        let address = compare_address(&card.classic, &[&card.classic.strategy, &card.cure], catalog);
+        let address = compare_address(&card.classic, &[&card.classic.strategy, &card.fix], catalog);
         view! { <a href=started(address)>{words::COMPARE}</a> }
     });
     view! {

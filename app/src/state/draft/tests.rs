@@ -59,7 +59,7 @@ fn catalog() -> Catalog {
         messages: false,
         invariants: Vec::new(),
         classic,
-        cure: "optimistic".into(),
+        fix: "optimistic".into(),
         faults: Vec::new(),
         strikes: std::collections::BTreeMap::new(),
         designs: Vec::new(),

@@ -312,8 +312,8 @@ async fn outbox_is_suggested_with_its_crash() {
             "hardships": [{ "kind": "crash", "at": at }],
         }))
         .await;
-        let cure = &explanation.next[0].address;
-        assert!(cure.contains("strategy=outbox-polling") && cure.contains(offered), "{cure}");
+        let fix = &explanation.next[0].address;
+        assert!(fix.contains("strategy=outbox-polling") && fix.contains(offered), "{fix}");
     }
 }
 
@@ -370,8 +370,8 @@ async fn fix_receives_the_manual_duplicate() {
             "lab": "outbox", "strategy": strategy, "workload": { "keeps_inbox": 0 },
             "schedule": { "kind": "recorded", "choices": choices },
         });
-        let cure = explanations.of(fields).await.explanation.next.swap_remove(0).spec.expect("a cure");
-        let entries = run(&explanations.lab, cure).await;
+        let fix = explanations.of(fields).await.explanation.next.swap_remove(0).spec.expect("a cure");
+        let entries = run(&explanations.lab, fix).await;
         let deliveries = entries.iter().filter(|entry| matches!(entry.event, Event::Delivered { .. }));
         assert_eq!(deliveries.count(), 2, "{strategy}: {entries:#?}");
         assert!(crate::harness::verdict(&entries).holds(), "{strategy}");

@@ -47,7 +47,7 @@ async fn fix_meets_the_same_crashes() {
 
     for card in explanations.lab.catalog().scenarios.iter().filter(|card| card.messages) {
         let mut crashed = Vec::new();
-        for strategy in [&card.classic.strategy, &card.cure] {
+        for strategy in [&card.classic.strategy, &card.fix] {
             let spec = model::spec::Spec { strategy: strategy.clone(), ..card.classic.clone() };
             let explanation = explanations.of_spec(spec).await;
             let crashes = explanation.entries.iter().filter(|entry| entry.event.name() == "crashed");

@@ -153,11 +153,11 @@ async fn lone_buyer_is_reported_as_untested() {
             );
         }
         for scenario in &catalog.scenarios {
-            let mut cured = Spec { pace: Pace::Instant, ..scenario.classic.clone() };
-            cured.strategy.clone_from(&scenario.cure);
-            cured.engine.store = store.into();
-            let entries = run(&lab, cured).await;
-            let place = format!("the cure {} on {store}", scenario.cure);
+            let mut fixed = Spec { pace: Pace::Instant, ..scenario.classic.clone() };
+            fixed.strategy.clone_from(&scenario.fix);
+            fixed.engine.store = store.into();
+            let entries = run(&lab, fixed).await;
+            let place = format!("the cure {} on {store}", scenario.fix);
             let explanation = check(&place, &entries, &catalog);
             let met = explanation.why.iter().any(|told| told.kind != SentenceKind::Untested);
             assert!(met, "{place}: {:#?}", explanation.why);

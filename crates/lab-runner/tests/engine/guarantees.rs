@@ -193,10 +193,10 @@ async fn fix_holds_in_the_classic_interleaving() {
     let (lab, _folder) = open_lab().await;
     for scenario in &lab.catalog().scenarios {
         for store in STORES {
-            let mut cured = instantly(&scenario.classic);
-            cured.strategy.clone_from(&scenario.cure);
-            cured.engine.store = store.into();
-            let entries = run(&lab, cured).await;
+            let mut fixed = instantly(&scenario.classic);
+            fixed.strategy.clone_from(&scenario.fix);
+            fixed.engine.store = store.into();
+            let entries = run(&lab, fixed).await;
             assert!(verdict(&entries).holds(), "{} on {store}", scenario.name);
         }
     }

@@ -62,9 +62,9 @@ async fn manual_redrive_contradicts_no_guarantee() {
             .at(&format!("messages?strategy={strategy}&consumers=1&deliveries_max=1&{SENT},{moves}"))
             .await;
         assert!(is_explained(&explanation), "{explanation:?}");
-        let (holds, cure) = explanations.first_fix(&explanation).await;
+        let (holds, fix) = explanations.first_fix(&explanation).await;
         assert!(holds);
-        assert!(cure.cites_anywhere("order-1.placed"), "{cure:?}");
+        assert!(fix.cites_anywhere("order-1.placed"), "{fix:?}");
     }
     insta::assert_snapshot!(explanations);
 }

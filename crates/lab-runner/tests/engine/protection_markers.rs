@@ -25,11 +25,11 @@ async fn only_the_fix_is_marked_as_protection() {
         let classic = Spec { pace: Pace::Instant, ..card.classic.clone() };
         let broken = check(scenario, &run(&lab, classic.clone()).await, &catalog);
         assert!(signs(&broken).is_empty(), "{scenario}: {:?}", signs(&broken));
-        let cured =
-            check(scenario, &run(&lab, Spec { strategy: card.cure.clone(), ..classic }).await, &catalog);
-        assert!(signs(&cured).contains(&sign), "{scenario}: {:?}", signs(&cured));
-        labels.extend(cured.saves().map(|saved| format!("{scenario}, {:?}: {}", saved.of, saved.words)));
-        for sentence in &cured.why {
+        let fixed =
+            check(scenario, &run(&lab, Spec { strategy: card.fix.clone(), ..classic }).await, &catalog);
+        assert!(signs(&fixed).contains(&sign), "{scenario}: {:?}", signs(&fixed));
+        labels.extend(fixed.saves().map(|saved| format!("{scenario}, {:?}: {}", saved.of, saved.words)));
+        for sentence in &fixed.why {
             assert!(
                 sentence.saved.as_ref().is_none_or(|saved| sentence.entries.contains(&saved.seq)),
                 "{sentence:?}"

@@ -13,7 +13,7 @@ async fn every_cited_line_calls_the_ctx() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     for scenario in &catalog.scenarios {
-        for strategy in [&scenario.classic.strategy, &scenario.cure] {
+        for strategy in [&scenario.classic.strategy, &scenario.fix] {
             let asked = Spec { strategy: strategy.clone(), pace: Pace::Instant, ..scenario.classic.clone() };
             let entries = run(&lab, asked).await;
             let source = &catalog.strategy(&scenario.name, strategy).unwrap().source;

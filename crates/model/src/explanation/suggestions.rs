@@ -146,7 +146,7 @@ impl Suggester<'_> {
         if !classic.faults.is_empty() {
             requested.schedule = classic.schedule.clone();
         }
-        let card = self.catalog.strategy(&self.spec.scenario, &self.scenario.cure)?;
+        let card = self.catalog.strategy(&self.spec.scenario, &self.scenario.fix)?;
         (requested == *classic && card.name != classic.strategy).then(|| {
             // The steps of a manual run are only in its journal.
             let (again, same) = if self.spec.schedule.is_by_hand() {
@@ -356,7 +356,7 @@ impl Suggester<'_> {
     }
 
     fn compare(&self, is_broken: bool) -> Suggestion {
-        let strategies = [&self.spec.strategy, &self.scenario.classic.strategy, &self.scenario.cure];
+        let strategies = [&self.spec.strategy, &self.scenario.classic.strategy, &self.scenario.fix];
         let mut names: Vec<&str> = Vec::new();
         for name in strategies {
             let card = self.catalog.strategy(&self.spec.scenario, name);

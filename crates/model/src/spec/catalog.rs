@@ -78,7 +78,7 @@ pub struct ScenarioCard {
     /// The pinned counterexample of the classic failure, which breaks every time.
     pub classic: Spec,
     /// The strategy that fixes it on the same schedule.
-    pub cure: String,
+    #[serde(rename = "cure")] pub fix: String,
     /// The kinds of fault that a spec of this scenario may list.
     #[serde(default)]
     #[serde(rename = "hardships")] pub faults: Vec<String>,

@@ -123,7 +123,7 @@ impl Judge {
         &mut self,
         harness: &mut Harness<'_>,
         judged: &Judged,
-        is_cured: fn(&Judged) -> bool,
+        is_fixed: fn(&Judged) -> bool,
     ) -> Option<Cause> {
         if let Some(step) = judged.run.late_lock {
             let session = &judged.run.steps[step].session;
@@ -137,7 +137,7 @@ impl Judge {
             return None;
         }
         // After a failed experiment the verdict stands without a cause.
-        let cause = self.find_cause(harness, &judged.run, is_cured).await;
+        let cause = self.find_cause(harness, &judged.run, is_fixed).await;
         self.has_failed = cause.is_err();
         cause.ok().flatten()
     }
@@ -146,19 +146,19 @@ impl Judge {
         &mut self,
         harness: &mut Harness<'_>,
         run: &Finished,
-        is_cured: fn(&Judged) -> bool,
+        is_fixed: fn(&Judged) -> bool,
     ) -> Result<Option<Cause>, Failure> {
         if let Some((index, _)) = run.deadlock().filter(|_| self.fails_on_deadlock) {
             return Ok(cause::deadlock_at(harness, run, index));
         }
         if let Some(deadlock) = cause::deadlock(harness, run) {
             let again = cause::without_deadlock(harness, run).await?;
-            if is_cured(&self.judge_last(harness, again).await?) {
+            if is_fixed(&self.judge_last(harness, again).await?) {
                 return Ok(Some(deadlock));
             }
         }
         for suspect in cause::suspects(harness, run) {
-            if let Some(cause) = self.test(harness, suspect, run, is_cured).await? {
+            if let Some(cause) = self.test(harness, suspect, run, is_fixed).await? {
                 return Ok(Some(cause));
             }
         }
@@ -170,17 +170,17 @@ impl Judge {
         harness: &mut Harness<'_>,
         suspect: Suspect,
         run: &Finished,
-        is_cured: fn(&Judged) -> bool,
+        is_fixed: fn(&Judged) -> bool,
     ) -> Result<Option<Cause>, Failure> {
         let (late, fresh) = suspect.reorder(harness, run, false).await?;
         let Some(cause) = fresh.and_then(|fresh| suspect.describe(harness, run, &late, fresh)) else {
             return Ok(None);
         };
-        if !is_cured(&self.judge_last(harness, late).await?) {
+        if !is_fixed(&self.judge_last(harness, late).await?) {
             return Ok(None);
         }
         let (early, read) = suspect.reorder(harness, run, true).await?;
-        let is_due_to_later_steps = read.is_some() && is_cured(&self.judge_last(harness, early).await?);
+        let is_due_to_later_steps = read.is_some() && is_fixed(&self.judge_last(harness, early).await?);
         Ok((!is_due_to_later_steps).then_some(cause))
     }
 

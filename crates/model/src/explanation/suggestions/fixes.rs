@@ -120,7 +120,7 @@ impl Suggester<'_> {
             if fixes.iter().any(criterion) {
                 // The scenario's own fix is tested best, and stays unless it needs a fault removed.
                 let is_known = |fix: &Fix<'_>| {
-                    fix.is_guaranteed && (fix.card.name == self.scenario.cure || is_closest(fix))
+                    fix.is_guaranteed && (fix.card.name == self.scenario.fix || is_closest(fix))
                 };
                 let keeps_hazards = |fix: &Fix<'_>| {
                     fix.settings.iter().all(|(setting, value)| is_protective(&setting.name, *value))
@@ -136,7 +136,7 @@ impl Suggester<'_> {
                 *name != self.spec.strategy,
                 !is_closest(fix),
                 has_leases && !fix.card.leases,
-                *name != self.scenario.cure,
+                *name != self.scenario.fix,
                 fix.breaches,
             )
         });
@@ -174,7 +174,7 @@ impl Suggester<'_> {
         let is_no_worse = own.is_none_or(|own| breaches.is_subset(&self.known_breaches(own)));
         let breaks_nothing_else = known.is_empty();
         // The scenario's own fix has more known counterexamples only because it was tested most.
-        let is_as_sound = card.name == self.scenario.cure
+        let is_as_sound = card.name == self.scenario.fix
             || own.is_none_or(|own| self.ever_broken(card).is_subset(&self.ever_broken(own)));
         let breaks_elsewhere = |guarantee: &Guarantee| {
             guarantee.value == GuaranteeValue::Breaks
