@@ -2,11 +2,11 @@
 //!
 //! In a scheduled run, every actor parks at a yield point before each step. The scheduler (`director`) picks one,
 //! lets it take its step, waits until the database has settled, records the answers in a fixed order, and picks again.
-//! Time is virtual: a move costs `director::MOVE_US`, and the clock jumps when all actors sleep.
+//! Time is virtual: a move costs `scheduler::MOVE_US`, and the clock jumps when all actors sleep.
 
 mod actor_state;
 pub(crate) mod chooser;
-pub(crate) mod director;
+pub(crate) mod scheduler;
 pub(crate) mod listener;
 pub mod live;
 pub(crate) mod lock_holders;

@@ -169,7 +169,7 @@ impl Tools {
         let fails_with = self.error_status(&step, delivery);
         let is_late = fails_with.is_none() && self.is_late(&step, delivery);
         let late_us = if is_late { LATE_US * self.turn.stretch() } else { 0 };
-        let is_virtual = self.turn.is_directed();
+        let is_virtual = self.turn.is_scheduled();
         let is_lost = fails_with.is_none() && self.is_answer_lost(&step, delivery);
         let circumstances =
             CallConditions { at_us: self.now_us, is_lost, late_us: if is_virtual { 0 } else { late_us } };

@@ -161,7 +161,7 @@ impl Tools {
         answer: &StatementResult,
     ) {
         // The scheduler records one answer at a time.
-        if !self.turn.is_directed() {
+        if !self.turn.is_scheduled() {
             let mut dependencies = self.dependencies(statement, lock, answer);
             if self.rows.sees_uncommitted {
                 dependencies.writes.clear();
@@ -196,14 +196,14 @@ impl Tools {
         held: LockEffect,
         taken: Option<Lock>,
     ) -> Result<u64, Error> {
-        let is_directed = self.turn.is_directed();
+        let is_scheduled = self.turn.is_scheduled();
         // When PostgreSQL refuses a statement, it aborts the transaction and releases its locks.
         let is_undone = matches!(draft.event, Event::EngineRefused { .. }) && !self.is_on_sqlite();
         let is_over = held == LockEffect::Nothing || is_undone;
         let seq = self.turn.answered(draft, held).await?;
-        if is_over && !is_directed {
+        if is_over && !is_scheduled {
             self.rows.causal_order.record_end(self.number);
-        } else if let Some(lock) = taken.filter(|_| !is_directed && self.database.session.in_transaction()) {
+        } else if let Some(lock) = taken.filter(|_| !is_scheduled && self.database.session.in_transaction()) {
             self.rows.causal_order.record_lock(self.number, lock);
         }
         Ok(seq)

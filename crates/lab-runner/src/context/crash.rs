@@ -200,7 +200,7 @@ impl Tools {
         self.database.disconnect().break_off().await;
         // A lock service notices a crash as it notices a process pause.
         if let Some(mut client) = self.leases.client.take()
-            && self.turn.is_directed()
+            && self.turn.is_scheduled()
         {
             client.stand_still().await?;
         }

@@ -27,7 +27,7 @@ impl Tools {
             match self.database.session.run(statement).await {
                 Ok(answer) => return Ok(Ok(answer)),
                 Err(BackendError::Refused { may_wait: true, .. })
-                    if matches!(self.turn, Turn::Directed { .. }) =>
+                    if matches!(self.turn, Turn::Scheduled { .. }) =>
                 {
                     self.turn.wait_for_lock().await?;
                 }

@@ -253,7 +253,7 @@ impl Tools {
         self.batch.discard();
         self.messages.has_heartbeat = false;
         self.rest_before(Work::Delivery).await;
-        if !self.turn.is_directed() {
+        if !self.turn.is_scheduled() {
             return self.next_delivery(consumer).await;
         }
         self.messages.network.note_receiver(self.number, Some(consumer));
@@ -330,7 +330,7 @@ impl Tools {
     /// because its journal must not depend on the broker's clock.
     async fn record_set_aside(&mut self) -> Result<(), Halt> {
         for SetAside { message, delivery } in self.messages.network.broker().take_set_aside() {
-            if !self.turn.is_directed() {
+            if !self.turn.is_scheduled() {
                 self.turn.note(Draft::of_run(self.now_us, Event::SetAside { message, delivery })).await?;
             }
         }

@@ -29,7 +29,7 @@ impl Tools {
 
     /// In a live run, begins the outages that the spec places before this step. Otherwise the scheduler does.
     pub(super) async fn begin_outages_before_step(&mut self, step: &str, now_us: u64) -> Result<(), Halt> {
-        if self.turn.is_directed() {
+        if self.turn.is_scheduled() {
             return Ok(());
         }
         let targets: Vec<OutageTarget> =

@@ -49,7 +49,7 @@ impl Tools {
         let need = self.database.session.need(statement);
         // A live run has no scheduler to show this to.
         self.steps.about = match statement {
-            _ if !self.turn.is_directed() => None,
+            _ if !self.turn.is_scheduled() => None,
             // Several consumers may write one row of the view, and only their events distinguish them.
             Statement::Put(put) if put.row.table == VIEW => Some(self.operation.id.clone()),
             Statement::Put(put) if put.row.table == LEASE_TABLE.name => Some(put.row.key.clone()),

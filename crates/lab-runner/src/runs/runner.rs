@@ -31,7 +31,7 @@ use crate::content::scenarios::order_placed::{NUMBERS_AGAIN, SLOT_LATE};
 use crate::content::scenarios::{self, Actor, Role, Scenario};
 use crate::journal::recorder::{Draft, Recorder};
 use crate::schedule::chooser::Chooser;
-use crate::schedule::director::{GONE, Plan, Scheduler};
+use crate::schedule::scheduler::{GONE, Plan, Scheduler};
 use crate::schedule::listener::ControlReceiver;
 use crate::schedule::live::{Crashes, Loads, LockWaitSampler, OutageClock, Work};
 use crate::schedule::quiet::IdleDetector;
@@ -183,7 +183,7 @@ impl Run {
         mut listener: Option<ControlReceiver>,
     ) -> Result<u64, Error> {
         let chooser = Chooser::of(&self.spec.schedule, NamedRng::new(self.spec.seed));
-        let (to_director, inbox) = mpsc::channel(MESSAGES_MAX);
+        let (to_scheduler, inbox) = mpsc::channel(MESSAGES_MAX);
         let outages = Arc::new(Outages::new(&self.spec, self.ground.cable(), self.locks.clone()));
         let (flights, quiet) = (LockWaitSampler::new(actors.len()), IdleDetector::new(actors.len()));
         let names: Vec<Text> = actors.iter().map(|actor| actor.name.clone()).collect();
@@ -205,7 +205,7 @@ impl Run {
         let mut tasks = JoinSet::new();
         for (number, (actor, session)) in actors.iter().zip(sessions).enumerate() {
             let turn = match chooser {
-                Some(_) => Turn::Directed { actor: number, director: to_director.clone() },
+                Some(_) => Turn::Scheduled { actor: number, scheduler: to_scheduler.clone() },
                 None => Turn::Live {
                     actor: number,
                     recorder: self.recorder.clone(),
@@ -226,7 +226,7 @@ impl Run {
             };
             tasks.spawn((scenario.live)(ctx, strategy, actor.clone()));
         }
-        drop(to_director);
+        drop(to_scheduler);
         let watch = self.ground.watch().await?;
         let Some(chooser) = chooser else {
             tokio::select! {
@@ -239,11 +239,11 @@ impl Run {
         let listener = listener.ok_or_else(|| Error::new("the run's scheduler was started twice"))?;
         let recorder = self.recorder.clone();
         let plan = Plan { spec: self.spec.clone(), chooser, outages };
-        let director = Scheduler::new(&names, inbox, watch, recorder, listener, plan)
+        let scheduler = Scheduler::new(&names, inbox, watch, recorder, listener, plan)
             .with_network(shared_setup.network.clone());
-        let director =
-            if scenario.has_messages() { director.with_tray(self.broker.clone()) } else { director };
-        run_scheduler(&mut tasks, director).await
+        let scheduler =
+            if scenario.has_messages() { scheduler.with_tray(self.broker.clone()) } else { scheduler };
+        run_scheduler(&mut tasks, scheduler).await
     }
 
     /// Returns the context that all actors share, with the first actor's number.
@@ -373,9 +373,9 @@ fn work(actor: &Actor, strategy: &Strategy) -> Option<Work> {
 }
 
 /// Runs the scheduler until all actors are done.
-async fn run_scheduler(tasks: &mut JoinSet<Result<(), Error>>, director: Scheduler) -> Result<u64, Error> {
+async fn run_scheduler(tasks: &mut JoinSet<Result<(), Error>>, scheduler: Scheduler) -> Result<u64, Error> {
     // If an actor fails, the scheduler would wait for it forever, and the other way round.
-    match tokio::try_join!(join(tasks), director.run()) {
+    match tokio::try_join!(join(tasks), scheduler.run()) {
         Ok((_, at_us)) => Ok(at_us),
         Err(error) if error == Error::new(GONE) => Err(join(tasks).await.err().unwrap_or(error)),
         Err(error) => Err(error),

@@ -13,7 +13,7 @@ use model::spec::schedule::Choice;
 use tokio::time::{Instant, timeout_at};
 
 use super::actor_state::{Actor, ActorState};
-use super::director::Scheduler;
+use super::scheduler::Scheduler;
 use super::listener::MoveRefusal;
 use crate::Error;
 use crate::backends::broker::tray::MessageActionRefused;

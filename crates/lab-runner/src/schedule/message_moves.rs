@@ -14,7 +14,7 @@ use model::spec::names::WAREHOUSE;
 use model::spec::schedule::Choice;
 
 use super::actor_state::{self, Actor};
-use super::director::Scheduler;
+use super::scheduler::Scheduler;
 use crate::Error;
 use crate::backends::broker::tray::MessageActionRefused;
 use crate::backends::broker::{Broker, MessagePosition};

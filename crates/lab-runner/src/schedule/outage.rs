@@ -4,7 +4,7 @@ use model::journal::event::{OutageMode, OutageTarget};
 use model::journal::hand::{MANUAL_OUTAGE_S_MAX, OutageMove};
 
 use super::actor_state::{Actor, ActorState};
-use super::director::Scheduler;
+use super::scheduler::Scheduler;
 use crate::Error;
 use crate::backends::outages;
 use crate::journal::recorder::Draft;

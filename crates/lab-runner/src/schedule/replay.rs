@@ -11,7 +11,7 @@ use model::spec::schedule::Choice;
 use model::spec::{FaultKind, InjectedFault};
 
 use super::actor_state::{Actor, ActorState};
-use super::director::Scheduler;
+use super::scheduler::Scheduler;
 use super::manual::WAKE;
 use crate::Error;
 

@@ -5,7 +5,7 @@ use model::journal::hand::{NETWORK, OutageMove};
 use model::spec::schedule::{Choice, NOTHING_FOR};
 
 use super::actor_state::{Actor, ActorState};
-use super::director::Scheduler;
+use super::scheduler::Scheduler;
 use super::manual::UserDecision;
 use super::replay::{Detour, Fit};
 use crate::Error;

@@ -10,7 +10,7 @@ use model::journal::event::{Event, Lock, Text};
 use tokio::time::{Instant, timeout};
 
 use super::actor_state::{Actor, ActorState};
-use super::director::{GONE, Scheduler};
+use super::scheduler::{GONE, Scheduler};
 use crate::Error;
 use crate::backends::store::LockWait;
 

@@ -11,7 +11,7 @@
 use model::journal::event::Lock;
 
 use super::actor_state::{Actor, ActorState};
-use super::director::Scheduler;
+use super::scheduler::Scheduler;
 use crate::Error;
 
 impl Actor {

@@ -32,11 +32,11 @@ pub enum Turn {
         duty: Option<Throttle>,
     },
     /// Turns are granted by the scheduler; waits are virtual.
-    Directed {
+    Scheduled {
         /// The actor's number.
         actor: usize,
         /// The channel to the scheduler.
-        director: mpsc::Sender<Message>,
+        scheduler: mpsc::Sender<Message>,
     },
 }
 
@@ -45,8 +45,8 @@ impl Turn {
     pub async fn start(&self) -> Result<(), Error> {
         match self {
             Self::Live { .. } => Ok(()),
-            Self::Directed { actor, director } => {
-                request(director, |reply| Message::Start { actor: *actor, reply }).await
+            Self::Scheduled { actor, scheduler } => {
+                request(scheduler, |reply| Message::Start { actor: *actor, reply }).await
             }
         }
     }
@@ -65,11 +65,11 @@ impl Turn {
                 recorder.clock().keep_pace().await;
                 Ok(recorder.elapsed_us())
             }
-            Self::Directed { actor, director } => {
+            Self::Scheduled { actor, scheduler } => {
                 let step = step.into();
                 let actor = *actor;
                 let gate = |reply| Message::Gate { actor, step, line, about, need, asks_database, reply };
-                request(director, gate).await
+                request(scheduler, gate).await
             }
         }
     }
@@ -85,8 +85,8 @@ impl Turn {
     pub(crate) async fn wait_for_lock(&self) -> Result<(), Error> {
         match self {
             Self::Live { .. } => Err(Error::new("a live statement has waited when it is answered")),
-            Self::Directed { actor, director } => {
-                request(director, |reply| Message::Blocked { actor: *actor, reply }).await
+            Self::Scheduled { actor, scheduler } => {
+                request(scheduler, |reply| Message::Blocked { actor: *actor, reply }).await
             }
         }
     }
@@ -98,9 +98,9 @@ impl Turn {
                 flights.land(*actor);
                 recorder.write(draft).await
             }
-            Self::Directed { actor, director } => {
+            Self::Scheduled { actor, scheduler } => {
                 let draft = Box::new(draft);
-                request(director, |reply| Message::Answered { actor: *actor, draft, held, reply }).await
+                request(scheduler, |reply| Message::Answered { actor: *actor, draft, held, reply }).await
             }
         }
     }
@@ -109,16 +109,16 @@ impl Turn {
     pub async fn note(&self, draft: Draft) -> Result<u64, Error> {
         match self {
             Self::Live { recorder, .. } => recorder.write(draft).await,
-            Self::Directed { director, .. } => {
+            Self::Scheduled { scheduler, .. } => {
                 let draft = Box::new(draft);
-                request(director, |reply| Message::Note { draft, reply }).await
+                request(scheduler, |reply| Message::Note { draft, reply }).await
             }
         }
     }
 
     /// Whether the scheduler picks the actors, and time is virtual.
-    pub(crate) fn is_directed(&self) -> bool {
-        matches!(self, Self::Directed { .. })
+    pub(crate) fn is_scheduled(&self) -> bool {
+        matches!(self, Self::Scheduled { .. })
     }
 
     /// Returns the run time of a live run, in microseconds. Virtual time is known only from the scheduler's replies.
@@ -131,7 +131,7 @@ impl Turn {
     pub(crate) fn stretch(&self) -> u64 {
         match self {
             Self::Live { pace, .. } => pace.stretch(),
-            Self::Directed { .. } => 1,
+            Self::Scheduled { .. } => 1,
         }
     }
 
@@ -152,8 +152,8 @@ impl Turn {
                 recorder.clock().sleep(for_us).await;
                 Ok(began_us)
             }
-            Self::Directed { actor, director } => {
-                request(director, |reply| Message::Sleep { actor: *actor, for_us, is_silent, reply }).await
+            Self::Scheduled { actor, scheduler } => {
+                request(scheduler, |reply| Message::Sleep { actor: *actor, for_us, is_silent, reply }).await
             }
         }
     }
@@ -188,10 +188,10 @@ impl Turn {
                 let alone = alone.unwrap_or_else(|| quiet.is_disturbed(*actor));
                 Ok(Woken { at_us: recorder.elapsed_us(), alone })
             }
-            Self::Directed { actor, director } => {
+            Self::Scheduled { actor, scheduler } => {
                 let actor = *actor;
                 let rest = |reply| Message::Rest { actor, until_us, polls: false, listens: false, reply };
-                request(director, rest).await
+                request(scheduler, rest).await
             }
         }
     }
@@ -208,10 +208,10 @@ impl Turn {
                 let alone = alone.unwrap_or_else(|| quiet.is_disturbed(*actor));
                 Ok(Woken { at_us: recorder.elapsed_us(), alone })
             }
-            Self::Directed { actor, director } => {
+            Self::Scheduled { actor, scheduler } => {
                 let (actor, until_us) = (*actor, Some(now_us + every_us));
                 let rest = |reply| Message::Rest { actor, until_us, polls: true, listens: false, reply };
-                request(director, rest).await
+                request(scheduler, rest).await
             }
         }
     }
@@ -239,10 +239,10 @@ impl Turn {
                 };
                 Ok((Woken { at_us: recorder.elapsed_us(), alone }, was_heard))
             }
-            Self::Directed { actor, director } => {
+            Self::Scheduled { actor, scheduler } => {
                 let (actor, until_us) = (*actor, Some(until_us));
                 let rest = |reply| Message::Rest { actor, until_us, polls: true, listens: true, reply };
-                Ok((request(director, rest).await?, Ok(false)))
+                Ok((request(scheduler, rest).await?, Ok(false)))
             }
         }
     }
@@ -262,19 +262,19 @@ impl Turn {
                 quiet.changed();
                 Ok(())
             }
-            Self::Directed { actor, director } => {
-                director.send(Message::Finished { actor: *actor }).await.map_err(|_| gone())
+            Self::Scheduled { actor, scheduler } => {
+                scheduler.send(Message::Finished { actor: *actor }).await.map_err(|_| gone())
             }
         }
     }
 }
 
 async fn request<T>(
-    director: &mpsc::Sender<Message>,
+    scheduler: &mpsc::Sender<Message>,
     message: impl FnOnce(oneshot::Sender<T>) -> Message,
 ) -> Result<T, Error> {
     let (reply, answer) = oneshot::channel();
-    director.send(message(reply)).await.map_err(|_| gone())?;
+    scheduler.send(message(reply)).await.map_err(|_| gone())?;
     answer.await.map_err(|_| gone())
 }
 
