@@ -34,7 +34,7 @@ pub mod shop_flow;
 pub mod tables;
 pub mod tile;
 pub mod timeline;
-pub mod tray;
+pub mod in_flight;
 pub mod verdict;
 pub mod wait_graph;
 pub(crate) mod widgets;

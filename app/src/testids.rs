@@ -267,9 +267,9 @@ pub const HAND_CRASH: &str = "hand-crash";
 /// Removes the crash that is set for an actor's next step.
 pub const HAND_SPARE: &str = "hand-spare";
 /// The in-flight messages.
-pub const TRAY: &str = "tray";
+pub const IN_FLIGHT: &str = "tray";
 /// One in-flight message.
-pub const TRAY_CARD: &str = "tray-card";
+pub const IN_FLIGHT_CARD: &str = "tray-card";
 /// Starts a manual run from the current position.
 pub const TAKE_OVER: &str = "take-over";
 /// The wait-for graph.

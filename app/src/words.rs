@@ -58,7 +58,7 @@ pub mod symptoms;
 pub mod tables;
 pub mod timeline;
 pub mod transcript;
-pub mod tray;
+pub mod in_flight;
 pub mod units;
 pub mod verdict;
 pub mod waits;

@@ -9,7 +9,7 @@ use model::spec::{FaultKind, InjectedFault, LEASE_TABLE, Spec};
 use model::view::fold::MarkKind;
 
 use super::icon::{Icon, Sign};
-use super::tray::Tray;
+use super::in_flight::InFlight;
 use super::wait_graph::WaitGraph;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, effect, flag, piece, press, text};
@@ -57,8 +57,8 @@ fn Panel(hand: ManualMode, on_anew: Option<Callback<Restart>>, shelf: CatalogHan
     if on_anew.is_some() && offer.with_untracked(|offer| offer.as_ref().is_some_and(|offer| offer.may_choose))
     {
         // With in-flight messages below the diagram, there is no room for what is above it.
-        let has_tray = offer.with_untracked(|offer| offer.as_ref().is_some_and(|offer| offer.tray.is_some()));
-        effect(move || browser::scroll_soon("hand", has_tray));
+        let has_in_flight_messages = offer.with_untracked(|offer| offer.as_ref().is_some_and(|offer| offer.in_flight.is_some()));
+        effect(move || browser::scroll_soon("hand", has_in_flight_messages));
     }
     let replayed = hand.replay.run.with_untracked(|run| {
         let spec = &run.as_ref()?.spec;
@@ -117,7 +117,7 @@ fn Panel(hand: ManualMode, on_anew: Option<Callback<Restart>>, shelf: CatalogHan
                 <WaitGraph replay=hand.replay />
             </div>
         </section>
-        <Tray hand offer />
+        <InFlight hand offer />
     }
 }
 

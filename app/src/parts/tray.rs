@@ -11,7 +11,7 @@ use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, piece, piece_when, press, text};
 use crate::state::manual::ManualMode;
 use crate::testids;
-use crate::words::tray as words;
+use crate::words::in_flight as words;
 use crate::words::{EARLIER, LATER};
 
 /// The attribute that holds a card's name.
@@ -25,7 +25,7 @@ const REACH_PX: f64 = 64.0;
 
 /// The in-flight messages of a manual run; nothing for a run without them.
 #[component]
-pub fn Tray(
+pub fn InFlight(
     /// Manual control of the run.
     hand: ManualMode,
     /// The offer that is on the screen.
@@ -34,7 +34,7 @@ pub fn Tray(
     let cards = Memo::new(move |_| {
         offer.with(|offer| {
             let offer = offer.as_ref().filter(|offer| offer.mover == Mover::Hand)?;
-            offer.tray.clone()
+            offer.in_flight.clone()
         })
     });
     piece_when(move || cards.with(Option::is_some), move || view! { <Cards hand cards /> })
@@ -49,7 +49,7 @@ fn Cards(hand: ManualMode, cards: Memo<Option<Vec<InFlightMessage>>>) -> impl In
             let name = card.name.clone();
             let is_held = card.at == InFlightPosition::Held;
             view! {
-                <li class="card" class:is-held=is_held data-card=name data-testid=testids::TRAY_CARD>
+                <li class="card" class:is-held=is_held data-card=name data-testid=testids::IN_FLIGHT_CARD>
                     <OneCard hand card place names=names.clone() />
                 </li>
             }
@@ -66,7 +66,7 @@ fn Cards(hand: ManualMode, cards: Memo<Option<Vec<InFlightMessage>>>) -> impl In
     let any_moves = move || cards.with(|cards| !in_flight(cards.as_deref().unwrap_or_default()).is_empty());
     let drop = move |event: PointerEvent| drop_card(hand, cards, &event);
     view! {
-        <section class="tray panel" aria-labelledby="tray-title" data-testid=testids::TRAY inert=attribute(move || hand.is_replaced().then_some(""))>
+        <section class="tray panel" aria-labelledby="tray-title" data-testid=testids::IN_FLIGHT inert=attribute(move || hand.is_replaced().then_some(""))>
             <h2 id="tray-title">{words::TITLE}</h2>
             <p class="quiet">{words::ABOUT}</p>
             {piece_when(is_empty, || view! { <p class="quiet">{words::EMPTY}</p> })}
@@ -99,7 +99,7 @@ fn OneCard(hand: ManualMode, card: InFlightMessage, place: usize, names: Vec<Str
         let make = press(move || {
             if is_enabled {
                 hand.pressed.set_value(Some(button_id.clone()));
-                hand.make(MoveAction::Tray(InFlightMove { act, card: card.clone(), before: before.clone() }));
+                hand.make(MoveAction::InFlight(InFlightMove { act, card: card.clone(), before: before.clone() }));
             }
         });
         view! {
@@ -181,7 +181,7 @@ fn drop_card(hand: ManualMode, cards: Memo<Option<Vec<InFlightMessage>>>, event:
     if from != to {
         let before = names.get(if from < to { to + 1 } else { to }).cloned();
         hand.pressed.set_value(Some(format!("tray-earlier-{}", names[from])));
-        hand.make(MoveAction::Tray(InFlightMove {
+        hand.make(MoveAction::InFlight(InFlightMove {
             act: InFlightActionKind::Put,
             card: names[from].clone(),
             before,

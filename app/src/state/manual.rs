@@ -92,7 +92,7 @@ impl ManualMode {
         if !self.is_free() || self.replaced.get_untracked().is_some() {
             return;
         }
-        let needs_offer = matches!(deed, MoveAction::Choose { .. } | MoveAction::Tray(_) | MoveAction::Step);
+        let needs_offer = matches!(deed, MoveAction::Choose { .. } | MoveAction::InFlight(_) | MoveAction::Step);
         // The user may be pausing to read the selected entry.
         let advances = needs_offer || matches!(deed, MoveAction::Resume);
         let expect = self.shown_offer();

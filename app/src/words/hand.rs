@@ -173,7 +173,7 @@ pub fn asks_again(wait: &Wait, until_us: u64) -> String {
 }
 
 /// Describes the user's action on an in-flight message.
-pub fn on_tray(moved: &InFlightAction) -> String {
+pub fn in_flight(moved: &InFlightAction) -> String {
     let InFlightAction { act, card, before, again_at_us, .. } = moved;
     match (act, before) {
         (InFlightActionKind::Hold, _) => match again_at_us {

@@ -172,7 +172,7 @@ fn is_race_of_consumers(entries: &[Entry]) -> bool {
         match &entry.event {
             Event::Published { message, partition, .. } => published.push((message.version, partition)),
             Event::Delivered { .. } => consumers.push(&entry.actor),
-            Event::Tray(fault) if fault.act == InFlightActionKind::Hold => return false,
+            Event::InFlight(fault) if fault.act == InFlightActionKind::Hold => return false,
             _ => {}
         }
     }

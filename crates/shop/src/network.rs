@@ -390,7 +390,7 @@ impl ShopNetwork {
 
     fn record(&self, delivery: &Delivery, act: InFlightActionKind) {
         let id = delivery.message.id.clone();
-        let event = Event::Tray(InFlightAction {
+        let event = Event::InFlight(InFlightAction {
             act,
             card: id.clone(),
             message: id.clone(),

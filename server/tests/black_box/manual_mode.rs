@@ -161,29 +161,29 @@ async fn messages_can_be_held_but_not_overtake() {
         assert_eq!(server.choose(&id, offer.number, "publisher").await.status, 200);
     }
     let (offer, _) = next_offer(&mut feed).await;
-    let cards = offer.tray.expect("a tray");
+    let cards = offer.in_flight.expect("a tray");
     let (first, second) = (&cards[0].name, &cards[1].name);
-    let on_tray = |move_id: &str, fields: String| {
+    let in_flight = |move_id: &str, fields: String| {
         let number = offer.number;
         format!(r#"{{"move_id":"{move_id}","expect":{number},"kind":"tray",{fields}}}"#)
     };
-    let put = on_tray("m-1", format!(r#""act":"put","card":"{second}","before":"{first}""#));
+    let put = in_flight("m-1", format!(r#""act":"put","card":"{second}","before":"{first}""#));
     let overtakes = server.post_move(&id, &put, &[]).await;
     assert_eq!(refusal(&overtakes), (409, "/problems/move-refused".into()));
     insta::assert_snapshot!(overtakes.problem().detail);
-    let wrong = on_tray("m-2", format!(r#""act":"burn","card":"{first}","before":7"#));
+    let wrong = in_flight("m-2", format!(r#""act":"burn","card":"{first}","before":7"#));
     let faults = server.post_move(&id, &wrong, &[]).await.problem().faults;
     let fields: Vec<&str> = faults.iter().map(|fault| fault.field.as_str()).collect();
     assert_eq!(fields, ["act", "before"], "{faults:?}");
     assert!(faults[0].message.contains("hold, release, put"), "{faults:?}");
-    let nowhere = on_tray("m-3", r#""act":"hold","card":"order-9.paid""#.into());
+    let nowhere = in_flight("m-3", r#""act":"hold","card":"order-9.paid""#.into());
     let unknown = server.post_move(&id, &nowhere, &[]).await;
     assert_eq!(refusal(&unknown), (422, "/problems/bad-move".into()));
     assert_eq!(unknown.problem().faults[0].field, "card");
-    let hold = on_tray("m-4", format!(r#""act":"hold","card":"{first}""#));
+    let hold = in_flight("m-4", format!(r#""act":"hold","card":"{first}""#));
     let held = server.post_move(&id, &hold, &[]).await;
     assert_eq!(held.status, 200, "{held:?}");
-    assert_eq!(held.json::<Offer>().tray.expect("a tray")[0].at, InFlightPosition::Held);
+    assert_eq!(held.json::<Offer>().in_flight.expect("a tray")[0].at, InFlightPosition::Held);
 }
 
 #[tokio::test]

@@ -119,7 +119,7 @@ pub enum Part {
     Tank,
     /// `None` is the shared queue.
     Lane(Option<u8>),
-    Tray,
+    InFlight,
     Consumer(u8),
     InboxGate,
     VersionGate,

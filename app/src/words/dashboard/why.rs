@@ -81,8 +81,8 @@ pub fn label(entry: &Entry, earlier: &[&Event]) -> Option<String> {
         }
         Event::Delivered { message, .. } => format!("receives\n{}", message.text("status")),
         Event::Nacked { .. } => "rejects it".to_owned(),
-        Event::Tray(fault) if fault.act == InFlightActionKind::Hold => "delays it".to_owned(),
-        Event::Tray(fault) if fault.act == InFlightActionKind::Double => "copies\nan event".to_owned(),
+        Event::InFlight(fault) if fault.act == InFlightActionKind::Hold => "delays it".to_owned(),
+        Event::InFlight(fault) if fault.act == InFlightActionKind::Double => "copies\nan event".to_owned(),
         Event::Crashed if step_name(entry).is_empty() => "crashes".to_owned(),
         Event::Crashed => format!("crashes\nbefore {}", step_name(entry)),
         // A pause is recorded when it ends.

@@ -22,7 +22,7 @@ mod rabbitmq;
 pub mod shop_brokers;
 pub mod standing;
 mod topology;
-pub(crate) mod tray;
+pub(crate) mod in_flight;
 
 use futures::future::BoxFuture;
 use model::journal::event::{Message, Text};
@@ -30,7 +30,7 @@ use model::journal::event::{Message, Text};
 use crate::backends::store::BackendError;
 use group::ConsumerGroup;
 pub use topology::{Topology, forwarder};
-use tray::InFlightMessages;
+use in_flight::InFlightMessages;
 
 /// The default ack timeout, in microseconds of run time.
 pub const LEASE_US: u64 = model::spec::settings::ACK_TIMEOUT_MS_DEFAULT * 1_000;
@@ -259,7 +259,7 @@ pub trait Broker: Send + Sync {
     }
     /// Returns the in-flight messages that the user can manipulate, or `None` if the simulated network does not hold
     /// them.
-    fn tray(&self) -> Option<&dyn InFlightMessages> {
+    fn in_flight(&self) -> Option<&dyn InFlightMessages> {
         None
     }
     /// Removes everything that belongs to the run.

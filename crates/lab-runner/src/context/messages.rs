@@ -223,7 +223,7 @@ impl Tools {
 
     /// Records a message fault that the spec or the seed injected.
     pub(super) async fn record_message_fault(&mut self, fault: InFlightAction) -> Result<(), Halt> {
-        let draft = Draft::of_run(self.now_us, Event::Tray(fault));
+        let draft = Draft::of_run(self.now_us, Event::InFlight(fault));
         self.turn.note(Draft { actor: Some(NETWORK.into()), ..draft }).await?;
         Ok(())
     }

@@ -242,7 +242,7 @@ impl Run {
         let scheduler = Scheduler::new(&names, inbox, watch, recorder, listener, plan)
             .with_network(shared_setup.network.clone());
         let scheduler =
-            if scenario.has_messages() { scheduler.with_tray(self.broker.clone()) } else { scheduler };
+            if scenario.has_messages() { scheduler.with_in_flight(self.broker.clone()) } else { scheduler };
         run_scheduler(&mut tasks, scheduler).await
     }
 

@@ -16,7 +16,7 @@ use super::actor_state::{Actor, ActorState};
 use super::scheduler::Scheduler;
 use super::listener::MoveRefusal;
 use crate::Error;
-use crate::backends::broker::tray::MessageActionRefused;
+use crate::backends::broker::in_flight::MessageActionRefused;
 
 /// The label of a choice that only advanced the clock to an actor's wake-up.
 pub(super) const WAKE: &str = "wake";
@@ -100,7 +100,7 @@ impl Scheduler {
     async fn decide(&mut self, asked: &ManualMove) -> Result<Option<UserDecision>, Error> {
         match &asked.deed {
             MoveAction::Choose { actor } => return self.choose_actor(actor).await,
-            MoveAction::Tray(asked) => return self.act_on_message(asked).await,
+            MoveAction::InFlight(asked) => return self.act_on_message(asked).await,
             MoveAction::Step => return Ok(Some(UserDecision::Step)),
             MoveAction::Resume => {
                 self.resume_schedule();
@@ -252,7 +252,7 @@ impl Scheduler {
             | MoveAction::Load { .. } => {
                 self.listener.answer(Err(MoveRefusal::NotNow(NOT_LIVE.into())));
             }
-            MoveAction::Choose { .. } | MoveAction::Tray(_) | MoveAction::Step => {
+            MoveAction::Choose { .. } | MoveAction::InFlight(_) | MoveAction::Step => {
                 let why = "The run is not paused; pause it first.";
                 self.listener.answer(Err(MoveRefusal::NotNow(why.into())));
             }
@@ -292,7 +292,7 @@ impl Scheduler {
             paused: false,
             seq: self.recorder.last_seq(),
             at_us: self.clock_us,
-            tray: if is_still && self.chooser.is_by_hand() { self.cards() } else { None },
+            in_flight: if is_still && self.chooser.is_by_hand() { self.cards() } else { None },
             actors: if is_still { self.actors.iter().map(standing).collect() } else { Vec::new() },
             may_cut: Vec::new(),
             may_crash: Vec::new(),

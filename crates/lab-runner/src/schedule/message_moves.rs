@@ -16,7 +16,7 @@ use model::spec::schedule::Choice;
 use super::actor_state::{self, Actor};
 use super::scheduler::Scheduler;
 use crate::Error;
-use crate::backends::broker::tray::MessageActionRefused;
+use crate::backends::broker::in_flight::MessageActionRefused;
 use crate::backends::broker::{Broker, MessagePosition};
 use crate::journal::recorder::Draft;
 
@@ -41,12 +41,12 @@ impl MessageMoves {
 
     /// Returns the in-flight messages, or `None` without a broker.
     pub(super) fn cards(&self, now_us: u64) -> Option<Vec<InFlightMessage>> {
-        Some(self.broker.as_ref()?.tray()?.cards(now_us))
+        Some(self.broker.as_ref()?.in_flight()?.cards(now_us))
     }
 
     /// Whether the user is holding a message back.
     pub(super) fn holds(&self) -> bool {
-        self.broker.as_ref().and_then(|broker| broker.tray()).is_some_and(|tray| tray.holds())
+        self.broker.as_ref().and_then(|broker| broker.in_flight()).is_some_and(|in_flight| in_flight.holds())
     }
 
     /// Notes whether an actor's event shows a looping message.
@@ -65,15 +65,15 @@ impl MessageMoves {
         asked: &InFlightMove,
         now_us: u64,
     ) -> Result<Result<Event, MessageActionRefused>, Error> {
-        let Some((broker, tray)) = self.broker.as_ref().and_then(|broker| Some((broker, broker.tray()?)))
+        let Some((broker, in_flight)) = self.broker.as_ref().and_then(|broker| Some((broker, broker.in_flight()?)))
         else {
             let sentence =
                 "There is no tray in this run: it lies before the consumers of scenarios with messages.";
             return Ok(Err(MessageActionRefused::NotNow(sentence.into())));
         };
         if asked.act != InFlightActionKind::Redrive {
-            return Ok(tray.interfere(asked, now_us).map(|done| {
-                Event::Tray(InFlightAction {
+            return Ok(in_flight.interfere(asked, now_us).map(|done| {
+                Event::InFlight(InFlightAction {
                     act: asked.act,
                     card: asked.card.as_str().into(),
                     message: done.message,
@@ -82,7 +82,7 @@ impl MessageMoves {
                 })
             }));
         }
-        let letter = match tray.letter_on(&asked.card) {
+        let letter = match in_flight.letter_on(&asked.card) {
             Ok(letter) => letter,
             Err(refused) => return Ok(Err(refused)),
         };

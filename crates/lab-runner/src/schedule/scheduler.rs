@@ -106,7 +106,7 @@ impl Scheduler {
     }
 
     /// Lets the user manipulate the messages between this broker and its consumers.
-    pub(crate) fn with_tray(mut self, broker: Arc<dyn Broker>) -> Self {
+    pub(crate) fn with_in_flight(mut self, broker: Arc<dyn Broker>) -> Self {
         self.message_moves = MessageMoves::for_broker(broker);
         self
     }

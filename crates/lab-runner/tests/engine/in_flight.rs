@@ -23,7 +23,7 @@ fn order_status(strategy: &str, workload: Value) -> Value {
 }
 
 impl ManualRun<'_> {
-    async fn tray(
+    async fn in_flight(
         &mut self,
         act: InFlightActionKind,
         card: &str,
@@ -31,11 +31,11 @@ impl ManualRun<'_> {
     ) -> Result<Offer, MoveRefusal> {
         let number = self.next_offer().await.number;
         let moved = InFlightMove { act, card: card.into(), before: before.map(str::to_owned) };
-        self.send_move(MoveAction::Tray(moved), Some(number)).await
+        self.send_move(MoveAction::InFlight(moved), Some(number)).await
     }
 
     async fn cards(&mut self) -> Vec<InFlightMessage> {
-        self.next_offer().await.tray.expect("a tray")
+        self.next_offer().await.in_flight.expect("a tray")
     }
 
     /// Moves the actor for as long as it can move.
@@ -74,7 +74,7 @@ fn cited_moves(entries: &[Entry]) -> Vec<(InFlightActionKind, &str)> {
         verdict.judgements.iter().flat_map(|judged| &judged.evidence).map(|piece| piece.seq).collect();
     let moves =
         entries.iter().filter(|entry| cited.contains(&entry.seq)).filter_map(|entry| match &entry.event {
-            Event::Tray(moved) => Some((moved.act, moved.message.as_str())),
+            Event::InFlight(moved) => Some((moved.act, moved.message.as_str())),
             _ => None,
         });
     moves.collect()
@@ -111,10 +111,10 @@ async fn swap_breaks_arrival_order_but_not_versions() {
             played.choose_each(&["publisher", "publisher"]).await;
             assert_eq!(names(&played.cards().await), ["order-1.placed", "order-1.paid"]);
             let offer = played
-                .tray(InFlightActionKind::Put, "order-1.paid", Some("order-1.placed"))
+                .in_flight(InFlightActionKind::Put, "order-1.paid", Some("order-1.placed"))
                 .await
                 .expect("made");
-            assert_eq!(names(&offer.tray.expect("a tray")), ["order-1.paid", "order-1.placed"]);
+            assert_eq!(names(&offer.in_flight.expect("a tray")), ["order-1.paid", "order-1.placed"]);
             played.plays_out("consumer-1").await;
             let journal = assert_replays(played, &spec).await;
             assert_eq!(deliveries(&journal), [("paid", 1), ("placed", 1)], "{store} {strategy}");
@@ -138,14 +138,14 @@ async fn swap_inside_a_partition_is_refused() {
     let spec = by_hand(&lab, "sqlite", order_status("partitioned", json!({ "partitions": 1 })));
     let mut played = ManualRun::start(&lab, spec.clone()).await;
     let before = played.choose_each(&["publisher", "publisher"]).await;
-    let refused = played.tray(InFlightActionKind::Put, "order-1.paid", Some("order-1.placed")).await;
+    let refused = played.in_flight(InFlightActionKind::Put, "order-1.paid", Some("order-1.placed")).await;
     let Err(MoveRefusal::NotNow(overtakes)) = refused else { panic!("{refused:?}") };
-    let refused = played.tray(InFlightActionKind::Put, "order-1.placed", None).await;
+    let refused = played.in_flight(InFlightActionKind::Put, "order-1.placed", None).await;
     assert!(matches!(refused, Err(MoveRefusal::NotNow(_))), "{refused:?}");
-    let behind = played.tray(InFlightActionKind::Drop, "order-1.paid", None).await;
+    let behind = played.in_flight(InFlightActionKind::Drop, "order-1.paid", None).await;
     assert!(matches!(behind, Err(MoveRefusal::NotNow(_))), "{behind:?}");
     assert_eq!(played.next_offer().await, before, "what is refused changes nothing");
-    let unknown = played.tray(InFlightActionKind::Hold, "order-9.paid", None).await;
+    let unknown = played.in_flight(InFlightActionKind::Hold, "order-9.paid", None).await;
     let Err(MoveRefusal::NoSuchCard(why)) = unknown else { panic!("{unknown:?}") };
     assert!(why.contains("order-9.paid"), "{why}");
     insta::assert_snapshot!(format!("{overtakes}\n{why}"));
@@ -162,10 +162,10 @@ async fn drop_redelivers_and_double_duplicates() {
         let spec = by_hand(&lab, store, order_status("arrival-order", workload));
         let mut played = ManualRun::start(&lab, spec.clone()).await;
         played.choose_each(&["publisher", "publisher"]).await;
-        let offer = played.tray(InFlightActionKind::Drop, "order-1.placed", None).await.expect("lost");
+        let offer = played.in_flight(InFlightActionKind::Drop, "order-1.placed", None).await.expect("lost");
         let until_us = offer.at_us + 500_000;
-        assert_eq!(offer.tray.expect("a tray")[0].at, InFlightPosition::Late { until_us });
-        played.tray(InFlightActionKind::Double, "order-1.paid", None).await.expect("doubled");
+        assert_eq!(offer.in_flight.expect("a tray")[0].at, InFlightPosition::Late { until_us });
+        played.in_flight(InFlightActionKind::Double, "order-1.paid", None).await.expect("doubled");
         let cards = played.cards().await;
         assert_eq!(names(&cards), ["order-1.placed", "order-1.paid", "order-1.paid~2"]);
         played.plays_out("consumer-1").await;
@@ -181,18 +181,18 @@ async fn held_message_waits_until_resume() {
     let spec = by_hand(&lab, "sqlite", order_status("version-buffer", json!({ "consumers": 1 })));
     let mut played = ManualRun::start(&lab, spec.clone()).await;
     played.choose_each(&["publisher", "publisher"]).await;
-    played.tray(InFlightActionKind::Hold, "order-1.placed", None).await.expect("held");
-    let again = played.tray(InFlightActionKind::Hold, "order-1.placed", None).await;
+    played.in_flight(InFlightActionKind::Hold, "order-1.placed", None).await.expect("held");
+    let again = played.in_flight(InFlightActionKind::Hold, "order-1.placed", None).await;
     assert!(matches!(again, Err(MoveRefusal::NotNow(_))), "{again:?}");
-    played.tray(InFlightActionKind::LoseAck, "order-1.paid", None).await.expect("marked");
+    played.in_flight(InFlightActionKind::LoseAck, "order-1.paid", None).await.expect("marked");
     played.choose_each(&["consumer-1"]).await;
     assert_eq!(played.cards().await[1].at, InFlightPosition::InHand { by: "consumer-1".into() });
-    let in_hand = played.tray(InFlightActionKind::Drop, "order-1.paid", None).await;
+    let in_hand = played.in_flight(InFlightActionKind::Drop, "order-1.paid", None).await;
     assert!(matches!(in_hand, Err(MoveRefusal::NotNow(_))), "{in_hand:?}");
     played.plays_out("consumer-1").await;
     // Only the held message could let an actor move, so the run waits for the user. Resuming releases it.
     let offer = played.next_offer().await;
-    assert_eq!(names(offer.tray.as_deref().expect("a tray")), ["order-1.placed"]);
+    assert_eq!(names(offer.in_flight.as_deref().expect("a tray")), ["order-1.placed"]);
     assert!(!offer.actors.iter().any(|standing| standing.stand.may_be_chosen()), "{offer:?}");
     played.send_move(MoveAction::Resume, None).await.expect("the seed goes on");
     let journal = assert_replays(played, &spec).await;
@@ -221,15 +221,15 @@ async fn redrives_by_hand(broker: &str) {
     played.plays_out("consumer-1").await;
     let offer = played.next_offer().await;
     assert!(!offer.actors.iter().any(|standing| standing.stand.may_be_chosen()), "{offer:?}");
-    let cards = offer.tray.expect("a tray");
+    let cards = offer.in_flight.expect("a tray");
     assert_eq!(names(&cards), ["order-1.placed"]);
     let InFlightPosition::Dead { reason } = &cards[0].at else { panic!("{cards:?}") };
     insta::assert_snapshot!("reason_of_a_dead_letter", reason);
-    let held = played.tray(InFlightActionKind::Hold, "order-1.placed", None).await;
+    let held = played.in_flight(InFlightActionKind::Hold, "order-1.placed", None).await;
     assert!(matches!(held, Err(MoveRefusal::NoSuchCard(_))), "{held:?}");
-    let alive = played.tray(InFlightActionKind::Redrive, "order-1.paid", None).await;
+    let alive = played.in_flight(InFlightActionKind::Redrive, "order-1.paid", None).await;
     assert!(matches!(alive, Err(MoveRefusal::NoSuchCard(_))), "{alive:?}");
-    played.tray(InFlightActionKind::Redrive, "order-1.placed", None).await.expect("redriven");
+    played.in_flight(InFlightActionKind::Redrive, "order-1.placed", None).await.expect("redriven");
     played.plays_out("consumer-1").await;
     let journal = assert_replays(played, &spec).await;
     assert!(journal.iter().any(|entry| matches!(entry.event, Event::Redriven(_))));
@@ -245,8 +245,8 @@ async fn message_moves_need_manual_mode() {
     let mut played = ManualRun::start(&lab, spec(&lab, "sqlite", fields)).await;
     played.offers.wait_for(Option::is_some).await.expect("it tells that it goes on");
     let paused = played.send_move(MoveAction::Pause, None).await.expect("it stops");
-    assert_eq!(paused.tray, None);
-    let refused = played.tray(InFlightActionKind::Hold, "order-1.placed", None).await;
+    assert_eq!(paused.in_flight, None);
+    let refused = played.in_flight(InFlightActionKind::Hold, "order-1.placed", None).await;
     assert!(matches!(refused, Err(MoveRefusal::NoHand(_))), "{refused:?}");
     lab.close().await;
 }
@@ -268,7 +268,7 @@ async fn random_message_moves_replay() {
             };
             let spec = Spec { schedule: Schedule::ByHand { choices: Vec::new() }, ..trial };
             let mut played = ManualRun::start(&lab, spec.clone()).await;
-            if played.next_offer().await.tray.is_none() {
+            if played.next_offer().await.in_flight.is_none() {
                 lab.cancel(&played.run.id);
                 continue;
             }
@@ -291,12 +291,12 @@ async fn plays_at_random(played: &mut ManualRun<'_>, name: &str) -> usize {
             usize::try_from(drawn).expect("small")
         };
         let able: Vec<_> = offer.actors.iter().filter(|standing| standing.stand.may_be_chosen()).collect();
-        let cards = offer.tray.unwrap_or_default();
+        let cards = offer.in_flight.unwrap_or_default();
         let deed = if !cards.is_empty() && (able.is_empty() || draw("tray", 2) == 0) {
             let act = InFlightActionKind::ALL[draw("act", InFlightActionKind::ALL.len())];
             let before =
                 (act == InFlightActionKind::Put).then(|| cards[draw("before", cards.len())].name.clone());
-            MoveAction::Tray(InFlightMove {
+            MoveAction::InFlight(InFlightMove {
                 act,
                 card: cards[draw("card", cards.len())].name.clone(),
                 before,
@@ -306,8 +306,8 @@ async fn plays_at_random(played: &mut ManualRun<'_>, name: &str) -> usize {
         } else {
             MoveAction::Choose { actor: able[draw("actor", able.len())].actor.clone() }
         };
-        let is_tray = matches!(deed, MoveAction::Tray(_));
-        moved += usize::from(played.send_move(deed, Some(offer.number)).await.is_ok() && is_tray);
+        let is_in_flight = matches!(deed, MoveAction::InFlight(_));
+        moved += usize::from(played.send_move(deed, Some(offer.number)).await.is_ok() && is_in_flight);
     }
     moved
 }
@@ -320,13 +320,13 @@ async fn copy_overtakes_a_held_original_on_nats() {
     let spec = through_nats(&by_hand(&lab, "sqlite", fields));
     let mut played = ManualRun::start(&lab, spec.clone()).await;
     played.choose_each(&["publisher"]).await;
-    played.tray(InFlightActionKind::Double, "payment-1", None).await.expect("made");
-    played.tray(InFlightActionKind::Hold, "payment-1", None).await.expect("made");
+    played.in_flight(InFlightActionKind::Double, "payment-1", None).await.expect("made");
+    played.in_flight(InFlightActionKind::Hold, "payment-1", None).await.expect("made");
     let cards = played.cards().await;
     assert_eq!(names(&cards), ["payment-1", "payment-1~2"]);
     // The copy, its charge and its acknowledgement.
     played.choose_each(&["consumer-1", "consumer-1", "consumer-1"]).await;
-    played.tray(InFlightActionKind::Release, "payment-1", None).await.expect("made");
+    played.in_flight(InFlightActionKind::Release, "payment-1", None).await.expect("made");
     played.plays_out("consumer-1").await;
     let journal = assert_replays(played, &spec).await;
     let delivered = journal.iter().filter(|entry| matches!(entry.event, Event::Delivered { .. })).count();
@@ -340,8 +340,8 @@ async fn undone_swap_is_not_blamed_for_a_race() {
     let spec = by_hand(&lab, "sqlite", order_status("arrival-order", json!({ "consumers": 2 })));
     let mut played = ManualRun::start(&lab, spec.clone()).await;
     played.choose_each(&["publisher", "publisher"]).await;
-    played.tray(InFlightActionKind::Put, "order-1.paid", Some("order-1.placed")).await.expect("made");
-    played.tray(InFlightActionKind::Put, "order-1.placed", Some("order-1.paid")).await.expect("made");
+    played.in_flight(InFlightActionKind::Put, "order-1.paid", Some("order-1.placed")).await.expect("made");
+    played.in_flight(InFlightActionKind::Put, "order-1.placed", Some("order-1.paid")).await.expect("made");
     played.choose_each(&["consumer-1", "consumer-2", "consumer-2", "consumer-2"]).await;
     played.plays_out("consumer-1").await;
     let journal = assert_replays(played, &spec).await;
@@ -356,7 +356,7 @@ async fn manual_ack_loss_survives_a_rebalance() {
         by_hand(&lab, "sqlite", order_status("partitioned", json!({ "consumers": 2, "rebalance": 1 })));
     let mut played = ManualRun::start(&lab, spec.clone()).await;
     played.choose_each(&["publisher", "publisher"]).await;
-    played.tray(InFlightActionKind::LoseAck, "order-1.placed", None).await.expect("made");
+    played.in_flight(InFlightActionKind::LoseAck, "order-1.placed", None).await.expect("made");
     played.choose_each(&["consumer-1", "consumer-2", "consumer-1", "consumer-1"]).await;
     played.send_move(MoveAction::Resume, None).await.expect("the seed goes on");
     let journal = assert_replays(played, &spec).await;

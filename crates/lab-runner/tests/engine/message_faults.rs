@@ -35,7 +35,7 @@ fn deliveries(entries: &[Entry]) -> Vec<(Text, u64)> {
 /// Returns the faults that the network injected, each with its message id.
 fn message_faults(entries: &[Entry]) -> Vec<(InFlightActionKind, Text)> {
     let of = |entry: &Entry| match &entry.event {
-        Event::Tray(moved) => Some((moved.act, moved.message.clone())),
+        Event::InFlight(moved) => Some((moved.act, moved.message.clone())),
         _ => None,
     };
     entries.iter().filter_map(of).collect()

@@ -234,7 +234,7 @@ async fn every_stage_survives_targeted_faults() {
             asked["hardships"] = json!([{ "kind": kind, "at": "order-1/event#2" }]);
             let entries = run(&lab, spec(&lab, store, asked)).await;
             let struck = |entry: &&Entry| match &entry.event {
-                Event::Tray(moved) => moved.message == "order-1.changed-1",
+                Event::InFlight(moved) => moved.message == "order-1.changed-1",
                 Event::AckLost { message } | Event::ConfirmLost { message } => message == "order-1.changed-1",
                 _ => false,
             };

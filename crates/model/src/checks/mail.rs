@@ -249,7 +249,7 @@ impl MessageHistory {
             Event::Skipped { .. } | Event::CommittedPast { .. } | Event::CommitRefused { .. } => {
                 self.uncommitted_offset(entry);
             }
-            Event::Tray(moved) => self.network_fault(entry, moved),
+            Event::InFlight(moved) => self.network_fault(entry, moved),
             Event::Called { request, .. } => self.calls.push(Call {
                 seq: entry.seq,
                 actor: actor(),

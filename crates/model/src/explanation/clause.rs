@@ -83,7 +83,7 @@ fn by_shop(entry: &Entry, spec: &Spec) -> Option<Clause> {
         Event::CommitRefused { generation, .. } => {
             broker(format!("refused {actor}'s commit from generation {generation}"))
         }
-        Event::Tray(moved) => Clause::new("the network", in_transit(moved)?),
+        Event::InFlight(moved) => Clause::new("the network", in_transit(moved)?),
         Event::DeadLettered(letter) => {
             let reason = match letter.reason.as_str() {
                 UNREADABLE => " as unreadable",

@@ -51,12 +51,12 @@ impl DelayedMessages {
                 }
                 self.recent.push_back(entry.clone());
             }
-            Event::Tray(moved) if moved.act == InFlightActionKind::Hold => self.held(entry, &moved.message),
-            Event::Tray(moved) if moved.act == InFlightActionKind::Drop && moved.again_at_us.is_some() => {
+            Event::InFlight(moved) if moved.act == InFlightActionKind::Hold => self.held(entry, &moved.message),
+            Event::InFlight(moved) if moved.act == InFlightActionKind::Drop && moved.again_at_us.is_some() => {
                 self.held(entry, &moved.message)
             }
             // Forget a released message that nothing has waited for.
-            Event::Tray(moved) if moved.act == InFlightActionKind::Release => {
+            Event::InFlight(moved) if moved.act == InFlightActionKind::Release => {
                 self.late.retain(|_, late| {
                     late.message.id != moved.message || late.behind.is_some() && late.held.seq + 1 < entry.seq
                 });

@@ -190,7 +190,7 @@ impl Observations {
             Event::Departed { .. } => self.add(Counted::Departures, || vec![entry.clone()]),
 
             // An action that comes from the seed or the spec is not manual.
-            Event::Tray(_) => self.had_manual_message_move |= entry.choice().is_some(),
+            Event::InFlight(_) => self.had_manual_message_move |= entry.choice().is_some(),
             Event::CommittedPast { .. } if self.committed_past.is_none() => {
                 self.committed_past = Some(entry.clone())
             }

@@ -52,7 +52,7 @@ pub struct Offer {
     pub actors: Vec<ActorStatus>,
     /// The in-flight messages, in delivery order; only in a manual run whose broker is behind the simulated network.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub tray: Option<Vec<InFlightMessage>>,
+    #[serde(rename = "tray")] pub in_flight: Option<Vec<InFlightMessage>>,
     /// The services that the user may cut off; only in a live run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub may_cut: Vec<OutageTarget>,
@@ -200,7 +200,7 @@ pub enum MoveAction {
         actor: String,
     },
     /// An action on an in-flight message.
-    Tray(InFlightMove),
+    #[serde(rename = "tray")] InFlight(InFlightMove),
     /// The scheduler makes one move: the next recorded choice, or else one by the seed.
     Step,
     /// Resumes the scheduler, or all actors of a live run.
@@ -264,7 +264,7 @@ mod tests {
     fn move_round_trips_through_json() {
         let actions = [
             MoveAction::Choose { actor: "buyer-1".into() },
-            MoveAction::Tray(InFlightMove {
+            MoveAction::InFlight(InFlightMove {
                 act: InFlightActionKind::Put,
                 card: "order-1.paid".into(),
                 before: Some("order-1.placed".into()),

@@ -14,7 +14,7 @@ fn subject_of(operation: &str) -> &str {
 
 fn operation(entry: &Entry) -> Option<&str> {
     match &entry.event {
-        Event::Tray(InFlightAction { message, .. }) | Event::Redriven(Redriven { message, .. }) => {
+        Event::InFlight(InFlightAction { message, .. }) | Event::Redriven(Redriven { message, .. }) => {
             Some(message)
         }
         _ => entry.operation.as_deref(),

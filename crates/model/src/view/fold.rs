@@ -194,7 +194,7 @@ impl Stage {
             }
             Event::ServiceRead { records, .. } => self.see_service(entry, records.len()),
             Event::Verdict(_) => self.see_no_charge(),
-            Event::Tray(moved) => self.see_in_flight(entry, moved),
+            Event::InFlight(moved) => self.see_in_flight(entry, moved),
             _ => self.see_actor(entry),
         }
         self.see_lock(entry);

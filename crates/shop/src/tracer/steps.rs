@@ -310,7 +310,7 @@ impl Steps {
             Event::Published { partition, .. } => step.partition = u8::try_from(*partition).ok(),
             Event::Unreachable { port } if port == "broker" => step.kind = StepKind::PublishFailed,
             Event::Crashed => (step.kind, step.process) = (StepKind::Crashed, Some(sender)),
-            Event::Tray(action) => {
+            Event::InFlight(action) => {
                 step.kind = match action.act {
                     InFlightActionKind::Double => StepKind::Duplicated,
                     _ if self.is_manual => StepKind::Held,

@@ -103,7 +103,7 @@ async fn a_crash_without_outbox_loses_an_event(on: &str) {
 }
 
 async fn a_duplicate_ships_twice_without_the_inbox(on: &str) {
-    off_then_on(on, delivered_twice(json!({ "kind": "duplicate" }), |event| matches!(event, Event::Tray(_))))
+    off_then_on(on, delivered_twice(json!({ "kind": "duplicate" }), |event| matches!(event, Event::InFlight(_))))
         .await;
 }
 
@@ -135,7 +135,7 @@ async fn held_events_are_delivered_in_any_order(on: &str) {
 
 async fn an_unchecked_reorder_leaves_a_stale_view(on: &str) {
     let (action, protection) = (json!({ "kind": "reorder" }), Protection::Ordering);
-    let (anomaly, shows) = (AnomalyKind::StaleViews, |event: &Event| matches!(event, Event::Tray(_)));
+    let (anomaly, shows) = (AnomalyKind::StaleViews, |event: &Event| matches!(event, Event::InFlight(_)));
     off_then_on(on, Case { action, protection, anomaly, counter: |it| it.stale_events_ignored, shows }).await;
 }
 

@@ -33,7 +33,7 @@ pub fn area(plan: Plan, part: Part) -> Area {
         Part::Tank => Area::new(0, outbox + 16, 316, 47),
         Part::Lane(Some(lane)) => column(broker + 17, lane_height, lane, plan.partitions),
         Part::Lane(None) => column(broker + 17, lane_height, 1, 3),
-        Part::Tray => Area::new(0, consumers - 74, WIDTH, 74),
+        Part::InFlight => Area::new(0, consumers - 74, WIDTH, 74),
         Part::Consumer(index) => column(consumers + 17, 26, index, CONSUMERS),
         Part::InboxGate => Area::new(0, consumers + 53, WIDTH, 5),
         Part::VersionGate => {
@@ -79,7 +79,7 @@ pub fn point(plan: Plan, spot: Spot) -> (i32, i32) {
             beside(Part::Lane(lane), 0, head - 22 * nth(index, 1) - 3 * (nth(index, 4) - 1).max(0))
         }
         Spot::Delayed(lane) => beside(Part::Lane(lane), 0, lane_head - 25),
-        Spot::Held { row, column } => beside(Part::Tray, 116 * (nth(column, 2) - 1), 17 - 26 * nth(row, 7)),
+        Spot::Held { row, column } => beside(Part::InFlight, 116 * (nth(column, 2) - 1), 17 - 26 * nth(row, 7)),
         Spot::DeadLetter => (WIDTH - margin, area(Part::Lane(None)).top + 28),
         Spot::Consumer(index) => beside(Part::Consumer(index), 0, 0),
         Spot::AtInbox(index) => beside(Part::Consumer(index), 0, 13),

@@ -48,7 +48,7 @@ pub fn area(plan: Plan, part: Part) -> Area {
         Part::Tank => column(Zone::Outbox),
         Part::Lane(Some(lane)) => row(plan, broker, lane, plan.partitions),
         Part::Lane(None) => row(plan, broker, 0, 1),
-        Part::Tray => Area::new(broker.left - 20, TOP, broker.width + 28, 60),
+        Part::InFlight => Area::new(broker.left - 20, TOP, broker.width + 28, 60),
         Part::Consumer(index) => {
             Area { width: consumers.width * 46 / 100, ..row(plan, consumers, index, CONSUMERS) }
         }
@@ -92,7 +92,7 @@ pub fn point(plan: Plan, spot: Spot) -> (i32, i32) {
             beside(Part::Lane(lane), lane_head - chip * nth(index, 1) - 14 * (nth(index, 6) - 1).max(0), 0)
         }
         Spot::Delayed(lane) => beside(Part::Lane(lane), lane_head, -23),
-        Spot::Held { row, column } => beside(Part::Tray, chip * (nth(column, 2) - 1), 10 + 26 * nth(row, 7)),
+        Spot::Held { row, column } => beside(Part::InFlight, chip * (nth(column, 2) - 1), 10 + 26 * nth(row, 7)),
         Spot::DeadLetter => (area(Part::Lane(None)).left + 170, 241),
         Spot::Consumer(index) => beside(Part::Consumer(index), 0, 0),
         Spot::AtInbox(index) => beside(Part::Consumer(index), 20, 0),

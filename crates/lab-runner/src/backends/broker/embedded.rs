@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 
 use super::group::{Commit, ConsumerGroup};
 use super::ledger::Ledger;
-use super::tray::{InFlightMessages, MessageActionDone, MessageActionRefused};
+use super::in_flight::{InFlightMessages, MessageActionDone, MessageActionRefused};
 use super::{
     Availability, Broker, BrokerSettings, DeadLetter, Delivery, MessagePosition, PollResult, PublishError,
 };
@@ -153,7 +153,7 @@ impl Broker for Embedded {
         Box::pin(async { Ok(()) })
     }
 
-    fn tray(&self) -> Option<&dyn InFlightMessages> {
+    fn in_flight(&self) -> Option<&dyn InFlightMessages> {
         Some(self)
     }
 

@@ -15,7 +15,7 @@ use model::spec::dice::NamedRng;
 use parking_lot::Mutex;
 
 use super::named::MessageFaults;
-use super::tray::InFlightMessages;
+use super::in_flight::InFlightMessages;
 use super::{
     Availability, Broker, DeadLetter, Delivery, LEASE_US, MessagePosition, PollResult, PublishError, Topology,
 };
@@ -366,10 +366,10 @@ impl Network {
         let is_named = |delivery: &&Delivery| self.named.strikes(FaultKind::LostAck, &delivery.message);
         let is_lost = deliveries.iter().filter(is_named).count() > 0 || is_drawn;
         // Every source is checked, because this delivery uses up a loss that the user has ordered.
-        let loses = |tray: &dyn InFlightMessages| {
-            deliveries.iter().filter(|delivery| tray.loses_ack(delivery)).count() > 0
+        let loses = |in_flight: &dyn InFlightMessages| {
+            deliveries.iter().filter(|delivery| in_flight.loses_ack(delivery)).count() > 0
         };
-        let by_hand = self.broker.tray().is_some_and(loses);
+        let by_hand = self.broker.in_flight().is_some_and(loses);
         is_lost || by_hand || self.is_down(now_us)
     }
 

@@ -207,7 +207,7 @@ impl OutageClock {
             MoveAction::Pause => Ok(self.set_paused(true)),
             MoveAction::Resume => Ok(self.set_paused(false)),
             MoveAction::Pace { pace } => self.set_pace(*pace).map(|()| None),
-            MoveAction::Choose { .. } | MoveAction::Tray(_) | MoveAction::Step => Err(MoveRefusal::NoHand(
+            MoveAction::Choose { .. } | MoveAction::InFlight(_) | MoveAction::Step => Err(MoveRefusal::NoHand(
                 "This run is live: nobody decides who moves next; a hand may only pause it and let it go on, say how fast, \
                  set a load, inject an outage and lift it, and let an actor crash."
                     .into(),
@@ -311,7 +311,7 @@ impl OutageClock {
             seq: self.recorder.last_seq(),
             at_us: self.recorder.elapsed_us(),
             actors: Vec::new(),
-            tray: None,
+            in_flight: None,
             may_cut: self.may_cut.clone(),
             may_crash: self.may_crash.clone(),
             loads: self.loads.offered(),

@@ -108,7 +108,7 @@ fn delays_a_message(event: &Event) -> bool {
     matches!(
         event,
         Event::Delivered { delivery: 2.., doubled: false, .. }
-            | Event::Tray(_)
+            | Event::InFlight(_)
             | Event::Nacked { .. }
             | Event::AckLost { .. }
             | Event::DeadLettered(_)

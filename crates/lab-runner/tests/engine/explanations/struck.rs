@@ -43,7 +43,7 @@ const RATES: [(&str, u64); 6] = [
 fn struck(entry: &Entry) -> Option<&str> {
     match &entry.event {
         Event::AckLost { message } | Event::ConfirmLost { message } => Some(message),
-        Event::Tray(moved) => Some(&moved.message),
+        Event::InFlight(moved) => Some(&moved.message),
         Event::Crashed
         | Event::Paused { .. }
         | Event::CutOff(_)

@@ -69,8 +69,8 @@ impl ObservedFault {
             is_break: matches!(event, Event::Crashed | Event::CutOff(_)),
             is_unheard: matches!(event, Event::AckLost { .. }),
             is_early_ack: matches!(event, Event::Acked { .. }),
-            is_dropped: matches!(event, Event::Tray(InFlightAction { act: InFlightActionKind::Drop, .. })),
-            is_copy: matches!(event, Event::Tray(InFlightAction { act: InFlightActionKind::Double, .. })),
+            is_dropped: matches!(event, Event::InFlight(InFlightAction { act: InFlightActionKind::Drop, .. })),
+            is_copy: matches!(event, Event::InFlight(InFlightAction { act: InFlightActionKind::Double, .. })),
         }
     }
 }

@@ -80,7 +80,7 @@ impl TransitLog {
             Event::Nacked { message, reason, .. } => {
                 self.delay(remark(message, format!("{actor} rejects {message}: {reason}.")));
             }
-            Event::Tray(moved) => self.moved(moved, entry.at_us, remark),
+            Event::InFlight(moved) => self.moved(moved, entry.at_us, remark),
             Event::Delivered { message, .. } => self.delivered(&message.id, entry),
             Event::Stuck(stuck) => self.delivered(&stuck.message, entry),
             Event::Redriven(Redriven { message, .. }) => {

@@ -64,7 +64,7 @@ pub(super) fn trace<'a>(run: CauseContext<'a>, one: &'a Entry, other: &'a Entry)
     }
     if [first, second].iter().any(|delivery| matches!(delivery.event, Event::Delivered { doubled: true, .. }))
     {
-        let is_copy = |entry: &&Entry| matches!(&entry.event, Event::Tray(moved) if moved.act == InFlightActionKind::Double && moved.message == operation(second));
+        let is_copy = |entry: &&Entry| matches!(&entry.event, Event::InFlight(moved) if moved.act == InFlightActionKind::Double && moved.message == operation(second));
         repeat.entries.extend(run.excerpt.before(second).find(is_copy));
     } else if first.seq < second.seq {
         redelivered(run, [first, first_effect, second], &mut repeat);

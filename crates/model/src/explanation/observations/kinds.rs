@@ -22,7 +22,7 @@ pub(super) fn counted(entry: &Entry) -> Option<Counted> {
         Event::AckLost { .. } | Event::ConfirmLost { .. } | Event::NoAnswer { .. } | Event::CutOff(_) => {
             Counted::Losses
         }
-        Event::Tray(moved) if moved.act == InFlightActionKind::Drop => Counted::Losses,
+        Event::InFlight(moved) if moved.act == InFlightActionKind::Drop => Counted::Losses,
         Event::SendFailed { .. } | Event::Skipped { .. } => Counted::Losses,
         Event::CallAnswered { status: 429 | 503, .. } if actor_of(entry).starts_with(CONSUMER) => {
             Counted::ProviderErrors
@@ -117,7 +117,7 @@ pub(super) fn fault_name(event: &Event) -> Option<&'static str> {
         Event::ConfirmLost { .. } => "lost-confirm",
         Event::SendFailed { .. } => "failed-send",
         Event::AckLost { .. } => "lost-ack",
-        Event::Tray(moved) => match moved.act {
+        Event::InFlight(moved) => match moved.act {
             InFlightActionKind::Hold => "late-message",
             InFlightActionKind::Double => "double-message",
             InFlightActionKind::Drop => "lost-message",

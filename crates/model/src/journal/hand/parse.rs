@@ -88,7 +88,7 @@ impl Reader {
         match kind {
             "choose" => self.actor().map(|actor| MoveAction::Choose { actor }),
             "crash" => self.actor().map(|actor| MoveAction::Crash { actor }),
-            "tray" => self.tray_move().map(MoveAction::Tray),
+            "tray" => self.in_flight_move().map(MoveAction::InFlight),
             "load" => self.load(),
             "step" => Some(MoveAction::Step),
             "resume" => Some(MoveAction::Resume),
@@ -171,7 +171,7 @@ impl Reader {
     }
 
     /// Reads a move on an in-flight message; only `put` takes `before`.
-    fn tray_move(&mut self) -> Option<InFlightMove> {
+    fn in_flight_move(&mut self) -> Option<InFlightMove> {
         let act = self.word("act", InFlightActionKind::ALL, InFlightActionKind::name, None);
         let card = self.card("card");
         let puts = act == Some(InFlightActionKind::Put);

@@ -1,7 +1,7 @@
 //! Moves messages that were delivered too often to the dead letters, and redrives them.
 
 use super::{Ledger, State, StoredMessage};
-use crate::backends::broker::tray::MessageActionRefused;
+use crate::backends::broker::in_flight::MessageActionRefused;
 use crate::backends::broker::{DeadLetter, MessagePosition};
 
 impl Ledger {

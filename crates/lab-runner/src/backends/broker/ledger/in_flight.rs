@@ -11,7 +11,7 @@ use model::journal::hand::{
 };
 
 use super::{Ledger, State, StoredMessage};
-use crate::backends::broker::tray::{MessageActionDone, MessageActionRefused};
+use crate::backends::broker::in_flight::{MessageActionDone, MessageActionRefused};
 use crate::backends::broker::{Delivery, MessagePosition, Topology};
 
 impl Ledger {

@@ -3,7 +3,7 @@
 use model::journal::hand::{InFlightMessage, InFlightMove};
 
 use super::NatsRun;
-use crate::backends::broker::tray::{InFlightMessages, MessageActionDone, MessageActionRefused};
+use crate::backends::broker::in_flight::{InFlightMessages, MessageActionDone, MessageActionRefused};
 use crate::backends::broker::{DeadLetter, Delivery};
 
 impl InFlightMessages for NatsRun {

@@ -8,7 +8,7 @@ use futures::future::BoxFuture;
 use model::journal::event::Message;
 
 use super::NatsRun;
-use crate::backends::broker::tray::InFlightMessages;
+use crate::backends::broker::in_flight::InFlightMessages;
 use crate::backends::broker::{
     Availability, Broker, DeadLetter, Delivery, DeliveryCount, MessagePosition, PollResult, PublishError,
     SetAside,
@@ -152,7 +152,7 @@ impl Broker for NatsRun {
         Some(self.nats.client().connection_state() == State::Connected)
     }
 
-    fn tray(&self) -> Option<&dyn InFlightMessages> {
+    fn in_flight(&self) -> Option<&dyn InFlightMessages> {
         Some(self)
     }
 

@@ -102,8 +102,8 @@ fn passes_message(from: &Event, to: &Event) -> bool {
             Event::Published { message: sent, offset: stored, .. },
             Event::Delivered { message, offset, .. },
         ) => sent.id == message.id && stored == offset,
-        (Event::Published { message, .. }, Event::Tray(fault))
-        | (Event::Tray(fault), Event::Delivered { message, .. }) => {
+        (Event::Published { message, .. }, Event::InFlight(fault))
+        | (Event::InFlight(fault), Event::Delivered { message, .. }) => {
             fault.act == InFlightActionKind::Hold && fault.message == message.id
         }
         _ => false,
