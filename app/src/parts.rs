@@ -7,7 +7,7 @@ pub(crate) mod cost_bars;
 pub(crate) mod damage;
 pub mod entries;
 pub mod example_link;
-pub mod hand_panel;
+pub mod manual_panel;
 pub(crate) mod highlight;
 pub mod icon;
 pub mod inspector;

@@ -251,21 +251,21 @@ pub const METRICS_SLOWED: &str = "price-slowed";
 /// Opens the list of keys.
 pub const KEYS_OPEN: &str = "keys-open";
 /// The manual panel. It has `data-mover` (`hand`, or `everybody` in a live run) and `data-offer`, the offer's number.
-pub const HAND: &str = "hand";
+pub const MANUAL: &str = "hand";
 /// Why a manual action was refused.
-pub const HAND_PROBLEM: &str = "hand-problem";
+pub const MANUAL_PROBLEM: &str = "hand-problem";
 /// Lets the scheduler take one step.
-pub const HAND_STEP: &str = "hand-step";
+pub const MANUAL_STEP: &str = "hand-step";
 /// Lets the scheduler continue.
-pub const HAND_RESUME: &str = "hand-resume";
+pub const MANUAL_RESUME: &str = "hand-resume";
 /// The choice of the scheduler's speed.
 pub const PACES: &str = "paces";
 /// Repeats the run without its last step.
-pub const HAND_BACK: &str = "hand-back";
+pub const MANUAL_BACK: &str = "hand-back";
 /// Makes the next chosen actor crash.
-pub const HAND_CRASH: &str = "hand-crash";
+pub const MANUAL_CRASH: &str = "hand-crash";
 /// Removes the crash that is set for an actor's next step.
-pub const HAND_SPARE: &str = "hand-spare";
+pub const MANUAL_SPARE: &str = "hand-spare";
 /// The in-flight messages.
 pub const IN_FLIGHT: &str = "tray";
 /// One in-flight message.
@@ -275,7 +275,7 @@ pub const TAKE_OVER: &str = "take-over";
 /// The wait-for graph.
 pub const WAIT_GRAPH: &str = "wait-graph";
 /// Opens or starts the typical failure in manual mode.
-pub const PLAY_BY_HAND: &str = "play-by-hand";
+pub const PLAY_MANUALLY: &str = "play-by-hand";
 /// The strategies that can replay the same interleaving.
 pub const OTHER_STRATEGY: &str = "other-strategy";
 /// Replays the interleaving with the chosen one.

@@ -20,7 +20,7 @@ pub mod explore;
 pub mod frame;
 pub mod glance;
 pub mod glossary;
-pub mod hand;
+pub mod manual;
 pub mod home;
 pub(crate) mod incidents;
 pub mod inspector;

@@ -9,7 +9,7 @@ mod explore;
 mod export;
 mod feed;
 mod follow;
-mod hand;
+mod manual;
 mod health;
 mod journal;
 mod journal_schema;

@@ -3,7 +3,7 @@
 //! These calls fail with a whole [`Problem`], because the form shows its errors beside the fields.
 
 use model::journal::event::Entry;
-use model::journal::hand::{ManualMove, Offer};
+use model::journal::manual::{ManualMove, Offer};
 use model::journal::wire::{Followed, Problem, RunSummary};
 use model::search::explore::Reduced;
 use model::search::matrix::Matrix;
@@ -117,7 +117,7 @@ pub async fn pin(id: &str, pinned: bool) -> Result<bool, Problem> {
 ///
 /// # Errors
 /// As [`start`].
-pub async fn move_by_hand(id: &str, action: &ManualMove) -> Result<Offer, Problem> {
+pub async fn move_manually(id: &str, action: &ManualMove) -> Result<Offer, Problem> {
     let path = format!("/api/v1/runs/{id}/hand");
     let mut response = send(Post, &path, json(action)).await;
     if response.is_none() {

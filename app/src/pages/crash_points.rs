@@ -72,7 +72,7 @@ fn points(replay: Replay, shelf: CatalogHandle) -> Vec<(String, Spec)> {
             }
             let mut calm = matrix::without_crashes(&spec);
             // Manual choices are recorded only in the journal.
-            if spec.schedule.is_by_hand() {
+            if spec.schedule.is_manual() {
                 let Some(choices) = choices::for_an_address(entries) else { return Vec::new() };
                 calm.schedule = Schedule::Recorded { choices };
             }

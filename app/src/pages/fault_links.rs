@@ -84,7 +84,7 @@ fn replay_up_to(spec: Spec, entries: &[Entry], seq: u64) -> (Spec, Vec<Choice>) 
     // For a long run the steps up to the entry are enough; the seed decides the rest.
     let up_to_there = || choices::for_an_address(entries.get(..seq as usize)?);
     let choices = choices::for_an_address(entries).or_else(up_to_there).unwrap_or_default();
-    if !matches!(spec.schedule, Schedule::Live | Schedule::ByHand { .. }) {
+    if !matches!(spec.schedule, Schedule::Live | Schedule::Manual { .. }) {
         return (spec, choices);
     }
     let mut spec = what_if::with_crashes(&spec, entries.iter().take_while(|entry| entry.seq < seq));

@@ -78,7 +78,7 @@ fn lab_list(catalog: &Catalog, runs: &[EmbeddedRun]) -> AnyView {
 /// Renders the button that runs a lab's typical failure, and the quiet links to manual mode and to the lab.
 fn lab_links(scenario: &ScenarioCard, shelf: CatalogHandle) -> AnyView {
     let starting = RunStarter::default();
-    let by_hand = Spec { schedule: Schedule::ByHand { choices: Vec::new() }, ..scenario.classic.clone() };
+    let manual = Spec { schedule: Schedule::Manual { choices: Vec::new() }, ..scenario.classic.clone() };
     let (spec, workbench) = (scenario.classic.clone(), format!("{}/{}", labs::PAGE, scenario.lab));
     view! {
         <Play spec shelf starting class="button" testid=testids::PLAY_CLASSIC.to_owned()>
@@ -87,7 +87,7 @@ fn lab_links(scenario: &ScenarioCard, shelf: CatalogHandle) -> AnyView {
         <p class="fault" role="alert">{piece(move || starting.problem.get())}</p>
         <ul class="small-links">
             <li>
-                <Play spec=by_hand shelf starting class="" testid=testids::PLAY_BY_HAND.to_owned()>{words::BY_HAND}</Play>
+                <Play spec=manual shelf starting class="" testid=testids::PLAY_MANUALLY.to_owned()>{words::MANUAL}</Play>
             </li>
             <li><a href=workbench>{words::WORKBENCH}</a></li>
         </ul>

@@ -61,11 +61,11 @@ fn RunBody(shown: EmbeddedRun, shelf: CatalogHandle) -> impl IntoView {
     let title = facts.iter().take(2).map(|(_, value)| value.as_str()).collect::<Vec<_>>().join(": ");
     let replay = Replay::of(run, entries);
     replay.explanation.set(explanation);
-    let hand = ManualMode::new(replay);
-    let starting = RunStarter { problem: hand.problem, ..RunStarter::default() };
+    let manual = ManualMode::new(replay);
+    let starting = RunStarter { problem: manual.problem, ..RunStarter::default() };
     let take_over = Callback::new(move |()| match replay.taken_over() {
         Ok(spec) => starting.start(spec, shelf),
-        Err(why) => hand.problem.set(Some(why.to_owned())),
+        Err(why) => manual.problem.set(Some(why.to_owned())),
     });
     // A following screen is read-only and viewed from a distance.
     let is_following = following::is_follower();
@@ -89,14 +89,14 @@ fn RunBody(shown: EmbeddedRun, shelf: CatalogHandle) -> impl IntoView {
     });
     set_title(|| crate::words::titled(&title));
     view! {
-        <div class="run-page" class:following=is_following class:presenting=flag(move || presenting.get()) class:is-choosing=flag(move || hand.chooses()) data-run-state=text(move || run_state(replay)) data-hand=attribute(move || hand.turn())>
-            <RunKeys hand presenting on_run=None />
+        <div class="run-page" class:following=is_following class:presenting=flag(move || presenting.get()) class:is-choosing=flag(move || manual.chooses()) data-run-state=text(move || run_state(replay)) data-manual=attribute(move || manual.turn())>
+            <RunKeys manual presenting on_run=None />
             <div class="page-head">
                 <h1>{title.clone()}</h1>
                 <p class="quiet">{words::ASKED_AT}<time>{created}</time>", "{text(move || replay.state.get().map(summary::state).unwrap_or_default())}"."</p>
             </div>
             <div class="screen">
-            <Screen hand take_over on_anew=None shelf names=Signal::stored(names) presenting>
+            <Screen manual take_over on_anew=None shelf names=Signal::stored(names) presenting>
                 <p class="next-steps">
                     <a
                         class="button"

@@ -16,7 +16,7 @@ use super::recipes;
 use crate::parts::connection::ConnectionState;
 use crate::parts::entries::EntriesPanel;
 use crate::parts::example_link;
-use crate::parts::hand_panel::HandPanel;
+use crate::parts::manual_panel::ManualPanel;
 use crate::parts::inspector::Inspector;
 use crate::parts::outage_panel::OutagePanel;
 use crate::parts::outbox::OutboxPanel;
@@ -42,7 +42,7 @@ use crate::words::strategy as words;
 #[component]
 pub fn Screen(
     /// Manual control of the run.
-    hand: ManualMode,
+    manual: ManualMode,
     /// Starts a manual run from the current position.
     take_over: Callback<()>,
     /// Restarts the manual run with one change, if that is possible here.
@@ -68,19 +68,19 @@ pub fn Screen(
     #[prop(optional)]
     children: Option<Children>,
 ) -> impl IntoView {
-    let replay = hand.replay;
+    let replay = manual.replay;
     // A waiting run shows the wait-for graph in its own panel; in a live run it changes too fast.
     let had_waits = move || {
         let waits = |stage: &Stage| stage.has_waits;
-        (replay.is_over() || hand.goes_on() && !replay.is_live())
+        (replay.is_over() || manual.goes_on() && !replay.is_live())
             && replay.with_stage_at(replay.count.get(), waits).unwrap_or_default()
     };
     // In manual mode the choices are directly below the diagram; otherwise the scrubber is.
-    let is_by_hand =
-        move || replay.run.with(|run| run.as_ref().is_some_and(|run| run.spec.schedule.is_by_hand()));
+    let is_manual =
+        move || replay.run.with(|run| run.as_ref().is_some_and(|run| run.spec.schedule.is_manual()));
     // After the last manual step the user looks below the diagram, but the verdict appears above it.
     effect(move || {
-        if !replay.is_over() || !untrack(|| is_by_hand() && !hand.is_replaced()) {
+        if !replay.is_over() || !untrack(|| is_manual() && !manual.is_replaced()) {
             return;
         }
         if browser::is_above(browser::OUTCOME) {
@@ -88,7 +88,7 @@ pub fn Screen(
         }
         // The pressed button disappears, so the focus moves; an interrupted run's successor has it again.
         let is_finished = replay.state.get_untracked() == Some(RunState::Finished);
-        if is_finished && hand.pressed.try_update_value(Option::take).flatten().is_some() {
+        if is_finished && manual.pressed.try_update_value(Option::take).flatten().is_some() {
             browser::focus(browser::OUTCOME);
         }
     });
@@ -96,14 +96,14 @@ pub fn Screen(
     let has_run = replay.run.with_untracked(Option::is_some);
     view! {
             <ConnectionState replay shelf is_earlier />
-            {piece_when(move || hand.may_break(), move || view! { <OutagePanel hand /> })}
+            {piece_when(move || manual.may_break(), move || view! { <OutagePanel manual /> })}
             // Above the diagram, which grows during a run: buttons must not move.
-            {soon(has_run, move || view! { <ReplayBar hand take_over /> }.into_any())}
-            <StageView hand presenting shelf invitation>
+            {soon(has_run, move || view! { <ReplayBar manual take_over /> }.into_any())}
+            <StageView manual presenting shelf invitation>
                 <FaultLinks replay shelf />
             </StageView>
-            {piece_when(is_by_hand, move || view! { <HandPanel hand on_anew shelf /> })}
-            {piece_when(move || !is_by_hand(), move || view! { <HandPanel hand on_anew shelf /> })}
+            {piece_when(is_manual, move || view! { <ManualPanel manual on_anew shelf /> })}
+            {piece_when(move || !is_manual(), move || view! { <ManualPanel manual on_anew shelf /> })}
             {soon(has_run, move || view! {
                 <div class="beside"><LiveMetrics replay /><KeySql replay /></div>
                 <OutboxPanel replay />

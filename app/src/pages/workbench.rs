@@ -96,13 +96,13 @@ fn WorkbenchBody(
             class:presenting=flag(move || presenting.get())
             // The style sheet uses classes instead of the attributes below, because each change of those would restyle
             // the whole page.
-            class:is-choosing=flag(move || workbench.hand.chooses())
+            class:is-choosing=flag(move || workbench.manual.chooses())
             class:is-announcing=flag(move || presenting.get() && replay.state.get().is_none())
             class:offers-classic=flag(move || !workbench.opens_all && workbench.classic().is_some())
             class:has-matrix=flag(move || has_matrix(form))
             data-testid="workbench"
             data-run-state=text(move || run_state(replay))
-            data-hand=attribute(move || workbench.hand.turn())
+            data-manual=attribute(move || workbench.manual.turn())
             data-section=text(open_sections)
         >
             <Head workbench title=title.clone() />

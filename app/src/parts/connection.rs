@@ -1,7 +1,7 @@
 //! Shows the connection status, and a banner when the connection is lost.
 
 use leptos::prelude::*;
-use model::journal::hand::{Mover, Offer};
+use model::journal::manual::{Mover, Offer};
 use model::journal::verdict::{Judgement, Ruling, Verdict};
 use model::journal::wire::RunState;
 use model::spec::catalog::Catalog;
@@ -121,7 +121,7 @@ pub fn ConnectionState(
 fn strategy_idea(replay: Replay, shelf: CatalogHandle) -> Option<String> {
     replay.run.with(|run| {
         let spec = &run.as_ref().filter(|_| !replay.is_over())?.spec;
-        let is_watched = spec.is_scheduled() && !spec.schedule.is_by_hand();
+        let is_watched = spec.is_scheduled() && !spec.schedule.is_manual();
         let idea = |catalog: &Catalog| Some(catalog.strategy(&spec.scenario, &spec.strategy)?.idea.clone());
         shelf.with_value(idea).filter(|_| is_watched)
     })
@@ -164,7 +164,7 @@ fn progress_text(replay: Replay, is_following: bool) -> &'static str {
     if replay.state.get() == Some(RunState::Queued) && replay.count.get() == 0 {
         return words::WAITS;
     }
-    let is_stopped = |offer: &Offer| offer.paused || offer.mover == Mover::Hand && !offer.may_choose;
+    let is_stopped = |offer: &Offer| offer.paused || offer.mover == Mover::Manual && !offer.may_choose;
     let is_paused = replay.offer.with(|offer| offer.as_ref().is_some_and(is_stopped));
     match is_paused {
         // The fault buttons of a live run need the space beside it.

@@ -10,7 +10,7 @@ use super::highlight;
 use super::widgets::Button;
 use crate::platform::clipboard;
 use crate::platform::reactive::{Each, effect, piece, text};
-use crate::words::dashboard::{COPIED, COPY, COPY_BY_HAND, afterwards as words};
+use crate::words::dashboard::{COPIED, COPY, COPY_MANUALLY, afterwards as words};
 
 /// The most rows of a check that are shown.
 const ROWS_SHOWN: usize = 5;
@@ -78,7 +78,7 @@ pub fn copy_button(sql: Memo<String>) -> AnyView {
     });
     Button::changing("repair-copy", text(move || label.get())).on_press(move || {
         clipboard::copy(&sql.get_untracked(), move |is_copied| {
-            label.try_set(if is_copied { COPIED } else { COPY_BY_HAND });
+            label.try_set(if is_copied { COPIED } else { COPY_MANUALLY });
         });
     })
 }

@@ -1,7 +1,7 @@
 //! Shows the controls of manual mode: a button for each actor, why others are blocked, and the schedule's actions.
 
 use leptos::prelude::*;
-use model::journal::hand::{ActorState, ActorStatus, MoveAction, Offer};
+use model::journal::manual::{ActorState, ActorStatus, MoveAction, Offer};
 use model::journal::wire::RunSummary;
 use model::spec::catalog::{Catalog, Guarantee, GuaranteeValue, ScenarioCard};
 use model::spec::settings;
@@ -17,20 +17,20 @@ use crate::state::CatalogHandle;
 use crate::state::manual::ManualMode;
 use crate::state::replay::{Replay, Restart};
 use crate::testids;
-use crate::words::hand as words;
+use crate::words::manual as words;
 
 /// The most invariants that the goal names.
 const BREACHES_MAX: usize = 2;
 /// The number of actors that can be chosen with a digit key.
 const DIGITS: usize = 9;
 /// The parameters for faults that the user can also cause manually, with in-flight messages or a crash.
-const BY_HAND: [&str; 5] = ["lost_acks", "doubled", "held_back", "lost_messages", settings::CRASHES];
+const MANUAL: [&str; 5] = ["lost_acks", "doubled", "held_back", "lost_messages", settings::CRASHES];
 
 /// The choice of the next actor, in a scheduled run that waits for it.
 #[component]
-pub fn HandPanel(
+pub fn ManualPanel(
     /// Manual control of the run.
-    hand: ManualMode,
+    manual: ManualMode,
     /// Restarts the run with one change, if that is possible here.
     on_anew: Option<Callback<Restart>>,
     /// The catalog.
@@ -38,17 +38,17 @@ pub fn HandPanel(
 ) -> impl IntoView {
     // The generation of the run that the panel is shown for.
     let run = Memo::new(move |before: Option<&Option<u64>>| match before {
-        Some(before) if hand.is_replaced() => *before,
-        _ => (hand.turn().is_some() && !hand.may_break()).then(|| hand.replay.generation.get()),
+        Some(before) if manual.is_replaced() => *before,
+        _ => (manual.turn().is_some() && !manual.may_break()).then(|| manual.replay.generation.get()),
     });
-    piece(move || run.get().map(|_| view! { <Panel hand on_anew shelf /> }))
+    piece(move || run.get().map(|_| view! { <Panel manual on_anew shelf /> }))
 }
 
 #[component]
-fn Panel(hand: ManualMode, on_anew: Option<Callback<Restart>>, shelf: CatalogHandle) -> impl IntoView {
+fn Panel(manual: ManualMode, on_anew: Option<Callback<Restart>>, shelf: CatalogHandle) -> impl IntoView {
     let offer = Memo::new(move |before: Option<&Option<Offer>>| match before {
-        Some(before) if hand.is_replaced() => before.clone(),
-        _ => hand.replay.offer.get(),
+        Some(before) if manual.is_replaced() => before.clone(),
+        _ => manual.replay.offer.get(),
     });
     let offer_text = move |read: fn(&Offer) -> String| {
         text(move || offer.with(|offer| offer.as_ref().map(read)).unwrap_or_default())
@@ -60,23 +60,23 @@ fn Panel(hand: ManualMode, on_anew: Option<Callback<Restart>>, shelf: CatalogHan
         let has_in_flight_messages = offer.with_untracked(|offer| offer.as_ref().is_some_and(|offer| offer.in_flight.is_some()));
         effect(move || browser::scroll_soon("hand", has_in_flight_messages));
     }
-    let replayed = hand.replay.run.with_untracked(|run| {
+    let replayed = manual.replay.run.with_untracked(|run| {
         let spec = &run.as_ref()?.spec;
         let moves = spec.schedule.choices().len();
-        (spec.schedule.is_by_hand() && moves > 0).then(|| words::replayed(moves))
+        (spec.schedule.is_manual() && moves > 0).then(|| words::replayed(moves))
     });
-    let aim = hand.replay.run.with_untracked(|run| {
-        let spec = run.as_ref().map(|run| &run.spec).filter(|spec| spec.schedule.is_by_hand())?;
+    let aim = manual.replay.run.with_untracked(|run| {
+        let spec = run.as_ref().map(|run| &run.spec).filter(|spec| spec.schedule.is_manual())?;
         Some(shelf.with_value(|catalog| {
             words::aim(&breaches(spec, catalog, true), &breaches(spec, catalog, false))
                 + if leases_never_expire(spec, catalog) { words::LIVES_ON } else { "" }
         }))
     });
     let may_take_long = |run: &RunSummary| shelf.with_value(|catalog| has_lock_service(&run.spec, catalog));
-    let awaited = hand.replay.run.with_untracked(|run| run.as_ref().is_some_and(may_take_long));
-    hand.keep_place();
-    hand.kills.set(false);
-    let may_kill = on_anew.filter(|_| may_crash(hand.replay, shelf));
+    let awaited = manual.replay.run.with_untracked(|run| run.as_ref().is_some_and(may_take_long));
+    manual.keep_place();
+    manual.kills.set(false);
+    let may_kill = on_anew.filter(|_| may_crash(manual.replay, shelf));
     // Each offer rebuilds the list, but not the panel around it.
     let actors = Memo::new(move |_| {
         offer
@@ -86,8 +86,8 @@ fn Panel(hand: ManualMode, on_anew: Option<Callback<Restart>>, shelf: CatalogHan
     let list = piece(move || {
         let (actors, may_choose) = actors.get();
         let rows = actors.into_iter().enumerate().map(|(place, standing)| {
-            let spare = may_kill.filter(|_| may_choose).and_then(|restart| spare(hand, &standing, restart));
-            view! { <li><ActorChoice hand place standing may_choose kills=may_kill.filter(|_| hand.kills.get()) />{spare}</li> }
+            let spare = may_kill.filter(|_| may_choose).and_then(|restart| spare(manual, &standing, restart));
+            view! { <li><ActorChoice manual place standing may_choose kills=may_kill.filter(|_| manual.kills.get()) />{spare}</li> }
         });
         rows.each()
     });
@@ -96,9 +96,9 @@ fn Panel(hand: ManualMode, on_anew: Option<Callback<Restart>>, shelf: CatalogHan
             class="hand panel"
             id="hand"
             aria-labelledby="hand-title"
-            data-testid=testids::HAND
-            data-mover=attribute(move || (!hand.is_replaced()).then_some("hand"))
-            inert=attribute(move || hand.is_replaced().then_some(""))
+            data-testid=testids::MANUAL
+            data-mover=attribute(move || (!manual.is_replaced()).then_some("hand"))
+            inert=attribute(move || manual.is_replaced().then_some(""))
             data-may-choose=offer_text(|offer| offer.may_choose.to_string())
             data-offer=offer_text(|offer| offer.number.to_string())
         >
@@ -106,18 +106,18 @@ fn Panel(hand: ManualMode, on_anew: Option<Callback<Restart>>, shelf: CatalogHan
             {aim.map(|words| view! { <p class="aim" data-testid=testids::AIM>{words}</p> })}
             <div class="hand-body">
                 <div class="hand-actors">
-                    <ol class:is-moving=flag(move || hand.is_moving.get() || hand.is_replaced())>{list}</ol>
+                    <ol class:is-moving=flag(move || manual.is_moving.get() || manual.is_replaced())>{list}</ol>
                     {awaited.then(|| view! { <p class="awaited">{words::AWAITED}</p> })}
                     <div class="hand-tools" role="group" aria-label=words::TOOLS>
-                        <PausedTools hand on_anew may_kill=may_kill.is_some() />
+                        <PausedTools manual on_anew may_kill=may_kill.is_some() />
                     </div>
-                    <p class="fault" role="alert" data-testid=testids::HAND_PROBLEM>{piece(move || hand.problem.get())}</p>
+                    <p class="fault" role="alert" data-testid=testids::MANUAL_PROBLEM>{piece(move || manual.problem.get())}</p>
                     {replayed.map(|words| view! { <p class="quiet">{words}</p> })}
                 </div>
-                <WaitGraph replay=hand.replay />
+                <WaitGraph replay=manual.replay />
             </div>
         </section>
-        <InFlight hand offer />
+        <InFlight manual offer />
     }
 }
 
@@ -145,7 +145,7 @@ fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String
                 !is_alone
                     && (needed == setting.default
                         || set != setting.default
-                        || BY_HAND.contains(&setting.name.as_str()))
+                        || MANUAL.contains(&setting.name.as_str()))
             })
     };
     let guarantees = catalog.strategy(&spec.scenario, &spec.strategy).map_or(&[][..], |card| &card.guarantees);
@@ -196,7 +196,7 @@ fn is_unanswered(actor: &str, last_mark: Option<MarkKind>) -> bool {
 /// One actor: a button if it can be chosen, and a line of text otherwise.
 #[component]
 fn ActorChoice(
-    hand: ManualMode,
+    manual: ManualMode,
     place: usize,
     standing: ActorStatus,
     may_choose: bool,
@@ -217,9 +217,9 @@ fn ActorChoice(
     // The entries say why an actor sleeps, and they arrive shortly after the offer.
     let actor_name = actor.clone();
     let trouble =
-        trouble(hand.replay, &actor, &stand, crash_point.is_some()).map(words::trouble).unwrap_or_default();
+        trouble(manual.replay, &actor, &stand, crash_point.is_some()).map(words::trouble).unwrap_or_default();
     let status = text(move || {
-        let offer_text = hand.replay.with_stage_at(hand.replay.count.get(), |stage| {
+        let offer_text = manual.replay.with_stage_at(manual.replay.count.get(), |stage| {
             (
                 stage.waits.of(&actor_name),
                 stage.lane(&actor_name).and_then(|lane| stage.lanes[lane].last_kind),
@@ -260,10 +260,10 @@ fn ActorChoice(
     let id = testid.clone();
     let choose = press(move || {
         if is_enabled {
-            hand.pressed.set_value(Some(id.clone()));
+            manual.pressed.set_value(Some(id.clone()));
             match (kills, &crash_point) {
                 (Some(restart), Some(place)) => restart.run(Restart::WithCrash(place.clone())),
-                _ => hand.make(MoveAction::Choose { actor: actor.clone() }),
+                _ => manual.make(MoveAction::Choose { actor: actor.clone() }),
             }
         }
     });
@@ -308,45 +308,45 @@ fn trouble(replay: Replay, actor: &str, stand: &ActorState, will_crash: bool) ->
 }
 
 /// Returns a button that removes the crash that is set for an actor's next step.
-fn spare(hand: ManualMode, standing: &ActorStatus, restart: Callback<Restart>) -> Option<AnyView> {
+fn spare(manual: ManualMode, standing: &ActorStatus, restart: Callback<Restart>) -> Option<AnyView> {
     let ActorStatus { actor, stand: stand @ ActorState::AtStep { step, .. }, .. } = standing else {
         return None;
     };
-    trouble(hand.replay, actor, stand, false).filter(|kind| *kind == FaultKind::Crash)?;
+    trouble(manual.replay, actor, stand, false).filter(|kind| *kind == FaultKind::Crash)?;
     let (place, choice) = (format!("{actor}/{step}"), format!("choose-{actor}"));
     let act = press(move || {
-        hand.pressed.set_value(Some(choice.clone()));
+        manual.pressed.set_value(Some(choice.clone()));
         restart.run(Restart::WithoutCrash(place.clone()));
     });
     let label = words::spare(actor);
-    Some(view! { <button type="button" class="button spare" data-testid=testids::HAND_SPARE on:click=act>{label}</button> }.into_any())
+    Some(view! { <button type="button" class="button spare" data-testid=testids::MANUAL_SPARE on:click=act>{label}</button> }.into_any())
 }
 
 #[component]
-fn PausedTools(hand: ManualMode, on_anew: Option<Callback<Restart>>, may_kill: bool) -> impl IntoView {
-    let by_hand =
-        hand.replay.offer.with_untracked(|offer| offer.as_ref().is_some_and(|offer| offer.may_choose));
+fn PausedTools(manual: ManualMode, on_anew: Option<Callback<Restart>>, may_kill: bool) -> impl IntoView {
+    let manual =
+        manual.replay.offer.with_untracked(|offer| offer.as_ref().is_some_and(|offer| offer.may_choose));
     let (step, resume) =
-        if by_hand { (words::SEED_ONCE, words::SEED_GOES_ON) } else { (words::ONE_STEP, words::GO_ON) };
-    let back = on_anew.filter(|_| by_hand).map(|restart| {
+        if manual { (words::SEED_ONCE, words::SEED_GOES_ON) } else { (words::ONE_STEP, words::GO_ON) };
+    let back = on_anew.filter(|_| manual).map(|restart| {
         let is_first = attribute(move || {
-            hand.replay.count.track();
-            hand.replay
+            manual.replay.count.track();
+            manual.replay
                 .with_entries(|entries| model::journal::choices::of_journal(entries).is_empty())
                 .then_some("true")
         });
         let step_back = press(move || {
-            hand.pressed.set_value(Some(testids::HAND_BACK.to_owned()));
+            manual.pressed.set_value(Some(testids::MANUAL_BACK.to_owned()));
             restart.run(Restart::WithoutLastMove { or_crash: may_kill });
         });
         view! {
             <button
                 type="button"
                 class="button"
-                id=testids::HAND_BACK
+                id=testids::MANUAL_BACK
                 title=words::STEP_BACK_HELP
                 aria-disabled=is_first
-                data-testid=testids::HAND_BACK
+                data-testid=testids::MANUAL_BACK
                 on:click=step_back
             >
                 <Sign icon=Icon::Back />
@@ -354,14 +354,14 @@ fn PausedTools(hand: ManualMode, on_anew: Option<Callback<Restart>>, may_kill: b
             </button>
         }
     });
-    let kills = hand.kills;
-    let kill = (may_kill && by_hand).then(|| {
+    let kills = manual.kills;
+    let kill = (may_kill && manual).then(|| {
         view! {
             <button
                 type="button"
                 class="button"
                 aria-pressed=text(move || if kills.get() { "true" } else { "false" })
-                data-testid=testids::HAND_CRASH
+                data-testid=testids::MANUAL_CRASH
                 on:click=press(move || kills.update(|kills| *kills = !*kills))
             >
                 {words::KILL}
@@ -370,16 +370,16 @@ fn PausedTools(hand: ManualMode, on_anew: Option<Callback<Restart>>, may_kill: b
     });
     // The button disappears with the panel, and the focus then moves to the verdict.
     let go_on = press(move || {
-        hand.pressed.set_value(by_hand.then(|| testids::HAND_RESUME.to_owned()));
-        hand.make(MoveAction::Resume);
+        manual.pressed.set_value(manual.then(|| testids::MANUAL_RESUME.to_owned()));
+        manual.make(MoveAction::Resume);
     });
     view! {
         {back}
         {kill}
-        <button type="button" class="button" data-testid=testids::HAND_STEP on:click=press(move || hand.make(MoveAction::Step))>
+        <button type="button" class="button" data-testid=testids::MANUAL_STEP on:click=press(move || manual.make(MoveAction::Step))>
             {step}
         </button>
-        <button type="button" class="button" data-testid=testids::HAND_RESUME on:click=go_on>
+        <button type="button" class="button" data-testid=testids::MANUAL_RESUME on:click=go_on>
             <Sign icon=Icon::Play />
             {resume}
         </button>

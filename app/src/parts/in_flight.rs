@@ -1,7 +1,7 @@
 //! Shows in-flight messages as cards that can be reordered by pointer, touch or keyboard.
 
 use leptos::prelude::*;
-use model::journal::hand::{
+use model::journal::manual::{
     InFlightActionKind, InFlightMessage, InFlightMove, InFlightPosition, MoveAction, Mover, Offer,
 };
 use wasm_bindgen::JsCast;
@@ -27,21 +27,21 @@ const REACH_PX: f64 = 64.0;
 #[component]
 pub fn InFlight(
     /// Manual control of the run.
-    hand: ManualMode,
+    manual: ManualMode,
     /// The offer that is on the screen.
     offer: Memo<Option<Offer>>,
 ) -> impl IntoView {
     let cards = Memo::new(move |_| {
         offer.with(|offer| {
-            let offer = offer.as_ref().filter(|offer| offer.mover == Mover::Hand)?;
+            let offer = offer.as_ref().filter(|offer| offer.mover == Mover::Manual)?;
             offer.in_flight.clone()
         })
     });
-    piece_when(move || cards.with(Option::is_some), move || view! { <Cards hand cards /> })
+    piece_when(move || cards.with(Option::is_some), move || view! { <Cards manual cards /> })
 }
 
 #[component]
-fn Cards(hand: ManualMode, cards: Memo<Option<Vec<InFlightMessage>>>) -> impl IntoView {
+fn Cards(manual: ManualMode, cards: Memo<Option<Vec<InFlightMessage>>>) -> impl IntoView {
     let list = piece(move || {
         let cards = cards.get().unwrap_or_default();
         let names = in_flight(&cards);
@@ -50,7 +50,7 @@ fn Cards(hand: ManualMode, cards: Memo<Option<Vec<InFlightMessage>>>) -> impl In
             let is_held = card.at == InFlightPosition::Held;
             view! {
                 <li class="card" class:is-held=is_held data-card=name data-testid=testids::IN_FLIGHT_CARD>
-                    <OneCard hand card place names=names.clone() />
+                    <OneCard manual card place names=names.clone() />
                 </li>
             }
         });
@@ -59,14 +59,14 @@ fn Cards(hand: ManualMode, cards: Memo<Option<Vec<InFlightMessage>>>) -> impl In
     let is_empty = move || cards.with(|cards| cards.as_ref().is_none_or(Vec::is_empty));
     let is_stuck = move || {
         let rests = |offer: &Offer| !offer.actors.iter().any(|standing| standing.stand.may_be_chosen());
-        hand.replay.offer.with(|offer| offer.as_ref().is_some_and(rests)) && !is_empty()
+        manual.replay.offer.with(|offer| offer.as_ref().is_some_and(rests)) && !is_empty()
     };
     let any_held =
         move || cards.with(|cards| cards.iter().flatten().any(|card| card.at == InFlightPosition::Held));
     let any_moves = move || cards.with(|cards| !in_flight(cards.as_deref().unwrap_or_default()).is_empty());
-    let drop = move |event: PointerEvent| drop_card(hand, cards, &event);
+    let drop = move |event: PointerEvent| drop_card(manual, cards, &event);
     view! {
-        <section class="tray panel" aria-labelledby="tray-title" data-testid=testids::IN_FLIGHT inert=attribute(move || hand.is_replaced().then_some(""))>
+        <section class="tray panel" aria-labelledby="tray-title" data-testid=testids::IN_FLIGHT inert=attribute(move || manual.is_replaced().then_some(""))>
             <h2 id="tray-title">{words::TITLE}</h2>
             <p class="quiet">{words::ABOUT}</p>
             {piece_when(is_empty, || view! { <p class="quiet">{words::EMPTY}</p> })}
@@ -88,7 +88,7 @@ fn Cards(hand: ManualMode, cards: Memo<Option<Vec<InFlightMessage>>>) -> impl In
 
 /// A card and its buttons.
 #[component]
-fn OneCard(hand: ManualMode, card: InFlightMessage, place: usize, names: Vec<String>) -> impl IntoView {
+fn OneCard(manual: ManualMode, card: InFlightMessage, place: usize, names: Vec<String>) -> impl IntoView {
     let InFlightMessage { name, at, partition, loses_ack, .. } = card;
     let button = |(key, word): (&str, &'static str),
                   act: InFlightActionKind,
@@ -98,8 +98,8 @@ fn OneCard(hand: ManualMode, card: InFlightMessage, place: usize, names: Vec<Str
         let (card, button_id) = (name.clone(), id.clone());
         let make = press(move || {
             if is_enabled {
-                hand.pressed.set_value(Some(button_id.clone()));
-                hand.make(MoveAction::InFlight(InFlightMove { act, card: card.clone(), before: before.clone() }));
+                manual.pressed.set_value(Some(button_id.clone()));
+                manual.make(MoveAction::InFlight(InFlightMove { act, card: card.clone(), before: before.clone() }));
             }
         });
         view! {
@@ -143,8 +143,8 @@ fn OneCard(hand: ManualMode, card: InFlightMessage, place: usize, names: Vec<Str
     };
     let own = format!("-{name}");
     let refusal = move || {
-        let is_own = hand.pressed.with_value(|id| id.as_ref().is_some_and(|id| id.ends_with(&own)));
-        hand.problem.get().filter(|_| is_own).unwrap_or_default()
+        let is_own = manual.pressed.with_value(|id| id.as_ref().is_some_and(|id| id.ends_with(&own)));
+        manual.problem.get().filter(|_| is_own).unwrap_or_default()
     };
     view! {
         <span class="grip" aria-hidden="true">"\u{2630}"</span>
@@ -167,7 +167,7 @@ fn start_drag(event: PointerEvent) {
 }
 
 /// Ends a drag. A card that moves up goes before its target, and one that moves down goes after it.
-fn drop_card(hand: ManualMode, cards: Memo<Option<Vec<InFlightMessage>>>, event: &PointerEvent) {
+fn drop_card(manual: ManualMode, cards: Memo<Option<Vec<InFlightMessage>>>, event: &PointerEvent) {
     let Some(card) = dragged_card() else { return };
     let target = mark_target(&card, Some(event));
     end_drag(&card);
@@ -180,8 +180,8 @@ fn drop_card(hand: ManualMode, cards: Memo<Option<Vec<InFlightMessage>>>, event:
     let (Some(from), Some(to)) = (place(&card), place(&target)) else { return };
     if from != to {
         let before = names.get(if from < to { to + 1 } else { to }).cloned();
-        hand.pressed.set_value(Some(format!("tray-earlier-{}", names[from])));
-        hand.make(MoveAction::InFlight(InFlightMove {
+        manual.pressed.set_value(Some(format!("tray-earlier-{}", names[from])));
+        manual.make(MoveAction::InFlight(InFlightMove {
             act: InFlightActionKind::Put,
             card: names[from].clone(),
             before,

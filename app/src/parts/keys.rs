@@ -51,11 +51,11 @@ pub fn RunKeys(
     #[prop(optional_no_strip)]
     on_run: Option<Callback<()>>,
     /// Manual control of the run.
-    hand: ManualMode,
+    manual: ManualMode,
     /// Whether presentation mode is on.
     presenting: RwSignal<bool>,
 ) -> impl IntoView {
-    listen(Rc::new(move |event| run_shortcut(event, hand, on_run, presenting)));
+    listen(Rc::new(move |event| run_shortcut(event, manual, on_run, presenting)));
     leave_space_to_the_page();
 }
 
@@ -82,11 +82,11 @@ pub(crate) fn blur_clicked_button(event: web_sys::MouseEvent) {
 /// Executes a key's shortcut. Returns `false` if it has none.
 fn run_shortcut(
     event: &KeyboardEvent,
-    hand: ManualMode,
+    manual: ManualMode,
     on_run: Option<Callback<()>>,
     presenting: RwSignal<bool>,
 ) -> bool {
-    let replay = hand.replay;
+    let replay = manual.replay;
     match event.key().as_str() {
         "Enter" | "r" => match on_run {
             Some(run) => run.run(()),
@@ -94,13 +94,13 @@ fn run_shortcut(
         },
         digit @ ("1" | "2" | "3" | "4" | "5" | "6" | "7" | "8" | "9") => {
             // A held key would take step after step.
-            return !event.repeat() && hand.choose_nth(usize::from(digit.as_bytes()[0] - b'0'));
+            return !event.repeat() && manual.choose_nth(usize::from(digit.as_bytes()[0] - b'0'));
         }
-        " " => hand.play_or_pause(),
+        " " => manual.play_or_pause(),
         "ArrowLeft" if event.shift_key() => replay.step_along(false),
         "ArrowRight" if event.shift_key() => replay.step_along(true),
         "ArrowLeft" => replay.step(-1),
-        "ArrowRight" => hand.step_on(),
+        "ArrowRight" => manual.step_on(),
         "Home" => replay.step(isize::MIN),
         "End" => replay.step(isize::MAX),
         "v" => replay.next_trouble(),
@@ -108,7 +108,7 @@ fn run_shortcut(
         "p" => presenting.update(|presenting| *presenting = !*presenting),
         "Escape" => {
             presenting.set(false);
-            hand.kills.set(false);
+            manual.kills.set(false);
             replay.unpick();
         }
         _ => return false,

@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 use model::journal::event::{Load, Text};
-use model::journal::hand::{LOAD_FULL, LOAD_MIN, MoveAction};
+use model::journal::manual::{LOAD_FULL, LOAD_MIN, MoveAction};
 
 use crate::platform::reactive::{Each, effect, piece, text};
 use crate::state::manual::ManualMode;
@@ -15,19 +15,19 @@ const STEP: u64 = 10;
 #[component]
 pub fn LoadSliders(
     /// Manual control of the run.
-    hand: ManualMode,
+    manual: ManualMode,
 ) -> impl IntoView {
     // A slider stays the same element while it is moved.
     let kinds = Memo::new(move |_| {
         let kind = |load: &Load| (load.actors.clone(), load.count);
-        hand.replay
+        manual.replay
             .offer
             .with(|offer| offer.iter().flat_map(|offer| &offer.loads).map(kind).collect::<Vec<_>>())
     });
     piece(move || {
         let kinds = kinds.get();
         (!kinds.is_empty()).then(|| {
-            let sliders = kinds.into_iter().map(|(actors, count)| slider(hand, actors, count)).each();
+            let sliders = kinds.into_iter().map(|(actors, count)| slider(manual, actors, count)).each();
             view! {
                 <div class="loads" role="group" aria-labelledby="loads-title" title=words::ABOUT>
                     <h2 id="loads-title">{words::TITLE}</h2>
@@ -39,16 +39,16 @@ pub fn LoadSliders(
     })
 }
 
-fn slider(hand: ManualMode, actors: Text, count: u64) -> AnyView {
+fn slider(manual: ManualMode, actors: Text, count: u64) -> AnyView {
     let (name, testid) = (words::who(&actors, count), format!("load-{actors}"));
     let actors = StoredValue::new(actors);
     // The slider's position, and whether it was released there. Only then is the action sent, once no other is in flight.
     let held: RwSignal<Option<(u64, bool)>> = RwSignal::new(None);
     let is_sent = StoredValue::new(false);
-    effect(move || match (held.get(), hand.is_moving.get()) {
+    effect(move || match (held.get(), manual.is_moving.get()) {
         (Some((percent, true)), false) if !is_sent.get_value() => {
             is_sent.set_value(true);
-            hand.make(MoveAction::Load { actors: actors.get_value().to_string(), percent });
+            manual.make(MoveAction::Load { actors: actors.get_value().to_string(), percent });
         }
         // From now on, the offer gives the value.
         (Some((_, true)), false) => held.set(None),
@@ -56,7 +56,7 @@ fn slider(hand: ManualMode, actors: Text, count: u64) -> AnyView {
     });
     let percent = move || {
         let mine = |load: &&Load| actors.with_value(|actors| load.actors == *actors);
-        let offered = hand.replay.offer.with(|offer| Some(offer.as_ref()?.loads.iter().find(mine)?.percent));
+        let offered = manual.replay.offer.with(|offer| Some(offer.as_ref()?.loads.iter().find(mine)?.percent));
         held.get().map(|(percent, _)| percent).or(offered).unwrap_or(LOAD_FULL)
     };
     let hold = move |value: String, is_released: bool| {

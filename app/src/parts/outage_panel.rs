@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 use model::journal::event::{Entry, Event, OutageMode, OutageTarget, Text};
-use model::journal::hand::MoveAction;
+use model::journal::manual::MoveAction;
 
 use super::load_sliders::LoadSliders;
 use crate::platform::browser;
@@ -15,19 +15,19 @@ use crate::words::outages as words;
 #[component]
 pub fn OutagePanel(
     /// Manual control of the run.
-    hand: ManualMode,
+    manual: ManualMode,
 ) -> impl IntoView {
-    let offer = hand.replay.offer;
+    let offer = manual.replay.offer;
     // Every step brings an offer. A button stays the same element during its outage, so that it keeps the focus.
     let ports = Memo::new(move |_| {
         offer.with(|offer| offer.as_ref().map(|offer| offer.may_cut.clone()).unwrap_or_default())
     });
     let buttons =
-        piece(move || ports.get().into_iter().map(|port| view! { <OutageButtons hand port /> }).each());
+        piece(move || ports.get().into_iter().map(|port| view! { <OutageButtons manual port /> }).each());
     let may_crash = Memo::new(move |_| {
         offer.with(|offer| offer.as_ref().map(|offer| offer.may_crash.clone()).unwrap_or_default())
     });
-    let crashes = piece(move || may_crash.get().into_iter().map(|actor| crash_button(hand, actor)).each());
+    let crashes = piece(move || may_crash.get().into_iter().map(|actor| crash_button(manual, actor)).each());
     view! {
         <section
             class="hand outages panel"
@@ -35,26 +35,26 @@ pub fn OutagePanel(
             data-testid=testids::OUTAGES
             data-mover="everybody"
         >
-            <LoadSliders hand />
+            <LoadSliders manual />
             <div class="hand-tools" role="group" aria-label=words::BUTTONS title=words::ABOUT>
                 <h2 id="outages-title">{words::TITLE}</h2>
                 {buttons}
                 {crashes}
             </div>
             <p class="quiet">{words::ABOUT}</p>
-            <p class="fault" role="alert">{piece(move || hand.problem.get())}</p>
+            <p class="fault" role="alert">{piece(move || manual.problem.get())}</p>
         </section>
     }
 }
 
 /// Renders the button that crashes an actor before its next step. That may take a while, so the button shows that it is
 /// pending.
-fn crash_button(hand: ManualMode, actor: Text) -> AnyView {
-    let (replay, testid, actor) = (hand.replay, format!("crash-{actor}"), StoredValue::new(actor));
+fn crash_button(manual: ManualMode, actor: Text) -> AnyView {
+    let (replay, testid, actor) = (manual.replay, format!("crash-{actor}"), StoredValue::new(actor));
     // While the crash is pending: the number of entries that do not contain it.
     let pending_from = RwSignal::new(None::<usize>);
     effect(move || {
-        let (count, is_refused) = (replay.count.get(), hand.problem.with(Option::is_some));
+        let (count, is_refused) = (replay.count.get(), manual.problem.with(Option::is_some));
         let Some(from) = pending_from.get_untracked() else { return };
         let is_crash =
             |entry: &Entry| matches!(entry.event, Event::Crashed) && entry.actor == actor.try_get_value();
@@ -62,8 +62,8 @@ fn crash_button(hand: ManualMode, actor: Text) -> AnyView {
         pending_from.set((!has_crashed && !is_refused).then_some(count));
     });
     let crash = press(move || {
-        if hand.is_free() {
-            hand.make(MoveAction::Crash { actor: actor.get_value().to_string() });
+        if manual.is_free() {
+            manual.make(MoveAction::Crash { actor: actor.get_value().to_string() });
             pending_from.set(Some(replay.count.get_untracked()));
         }
     });
@@ -73,13 +73,13 @@ fn crash_button(hand: ManualMode, actor: Text) -> AnyView {
 }
 
 #[component]
-fn OutageButtons(hand: ManualMode, port: OutageTarget) -> impl IntoView {
+fn OutageButtons(manual: ManualMode, port: OutageTarget) -> impl IntoView {
     let is_down = move || {
-        hand.replay
+        manual.replay
             .offer
             .with(|offer| offer.iter().flat_map(|offer| &offer.down).any(|down| down.port == port))
     };
-    let inject = move |manner| hand.make(MoveAction::Inject { port, manner });
+    let inject = move |manner| manual.make(MoveAction::Inject { port, manner });
     let label =
         text(
             move || if is_down() { words::lift(&words::port(port)) } else { words::cut(&words::port(port)) },
@@ -88,7 +88,7 @@ fn OutageButtons(hand: ManualMode, port: OutageTarget) -> impl IntoView {
     let switch =
         press(
             move || {
-                if untrack(is_down) { hand.make(MoveAction::Lift { port }) } else { inject(OutageMode::Cut) }
+                if untrack(is_down) { manual.make(MoveAction::Lift { port }) } else { inject(OutageMode::Cut) }
             },
         );
     let id = format!("outage-{}", port.name());

@@ -1,7 +1,7 @@
 //! Shows the replay controls: play, pause, step, scrub, jump to the next problem, and speed.
 
 use leptos::prelude::*;
-use model::journal::hand::MoveAction;
+use model::journal::manual::MoveAction;
 use model::journal::wire::RunSummary;
 use model::spec::Pace;
 
@@ -15,18 +15,18 @@ use crate::words::replay_bar as words;
 #[component]
 pub fn ReplayBar(
     /// Manual control of the run.
-    hand: ManualMode,
+    manual: ManualMode,
     /// Starts a manual run from the current position.
     take_over: Callback<()>,
 ) -> impl IntoView {
-    let replay = hand.replay;
-    let moves_on = Memo::new(move |_| hand.moves_on());
-    hand.stops_after_steps();
-    hand.makes_early_move();
-    hand.awaits_replacement();
-    hand.forgets_problem_in_the_end();
+    let replay = manual.replay;
+    let moves_on = Memo::new(move |_| manual.moves_on());
+    manual.stops_after_steps();
+    manual.makes_early_move();
+    manual.awaits_replacement();
+    manual.forgets_problem_in_the_end();
     // In manual mode, a play button could be mistaken for a choice.
-    let is_asked = Memo::new(move |_| hand.is_asked());
+    let is_asked = Memo::new(move |_| manual.is_asked());
     let play = move || match (moves_on.get(), is_asked.get()) {
         (true, _) => (crate::words::PAUSE, Icon::Pause),
         (false, true) => (words::AGAIN, Icon::Again),
@@ -43,14 +43,14 @@ pub fn ReplayBar(
     // The user can switch to manual mode from an earlier entry, even during the run. A run that was just requested advances
     // in a moment, unless it is manual.
     let begins = move || {
-        let is_by_hand = |run: &RunSummary| run.spec.schedule.is_by_hand();
-        replay.offer.with(Option::is_none) && !replay.run.with(|run| run.as_ref().is_none_or(is_by_hand))
+        let is_manual = |run: &RunSummary| run.spec.schedule.is_manual();
+        replay.offer.with(Option::is_none) && !replay.run.with(|run| run.as_ref().is_none_or(is_manual))
     };
-    let goes_on = Memo::new(move |_| (hand.goes_on() || begins()) && replay.is_followed());
+    let goes_on = Memo::new(move |_| (manual.goes_on() || begins()) && replay.is_followed());
     view! {
         <div
             class="replay-bar"
-            class:is-empty=flag(move || replay.count.get() == 0 && !hand.is_replaced())
+            class:is-empty=flag(move || replay.count.get() == 0 && !manual.is_replaced())
             class:is-proof=flag(move || !replay.lit.with(Vec::is_empty))
             role="group"
             aria-label=words::TITLE
@@ -62,11 +62,11 @@ pub fn ReplayBar(
                 data-testid=testids::PLAY_PAUSE
                 aria-label=text(play_label)
                 title=text(play_label)
-                on:click=press(move || hand.play_or_pause())
+                on:click=press(move || manual.play_or_pause())
             >
                 {play_icon}
             </button>
-            <StepButton label=words::ON icon=Icon::Forward testid=testids::STEP_FORWARD act=press(move || hand.step_on()) />
+            <StepButton label=words::ON icon=Icon::Forward testid=testids::STEP_FORWARD act=press(move || manual.step_on()) />
             <div class="track" title=words::MARKS>
                 <div
                     class="timeline"
@@ -96,16 +96,16 @@ pub fn ReplayBar(
                 is_idle=flag(move || !replay.has_trouble())
             />
             <span class="replay-place">{place}</span>
-            {piece_when(move || goes_on.get(), move || view! { <Paces hand /> })}
-            {piece_when(move || !goes_on.get(), move || view! { <TakeOver hand take_over /> })}
+            {piece_when(move || goes_on.get(), move || view! { <Paces manual /> })}
+            {piece_when(move || !goes_on.get(), move || view! { <TakeOver manual take_over /> })}
         </div>
     }
 }
 
 #[component]
-fn TakeOver(hand: ManualMode, take_over: Callback<()>) -> impl IntoView {
+fn TakeOver(manual: ManualMode, take_over: Callback<()>) -> impl IntoView {
     let title = text(move || {
-        let run = hand.replay.run;
+        let run = manual.replay.run;
         words::take_over(run.with(|run| run.as_ref().is_some_and(|run| !run.spec.is_scheduled())))
     });
     view! {
@@ -119,14 +119,14 @@ fn TakeOver(hand: ManualMode, take_over: Callback<()>) -> impl IntoView {
             {words::TAKE_OVER}
         </button>
         // While a run waits for the user, its own panel shows the error.
-        <p class="fault" role="alert">{piece(move || hand.problem.get().filter(|_| hand.replay.is_over() || hand.goes_on() && !hand.may_break()))}</p>
+        <p class="fault" role="alert">{piece(move || manual.problem.get().filter(|_| manual.replay.is_over() || manual.goes_on() && !manual.may_break()))}</p>
     }
 }
 
 /// The speed buttons of a run in progress. When the run stops, the button for manual mode replaces them.
 #[component]
-fn Paces(hand: ManualMode) -> impl IntoView {
-    let started = hand.replay.run.with_untracked(|run| {
+fn Paces(manual: ManualMode) -> impl IntoView {
+    let started = manual.replay.run.with_untracked(|run| {
         let live = run.as_ref().map(|run| &run.spec).filter(|spec| !spec.is_scheduled());
         live.map_or(Pace::Watch, |spec| spec.pace)
     });
@@ -134,7 +134,7 @@ fn Paces(hand: ManualMode) -> impl IntoView {
     let offered = Pace::ALL.into_iter().filter(|pace| pace.stretch() <= started.stretch());
     let paces = offered.map(|pace| {
         let is_on =
-            move || hand.replay.offer.with(|offer| offer.as_ref().is_some_and(|offer| offer.pace == pace));
+            move || manual.replay.offer.with(|offer| offer.as_ref().is_some_and(|offer| offer.pace == pace));
         let words = match pace {
             Pace::Watch => words::SLOW,
             Pace::Brisk => words::BRISK,
@@ -146,7 +146,7 @@ fn Paces(hand: ManualMode) -> impl IntoView {
                 class="button"
                 aria-pressed=text(move || if is_on() { "true" } else { "false" })
                 data-testid=format!("pace-{}", pace.name())
-                on:click=press(move || hand.make(MoveAction::Pace { pace }))
+                on:click=press(move || manual.make(MoveAction::Pace { pace }))
             >
                 {words}
             </button>
@@ -156,7 +156,7 @@ fn Paces(hand: ManualMode) -> impl IntoView {
         <div class="hand-tools paces" role="group" aria-label=words::PACES data-testid=testids::PACES>
             {paces.each()}
         </div>
-        <p class="fault" role="alert">{piece(move || hand.problem.get().filter(|_| !hand.may_break()))}</p>
+        <p class="fault" role="alert">{piece(move || manual.problem.get().filter(|_| !manual.may_break()))}</p>
     }
 }
 

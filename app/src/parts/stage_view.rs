@@ -51,7 +51,7 @@ const ZOOM_STEP: f64 = 1.6;
 #[component]
 pub fn StageView(
     /// Manual control of the run.
-    hand: ManualMode,
+    manual: ManualMode,
     /// Whether presentation mode is on: only the diagram and the verdict, in large type.
     presenting: RwSignal<bool>,
     /// The catalog.
@@ -62,7 +62,7 @@ pub fn StageView(
     /// The actions for the selected entry.
     children: Children,
 ) -> impl IntoView {
-    let replay = hand.replay;
+    let replay = manual.replay;
     let hover = RwSignal::new(None::<u64>);
     let painter = Painter::default();
     let scripted = RwSignal::new(false);
@@ -76,7 +76,7 @@ pub fn StageView(
     });
     let drawn = Memo::new(move |_| if replay.view.get() == View::Map { View::Map } else { View::Lanes });
     let description = move || replay.with_stage(summary::stage).unwrap_or_default();
-    let is_empty = move || replay.count.get() == 0 && !hand.is_replaced();
+    let is_empty = move || replay.count.get() == 0 && !manual.is_replaced();
     let has_run = replay.run.with_untracked(Option::is_some);
     view! {
         <section

@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 use leptos::task::{spawn_local, tick};
-use model::journal::hand::{ManualMove, MoveAction, Mover, Offer};
+use model::journal::manual::{ManualMove, MoveAction, Mover, Offer};
 use model::spec::{Pace, Spec};
 
 use crate::client::runs;
@@ -55,15 +55,15 @@ impl ManualMode {
 
     /// Restores the keyboard focus to where it was at the last action.
     pub fn keep_place(&self) {
-        let hand = *self;
+        let manual = *self;
         effect(move || {
-            let is_asked = hand
+            let is_asked = manual
                 .replay
                 .offer
-                .with(|offer| offer.as_ref().is_some_and(|offer| offer.mover == Mover::Hand));
+                .with(|offer| offer.as_ref().is_some_and(|offer| offer.mover == Mover::Manual));
             if is_asked
-                && !hand.is_replaced()
-                && let Some(id) = hand.pressed.try_update_value(Option::take).flatten()
+                && !manual.is_replaced()
+                && let Some(id) = manual.pressed.try_update_value(Option::take).flatten()
             {
                 // Focus as soon as the buttons are built: by the next frame the user may have pressed another one.
                 spawn_local(async move {
@@ -114,26 +114,26 @@ impl ManualMode {
         if advances {
             self.replay.selected.set(None);
         }
-        let hand = *self;
+        let manual = *self;
         spawn_local(async move {
-            let response = runs::move_by_hand(&id, &request).await;
-            let is_shown = hand.replay.run.with_untracked(|run| run.as_ref().is_some_and(|run| run.id == id));
+            let response = runs::move_manually(&id, &request).await;
+            let is_shown = manual.replay.run.with_untracked(|run| run.as_ref().is_some_and(|run| run.id == id));
             // A later action on a later offer proves that this one was applied, whatever its response.
-            if hand.answered_offer.try_get_value() != Some(expect) {
+            if manual.answered_offer.try_get_value() != Some(expect) {
                 return;
             }
             match response {
-                Ok(offer) if is_shown => hand.replay.take_offer(offer),
+                Ok(offer) if is_shown => manual.replay.take_offer(offer),
                 // A viewer cannot pause another user's run, so only the replay pauses.
                 Err(problem)
                     if is_shown && request.deed == MoveAction::Pause && problem.status == FORBIDDEN =>
                 {
-                    hand.replay.hold();
+                    manual.replay.hold();
                 }
-                Err(problem) if is_shown => hand.problem.set(Some(problem.detail)),
+                Err(problem) if is_shown => manual.problem.set(Some(problem.detail)),
                 _ => {}
             }
-            hand.is_moving.set(false);
+            manual.is_moving.set(false);
         });
     }
 
@@ -157,7 +157,7 @@ impl ManualMode {
         let is_over = self.replay.is_over();
         let turn = |offer: &Offer| if offer.may_choose { "choose" } else { "act" };
         let asked =
-            |offer: &Option<Offer>| offer.as_ref().filter(|offer| offer.mover == Mover::Hand).map(turn);
+            |offer: &Option<Offer>| offer.as_ref().filter(|offer| offer.mover == Mover::Manual).map(turn);
         self.replay.offer.with(asked).filter(|_| !is_over)
     }
 
@@ -173,13 +173,13 @@ impl ManualMode {
 
     /// Notices when the restarted run reaches the point where the user continues, or its end.
     pub fn awaits_replacement(&self) {
-        let hand = *self;
+        let manual = *self;
         effect(move || {
-            let is_next = hand.replaced.get().is_some_and(|old| old != hand.replay.generation.get());
+            let is_next = manual.replaced.get().is_some_and(|old| old != manual.replay.generation.get());
             let is_disconnected =
-                || matches!(hand.replay.connection.get(), Connection::GivenUp | Connection::OtherVersion);
-            if is_next && (hand.turn().is_some() || hand.replay.is_over() || is_disconnected()) {
-                hand.replaced.set(None);
+                || matches!(manual.replay.connection.get(), Connection::GivenUp | Connection::OtherVersion);
+            if is_next && (manual.turn().is_some() || manual.replay.is_over() || is_disconnected()) {
+                manual.replaced.set(None);
             }
         });
     }
@@ -187,7 +187,7 @@ impl ManualMode {
     /// Whether the screen advances by itself, in a replay or a followed run (tracked).
     pub fn moves_on(&self) -> bool {
         let replay = self.replay;
-        let waits = |offer: &Offer| offer.mover == Mover::Hand || offer.paused;
+        let waits = |offer: &Offer| offer.mover == Mover::Manual || offer.paused;
         let is_paused = || replay.offer.with(|offer| offer.as_ref().is_some_and(waits));
         replay.playing.get() || replay.is_followed() && !is_paused()
     }
@@ -205,8 +205,8 @@ impl ManualMode {
         match self.offered() {
             _ if !is_followed || looks_back => self.replay.toggle(),
             Some((Mover::Schedule, ..) | (Mover::Everybody, _, false)) => self.make(MoveAction::Pause),
-            Some((Mover::Hand, false, _) | (Mover::Everybody, _, true)) => self.make(MoveAction::Resume),
-            Some((Mover::Hand, true, _)) => self.replay.toggle(),
+            Some((Mover::Manual, false, _) | (Mover::Everybody, _, true)) => self.make(MoveAction::Resume),
+            Some((Mover::Manual, true, _)) => self.replay.toggle(),
             // The run's first offer has not arrived yet.
             None if self.is_paced() => self.make(MoveAction::Pause),
             _ => self.replay.hold(),
@@ -215,7 +215,7 @@ impl ManualMode {
 
     /// Whether the run advances by itself at a reduced pace.
     fn is_paced(&self) -> bool {
-        let is_paced = |spec: &Spec| spec.pace != Pace::Instant && !spec.schedule.is_by_hand();
+        let is_paced = |spec: &Spec| spec.pace != Pace::Instant && !spec.schedule.is_manual();
         self.replay.run.with_untracked(|run| run.as_ref().is_some_and(|run| is_paced(&run.spec)))
     }
 
@@ -233,7 +233,7 @@ impl ManualMode {
         let is_followed = untrack(|| replay.is_followed() && replay.moment() == replay.shown());
         let offered = self.offered().filter(|_| is_followed);
         match offered {
-            Some((Mover::Hand, false, _)) => self.make(MoveAction::Step),
+            Some((Mover::Manual, false, _)) => self.make(MoveAction::Step),
             Some((Mover::Everybody, _, true)) => {
                 self.steps_from.set_value(Some(replay.count.get_untracked()));
                 self.make(MoveAction::Resume);
@@ -244,36 +244,36 @@ impl ManualMode {
 
     /// Sends the action that came too early, once its run makes an offer.
     pub fn makes_early_move(&self) {
-        let hand = *self;
+        let manual = *self;
         effect(move || {
-            if hand.replay.offer.with(Option::is_some)
-                && let Some((id, deed)) = hand.early_action.try_update_value(Option::take).flatten()
-                && hand.replay.run.with_untracked(|run| run.as_ref().is_some_and(|run| run.id == id))
+            if manual.replay.offer.with(Option::is_some)
+                && let Some((id, deed)) = manual.early_action.try_update_value(Option::take).flatten()
+                && manual.replay.run.with_untracked(|run| run.as_ref().is_some_and(|run| run.id == id))
             {
-                hand.make(deed);
+                manual.make(deed);
             }
         });
     }
 
     /// Clears the error of a refused action when the run ends.
     pub fn forgets_problem_in_the_end(&self) {
-        let hand = *self;
-        let is_over = Memo::new(move |_| hand.replay.is_over());
+        let manual = *self;
+        let is_over = Memo::new(move |_| manual.replay.is_over());
         effect(move || {
             if is_over.get() {
-                hand.problem.set(None);
+                manual.problem.set(None);
             }
         });
     }
 
     /// A live run has no steps: it resumes until the next entry, and is then paused again.
     pub fn stops_after_steps(&self) {
-        let hand = *self;
+        let manual = *self;
         effect(move || {
-            let (count, is_moving) = (hand.replay.count.get(), hand.is_moving.get());
-            if !is_moving && hand.steps_from.get_value().is_some_and(|from| count > from) {
-                hand.steps_from.set_value(None);
-                hand.make(MoveAction::Pause);
+            let (count, is_moving) = (manual.replay.count.get(), manual.is_moving.get());
+            if !is_moving && manual.steps_from.get_value().is_some_and(|from| count > from) {
+                manual.steps_from.set_value(None);
+                manual.make(MoveAction::Pause);
             }
         });
     }
@@ -285,7 +285,7 @@ impl ManualMode {
             return false;
         }
         let actor = self.replay.offer.with_untracked(|offer| {
-            let offer = offer.as_ref().filter(|offer| offer.mover == Mover::Hand && offer.may_choose)?;
+            let offer = offer.as_ref().filter(|offer| offer.mover == Mover::Manual && offer.may_choose)?;
             offer.actors.get(number.checked_sub(1)?).map(|standing| standing.actor.clone())
         });
         // A blocked actor is requested anyway, because the refusal explains why it cannot run.

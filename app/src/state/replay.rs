@@ -11,7 +11,7 @@ mod view_state;
 use leptos::prelude::*;
 use leptos::reactive::graph::Source;
 use model::journal::event::Entry;
-use model::journal::hand::Offer;
+use model::journal::manual::Offer;
 use model::journal::verdict::{Evidence, Verdict};
 use model::journal::wire::{RunState, RunSummary};
 use model::view::fold::Stage;

@@ -9,7 +9,7 @@ use model::teaching::challenge::{Challenge, ChallengeResult, Goal, Means};
 
 use super::challenge::outcome;
 use super::units::count;
-use super::{capital, hand};
+use super::{capital, manual};
 
 pub const UNKNOWN: &str = "No such challenge";
 pub const PLAY: &str = "Play";
@@ -192,8 +192,8 @@ pub fn planned(label: &str, table: Option<&str>) -> String {
         "log" => "log the progress",
         "conclude" => "record the order's result",
         "recover" => "after a restart, read the unfinished orders",
-        "read" | "write" | "look" | "order" | "outbox" | "claim" => return capital(hand::step(label, table)),
-        _ => return capital(hand::step(label, None)),
+        "read" | "write" | "look" | "order" | "outbox" | "claim" => return capital(manual::step(label, table)),
+        _ => return capital(manual::step(label, None)),
     };
     capital(text.to_owned())
 }

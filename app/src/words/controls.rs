@@ -173,7 +173,7 @@ pub fn schedule(kind: &str) -> &'static str {
 pub fn schedule_help(kind: &str) -> String {
     let help = match kind {
         "by-hand" => {
-            let minutes = model::journal::hand::IDLE_S_MAX / 60;
+            let minutes = model::journal::manual::IDLE_S_MAX / 60;
             return format!(
                 "Each actor has a button that runs its next step. The run ends after {minutes} idle minutes."
             );

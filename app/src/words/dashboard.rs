@@ -85,7 +85,7 @@ texts! {
     CURL = "Place an order:";
     COPY = "Copy";
     COPIED = "Copied";
-    COPY_BY_HAND = "Select it to copy";
+    COPY_MANUALLY = "Select it to copy";
 }
 
 /// The labels of the database, the broker and the lock service.

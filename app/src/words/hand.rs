@@ -1,7 +1,7 @@
 //! Texts for manual mode: each actor's state, its next step and the schedule's actions.
 
 use model::journal::event::InFlightAction;
-use model::journal::hand::{ActorState, InFlightActionKind};
+use model::journal::manual::{ActorState, InFlightActionKind};
 use model::spec::FaultKind;
 use model::view::fold::Wait;
 

@@ -61,7 +61,7 @@ pub const BREAK_IT: &str = "Break it";
 /// Replaces [`BREAK_IT`] while the run starts.
 pub const STARTING: &str = "Starting";
 /// Starts the run in manual mode.
-pub const BY_HAND: &str = "Step manually";
+pub const MANUAL: &str = "Step manually";
 /// The link to the lab.
 pub const WORKBENCH: &str = "Open the lab";
 

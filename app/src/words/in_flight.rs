@@ -1,6 +1,6 @@
 //! Texts for the panel of in-flight messages.
 
-use model::journal::hand::InFlightPosition;
+use model::journal::manual::InFlightPosition;
 
 use super::units::duration;
 

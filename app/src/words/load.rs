@@ -1,7 +1,7 @@
 //! Texts for the load controls of a live run.
 
 use model::journal::event::Load;
-use model::journal::hand::LOAD_FULL;
+use model::journal::manual::LOAD_FULL;
 
 /// The label of the sliders.
 pub const TITLE: &str = "Load";

@@ -227,7 +227,7 @@ fn message_action(entry: &Entry) -> String {
             format!("loses its connection to the {} before the response arrives.", cut.port.name())
         }
         Event::Reconnected(to) => format!("reconnects to the {}.", to.port.name()),
-        Event::InFlight(moved) => super::hand::in_flight(moved),
+        Event::InFlight(moved) => super::manual::in_flight(moved),
         Event::NothingThere => "polls and finds nothing.".into(),
         Event::Unreachable { port } => format!("cannot reach the {port}."),
         Event::Claimed { rows, leased } => super::outbox::given(rows, *leased),

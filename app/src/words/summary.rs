@@ -121,8 +121,8 @@ fn order(schedule: &Schedule) -> String {
     match schedule {
         Schedule::Live => "live".to_owned(),
         Schedule::Seeded => "chosen by the seed".to_owned(),
-        Schedule::ByHand { choices } if choices.is_empty() => "manual".to_owned(),
-        Schedule::ByHand { choices } => {
+        Schedule::Manual { choices } if choices.is_empty() => "manual".to_owned(),
+        Schedule::Manual { choices } => {
             format!("manual, after {}", count(choices.len() as u64, "recorded step", "recorded steps"))
         }
         Schedule::Recorded { choices } => {

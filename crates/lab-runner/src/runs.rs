@@ -40,7 +40,7 @@ use admission::{ActiveRun, Admitted};
 use parking_lot::Mutex;
 pub use postgres::{PostgresStarter, PostgresState};
 pub use provisioning::LOCK_FILE;
-use provisioning::{ByHand, Provisioner, Reserved};
+use provisioning::{Manual, Provisioner, Reserved};
 use slots::{RunSlots, SlotRequest};
 pub use standing::StandingEngines;
 
@@ -374,8 +374,8 @@ impl Lab {
         run: &RunSummary,
         sender: mpsc::Sender<Entry>,
         admitted: Admitted,
-    ) -> Result<(Run, (OwnedSemaphorePermit, ByHand)), StartError> {
-        let by_hand = self.inner.provisioner.reserve_by_hand(&run.spec).await?;
+    ) -> Result<(Run, (OwnedSemaphorePermit, Manual)), StartError> {
+        let manual = self.inner.provisioner.reserve_manual(&run.spec).await?;
         let reserved = self.inner.provisioner.reserve(&run.spec).await?;
         let SlotRequest { queue, weight } = self.turn_of(run);
         let turn = self.inner.turns.of(queue).clone().acquire_many_owned(weight).await;
@@ -385,7 +385,7 @@ impl Lab {
             self.inner.journal.mark(&run.id, RunState::Running, None).await?;
         }
         let spec = Arc::new(run.spec.clone());
-        Ok((self.ready(&run.id, spec, reserved, sender, admitted).await?, (turn, by_hand)))
+        Ok((self.ready(&run.id, spec, reserved, sender, admitted).await?, (turn, manual)))
     }
 
     /// Returns the reason for a cancellation, for the run's journal.

@@ -3,7 +3,7 @@
 pub mod canon;
 pub mod choices;
 pub mod event;
-pub mod hand;
+pub mod manual;
 pub mod metrics;
 pub mod source;
 pub mod verdict;

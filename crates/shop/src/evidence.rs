@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
 use model::journal::event::{Entry, Event, Outcome, Text};
-use model::journal::hand::InFlightActionKind;
+use model::journal::manual::InFlightActionKind;
 use model::shop::{AnomalyKind, Evidence, Protection};
 use smol_str::format_smolstr;
 

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::{BoxFuture, ready};
 use model::journal::event::{Event, InFlightAction, Message, Value};
-use model::journal::hand::{InFlightActionKind, NETWORK};
+use model::journal::manual::{InFlightActionKind, NETWORK};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
 use tokio::time::sleep;

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
-pub(crate) use self::code::by_hand::latest_attempt;
+pub(crate) use self::code::manual::latest_attempt;
 pub(crate) use self::player::SideRunner;
 use super::{Shop, ShopError};
 

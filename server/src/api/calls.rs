@@ -8,7 +8,7 @@ use axum::middleware::from_fn;
 use axum::routing::MethodRouter;
 
 use super::{
-    catalog, docs, exercises, explore, export, feed, follow, hand, health, journal, journal_schema, matrix,
+    catalog, docs, exercises, explore, export, feed, follow, manual, health, journal, journal_schema, matrix,
     metrics, openapi, postgres, query, room, runs, scripts, explanation, sweep, shops,
 };
 use crate::state::AppState;
@@ -26,8 +26,8 @@ pub(super) const ALL: &[&Call] = &[
     &runs::FORGET,
     &runs::PIN,
     &runs::UNPIN,
-    &hand::OFFER,
-    &hand::MOVE,
+    &manual::OFFER,
+    &manual::MOVE,
     &journal::JOURNAL,
     &explanation::EXPLANATION,
     &export::EXPORT,

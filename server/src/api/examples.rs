@@ -70,7 +70,7 @@ pub(super) const MOVE: &str =
 #[cfg(test)]
 mod tests {
     use model::journal::event::Entry;
-    use model::journal::hand::{ManualMove, Offer};
+    use model::journal::manual::{ManualMove, Offer};
     use model::journal::wire::{Frame, RunSummary};
     use model::spec::Spec;
     use model::explanation::Explanation;

@@ -5,7 +5,7 @@ use axum::extract::{FromRequest, Request, State};
 use axum::http::{HeaderMap, Method};
 use axum::routing::{get, post};
 use lab_runner::Lab;
-use model::journal::hand::{IDLE_S_MAX, MANUAL_OUTAGE_S_MAX, ManualMove, Offer, PAUSED_S_MAX};
+use model::journal::manual::{IDLE_S_MAX, MANUAL_OUTAGE_S_MAX, ManualMove, Offer, PAUSED_S_MAX};
 use model::spec::{FieldError, FieldErrors};
 
 use super::runs::{check_owner, find};
@@ -89,7 +89,7 @@ pub(crate) const MOVE: Call = Call {
         },
         Limit {
             name: "seconds in total for a manual run",
-            max: Lab::BY_HAND_S_MAX,
+            max: Lab::MANUAL_S_MAX,
             text: "Then it is interrupted.",
         },
         Limit {
@@ -104,7 +104,7 @@ pub(crate) const MOVE: Call = Call {
         },
         Limit {
             name: "actors in all manual runs together",
-            max: Lab::BY_HAND_ACTORS_MAX as u64,
+            max: Lab::MANUAL_ACTORS_MAX as u64,
             text: "A run that would exceed this is queued. Manual runs do not use the slots of other runs.",
         },
         Limit {
@@ -132,7 +132,7 @@ async fn make_move(
 ) -> Result<Json<Offer>, ApiError> {
     let run = find(&state, id).await?;
     check_owner(&state, &run.id, &headers)?;
-    Ok(Json(state.lab.move_by_hand(&run.id, requested).await?))
+    Ok(Json(state.lab.move_manually(&run.id, requested).await?))
 }
 
 /// A validated move from a request body.
@@ -147,6 +147,6 @@ impl FromRequest<AppState> for MoveBody {
             let message = format!("The request body is not valid UTF-8: {error}.");
             ApiError::BadMove(FieldErrors(vec![FieldError { field: String::new(), message }]))
         })?;
-        strict_json::hand_move(text).map(Self).map_err(ApiError::BadMove)
+        strict_json::manual_move(text).map(Self).map_err(ApiError::BadMove)
     }
 }

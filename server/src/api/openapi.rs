@@ -7,7 +7,7 @@ use axum::Json;
 use axum::http::Method;
 use axum::routing::get;
 use model::journal::event::Entry;
-use model::journal::hand::{ManualMove, Offer};
+use model::journal::manual::{ManualMove, Offer};
 use model::journal::wire::{Followed, Frame, Problem, RunSummary};
 use model::search::explore::Reduced;
 use model::search::matrix::Matrix;

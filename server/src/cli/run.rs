@@ -45,7 +45,7 @@ pub(super) async fn run(arguments: RunArguments) -> Result<Exit, Failure> {
     if !sets_pace(&text) {
         spec.pace = Pace::Instant;
     }
-    if spec.schedule.is_by_hand() {
+    if spec.schedule.is_manual() {
         return Err(Failure::usage(MANUAL_MODE_ERROR));
     }
     let judged = catalog.scenario(&spec.lab, &spec.scenario).map(|card| card.invariants.as_slice());

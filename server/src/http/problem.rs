@@ -72,7 +72,7 @@ pub enum ApiError {
     #[error("{0}")]
     BadMove(FieldErrors),
     #[error("{0}")]
-    NoHand(String),
+    NotManual(String),
     #[error("{0}")]
     OfferPassed(String),
     #[error("{0}")]
@@ -133,7 +133,7 @@ impl ApiError {
             Self::PinsFull { .. } => (StatusCode::CONFLICT, "pins-full", "Pin limit reached"),
             Self::NotExportable(_) => (StatusCode::CONFLICT, "not-exportable", "Cannot export"),
             Self::BadMove(_) => (StatusCode::UNPROCESSABLE_ENTITY, "bad-move", "Invalid action"),
-            Self::NoHand(_) => (StatusCode::CONFLICT, "no-hand", "Manual control unavailable"),
+            Self::NotManual(_) => (StatusCode::CONFLICT, "no-hand", "Manual control unavailable"),
             Self::OfferPassed(_) => (StatusCode::CONFLICT, "offer-passed", "Stale offer"),
             Self::MoveRefused(_) => (StatusCode::CONFLICT, "move-refused", "Action not possible now"),
             Self::MoveIdTaken(_) => (StatusCode::CONFLICT, "move-id-taken", "Duplicate move_id"),
@@ -265,7 +265,7 @@ pub(crate) fn examples() -> Vec<ApiError> {
         ApiError::PinsFull { max: lab_runner::PINNED_BYTES_MAX },
         ApiError::NotExportable(format!("Run {} is still running; export it when it has finished.", id())),
         ApiError::BadMove(fault("actor", "actor is \"buyer-9\"; this run has buyer-1, buyer-2.")),
-        MoveRefusal::NoHand("This run is live: nobody decides who moves next.".into()).into(),
+        MoveRefusal::NotManual("This run is live: nobody decides who moves next.".into()).into(),
         MoveRefusal::Passed { expect: 3, number: 4 }.into(),
         MoveRefusal::NotNow("buyer-2 waits for the row lock of stock sku-001, held by buyer-1.".into())
             .into(),
@@ -307,7 +307,7 @@ impl From<MoveRefusal> for ApiError {
     fn from(refusal: MoveRefusal) -> Self {
         let sentence = refusal.to_string();
         match refusal {
-            MoveRefusal::NoHand(_) | MoveRefusal::Over => Self::NoHand(sentence),
+            MoveRefusal::NotManual(_) | MoveRefusal::Over => Self::NotManual(sentence),
             MoveRefusal::Passed { .. } | MoveRefusal::SeqPassed { .. } => Self::OfferPassed(sentence),
             MoveRefusal::NotNow(_) => Self::MoveRefused(sentence),
             MoveRefusal::IdTaken(_) => Self::MoveIdTaken(sentence),

@@ -5,7 +5,7 @@
 use std::collections::HashSet;
 use std::fmt;
 
-use model::journal::hand::ManualMove;
+use model::journal::manual::ManualMove;
 use model::spec::catalog::Catalog;
 use model::spec::{FieldError, FieldErrors, Spec};
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
@@ -23,7 +23,7 @@ pub(crate) fn spec(text: &str, catalog: &Catalog) -> Result<Spec, FieldErrors> {
 ///
 /// # Errors
 /// As [`ManualMove::parse`], and when a field is given twice.
-pub(crate) fn hand_move(text: &str) -> Result<ManualMove, FieldErrors> {
+pub(crate) fn manual_move(text: &str) -> Result<ManualMove, FieldErrors> {
     read(text, ManualMove::parse)
 }
 

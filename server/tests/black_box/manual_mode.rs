@@ -1,14 +1,14 @@
 //! Tests manual mode over HTTP: offers, moves and refusals.
 
 use model::journal::event::{Event, OutageMode, OutageTarget};
-use model::journal::hand::{ActiveOutage, InFlightPosition, Mover, Offer};
+use model::journal::manual::{ActiveOutage, InFlightPosition, Mover, Offer};
 use model::journal::wire::{Frame, Problem, RunState, RunSummary};
 use server::http::share::{JOIN, Share, TEACHER};
 
 use super::client::{Feed, SLOW, Server, TestResponse};
 
 const JSON: (&str, &str) = ("Content-Type", "application/json");
-const BY_HAND: &str = r#"{"strategy":"unprotected","schedule":{"kind":"by-hand"}}"#;
+const MANUAL: &str = r#"{"strategy":"unprotected","schedule":{"kind":"by-hand"}}"#;
 
 impl Server {
     async fn post_move(&self, id: &str, body: &str, keys: &[(&str, &str)]) -> TestResponse {
@@ -30,7 +30,7 @@ async fn next_offer(feed: &mut Feed) -> (Offer, u64) {
     loop {
         match feed.next().await.expect("the feed is open") {
             Frame::Entries { entries } => seq = entries.last().expect("entries").seq,
-            Frame::Offer { offer } if matches!(offer.mover, Mover::Hand | Mover::Everybody) => {
+            Frame::Offer { offer } if matches!(offer.mover, Mover::Manual | Mover::Everybody) => {
                 return (offer, seq);
             }
             Frame::Bye { reason, .. } => panic!("{reason}"),
@@ -47,7 +47,7 @@ fn refusal(answer: &TestResponse) -> (u16, String) {
 #[tokio::test]
 async fn manual_steps_cause_a_lost_update() {
     let server = Server::start().await;
-    let id = server.run(BY_HAND).await;
+    let id = server.run(MANUAL).await;
     let mut feed = server.feed(&id, 0).await;
     for actor in ["buyer-1", "buyer-2", "buyer-1", "buyer-2"] {
         let (offer, _) = next_offer(&mut feed).await;
@@ -70,7 +70,7 @@ async fn manual_steps_cause_a_lost_update() {
 #[tokio::test]
 async fn offer_follows_its_entries() {
     let server = Server::start().await;
-    let id = server.run(BY_HAND).await;
+    let id = server.run(MANUAL).await;
     let mut feed = server.feed(&id, 0).await;
     let (first, seq) = next_offer(&mut feed).await;
     assert_eq!(first.seq, seq);
@@ -92,7 +92,7 @@ async fn offer_follows_its_entries() {
 #[tokio::test]
 async fn invalid_moves_are_rejected() {
     let server = Server::start().await;
-    let id = server.run(BY_HAND).await;
+    let id = server.run(MANUAL).await;
     let (offer, _) = next_offer(&mut server.feed(&id, 0).await).await;
     let number = offer.number;
     let passed = server.choose(&id, number + 1, "buyer-1").await;
@@ -122,7 +122,7 @@ async fn only_owner_and_teacher_may_move_a_run() {
     let code = share.code().to_owned();
     let teacher = share.teacher_path().rsplit('/').next().unwrap().to_owned();
     let server = Server::shared(share).await;
-    let started = server.send("POST /api/v1/runs", &[JSON, (JOIN, &code)], BY_HAND.as_bytes()).await;
+    let started = server.send("POST /api/v1/runs", &[JSON, (JOIN, &code)], MANUAL.as_bytes()).await;
     let token = started.header("interleave-run-token").to_owned();
     let id = started.json::<RunSummary>().id;
     let step = |name: &str| format!(r#"{{"move_id":"{name}","kind":"pause"}}"#);
@@ -141,7 +141,7 @@ async fn only_owner_and_teacher_may_move_a_run() {
 #[tokio::test]
 async fn waiting_manual_run_can_be_cancelled() {
     let server = Server::start().await;
-    let id = server.run(BY_HAND).await;
+    let id = server.run(MANUAL).await;
     next_offer(&mut server.feed(&id, 0).await).await;
     assert_eq!(server.send(&format!("POST /api/v1/runs/{id}/cancel"), &[], b"").await.status, 200);
     server.feed(&id, 0).await.entries().await;
@@ -216,6 +216,6 @@ async fn outage_can_be_injected_and_lifted() {
     assert_eq!(server.post_move(&id, &on("lift", "broker"), &[]).await.json::<Offer>().down, []);
     server.send(&format!("POST /api/v1/runs/{id}/cancel"), &[], b"").await;
     let entries = feed.entries().await;
-    let is_cut = |event: &Event| matches!(event, Event::OutageBegan(outage) if outage.by_hand);
+    let is_cut = |event: &Event| matches!(event, Event::OutageBegan(outage) if outage.manual);
     assert!(entries.iter().any(|entry| is_cut(&entry.event)), "the outage is in the journal");
 }

@@ -3,7 +3,7 @@
 use leptos::prelude::*;
 use model::journal::choices;
 use model::journal::event::{Entry, Event};
-use model::journal::hand::{ActorState, ActorStatus};
+use model::journal::manual::{ActorState, ActorStatus};
 use model::journal::verdict::{Judgement, Ruling};
 use model::spec::Spec;
 use model::spec::catalog::Catalog;
@@ -14,7 +14,7 @@ use super::counterexample::Counterexample;
 use crate::parts::run_timeline::{Emphasis, Focus, RunPicture};
 use crate::sql::{Weight, explaining_rows};
 use crate::state::replay::Replay;
-use crate::words::{challenge_page as words, hand};
+use crate::words::{challenge_page as words, manual};
 
 /// With more actors than this, the cards of those that cannot move fold up.
 const UNFOLDED_MAX: usize = 3;
@@ -130,8 +130,8 @@ impl Board {
                 anomaly: broken.and_then(|broken| Some(catalog.invariant(&broken.invariant)?.breach.clone())),
             }
         });
-        let schedule = if run.spec.schedule.is_by_hand() {
-            Schedule::ByHand { choices: choices::of_journal(&entries) }
+        let schedule = if run.spec.schedule.is_manual() {
+            Schedule::Manual { choices: choices::of_journal(&entries) }
         } else {
             run.spec.schedule.clone()
         };
@@ -192,7 +192,7 @@ impl Board {
             let own = future.iter().find(|made| made.column == column && made.step.is_some());
             let next = own
                 .and_then(|made| made.step.as_ref())
-                .map_or_else(|| hand::stand(&ActorState::Done), |step| words::next(&hand::step(step, None)));
+                .map_or_else(|| manual::stand(&ActorState::Done), |step| words::next(&manual::step(step, None)));
             Actor {
                 name: actor.name.clone(),
                 next,
@@ -226,15 +226,15 @@ impl Actor {
             entries.iter().rfind(|entry| entry.actor.as_deref() == Some(actor)).map(|entry| &entry.event);
         let next = match (stand, last) {
             (ActorState::Resting { until_us: Some(_) }, Some(Event::Called { .. })) => {
-                hand::AWAITS_ANSWER.into()
+                manual::AWAITS_ANSWER.into()
             }
-            (ActorState::Resting { until_us: None }, Some(Event::Called { .. })) => hand::AWAITS.into(),
-            (ActorState::Resting { until_us: Some(_) }, Some(Event::NoAnswer(_))) => hand::TRIES_AGAIN.into(),
+            (ActorState::Resting { until_us: None }, Some(Event::Called { .. })) => manual::AWAITS.into(),
+            (ActorState::Resting { until_us: Some(_) }, Some(Event::NoAnswer(_))) => manual::TRIES_AGAIN.into(),
             (ActorState::Asleep { is_silent: true, .. }, _) => words::IS_PAUSED.into(),
             (ActorState::Asleep { .. }, Some(Event::LeaseRefused { .. })) => words::ASKS_AGAIN.into(),
             (ActorState::Resting { until_us: Some(_) }, _) => words::IS_IDLE.into(),
-            (ActorState::AtStep { .. }, _) => words::next(&hand::stand(stand)),
-            _ => hand::stand(stand),
+            (ActorState::AtStep { .. }, _) => words::next(&manual::stand(stand)),
+            _ => manual::stand(stand),
         };
         let step = match stand {
             ActorState::AtStep { step, .. } => Some(step.to_string()),

@@ -5,7 +5,7 @@
 use leptos::prelude::*;
 use leptos::task::{spawn_local, tick};
 use model::journal::event::Entry;
-use model::journal::hand::{ManualMove, MoveAction, Mover};
+use model::journal::manual::{ManualMove, MoveAction, Mover};
 use model::journal::wire::RunState;
 use model::spec::schedule::{Choice, Schedule};
 use model::spec::{FaultKind, InjectedFault, Spec};
@@ -136,7 +136,7 @@ impl Game {
             }
             // The offer may arrive before the entries that led to it.
             let offer = offer.filter(|offer| {
-                offer.mover == Mover::Hand
+                offer.mover == Mover::Manual
                     && offer.number > self.offer.get_value()
                     && offer.seq <= count as u64
             });
@@ -156,7 +156,7 @@ impl Game {
         });
     }
 
-    fn settle(self, standing: &[model::journal::hand::ActorStatus]) {
+    fn settle(self, standing: &[model::journal::manual::ActorStatus]) {
         let read = |challenge: &Challenge| {
             self.shelf.with_value(|catalog| Board::of(self.replay, standing, challenge, catalog))
         };
@@ -339,7 +339,7 @@ impl Game {
         self.is_busy.set(true);
         self.problem.set(None);
         spawn_local(async move {
-            let response = runs::move_by_hand(&id, &request).await;
+            let response = runs::move_manually(&id, &request).await;
             // The feed may have been faster than the response, and the player may have moved on.
             let is_current =
                 self.replay.run.with_untracked(|run| run.as_ref().is_some_and(|run| run.id == id));
@@ -406,7 +406,7 @@ impl Game {
 /// Returns a manual run's spec with one more step.
 fn with_choice(spec: Spec, choice: Choice) -> Spec {
     let choices = spec.schedule.choices().iter().cloned().chain([choice]).collect();
-    Spec { schedule: Schedule::ByHand { choices }, ..spec }
+    Spec { schedule: Schedule::Manual { choices }, ..spec }
 }
 
 /// Dispatches [`PROGRESS_EVENT`] once the page's attributes are up to date.

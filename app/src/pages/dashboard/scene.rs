@@ -1,6 +1,6 @@
 //! Lays out one scene on a live shop: its sentence, close-up, switch and code. The style is `style/pages/scene.css`.
 
-mod by_hand;
+mod manual;
 mod code;
 mod controls;
 mod delay;
@@ -26,7 +26,7 @@ use model::shop::PlayState;
 use model::shop::scenes::SceneSpec;
 use model::spec::catalog::EngineCard;
 
-use self::by_hand::{ByHand, RACE_KEY};
+use self::manual::{Manual, RACE_KEY};
 use self::playback::{Pace, Playback, UNCONFIRMED};
 use self::route::Stop;
 use self::tabs::{TAB_KEY, Tab};
@@ -73,9 +73,9 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
     let stop = playback.stop;
     set_title(|| titled(scene.title));
     effect(move || document().set_title(&titled(stop.get().scene.title)));
-    let by_hand = ByHand::new(playback, first);
-    let is_racing = Memo::new(move |_| by_hand.control.is_shown());
-    let is_delivering = Memo::new(move |_| by_hand.delivery.is_shown());
+    let manual = Manual::new(playback, first);
+    let is_racing = Memo::new(move |_| manual.control.is_shown());
+    let is_delivering = Memo::new(move |_| manual.delivery.is_shown());
     let about = move || match stop.get().scene.about {
         _ if is_racing.get() => dashboard::race::ABOUT,
         _ if is_delivering.get() => dashboard::delivery::ABOUT,
@@ -83,9 +83,9 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
     };
     let prediction = prediction::banner(playback, move || is_racing.get() || is_delivering.get());
     let what_if = WhatIf::new(playback);
-    keep_address(playback, by_hand, what_if);
+    keep_address(playback, manual, what_if);
     sync_followers(playback, what_if);
-    controls::listen_to_keys(playback, by_hand, what_if);
+    controls::listen_to_keys(playback, manual, what_if);
     let position = move || {
         let number = SceneSpec::all().take_while(|scene| scene.name != stop.get().scene.name).count() + 1;
         words::position(number, SceneSpec::all().count())
@@ -115,9 +115,9 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
                 </div>
             </div>
             <div class="scene-banners">{banners::all(shop)}{failure(playback)}{delay::banner(playback)}{prediction}</div>
-            {piece_when(move || is_racing.get(), move || by_hand.stage())}
-            {piece_when(move || is_delivering.get() && !is_racing.get(), move || delivery::stage(by_hand.delivery))}
-            {piece_when(move || !is_racing.get() && !is_delivering.get(), move || stage(playback, by_hand, what_if))}
+            {piece_when(move || is_racing.get(), move || manual.stage())}
+            {piece_when(move || is_delivering.get() && !is_racing.get(), move || delivery::stage(manual.delivery))}
+            {piece_when(move || !is_racing.get() && !is_delivering.get(), move || stage(playback, manual, what_if))}
             {list::menu(playback)}
             {steps::dialog(shop.connection, shop.dialogs)}
         </div>
@@ -152,7 +152,7 @@ fn first_stop(scene: &'static SceneSpec, faults: &mut Vec<String>) -> Stop {
     })
 }
 
-fn stage(playback: Playback, by_hand: ByHand, what_if: WhatIf) -> AnyView {
+fn stage(playback: Playback, manual: Manual, what_if: WhatIf) -> AnyView {
     let player = playback.player;
     let extras = Extras {
         verdict: repairs::follow(playback),
@@ -172,7 +172,7 @@ fn stage(playback: Playback, by_hand: ByHand, what_if: WhatIf) -> AnyView {
             <div class="scene-picture">{shop_stage::picture_alone(player)}</div>
             {piece_when(move || what_if.is_open(), move || what_if::stage::show(what_if))}
             {premise::show(playback)}
-            {controls::row(playback, by_hand, what_if)}
+            {controls::row(playback, manual, what_if)}
             {code::panel(playback, what_if)}
         </div>
     }
@@ -189,7 +189,7 @@ fn failure(playback: Playback) -> AnyView {
 }
 
 /// Keeps the scene and its side in the address. A follower's address must stay the one that it was sent to.
-fn keep_address(Playback { shop, stop, .. }: Playback, by_hand: ByHand, what_if: WhatIf) {
+fn keep_address(Playback { shop, stop, .. }: Playback, manual: Manual, what_if: WhatIf) {
     if shop.connection.is_follower {
         return;
     }
@@ -200,8 +200,8 @@ fn keep_address(Playback { shop, stop, .. }: Playback, by_hand: ByHand, what_if:
         let optional = [
             (SCENE_KEY, Some(scene.name.to_owned())),
             (SIDE_KEY, (index != scene.first_side()).then(|| index.to_string())),
-            (RACE_KEY, by_hand.is_on().then(|| "1".to_owned())),
-            (delivery::DELIVER_KEY, by_hand.delivery.is_shown().then(|| "1".to_owned())),
+            (RACE_KEY, manual.is_on().then(|| "1".to_owned())),
+            (delivery::DELIVER_KEY, manual.delivery.is_shown().then(|| "1".to_owned())),
             (PATH_KEY, track.map(|track| track.name().to_owned())),
             (SUBJECT_KEY, subject.map(str::to_owned)),
             (TAB_KEY, what_if.is_listed().then(|| Tab::WhatIf.name().to_owned())),

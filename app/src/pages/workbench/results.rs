@@ -20,7 +20,7 @@ use crate::platform::reactive::{Each, effect, flag, piece, press, text};
 use crate::state::form::Form;
 use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::hand::reached;
+use crate::words::manual::reached;
 use crate::words::summary;
 use crate::words::workbench as words;
 
@@ -33,9 +33,9 @@ pub fn played(workbench: Workbench, presenting: RwSignal<bool>) -> AnyView {
     start_explanation(replay);
     effect(move || workbench.note_trouble());
     view! {
-        <RunKeys hand=workbench.hand presenting on_run=Some(Callback::new(move |()| workbench.run())) />
+        <RunKeys manual=workbench.manual presenting on_run=Some(Callback::new(move |()| workbench.run())) />
         <Screen
-            hand=workbench.hand
+            manual=workbench.manual
             take_over=Callback::new(move |()| workbench.take_over())
             on_anew=Some(Callback::new(move |anew| workbench.play_anew(anew)))
             shelf
@@ -103,12 +103,12 @@ fn in_a_line(facts: Vec<(String, String)>) -> String {
 /// After a manual run: whether the user broke an invariant.
 #[component]
 fn Reached(workbench: Workbench) -> impl IntoView {
-    let is_by_hand = move || {
-        workbench.replay.run.with(|run| run.as_ref().is_some_and(|run| run.spec.schedule.is_by_hand()))
+    let is_manual = move || {
+        workbench.replay.run.with(|run| run.as_ref().is_some_and(|run| run.spec.schedule.is_manual()))
     };
     let content = piece(move || {
         // A run that was stopped is neither broken nor holding.
-        let is_decided = |verdict: &Verdict| is_by_hand() && (verdict.is_broken() || verdict.holds());
+        let is_decided = |verdict: &Verdict| is_manual() && (verdict.is_broken() || verdict.holds());
         let verdict = workbench.replay.verdict.get().filter(is_decided)?;
         let broken = verdict.judgements.iter().filter(|judgement| judgement.ruling == Ruling::Broken);
         let title = |judgement: &Judgement| invariant_title(&judgement.invariant, workbench.form.shelf);

@@ -6,7 +6,7 @@ use std::time::Duration;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 use model::journal::choices;
-use model::journal::hand::OutageMove;
+use model::journal::manual::OutageMove;
 use model::journal::verdict::Verdict;
 use model::journal::wire::RunState;
 use model::search::what_if::with_live_crashes;
@@ -52,7 +52,7 @@ pub struct Workbench {
     /// The run on the screen.
     pub replay: Replay,
     /// Manual control of that run.
-    pub hand: ManualMode,
+    pub manual: ManualMode,
     /// Why no run was started.
     pub problem: RwSignal<Option<String>>,
     /// The user's prediction for the next run.
@@ -83,7 +83,7 @@ impl Workbench {
         Self {
             form,
             replay,
-            hand: ManualMode::new(replay),
+            manual: ManualMode::new(replay),
             problem: RwSignal::new(None),
             guess: RwSignal::new(None),
             said: RwSignal::new(None),
@@ -153,7 +153,7 @@ impl Workbench {
             return;
         }
         // The focus stays where the run was started, and does not return to the last step of an earlier run.
-        self.hand.pressed.set_value(None);
+        self.manual.pressed.set_value(None);
         match self.form.spec.get_untracked() {
             Ok(spec) => self.start(spec),
             Err(faults) => {
@@ -179,16 +179,16 @@ impl Workbench {
         self.form.told.set(Vec::new());
         self.problem.set(None);
         self.is_starting.set(true);
-        self.hand.problem.set(None);
-        let is_by_hand = spec.schedule.is_by_hand();
-        if !is_by_hand {
-            self.hand.replaced.set(None);
+        self.manual.problem.set(None);
+        let is_manual = spec.schedule.is_manual();
+        if !is_manual {
+            self.manual.replaced.set(None);
         }
         spawn_local(async move {
             match runs::start(&spec).await {
                 Ok(run) => {
                     // Keep the previous run in the browser's history, unless this run restarts it.
-                    let left = left.filter(|_| workbench.hand.replaced.get_untracked().is_none());
+                    let left = left.filter(|_| workbench.manual.replaced.get_untracked().is_none());
                     if left.is_some_and(|left| browser::replace_address(&left)) {
                         browser::push_history();
                     }
@@ -200,13 +200,13 @@ impl Workbench {
                     workbench.guess.set(None);
                     match spec.pace {
                         // A manual run scrolls to its own panel.
-                        _ if is_by_hand => {}
+                        _ if is_manual => {}
                         Pace::Instant if !spec.is_scheduled() => browser::jump_to_stage(),
                         _ => browser::scroll_to_stage(),
                     }
                 }
                 Err(problem) => {
-                    workbench.hand.replaced.set(None);
+                    workbench.manual.replaced.set(None);
                     let (faults, sentence) = runs::told(problem);
                     faults.first().inspect(|fault| browser::focus(crate::state::draft::key_of(fault)));
                     // Also show the error beside Run, because the fields may be collapsed or hidden by a presentation.
@@ -284,7 +284,7 @@ impl Workbench {
 
     /// Starts a manual run from the current position.
     pub fn take_over(&self) {
-        self.start_by_hand(self.replay.taken_over());
+        self.start_manually(self.replay.taken_over());
     }
 
     /// Restarts the manual run with one change.
@@ -299,11 +299,11 @@ impl Workbench {
         let offered = replay.offer.with_untracked(|offer| offer.as_ref().map_or(0, |offer| offer.seq));
         if replay.last_seq() >= offered {
             let spec = replay.played_anew(&anew);
-            self.hand.replaced.set(spec.is_ok().then(|| replay.generation.get_untracked()));
-            return self.start_by_hand(spec);
+            self.manual.replaced.set(spec.is_ok().then(|| replay.generation.get_untracked()));
+            return self.start_manually(spec);
         }
         let Some(polls_left) = polls_left.checked_sub(1) else {
-            return self.hand.problem.set(Some(crate::words::hand::NOT_HEARD.to_owned()));
+            return self.manual.problem.set(Some(crate::words::manual::NOT_HEARD.to_owned()));
         };
         let generation = replay.generation.get_untracked();
         let again = move || {
@@ -315,7 +315,7 @@ impl Workbench {
     }
 
     /// Cancels the run on the screen, which could no longer be controlled.
-    fn start_by_hand(&self, spec: Result<Spec, &'static str>) {
+    fn start_manually(&self, spec: Result<Spec, &'static str>) {
         match spec {
             Ok(spec) => {
                 // Its first steps are already known, so there is no prediction.
@@ -375,7 +375,7 @@ impl Workbench {
         if let Some((_, repeated)) = self.live_replay.get().filter(|(live, _)| *live == spec) {
             return Some(repeated);
         }
-        if !matches!(spec.schedule, Schedule::ByHand { .. }) {
+        if !matches!(spec.schedule, Schedule::Manual { .. }) {
             return Some(spec);
         }
         self.replay.count.track();

@@ -273,7 +273,7 @@ impl Painter {
         } else if look.view != View::Map && !look.lit.is_empty() {
             height::for_proof(&canvas)
         } else {
-            height::by_hand(&canvas).or_else(|| height::in_low_window(&canvas, replay, &look))
+            height::manual(&canvas).or_else(|| height::in_low_window(&canvas, replay, &look))
         };
         look.room = room.map(|room| room / colours.times);
         let picture = replay.with_stage_at(shown, |stage| Picture::of(stage, &look))?;

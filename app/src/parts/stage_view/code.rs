@@ -4,7 +4,7 @@ mod revisions;
 
 use leptos::prelude::*;
 use model::journal::event::{Entry, Event};
-use model::journal::hand::{ActorState, ActorStatus, Mover};
+use model::journal::manual::{ActorState, ActorStatus, Mover};
 use model::journal::source::{SourceId, begins_async_function};
 
 use super::caption::described_entry;
@@ -34,7 +34,7 @@ pub(super) fn Code(replay: Replay, shelf: CatalogHandle, hover: RwSignal<Option<
     // In manual mode the user needs each actor's next line, not its last.
     let ahead = Memo::new(move |_| {
         let looks_back = replay.position.get().is_some() || replay.focus().or(hover.get()).is_some();
-        let offer = replay.offer.get().filter(|offer| offer.mover == Mover::Hand);
+        let offer = replay.offer.get().filter(|offer| offer.mover == Mover::Manual);
         offer.filter(|_| !looks_back && !replay.is_over()).map(|offer| offer.actors).unwrap_or_default()
     });
     let listing = piece(move || {

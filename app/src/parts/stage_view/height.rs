@@ -38,7 +38,7 @@ pub(super) fn for_proof(picture: &HtmlElement) -> Option<f64> {
 }
 
 /// The height in a manual run with its choices below the diagram; nothing otherwise.
-pub(super) fn by_hand(picture: &HtmlElement) -> Option<f64> {
+pub(super) fn manual(picture: &HtmlElement) -> Option<f64> {
     let frame = picture.closest(".is-choosing .stage-scroll").ok()??;
     matches(ONE_COLUMN).then(|| f64::from(frame.client_height()))
 }

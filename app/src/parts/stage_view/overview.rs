@@ -41,6 +41,6 @@ pub(crate) fn small_picture(replay: Replay, shelf: CatalogHandle) -> Memo<Option
 /// The size of a live run is known only at its end. A manual run keeps its buttons directly below the lanes.
 fn is_small(entries: &[Entry], is_over: bool) -> bool {
     let Some(Event::Header(header)) = entries.first().map(|entry| &entry.event) else { return false };
-    let is_watched = header.spec.is_scheduled() && !header.spec.schedule.is_by_hand();
+    let is_watched = header.spec.is_scheduled() && !header.spec.schedule.is_manual();
     (is_over || is_watched) && entries.len() <= ENTRIES_MAX && (1..=ACTORS_MAX).contains(&header.actors.len())
 }

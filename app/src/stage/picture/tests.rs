@@ -157,12 +157,12 @@ fn outage_band_spans_its_duration() {
     use model::journal::event::{OutageBegan, OutageEnded, OutageMode, OutageTarget};
 
     let began =
-        |port, manner| Event::OutageBegan(OutageBegan { port, manner, by_hand: true, simulated: true });
+        |port, manner| Event::OutageBegan(OutageBegan { port, manner, manual: true, simulated: true });
     let entries = [
         entry(1, None, header(1)),
         entry(2, None, began(OutageTarget::Node1, OutageMode::Cut)),
         entry(3, None, began(OutageTarget::Database, OutageMode::Stall)),
-        entry(4, None, Event::OutageEnded(OutageEnded { port: OutageTarget::Node1, by_hand: true })),
+        entry(4, None, Event::OutageEnded(OutageEnded { port: OutageTarget::Node1, manual: true })),
         entry(5, Some("buyer-1"), Event::NothingThere),
     ];
     let stage = Stage::of(&entries);

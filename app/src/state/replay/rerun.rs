@@ -3,7 +3,7 @@
 use leptos::prelude::*;
 use model::journal::choices;
 use model::journal::event::{Entry, Event};
-use model::journal::hand::OutageMove;
+use model::journal::manual::OutageMove;
 use model::journal::wire::RunState;
 use model::search::matrix::with_crash;
 use model::search::what_if::with_live_crashes;
@@ -82,7 +82,7 @@ impl Replay {
         let spec = self.run.with_untracked(|run| run.as_ref().map(|run| run.spec.clone()));
         let spec = spec.ok_or(words::stage::EMPTY)?;
         let spec = self.with_entries(|entries| with_live_crashes(&spec, entries, &choices));
-        Ok(Spec { schedule: Schedule::ByHand { choices }, ..spec })
+        Ok(Spec { schedule: Schedule::Manual { choices }, ..spec })
     }
 }
 

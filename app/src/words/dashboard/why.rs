@@ -1,7 +1,7 @@
 //! Holds the texts of the timeline under Why?. A chip's label has up to two short lines, and follows its actor's name.
 
 use model::journal::event::{Effect, Entry, Event};
-use model::journal::hand::InFlightActionKind;
+use model::journal::manual::InFlightActionKind;
 use model::shop::{AnomalyKind, COMPENSATIONS};
 use model::spec::names::{CANCELLED, COMMIT, ORDERS, SHIPMENTS, STOCK, VIEW};
 

@@ -5,8 +5,8 @@ use model::journal::event::{Event, OutageBegan, OutageEnded, OutageMode};
 /// Describes an outage; `None` for any other event.
 pub(super) fn of(event: &Event) -> Option<String> {
     Some(match event {
-        Event::OutageBegan(OutageBegan { port, manner, by_hand, simulated }) => {
-            let who = if *by_hand { " This was injected manually." } else { "" };
+        Event::OutageBegan(OutageBegan { port, manner, manual, simulated }) => {
+            let who = if *manual { " This was injected manually." } else { "" };
             if let Some(node) = port.node() {
                 let others: Vec<String> = (1..=3).filter(|n| *n != node).map(|n| n.to_string()).collect();
                 return Some(format!(
@@ -24,15 +24,15 @@ pub(super) fn of(event: &Event) -> Option<String> {
             };
             format!("The {} {how}.{who}", port.name())
         }
-        Event::OutageEnded(OutageEnded { port, by_hand }) => {
+        Event::OutageEnded(OutageEnded { port, manual }) => {
             if let Some(node) = port.node() {
-                let who = if *by_hand { " (restored manually)" } else { "" };
+                let who = if *manual { " (restored manually)" } else { "" };
                 return Some(format!("Node {node} of the lock service is reconnected{who}."));
             }
             format!(
                 "The {} can be reached again{}.",
                 port.name(),
-                if *by_hand { " (restored manually)" } else { "" }
+                if *manual { " (restored manually)" } else { "" }
             )
         }
         _ => return None,

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::journal::event::{Event, OutageBegan, OutageEnded, OutageMode, OutageTarget};
-use model::journal::hand::OutageMove;
+use model::journal::manual::OutageMove;
 use model::spec::{DATABASE_OUTAGE_SETTING, FaultKind, InjectedFault, RAFT, Spec};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
@@ -53,7 +53,7 @@ pub struct ActiveOutage {
     pub manner: OutageMode,
     /// The run time at which the outage ends.
     pub until_us: u64,
-    by_hand: bool,
+    manual: bool,
 }
 
 #[derive(Default)]
@@ -149,8 +149,8 @@ impl Outages {
     }
 
     /// Whether the user has injected this target's current outage.
-    pub(crate) fn is_down_by_hand(&self, port: OutageTarget) -> bool {
-        self.down(port).is_some_and(|down| down.by_hand)
+    pub(crate) fn is_down_manually(&self, port: OutageTarget) -> bool {
+        self.down(port).is_some_and(|down| down.manual)
     }
 
     /// Whether the user may cut this target off in a run of this spec.
@@ -172,7 +172,7 @@ impl Outages {
     /// Returns the run time until which the broker is unreachable, or `now_us` if it is reachable.
     pub(crate) fn broker_up_again(&self, now_us: u64) -> u64 {
         self.down(OutageTarget::Broker).map_or(now_us, |down| {
-            if down.by_hand { now_us + RECHECK_US } else { down.until_us.max(now_us + 1) }
+            if down.manual { now_us + RECHECK_US } else { down.until_us.max(now_us + 1) }
         })
     }
 
@@ -233,16 +233,16 @@ impl Outages {
         port: OutageTarget,
         manner: OutageMode,
         until_us: u64,
-        by_hand: bool,
+        manual: bool,
     ) -> Result<Option<Draft>, BackendError> {
         {
             let mut state = self.state.lock();
             if let Some(down) = state.down.get_mut(&port) {
                 down.until_us = down.until_us.max(until_us);
-                down.by_hand |= by_hand;
+                down.manual |= manual;
                 return Ok(None);
             }
-            state.down.insert(port, ActiveOutage { manner, until_us, by_hand });
+            state.down.insert(port, ActiveOutage { manner, until_us, manual });
         }
         if port == OutageTarget::Database
             && let Some(cable) = &self.cable
@@ -261,7 +261,7 @@ impl Outages {
         }
         self.changed.notify_one();
         let simulated = port != OutageTarget::Database || manner == OutageMode::Stall && !self.is_live;
-        let event = Event::OutageBegan(OutageBegan { port, manner, by_hand, simulated });
+        let event = Event::OutageBegan(OutageBegan { port, manner, manual, simulated });
         self.settled(port, event).await.map(Some)
     }
 
@@ -282,14 +282,14 @@ impl Outages {
     ///
     /// # Errors
     /// When the lock service's nodes no longer agree on a leader.
-    pub async fn lift(&self, port: OutageTarget, by_hand: bool) -> Result<Option<Draft>, BackendError> {
-        match self.restore(port, by_hand) {
+    pub async fn lift(&self, port: OutageTarget, manual: bool) -> Result<Option<Draft>, BackendError> {
+        match self.restore(port, manual) {
             Some(event) => self.settled(port, event).await.map(Some),
             None => Ok(None),
         }
     }
 
-    fn restore(&self, port: OutageTarget, by_hand: bool) -> Option<Event> {
+    fn restore(&self, port: OutageTarget, manual: bool) -> Option<Event> {
         self.state.lock().down.remove(&port)?;
         if port == OutageTarget::Database
             && let Some(cable) = &self.cable
@@ -301,7 +301,7 @@ impl Outages {
             links.heal(node);
         }
         self.changed.notify_one();
-        Some(Event::OutageEnded(OutageEnded { port, by_hand }))
+        Some(Event::OutageEnded(OutageEnded { port, manual }))
     }
 
     /// A lock service's nodes have their own clock. A scheduled run therefore continues when they agree, and records

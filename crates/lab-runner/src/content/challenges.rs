@@ -108,7 +108,7 @@ impl Plan {
         }
         spec.faults.extend(self.extra_crashes.iter().filter_map(|at| crash_at(at)));
         if self.means == Means::Order {
-            (spec.schedule, spec.seed) = (Schedule::ByHand { choices: Vec::new() }, HARMLESS_SEED);
+            (spec.schedule, spec.seed) = (Schedule::Manual { choices: Vec::new() }, HARMLESS_SEED);
         }
         if self.means == Means::Stages {
             spec.strategy = BY_STAGES.into();

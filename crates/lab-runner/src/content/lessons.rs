@@ -140,7 +140,7 @@ fn of_link(link: &str, catalog: &Catalog) -> Result<Spec, String> {
                                Break it, or add &schedule=seeded to the link."
                 .to_owned())
         }
-        Schedule::ByHand { choices } => {
+        Schedule::Manual { choices } => {
             Ok(Spec { schedule: Schedule::Recorded { choices: choices.clone() }, ..spec })
         }
         _ => Ok(spec),

@@ -7,7 +7,7 @@ use hashbrown::{HashMap, HashSet};
 use model::journal::event::{
     DeadLettered, Event, FAILED, InFlightAction, Message, Rebalanced, Stuck, Text, UNREADABLE, Value,
 };
-use model::journal::hand::{InFlightActionKind, NETWORK};
+use model::journal::manual::{InFlightActionKind, NETWORK};
 use model::spec::FaultKind;
 
 use super::causal_order::wait_for_send_entry;

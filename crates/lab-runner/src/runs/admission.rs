@@ -29,7 +29,7 @@ pub enum Priority {
 /// The handle of a running or queued run.
 pub(super) struct ActiveRun {
     pub(super) cancel: CancellationToken,
-    pub(super) hand: ManualControl,
+    pub(super) manual: ManualControl,
     /// The slot that the run needs.
     turn: SlotRequest,
     /// The length of its spec, in bytes of JSON.
@@ -102,7 +102,7 @@ impl Lab {
         }
         // A run that is admitted while the lab closes ends with it, too.
         let cancel = self.inner.closing.token().child_token();
-        let (hand, listener) = ManualControl::new(self.inner.patience);
+        let (manual, listener) = ManualControl::new(self.inner.patience);
         let is_free = |turn: &SlotRequest| {
             let before = open.values().filter(|other| other.waits && other.turn.queue == turn.queue);
             let wanted = before.map(|other| other.turn.weight).sum::<u32>() + turn.weight;
@@ -112,14 +112,14 @@ impl Lab {
         let free = std::iter::once(SlotRequest::of(spec)).chain(ahead).find(is_free);
         let (turn, state) =
             free.map_or((SlotRequest::of(spec), RunState::Queued), |turn| (turn, RunState::Running));
-        open.insert(id.to_owned(), ActiveRun { cancel: cancel.clone(), hand, turn, spec_bytes, waits: true });
+        open.insert(id.to_owned(), ActiveRun { cancel: cancel.clone(), manual, turn, spec_bytes, waits: true });
         Ok((Admitted { cancel, listener }, state))
     }
 
     pub(super) fn dismiss(&self, id: &str) {
         let open = self.lock_open().remove(id);
-        if let Some(ActiveRun { hand, .. }) = open.filter(|open| open.hand.offer().is_some()) {
-            self.inner.over.lock().keep(id, hand);
+        if let Some(ActiveRun { manual, .. }) = open.filter(|open| open.manual.offer().is_some()) {
+            self.inner.over.lock().keep(id, manual);
         }
     }
 

@@ -30,7 +30,7 @@ impl Lab {
         each: impl FnMut(&Entry) + Send,
     ) -> Result<Vec<Entry>, StartError> {
         // There is no user, so a manual run ends at its first offer.
-        self.run_headless_with_moves(spec, each, |hand| async { drop(hand) }).await
+        self.run_headless_with_moves(spec, each, |manual| async { drop(manual) }).await
     }
 
     /// Like [`Lab::run_headless`], with `moves` acting as the user.
@@ -47,7 +47,7 @@ impl Lab {
         let (sender, mut receiver) = recorder::queue();
         let reserved = self.inner.provisioner.reserve(&spec).await?;
         let id = Uuid::now_v7().to_string();
-        let (hand, listener) = ManualControl::new(self.inner.patience);
+        let (manual, listener) = ManualControl::new(self.inner.patience);
         // Closing the lab waits for this run too.
         let cancel = self.inner.closing.token().child_token();
         let _cancel_on_drop = cancel.clone().drop_guard();
@@ -67,7 +67,7 @@ impl Lab {
             }
             entries
         };
-        let (entries, ()) = tokio::join!(gather, moves(hand));
+        let (entries, ()) = tokio::join!(gather, moves(manual));
         running.await.map_err(|error| StartError::Broken(error.to_string()))??;
         self.inner.headless_runs.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
         // A run that found the disk full says nothing about its strategy.

@@ -45,7 +45,7 @@ pub const LOCK_FILE: &str = "lock";
 /// The connections and the slot that are reserved for one run; `None` for an embedded database.
 pub(super) type Reserved = Option<postgres::Reserved>;
 /// A manual run's part of the connections that all manual runs share.
-pub(super) type ByHand = Option<tokio::sync::OwnedSemaphorePermit>;
+pub(super) type Manual = Option<tokio::sync::OwnedSemaphorePermit>;
 
 /// The backends that this server is configured with.
 pub(super) struct Provisioner {
@@ -126,10 +126,10 @@ impl Provisioner {
             return Ok(());
         }
         let database = self.database().await?;
-        let is_by_hand = spec.schedule.is_by_hand();
-        let (wanted, most) = (connections(spec), u64::from(database.connections_of_actors_max(is_by_hand)));
+        let is_manual = spec.schedule.is_manual();
+        let (wanted, most) = (connections(spec), u64::from(database.connections_of_actors_max(is_manual)));
         if wanted > most {
-            let kind = if is_by_hand { "a manual run" } else { "a run" };
+            let kind = if is_manual { "a manual run" } else { "a run" };
             let shops = match database.shop_connections() {
                 0 => String::new(),
                 reserved => {
@@ -165,11 +165,11 @@ impl Provisioner {
 
     /// Waits until the share of manual runs has enough connections; they hold them for as long as the user takes. An
     /// embedded database needs none.
-    pub(crate) async fn reserve_by_hand(&self, spec: &Spec) -> Result<ByHand, StartError> {
-        if spec.engine.store != "postgres" || !spec.schedule.is_by_hand() {
+    pub(crate) async fn reserve_manual(&self, spec: &Spec) -> Result<Manual, StartError> {
+        if spec.engine.store != "postgres" || !spec.schedule.is_manual() {
             return Ok(None);
         }
-        let reserved = self.database().await?.reserve_by_hand(connections(spec)).await;
+        let reserved = self.database().await?.reserve_manual(connections(spec)).await;
         reserved
             .map(Some)
             .ok_or_else(|| StartError::missing(STORE, "This PostgreSQL has too few connections."))

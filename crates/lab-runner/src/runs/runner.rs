@@ -45,7 +45,7 @@ const LOCKS: &str = "lease table, in the run's own database; its clock is the ru
 /// The longest that a run may take.
 const RUN_MAX: Duration = Duration::from_secs(15 * 60);
 /// The longest that a manual run may take: people stop to talk.
-pub(crate) const BY_HAND_MAX: Duration = Duration::from_secs(60 * 60);
+pub(crate) const MANUAL_MAX: Duration = Duration::from_secs(60 * 60);
 /// How long a backend may take to remove a run's database.
 const TEAR_DOWN_MAX: Duration = Duration::from_secs(10);
 /// The most sales, and the most records of other tables, in one final-read entry. The feed sends each entry whole.
@@ -189,13 +189,13 @@ impl Run {
         let names: Vec<Text> = actors.iter().map(|actor| actor.name.clone()).collect();
         let doomed = Crashes::new(&names);
         let shared_setup = self.shared_setup(strategy, &outages, &doomed);
-        let hand = if chooser.is_none() { listener.take() } else { None };
+        let manual = if chooser.is_none() { listener.take() } else { None };
         let (recorder, broker) = (self.recorder.clone(), self.broker.clone());
         let loads = Loads::new(
             actors.iter().filter(|actor| work(actor, strategy).is_some()).map(|actor| &actor.name),
         );
         let mut clock =
-            OutageClock::new(&self.spec, outages.clone(), doomed, loads.clone(), recorder, broker, hand);
+            OutageClock::new(&self.spec, outages.clone(), doomed, loads.clone(), recorder, broker, manual);
         let sessions = self.connect(&names).await?;
         // All actors are connected before any outage begins.
         if chooser.is_none() {
@@ -323,7 +323,7 @@ impl Run {
 
 /// Returns the longest that a run of this spec may take.
 pub(super) fn time_limit(spec: &Spec) -> Duration {
-    if spec.schedule.is_by_hand() { BY_HAND_MAX } else { RUN_MAX }
+    if spec.schedule.is_manual() { MANUAL_MAX } else { RUN_MAX }
 }
 
 /// Returns the scenario's tables, plus the lease table if the strategy takes leases, and an inbox if it executes

@@ -46,8 +46,8 @@ impl SlotRequest {
     pub(super) fn of(spec: &Spec) -> Self {
         let actors = |most: u32| actors(spec, most);
         match spec.pace {
-            _ if spec.schedule.is_by_hand() => {
-                Self { queue: Queue::Manual, weight: actors(Lab::BY_HAND_ACTORS_MAX) }
+            _ if spec.schedule.is_manual() => {
+                Self { queue: Queue::Manual, weight: actors(Lab::MANUAL_ACTORS_MAX) }
             }
             Pace::Instant => Self { queue: Queue::FullSpeed, weight: 1 },
             Pace::Watch | Pace::Brisk => Self { queue: Queue::Watched, weight: actors(WATCHED_ACTORS_MAX) },
@@ -68,7 +68,7 @@ fn actors(spec: &Spec, most: u32) -> u32 {
 /// The permits of all queues.
 #[derive(Debug)]
 pub(super) struct RunSlots {
-    by_hand: Arc<Semaphore>,
+    manual: Arc<Semaphore>,
     watched: Arc<Semaphore>,
     quick: Arc<Semaphore>,
     ahead: Arc<Semaphore>,
@@ -79,7 +79,7 @@ impl RunSlots {
     pub(super) fn new() -> Self {
         let free = |permits: u32| Arc::new(Semaphore::new(permits as usize));
         Self {
-            by_hand: free(Lab::BY_HAND_ACTORS_MAX),
+            manual: free(Lab::MANUAL_ACTORS_MAX),
             watched: free(WATCHED_ACTORS_MAX),
             quick: free(QUICK_MAX),
             ahead: free(AHEAD_ACTORS_MAX),
@@ -89,7 +89,7 @@ impl RunSlots {
     /// Returns the permits of one queue.
     pub(super) fn of(&self, queue: Queue) -> &Arc<Semaphore> {
         match queue {
-            Queue::Manual => &self.by_hand,
+            Queue::Manual => &self.manual,
             Queue::Watched => &self.watched,
             Queue::FullSpeed => &self.quick,
             Queue::Ahead => &self.ahead,

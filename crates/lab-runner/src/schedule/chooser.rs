@@ -3,7 +3,7 @@
 use std::collections::{HashMap, VecDeque};
 
 use model::journal::event::OutageTarget;
-use model::journal::hand::OutageMove;
+use model::journal::manual::OutageMove;
 use model::spec::dice::NamedRng;
 use model::spec::schedule::{Choice, Schedule};
 
@@ -15,7 +15,7 @@ pub(crate) enum Chooser {
     /// Follows a list of choices, and then picks the first actor that may move.
     Recorded(ChoiceList),
     /// Follows a list of choices, and then asks the user, who may leave single moves to the seed.
-    ByHand(ChoiceList, SeededPicker),
+    Manual(ChoiceList, SeededPicker),
 }
 
 /// The remaining choices of a list.
@@ -42,13 +42,13 @@ impl Chooser {
             Schedule::Live => None,
             Schedule::Seeded => Some(Self::Seeded(drawn)),
             Schedule::Recorded { choices } => Some(Self::Recorded(ChoiceList::of(choices))),
-            Schedule::ByHand { choices } => Some(Self::ByHand(ChoiceList::of(choices), drawn)),
+            Schedule::Manual { choices } => Some(Self::Manual(ChoiceList::of(choices), drawn)),
         }
     }
 
     /// Whether the run is in manual mode.
-    pub(crate) fn is_by_hand(&self) -> bool {
-        matches!(self, Self::ByHand(..))
+    pub(crate) fn is_manual(&self) -> bool {
+        matches!(self, Self::Manual(..))
     }
 
     /// Whether recorded choices remain.
@@ -60,7 +60,7 @@ impl Chooser {
     pub(crate) fn peek(&self) -> Option<&Choice> {
         match self {
             Self::Seeded(_) => None,
-            Self::Recorded(list) | Self::ByHand(list, _) => list.choices.front(),
+            Self::Recorded(list) | Self::Manual(list, _) => list.choices.front(),
         }
     }
 
@@ -68,7 +68,7 @@ impl Chooser {
     pub(crate) fn next_recorded(&mut self) -> Option<Choice> {
         match self {
             Self::Seeded(_) => None,
-            Self::Recorded(list) | Self::ByHand(list, _) => list.next(),
+            Self::Recorded(list) | Self::Manual(list, _) => list.next(),
         }
     }
 
@@ -76,7 +76,7 @@ impl Chooser {
     pub(crate) fn lists(&self, actor: &str, step: &str) -> bool {
         match self {
             Self::Seeded(_) => false,
-            Self::Recorded(list) | Self::ByHand(list, _) => list.names(actor, step),
+            Self::Recorded(list) | Self::Manual(list, _) => list.names(actor, step),
         }
     }
 
@@ -84,7 +84,7 @@ impl Chooser {
     pub(crate) fn is_past(&self, choice: &Choice) -> bool {
         match self {
             Self::Seeded(_) => false,
-            Self::Recorded(list) | Self::ByHand(list, _) => list.times.get(choice) == Some(&0),
+            Self::Recorded(list) | Self::Manual(list, _) => list.times.get(choice) == Some(&0),
         }
     }
 
@@ -92,7 +92,7 @@ impl Chooser {
     pub(crate) fn knows(&self, actor: &str) -> bool {
         match self {
             Self::Seeded(_) => false,
-            Self::Recorded(list) | Self::ByHand(list, _) => {
+            Self::Recorded(list) | Self::Manual(list, _) => {
                 list.times.keys().any(|choice| choice.actor == actor)
             }
         }
@@ -102,7 +102,7 @@ impl Chooser {
     pub(crate) fn pick(&mut self, candidates: &[usize]) -> Option<usize> {
         match self {
             Self::Recorded(_) => candidates.first().copied(),
-            Self::Seeded(drawn) | Self::ByHand(_, drawn) => drawn.pick(candidates),
+            Self::Seeded(drawn) | Self::Manual(_, drawn) => drawn.pick(candidates),
         }
     }
 }

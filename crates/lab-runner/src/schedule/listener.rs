@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::journal::hand::{IDLE_S_MAX, ManualMove, Mover, Offer, PAUSED_S_MAX};
+use model::journal::manual::{IDLE_S_MAX, ManualMove, Mover, Offer, PAUSED_S_MAX};
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot, watch};
 
@@ -33,7 +33,7 @@ impl Default for UserWaitLimits {
 pub enum MoveRefusal {
     /// The run cannot be controlled, or not yet.
     #[error("{0}")]
-    NoHand(String),
+    NotManual(String),
     /// The move answers an offer that is no longer the latest.
     #[error("The move answers offer {expect}, but the run has moved on to offer {number}; look again.")]
     Passed {
@@ -234,7 +234,7 @@ impl ControlReceiver {
     fn outdated(&self, asked: &ManualMove) -> Option<MoveRefusal> {
         let number = self.number;
         let (seq, is_waiting) =
-            self.offers.borrow().as_ref().map_or((0, false), |offer| (offer.seq, offer.mover == Mover::Hand));
+            self.offers.borrow().as_ref().map_or((0, false), |offer| (offer.seq, offer.mover == Mover::Manual));
         match (asked.expect, asked.expect_seq) {
             (Some(expect), _) if expect != number => Some(MoveRefusal::Passed { expect, number }),
             // While the run continues by itself, its journal is ahead of the offer.

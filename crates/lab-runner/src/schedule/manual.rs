@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use model::journal::event::Event;
-use model::journal::hand::{
+use model::journal::manual::{
     ActorState as ShownState, ActorStatus, InFlightMove, ManualMove, MoveAction, Mover, Offer,
 };
 use model::spec::schedule::Choice;
@@ -60,10 +60,10 @@ impl Scheduler {
         if let Some(network) = &self.network {
             self.listener.idle_consumers.send_replace(network.idle_receivers(self.clock_us));
         }
-        self.listener.publish(self.offer(Mover::Hand));
-        let is_by_hand = self.chooser.is_by_hand();
+        self.listener.publish(self.offer(Mover::Manual));
+        let is_manual = self.chooser.is_manual();
         let patience = self.listener.patience;
-        let at_most = if is_by_hand { patience.idle } else { patience.paused };
+        let at_most = if is_manual { patience.idle } else { patience.paused };
         let until = Instant::now() + at_most;
         loop {
             match timeout_at(until, self.listener.next()).await {
@@ -73,16 +73,16 @@ impl Scheduler {
                     }
                 }
                 // All work is done, and a dead letter that the user does not redrive stays one.
-                Ok(None) | Err(_) if is_by_hand && self.ends_with_dead_letters() => {
+                Ok(None) | Err(_) if is_manual && self.ends_with_dead_letters() => {
                     self.resume_schedule();
                     return Ok(UserDecision::Again);
                 }
-                Ok(None) if is_by_hand => {
+                Ok(None) if is_manual => {
                     return Err(Error::new(
                         "a manual run needs a user to step it, and this command has none",
                     ));
                 }
-                Err(_) if is_by_hand => {
+                Err(_) if is_manual => {
                     let waited = at_most.as_secs();
                     return Err(Error::new(format!(
                         "no move was made for {waited} s, the idle limit of a manual run"
@@ -118,7 +118,7 @@ impl Scheduler {
             MoveAction::Pause => self.answer_unchanged(),
             MoveAction::Pace { pace } => {
                 self.pace = *pace;
-                self.listener.publish(self.offer(Mover::Hand));
+                self.listener.publish(self.offer(Mover::Manual));
             }
         }
         Ok(None)
@@ -161,10 +161,10 @@ impl Scheduler {
 
     /// Refuses unless the run is in manual mode.
     fn require_manual(&self) -> Result<(), MoveRefusal> {
-        if self.chooser.is_by_hand() {
+        if self.chooser.is_manual() {
             return Ok(());
         }
-        Err(MoveRefusal::NoHand(
+        Err(MoveRefusal::NotManual(
             "This run's interleaving follows from its spec, so you cannot choose an actor. Step it, resume it, or \
              take over from one of its steps in manual mode."
                 .into(),
@@ -267,7 +267,7 @@ impl Scheduler {
 
     /// Publishes the offer before the first move, which says that the user may pause the run.
     pub(super) fn publish_first_offer(&mut self) {
-        if !self.chooser.is_by_hand() {
+        if !self.chooser.is_manual() {
             self.listener.publish(self.offer(Mover::Schedule));
         }
     }
@@ -287,12 +287,12 @@ impl Scheduler {
         Offer {
             number: 0,
             mover,
-            may_choose: self.chooser.is_by_hand(),
+            may_choose: self.chooser.is_manual(),
             pace: self.pace,
             paused: false,
             seq: self.recorder.last_seq(),
             at_us: self.clock_us,
-            in_flight: if is_still && self.chooser.is_by_hand() { self.cards() } else { None },
+            in_flight: if is_still && self.chooser.is_manual() { self.cards() } else { None },
             actors: if is_still { self.actors.iter().map(standing).collect() } else { Vec::new() },
             may_cut: Vec::new(),
             may_crash: Vec::new(),

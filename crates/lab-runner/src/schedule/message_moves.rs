@@ -9,7 +9,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use model::journal::event::{Event, InFlightAction, Redriven, Text};
-use model::journal::hand::{InFlightActionKind, InFlightMessage, InFlightMove, InFlightPosition, NETWORK};
+use model::journal::manual::{InFlightActionKind, InFlightMessage, InFlightMove, InFlightPosition, NETWORK};
 use model::spec::names::WAREHOUSE;
 use model::spec::schedule::Choice;
 

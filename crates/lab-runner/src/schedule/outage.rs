@@ -1,7 +1,7 @@
 //! Begins and ends outages in a scheduled run: at set times, before set steps, or by a recorded choice.
 
 use model::journal::event::{OutageMode, OutageTarget};
-use model::journal::hand::{MANUAL_OUTAGE_S_MAX, OutageMove};
+use model::journal::manual::{MANUAL_OUTAGE_S_MAX, OutageMove};
 
 use super::actor_state::{Actor, ActorState};
 use super::scheduler::Scheduler;
@@ -53,7 +53,7 @@ impl Scheduler {
                 let until_us = self.clock_us + MANUAL_OUTAGE_S_MAX * 1_000_000;
                 self.outages.begin(port, OutageMode::Cut, until_us, true).await?
             }
-            OutageMove::Lift(port) if self.outages.is_down_by_hand(port) => {
+            OutageMove::Lift(port) if self.outages.is_down_manually(port) => {
                 self.outages.lift(port, true).await?
             }
             OutageMove::Lift(_) => None,

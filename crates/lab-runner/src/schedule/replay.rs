@@ -5,7 +5,7 @@
 //! so that the named steps happen in the list's order.
 
 use model::journal::event::OutageTarget;
-use model::journal::hand::{InFlightMove, NETWORK, OutageMove};
+use model::journal::manual::{InFlightMove, NETWORK, OutageMove};
 use model::spec::names::{COMMIT, RELAY, WAREHOUSE};
 use model::spec::schedule::Choice;
 use model::spec::{FaultKind, InjectedFault};
@@ -107,7 +107,7 @@ impl Scheduler {
         let takes_messages = actor.name.starts_with(CONSUMER) || actor.name == WAREHOUSE;
         let cannot_reach_step = match &actor.state {
             // A later choice of the list ends that outage.
-            ActorState::Idle(_) if takes_messages && self.outages.is_down_by_hand(OutageTarget::Broker) => {
+            ActorState::Idle(_) if takes_messages && self.outages.is_down_manually(OutageTarget::Broker) => {
                 return true;
             }
             ActorState::Idle(rest) => {
@@ -167,7 +167,7 @@ impl Scheduler {
         let cards = self.message_moves.cards(self.clock_us).unwrap_or_default();
         let is_there = |name: &String| cards.iter().any(|card| card.name == *name);
         !asked.before.iter().chain([&asked.card]).all(is_there)
-            && !self.outages.is_down_by_hand(OutageTarget::Broker)
+            && !self.outages.is_down_manually(OutageTarget::Broker)
     }
 
     /// Returns the choice of a service that stands in for a relay, when the list has a relay fail to publish and the
@@ -176,7 +176,7 @@ impl Scheduler {
     pub(super) fn in_place_of_a_relay(&self, choice: &Choice) -> Option<Choice> {
         let is_missed = choice.actor.starts_with(RELAY)
             && choice.label == PUBLISH
-            && self.outages.is_down_by_hand(OutageTarget::Broker)
+            && self.outages.is_down_manually(OutageTarget::Broker)
             && !self.actors.iter().any(|actor| actor.name.starts_with(RELAY));
         let publishes = |actor: &&Actor| {
             is_missed && actor.step.starts_with(PUBLISH) && (actor.may_move() || actor.backs_off)
@@ -188,7 +188,7 @@ impl Scheduler {
     /// up all its attempts, however short the outage.
     fn tries_in_vain(&self, actor: &Actor) -> bool {
         let needs = |(step, port): (&str, OutageTarget)| {
-            actor.step.starts_with(step) && self.outages.is_down_by_hand(port)
+            actor.step.starts_with(step) && self.outages.is_down_manually(port)
         };
         actor.is_unreached
             && [(PUBLISH, OutageTarget::Broker), (CONNECT, OutageTarget::Database)].into_iter().any(needs)

@@ -82,7 +82,7 @@ impl Scheduler {
         plan: Plan,
     ) -> Self {
         let Plan { spec, chooser, outages } = plan;
-        let waits = if chooser.is_by_hand() { WaitForUser::AfterTheList } else { WaitForUser::Never };
+        let waits = if chooser.is_manual() { WaitForUser::AfterTheList } else { WaitForUser::Never };
         Self {
             actors: actors.iter().map(|name| Actor::new(name)).collect(),
             inbox,

@@ -1,7 +1,7 @@
 //! Selects the next step: from the user in manual mode, otherwise from the list or the seed.
 
 use model::journal::event::Event;
-use model::journal::hand::{NETWORK, OutageMove};
+use model::journal::manual::{NETWORK, OutageMove};
 use model::spec::schedule::{Choice, NOTHING_FOR};
 
 use super::actor_state::{Actor, ActorState};

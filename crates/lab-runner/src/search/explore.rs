@@ -69,7 +69,7 @@ impl Lab {
         mut rules: Rules,
         runs_max: usize,
     ) -> Result<Reduced, MatrixError> {
-        let (spec, mut runs) = (explore::by_hand(spec), 0);
+        let (spec, mut runs) = (explore::manual(spec), 0);
         // Each restart drops at least one rule.
         loop {
             match self.search(&spec, rules, &mut runs, runs_max).await? {
@@ -128,7 +128,7 @@ impl Lab {
     ) -> Result<(Walk, Vec<Entry>), MatrixError> {
         let mut walk = Walk::new(spec);
         let entries = self
-            .run_headless_with_moves(spec.clone(), |_| (), |hand| walk.go(hand, &prefix.steps, classes))
+            .run_headless_with_moves(spec.clone(), |_| (), |manual| walk.go(manual, &prefix.steps, classes))
             .await?;
         Ok((walk, entries))
     }

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use futures::StreamExt;
 use lab_runner::{Config, Lab};
 use model::journal::event::Entry;
-use model::journal::hand::NETWORK;
+use model::journal::manual::NETWORK;
 use model::spec::schedule::Schedule;
 use model::spec::{Pace, Spec};
 use serde_json::{Value, json};

@@ -4,7 +4,7 @@ use lab_runner::MoveRefusal;
 use model::checks;
 use model::journal::canon;
 use model::journal::event::{Entry, Event, Text};
-use model::journal::hand::{
+use model::journal::manual::{
     InFlightActionKind, InFlightMessage, InFlightMove, InFlightPosition, MoveAction, Mover, Offer,
 };
 use model::journal::verdict::Ruling;
@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use crate::citations::transcript::evidence_text;
 use crate::harness::{STORES, nats_url, open_lab, spec};
-use crate::manual_mode::{ManualRun, by_hand, recorded};
+use crate::manual_mode::{ManualRun, manual, recorded};
 use crate::nats::{open_at, through_nats};
 
 fn order_status(strategy: &str, workload: Value) -> Value {
@@ -53,7 +53,7 @@ impl ManualRun<'_> {
         let stands =
             |offer: &Option<Offer>| offer.as_ref().is_some_and(|offer| offer.mover != Mover::Schedule);
         let offer = self.offers.wait_for(stands).await.ok()?.clone();
-        offer.filter(|offer| offer.mover == Mover::Hand)
+        offer.filter(|offer| offer.mover == Mover::Manual)
     }
 }
 
@@ -106,7 +106,7 @@ async fn swap_breaks_arrival_order_but_not_versions() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
         for (strategy, is_broken) in [("arrival-order", true), ("version-ignore-stale", false)] {
-            let spec = by_hand(&lab, store, order_status(strategy, json!({ "consumers": 1 })));
+            let spec = manual(&lab, store, order_status(strategy, json!({ "consumers": 1 })));
             let mut played = ManualRun::start(&lab, spec.clone()).await;
             played.choose_each(&["publisher", "publisher"]).await;
             assert_eq!(names(&played.cards().await), ["order-1.placed", "order-1.paid"]);
@@ -135,7 +135,7 @@ async fn swap_breaks_arrival_order_but_not_versions() {
 #[tokio::test]
 async fn swap_inside_a_partition_is_refused() {
     let (lab, _folder) = open_lab().await;
-    let spec = by_hand(&lab, "sqlite", order_status("partitioned", json!({ "partitions": 1 })));
+    let spec = manual(&lab, "sqlite", order_status("partitioned", json!({ "partitions": 1 })));
     let mut played = ManualRun::start(&lab, spec.clone()).await;
     let before = played.choose_each(&["publisher", "publisher"]).await;
     let refused = played.in_flight(InFlightActionKind::Put, "order-1.paid", Some("order-1.placed")).await;
@@ -159,7 +159,7 @@ async fn drop_redelivers_and_double_duplicates() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
         let workload = json!({ "consumers": 1, "deltas": 1 });
-        let spec = by_hand(&lab, store, order_status("arrival-order", workload));
+        let spec = manual(&lab, store, order_status("arrival-order", workload));
         let mut played = ManualRun::start(&lab, spec.clone()).await;
         played.choose_each(&["publisher", "publisher"]).await;
         let offer = played.in_flight(InFlightActionKind::Drop, "order-1.placed", None).await.expect("lost");
@@ -178,7 +178,7 @@ async fn drop_redelivers_and_double_duplicates() {
 #[tokio::test]
 async fn held_message_waits_until_resume() {
     let (lab, _folder) = open_lab().await;
-    let spec = by_hand(&lab, "sqlite", order_status("version-buffer", json!({ "consumers": 1 })));
+    let spec = manual(&lab, "sqlite", order_status("version-buffer", json!({ "consumers": 1 })));
     let mut played = ManualRun::start(&lab, spec.clone()).await;
     played.choose_each(&["publisher", "publisher"]).await;
     played.in_flight(InFlightActionKind::Hold, "order-1.placed", None).await.expect("held");
@@ -205,16 +205,16 @@ async fn held_message_waits_until_resume() {
 #[ignore = "needs NATS: ./dev test more"]
 async fn manual_redrive_completes_the_view() {
     for broker in ["embedded", "nats"] {
-        redrives_by_hand(broker).await;
+        redrives_manually(broker).await;
     }
 }
 
-async fn redrives_by_hand(broker: &str) {
+async fn redrives_manually(broker: &str) {
     let (lab, _folder) = open_at(nats_url()).await;
     let workload = json!({ "consumers": 1, "deliveries_max": 1, "deltas": 1 });
     let mut fields = order_status("version-buffer", workload);
     fields["hardships"] = json!([{ "kind": "poison", "at": "order-1/event#1" }]);
-    let mut spec = by_hand(&lab, "sqlite", fields);
+    let mut spec = manual(&lab, "sqlite", fields);
     spec.engine.broker = broker.into();
     let mut played = ManualRun::start(&lab, spec.clone()).await;
     played.choose_each(&["publisher", "publisher"]).await;
@@ -247,7 +247,7 @@ async fn message_moves_need_manual_mode() {
     let paused = played.send_move(MoveAction::Pause, None).await.expect("it stops");
     assert_eq!(paused.in_flight, None);
     let refused = played.in_flight(InFlightActionKind::Hold, "order-1.placed", None).await;
-    assert!(matches!(refused, Err(MoveRefusal::NoHand(_))), "{refused:?}");
+    assert!(matches!(refused, Err(MoveRefusal::NotManual(_))), "{refused:?}");
     lab.close().await;
 }
 
@@ -266,7 +266,7 @@ async fn random_message_moves_replay() {
             let Some(trial) = card.guarantees.iter().find(is_here).and_then(|cell| cell.trial.clone()) else {
                 continue;
             };
-            let spec = Spec { schedule: Schedule::ByHand { choices: Vec::new() }, ..trial };
+            let spec = Spec { schedule: Schedule::Manual { choices: Vec::new() }, ..trial };
             let mut played = ManualRun::start(&lab, spec.clone()).await;
             if played.next_offer().await.in_flight.is_none() {
                 lab.cancel(&played.run.id);
@@ -317,7 +317,7 @@ async fn plays_at_random(played: &mut ManualRun<'_>, name: &str) -> usize {
 async fn copy_overtakes_a_held_original_on_nats() {
     let (lab, _folder) = open_at(nats_url()).await;
     let fields = json!({ "lab": "duplicates", "strategy": "none", "workload": { "consumers": 1 } });
-    let spec = through_nats(&by_hand(&lab, "sqlite", fields));
+    let spec = through_nats(&manual(&lab, "sqlite", fields));
     let mut played = ManualRun::start(&lab, spec.clone()).await;
     played.choose_each(&["publisher"]).await;
     played.in_flight(InFlightActionKind::Double, "payment-1", None).await.expect("made");
@@ -337,7 +337,7 @@ async fn copy_overtakes_a_held_original_on_nats() {
 #[tokio::test]
 async fn undone_swap_is_not_blamed_for_a_race() {
     let (lab, _folder) = open_lab().await;
-    let spec = by_hand(&lab, "sqlite", order_status("arrival-order", json!({ "consumers": 2 })));
+    let spec = manual(&lab, "sqlite", order_status("arrival-order", json!({ "consumers": 2 })));
     let mut played = ManualRun::start(&lab, spec.clone()).await;
     played.choose_each(&["publisher", "publisher"]).await;
     played.in_flight(InFlightActionKind::Put, "order-1.paid", Some("order-1.placed")).await.expect("made");
@@ -353,7 +353,7 @@ async fn undone_swap_is_not_blamed_for_a_race() {
 async fn manual_ack_loss_survives_a_rebalance() {
     let (lab, _folder) = open_lab().await;
     let spec =
-        by_hand(&lab, "sqlite", order_status("partitioned", json!({ "consumers": 2, "rebalance": 1 })));
+        manual(&lab, "sqlite", order_status("partitioned", json!({ "consumers": 2, "rebalance": 1 })));
     let mut played = ManualRun::start(&lab, spec.clone()).await;
     played.choose_each(&["publisher", "publisher"]).await;
     played.in_flight(InFlightActionKind::LoseAck, "order-1.placed", None).await.expect("made");

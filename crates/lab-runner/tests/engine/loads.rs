@@ -1,7 +1,7 @@
 //! Tests setting the load of a live run manually.
 
 use model::journal::event::{Entry, Event};
-use model::journal::hand::{ManualMove, MoveAction, Offer};
+use model::journal::manual::{ManualMove, MoveAction, Offer};
 use serde_json::json;
 
 use crate::harness::{open_lab, spec, verdict};
@@ -26,13 +26,13 @@ async fn start_slow_run(lab: &lab_runner::Lab, name: &str, strategy: &str) -> (S
 async fn load_is_recorded_and_loses_no_event() {
     let (lab, _folder) = open_lab().await;
     let (id, _) = start_slow_run(&lab, "outbox", "outbox-polling").await;
-    let refused = lab.move_by_hand(&id, load("buyer", 50)).await.expect_err("there are none");
+    let refused = lab.move_manually(&id, load("buyer", 50)).await.expect_err("there are none");
     assert!(refused.to_string().contains("service, relay, warehouse"), "{refused}");
-    let offer = lab.move_by_hand(&id, load("relay", 20)).await.expect("it is set");
+    let offer = lab.move_manually(&id, load("relay", 20)).await.expect("it is set");
     assert_eq!(offer.loads.iter().map(|load| load.percent).collect::<Vec<_>>(), [100, 20, 100]);
     let faster =
         ManualMove { deed: MoveAction::Pace { pace: model::spec::Pace::Instant }, ..load("pace", 0) };
-    lab.move_by_hand(&id, faster).await.expect("it goes faster");
+    lab.move_manually(&id, faster).await.expect("it goes faster");
     let entries = judged(&lab, &id).await;
     let is_set = |entry: &&Entry| matches!(&entry.event, Event::LoadSet(load) if load.actors == "relay");
     assert_eq!(entries.iter().filter(is_set).count(), 1);

@@ -7,7 +7,7 @@ use model::checks;
 use model::journal::canon;
 use model::journal::choices;
 use model::journal::event::{Entry, Event};
-use model::journal::hand::{ActorState, ManualMove, MoveAction, Mover, Offer};
+use model::journal::manual::{ActorState, ManualMove, MoveAction, Mover, Offer};
 use model::journal::wire::{RunState, RunSummary};
 use model::spec::schedule::Schedule;
 use model::spec::{Pace, Spec};
@@ -32,7 +32,7 @@ impl<'a> ManualRun<'a> {
 
     /// Returns the first offer in which the run waits for a manual move.
     pub(crate) async fn next_offer(&mut self) -> Offer {
-        let waits = |offer: &Option<Offer>| offer.as_ref().is_some_and(|offer| offer.mover == Mover::Hand);
+        let waits = |offer: &Option<Offer>| offer.as_ref().is_some_and(|offer| offer.mover == Mover::Manual);
         self.offers.wait_for(waits).await.expect("the run goes on").clone().expect("an offer")
     }
 
@@ -43,7 +43,7 @@ impl<'a> ManualRun<'a> {
     ) -> Result<Offer, MoveRefusal> {
         self.moves += 1;
         let asked = ManualMove { move_id: format!("move-{}", self.moves), expect, expect_seq: None, deed };
-        self.lab.move_by_hand(&self.run.id, asked).await
+        self.lab.move_manually(&self.run.id, asked).await
     }
 
     pub(crate) async fn choose(&mut self, actor: &str) -> Result<Offer, MoveRefusal> {
@@ -74,7 +74,7 @@ async fn journal_of(lab: &Lab, id: &str) -> (Vec<Entry>, RunState) {
     (entries, lab.run(id).await.expect("readable").expect("there").state)
 }
 
-pub(crate) fn by_hand(lab: &Lab, store: &str, mut fields: Value) -> Spec {
+pub(crate) fn manual(lab: &Lab, store: &str, mut fields: Value) -> Spec {
     if fields.get("schedule").is_none() {
         fields["schedule"] = json!({ "kind": "by-hand" });
     }
@@ -105,7 +105,7 @@ pub(crate) async fn recorded(lab: &Lab, spec: &Spec, journal: &[Entry]) -> std::
 async fn manual_lost_update_replays() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
-        let spec = by_hand(&lab, store, json!({ "strategy": "unprotected" }));
+        let spec = manual(&lab, store, json!({ "strategy": "unprotected" }));
         let mut played = ManualRun::start(&lab, spec.clone()).await;
         let first = played.next_offer().await;
         let ActorState::AtStep { step, about, .. } = stand(&first, "buyer-2") else { panic!("{first:?}") };
@@ -130,7 +130,7 @@ async fn manual_lost_update_replays() {
 async fn chosen_sleeper_moves_first() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
-        let spec = by_hand(&lab, store, json!({ "strategy": "unprotected" }));
+        let spec = manual(&lab, store, json!({ "strategy": "unprotected" }));
         let mut played = ManualRun::start(&lab, spec.clone()).await;
         let offer = played.choose_each(&["buyer-1", "buyer-1"]).await;
         assert_eq!(stand(&offer, "buyer-1"), &ActorState::Done);
@@ -155,7 +155,7 @@ async fn blocked_actor_cannot_be_chosen() {
         ("postgres", &["buyer-1", "buyer-2", "buyer-3", "buyer-1", "buyer-2", "buyer-3"]),
     ] {
         let fields = json!({ "strategy": "row-lock", "workload": { "buyers": 3, "quantity": 2 } });
-        let spec = by_hand(&lab, store, fields);
+        let spec = manual(&lab, store, fields);
         let mut played = ManualRun::start(&lab, spec.clone()).await;
         let offer = played.choose_each(opening).await;
         let ActorState::Waits { by, .. } = stand(&offer, "buyer-2") else { panic!("{store}: {offer:?}") };
@@ -186,12 +186,12 @@ async fn recorded_prefix_runs_before_manual_moves() {
         let schedule = json!({ "kind": "by-hand", "choices": choices });
         // The pace does not slow the prefix down.
         let fields = json!({ "strategy": "unprotected", "schedule": schedule, "pace": "watch" });
-        let spec = by_hand(&lab, store, fields);
+        let spec = manual(&lab, store, fields);
         let mut played = ManualRun::start(&lab, spec.clone()).await;
         let offer = played.next_offer().await;
         assert_eq!(stand(&offer, "buyer-1"), &ActorState::Done, "{store}");
         let (mover, id) = (offer.mover, played.run.id.clone());
-        assert_eq!(mover, Mover::Hand);
+        assert_eq!(mover, Mover::Manual);
         let before = lab.entries(&id, 0, 100).await.expect("readable");
         assert!(before.len() as u64 <= offer.seq, "{store}");
         played.choose_each(&["buyer-2"]).await;
@@ -205,16 +205,16 @@ async fn recorded_prefix_runs_before_manual_moves() {
 #[tokio::test]
 async fn repeated_move_acts_once() {
     let (lab, _folder) = open_lab().await;
-    let mut played = ManualRun::start(&lab, by_hand(&lab, "sqlite", json!({}))).await;
+    let mut played = ManualRun::start(&lab, manual(&lab, "sqlite", json!({}))).await;
     let first = played.next_offer().await;
     let choose = MoveAction::Choose { actor: "buyer-1".into() };
     let asked =
         ManualMove { move_id: "once".into(), expect: Some(first.number), expect_seq: None, deed: choose };
     let id = played.run.id.clone();
-    let both = tokio::join!(lab.move_by_hand(&id, asked.clone()), lab.move_by_hand(&id, asked.clone()));
+    let both = tokio::join!(lab.move_manually(&id, asked.clone()), lab.move_manually(&id, asked.clone()));
     let answer = both.0.expect("it is made");
     assert_eq!(both.1.as_ref(), Ok(&answer));
-    let late = lab.move_by_hand(&id, ManualMove { move_id: "late".into(), ..asked.clone() }).await;
+    let late = lab.move_manually(&id, ManualMove { move_id: "late".into(), ..asked.clone() }).await;
     assert_eq!(late, Err(MoveRefusal::Passed { expect: first.number, number: answer.number }));
     let by_entry = |seq| ManualMove {
         move_id: format!("behind-{seq}"),
@@ -222,11 +222,11 @@ async fn repeated_move_acts_once() {
         expect_seq: Some(seq),
         deed: MoveAction::Pause,
     };
-    let late = lab.move_by_hand(&id, by_entry(first.seq)).await;
+    let late = lab.move_manually(&id, by_entry(first.seq)).await;
     assert_eq!(late, Err(MoveRefusal::SeqPassed { expect_seq: first.seq, seq: answer.seq }));
-    assert_eq!(lab.move_by_hand(&id, by_entry(answer.seq)).await, Ok(answer.clone()));
+    assert_eq!(lab.move_manually(&id, by_entry(answer.seq)).await, Ok(answer.clone()));
     let other = ManualMove { deed: MoveAction::Step, ..asked };
-    assert_eq!(lab.move_by_hand(&id, other).await, Err(MoveRefusal::IdTaken("once".into())));
+    assert_eq!(lab.move_manually(&id, other).await, Err(MoveRefusal::IdTaken("once".into())));
     assert_eq!(played.next_offer().await, answer);
     played.choose_each(&["buyer-2", "buyer-1", "buyer-2"]).await;
 }
@@ -234,20 +234,20 @@ async fn repeated_move_acts_once() {
 #[tokio::test]
 async fn last_move_can_be_repeated() {
     let (lab, _folder) = open_lab().await;
-    let mut played = ManualRun::start(&lab, by_hand(&lab, "sqlite", json!({}))).await;
+    let mut played = ManualRun::start(&lab, manual(&lab, "sqlite", json!({}))).await;
     let id = played.run.id.clone();
     let before = played.choose_each(&["buyer-1", "buyer-2", "buyer-1"]).await;
     let deed = MoveAction::Choose { actor: "buyer-2".into() };
     let last = ManualMove { move_id: "last".into(), expect: Some(before.number), expect_seq: None, deed };
-    let answer = lab.move_by_hand(&id, last.clone()).await;
+    let answer = lab.move_manually(&id, last.clone()).await;
     assert_eq!(answer.as_ref().map(|offer| offer.mover), Ok(Mover::Nobody));
     let (_, state) = journal_of(&lab, &id).await;
     assert_eq!(state, RunState::Finished);
-    assert_eq!(lab.move_by_hand(&id, last.clone()).await, answer);
+    assert_eq!(lab.move_manually(&id, last.clone()).await, answer);
     let other = ManualMove { deed: MoveAction::Step, ..last.clone() };
-    assert_eq!(lab.move_by_hand(&id, other).await, Err(MoveRefusal::IdTaken(last.move_id.clone())));
+    assert_eq!(lab.move_manually(&id, other).await, Err(MoveRefusal::IdTaken(last.move_id.clone())));
     let new = ManualMove { move_id: "new".into(), ..last };
-    assert_eq!(lab.move_by_hand(&id, new).await, Err(MoveRefusal::Over));
+    assert_eq!(lab.move_manually(&id, new).await, Err(MoveRefusal::Over));
 }
 
 #[tokio::test]
@@ -260,9 +260,9 @@ async fn stepping_leaves_a_seeded_run_unchanged() {
     let moving = played.send_move(MoveAction::Choose { actor: "buyer-1".into() }, None).await;
     assert!(matches!(moving, Err(MoveRefusal::NotNow(_))), "{moving:?}");
     let paused = played.send_move(MoveAction::Pause, None).await.expect("it stops");
-    assert_eq!((paused.mover, paused.may_choose), (Mover::Hand, false));
+    assert_eq!((paused.mover, paused.may_choose), (Mover::Manual, false));
     let chosen = played.choose("buyer-1").await;
-    assert!(matches!(chosen, Err(MoveRefusal::NoHand(_))), "{chosen:?}");
+    assert!(matches!(chosen, Err(MoveRefusal::NotManual(_))), "{chosen:?}");
     for _ in 0..3 {
         played.send_move(MoveAction::Step, None).await.expect("one move");
     }
@@ -286,7 +286,7 @@ async fn live_run_pauses_and_speeds_up() {
     let later = live.send_move(MoveAction::Pause, None).await.expect("it is paused already");
     assert_eq!(later.at_us, paused.at_us, "its clock is stopped");
     let chosen = live.send_move(MoveAction::Choose { actor: "buyer-1".into() }, None).await;
-    assert!(matches!(&chosen, Err(MoveRefusal::NoHand(why)) if why.contains("live")), "{chosen:?}");
+    assert!(matches!(&chosen, Err(MoveRefusal::NotManual(why)) if why.contains("live")), "{chosen:?}");
     let slower = live.send_move(MoveAction::Pace { pace: Pace::Watch }, None).await;
     assert!(matches!(&slower, Err(MoveRefusal::NotNow(why)) if why.contains("brisk")), "{slower:?}");
     let faster = live.send_move(MoveAction::Pace { pace: Pace::Instant }, None).await.expect("faster");
@@ -301,7 +301,7 @@ async fn live_run_pauses_and_speeds_up() {
     let went_us = paused.at_us + (last.at_us - paused.at_us) / 8;
     assert!(last.wall_us + 2 >= went_us + paused_us, "paused time does not count");
     let late = ManualMove { move_id: "late".into(), expect: None, expect_seq: None, deed: MoveAction::Pause };
-    assert_eq!(lab.move_by_hand(&id, late).await, Err(MoveRefusal::Over));
+    assert_eq!(lab.move_manually(&id, late).await, Err(MoveRefusal::Over));
 }
 
 #[tokio::test]
@@ -312,7 +312,7 @@ async fn idle_manual_run_ends_and_paused_run_resumes() {
     let config =
         Config { data: folder.0.clone(), postgres: Some(postgres_url()), patience, ..Config::default() };
     let lab = Lab::open(config).await.expect("the lab opens");
-    let idle = lab.start(by_hand(&lab, "postgres", json!({}))).await.expect("it starts");
+    let idle = lab.start(manual(&lab, "postgres", json!({}))).await.expect("it starts");
     let (journal, state) = journal_of(&lab, &idle.id).await;
     assert_eq!(state, RunState::Interrupted);
     let reason = journal.iter().find_map(|entry| match &entry.event {
@@ -335,8 +335,8 @@ async fn idle_manual_run_ends_and_paused_run_resumes() {
 async fn manual_runs_do_not_block_others() {
     let (lab, _folder) = open_lab().await;
     let mut waiting = Vec::new();
-    for _ in 0..=Lab::BY_HAND_ACTORS_MAX / 2 {
-        waiting.push(lab.start(by_hand(&lab, "sqlite", json!({}))).await.expect("it starts"));
+    for _ in 0..=Lab::MANUAL_ACTORS_MAX / 2 {
+        waiting.push(lab.start(manual(&lab, "sqlite", json!({}))).await.expect("it starts"));
     }
     let other = lab.start(spec(&lab, "sqlite", json!({}))).await.expect("it starts");
     assert_eq!(other.state, RunState::Running);
@@ -360,11 +360,11 @@ async fn thirty_slow_runs_start_at_once() {
 #[tokio::test(flavor = "multi_thread")]
 async fn manual_runs_respect_their_limit() {
     let (lab, _folder) = open_lab().await;
-    let starts = (0..Lab::BY_HAND_ACTORS_MAX).map(|_| lab.start(by_hand(&lab, "sqlite", json!({}))));
+    let starts = (0..Lab::MANUAL_ACTORS_MAX).map(|_| lab.start(manual(&lab, "sqlite", json!({}))));
     let runs = futures::future::try_join_all(starts).await.expect("they start");
     let running = runs.iter().filter(|run| run.state == RunState::Running).count();
     // Each has two buyers.
-    assert!((1..=Lab::BY_HAND_ACTORS_MAX as usize / 2).contains(&running), "{running}");
+    assert!((1..=Lab::MANUAL_ACTORS_MAX as usize / 2).contains(&running), "{running}");
     lab.close().await;
 }
 
@@ -384,7 +384,7 @@ async fn random_manual_moves_replay() {
                 |cell: &&model::spec::catalog::Guarantee| cell.engine == store && cell.trial.is_some();
             let Some(cell) = card.guarantees.iter().find(is_here) else { continue };
             let Some(trial) = cell.trial.clone() else { continue };
-            let spec = Spec { schedule: Schedule::ByHand { choices: Vec::new() }, ..trial };
+            let spec = Spec { schedule: Schedule::Manual { choices: Vec::new() }, ..trial };
             let mut played = ManualRun::start(&lab, spec.clone()).await;
             while played.moves < MOVES_MAX {
                 let offers = played

@@ -2,7 +2,7 @@
 
 use lab_runner::Lab;
 use model::journal::event::{Entry, Event, Text};
-use model::journal::hand::InFlightActionKind;
+use model::journal::manual::InFlightActionKind;
 use model::journal::verdict::Ruling;
 use model::spec::Spec;
 use serde_json::{Value, json};

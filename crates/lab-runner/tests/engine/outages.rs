@@ -2,7 +2,7 @@
 
 use lab_runner::MoveRefusal;
 use model::journal::event::{Entry, Event, OutageBegan, OutageEnded, OutageMode, OutageTarget, Reconnected};
-use model::journal::hand::{ActiveOutage, ManualMove, MoveAction};
+use model::journal::manual::{ActiveOutage, ManualMove, MoveAction};
 use model::journal::verdict::Ruling;
 use model::spec::catalog::{Guarantee, GuaranteeValue, StrategyCard};
 use model::spec::schedule::Schedule;
@@ -185,9 +185,9 @@ async fn live_run_survives_a_cut_and_a_stall() {
             _ => None,
         });
         let (began_us, outage) = began.expect("it began");
-        assert!(began_us >= 60_000 && !outage.simulated && !outage.by_hand, "{outage:?}");
+        assert!(began_us >= 60_000 && !outage.simulated && !outage.manual, "{outage:?}");
         let is_end = |event: &Event| {
-            matches!(event, Event::OutageEnded(OutageEnded { port: OutageTarget::Database, by_hand: false }))
+            matches!(event, Event::OutageEnded(OutageEnded { port: OutageTarget::Database, manual: false }))
         };
         assert_eq!(count(&entries, is_end), 1, "{manner}");
         assert_eq!(count(&entries, is_cut_off) > 0, manner == "cut");
@@ -263,11 +263,11 @@ fn inject(move_id: &str, port: OutageTarget) -> ManualMove {
 async fn manual_database_cut_is_recorded() {
     let (lab, _folder) = open_lab().await;
     let id = long_run(&lab, "postgres").await;
-    let offer = lab.move_by_hand(&id, inject("m-1", OutageTarget::Database)).await.expect("it is cut");
+    let offer = lab.move_manually(&id, inject("m-1", OutageTarget::Database)).await.expect("it is cut");
     assert_eq!(offer.down, [ActiveOutage { port: OutageTarget::Database, manner: OutageMode::Cut }]);
     // A repeated move acts once, and gets the same answer.
-    assert_eq!(lab.move_by_hand(&id, inject("m-1", OutageTarget::Database)).await, Ok(offer));
-    let other = lab.move_by_hand(&id, inject("m-1", OutageTarget::Broker)).await;
+    assert_eq!(lab.move_manually(&id, inject("m-1", OutageTarget::Database)).await, Ok(offer));
+    let other = lab.move_manually(&id, inject("m-1", OutageTarget::Broker)).await;
     assert!(matches!(other, Err(MoveRefusal::IdTaken(_))), "{other:?}");
     let lift = ManualMove {
         move_id: "m-2".into(),
@@ -275,17 +275,17 @@ async fn manual_database_cut_is_recorded() {
         expect_seq: None,
         deed: MoveAction::Lift { port: OutageTarget::Database },
     };
-    assert_eq!(lab.move_by_hand(&id, lift).await.expect("it is lifted").down, []);
+    assert_eq!(lab.move_manually(&id, lift).await.expect("it is lifted").down, []);
     let step =
         ManualMove { move_id: "m-3".into(), expect: Some(1), expect_seq: None, deed: MoveAction::Step };
-    assert!(lab.move_by_hand(&id, step).await.is_err());
+    assert!(lab.move_manually(&id, step).await.is_err());
     let entries = judged(&lab, &id).await;
-    let by_hand = entries.iter().filter_map(|entry| match &entry.event {
-        Event::OutageBegan(outage) => Some((outage.port, outage.by_hand, outage.simulated)),
-        Event::OutageEnded(outage) => Some((outage.port, outage.by_hand, true)),
+    let manual = entries.iter().filter_map(|entry| match &entry.event {
+        Event::OutageBegan(outage) => Some((outage.port, outage.manual, outage.simulated)),
+        Event::OutageEnded(outage) => Some((outage.port, outage.manual, true)),
         _ => None,
     });
-    let told: Vec<_> = by_hand.collect();
+    let told: Vec<_> = manual.collect();
     assert_eq!(told, [(OutageTarget::Database, true, false), (OutageTarget::Database, true, true)]);
     let first = |is_it: fn(&Event) -> bool| entries.iter().position(|entry| is_it(&entry.event));
     let began = first(|event| matches!(event, Event::OutageBegan(_)));
@@ -299,10 +299,10 @@ async fn manual_database_cut_is_recorded() {
 async fn on_sqlite_only_the_broker_can_be_cut() {
     let (lab, _folder) = open_lab().await;
     let id = long_run(&lab, "sqlite").await;
-    let refused = lab.move_by_hand(&id, inject("m-1", OutageTarget::Database)).await;
+    let refused = lab.move_manually(&id, inject("m-1", OutageTarget::Database)).await;
     let words = refused.expect_err("it is a file").to_string();
     assert!(words.contains("SQLite"), "{words}");
-    let offer = lab.move_by_hand(&id, inject("m-2", OutageTarget::Broker)).await.expect("it is cut");
+    let offer = lab.move_manually(&id, inject("m-2", OutageTarget::Broker)).await.expect("it is cut");
     assert_eq!((offer.may_cut, offer.down.len()), (vec![OutageTarget::Broker], 1));
     let lift = ManualMove {
         move_id: "m-3".into(),
@@ -310,7 +310,7 @@ async fn on_sqlite_only_the_broker_can_be_cut() {
         expect_seq: None,
         deed: MoveAction::Lift { port: OutageTarget::Broker },
     };
-    lab.move_by_hand(&id, lift).await.expect("it is lifted");
+    lab.move_manually(&id, lift).await.expect("it is lifted");
     let entries = judged(&lab, &id).await;
     assert!(verdict(&entries).holds(), "{:?}", verdict(&entries));
     lab.close().await;
@@ -327,10 +327,10 @@ async fn manual_relay_crash_loses_nothing() {
         expect_seq: None,
         deed: MoveAction::Crash { actor: actor.into() },
     };
-    let refused = lab.move_by_hand(&id, crash("m-1", "nobody")).await;
+    let refused = lab.move_manually(&id, crash("m-1", "nobody")).await;
     let words = refused.expect_err("there is none").to_string();
     assert!(words.contains("nobody") && words.contains("relay"), "{words}");
-    let offer = lab.move_by_hand(&id, crash("m-2", "relay")).await.expect("it is doomed");
+    let offer = lab.move_manually(&id, crash("m-2", "relay")).await.expect("it is doomed");
     assert!(offer.may_crash.iter().any(|name| name == "relay"), "{offer:?}");
     let entries = judged(&lab, &id).await;
     let crashed = entries.iter().filter(|entry| matches!(entry.event, Event::Crashed));

@@ -5,7 +5,7 @@ use model::journal::canon;
 use model::journal::event::{
     Entry, Event, LeaseReleased, OutageBegan, OutageEnded, OutageMode, OutageTarget,
 };
-use model::journal::hand::{ActiveOutage, ManualMove, MoveAction};
+use model::journal::manual::{ActiveOutage, ManualMove, MoveAction};
 use model::journal::verdict::Ruling;
 use model::spec::Spec;
 use serde_json::{Value, json};
@@ -112,10 +112,10 @@ async fn journal_records_partitions_and_leaders() {
         Event::OutageBegan(OutageBegan {
             port,
             manner: OutageMode::Cut,
-            by_hand: false,
+            manual: false,
             simulated: true,
         }) => Some((*port, true, entry.raw.contains_key("leader") && entry.raw.contains_key("term"))),
-        Event::OutageEnded(OutageEnded { port, by_hand: false }) => {
+        Event::OutageEnded(OutageEnded { port, manual: false }) => {
             Some((*port, false, entry.raw.contains_key("leader")))
         }
         _ => None,
@@ -221,7 +221,7 @@ async fn live_run_survives_a_manual_node_cut() {
     let mut offers = lab.offers(&id).expect("it goes on");
     offers.wait_for(Option::is_some).await.expect("it has a hand");
     let make = |move_id: &str, deed| {
-        lab.move_by_hand(&id, ManualMove { move_id: move_id.into(), expect: None, expect_seq: None, deed })
+        lab.move_manually(&id, ManualMove { move_id: move_id.into(), expect: None, expect_seq: None, deed })
     };
     let inject = |port, manner| MoveAction::Inject { port, manner };
     let words = make("m-1", inject(OutageTarget::Broker, OutageMode::Cut))

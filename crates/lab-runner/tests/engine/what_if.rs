@@ -57,9 +57,9 @@ async fn others_continue_during_a_recorded_pause() {
     let Event::Header(header) = &calm[0].event else { panic!("no header") };
     let moves = choices::of_journal(&calm);
     let write = moves.iter().find(|choice| choice.label == "write").expect("a write").clone();
-    let by_hand = Spec { schedule: Schedule::ByHand { choices: Vec::new() }, ..header.spec.clone() };
+    let manual = Spec { schedule: Schedule::Manual { choices: Vec::new() }, ..header.spec.clone() };
     let pause = InjectedFault { kind: FaultKind::Pause, at: write.into(), for_ms: None };
-    let entries = run(&lab, what_if::with(&by_hand, pause, moves).expect("a short run")).await;
+    let entries = run(&lab, what_if::with(&manual, pause, moves).expect("a short run")).await;
     assert!(verdict(&calm).holds() && verdict(&entries).is_broken());
 }
 

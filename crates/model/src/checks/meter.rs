@@ -11,7 +11,7 @@ use hashbrown::{HashMap, HashSet};
 
 use crate::checks::mail::{MessageHistory, is_relay};
 use crate::journal::event::{Entry, Event, OutageTarget, Outcome, Pruned, Reason, Text};
-use crate::journal::hand::LOAD_FULL;
+use crate::journal::manual::LOAD_FULL;
 use crate::journal::metrics::Metrics;
 use crate::spec::names::PUBLISHER;
 use inbox_size::InboxSize;

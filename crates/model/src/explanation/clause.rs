@@ -6,7 +6,7 @@ use crate::journal::event::{
     Basis, Effect, Entry, Event, FenceRaised, InFlightAction, OutageMode, Outcome, Reason, Refusal, RowRef,
     TOO_EARLY, TOO_FAR_AHEAD, TRY_LATER, UNREADABLE,
 };
-use crate::journal::hand::InFlightActionKind;
+use crate::journal::manual::InFlightActionKind;
 use crate::spec::Spec;
 use crate::spec::names::{
     BUFFER, CANCELLED, EVENT, INBOX, LEDGER, ORDERS, OUTBOX, PARCELS, PARKED, PAYMENTS, PROGRESS,

@@ -5,7 +5,7 @@ use std::collections::{HashMap, VecDeque};
 use super::Counted;
 use super::overlap::Finding;
 use crate::journal::event::{Entry, Event, Message, Text};
-use crate::journal::hand::InFlightActionKind;
+use crate::journal::manual::InFlightActionKind;
 
 /// The most recent publications to keep. The user can only hold back a message that is in flight.
 const RECENT_MAX: usize = 32;

@@ -31,7 +31,7 @@ use crate::journal::event::{
     BROKER_DELIVERIES, DELIVERIES_SET_ASIDE, Effect, Entry, Event, Header, OutageMode, OutageTarget, Refusal,
     Text,
 };
-use crate::journal::hand::NETWORK;
+use crate::journal::manual::NETWORK;
 use faults::FaultLog;
 use kinds::{counted, fault_name};
 
@@ -203,8 +203,8 @@ impl Observations {
             Event::Interrupted { reason } => self.cut = Some((entry.seq, reason.clone())),
             Event::OutageBegan(outage) => {
                 self.was_out.insert(outage.port);
-                self.had_manual_outage |= outage.by_hand;
-                self.had_manual_stall |= outage.by_hand && outage.manner == OutageMode::Stall;
+                self.had_manual_outage |= outage.manual;
+                self.had_manual_stall |= outage.manual && outage.manner == OutageMode::Stall;
             }
             Event::Header(header) => {
                 self.outsider_name = outsider_name(header);

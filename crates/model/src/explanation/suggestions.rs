@@ -149,7 +149,7 @@ impl Suggester<'_> {
         let card = self.catalog.strategy(&self.spec.scenario, &self.scenario.fix)?;
         (requested == *classic && card.name != classic.strategy).then(|| {
             // The steps of a manual run are only in its journal.
-            let (again, same) = if self.spec.schedule.is_by_hand() {
+            let (again, same) = if self.spec.schedule.is_manual() {
                 self.again()
             } else {
                 (self.spec.clone(), same_schedule::Similarity::Schedule)
@@ -371,7 +371,7 @@ impl Suggester<'_> {
         let seen = self.circumstances.seen;
         let is_notable = is_broken || seen.had_manual_outage || !seen.faults.struck().is_empty();
         let is_replayed =
-            self.spec.schedule.is_by_hand() || !self.spec.is_scheduled() && !self.is_drawn() && is_notable;
+            self.spec.schedule.is_manual() || !self.spec.is_scheduled() && !self.is_drawn() && is_notable;
         let again =
             is_replayed.then(|| self.again()).filter(|(_, same)| *same != same_schedule::Similarity::Seed);
         let is_unlisted =

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use crate::journal::event::{Entry, Event, OutageMode, Text};
-use crate::journal::hand::OutageMove;
+use crate::journal::manual::OutageMove;
 use crate::spec::schedule::{CHOICES_IN_ADDRESS_MAX, Choice};
 
 /// Returns the schedule that a journal followed, with each step at its first appearance. A step that waited appears
@@ -51,12 +51,12 @@ impl Choices {
         match (&entry.event, &entry.actor, &entry.step) {
             (Event::Header(header), ..) => self.is_live = !header.spec.is_scheduled(),
             (Event::Departed { choice, .. }, ..) => self.list.extend(choice.parse::<Choice>().ok()),
-            (Event::OutageBegan(began), ..) if began.by_hand && began.manner == OutageMode::Cut => {
+            (Event::OutageBegan(began), ..) if began.manual && began.manner == OutageMode::Cut => {
                 OutageMove::Cut(began.port).add_to(&mut self.list);
             }
             // An outage that timed out in a scheduled run also times out in a replay, so it needs no choice.
             (Event::OutageEnded(ended), ..)
-                if (ended.by_hand || self.is_live) && OutageMove::leaves_down(&self.list, ended.port) =>
+                if (ended.manual || self.is_live) && OutageMove::leaves_down(&self.list, ended.port) =>
             {
                 OutageMove::Lift(ended.port).add_to(&mut self.list);
             }

@@ -84,7 +84,7 @@ pub struct ActiveOutage {
 #[serde(rename_all = "kebab-case")]
 pub enum Mover {
     /// The run waits for the user.
-    Hand,
+    #[serde(rename = "hand")] Manual,
     /// The scheduler moves by itself, following the seed or the recorded choices.
     Schedule,
     /// The actors run concurrently: the run is live.
@@ -252,7 +252,7 @@ impl ManualMove {
     /// # Errors
     /// One error for each field that is missing, unknown or invalid.
     pub fn parse(text: &str) -> Result<Self, FieldErrors> {
-        parse::hand_move(text)
+        parse::manual_move(text)
     }
 }
 

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::journal::event::Entry;
-use crate::journal::hand::Offer;
+use crate::journal::manual::Offer;
 use crate::journal::verdict::Verdict;
 use crate::spec::{FieldError, Spec};
 

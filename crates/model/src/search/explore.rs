@@ -130,8 +130,8 @@ impl ExploredInterleaving {
 }
 
 /// Returns the spec in manual mode from its first step, without delays.
-pub fn by_hand(spec: &Spec) -> Spec {
-    Spec { schedule: Schedule::ByHand { choices: Vec::new() }, pace: Pace::Instant, ..spec.clone() }
+pub fn manual(spec: &Spec) -> Spec {
+    Spec { schedule: Schedule::Manual { choices: Vec::new() }, pace: Pace::Instant, ..spec.clone() }
 }
 
 /// The smallest useful run of a scenario on this engine: the workload of its classic failure, with two attempts.
@@ -140,7 +140,7 @@ pub fn smallest(scenario: &ScenarioCard, card: &StrategyCard, engine: &str) -> O
     if card.leases || card.messages && scenario.lab != ORDERING_LAB {
         return None;
     }
-    let mut spec = Spec { strategy: card.name.clone(), faults: Vec::new(), ..by_hand(&scenario.classic) };
+    let mut spec = Spec { strategy: card.name.clone(), faults: Vec::new(), ..manual(&scenario.classic) };
     engine.clone_into(&mut spec.engine.store);
     spec.retry.attempts_max = ATTEMPTS;
     Some(spec)

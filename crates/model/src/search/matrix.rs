@@ -66,8 +66,8 @@ pub fn without_crashes(spec: &Spec) -> Spec {
         *crashes = 0;
     }
     spec.schedule = match spec.schedule {
-        Schedule::ByHand { choices } if !choices.is_empty() => Schedule::Recorded { choices },
-        Schedule::Live | Schedule::ByHand { .. } => Schedule::Seeded,
+        Schedule::Manual { choices } if !choices.is_empty() => Schedule::Recorded { choices },
+        Schedule::Live | Schedule::Manual { .. } => Schedule::Seeded,
         other => other,
     };
     spec

@@ -90,8 +90,8 @@ pub fn with(spec: &Spec, fault: InjectedFault, moves: Vec<Choice>) -> Option<Spe
     let lasts = fault.kind == FaultKind::Pause || fault.kind == FaultKind::Crash && fault.for_ms.is_some();
     let fits = (1..=CHOICES_IN_ADDRESS_MAX).contains(&moves.len());
     match spec.schedule {
-        Schedule::Live | Schedule::ByHand { .. } if !fits => return None,
-        Schedule::Live | Schedule::ByHand { .. } => spec.schedule = Schedule::Recorded { choices: moves },
+        Schedule::Live | Schedule::Manual { .. } if !fits => return None,
+        Schedule::Live | Schedule::Manual { .. } => spec.schedule = Schedule::Recorded { choices: moves },
         // A seeded run would draw from a different set of runnable actors once this one stops, and so choose
         // differently.
         Schedule::Seeded if lasts && fits => spec.schedule = Schedule::Recorded { choices: moves },

@@ -15,7 +15,7 @@ pub fn beside(
     catalog: &Catalog,
 ) -> Option<Suggestion> {
     // Manual moves are not in the spec, so they may be the difference.
-    if run.spec.schedule.is_by_hand() {
+    if run.spec.schedule.is_manual() {
         return None;
     }
     // An interrupted run has neither held nor broken.

@@ -264,8 +264,8 @@ impl Reader<'_> {
         match kind.as_deref() {
             Some("seeded") => Schedule::Seeded,
             // Without choices, manual mode starts at the first step.
-            Some("by-hand") if !map.contains_key("choices") => Schedule::ByHand { choices: Vec::new() },
-            Some("by-hand") => Schedule::ByHand { choices: self.choices(map.get("choices")) },
+            Some("by-hand") if !map.contains_key("choices") => Schedule::Manual { choices: Vec::new() },
+            Some("by-hand") => Schedule::Manual { choices: self.choices(map.get("choices")) },
             Some("recorded") => Schedule::Recorded { choices: self.choices(map.get("choices")) },
             _ => Schedule::Live,
         }

@@ -82,8 +82,8 @@ pub fn workbench_address(spec: &Spec, catalog: &Catalog) -> String {
 pub fn compare_address(spec: &Spec, strategies: &[&str], catalog: &Catalog) -> String {
     let mut spec = spec.clone();
     spec.schedule = match spec.schedule {
-        Schedule::ByHand { choices } if !choices.is_empty() => Schedule::Recorded { choices },
-        Schedule::ByHand { .. } | Schedule::Live => Schedule::Seeded,
+        Schedule::Manual { choices } if !choices.is_empty() => Schedule::Recorded { choices },
+        Schedule::Manual { .. } | Schedule::Live => Schedule::Seeded,
         scheduled => scheduled,
     };
     let mut strategies = strategies.to_vec();

@@ -38,7 +38,7 @@ pub enum Schedule {
     /// One actor moves at a time, chosen by the seed.
     Seeded,
     /// One actor moves at a time, as the user says, after a list of choices that may be empty.
-    ByHand {
+    #[serde(rename = "by-hand")] Manual {
         /// The choices that are played before the user is asked, in order.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         #[cfg_attr(feature = "schema", schemars(length(max = CHOICES_MAX)))]
@@ -61,7 +61,7 @@ impl Schedule {
         match self {
             Self::Live => "live",
             Self::Seeded => "seeded",
-            Self::ByHand { .. } => "by-hand",
+            Self::Manual { .. } => "by-hand",
             Self::Recorded { .. } => "recorded",
         }
     }
@@ -70,13 +70,13 @@ impl Schedule {
     pub fn choices(&self) -> &[Choice] {
         match self {
             Self::Live | Self::Seeded => &[],
-            Self::ByHand { choices } | Self::Recorded { choices } => choices,
+            Self::Manual { choices } | Self::Recorded { choices } => choices,
         }
     }
 
     /// Whether the user says who moves next.
-    pub fn is_by_hand(&self) -> bool {
-        matches!(self, Self::ByHand { .. })
+    pub fn is_manual(&self) -> bool {
+        matches!(self, Self::Manual { .. })
     }
 }
 

@@ -51,7 +51,7 @@ impl Challenge {
     pub fn game_spec(&self) -> Spec {
         let mut spec = Spec { pace: Pace::Instant, ..self.spec.clone() };
         if self.goal == Goal::Break {
-            spec.schedule = Schedule::ByHand { choices: Vec::new() };
+            spec.schedule = Schedule::Manual { choices: Vec::new() };
         }
         if self.means == Means::Pause {
             spec.workload.entry(THINK.to_owned()).and_modify(|think_ms| *think_ms = 0);

@@ -55,7 +55,7 @@ fn manual_runs_are_not_compared() {
     };
     assert!(is_compared(&now, &before));
     for run in [&mut now, &mut before] {
-        run.spec = model::search::explore::by_hand(&run.spec);
+        run.spec = model::search::explore::manual(&run.spec);
     }
     assert!(!is_compared(&now, &before));
 }

@@ -9,7 +9,7 @@
 //! correctness does not need.
 
 mod afterwards;
-pub(crate) mod by_hand;
+pub(crate) mod manual;
 mod consumer;
 mod events;
 mod outbox;

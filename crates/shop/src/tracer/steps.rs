@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use model::journal::event::{
     Basis, Counter, Effect, Entry, Event, Fields, Outcome, Reason, Sql, Text, Value,
 };
-use model::journal::hand::InFlightActionKind;
+use model::journal::manual::InFlightActionKind;
 use model::shop::{BUFFER, Process, ReadOutcome, StepKind, StockRow, TraceStep, ViewChange};
 use model::spec::names::{INBOX, ORDERS, OUTBOX, SHIPMENTS, STOCK, VIEW};
 

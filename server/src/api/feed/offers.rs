@@ -2,7 +2,7 @@
 
 use std::future::pending;
 
-use model::journal::hand::Offer;
+use model::journal::manual::Offer;
 use tokio::sync::watch;
 
 /// A run's offers, and the last one sent to this client.

@@ -51,7 +51,7 @@ pub(super) async fn frames<'a>(
 /// Runs the spec headless and renders its beginning. A lab's live and manual runs are not repeatable, so they get `None`.
 async fn draw(lab: &Lab, question: &Question) -> Option<String> {
     let spec = &question.spec;
-    if question.lesson.is_none() && (!spec.is_scheduled() || spec.schedule.is_by_hand()) {
+    if question.lesson.is_none() && (!spec.is_scheduled() || spec.schedule.is_manual()) {
         return None;
     }
     let instant = Spec { pace: Pace::Instant, ..spec.clone() };

@@ -100,7 +100,7 @@ pub fn footer(connection: ShopConnection) -> AnyView {
     });
     let copy = move || {
         clipboard::copy(&command.get_untracked(), move |is_copied| {
-            label.set(if is_copied { words::COPIED } else { words::COPY_BY_HAND });
+            label.set(if is_copied { words::COPIED } else { words::COPY_MANUALLY });
         });
     };
     view! {

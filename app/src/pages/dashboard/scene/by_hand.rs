@@ -22,7 +22,7 @@ pub const RACE_KEY: &str = "race";
 
 /// A scene's race and its delivery. Copies share them.
 #[derive(Clone, Copy)]
-pub struct ByHand {
+pub struct Manual {
     playback: Playback,
     pub control: RaceControl,
     pub delivery: DeliveryControl,
@@ -36,7 +36,7 @@ fn can_be_raced(scene: &SceneSpec) -> bool {
     scene.sides.iter().all(|side| matches!(side.presses, [Action::Burst { .. }]))
 }
 
-impl ByHand {
+impl Manual {
     pub fn new(playback: Playback, first: Stop) -> Self {
         let shop = playback.shop;
         let is_asked = address::initial_value(RACE_KEY).is_some_and(|value| value != "0");

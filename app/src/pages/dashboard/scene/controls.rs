@@ -7,7 +7,7 @@ use leptos::prelude::*;
 use model::shop::PlayState;
 
 use super::NEXT_STEP_KEY;
-use super::by_hand::ByHand;
+use super::manual::Manual;
 use super::delivery;
 use super::playback::{Pace, Playback};
 use super::route::Stop;
@@ -98,7 +98,7 @@ pub fn primary_button(playback: Playback) -> AnyView {
 }
 
 /// Renders the row below the picture.
-pub fn row(playback: Playback, by_hand: ByHand, what_if: WhatIf) -> AnyView {
+pub fn row(playback: Playback, manual: Manual, what_if: WhatIf) -> AnyView {
     let (stop, player) = (playback.stop, playback.player);
     let scene = Memo::new(move |_| stop.get().scene);
     let sides = piece(move || {
@@ -117,7 +117,7 @@ pub fn row(playback: Playback, by_hand: ByHand, what_if: WhatIf) -> AnyView {
                 {Button::changing(testids::SCENE_TRIGGER, text(move || scene.get().button))
                     .on_press(move || playback.start(stop.get_untracked(), Pace::Reading))}
                 {sides}
-                {by_hand.offer()}
+                {manual.offer()}
                 {what_if::list::projector_button(what_if)}
             </fieldset>
             <p class="quiet">{words::SIMULATED}</p>
@@ -131,41 +131,41 @@ pub fn row(playback: Playback, by_hand: ByHand, what_if: WhatIf) -> AnyView {
     .into_any()
 }
 
-pub fn listen_to_keys(playback: Playback, by_hand: ByHand, what_if: WhatIf) {
+pub fn listen_to_keys(playback: Playback, manual: Manual, what_if: WhatIf) {
     let (layout, player) = (playback.shop.layout, playback.player);
     let is_on_path = links::is_scene_on_path();
     keys::listen(Rc::new(move |event| {
-        let is_racing = untrack(|| by_hand.control.is_shown());
-        let awaits_race = !is_racing && untrack(|| by_hand.is_on());
-        let is_delivering = untrack(|| by_hand.delivery.is_shown());
+        let is_racing = untrack(|| manual.control.is_shown());
+        let awaits_race = !is_racing && untrack(|| manual.is_on());
+        let is_delivering = untrack(|| manual.delivery.is_shown());
         match event.key().as_str() {
             _ if event.repeat() => return false,
             key if !is_racing && !is_delivering && untrack(|| what_if.take_key(key)) => {}
             "p" => layout.toggle_presenting(),
             "Escape" => layout.stop_presenting(),
             " " => player.pause(!untrack(|| player.is_paused())),
-            "1" if is_racing => by_hand.control.step(1),
-            "2" if is_racing => by_hand.control.step(2),
-            "1" if is_delivering => by_hand.delivery.deliver(1),
-            "2" if is_delivering => by_hand.delivery.deliver(2),
-            "3" if is_delivering => by_hand.delivery.deliver(3),
+            "1" if is_racing => manual.control.step(1),
+            "2" if is_racing => manual.control.step(2),
+            "1" if is_delivering => manual.delivery.deliver(1),
+            "2" if is_delivering => manual.delivery.deliver(2),
+            "3" if is_delivering => manual.delivery.deliver(3),
             // These keys would play the film, which the starting race would then interrupt.
             NEXT_STEP_KEY | "ArrowRight" | "ArrowDown" | "PageDown" if awaits_race => {}
-            NEXT_STEP_KEY if is_delivering => delivery::forward(by_hand.delivery),
-            NEXT_STEP_KEY if is_racing => by_hand.forward(),
+            NEXT_STEP_KEY if is_delivering => delivery::forward(manual.delivery),
+            NEXT_STEP_KEY if is_racing => manual.forward(),
             NEXT_STEP_KEY => take_step(playback, is_on_path),
             // Outside the projector's view these keys scroll.
             "PageDown" | "PageUp" | "ArrowDown" | "ArrowUp" if !layout.is_presenting.get_untracked() => {
                 return false;
             }
-            "ArrowRight" | "ArrowDown" | "PageDown" if is_delivering => delivery::forward(by_hand.delivery),
+            "ArrowRight" | "ArrowDown" | "PageDown" if is_delivering => delivery::forward(manual.delivery),
             "ArrowLeft" | "ArrowUp" | "PageUp" if is_delivering => {
                 if layout.is_presenting.get_untracked() {
-                    by_hand.delivery.start();
+                    manual.delivery.start();
                 }
             }
-            "ArrowRight" | "ArrowDown" | "PageDown" if is_racing => by_hand.forward(),
-            "ArrowLeft" | "ArrowUp" | "PageUp" if is_racing => by_hand.control.start(),
+            "ArrowRight" | "ArrowDown" | "PageDown" if is_racing => manual.forward(),
+            "ArrowLeft" | "ArrowUp" | "PageUp" if is_racing => manual.control.start(),
             "ArrowRight" | "ArrowDown" | "PageDown" => playback.forward(),
             "ArrowLeft" | "ArrowUp" | "PageUp" => playback.backward(),
             _ => return false,

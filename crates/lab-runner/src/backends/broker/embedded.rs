@@ -5,7 +5,7 @@
 
 use futures::future::BoxFuture;
 use model::journal::event::Message;
-use model::journal::hand::{InFlightMessage, InFlightMove};
+use model::journal::manual::{InFlightMessage, InFlightMove};
 use parking_lot::Mutex;
 
 use super::group::{Commit, ConsumerGroup};

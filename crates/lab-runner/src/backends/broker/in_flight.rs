@@ -1,7 +1,7 @@
 //! Defines the interface for manual actions on in-flight messages.
 
 use model::journal::event::Text;
-use model::journal::hand::{InFlightMessage, InFlightMove};
+use model::journal::manual::{InFlightMessage, InFlightMove};
 
 use super::{DeadLetter, Delivery, MessagePosition};
 

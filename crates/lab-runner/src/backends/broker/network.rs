@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use hashbrown::HashMap;
 use model::journal::event::{InFlightAction as MessageFault, Message, Text};
-use model::journal::hand::InFlightActionKind;
+use model::journal::manual::InFlightActionKind;
 use model::spec::FaultKind;
 use model::spec::dice::NamedRng;
 use parking_lot::Mutex;
@@ -369,8 +369,8 @@ impl Network {
         let loses = |in_flight: &dyn InFlightMessages| {
             deliveries.iter().filter(|delivery| in_flight.loses_ack(delivery)).count() > 0
         };
-        let by_hand = self.broker.in_flight().is_some_and(loses);
-        is_lost || by_hand || self.is_down(now_us)
+        let manual = self.broker.in_flight().is_some_and(loses);
+        is_lost || manual || self.is_down(now_us)
     }
 
     /// Sends a heartbeat for a delivery, and returns when its ack timeout now expires, if it was extended.

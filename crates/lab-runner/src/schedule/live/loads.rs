@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use model::journal::event::{Load, Text};
-use model::journal::hand::LOAD_FULL;
+use model::journal::manual::LOAD_FULL;
 use tokio::sync::watch;
 
 use super::Clock;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::journal::event::{Event, OutageBegan, OutageEnded, OutageMode, OutageTarget, Text};
-use model::journal::hand::{ActiveOutage, ManualMove, MoveAction, Mover, Offer};
+use model::journal::manual::{ActiveOutage, ManualMove, MoveAction, Mover, Offer};
 use model::spec::{Engines, Pace, Spec};
 use tokio::time::Instant;
 
@@ -181,11 +181,11 @@ impl OutageClock {
             return None;
         }
         self.is_broker_down = is_broker_down;
-        let (port, manner, by_hand) = (OutageTarget::Broker, OutageMode::Cut, false);
+        let (port, manner, manual) = (OutageTarget::Broker, OutageMode::Cut, false);
         Some(if is_broker_down {
-            Event::OutageBegan(OutageBegan { port, manner, by_hand, simulated: false })
+            Event::OutageBegan(OutageBegan { port, manner, manual, simulated: false })
         } else {
-            Event::OutageEnded(OutageEnded { port, by_hand })
+            Event::OutageEnded(OutageEnded { port, manual })
         })
     }
 
@@ -207,7 +207,7 @@ impl OutageClock {
             MoveAction::Pause => Ok(self.set_paused(true)),
             MoveAction::Resume => Ok(self.set_paused(false)),
             MoveAction::Pace { pace } => self.set_pace(*pace).map(|()| None),
-            MoveAction::Choose { .. } | MoveAction::InFlight(_) | MoveAction::Step => Err(MoveRefusal::NoHand(
+            MoveAction::Choose { .. } | MoveAction::InFlight(_) | MoveAction::Step => Err(MoveRefusal::NotManual(
                 "This run is live: nobody decides who moves next; a hand may only pause it and let it go on, say how fast, \
                  set a load, inject an outage and lift it, and let an actor crash."
                     .into(),

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use model::journal::event::OutageTarget;
-use model::journal::hand::MANUAL_OUTAGE_S_MAX;
+use model::journal::manual::MANUAL_OUTAGE_S_MAX;
 use tokio::time::Instant;
 
 const LIMIT: Duration = Duration::from_secs(MANUAL_OUTAGE_S_MAX);

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use model::journal::event::{Entry, Event};
-use model::journal::hand::{ActorState, ActorStatus};
+use model::journal::manual::{ActorState, ActorStatus};
 use model::spec::Spec;
 
 /// Scenarios whose actors share nothing but a database.

@@ -1,7 +1,7 @@
 //! Steps one run to its end in manual mode, and notes the alternatives at each move.
 
 use model::journal::event::{Entry, Event};
-use model::journal::hand::{ActorState, ManualMove, MoveAction, Mover, Offer};
+use model::journal::manual::{ActorState, ManualMove, MoveAction, Mover, Offer};
 use model::spec::Spec;
 
 use super::classes::Classes;
@@ -38,16 +38,16 @@ impl Walk {
     }
 
     /// Follows the prefix, and then prefers moves into classes that have not been found.
-    pub(super) async fn go(&mut self, hand: ManualControl, prefix: &[Step], classes: &Classes) {
-        let mut offers = hand.offers();
+    pub(super) async fn go(&mut self, manual: ManualControl, prefix: &[Step], classes: &Classes) {
+        let mut offers = manual.offers();
         let waits =
             |offer: &Option<Offer>| offer.as_ref().is_some_and(|offer| offer.mover != Mover::Schedule);
         let Some(mut offer) = offers.wait_for(waits).await.ok().and_then(|offer| offer.clone()) else {
             return;
         };
         let mut steps = Vec::new();
-        while offer.mover == Mover::Hand && !self.is_too_long() {
-            let (mut others, forced) = self.options(&offer, &hand.idle_consumers(), classes.rules);
+        while offer.mover == Mover::Manual && !self.is_too_long() {
+            let (mut others, forced) = self.options(&offer, &manual.idle_consumers(), classes.rules);
             let preferred = || others.iter().find(|step| classes.is_new(&steps, **step)).or(others.first());
             let step = prefix.get(steps.len()).or_else(preferred).copied();
             if let Some(step) = step {
@@ -60,7 +60,7 @@ impl Walk {
             let deed = actor
                 .map_or(MoveAction::Resume, |standing| MoveAction::Choose { actor: standing.actor.clone() });
             let move_id = offer.number.to_string();
-            match hand.make(ManualMove { move_id, expect: Some(offer.number), expect_seq: None, deed }).await
+            match manual.make(ManualMove { move_id, expect: Some(offer.number), expect_seq: None, deed }).await
             {
                 Ok(next) => offer = next,
                 Err(_) => return,

@@ -4,7 +4,7 @@ use super::{MessageHistory, RecordWrite, transit};
 use crate::journal::event::{
     CutOff, DeadLettered, Entry, Event, InFlightAction, Redriven, Refusal, Stuck, TOO_EARLY, Text,
 };
-use crate::journal::hand::InFlightActionKind;
+use crate::journal::manual::InFlightActionKind;
 use crate::journal::verdict::Evidence;
 use crate::spec::names::COMMIT;
 

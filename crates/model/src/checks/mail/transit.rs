@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use hashbrown::{HashMap, HashSet};
 
 use crate::journal::event::{Entry, Event, InFlightAction, Message, Pruned, Redriven, Text, is_retryable};
-use crate::journal::hand::InFlightActionKind;
+use crate::journal::manual::InFlightActionKind;
 use crate::journal::verdict::Evidence;
 use crate::spec::names::{PARCELS, PAYMENTS, RESERVATIONS};
 

@@ -3,7 +3,7 @@
 use super::CauseContext;
 use crate::checks::mail::is_relay;
 use crate::journal::event::{Effect, Entry, Event};
-use crate::journal::hand::InFlightActionKind;
+use crate::journal::manual::InFlightActionKind;
 use crate::spec::names::{LEDGER, PAYMENTS, PUBLISHER, SHIPMENTS, VIEW, request_of};
 use crate::explanation::clause::Clause;
 use crate::explanation::phrases::{actor_of, message, operation, stored, wrote};

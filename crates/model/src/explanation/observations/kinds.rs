@@ -5,7 +5,7 @@ use crate::journal::event::{
     Effect, Entry, Event, FenceRaised, Fields, IN_PROGRESS, OutageTarget, Outcome, Reason, Refusal, RowRef,
     UNREADABLE, Value,
 };
-use crate::journal::hand::{InFlightActionKind, KEEPS_ORDER};
+use crate::journal::manual::{InFlightActionKind, KEEPS_ORDER};
 use crate::spec::names::{
     BUFFER, CANCELLED, DECLINED, INBOX, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE, PROGRESS,
     RESERVATIONS, TAKEN, VIEW,

@@ -29,7 +29,7 @@ impl Suggester<'_> {
         let timeout_ms = TIMEOUTS_MS.into_iter().find(|timeout_ms| *timeout_ms > least_ms)?;
         let text = "The broker waits longer than this delay before it redelivers. A longer delay, a crash or a lost \
                     ack still causes a duplicate, and recovery from a crash takes longer.";
-        let mut spec = if self.spec.schedule.is_by_hand() { self.again().0 } else { self.spec.clone() };
+        let mut spec = if self.spec.schedule.is_manual() { self.again().0 } else { self.spec.clone() };
         // A recorded redelivery to another consumer would hold the slow one back until any timeout expires.
         if let Schedule::Recorded { choices } = &mut spec.schedule {
             let is_struck = |actor: &str| self.spec.faults.iter().any(|fault| fault.at.actor == actor);

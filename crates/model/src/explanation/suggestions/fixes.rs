@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::same_schedule::{Similarity, cuts_a_node, has_message_moves};
 use super::{Suggester, is_concurrency};
-use crate::journal::hand::OutageMove;
+use crate::journal::manual::OutageMove;
 use crate::spec::Spec;
 use crate::spec::catalog::{Guarantee, GuaranteeValue, Setting, StrategyCard};
 use crate::spec::settings;

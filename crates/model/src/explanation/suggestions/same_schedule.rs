@@ -2,7 +2,7 @@
 
 use super::fixes::is_protective;
 use super::{CONCURRENCY_SETTINGS, Suggester};
-use crate::journal::hand::{NETWORK, OutageMove};
+use crate::journal::manual::{NETWORK, OutageMove};
 use crate::spec::catalog::{Setting, StrategyCard};
 use crate::spec::settings;
 use crate::spec::names::{COMMIT, RELAY, RETURN};

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Text;
-use crate::journal::hand::InFlightActionKind;
+use crate::journal::manual::InFlightActionKind;
 
 /// An action on an in-flight message, taken by the simulated network and not by the broker.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

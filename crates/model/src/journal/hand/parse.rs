@@ -16,7 +16,7 @@ const NUMBER_MAX: u64 = SEED_MAX;
 const CARD_BYTES_MAX: usize = 200;
 
 /// Parses a whole move.
-pub(super) fn hand_move(text: &str) -> Result<ManualMove, FieldErrors> {
+pub(super) fn manual_move(text: &str) -> Result<ManualMove, FieldErrors> {
     let single_error = |message: String| FieldErrors(vec![FieldError { field: String::new(), message }]);
     let json: Value = serde_json::from_str(text)
         .map_err(|error| single_error(format!("The move is not JSON: {error}.")))?;

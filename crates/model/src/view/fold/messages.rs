@@ -7,7 +7,7 @@ use crate::journal::event::{
     CutOff, DeadLettered, Effect, Entry, Event, Fields, InFlightAction, Marked, Rebalanced, Record, Redriven,
     RowRef, Stuck, Value,
 };
-use crate::journal::hand::InFlightActionKind;
+use crate::journal::manual::InFlightActionKind;
 use crate::spec::names::{
     CANCELLED, DEAD_LETTERS, DECLINED, OUTBOX, PREVIOUS_STATE, SAGAS, SENT, SOURCE, TAKEN, VIEW,
 };

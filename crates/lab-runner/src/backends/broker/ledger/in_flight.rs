@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use model::journal::hand::{
+use model::journal::manual::{
     InFlightActionKind, InFlightMessage, InFlightMove, InFlightPosition, KEEPS_ORDER,
 };
 

@@ -1,6 +1,6 @@
 //! Applies manual actions to in-flight messages that NATS stores.
 
-use model::journal::hand::{InFlightMessage, InFlightMove};
+use model::journal::manual::{InFlightMessage, InFlightMove};
 
 use super::NatsRun;
 use crate::backends::broker::in_flight::{InFlightMessages, MessageActionDone, MessageActionRefused};

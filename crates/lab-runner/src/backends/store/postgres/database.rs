@@ -216,7 +216,7 @@ impl Database {
     }
 
     /// Like [`Self::reserve`], but from the share of the connections that manual runs may use.
-    pub(crate) async fn reserve_by_hand(&self, connections: u64) -> Option<OwnedSemaphorePermit> {
+    pub(crate) async fn reserve_manual(&self, connections: u64) -> Option<OwnedSemaphorePermit> {
         take(&self.manual, self.manual_max, connections).await
     }
 

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use model::journal::event::{Effect, Entry, Event};
-use model::journal::hand::InFlightActionKind;
+use model::journal::manual::InFlightActionKind;
 use model::shop::{AnomalyKind, COMPENSATIONS};
 use model::spec::names::{COMMIT, ORDERS, SHIPMENTS, STOCK, VIEW};
 
