@@ -32,7 +32,7 @@ use crate::words::{challenge as challenge_words, challenge_page as words};
 pub fn show(PageData { catalog, problem, .. }: PageData, name: &str) -> AnyView {
     let index = catalog.challenges.iter().position(|challenge| challenge.name == name);
     match (index, problem) {
-        (Some(index), None) => view! { <Body index shelf=StoredValue::new(catalog) /> }.into_any(),
+        (Some(index), None) => view! { <Body index catalog=StoredValue::new(catalog) /> }.into_any(),
         (None, None) => {
             view! { <Lost title=words::UNKNOWN sentence=challenge_words::unknown(name) status=404 /> }
                 .into_any()
@@ -42,14 +42,14 @@ pub fn show(PageData { catalog, problem, .. }: PageData, name: &str) -> AnyView 
 }
 
 #[component]
-fn Body(index: usize, shelf: CatalogHandle) -> impl IntoView {
-    let challenge = shelf.with_value(|catalog| catalog.challenges[index].clone());
+fn Body(index: usize, catalog: CatalogHandle) -> impl IntoView {
+    let challenge = catalog.with_value(|catalog| catalog.challenges[index].clone());
     set_title(|| crate::words::titled(&challenge.title));
-    let game = Game::new(challenge.clone(), shelf);
+    let game = Game::new(challenge.clone(), catalog);
     Effect::new(move || untrack(|| game.open()));
     game.follow_runs();
     let name = challenge.name.clone();
-    let place = words::place(index + 1, shelf.with_value(|catalog| catalog.challenges.len()));
+    let place = words::place(index + 1, catalog.with_value(|catalog| catalog.challenges.len()));
     let options = (challenge.goal == Goal::Keep).then(|| view! { <Options game /> });
     view! {
         // The classroom's script reads these attributes.

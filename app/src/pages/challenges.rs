@@ -23,28 +23,28 @@ pub fn show(PageData { catalog, problem, .. }: PageData) -> AnyView {
     set_title(|| crate::words::titled(words::TITLE));
     match problem {
         Some(sentence) => unreadable(sentence),
-        None => view! { <Challenges shelf=StoredValue::new(catalog) /> }.into_any(),
+        None => view! { <Challenges catalog=StoredValue::new(catalog) /> }.into_any(),
     }
 }
 
 #[component]
-fn Challenges(shelf: CatalogHandle) -> impl IntoView {
+fn Challenges(catalog: CatalogHandle) -> impl IntoView {
     let solved = Solved::default();
     // Local storage exists only in the browser, so nothing is ticked before hydration.
     effect(move || solved.set(browser::load_list(StoredList::Solved)));
-    let all = shelf.with_value(|catalog| catalog.challenges.len());
+    let all = catalog.with_value(|catalog| catalog.challenges.len());
     let done = move || {
         let is_done = |challenge: &&Challenge| solved.with(|solved| solved.contains(&challenge.name));
-        shelf.with_value(|catalog| catalog.challenges.iter().filter(is_done).count())
+        catalog.with_value(|catalog| catalog.challenges.iter().filter(is_done).count())
     };
     let forget = move || {
         // The list also holds the solved exercises.
-        let is_other = |name: &String| shelf.with_value(|catalog| catalog.challenge(name).is_none());
+        let is_other = |name: &String| catalog.with_value(|catalog| catalog.challenge(name).is_none());
         solved.update(|solved| solved.retain(is_other));
         solved.with_untracked(|solved| browser::save_list(StoredList::Solved, solved));
     };
-    let labs = shelf.with_value(|catalog| catalog.labs.clone());
-    let labs = labs.into_iter().map(|lab| view! { <LabChallenges lab solved shelf /> });
+    let labs = catalog.with_value(|catalog| catalog.labs.clone());
+    let labs = labs.into_iter().map(|lab| view! { <LabChallenges lab solved catalog /> });
     view! {
         <div class="challenges">
             <div class="home-head">
@@ -66,14 +66,14 @@ fn Challenges(shelf: CatalogHandle) -> impl IntoView {
 }
 
 #[component]
-fn LabChallenges(lab: LabCard, solved: Solved, shelf: CatalogHandle) -> impl IntoView {
-    let cards = shelf.with_value(|catalog| {
+fn LabChallenges(lab: LabCard, solved: Solved, catalog: CatalogHandle) -> impl IntoView {
+    let cards = catalog.with_value(|catalog| {
         let numbered = catalog.challenges.iter().zip(1_usize..);
         let here = numbered.filter(|(challenge, _)| challenge.spec.lab == lab.name);
         here.map(|(challenge, number)| (challenge.clone(), number)).collect::<Vec<_>>()
     });
     let cards = cards.into_iter().map(|(challenge, number)| {
-        view! { <li><Card challenge number solved shelf /></li> }
+        view! { <li><Card challenge number solved catalog /></li> }
     });
     view! {
         <section aria-labelledby=format!("lab-{}", lab.name)>
@@ -85,10 +85,10 @@ fn LabChallenges(lab: LabCard, solved: Solved, shelf: CatalogHandle) -> impl Int
 }
 
 #[component]
-fn Card(challenge: Challenge, number: usize, solved: Solved, shelf: CatalogHandle) -> impl IntoView {
+fn Card(challenge: Challenge, number: usize, solved: Solved, catalog: CatalogHandle) -> impl IntoView {
     let name = challenge.name.clone();
     let is_solved = Memo::new(move |_| solved.with(|solved| solved.contains(&name)));
-    let aim = words::aim(&challenge, &invariant_title(&challenge.invariant, shelf));
+    let aim = words::aim(&challenge, &invariant_title(&challenge.invariant, catalog));
     let mark = piece_when(
         move || is_solved.get(),
         move || {

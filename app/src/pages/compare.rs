@@ -65,16 +65,16 @@ pub fn show(data: PageData) -> AnyView {
         .filter(has_leases)
         .filter(|_| value(&pairs, InjectedFault::KINDS[FaultKind::CutNode as usize]).is_some());
     pairs.extend(reader.map(|name| ("strategy".to_owned(), name.clone())));
-    let shelf = StoredValue::new(data.catalog);
-    let (draft, mut errors) = shelf.with_value(|catalog| Draft::read(&lab, pairs.clone(), catalog));
-    errors.extend(shelf.with_value(|catalog| {
+    let catalog = StoredValue::new(data.catalog);
+    let (draft, mut errors) = catalog.with_value(|catalog| Draft::read(&lab, pairs.clone(), catalog));
+    errors.extend(catalog.with_value(|catalog| {
         let scenario = draft.get("scenario", catalog);
         let unknown = strategies.iter().filter(|name| catalog.strategy(&scenario, name).is_none());
         unknown.map(|name| words::no_strategy(name)).collect::<Vec<_>>()
     }));
-    let form = Form::new(shelf, draft, errors);
+    let form = Form::new(catalog, draft, errors);
     let board = Comparison::new(form, &strategies, data.shown);
-    view! { <CompareBody board shelf /> }.into_any()
+    view! { <CompareBody board catalog /> }.into_any()
 }
 
 /// Whether an address names at most a lab. It then gets the faults that the lab is about.
@@ -100,7 +100,7 @@ fn first_lab(data: &PageData) -> String {
 }
 
 #[component]
-fn CompareBody(board: Comparison, shelf: CatalogHandle) -> impl IntoView {
+fn CompareBody(board: Comparison, catalog: CatalogHandle) -> impl IntoView {
     let is_following = following::is_follower();
     let query = address::query();
     board.presenting.set(is_following || value(&query, PRESENT_KEY).is_some());
@@ -130,7 +130,7 @@ fn CompareBody(board: Comparison, shelf: CatalogHandle) -> impl IntoView {
     following::follow_presenter(move |look| board.apply_view(look));
     let title = {
         let lab = board.form.lab();
-        shelf.with_value(|catalog| catalog.lab(&lab).map(|card| card.title.clone()).unwrap_or_default())
+        catalog.with_value(|catalog| catalog.lab(&lab).map(|card| card.title.clone()).unwrap_or_default())
     };
     set_title(|| words::titled(&title));
     view! {
@@ -142,11 +142,11 @@ fn CompareBody(board: Comparison, shelf: CatalogHandle) -> impl IntoView {
         >
             <div class="page-head">
                 <h1>{title}{words::SIDE_BY_SIDE}</h1>
-                <p><strong data-testid=testids::COMPARED_IN>{text(move || scenario(board, shelf))}</strong>{words::ABOUT}</p>
+                <p><strong data-testid=testids::COMPARED_IN>{text(move || scenario(board, catalog))}</strong>{words::ABOUT}</p>
             </div>
             <ClockBar board />
             {verdicts::rows(board)}
-            <Outcomes board shelf />
+            <Outcomes board catalog />
             <form
                 class="panel compare-form"
                 aria-label=words::FORM
@@ -162,20 +162,20 @@ fn CompareBody(board: Comparison, shelf: CatalogHandle) -> impl IntoView {
                     <SeedField form=board.form />
                     <CompareRun board />
                 </div>
-                <Strategies board shelf />
-                <SharedSettings board shelf />
+                <Strategies board catalog />
+                <SharedSettings board catalog />
                 {hidden_settings(board)}
             </form>
-            <RunCards board shelf />
-            <SweepPanel board shelf />
+            <RunCards board catalog />
+            <SweepPanel board catalog />
         </div>
     }
 }
 
 /// Returns the text that names the scenario of all runs.
-fn scenario(board: Comparison, shelf: CatalogHandle) -> String {
+fn scenario(board: Comparison, catalog: CatalogHandle) -> String {
     let (lab, name) = (board.form.lab(), board.form.value("scenario"));
-    shelf.with_value(|catalog| {
+    catalog.with_value(|catalog| {
         catalog.scenario(&lab, &name).map(|card| words::scenario(&card.title)).unwrap_or_default()
     })
 }
@@ -205,10 +205,10 @@ fn run_shortcut(event: &KeyboardEvent, board: Comparison) -> bool {
 
 /// The settings that all runs share: everything but the strategy.
 #[component]
-fn SharedSettings(board: Comparison, shelf: CatalogHandle) -> impl IntoView {
+fn SharedSettings(board: Comparison, catalog: CatalogHandle) -> impl IntoView {
     let facts = piece(move || {
         let spec = board.form.spec.get().ok()?;
-        let facts = shelf.with_value(|catalog| summary::spec(&spec, catalog)).into_iter();
+        let facts = catalog.with_value(|catalog| summary::spec(&spec, catalog)).into_iter();
         let facts = facts.filter(|(label, _)| ![STRATEGY, DATABASE, SEED, PACE].contains(&label.as_str()));
         let facts = facts.map(|(label, value)| {
             view! {
@@ -232,10 +232,10 @@ fn SharedSettings(board: Comparison, shelf: CatalogHandle) -> impl IntoView {
 }
 
 #[component]
-fn Strategies(board: Comparison, shelf: CatalogHandle) -> impl IntoView {
+fn Strategies(board: Comparison, catalog: CatalogHandle) -> impl IntoView {
     let boxes = piece(move || {
         let (scenario, store) = (board.form.value("scenario"), board.form.value("engine.store"));
-        let cards = shelf.with_value(|catalog| {
+        let cards = catalog.with_value(|catalog| {
             catalog
                 .strategies_of(&scenario)
                 .map(|card| (card.name.clone(), card.title.clone(), card.is_missing_on(&store)))

@@ -26,9 +26,9 @@ pub fn CrashPoints(
     /// The run.
     replay: Replay,
     /// The catalog.
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
 ) -> impl IntoView {
-    let points = Memo::new(move |_| points(replay, shelf));
+    let points = Memo::new(move |_| points(replay, catalog));
     let starting = RunStarter::default();
     let panel = piece(move || {
         let points = points.get();
@@ -38,7 +38,7 @@ pub fn CrashPoints(
         let links = points.into_iter().map(|(at, spec)| {
             view! {
                 <li>
-                    <Play spec shelf starting class="" testid=format!("{}-{at}", testids::CRASH_POINTS)>
+                    <Play spec catalog starting class="" testid=format!("{}-{at}", testids::CRASH_POINTS)>
                         <code>{at}</code>
                     </Play>
                 </li>
@@ -58,11 +58,11 @@ pub fn CrashPoints(
 }
 
 /// Returns each crash point with the spec that crashes there.
-fn points(replay: Replay, shelf: CatalogHandle) -> Vec<(String, Spec)> {
+fn points(replay: Replay, catalog: CatalogHandle) -> Vec<(String, Spec)> {
     let spec = replay.run.with(|run| run.as_ref().map(|run| run.spec.clone()));
     let (Some(spec), Some(RunState::Finished)) = (spec, replay.state.get()) else { return Vec::new() };
     replay.count.track();
-    shelf.with_value(|catalog| {
+    catalog.with_value(|catalog| {
         let card = catalog.scenario(&spec.lab, &spec.scenario);
         let may_crash = card.is_some_and(ScenarioCard::may_crash);
         replay.with_entries(|entries| {

@@ -22,14 +22,14 @@ pub fn FaultLinks(
     /// The run.
     replay: Replay,
     /// The catalog.
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
 ) -> impl IntoView {
     let starting = RunStarter::default();
     let links = piece(move || {
-        let (variants, caveat) = variants(replay, shelf)?;
+        let (variants, caveat) = variants(replay, catalog)?;
         let links = variants.into_iter().map(|(fault, spec)| {
             view! {
-                <Play spec shelf starting class="" testid=testid(&fault)>
+                <Play spec catalog starting class="" testid=testid(&fault)>
                     {words::had(&fault)}
                 </Play>
             }
@@ -52,10 +52,10 @@ fn testid(fault: &InjectedFault) -> String {
 type Variant = (InjectedFault, Spec);
 
 /// The faults that can be injected at the selected entry, with a caveat; nothing if there are none.
-fn variants(replay: Replay, shelf: CatalogHandle) -> Option<(Vec<Variant>, Option<&'static str>)> {
+fn variants(replay: Replay, catalog: CatalogHandle) -> Option<(Vec<Variant>, Option<&'static str>)> {
     let spec = replay.run.with(|run| run.as_ref().map(|run| run.spec.clone()))?;
     let entry = replay.picked().filter(|_| replay.is_over())?;
-    let mut faults = shelf.with_value(|catalog| {
+    let mut faults = catalog.with_value(|catalog| {
         let card = catalog.scenario(&spec.lab, &spec.scenario)?;
         Some(what_if::faults_at(&entry, &spec, &card.strikes))
     })?;

@@ -67,27 +67,27 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
 }
 
 fn lab_list(catalog: &Catalog, runs: &[EmbeddedRun]) -> AnyView {
-    let shelf = StoredValue::new(catalog.clone());
+    let catalog = StoredValue::new(catalog.clone());
     let cards = catalog.labs.iter().filter_map(|lab| {
-        let links = lab_links(labs::scenarios_of(lab, catalog).next()?, shelf);
+        let links = lab_links(labs::scenarios_of(lab, catalog).next()?, catalog);
         Some(labs::card(lab, view! { <h3>{lab.title.clone()}</h3> }.into_any(), links, runs, catalog))
     });
     cards.each().into_any()
 }
 
 /// Renders the button that runs a lab's typical failure, and the quiet links to manual mode and to the lab.
-fn lab_links(scenario: &ScenarioCard, shelf: CatalogHandle) -> AnyView {
+fn lab_links(scenario: &ScenarioCard, catalog: CatalogHandle) -> AnyView {
     let starting = RunStarter::default();
     let manual = Spec { schedule: Schedule::Manual { choices: Vec::new() }, ..scenario.classic.clone() };
     let (spec, workbench) = (scenario.classic.clone(), format!("{}/{}", labs::PAGE, scenario.lab));
     view! {
-        <Play spec shelf starting class="button" testid=testids::PLAY_CLASSIC.to_owned()>
+        <Play spec catalog starting class="button" testid=testids::PLAY_CLASSIC.to_owned()>
             {text(move || if starting.is_on.get() { words::STARTING } else { words::BREAK_IT })}
         </Play>
         <p class="fault" role="alert">{piece(move || starting.problem.get())}</p>
         <ul class="small-links">
             <li>
-                <Play spec=manual shelf starting class="" testid=testids::PLAY_MANUALLY.to_owned()>{words::MANUAL}</Play>
+                <Play spec=manual catalog starting class="" testid=testids::PLAY_MANUALLY.to_owned()>{words::MANUAL}</Play>
             </li>
             <li><a href=workbench>{words::WORKBENCH}</a></li>
         </ul>

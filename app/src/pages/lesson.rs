@@ -40,7 +40,7 @@ pub fn show(PageData { catalog, problem, .. }: PageData, name: &str) -> AnyView 
     let plan = embedded::read::<LessonPage>().or_else(|| served_lessons().get(name).map(LessonPage::of));
     match (index.zip(plan), problem) {
         (Some((index, plan)), None) => {
-            view! { <Body index plan shelf=StoredValue::new(catalog) /> }.into_any()
+            view! { <Body index plan catalog=StoredValue::new(catalog) /> }.into_any()
         }
         (None, None) => {
             view! { <Lost title=words::NO_LESSON sentence=words::NO_LESSON_WHY status=404 /> }.into_any()
@@ -50,9 +50,9 @@ pub fn show(PageData { catalog, problem, .. }: PageData, name: &str) -> AnyView 
 }
 
 #[component]
-fn Body(index: usize, plan: LessonPage, shelf: CatalogHandle) -> impl IntoView {
-    let lesson = shelf.with_value(|catalog| catalog.lessons[index].clone());
-    let other_links = other_links(index, &lesson, plan.recipe.as_deref(), shelf);
+fn Body(index: usize, plan: LessonPage, catalog: CatalogHandle) -> impl IntoView {
+    let lesson = catalog.with_value(|catalog| catalog.lessons[index].clone());
+    let other_links = other_links(index, &lesson, plan.recipe.as_deref(), catalog);
     let name = StoredValue::new(lesson.name.clone());
     let presenting = RwSignal::new(address::value(&address::query(), PRESENT_KEY).is_some());
     keys::listen(Rc::new(move |event| {
@@ -65,13 +65,13 @@ fn Body(index: usize, plan: LessonPage, shelf: CatalogHandle) -> impl IntoView {
     }));
     let question = |number: usize| {
         let part = lesson.parts.get(number - 1)?.clone();
-        Some(view! { <Scene lesson=name is_own=plan.is_own part number presenting shelf /> })
+        Some(view! { <Scene lesson=name is_own=plan.is_own part number presenting catalog /> })
     };
     let main = plan.main.iter().copied().filter_map(question).each();
     let deeper = deeper(plan.deeper.iter().copied().filter_map(question).each());
     let notes = plan.notes.iter().map(|(id, title, text)| note(id, title, text)).each();
     let scene = plan.scene.as_deref().and_then(SceneSpec::opening);
-    let opening = scene.map(|scene| opening::show(name, scene, plan.endings.clone(), shelf));
+    let opening = scene.map(|scene| opening::show(name, scene, plan.endings.clone(), catalog));
     set_title(|| crate::words::titled(&lesson.title));
     view! {
         <article class="lesson" class:presenting=flag(move || presenting.get())>
@@ -114,15 +114,15 @@ fn deeper(questions: Vec<AnyView>) -> Option<AnyView> {
 }
 
 /// The quiet links below Next: the recipe, the lab, the topic's last challenge and the next lesson.
-fn other_links(index: usize, lesson: &Lesson, recipe: Option<&str>, shelf: CatalogHandle) -> Vec<AnyView> {
+fn other_links(index: usize, lesson: &Lesson, recipe: Option<&str>, catalog: CatalogHandle) -> Vec<AnyView> {
     let link = |testid: &'static str, href: String, words: String| {
         view! { <li><a href=href data-testid=testid>{words}</a></li> }.into_any()
     };
-    let next = shelf.with_value(|catalog| catalog.lessons.get(index + 1).cloned());
+    let next = catalog.with_value(|catalog| catalog.lessons.get(index + 1).cloned());
     let next = next.map(|next| {
         link(testids::LESSON_NEXT, format!("{PAGE}/{}", next.name), path_words::skip_to(&next.title))
     });
-    let challenge = shelf.with_value(|catalog| catalog.challenge(&lesson.challenge).cloned());
+    let challenge = catalog.with_value(|catalog| catalog.challenge(&lesson.challenge).cloned());
     let challenge = challenge.map(|challenge| {
         link(
             testids::LESSON_CHALLENGE,
@@ -130,7 +130,7 @@ fn other_links(index: usize, lesson: &Lesson, recipe: Option<&str>, shelf: Catal
             words::challenge(&challenge.title),
         )
     });
-    let lab = shelf.with_value(|catalog| lab_title(catalog, &lesson.lab));
+    let lab = catalog.with_value(|catalog| lab_title(catalog, &lesson.lab));
     let in_subject = |page, address| subject::from_lesson(&lesson.name, page, address);
     let lab =
         link(testids::LESSON_LAB, in_subject(Page::Lab, format!("/labs/{}", lesson.lab)), words::lab(&lab));

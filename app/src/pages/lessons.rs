@@ -53,7 +53,7 @@ pub fn show(PageData { catalog, problem, .. }: PageData) -> AnyView {
     set_title(|| crate::words::titled(words::TITLE));
     match problem {
         Some(sentence) => unreadable(sentence),
-        None => view! { <Topics shelf=StoredValue::new(catalog) /> }.into_any(),
+        None => view! { <Topics catalog=StoredValue::new(catalog) /> }.into_any(),
     }
 }
 
@@ -63,18 +63,18 @@ fn topics_of(lab: &str, lessons: &[Lesson], path: &LearningPath) -> Vec<Topic> {
 }
 
 #[component]
-fn Topics(shelf: CatalogHandle) -> impl IntoView {
+fn Topics(catalog: CatalogHandle) -> impl IntoView {
     let progress = Progress::stored();
     let outline = embedded::read().unwrap_or_else(|| Outline(Vec::new()));
     let path = embedded::read().unwrap_or_else(|| {
-        shelf.with_value(|catalog| LearningPath::with_lessons(catalog, &outline, &served_lessons()))
+        catalog.with_value(|catalog| LearningPath::with_lessons(catalog, &outline, &served_lessons()))
     });
     let short = Track::Essentials.select(&path);
     if Track::current() == Track::Essentials {
         return essentials::page(short, progress);
     }
     let (ending, duration) = (ending(&path, progress), duration(&path));
-    let labs = shelf.with_value(|catalog| catalog.labs.clone());
+    let labs = catalog.with_value(|catalog| catalog.labs.clone());
     let own: Vec<Step> = path.steps.iter().filter(|step| step.topic == path.topics).cloned().collect();
     let own = (!own.is_empty()).then(|| {
         view! {
@@ -85,7 +85,7 @@ fn Topics(shelf: CatalogHandle) -> impl IntoView {
         }
     });
     let labs = labs.into_iter().map(|lab| {
-        let topics = shelf.with_value(|catalog| topics_of(&lab.name, &catalog.lessons, &path));
+        let topics = catalog.with_value(|catalog| topics_of(&lab.name, &catalog.lessons, &path));
         view! { <LabTopics lab topics progress /> }.into_any()
     });
     let labs = labs.collect_view();

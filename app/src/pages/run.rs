@@ -33,9 +33,9 @@ const EXPLANATION_FAILURES_MAX: u32 = 8;
 
 /// Renders the run, or an error page.
 pub fn show(data: PageData) -> AnyView {
-    let shelf = StoredValue::new(data.catalog);
+    let catalog = StoredValue::new(data.catalog);
     match (data.shown.into_iter().next(), data.problem) {
-        (Some(shown), _) => view! { <RunBody shown shelf /> }.into_any(),
+        (Some(shown), _) => view! { <RunBody shown catalog /> }.into_any(),
         (None, None) => {
             following::follow_presenter(|_| ());
             view! {
@@ -52,19 +52,19 @@ pub fn show(data: PageData) -> AnyView {
 }
 
 #[component]
-fn RunBody(shown: EmbeddedRun, shelf: CatalogHandle) -> impl IntoView {
+fn RunBody(shown: EmbeddedRun, catalog: CatalogHandle) -> impl IntoView {
     let EmbeddedRun { run, entries, explanation } = shown;
     let (spec, created) = (run.spec.clone(), units::moment(run.created_ms));
     let names = (spec.scenario.clone(), spec.strategy.clone());
-    let facts = shelf.with_value(|catalog| summary::spec(&spec, catalog));
-    let query = shelf.with_value(|catalog| encode(&model::spec::query::pairs(&spec, catalog)));
+    let facts = catalog.with_value(|catalog| summary::spec(&spec, catalog));
+    let query = catalog.with_value(|catalog| encode(&model::spec::query::pairs(&spec, catalog)));
     let title = facts.iter().take(2).map(|(_, value)| value.as_str()).collect::<Vec<_>>().join(": ");
     let replay = Replay::of(run, entries);
     replay.explanation.set(explanation);
     let manual = ManualMode::new(replay);
     let starting = RunStarter { problem: manual.problem, ..RunStarter::default() };
     let take_over = Callback::new(move |()| match replay.taken_over() {
-        Ok(spec) => starting.start(spec, shelf),
+        Ok(spec) => starting.start(spec, catalog),
         Err(why) => manual.problem.set(Some(why.to_owned())),
     });
     // A following screen is read-only and viewed from a distance.
@@ -96,7 +96,7 @@ fn RunBody(shown: EmbeddedRun, shelf: CatalogHandle) -> impl IntoView {
                 <p class="quiet">{words::ASKED_AT}<time>{created}</time>", "{text(move || replay.state.get().map(summary::state).unwrap_or_default())}"."</p>
             </div>
             <div class="screen">
-            <Screen manual take_over on_anew=None shelf names=Signal::stored(names) presenting>
+            <Screen manual take_over on_anew=None catalog names=Signal::stored(names) presenting>
                 <p class="next-steps">
                     <a
                         class="button"

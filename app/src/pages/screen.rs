@@ -49,7 +49,7 @@ pub fn Screen(
     #[prop(optional_no_strip)]
     on_anew: Option<Callback<Restart>>,
     /// The catalog.
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
     /// The scenario and the strategy to describe.
     #[prop(into)]
     names: Signal<(String, String)>,
@@ -95,15 +95,15 @@ pub fn Screen(
     following::publish_changes(move || replay.seen());
     let has_run = replay.run.with_untracked(Option::is_some);
     view! {
-            <ConnectionState replay shelf is_earlier />
+            <ConnectionState replay catalog is_earlier />
             {piece_when(move || manual.may_break(), move || view! { <OutagePanel manual /> })}
             // Above the diagram, which grows during a run: buttons must not move.
             {soon(has_run, move || view! { <ReplayBar manual take_over /> }.into_any())}
-            <StageView manual presenting shelf invitation>
-                <FaultLinks replay shelf />
+            <StageView manual presenting catalog invitation>
+                <FaultLinks replay catalog />
             </StageView>
-            {piece_when(is_manual, move || view! { <ManualPanel manual on_anew shelf /> })}
-            {piece_when(move || !is_manual(), move || view! { <ManualPanel manual on_anew shelf /> })}
+            {piece_when(is_manual, move || view! { <ManualPanel manual on_anew catalog /> })}
+            {piece_when(move || !is_manual(), move || view! { <ManualPanel manual on_anew catalog /> })}
             {soon(has_run, move || view! {
                 <div class="beside"><LiveMetrics replay /><KeySql replay /></div>
                 <OutboxPanel replay />
@@ -114,7 +114,7 @@ pub fn Screen(
             {soon(has_run, move || view! {
                 <ExplanationPanel replay />
                 <div class="findings">
-                    <VerdictPanel replay shelf />
+                    <VerdictPanel replay catalog />
                     <MetricsPanel replay />
                 </div>
             }.into_any())}
@@ -125,18 +125,18 @@ pub fn Screen(
                     <Inspector replay />
                 </div>
             }.into_any())}
-            <CrashPoints replay shelf />
-            <AboutStrategy shelf names />
+            <CrashPoints replay catalog />
+            <AboutStrategy catalog names />
     }
 }
 
 /// The strategy's idea, guarantees, cost and source.
 #[component]
-fn AboutStrategy(shelf: CatalogHandle, names: Signal<(String, String)>) -> impl IntoView {
+fn AboutStrategy(catalog: CatalogHandle, names: Signal<(String, String)>) -> impl IntoView {
     let names = Memo::new(move |_| names.get());
     let facts = piece(move || {
         let (scenario, strategy) = names.get();
-        let (card, explanation) = shelf.with_value(|catalog| {
+        let (card, explanation) = catalog.with_value(|catalog| {
             let of = catalog.scenarios.iter().find(|card| card.name == scenario);
             (catalog.strategy(&scenario, &strategy).cloned(), of.map(|card| card.description.clone()))
         });
@@ -144,7 +144,7 @@ fn AboutStrategy(shelf: CatalogHandle, names: Signal<(String, String)>) -> impl 
             view! {
                 // A presentation shows the scenario before the run; elsewhere it is in the form.
                 <p class="scenario-story">{explanation}</p>
-                <StrategyFacts card scenario shelf />
+                <StrategyFacts card scenario catalog />
             }
         })
     });
@@ -157,7 +157,7 @@ fn AboutStrategy(shelf: CatalogHandle, names: Signal<(String, String)>) -> impl 
 }
 
 #[component]
-fn StrategyFacts(card: StrategyCard, scenario: String, shelf: CatalogHandle) -> impl IntoView {
+fn StrategyFacts(card: StrategyCard, scenario: String, catalog: CatalogHandle) -> impl IntoView {
     let facts = [
         (words::IDEA, card.idea.clone()),
         (words::COSTS, card.costs.clone()),
@@ -182,7 +182,7 @@ fn StrategyFacts(card: StrategyCard, scenario: String, shelf: CatalogHandle) -> 
     view! {
         <h3>{card.title.clone()}</h3>
         <dl class="strategy-facts">{facts.each()}{recipe}</dl>
-        <Guarantees card=card.clone() scenario shelf />
+        <Guarantees card=card.clone() scenario catalog />
         <SourceFile path=card.source_path text=card.source />
     }
 }

@@ -46,16 +46,16 @@ pub fn show(data: PageData, lab: String) -> AnyView {
         return view! { <Lost title=crate::words::NO_SUCH_LAB sentence status=404 /> }.into_any();
     }
     let pairs = address::query();
-    let shelf = StoredValue::new(data.catalog);
+    let catalog = StoredValue::new(data.catalog);
     // The workbench opens even if the run in the URL no longer exists.
-    view! { <WorkbenchBody lab pairs shelf shown=data.shown.into_iter().next() /> }.into_any()
+    view! { <WorkbenchBody lab pairs catalog shown=data.shown.into_iter().next() /> }.into_any()
 }
 
 #[component]
 fn WorkbenchBody(
     lab: String,
     pairs: Pairs,
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
     shown: Option<EmbeddedRun>,
 ) -> impl IntoView {
     let presenting = RwSignal::new(address::value(&pairs, PRESENT_KEY).is_some());
@@ -67,15 +67,15 @@ fn WorkbenchBody(
         replay
     });
     replay.look_like(address::parse_view(&pairs));
-    let (draft, errors) = shelf.with_value(|catalog| {
+    let (draft, errors) = catalog.with_value(|catalog| {
         let is_bare =
             pairs.iter().all(|(key, _)| [DETAIL_KEY, SECTION_KEY, SUBJECT_KEY].contains(&key.as_str()));
         let pairs = if is_bare { Draft::opening(&lab, catalog) } else { pairs };
         Draft::read(&lab, pairs, catalog)
     });
     let title =
-        shelf.with_value(|catalog| catalog.lab(&lab).map(|card| card.title.clone()).unwrap_or_default());
-    let form = Form::new(shelf, draft, errors);
+        catalog.with_value(|catalog| catalog.lab(&lab).map(|card| card.title.clone()).unwrap_or_default());
+    let form = Form::new(catalog, draft, errors);
     // Read here, and not by the first field that needs it, which runs in the longest task of hydration.
     form.spec.with_untracked(|_| ());
     let workbench = Workbench::new(form, replay);
@@ -133,9 +133,9 @@ fn WorkbenchBody(
 /// The lab's title, and the link to the comparison.
 #[component]
 fn Head(workbench: Workbench, title: String) -> impl IntoView {
-    let shelf = workbench.form.shelf;
+    let catalog = workbench.form.catalog;
     let comparison = attribute(move || {
-        workbench.to_compare().map(|spec| shelf.with_value(|catalog| compare::address_of(&spec, catalog)))
+        workbench.to_compare().map(|spec| catalog.with_value(|catalog| compare::address_of(&spec, catalog)))
     });
     view! {
         <div class="page-head">
@@ -150,7 +150,7 @@ fn Head(workbench: Workbench, title: String) -> impl IntoView {
 /// Whether there is a panel above the form that tries every crash (tracked).
 fn has_matrix(form: Form) -> bool {
     let scenario = form.value("scenario");
-    form.shelf.with_value(|catalog| {
+    form.catalog.with_value(|catalog| {
         catalog.scenarios.iter().any(|card| card.name == scenario && !card.designs.is_empty())
     })
 }

@@ -23,7 +23,7 @@ pub fn ConnectionState(
     /// The run.
     replay: Replay,
     /// The catalog.
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
     /// Whether the run belongs to earlier settings than the form's, on a page that has a form.
     #[prop(optional_no_strip)]
     is_earlier: Option<Live<bool>>,
@@ -62,7 +62,7 @@ pub fn ConnectionState(
             Some(verdict) => words::judged(&headline(
                 replay,
                 verdict,
-                shelf.with_value(|catalog| summary::verdict(verdict, catalog)),
+                catalog.with_value(|catalog| summary::verdict(verdict, catalog)),
             )),
             None => words::OVER.to_owned(),
         }),
@@ -79,7 +79,7 @@ pub fn ConnectionState(
         judged()
             .filter(Verdict::is_broken)
             .map(|verdict| {
-                headline(replay, &verdict, shelf.with_value(|catalog| summary::breaches(&verdict, catalog)))
+                headline(replay, &verdict, catalog.with_value(|catalog| summary::breaches(&verdict, catalog)))
             })
             .unwrap_or_default()
     });
@@ -108,9 +108,9 @@ pub fn ConnectionState(
                 <p class="connection" role="status" data-testid=testids::CONNECTION data-state=state>
                     {status}
                 </p>
-                <p class="meanwhile">{text(move || strategy_idea(replay, shelf).unwrap_or_default())}</p>
+                <p class="meanwhile">{text(move || strategy_idea(replay, catalog).unwrap_or_default())}</p>
             </div>
-            <ShowNext replay shelf />
+            <ShowNext replay catalog />
         </div>
         {part}
     }
@@ -118,12 +118,12 @@ pub fn ConnectionState(
 
 /// Returns the strategy's idea while a scheduled run advances by itself, so that the user knows what to look for
 /// (tracked).
-fn strategy_idea(replay: Replay, shelf: CatalogHandle) -> Option<String> {
+fn strategy_idea(replay: Replay, catalog: CatalogHandle) -> Option<String> {
     replay.run.with(|run| {
         let spec = &run.as_ref().filter(|_| !replay.is_over())?.spec;
         let is_watched = spec.is_scheduled() && !spec.schedule.is_manual();
         let idea = |catalog: &Catalog| Some(catalog.strategy(&spec.scenario, &spec.strategy)?.idea.clone());
-        shelf.with_value(idea).filter(|_| is_watched)
+        catalog.with_value(idea).filter(|_| is_watched)
     })
 }
 
@@ -135,7 +135,7 @@ fn judged(replay: Replay) -> Option<Verdict> {
 /// A button that shows the evidence for a broken invariant, because the verdict's panel is usually out of view below
 /// the diagram. Each press moves to the next broken invariant.
 #[component]
-fn ShowNext(replay: Replay, shelf: CatalogHandle) -> impl IntoView {
+fn ShowNext(replay: Replay, catalog: CatalogHandle) -> impl IntoView {
     let next = RwSignal::new(0);
     effect(move || {
         replay.generation.track();
@@ -146,7 +146,7 @@ fn ShowNext(replay: Replay, shelf: CatalogHandle) -> impl IntoView {
         let mut broken: Vec<Judgement> = judged(replay)?.judgements.into_iter().filter(is_broken).collect();
         let (index, all) = (next.get(), broken.len());
         let judgement = (index < all).then(|| broken.swap_remove(index))?;
-        let what = shelf.with_value(|catalog| Some(catalog.invariant(&judgement.invariant)?.breach.clone()));
+        let what = catalog.with_value(|catalog| Some(catalog.invariant(&judgement.invariant)?.breach.clone()));
         let words = crate::words::verdict::show_me(what.filter(|_| all > 1), index > 0);
         let show = press(move || {
             replay.show_me(judgement.evidence.clone());

@@ -73,14 +73,14 @@ pub fn Controls(
 #[component]
 fn ScenarioField(form: Form) -> impl IntoView {
     let picks = move || {
-        form.shelf.with_value(|catalog| {
+        form.catalog.with_value(|catalog| {
             let cards = catalog.scenarios.iter().filter(|card| card.lab == form.lab());
             cards.map(|card| SelectOption::of(&card.name, &card.title)).collect::<Vec<_>>()
         })
     };
     let explanation = move || {
         let name = form.value("scenario");
-        form.shelf.with_value(|catalog| {
+        form.catalog.with_value(|catalog| {
             let card = catalog.scenarios.iter().find(|card| card.name == name);
             card.map(|card| card.description.clone()).unwrap_or_default()
         })
@@ -92,7 +92,7 @@ fn ScenarioField(form: Form) -> impl IntoView {
 fn StrategyField(form: Form) -> impl IntoView {
     let picks = move || {
         let (scenario, store) = (form.value("scenario"), form.value("engine.store"));
-        form.shelf.with_value(|catalog| {
+        form.catalog.with_value(|catalog| {
             let pick = |card: &StrategyCard| {
                 let is_missing = card.is_missing_on(&store);
                 let words = if is_missing { words::not_on(&card.title, &store) } else { card.title.clone() };
@@ -103,7 +103,7 @@ fn StrategyField(form: Form) -> impl IntoView {
     };
     let idea = move || {
         let (scenario, strategy) = (form.value("scenario"), form.value("strategy"));
-        form.shelf.with_value(|catalog| {
+        form.catalog.with_value(|catalog| {
             catalog.strategy(&scenario, &strategy).map(|card| card.idea.clone()).unwrap_or_default()
         })
     };
@@ -200,7 +200,7 @@ fn EngineField(
     help: &'static str,
 ) -> impl IntoView {
     let cards =
-        move || form.shelf.with_value(|catalog| catalog.engines_of(port).cloned().collect::<Vec<_>>());
+        move || form.catalog.with_value(|catalog| catalog.engines_of(port).cloned().collect::<Vec<_>>());
     let pick = |card: EngineCard| SelectOption {
         words: if card.available { card.title } else { words::not_here(&card.title) },
         value: card.name,

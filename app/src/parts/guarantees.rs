@@ -18,7 +18,7 @@ pub fn Guarantees(
     /// The scenario.
     scenario: String,
     /// The catalog, for titles.
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
 ) -> impl IntoView {
     let guarantees: Vec<Guarantee> =
         card.guarantees.into_iter().filter(|guarantee| guarantee.scenario == scenario).collect();
@@ -36,7 +36,7 @@ pub fn Guarantees(
     let starting = RunStarter::default();
     let heads = words::COLUMNS.map(|column| view! { <th scope="col">{column}</th> });
     let bodies = groups.into_iter().map(|guarantees| {
-        let title = title(&guarantees[0], &scenario, shelf);
+        let title = title(&guarantees[0], &scenario, catalog);
         let mut rows: Vec<AnyView> = Vec::new();
         if let Some(title) = title {
             let head = view! {
@@ -46,7 +46,7 @@ pub fn Guarantees(
             };
             rows.push(head.into_any());
         }
-        rows.extend(merged(guarantees).into_iter().map(|merged| row(merged, shelf, starting)));
+        rows.extend(merged(guarantees).into_iter().map(|merged| row(merged, catalog, starting)));
         view! { <tbody>{rows}</tbody> }
     });
     let shows_tests = RwSignal::new(address::opens_all());
@@ -95,8 +95,8 @@ fn merged(guarantees: Vec<Guarantee>) -> Vec<Vec<Guarantee>> {
 }
 
 /// The parameter values that a group's guarantees apply to; nothing if they apply to all.
-fn title(guarantee: &Guarantee, scenario: &str, shelf: CatalogHandle) -> Option<String> {
-    shelf.with_value(|catalog| {
+fn title(guarantee: &Guarantee, scenario: &str, catalog: CatalogHandle) -> Option<String> {
+    catalog.with_value(|catalog| {
         let card = catalog.scenarios.iter().find(|card| card.name == scenario)?;
         let settings = card.settings.iter().filter_map(|setting| {
             let value = *guarantee.settings.get(&setting.name)?;
@@ -109,9 +109,9 @@ fn title(guarantee: &Guarantee, scenario: &str, shelf: CatalogHandle) -> Option<
 }
 
 /// One row for a guarantee that is the same on several databases.
-fn row(merged: Vec<Guarantee>, shelf: CatalogHandle, starting: RunStarter) -> AnyView {
+fn row(merged: Vec<Guarantee>, catalog: CatalogHandle, starting: RunStarter) -> AnyView {
     let Guarantee { invariant, value, premises, settings, .. } = merged[0].clone();
-    let title = shelf.with_value(|catalog| {
+    let title = catalog.with_value(|catalog| {
         catalog.invariant(&invariant).map_or_else(|| invariant.clone(), |card| card.title.clone())
     });
     let words = if settings.is_empty() { words::guarantee(value) } else { words::guarantee_with_settings(value) };
@@ -122,7 +122,7 @@ fn row(merged: Vec<Guarantee>, shelf: CatalogHandle, starting: RunStarter) -> An
         GuaranteeValue::NotOnThisEngine => (Icon::Dash, "promise-value"),
     };
     let engines: Vec<AnyView> =
-        merged.into_iter().map(|guarantee| database_item(guarantee, shelf, starting)).collect();
+        merged.into_iter().map(|guarantee| database_item(guarantee, catalog, starting)).collect();
     view! {
         <tr>
             <th scope="row">{title}</th>
@@ -139,8 +139,8 @@ fn row(merged: Vec<Guarantee>, shelf: CatalogHandle, starting: RunStarter) -> An
 }
 
 /// A guarantee's database, a run that demonstrates it, and how it was tested.
-fn database_item(guarantee: Guarantee, shelf: CatalogHandle, starting: RunStarter) -> AnyView {
-    let engine = shelf.with_value(|catalog| {
+fn database_item(guarantee: Guarantee, catalog: CatalogHandle, starting: RunStarter) -> AnyView {
+    let engine = catalog.with_value(|catalog| {
         let card = catalog.engines.iter().find(|card| card.name == guarantee.engine);
         card.map_or_else(|| guarantee.engine.clone(), |card| card.title.clone())
     });
@@ -156,7 +156,7 @@ fn database_item(guarantee: Guarantee, shelf: CatalogHandle, starting: RunStarte
     let label = format!("{see}: {engine}");
     view! {
         <li class="quiet">
-            <Play spec shelf starting class="promise-witness" testid>
+            <Play spec catalog starting class="promise-witness" testid>
                 {label}
             </Play>
             <span class="how-tested">{format!(" {on}")}</span>

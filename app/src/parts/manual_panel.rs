@@ -34,18 +34,18 @@ pub fn ManualPanel(
     /// Restarts the run with one change, if that is possible here.
     on_anew: Option<Callback<Restart>>,
     /// The catalog.
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
 ) -> impl IntoView {
     // The generation of the run that the panel is shown for.
     let run = Memo::new(move |before: Option<&Option<u64>>| match before {
         Some(before) if manual.is_replaced() => *before,
         _ => (manual.turn().is_some() && !manual.may_break()).then(|| manual.replay.generation.get()),
     });
-    piece(move || run.get().map(|_| view! { <Panel manual on_anew shelf /> }))
+    piece(move || run.get().map(|_| view! { <Panel manual on_anew catalog /> }))
 }
 
 #[component]
-fn Panel(manual: ManualMode, on_anew: Option<Callback<Restart>>, shelf: CatalogHandle) -> impl IntoView {
+fn Panel(manual: ManualMode, on_anew: Option<Callback<Restart>>, catalog: CatalogHandle) -> impl IntoView {
     let offer = Memo::new(move |before: Option<&Option<Offer>>| match before {
         Some(before) if manual.is_replaced() => before.clone(),
         _ => manual.replay.offer.get(),
@@ -67,16 +67,16 @@ fn Panel(manual: ManualMode, on_anew: Option<Callback<Restart>>, shelf: CatalogH
     });
     let aim = manual.replay.run.with_untracked(|run| {
         let spec = run.as_ref().map(|run| &run.spec).filter(|spec| spec.schedule.is_manual())?;
-        Some(shelf.with_value(|catalog| {
+        Some(catalog.with_value(|catalog| {
             words::aim(&breaches(spec, catalog, true), &breaches(spec, catalog, false))
                 + if leases_never_expire(spec, catalog) { words::LIVES_ON } else { "" }
         }))
     });
-    let may_take_long = |run: &RunSummary| shelf.with_value(|catalog| has_lock_service(&run.spec, catalog));
+    let may_take_long = |run: &RunSummary| catalog.with_value(|catalog| has_lock_service(&run.spec, catalog));
     let awaited = manual.replay.run.with_untracked(|run| run.as_ref().is_some_and(may_take_long));
     manual.keep_place();
     manual.kills.set(false);
-    let may_kill = on_anew.filter(|_| may_crash(manual.replay, shelf));
+    let may_kill = on_anew.filter(|_| may_crash(manual.replay, catalog));
     // Each offer rebuilds the list, but not the panel around it.
     let actors = Memo::new(move |_| {
         offer
@@ -283,12 +283,12 @@ fn ActorChoice(
 }
 
 /// Whether the run's scenario allows crashes.
-fn may_crash(replay: Replay, shelf: CatalogHandle) -> bool {
+fn may_crash(replay: Replay, catalog: CatalogHandle) -> bool {
     replay.run.with_untracked(|run| {
         let spec = run.as_ref().map(|run| &run.spec);
         let card =
             |catalog: &Catalog| catalog.scenario(&spec?.lab, &spec?.scenario).map(ScenarioCard::may_crash);
-        shelf.with_value(card).unwrap_or_default()
+        catalog.with_value(card).unwrap_or_default()
     })
 }
 

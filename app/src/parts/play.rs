@@ -20,7 +20,7 @@ pub struct RunStarter {
 
 impl RunStarter {
     /// Starts a run and opens it on the workbench.
-    pub fn start(self, spec: Spec, shelf: CatalogHandle) {
+    pub fn start(self, spec: Spec, catalog: CatalogHandle) {
         let Self { is_on, problem } = self;
         if is_on.get_untracked() {
             return;
@@ -30,7 +30,7 @@ impl RunStarter {
         spawn_local(async move {
             match runs::start(&spec).await {
                 Ok(run) => {
-                    let mut pairs = shelf.with_value(|catalog| model::spec::query::pairs(&spec, catalog));
+                    let mut pairs = catalog.with_value(|catalog| model::spec::query::pairs(&spec, catalog));
                     pairs.push((RUN_KEY.to_owned(), run.id));
                     // The browser may restore this page from its back-forward cache.
                     window_event_listener_untyped("pageshow", move |_| {
@@ -53,7 +53,7 @@ pub fn Play(
     /// The spec of the run.
     spec: Spec,
     /// The catalog.
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
     /// The shared state of starting, with its error.
     starting: RunStarter,
     /// The classes of the link.
@@ -63,10 +63,10 @@ pub fn Play(
     /// The link's content.
     children: Children,
 ) -> impl IntoView {
-    let href = workbench_of(&spec, shelf);
+    let href = workbench_of(&spec, catalog);
     let play = move |event: web_sys::MouseEvent| {
         event.prevent_default();
-        starting.start(spec.clone(), shelf);
+        starting.start(spec.clone(), catalog);
     };
     view! {
         <a class=class href=href data-testid=testid data-starts-run="" on:click=play>
@@ -76,7 +76,7 @@ pub fn Play(
 }
 
 /// Returns the URL of the workbench with this spec.
-pub fn workbench_of(spec: &Spec, shelf: CatalogHandle) -> String {
-    let query = shelf.with_value(|catalog| encode(&model::spec::query::pairs(spec, catalog)));
+pub fn workbench_of(spec: &Spec, catalog: CatalogHandle) -> String {
+    let query = catalog.with_value(|catalog| encode(&model::spec::query::pairs(spec, catalog)));
     format!("/labs/{}{query}", spec.lab)
 }

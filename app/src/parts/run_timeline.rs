@@ -188,9 +188,9 @@ pub(crate) fn RunTimeline(
     shown: Signal<usize>,
     /// The catalog, if the anomalies are to be named.
     #[prop(optional)]
-    shelf: Option<CatalogHandle>,
+    catalog: Option<CatalogHandle>,
 ) -> impl IntoView {
-    let catalog = shelf.map(|shelf| shelf.read_value());
+    let catalog = catalog.map(|catalog| catalog.read_value());
     let picture = RunPicture::of(&entries, &Focus::WHOLE, catalog.as_deref());
     piece(move || picture.view(picture.steps_within(shown.get())))
 }

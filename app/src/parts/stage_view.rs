@@ -55,7 +55,7 @@ pub fn StageView(
     /// Whether presentation mode is on: only the diagram and the verdict, in large type.
     presenting: RwSignal<bool>,
     /// The catalog.
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
     /// Shown in the empty diagram, above the hint to press Run.
     #[prop(optional_no_strip)]
     invitation: Option<ViewFn>,
@@ -85,7 +85,7 @@ pub fn StageView(
             id="stage"
             aria-labelledby="stage-title"
         >
-            <h2 id="stage-title">{text(move || title(replay, shelf))}</h2>
+            <h2 id="stage-title">{text(move || title(replay, catalog))}</h2>
             <div class="stage-head">
                 {soon(has_run, move || view! { <StageTools replay painter /> }.into_any())}
                 <button
@@ -107,10 +107,10 @@ pub fn StageView(
                 let invitation = invitation.as_ref().map(ViewFn::run);
                 view! { <div class="stage-empty">{invitation}<p>{text(message)}</p></div> }
             })}
-            <Overview replay shelf />
+            <Overview replay catalog />
             // Above the diagram, which grows: text must not move while it is read.
-            {soon(has_run, move || view! { <Caption replay painter hover shelf>{children()}</Caption> }.into_any())}
-            {piece_when(move || replay.view.get() == View::Code && !is_empty(), move || view! { <Code replay shelf hover /> })}
+            {soon(has_run, move || view! { <Caption replay painter hover catalog>{children()}</Caption> }.into_any())}
+            {piece_when(move || replay.view.get() == View::Code && !is_empty(), move || view! { <Code replay catalog hover /> })}
             <div
                 class="stage-scroll"
                 class:is-empty=flag(is_empty)
@@ -118,24 +118,24 @@ pub fn StageView(
                 role="group"
                 aria-label=words::LANES
             >
-                <LivePicture replay shelf presenting painter hover view=drawn label=text(description) scripted />
-                {piece_when(move || !scripted.get(), move || view! { <StaticDiagram replay shelf /> })}
+                <LivePicture replay catalog presenting painter hover view=drawn label=text(description) scripted />
+                {piece_when(move || !scripted.get(), move || view! { <StaticDiagram replay catalog /> })}
             </div>
             {soon(has_run, move || view! {
-                <Notes replay shelf painter />
+                <Notes replay catalog painter />
                 <Legend replay painter />
                 <SpokenLog replay />
-                <Spoken replay shelf />
+                <Spoken replay catalog />
             }.into_any())}
         </section>
     }
 }
 
 /// Returns the title of the run's strategy. The form beside it may have changed since.
-fn title(replay: Replay, shelf: CatalogHandle) -> String {
+fn title(replay: Replay, catalog: CatalogHandle) -> String {
     let spec = replay.run.with(|run| run.as_ref().map(|run| run.spec.clone()));
     let card = |spec: Spec| {
-        shelf.with_value(|catalog| {
+        catalog.with_value(|catalog| {
             catalog.strategy(&spec.scenario, &spec.strategy).map(|card| card.title.clone())
         })
     };
@@ -144,7 +144,7 @@ fn title(replay: Replay, shelf: CatalogHandle) -> String {
 
 /// The notes below the diagram: the visible range, the kind of time, and a summary.
 #[component]
-fn Notes(replay: Replay, shelf: CatalogHandle, painter: Painter) -> impl IntoView {
+fn Notes(replay: Replay, catalog: CatalogHandle, painter: Painter) -> impl IntoView {
     let description = move || replay.with_stage_at(replay.moment(), summary::stage).unwrap_or_default();
     let has_axis = move || replay.view.get() != View::Map;
     let remarks = move || {
@@ -152,7 +152,7 @@ fn Notes(replay: Replay, shelf: CatalogHandle, painter: Painter) -> impl IntoVie
         let remarks = [
             (has_axis() && has_sampled_waits(replay), words::WAITS_SAMPLED),
             (has_axis() && has_uneven_clock(replay), words::CLOCK),
-            (has("partition 0") && replay.shares_queue(shelf), words::SHARED),
+            (has("partition 0") && replay.shares_queue(catalog), words::SHARED),
             (has(SHIPMENTS), words::ONE_DATABASE),
         ];
         let message = remarks.into_iter().filter(|(applies, _)| *applies);
@@ -175,7 +175,7 @@ pub fn StageLanes(
     /// The run.
     replay: Replay,
     /// The catalog.
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
     /// Whether it is drawn in large type.
     presenting: RwSignal<bool>,
     /// The painter of the canvas.
@@ -190,7 +190,7 @@ pub fn StageLanes(
     let canvas = NodeRef::<Canvas>::new();
     let scripted = RwSignal::new(false);
     effect(move || scripted.set(true));
-    watch(canvas, painter, replay, shelf, presenting, None);
+    watch(canvas, painter, replay, catalog, presenting, None);
     let description = move || replay.with_stage(summary::stage).unwrap_or_default();
     view! {
         <div class="stage-scroll" tabindex="0" role="group" aria-label=words::LANES>
@@ -204,7 +204,7 @@ pub fn StageLanes(
                 on:mousemove=move |event| point(painter.hit(&event))
                 on:mouseleave=move |_| point(None)
             ></canvas>
-            {piece_when(move || !scripted.get(), move || view! { <StaticDiagram replay shelf /> })}
+            {piece_when(move || !scripted.get(), move || view! { <StaticDiagram replay catalog /> })}
         </div>
     }
 }
@@ -286,13 +286,13 @@ fn chosen(read: impl Fn() -> usize + Send + Sync + 'static) -> Live<usize> {
 
 /// The diagram for readers without JavaScript.
 #[component]
-fn StaticDiagram(replay: Replay, shelf: CatalogHandle) -> impl IntoView {
+fn StaticDiagram(replay: Replay, catalog: CatalogHandle) -> impl IntoView {
     let count = replay.count.get_untracked();
     if count > SVG_ENTRIES_MAX {
         return view! { <p class="quiet">{words::TOO_LONG}</p> }.into_any();
     }
     let draw = move || {
-        let look = DiagramOptions::still(SVG_WIDTH, Axis::Entries, replay.breaches(shelf));
+        let look = DiagramOptions::still(SVG_WIDTH, Axis::Entries, replay.breaches(catalog));
         let drawn = |stage: &Stage| (Picture::of(stage, &look), summary::stage(stage));
         replay.with_stage_at(count, drawn).unwrap_or_else(|| drawn(&Stage::default()))
     };

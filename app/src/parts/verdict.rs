@@ -17,7 +17,7 @@ pub fn VerdictPanel(
     /// The run.
     replay: Replay,
     /// The catalog, for titles.
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
 ) -> impl IntoView {
     let waiting = move || match replay.state.get() {
         None => words::EMPTY,
@@ -29,10 +29,10 @@ pub fn VerdictPanel(
         None => view! { <p class="quiet">{waiting()}</p> }.into_any(),
         Some(verdict) => {
             let head =
-                headline(replay, &verdict, shelf.with_value(|catalog| summary::verdict(&verdict, catalog)));
+                headline(replay, &verdict, catalog.with_value(|catalog| summary::verdict(&verdict, catalog)));
             let kind = head_class(&verdict);
             let judgements = verdict.judgements.into_iter();
-            let judgements = judgements.map(|judgement| view! { <JudgementItem judgement replay shelf /> });
+            let judgements = judgements.map(|judgement| view! { <JudgementItem judgement replay catalog /> });
             view! {
                 <p class=kind>{head}</p>
                 <ul class="judgements" aria-live="off">{judgements.each()}</ul>
@@ -56,7 +56,7 @@ pub fn VerdictLine(
     /// The run.
     replay: Replay,
     /// The catalog, for titles.
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
 ) -> impl IntoView {
     let line = piece(move || {
         let is_at_end = replay.position.get().is_none();
@@ -66,7 +66,7 @@ pub fn VerdictLine(
                 // An invariant's title looks like good news at a glance.
                 let summarize = if verdict.is_broken() { summary::breaches } else { summary::verdict };
                 let words =
-                    headline(replay, &verdict, shelf.with_value(|catalog| summarize(&verdict, catalog)));
+                    headline(replay, &verdict, catalog.with_value(|catalog| summarize(&verdict, catalog)));
                 let icon = match (verdict.holds(), verdict.is_broken()) {
                     (true, _) => Icon::Tick,
                     (_, true) => Icon::Cross,
@@ -97,8 +97,8 @@ fn head_class(verdict: &Verdict) -> &'static str {
 }
 
 #[component]
-fn JudgementItem(judgement: Judgement, replay: Replay, shelf: CatalogHandle) -> impl IntoView {
-    let (title, rule) = shelf.with_value(|catalog| {
+fn JudgementItem(judgement: Judgement, replay: Replay, catalog: CatalogHandle) -> impl IntoView {
+    let (title, rule) = catalog.with_value(|catalog| {
         let card = catalog.invariant(&judgement.invariant);
         card.map_or_else(
             || (judgement.invariant.clone(), String::new()),

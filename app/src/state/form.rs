@@ -11,7 +11,7 @@ use crate::state::draft::{Draft, key_of};
 #[derive(Debug, Clone, Copy)]
 pub struct Form {
     /// The catalog.
-    pub shelf: CatalogHandle,
+    pub catalog: CatalogHandle,
     /// The values as typed.
     pub draft: RwSignal<Draft>,
     /// The parsed spec, or its errors.
@@ -22,10 +22,10 @@ pub struct Form {
 
 impl Form {
     /// Creates a form from a draft and the errors that were found in the URL.
-    pub fn new(shelf: CatalogHandle, draft: Draft, told: Vec<FieldError>) -> Self {
+    pub fn new(catalog: CatalogHandle, draft: Draft, told: Vec<FieldError>) -> Self {
         let draft = RwSignal::new(draft);
-        let spec = Memo::new(move |_| draft.with(|draft| shelf.with_value(|catalog| draft.spec(catalog))));
-        Self { shelf, draft, spec, told: RwSignal::new(told) }
+        let spec = Memo::new(move |_| draft.with(|draft| catalog.with_value(|catalog| draft.spec(catalog))));
+        Self { catalog, draft, spec, told: RwSignal::new(told) }
     }
 
     /// The lab (tracked).
@@ -35,7 +35,7 @@ impl Form {
 
     /// Returns a field's text (tracked).
     pub fn value(&self, key: &str) -> String {
-        self.draft.with(|draft| self.shelf.with_value(|catalog| draft.get(key, catalog)))
+        self.draft.with(|draft| self.catalog.with_value(|catalog| draft.get(key, catalog)))
     }
 
     /// Sets a field.
@@ -50,7 +50,7 @@ impl Form {
     /// Changes a parameter that does not suit the chosen strategy to a value that does.
     fn fit_settings_to_strategy(&self) {
         let Ok(spec) = self.spec.get_untracked() else { return };
-        let way_out = self.shelf.with_value(|catalog| {
+        let way_out = self.catalog.with_value(|catalog| {
             catalog.way_out(&spec).map(|(setting, value)| (setting.name.clone(), setting.written(value)))
         });
         if let Some((setting, value)) = way_out {
@@ -70,21 +70,21 @@ impl Form {
     /// Whether the chosen strategy retries after a conflict (tracked).
     pub fn retries(&self) -> bool {
         let (scenario, strategy) = (self.value("scenario"), self.value("strategy"));
-        self.shelf
+        self.catalog
             .with_value(|catalog| catalog.strategy(&scenario, &strategy).is_some_and(|card| card.retries))
     }
 
     /// Whether the chosen strategy uses a lock service (tracked).
     pub fn takes_leases(&self) -> bool {
         let (scenario, strategy) = (self.value("scenario"), self.value("strategy"));
-        self.shelf
+        self.catalog
             .with_value(|catalog| catalog.strategy(&scenario, &strategy).is_some_and(|card| card.leases))
     }
 
     /// Whether messages go through a broker in the chosen scenario (tracked).
     pub fn sends_messages(&self) -> bool {
         let scenario = self.value("scenario");
-        self.shelf
+        self.catalog
             .with_value(|catalog| catalog.scenarios.iter().any(|card| card.name == scenario && card.messages))
     }
 
@@ -99,7 +99,7 @@ impl Form {
     /// An example of a step at which this kind of fault can be injected; empty if there is none (tracked).
     pub fn strikes_at(&self, fault: &str) -> String {
         let scenario = self.value("scenario");
-        self.shelf.with_value(|catalog| {
+        self.catalog.with_value(|catalog| {
             let card = catalog.scenarios.iter().find(|card| card.name == scenario);
             card.and_then(|card| card.strikes.get(fault)).cloned().unwrap_or_default()
         })
@@ -108,7 +108,7 @@ impl Form {
     /// The scenario's parameters that affect the chosen strategy (tracked).
     pub fn settings(&self) -> Vec<Setting> {
         let (scenario, strategy) = (self.value("scenario"), self.value("strategy"));
-        self.shelf.with_value(|catalog| {
+        self.catalog.with_value(|catalog| {
             let unused = catalog.strategy(&scenario, &strategy).map_or(&[][..], |card| &card.unused);
             let card = catalog.scenarios.iter().find(|card| card.name == scenario);
             let mut settings = card.map(|card| card.settings.clone()).unwrap_or_default();

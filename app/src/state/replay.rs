@@ -257,17 +257,17 @@ impl Replay {
     }
 
     /// Returns the broken invariants and the entries that broke them (tracked).
-    pub fn breaches(&self, shelf: CatalogHandle) -> Vec<Violation> {
+    pub fn breaches(&self, catalog: CatalogHandle) -> Vec<Violation> {
         let of = |verdict: &Verdict| {
             self.count.track();
-            self.with_entries(|entries| shelf.with_value(|catalog| Violation::of(verdict, catalog, entries)))
+            self.with_entries(|entries| catalog.with_value(|catalog| Violation::of(verdict, catalog, entries)))
         };
         self.verdict.with(|verdict| verdict.as_ref().map(of)).unwrap_or_default()
     }
 
     /// Whether the run's consumers compete for the messages of one queue (tracked).
-    pub fn shares_queue(&self, shelf: CatalogHandle) -> bool {
-        let shares = |run: &RunSummary| shelf.with_value(|catalog| catalog.shares_queue(&run.spec));
+    pub fn shares_queue(&self, catalog: CatalogHandle) -> bool {
+        let shares = |run: &RunSummary| catalog.with_value(|catalog| catalog.shares_queue(&run.spec));
         self.run.with(|run| run.as_ref().is_some_and(shares))
     }
 

@@ -25,7 +25,7 @@ pub fn Options(game: Game) -> impl IntoView {
     let chosen = game.chosen;
     let fields = match game.challenge.with_value(|challenge| challenge.means) {
         Means::Stages => {
-            let stages = game.shelf.with_value(|catalog| stages(&chosen.get_untracked(), catalog));
+            let stages = game.catalog.with_value(|catalog| stages(&chosen.get_untracked(), catalog));
             stages.into_iter().map(|stage| view! { <StageField stage chosen /> }).each().into_any()
         }
         _ => view! { <StrategyField game chosen /> }.into_any(),
@@ -43,9 +43,9 @@ pub fn Options(game: Game) -> impl IntoView {
 fn StrategyField(game: Game, chosen: RwSignal<Spec>) -> impl IntoView {
     let given = chosen.get_untracked();
     let taught =
-        game.challenge.with_value(|challenge| game.shelf.with_value(|catalog| taught(challenge, catalog)));
+        game.challenge.with_value(|challenge| game.catalog.with_value(|catalog| taught(challenge, catalog)));
     let (mut known, mut others, mut specs) = (Vec::new(), Vec::new(), Vec::new());
-    game.shelf.with_value(|catalog| {
+    game.catalog.with_value(|catalog| {
         let mut cards: Vec<&StrategyCard> = catalog.strategies_of(&given.scenario).collect();
         cards.sort_by(|one, other| one.title.cmp(&other.title));
         for card in cards {
@@ -66,7 +66,7 @@ fn StrategyField(game: Game, chosen: RwSignal<Spec>) -> impl IntoView {
     };
     let idea = move || {
         let Spec { scenario, strategy, .. } = chosen.get();
-        game.shelf.with_value(|catalog| catalog.strategy(&scenario, &strategy).map(|card| card.idea.clone()))
+        game.catalog.with_value(|catalog| catalog.strategy(&scenario, &strategy).map(|card| card.idea.clone()))
     };
     view! {
         <label for="game-strategy">{words::STRATEGY}</label>

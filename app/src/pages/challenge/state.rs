@@ -33,7 +33,7 @@ const REPEATS_MAX: u32 = 100;
 #[derive(Clone, Copy)]
 pub struct Game {
     pub challenge: StoredValue<Challenge>,
-    pub shelf: CatalogHandle,
+    pub catalog: CatalogHandle,
     /// What the stepper shows.
     pub board: Memo<Board>,
     /// The board as a timeline.
@@ -65,7 +65,7 @@ pub struct Game {
 }
 
 impl Game {
-    pub fn new(challenge: Challenge, shelf: CatalogHandle) -> Self {
+    pub fn new(challenge: Challenge, catalog: CatalogHandle) -> Self {
         let latest = RwSignal::new(Board::default());
         let revealed = RwSignal::new((challenge.goal == Goal::Keep).then_some(0));
         let board = Memo::new(move |_| {
@@ -74,7 +74,7 @@ impl Game {
         let rehearsal = RwSignal::new(Vec::<Entry>::new());
         let picture = Memo::new(move |_| {
             let board = board.get();
-            let draw = |whole: &[Entry]| shelf.with_value(|catalog| board.picture(whole, catalog));
+            let draw = |whole: &[Entry]| catalog.with_value(|catalog| board.picture(whole, catalog));
             match revealed.get() {
                 Some(_) => latest.with(|latest| draw(&latest.entries)),
                 None if board.entries.is_empty() => RunPicture::default(),
@@ -85,7 +85,7 @@ impl Game {
             chosen: RwSignal::new(challenge.game_spec()),
             tried: RwSignal::new(challenge.game_spec()),
             challenge: StoredValue::new(challenge),
-            shelf,
+            catalog,
             board,
             picture,
             problem: RwSignal::new(None),
@@ -158,7 +158,7 @@ impl Game {
 
     fn settle(self, standing: &[model::journal::manual::ActorStatus]) {
         let read = |challenge: &Challenge| {
-            self.shelf.with_value(|catalog| Board::of(self.replay, standing, challenge, catalog))
+            self.catalog.with_value(|catalog| Board::of(self.replay, standing, challenge, catalog))
         };
         let Some(mut board) = self.challenge.with_value(read) else { return };
         if let Some((waiter, left)) = board.lone_waiter().zip(self.repeats_left.get_value().checked_sub(1)) {

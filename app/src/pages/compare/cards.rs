@@ -111,7 +111,7 @@ pub fn RunCards(
     /// The page's state.
     board: Comparison,
     /// The catalog.
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
 ) -> impl IntoView {
     let cards = piece(move || {
         let contenders = board.contenders.get();
@@ -125,7 +125,7 @@ pub fn RunCards(
         let class = if is_long { "contenders-below" } else { "contenders" };
         let cards = contenders
             .into_iter()
-            .map(|contender| view! { <Card board contender shelf painter=painter() /> });
+            .map(|contender| view! { <Card board contender catalog painter=painter() /> });
         view! { <div class=class id=PICTURES>{cards.each()}</div> }.into_any()
     });
     // If the form has changed, say so. Otherwise its database would seem to be the one on which the runs held.
@@ -145,13 +145,13 @@ pub fn RunCards(
 }
 
 #[component]
-fn Card(board: Comparison, contender: ComparedRun, shelf: CatalogHandle, painter: Painter) -> impl IntoView {
+fn Card(board: Comparison, contender: ComparedRun, catalog: CatalogHandle, painter: Painter) -> impl IntoView {
     let (ComparedRun { strategy, replay }, presenting) = (contender, board.presenting);
     start_explanation(replay);
     let run = replay.run.get_untracked();
     let (scenario, href) =
         run.map(|run| (run.spec.scenario, format!("/runs/{}", run.id))).unwrap_or_default();
-    let title = shelf.with_value(|catalog| {
+    let title = catalog.with_value(|catalog| {
         catalog.strategy(&scenario, &strategy).map_or_else(|| strategy.clone(), |card| card.title.clone())
     });
     let hover = RwSignal::new(None);
@@ -184,10 +184,10 @@ fn Card(board: Comparison, contender: ComparedRun, shelf: CatalogHandle, painter
                 <a href=href aria-label=words::named(words::OWN_PAGE, &title)>{words::OWN_PAGE}</a>
             </div>
             <div>
-                <VerdictLine replay shelf />
+                <VerdictLine replay catalog />
                 <div inner_html=text(move || if replay.position.get().is_none() { explanation::luck(replay) } else { String::new() })></div>
             </div>
-            <StageLanes replay shelf presenting painter hover />
+            <StageLanes replay catalog presenting painter hover />
             <p class="stage-caption">{latest}</p>
             <div>
                 <Reason replay />

@@ -29,7 +29,7 @@ pub fn Outcomes(
     /// The page's state.
     board: Comparison,
     /// The catalog.
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
 ) -> impl IntoView {
     let panel = piece(move || {
         let judged: Vec<(String, Verdict)> = board.contenders.with(|contenders| {
@@ -42,7 +42,7 @@ pub fn Outcomes(
         // Before the clock reaches the end, the table would give it away.
         let is_at_end = board.clock.get().is_none();
         let title = |strategy: &str| {
-            shelf.with_value(|catalog| {
+            catalog.with_value(|catalog| {
                 catalog
                     .strategy(&scenario, strategy)
                     .map_or_else(|| strategy.to_owned(), |card| card.title.clone())
@@ -71,7 +71,7 @@ pub fn Outcomes(
                 <section class="panel outcomes" aria-labelledby="outcomes-title">
                     <h2 id="outcomes-title">{words::RESULTS}</h2>
                     <div class="outcome-tables" data-testid=testids::OUTCOMES>
-                        {table(words::VERDICTS, &titles, rulings(&judged, board, shelf))}
+                        {table(words::VERDICTS, &titles, rulings(&judged, board, catalog))}
                         {table(words::ALL_METRICS, &measured, metric_rows(&judged))}
                     </div>
                     <Divergences runs beside=board.beside />
@@ -129,7 +129,7 @@ fn are_alike(values: &[&str]) -> bool {
 }
 
 /// A row for each invariant.
-fn rulings(judged: &[(String, Verdict)], board: Comparison, shelf: CatalogHandle) -> Vec<Line> {
+fn rulings(judged: &[(String, Verdict)], board: Comparison, catalog: CatalogHandle) -> Vec<Line> {
     let line = |name: &str| {
         let was_luck = |strategy: &str| {
             let is_it = |run: &&ComparedRun| run.strategy == strategy && explanation::was_luck(run.replay, name);
@@ -145,7 +145,7 @@ fn rulings(judged: &[(String, Verdict)], board: Comparison, shelf: CatalogHandle
             }
         });
         let values: Vec<&str> = ruled.iter().map(|(_, word)| *word).collect();
-        Line { head: invariant_title(name, shelf), is_alike: are_alike(&values), cells: cells.each() }
+        Line { head: invariant_title(name, catalog), is_alike: are_alike(&values), cells: cells.each() }
     };
     let judgements = judged.first().map_or(&[][..], |(_, verdict)| &verdict.judgements);
     judgements.iter().map(|judgement| line(&judgement.invariant)).collect()

@@ -66,7 +66,7 @@ impl Comparison {
     /// Creates the state, with the runs that the URL names, if any.
     pub fn new(form: Form, strategies: &[String], shown: Vec<EmbeddedRun>) -> Self {
         let (scenario, store) = (form.value("scenario"), form.value("engine.store"));
-        let chosen = form.shelf.with_value(|catalog| chosen(catalog, (&scenario, &store), strategies));
+        let chosen = form.catalog.with_value(|catalog| chosen(catalog, (&scenario, &store), strategies));
         let missing =
             address::listed(&address::query(), "runs").len().min(COMPARED_MAX).saturating_sub(shown.len());
         let contenders: Vec<ComparedRun> = shown
@@ -160,7 +160,7 @@ impl Comparison {
             let mut draft = self.form.draft.get();
             draft.set("strategy", name);
             draft.set("pace", Pace::Instant.name());
-            let spec = self.form.shelf.with_value(|catalog| draft.spec(catalog));
+            let spec = self.form.catalog.with_value(|catalog| draft.spec(catalog));
             spec.map_err(|faults| format!("{name}: {faults}"))
         };
         self.chosen.with(|chosen| chosen.iter().map(of).collect())
@@ -244,7 +244,7 @@ impl Comparison {
 
     /// Returns the URL of the workbench with the same workload (tracked).
     pub fn workbench(&self) -> String {
-        let query = self.form.draft.with(|draft| self.form.shelf.with_value(|catalog| draft.query(catalog)));
+        let query = self.form.draft.with(|draft| self.form.catalog.with_value(|catalog| draft.query(catalog)));
         format!("/labs/{}{}", self.form.lab(), encode(&query))
     }
 
@@ -252,7 +252,7 @@ impl Comparison {
     pub(super) fn query_pairs(&self) -> Pairs {
         let mut pairs = vec![("lab".to_owned(), self.form.lab())];
         pairs
-            .extend(self.form.draft.with(|draft| self.form.shelf.with_value(|catalog| draft.query(catalog))));
+            .extend(self.form.draft.with(|draft| self.form.catalog.with_value(|catalog| draft.query(catalog))));
         pairs.retain(|(key, _)| key != "strategy" && key != "pace");
         pairs.push(("strategies".to_owned(), self.chosen.get().join(",")));
         let id =

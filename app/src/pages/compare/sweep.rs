@@ -25,7 +25,7 @@ pub fn SweepPanel(
     /// The page's state.
     board: Comparison,
     /// The catalog.
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
 ) -> impl IntoView {
     let measured = RwSignal::new(Measured::new());
     let progress = RwSignal::new(None::<String>);
@@ -49,7 +49,7 @@ pub fn SweepPanel(
     // Measuring is slow, so the plots are restored after going back or reloading.
     effect(move || {
         let specs = untrack(|| board.specs()).unwrap_or_default();
-        let swept = |spec| Some((title(shelf, spec), runs::swept(spec)?.points));
+        let swept = |spec| Some((title(catalog, spec), runs::swept(spec)?.points));
         if let Some(before) = specs.iter().map(swept).collect() {
             measured_specs.set_value(specs);
             measured.set(before);
@@ -57,7 +57,7 @@ pub fn SweepPanel(
     });
     let label = Memo::new(move |_| {
         let scenario = board.form.value("scenario");
-        shelf.with_value(|catalog| {
+        catalog.with_value(|catalog| {
             let card = catalog.scenarios.iter().find(|card| card.name == scenario)?;
             sweep::setting(card).map(|setting| setting.label.clone())
         })
@@ -70,7 +70,7 @@ pub fn SweepPanel(
             Ok(specs) if specs.is_empty() => problem.set(Some(words::CHOOSE_ONE.to_owned())),
             Ok(specs) => {
                 measured_specs.set_value(specs);
-                spawn_local(measure_all(measured_specs, shelf, measured, progress, problem));
+                spawn_local(measure_all(measured_specs, catalog, measured, progress, problem));
             }
             Err(sentence) => problem.set(Some(sentence)),
         }
@@ -107,7 +107,7 @@ pub fn SweepPanel(
 
 async fn measure_all(
     measured_specs: StoredValue<Vec<Spec>>,
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
     measured: RwSignal<Measured>,
     progress: RwSignal<Option<String>>,
     problem: RwSignal<Option<String>>,
@@ -116,7 +116,7 @@ async fn measure_all(
     problem.set(None);
     measured.set(Measured::new());
     for (number, spec) in (1..).zip(&specs) {
-        let title = title(shelf, spec);
+        let title = title(catalog, spec);
         progress.set(Some(words::measuring(&title, number, specs.len())));
         match runs::sweep(spec).await {
             _ if measured_specs.with_value(Vec::is_empty) => break,
@@ -128,8 +128,8 @@ async fn measure_all(
     progress.set(None);
 }
 
-fn title(shelf: CatalogHandle, spec: &Spec) -> String {
-    shelf.with_value(|catalog| {
+fn title(catalog: CatalogHandle, spec: &Spec) -> String {
+    catalog.with_value(|catalog| {
         let card = catalog.strategy(&spec.scenario, &spec.strategy);
         card.map_or_else(|| spec.strategy.clone(), |card| card.title.clone())
     })

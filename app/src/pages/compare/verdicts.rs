@@ -29,7 +29,7 @@ pub fn rows(board: Comparison) -> AnyView {
 
 /// A strategy's title and its idea.
 fn describe(board: Comparison, scenario: &str, strategy: &str) -> (String, String) {
-    board.form.shelf.with_value(|catalog| match catalog.strategy(scenario, strategy) {
+    board.form.catalog.with_value(|catalog| match catalog.strategy(scenario, strategy) {
         Some(card) => (card.title.clone(), card.idea.clone()),
         None => (strategy.to_owned(), String::new()),
     })
@@ -43,10 +43,10 @@ fn unplayed(board: Comparison, strategy: &str) -> AnyView {
 }
 
 fn row(board: Comparison, ComparedRun { strategy, replay }: ComparedRun) -> AnyView {
-    let shelf = board.form.shelf;
+    let catalog = board.form.catalog;
     let scenario = replay.run.get().map(|run| run.spec.scenario).unwrap_or_default();
     let (title, _) = describe(board, &scenario, &strategy);
-    let picture = small_picture(replay, shelf);
+    let picture = small_picture(replay, catalog);
     let timeline = piece(move || match picture.get() {
         Some(picture) => picture.view(picture.steps_within(replay.shown())),
         None => findings(replay),
@@ -59,7 +59,7 @@ fn row(board: Comparison, ComparedRun { strategy, replay }: ComparedRun) -> AnyV
         >
             <div>
                 <b>{title}</b>
-                <VerdictLine replay shelf />
+                <VerdictLine replay catalog />
                 <p class="compared-caveat">{text(move || caveat(board, replay))}</p>
                 <small class="quiet">{text(move || database(replay))}</small>
             </div>
@@ -82,7 +82,7 @@ fn caveat(board: Comparison, replay: Replay) -> String {
         return String::new();
     };
     let holds = replay.verdict.get().is_some_and(|verdict| verdict.holds());
-    if holds && board.form.shelf.with_value(|catalog| relies_on_sqlite(&run.spec, catalog)) {
+    if holds && board.form.catalog.with_value(|catalog| relies_on_sqlite(&run.spec, catalog)) {
         words::ONLY_ON_SQLITE.to_owned()
     } else if was_spared(replay) {
         words::NOT_CRASHED.to_owned()

@@ -23,7 +23,7 @@ pub fn show(
     lesson: StoredValue<String>,
     scene: &'static SceneSpec,
     endings: Vec<String>,
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
 ) -> AnyView {
     let recording = RwSignal::new(embedded::read::<Recording>().map(Ok::<_, Failure>));
     effect(move || {
@@ -33,7 +33,7 @@ pub fn show(
     });
     let content = piece(move || match recording.get() {
         Some(Ok(Recording::Shop(sides))) => untrack(|| shop::show(scene, sides)),
-        Some(Ok(Recording::Runs(sides))) => untrack(|| runs::show(scene, sides, endings.clone(), shelf)),
+        Some(Ok(Recording::Runs(sides))) => untrack(|| runs::show(scene, sides, endings.clone(), catalog)),
         Some(Err(failure)) => view! {
             <div class="opening-note" role="alert">
                 <p class="fault">{words::NOT_RECORDED}" "{failure.detail}</p>

@@ -32,7 +32,7 @@ pub(super) fn Scene(
     /// Whether the lesson is shown to a room, which must not see the answers of a rehearsal.
     presenting: RwSignal<bool>,
     /// The catalog.
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
 ) -> impl IntoView {
     let quiz = Quiz::new(lesson, number);
     let no_guess = part.answers.len();
@@ -47,12 +47,12 @@ pub(super) fn Scene(
             browser::scroll_soon(&feedback_id(number), false);
         }
     });
-    let (strategy, store) = shelf.with_value(|catalog| titles(&part.spec, catalog));
+    let (strategy, store) = catalog.with_value(|catalog| titles(&part.spec, catalog));
     let (title, about) = (format!("question-{number}"), words::played(&strategy, &store));
     let missing =
-        shelf.with_value(|catalog| catalog.missing_engine(&part.spec).map(|card| card.title.clone()));
+        catalog.with_value(|catalog| catalog.missing_engine(&part.spec).map(|card| card.title.clone()));
     let lab_address =
-        move |spec: &Spec| subject::from_lesson(&lesson.get_value(), Page::Lab, workbench_of(spec, shelf));
+        move |spec: &Spec| subject::from_lesson(&lesson.get_value(), Page::Lab, workbench_of(spec, catalog));
     let workbench = lab_address(&part.spec);
     let instant = Spec { pace: Pace::Instant, ..part.spec.clone() };
     let has_run = move || quiz.recording.get().is_some_and(|recording| recording.picture.is_some());

@@ -19,7 +19,7 @@ pub fn ClassicPicture(workbench: Workbench) -> impl IntoView {
     piece(move || {
         let scenario = scenario.get()?;
         let picture = Recording::embedded(&scenario)?.picture.as_ref()?.view(usize::MAX);
-        let caption = form.shelf.with_value(|catalog| {
+        let caption = form.catalog.with_value(|catalog| {
             let classic = &catalog.scenarios.iter().find(|card| card.name == scenario)?.classic;
             catalog.strategy(&scenario, &classic.strategy).map(|card| question::classic(&card.title))
         });
@@ -38,7 +38,7 @@ pub fn BreakIt(workbench: Workbench) -> impl IntoView {
     let classic = Memo::new(move |_| workbench.classic());
     piece(move || {
         let spec = classic.get()?;
-        let address = workbench.form.shelf.with_value(|catalog| workbench_address(&spec, catalog));
+        let address = workbench.form.catalog.with_value(|catalog| workbench_address(&spec, catalog));
         let start = move |event: web_sys::MouseEvent| {
             event.prevent_default();
             browser::move_keyboard_focus(PICKED);

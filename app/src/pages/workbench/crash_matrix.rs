@@ -28,7 +28,7 @@ pub fn CrashMatrix(workbench: Workbench) -> impl IntoView {
             || before.is_some_and(|(before, is_shown)| *is_shown && *before == scenario);
         let has_panel = |card: &ScenarioCard| !card.designs.is_empty() || is_asked && card.may_crash();
         let is_shown =
-            form.shelf.with_value(|catalog| catalog.scenario(&form.lab(), &scenario).is_some_and(has_panel));
+            form.catalog.with_value(|catalog| catalog.scenario(&form.lab(), &scenario).is_some_and(has_panel));
         (scenario, is_shown)
     });
     let search = Search::default();
@@ -55,10 +55,10 @@ pub fn CrashMatrix(workbench: Workbench) -> impl IntoView {
 /// Tries one design after the other, and shows each result as it arrives.
 fn try_all(search: Search, workbench: Workbench, tried_with: RwSignal<String>) {
     let Some(mut spec) = search.begin(workbench) else { return };
-    let designs = workbench.form.shelf.with_value(|catalog| designs(&spec, catalog));
+    let designs = workbench.form.catalog.with_value(|catalog| designs(&spec, catalog));
     // Failures caused by the form's other faults would be blamed on the crash.
     spec.faults.clear();
-    tried_with.set(words::tried_with(&workbench.form.shelf.with_value(|catalog| {
+    tried_with.set(words::tried_with(&workbench.form.catalog.with_value(|catalog| {
         // Do not report the form's value for a parameter that the designs set themselves.
         let settings = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.settings);
         for setting in
@@ -123,7 +123,7 @@ fn picture(designs: &[Column], workbench: Workbench, tried_with: String) -> AnyV
 fn sum(column: &Column, workbench: Workbench) -> String {
     let mut failures: Vec<(String, usize)> = Vec::new();
     for point in column.points.iter().filter(|point| !point.is_fine() || point.needs_a_person) {
-        let word = workbench.form.shelf.with_value(|catalog| word(point, catalog));
+        let word = workbench.form.catalog.with_value(|catalog| word(point, catalog));
         match failures.iter_mut().find(|(known, _)| *known == word) {
             Some((_, times)) => *times += 1,
             None => failures.push((word, 1)),

@@ -52,7 +52,7 @@ fn column(workbench: Workbench, spec: &Spec, found: Reduced) -> Column {
     let (passed, total) = (found.count(ExploredInterleaving::is_fine), found.total());
     let (fine, broken): (Vec<_>, Vec<_>) =
         found.orders.into_iter().zip(found.counts).partition(|(order, _)| order.is_fine());
-    let run = workbench.form.shelf.with_value(|catalog| description(spec, catalog));
+    let run = workbench.form.catalog.with_value(|catalog| description(spec, catalog));
     let title = words::survived(&run, passed, total, found.is_all);
     Column {
         title,

@@ -26,7 +26,7 @@ use crate::words::workbench as words;
 
 /// Renders the run and the suggestions for what to try next.
 pub fn played(workbench: Workbench, presenting: RwSignal<bool>) -> AnyView {
-    let (form, replay, shelf) = (workbench.form, workbench.replay, workbench.form.shelf);
+    let (form, replay, catalog) = (workbench.form, workbench.replay, workbench.form.catalog);
     let every_order = view! { <InterleavingsPanel workbench /> }.into_any();
     let invitation = ViewFn::from(move || view! { <ClassicPicture workbench /><BreakIt workbench /> });
     start_feed(replay);
@@ -38,7 +38,7 @@ pub fn played(workbench: Workbench, presenting: RwSignal<bool>) -> AnyView {
             manual=workbench.manual
             take_over=Callback::new(move |()| workbench.take_over())
             on_anew=Some(Callback::new(move |anew| workbench.play_anew(anew)))
-            shelf
+            catalog
             names=Signal::derive(move || scenario_and_strategy(form, replay))
             presenting
             more=Some(every_order)
@@ -60,7 +60,7 @@ pub fn played(workbench: Workbench, presenting: RwSignal<bool>) -> AnyView {
 pub fn tables(workbench: Workbench, is_open: bool) -> AnyView {
     let scenario = Signal::derive(move || workbench.form.value("scenario"));
     view! {
-        <StrategyTable scenario shelf=workbench.form.shelf is_open />
+        <StrategyTable scenario catalog=workbench.form.catalog is_open />
         <CrashMatrix workbench />
     }
     .into_any()
@@ -79,7 +79,7 @@ fn PresentedWorkload(form: Form, presenting: RwSignal<bool>) -> impl IntoView {
     piece(move || {
         let spec = form.spec.get().ok().filter(|_| presenting.get())?;
         let content =
-            form.shelf.with_value(|catalog| summary::facts(&Spec { faults: Vec::new(), ..spec }, catalog));
+            form.catalog.with_value(|catalog| summary::facts(&Spec { faults: Vec::new(), ..spec }, catalog));
         Some(view! { <p class="run-size">{in_a_line(content)}</p> })
     })
 }
@@ -89,7 +89,7 @@ fn PresentedWorkload(form: Form, presenting: RwSignal<bool>) -> impl IntoView {
 fn PrintedSettings(form: Form, replay: Replay) -> impl IntoView {
     let content = text(move || {
         let spec = replay.run.with(|run| run.as_ref().map(|run| run.spec.clone()));
-        spec.map(|spec| in_a_line(form.shelf.with_value(|catalog| summary::spec(&spec, catalog))))
+        spec.map(|spec| in_a_line(form.catalog.with_value(|catalog| summary::spec(&spec, catalog))))
             .unwrap_or_default()
     });
     view! { <p class="on-paper">{content}</p> }
@@ -111,7 +111,7 @@ fn Reached(workbench: Workbench) -> impl IntoView {
         let is_decided = |verdict: &Verdict| is_manual() && (verdict.is_broken() || verdict.holds());
         let verdict = workbench.replay.verdict.get().filter(is_decided)?;
         let broken = verdict.judgements.iter().filter(|judgement| judgement.ruling == Ruling::Broken);
-        let title = |judgement: &Judgement| invariant_title(&judgement.invariant, workbench.form.shelf);
+        let title = |judgement: &Judgement| invariant_title(&judgement.invariant, workbench.form.catalog);
         let broken: Vec<String> = broken.map(title).collect();
         Some(view! { <p class="panel aim" data-testid=testids::REACHED>{reached(&broken)}</p> })
     });

@@ -133,9 +133,9 @@ pub fn outcome(workbench: Workbench, point: &CrashResult, testid: String) -> Any
         (true, false) => (Icon::Question, "glance-cell"),
         _ => (Icon::Cross, "glance-cell is-bad"),
     };
-    let word = workbench.form.shelf.with_value(|catalog| word(point, catalog));
+    let word = workbench.form.catalog.with_value(|catalog| word(point, catalog));
     let spec = point.spec.clone();
-    let href = workbench_of(&spec, workbench.form.shelf);
+    let href = workbench_of(&spec, workbench.form.catalog);
     let play = move |event: web_sys::MouseEvent| {
         event.prevent_default();
         workbench.start_instead(spec.clone());

@@ -88,7 +88,7 @@ pub fn Tabs(workbench: Workbench) -> impl IntoView {
     }
     let may_crash = move || {
         let (lab, scenario) = (form.lab(), form.value("scenario"));
-        form.shelf
+        form.catalog
             .with_value(|catalog| catalog.scenario(&lab, &scenario).is_some_and(ScenarioCard::may_crash))
     };
     let tab = |(section, name, label): (Section, &'static str, &'static str)| {

@@ -35,7 +35,7 @@ pub fn SettingsSwitch(
 ) -> impl IntoView {
     let strategy = move || {
         let (scenario, strategy) = (form.value("scenario"), form.value("strategy"));
-        form.shelf.with_value(|catalog| {
+        form.catalog.with_value(|catalog| {
             catalog.strategy(&scenario, &strategy).map(|card| card.title.clone()).unwrap_or_default()
         })
     };

@@ -115,7 +115,7 @@ impl Workbench {
         }
         let (lab, scenario, strategy) =
             (self.form.lab(), self.form.value("scenario"), self.form.value("strategy"));
-        self.form.shelf.with_value(|catalog| {
+        self.form.catalog.with_value(|catalog| {
             let classic = &catalog.scenario(&lab, &scenario)?.classic;
             let is_default =
                 catalog.strategies_of(&scenario).next().is_some_and(|card| card.name == strategy);
@@ -140,7 +140,7 @@ impl Workbench {
 
     /// Whether the form no longer has the settings of the finished run on the screen (tracked). The pace does not count.
     pub fn has_other_settings(&self) -> bool {
-        let query = |spec: &Spec| self.form.shelf.with_value(|catalog| query::pairs(&unpaced(spec), catalog));
+        let query = |spec: &Spec| self.form.catalog.with_value(|catalog| query::pairs(&unpaced(spec), catalog));
         let Some(ran) = self.replay.run.with(|run| run.as_ref().map(|run| query(&run.spec))) else {
             return false;
         };
@@ -174,7 +174,7 @@ impl Workbench {
         let left = self.address_of_run();
         self.remember_played();
         self.is_stopped.set_value(false);
-        let draft = self.form.shelf.with_value(|catalog| Draft::of(&spec, catalog));
+        let draft = self.form.catalog.with_value(|catalog| Draft::of(&spec, catalog));
         self.form.draft.set(draft);
         self.form.told.set(Vec::new());
         self.problem.set(None);
@@ -251,7 +251,7 @@ impl Workbench {
             .replay
             .run
             .with_untracked(|run| run.as_ref().map(|run| (run.id.clone(), run.spec.clone())))?;
-        let asked = self.form.shelf.with_value(|catalog| encode(&Draft::of(&spec, catalog).query(catalog)));
+        let asked = self.form.catalog.with_value(|catalog| encode(&Draft::of(&spec, catalog).query(catalog)));
         let now = browser::address();
         let (_, looked_at) =
             now.split_once(&format!("&{RUN_KEY}=")).filter(|(_, shown)| shown.starts_with(&id))?;
@@ -345,7 +345,7 @@ impl Workbench {
         let spec = spec.filter(|_| self.replay.is_over())?;
         self.replay.count.track();
         let schedule = self.recorded_schedule(&spec);
-        let others = self.form.shelf.with_value(|catalog| {
+        let others = self.form.catalog.with_value(|catalog| {
             let here = |card: &&StrategyCard| {
                 let cells = card.guarantees.iter().filter(|cell| cell.engine == spec.engine.store);
                 card.name != spec.strategy
@@ -419,7 +419,7 @@ impl Workbench {
     pub fn keep_address(&self, presenting: RwSignal<bool>) {
         let workbench @ Self { form, replay, .. } = *self;
         let asked = move || {
-            let mut pairs = form.draft.with(|draft| form.shelf.with_value(|catalog| draft.query(catalog)));
+            let mut pairs = form.draft.with(|draft| form.catalog.with_value(|catalog| draft.query(catalog)));
             if let Some(id) = replay.run.with(|run| run.as_ref().map(|run| run.id.clone())) {
                 pairs.push((RUN_KEY.to_owned(), id));
             }

@@ -35,19 +35,19 @@ pub fn StrategyTable(
     #[prop(into)]
     scenario: Signal<String>,
     /// The catalog.
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
     /// Whether it starts open. It does not if the page has a run, which matters more.
     is_open: bool,
 ) -> impl IntoView {
     let scenario = Memo::new(move |_| scenario.get());
     piece(move || {
-        let table = shelf.with_value(|catalog| table(&scenario.get(), catalog));
-        table.map(|table| view! { <GlanceTable table shelf is_open /> })
+        let table = catalog.with_value(|catalog| table(&scenario.get(), catalog));
+        table.map(|table| view! { <GlanceTable table catalog is_open /> })
     })
 }
 
 #[component]
-fn GlanceTable(table: Table, shelf: CatalogHandle, is_open: bool) -> impl IntoView {
+fn GlanceTable(table: Table, catalog: CatalogHandle, is_open: bool) -> impl IntoView {
     let starting = RunStarter::default();
     let heads = table.columns.iter().map(|column| {
         view! {
@@ -70,7 +70,7 @@ fn GlanceTable(table: Table, shelf: CatalogHandle, is_open: bool) -> impl IntoVi
     let rows = table.rows.into_iter().map(|(name, title)| {
         let cells = columns.iter().map(|column| {
             let label = format!("{}, {}", column.engine.title, column.strategy.title);
-            view! { <td data-label=label>{cell(column, &name).map(|guarantee| view! { <Cell guarantee shelf starting /> })}</td> }
+            view! { <td data-label=label>{cell(column, &name).map(|guarantee| view! { <Cell guarantee catalog starting /> })}</td> }
         });
         let cells = cells.each();
         view! {
@@ -105,7 +105,7 @@ fn GlanceTable(table: Table, shelf: CatalogHandle, is_open: bool) -> impl IntoVi
 }
 
 #[component]
-fn Cell(guarantee: Guarantee, shelf: CatalogHandle, starting: RunStarter) -> impl IntoView {
+fn Cell(guarantee: Guarantee, catalog: CatalogHandle, starting: RunStarter) -> impl IntoView {
     let (icon, class) = match guarantee.value {
         GuaranteeValue::Breaks => (Icon::Cross, "glance-cell is-bad"),
         _ => (Icon::Tick, "glance-cell is-good"),
@@ -118,7 +118,7 @@ fn Cell(guarantee: Guarantee, shelf: CatalogHandle, starting: RunStarter) -> imp
     );
     guarantee.witness.map(|spec| {
         view! {
-            <Play spec shelf starting class testid>
+            <Play spec catalog starting class testid>
                 <Sign icon=icon />
                 {guarantee.premises}
             </Play>

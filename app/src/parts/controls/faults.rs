@@ -179,7 +179,7 @@ fn places(form: Form, replay: Replay, kind: &str) -> Vec<String> {
     let ran = replay.run.with(|run| run.as_ref().map(|run| run.spec.clone()));
     let ran = ran.filter(|ran| ran.scenario == scenario && ran.strategy == strategy && replay.is_over());
     let mut faults: Vec<InjectedFault> = Vec::new();
-    form.shelf.with_value(|catalog| {
+    form.catalog.with_value(|catalog| {
         if let (Some(ran), Some(card)) = (&ran, catalog.scenario(&lab, &scenario)) {
             replay.count.track();
             replay.with_entries(|entries| {

@@ -153,7 +153,7 @@ pub fn TextField(
     help: Signal<String>,
 ) -> impl IntoView {
     let lines = text(move || form.value(key).replace(',', "\n"));
-    let first = form.draft.with_untracked(|draft| form.shelf.with_value(|catalog| draft.get(key, catalog)));
+    let first = form.draft.with_untracked(|draft| form.catalog.with_value(|catalog| draft.get(key, catalog)));
     view! {
         <LabelledField form key=key.to_owned() label=label.to_owned() help=help>
             <textarea

@@ -26,7 +26,7 @@ pub fn LivePicture(
     /// The run.
     replay: Replay,
     /// The catalog.
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
     /// Whether it is drawn in large type.
     presenting: RwSignal<bool>,
     /// The painter of the canvas.
@@ -41,7 +41,7 @@ pub fn LivePicture(
     scripted: RwSignal<bool>,
 ) -> impl IntoView {
     let canvas = NodeRef::<Canvas>::new();
-    watch(canvas, painter, replay, shelf, presenting, Some(view));
+    watch(canvas, painter, replay, catalog, presenting, Some(view));
     // Clear the hover when the canvas is removed.
     on_cleanup(move || {
         hover.try_set(None);
@@ -308,7 +308,7 @@ pub fn watch(
     canvas: NodeRef<Canvas>,
     painter: Painter,
     replay: Replay,
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
     presenting: RwSignal<bool>,
     view: Option<Memo<View>>,
 ) {
@@ -363,9 +363,9 @@ pub fn watch(
             now: replay.happens_now(),
             lit,
             cited,
-            breaches: replay.breaches(shelf),
+            breaches: replay.breaches(catalog),
             saves: explanation::saves(replay),
-            shares_queue: replay.shares_queue(shelf),
+            shares_queue: replay.shares_queue(catalog),
             reach: painter.reach(),
         };
         painter.request_draw(canvas, replay, shown, look);

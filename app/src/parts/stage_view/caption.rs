@@ -25,12 +25,12 @@ pub(super) fn Caption(
     replay: Replay,
     painter: Painter,
     hover: RwSignal<Option<u64>>,
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
     children: Children,
 ) -> impl IntoView {
     let seen = Memo::new(move |_| described_entry(replay, Some(hover)));
     let entry = move || replay.entry_as_soon_as_here(seen.get()?);
-    let caption_text = move || caption_text(replay, shelf, seen.get());
+    let caption_text = move || caption_text(replay, catalog, seen.get());
     let is_picked = move || replay.selected.get().is_some();
     let shows_evidence = move || !replay.lit.with(Vec::is_empty);
     // A finished run invites a click, and a run that is too fast to follow invites a pause.
@@ -118,9 +118,9 @@ fn ShowPath(replay: Replay) -> impl IntoView {
 }
 
 /// Returns the caption for an entry, or for the highlighted evidence (tracked).
-pub(super) fn caption_text(replay: Replay, shelf: CatalogHandle, seq: Option<u64>) -> String {
+pub(super) fn caption_text(replay: Replay, catalog: CatalogHandle, seq: Option<u64>) -> String {
     if let Some((number, all, Evidence { seq, sentence })) = replay.lit_last() {
-        let about = replay.lit_for(shelf).or_else(|| replay.way_lit().as_deref().map(words::way));
+        let about = replay.lit_for(catalog).or_else(|| replay.way_lit().as_deref().map(words::way));
         return words::evidence(about, number, all, seq, &sentence);
     }
     let entry = seq.and_then(|seq| replay.entry_as_soon_as_here(seq));

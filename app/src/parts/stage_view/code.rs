@@ -26,7 +26,7 @@ const NOW: &str = "code-now";
 
 /// The code at the current entry.
 #[component]
-pub(super) fn Code(replay: Replay, shelf: CatalogHandle, hover: RwSignal<Option<u64>>) -> impl IntoView {
+pub(super) fn Code(replay: Replay, catalog: CatalogHandle, hover: RwSignal<Option<u64>>) -> impl IntoView {
     let moment = Memo::new(move |_| {
         let seq = described_entry(replay, Some(hover)).map_or_else(|| replay.shown(), |seq| seq as usize);
         seq.min(replay.count.get())
@@ -39,7 +39,7 @@ pub(super) fn Code(replay: Replay, shelf: CatalogHandle, hover: RwSignal<Option<
     });
     let listing = piece(move || {
         let (spec, moment) = (replay.run.with(|run| Some(run.as_ref()?.spec.clone()))?, moment.get());
-        let source = shelf
+        let source = catalog
             .with_value(|catalog| Some(catalog.strategy(&spec.scenario, &spec.strategy)?.source.clone()))?;
         let ahead = ahead.get();
         Some(replay.with_entries(|entries| listing(&source, &entries[..moment.min(entries.len())], &ahead)))

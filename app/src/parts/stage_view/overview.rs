@@ -16,8 +16,8 @@ const ACTORS_MAX: usize = 6;
 
 /// The timeline, up to the replay's position. It makes way for the lanes while they show evidence.
 #[component]
-pub(super) fn Overview(replay: Replay, shelf: CatalogHandle) -> impl IntoView {
-    let picture = small_picture(replay, shelf);
+pub(super) fn Overview(replay: Replay, catalog: CatalogHandle) -> impl IntoView {
+    let picture = small_picture(replay, catalog);
     piece(move || {
         let is_wanted = || replay.view.get() == View::Lanes && replay.lit.with(Vec::is_empty);
         let picture = picture.get().filter(|_| is_wanted())?;
@@ -27,12 +27,12 @@ pub(super) fn Overview(replay: Replay, shelf: CatalogHandle) -> impl IntoView {
 }
 
 /// The picture of a run, if the run is small enough for labels.
-pub(crate) fn small_picture(replay: Replay, shelf: CatalogHandle) -> Memo<Option<RunPicture>> {
+pub(crate) fn small_picture(replay: Replay, catalog: CatalogHandle) -> Memo<Option<RunPicture>> {
     Memo::new(move |_| {
         replay.count.track();
         let is_over = replay.is_over();
         replay.with_entries(|entries| {
-            let draw = || shelf.with_value(|catalog| RunPicture::of(entries, &Focus::WHOLE, Some(catalog)));
+            let draw = || catalog.with_value(|catalog| RunPicture::of(entries, &Focus::WHOLE, Some(catalog)));
             is_small(entries, is_over).then(draw)
         })
     })

@@ -62,7 +62,7 @@ pub fn Spoken(
     /// The run.
     replay: Replay,
     /// The catalog.
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
 ) -> impl IntoView {
     let (said, is_due) = (RwSignal::new(String::new()), StoredValue::new(false));
     // The entry that was announced last, and the number of entries skipped to reach it.
@@ -80,7 +80,7 @@ pub fn Spoken(
             let seq = untrack(|| described_entry(replay, None));
             let now = seq.unwrap_or_default();
             last.update_value(|last| *last = (now, now.saturating_sub(last.0)));
-            said.set(untrack(|| caption_text(replay, shelf, seq)));
+            said.set(untrack(|| caption_text(replay, catalog, seq)));
         });
     });
     view! { <p class="visually-hidden" aria-live="polite" aria-atomic="true" data-testid=testids::SPOKEN>{text(move || said.get())}</p> }

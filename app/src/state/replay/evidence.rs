@@ -75,9 +75,9 @@ impl Replay {
     }
 
     /// Returns the short name of that invariant's violation (tracked).
-    pub fn lit_for(&self, shelf: CatalogHandle) -> Option<String> {
+    pub fn lit_for(&self, catalog: CatalogHandle) -> Option<String> {
         let proven = self.proven()?;
-        shelf.with_value(|catalog| Some(catalog.invariant(&proven)?.breach.clone()))
+        catalog.with_value(|catalog| Some(catalog.invariant(&proven)?.breach.clone()))
     }
 
     /// Moves the highlight within the evidence. Returns `false` if no evidence is highlighted.

@@ -24,7 +24,7 @@ pub fn show(
     scene: &'static SceneSpec,
     journals: Vec<Vec<Entry>>,
     endings: Vec<String>,
-    shelf: CatalogHandle,
+    catalog: CatalogHandle,
 ) -> AnyView {
     let (journals, side, shown) =
         (StoredValue::new(journals), RwSignal::new(first_side(scene)), RwSignal::new(UNPLAYED));
@@ -52,18 +52,18 @@ pub fn show(
         }
         let Some(verdict) = verdict() else { return words::PLAYING.to_owned() };
         let describe = if verdict.is_broken() { summary::breaches } else { summary::verdict };
-        let headline = shelf.with_value(|catalog| describe(&verdict, catalog));
+        let headline = catalog.with_value(|catalog| describe(&verdict, catalog));
         format!("{headline}. {}", endings.get(side.get()).map_or("", String::as_str))
     });
     let address = attribute(move || match &journal().first()?.event {
         Event::Header(header) => {
-            Some(workbench_of(&Spec { pace: Pace::Brisk, ..header.spec.clone() }, shelf))
+            Some(workbench_of(&Spec { pace: Pace::Brisk, ..header.spec.clone() }, catalog))
         }
         _ => None,
     });
     let timeline = piece(move || {
         let entries = journal();
-        view! { <RunTimeline entries shown shelf /> }
+        view! { <RunTimeline entries shown catalog /> }
     });
     view! {
         {controls(scene, side, Callback::new(move |()| step_from(UNPLAYED)))}
