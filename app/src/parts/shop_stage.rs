@@ -7,7 +7,7 @@
 
 mod backdrop;
 mod close_up;
-mod film;
+mod frames;
 mod layout;
 mod moments;
 mod overview;

@@ -48,7 +48,7 @@ pub struct Beat {
 
 /// The beats and the sentences of a scene; at least one of each.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Film {
+pub struct Frames {
     beats: Vec<Beat>,
     pub sentences: Vec<Caption>,
     /// The drawn orders, the first to take a step first.
@@ -64,14 +64,14 @@ struct Mover {
 
 struct Builder<'a> {
     scene: &'a Scene,
-    film: Film,
+    frames: Frames,
     picture: Picture,
     seq: u64,
     /// What has moved in the last beat.
     moved: Vec<Mover>,
 }
 
-impl Film {
+impl Frames {
     pub fn of(scene: &Scene) -> Self {
         let steps = scene.steps();
         let resumed = steps.partition_point(|played| played.step.seq <= scene.played_seq);
@@ -84,18 +84,18 @@ impl Film {
                 orders.push(*order);
             }
         }
-        let film = Self { beats: Vec::new(), sentences: vec![scene.script.opening.clone()], orders };
+        let frames = Self { beats: Vec::new(), sentences: vec![scene.script.opening.clone()], orders };
         let seq = past.last().map_or(0, |played| played.step.seq);
         let mut builder =
-            Builder { scene, seq, film, picture: first_picture(scene, past), moved: Vec::new() };
+            Builder { scene, seq, frames, picture: first_picture(scene, past), moved: Vec::new() };
         builder.push(Pace::Start);
         for step in played {
             builder.play(*step);
         }
         builder.conclude();
         builder.show_repairs();
-        builder.film.set_durations(scene);
-        builder.film
+        builder.frames.set_durations(scene);
+        builder.frames
     }
 
     pub fn last_index(&self) -> usize {
@@ -179,8 +179,8 @@ fn first_picture(scene: &Scene, past: &[OrderStep<'_>]) -> Picture {
 impl Builder<'_> {
     fn push(&mut self, pace: Pace) {
         self.moved.clear();
-        let sentence = self.film.sentences.len() - 1;
-        self.film.beats.push(Beat {
+        let sentence = self.frames.sentences.len() - 1;
+        self.frames.beats.push(Beat {
             picture: self.picture.clone(),
             sentence,
             seq: self.seq,
@@ -190,7 +190,7 @@ impl Builder<'_> {
     }
 
     fn join_or_push(&mut self, joins: bool, pace: Pace) {
-        match self.film.beats.last_mut().filter(|_| joins) {
+        match self.frames.beats.last_mut().filter(|_| joins) {
             Some(beat) => (beat.picture, beat.seq) = (self.picture.clone(), self.seq),
             None => self.push(pace),
         }
@@ -198,16 +198,16 @@ impl Builder<'_> {
 
     fn say(&mut self, caption: Caption) {
         let pace = if caption.is_running { Pace::Slow } else { Pace::Still };
-        self.film.sentences.push(caption);
+        self.frames.sentences.push(caption);
         self.push(pace);
     }
 
     fn last_pace(&self) -> Pace {
-        self.film.beat(usize::MAX).pace
+        self.frames.beat(usize::MAX).pace
     }
 
     fn tone(&self) -> Tone {
-        self.film.caption(usize::MAX).tone
+        self.frames.caption(usize::MAX).tone
     }
 
     fn play(&mut self, played: OrderStep<'_>) {
@@ -258,7 +258,7 @@ impl Builder<'_> {
 
     /// Each kind of sentence is told once, and none replaces a graver one. In manual mode each is told.
     fn deserves_telling(&self, cue: &Cue<'_>, caption: &Caption) -> bool {
-        let is_told = self.film.sentences.iter().any(|told| told.label == caption.label);
+        let is_told = self.frames.sentences.iter().any(|told| told.label == caption.label);
         let is_detail = self.scene.is_brief && caption.tone == Tone::Plain;
         let takes_back_loss = cue.was_in(Place::Lost);
         self.scene.subject() == Subject::Manual

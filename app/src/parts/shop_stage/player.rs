@@ -5,7 +5,7 @@ use std::time::Duration;
 use leptos::prelude::*;
 use model::shop::{Process, Protections};
 
-use super::film::{Film, reading_ms};
+use super::frames::{Frames, reading_ms};
 use super::layout::Plan;
 use super::picture::{Place, Tables};
 use super::scene::Scene;
@@ -50,7 +50,7 @@ pub struct Shown {
 /// The scene and the position in its film.
 struct Playback {
     scene: Scene,
-    film: Film,
+    frames: Frames,
     index: usize,
     /// The furthest beat that was shown.
     reached: usize,
@@ -62,31 +62,31 @@ struct Playback {
 
 impl Playback {
     fn sentences(&self) -> Vec<Caption> {
-        self.film.sentences[..=self.film.beat(self.reached).sentence].to_vec()
+        self.frames.sentences[..=self.frames.beat(self.reached).sentence].to_vec()
     }
 
     fn sentence(&self) -> usize {
-        self.film.beat(self.index).sentence
+        self.frames.beat(self.index).sentence
     }
 
     fn sprites(&self) -> Vec<Sprite> {
-        self.scene.sprites(&self.film.beat(self.index).picture)
+        self.scene.sprites(&self.frames.beat(self.index).picture)
     }
 
     fn move_to(&mut self, index: usize) {
-        if self.film.beat(index).sentence != self.sentence() {
+        if self.frames.beat(index).sentence != self.sentence() {
             self.read_ms = 0;
         }
-        self.index = index.min(self.film.last_index());
+        self.index = index.min(self.frames.last_index());
         self.reached = self.reached.max(self.index);
     }
 
     /// The time that the current sentence still needs before the next beat may replace it.
     fn unread_ms(&self) -> u32 {
-        if self.film.beat(self.index + 1).sentence == self.sentence() {
+        if self.frames.beat(self.index + 1).sentence == self.sentence() {
             return 0;
         }
-        reading_ms(&self.scene, self.film.caption(self.index)).saturating_sub(self.read_ms)
+        reading_ms(&self.scene, self.frames.caption(self.index)).saturating_sub(self.read_ms)
     }
 }
 
@@ -105,17 +105,17 @@ pub struct Player {
     pub(super) has_ended: RwSignal<bool>,
 }
 
-fn shown(Playback { scene, film, index, .. }: &Playback) -> Shown {
-    let beat = film.beat(*index);
+fn shown(Playback { scene, frames, index, .. }: &Playback) -> Shown {
+    let beat = frames.beat(*index);
     let is_outage = matches!(scene.subject(), Subject::Outage | Subject::Recovery);
-    let drawn = film.orders.len();
+    let drawn = frames.orders.len();
     Shown {
         action: scene.action,
         subject: if scene.is_broker_back(&beat.picture) { Subject::Recovery } else { scene.subject() },
         seq: beat.seq,
-        order: film.caption(*index).order.or(film.orders.first().copied()),
+        order: frames.caption(*index).order.or(frames.orders.first().copied()),
         plan: scene.plan(&beat.picture),
-        caption: film.caption(*index).clone(),
+        caption: frames.caption(*index).clone(),
         guard: scene.script.guard.map(|guard| {
             if scene.findings.switched.contains(&guard) {
                 return (words::switched(guard), false);
@@ -146,12 +146,12 @@ pub fn change<T: PartialEq + Send + Sync + 'static>(signal: RwSignal<T>, value: 
 impl Player {
     /// A player that shows the end of a scene.
     pub fn new(scene: Scene) -> Self {
-        let film = Film::of(&scene);
+        let frames = Frames::of(&scene);
         let playback = Playback {
-            index: film.last_index(),
-            reached: film.last_index(),
+            index: frames.last_index(),
+            reached: frames.last_index(),
             scene,
-            film,
+            frames,
             read_ms: 0,
             timer: 0,
         };
@@ -160,7 +160,7 @@ impl Player {
             shown: RwSignal::new(shown(&playback)),
             sentences: RwSignal::new(playback.sentences()),
             sentence: RwSignal::new(playback.sentence()),
-            sentence_count: RwSignal::new(playback.film.sentences.len()),
+            sentence_count: RwSignal::new(playback.frames.sentences.len()),
             move_ms: RwSignal::new(MOVE_MS_MIN),
             is_paused: RwSignal::new(false),
             has_ended: RwSignal::new(true),
@@ -203,13 +203,13 @@ impl Player {
 
     /// The rows with which the scene ends, for the next one.
     pub fn last_rows(self) -> Tables {
-        self.playback.with_value(|playback| playback.film.beat(usize::MAX).picture.settled_rows())
+        self.playback.with_value(|playback| playback.frames.beat(usize::MAX).picture.settled_rows())
     }
 
     /// Cuts the current scene short, and plays this one.
     pub fn play(self, scene: Scene) {
         self.playback.update_value(|playback| {
-            (playback.film, playback.index, playback.reached) = (Film::of(&scene), 0, 0);
+            (playback.frames, playback.index, playback.reached) = (Frames::of(&scene), 0, 0);
             (playback.scene, playback.read_ms) = (scene, 0);
         });
         change(self.is_paused, false);
@@ -228,13 +228,13 @@ impl Player {
         let mut has_grown = false;
         self.playback.update_value(|playback| {
             edit(&mut playback.scene);
-            let film = Film::of(&playback.scene);
-            let index = playback.film.position_in(&film, playback.index);
+            let frames = Frames::of(&playback.scene);
+            let index = playback.frames.position_in(&frames, playback.index);
             if playback.reached == playback.index {
                 playback.reached = index;
             }
-            (playback.film, playback.index) = (film, index);
-            has_grown = playback.index < playback.film.last_index();
+            (playback.frames, playback.index) = (frames, index);
+            has_grown = playback.index < playback.frames.last_index();
         });
         if has_grown && self.has_ended.get_untracked() {
             change(self.has_ended, false);
@@ -257,9 +257,9 @@ impl Player {
         self.pause(true);
         let mut is_at_end = false;
         self.playback.update_value(|playback| {
-            let index = playback.film.picture_of(sentence);
+            let index = playback.frames.picture_of(sentence);
             playback.move_to(index);
-            is_at_end = playback.index == playback.film.last_index();
+            is_at_end = playback.index == playback.frames.last_index();
         });
         change(self.move_ms, MOVE_MS_MAX);
         change(self.has_ended, is_at_end);
@@ -278,7 +278,7 @@ impl Player {
         if self.is_paused.get_untracked() {
             return;
         }
-        let (index, last) = self.playback.with_value(|playback| (playback.index, playback.film.last_index()));
+        let (index, last) = self.playback.with_value(|playback| (playback.index, playback.frames.last_index()));
         if index >= last {
             return change(self.has_ended, true);
         }
@@ -295,7 +295,7 @@ impl Player {
     /// Draws the current beat, and advances when its time is over.
     fn show_beat(self) {
         change(self.has_ended, false);
-        let duration_ms = self.playback.with_value(|playback| playback.film.beat(playback.index).duration_ms);
+        let duration_ms = self.playback.with_value(|playback| playback.frames.beat(playback.index).duration_ms);
         change(self.move_ms, duration_ms.clamp(MOVE_MS_MIN, MOVE_MS_MAX));
         self.draw();
         self.advance_after(duration_ms);
@@ -319,7 +319,7 @@ impl Player {
         let (sprites, shown) = self.playback.with_value(|playback| (playback.sprites(), shown(playback)));
         change(self.sprites, sprites);
         change(self.shown, shown);
-        change(self.sentence_count, self.playback.with_value(|playback| playback.film.sentences.len()));
+        change(self.sentence_count, self.playback.with_value(|playback| playback.frames.sentences.len()));
         change(self.sentences, self.playback.with_value(Playback::sentences));
         change(self.sentence, self.playback.with_value(Playback::sentence));
     }

@@ -43,7 +43,7 @@ pub struct Sales {
     pub fall: i64,
 }
 
-/// Everything that a [`Film`](super::film::Film) is made of.
+/// Everything that a [`Frames`](super::frames::Frames) is made of.
 #[derive(Debug, Clone)]
 pub struct Scene {
     /// The number of its trigger.

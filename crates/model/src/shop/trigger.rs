@@ -133,7 +133,7 @@ pub struct Description {
     /// Whether the result gets a card of its own on the dashboard.
     pub has_card: bool,
     /// Whether the stage plays the traces of the trigger's orders.
-    pub has_film: bool,
+    pub has_frames: bool,
 }
 
 impl Description {
@@ -189,7 +189,7 @@ impl Trigger {
             },
             Self::Restock => HARMLESS,
             Self::EndSale => Description { has_card: false, ..HARMLESS },
-            Self::Reset => Description { has_card: false, has_film: false, ..HARMLESS },
+            Self::Reset => Description { has_card: false, has_frames: false, ..HARMLESS },
             Self::HoldDeclined | Self::Hold => Description { is_ongoing: true, ..HOLD },
             Self::Deliver => HOLD,
             Self::Release => Description { has_card: false, ..HOLD },
@@ -223,7 +223,7 @@ const HARMLESS: Description = Description {
     is_manual: false,
     strikes_traffic: false,
     has_card: true,
-    has_film: true,
+    has_frames: true,
 };
 
 const BURST: Description = Description {
@@ -246,7 +246,7 @@ const BURST: Description = Description {
 };
 
 const STEP: Description =
-    Description { metric: |_| None, is_manual: true, has_card: false, has_film: false, ..BURST };
+    Description { metric: |_| None, is_manual: true, has_card: false, has_frames: false, ..BURST };
 
 const LOSE_RESPONSE: Description = Description {
     protections: &[Protection::Requests],

@@ -261,7 +261,7 @@ impl Playlist {
         if goes_on {
             return;
         }
-        if !result.trigger.description().has_film {
+        if !result.trigger.description().has_frames {
             // A race has its own picture, and must not end on the verdict of an earlier trigger.
             return self.return_to_flow();
         }

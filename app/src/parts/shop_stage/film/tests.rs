@@ -70,66 +70,66 @@ fn burst(orders: u64) -> Scene {
 }
 
 /// The places of one copy of an event, without repeats.
-fn journey(film: &Film, version: u8, copy: usize) -> Vec<Place> {
-    let chips = film.beats.iter().flat_map(|beat| &beat.picture.events);
+fn journey(frames: &Frames, version: u8, copy: usize) -> Vec<Place> {
+    let chips = frames.beats.iter().flat_map(|beat| &beat.picture.events);
     let mut places: Vec<Place> =
         chips.filter(|chip| (chip.version, chip.copy) == (version, copy)).map(|chip| chip.place).collect();
     places.dedup();
     places
 }
 
-fn tone(film: &Film) -> Tone {
-    film.caption(usize::MAX).tone
+fn tone(frames: &Frames) -> Tone {
+    frames.caption(usize::MAX).tone
 }
 
-fn end(film: &Film) -> &Beat {
-    film.beat(usize::MAX)
+fn end(frames: &Frames) -> &Beat {
+    frames.beat(usize::MAX)
 }
 
 #[test]
 fn the_inbox_throws_the_twin_out() {
-    let film = Film::of(&duplicate(step("duplicate-dropped", 3)));
+    let frames = Frames::of(&duplicate(step("duplicate-dropped", 3)));
     assert_eq!(
-        journey(&film, 3, 0),
+        journey(&frames, 3, 0),
         [Place::Outbox, Place::Partition(2), Place::Consumer(2), Place::Applied]
     );
     assert_eq!(
-        journey(&film, 3, 1),
+        journey(&frames, 3, 1),
         [Place::Partition(2), Place::Consumer(2), Place::AtInbox(2), Place::Dropped(2)]
     );
-    assert_eq!((end(&film).picture.tables.shipments.len(), tone(&film)), (1, Tone::Good));
+    assert_eq!((end(&frames).picture.tables.shipments.len(), tone(&frames)), (1, Tone::Good));
 }
 
 #[test]
 fn rows_turn_wrong_only_when_the_twin_has_arrived() {
     let scene = duplicate(applied(3, 3, Some(9)));
-    let film = Film::of(&scene);
+    let frames = Frames::of(&scene);
     let wrong = |beat: &Beat| {
         scene.sprites(&beat.picture).iter().filter(|sprite| sprite.class.contains("is-wrong")).count()
     };
-    let (last, earlier) = film.beats.split_last().expect("a beat");
-    assert_eq!((wrong(last), tone(&film)), (2, Tone::Bad));
-    assert!(earlier.iter().all(|beat| wrong(beat) == 0 && film.sentences[beat.sentence].tone == Tone::Plain));
+    let (last, earlier) = frames.beats.split_last().expect("a beat");
+    assert_eq!((wrong(last), tone(&frames)), (2, Tone::Bad));
+    assert!(earlier.iter().all(|beat| wrong(beat) == 0 && frames.sentences[beat.sentence].tone == Tone::Plain));
 }
 
 #[test]
 fn a_late_event_stops_at_the_version_check_or_spoils_the_view() {
     let (stopped, spoiled) =
-        (Film::of(&reorder(step("late-ignored", 2))), Film::of(&reorder(applied(3, 2, None))));
+        (Frames::of(&reorder(step("late-ignored", 2))), Frames::of(&reorder(applied(3, 2, None))));
     assert_eq!(
         journey(&stopped, 2, 0)[2..],
         [Place::Delayed(2), Place::Consumer(2), Place::AtVersionCheck(2), Place::Ignored(2)]
     );
-    let view = |film: &Film| end(film).picture.tables.views[0];
+    let view = |frames: &Frames| end(frames).picture.tables.views[0];
     assert_eq!((view(&stopped).version, view(&stopped).is_wrong()), (3, false));
     assert_eq!((view(&spoiled).version, view(&spoiled).is_wrong()), (2, true));
 }
 
 #[test]
 fn the_loser_of_a_conflict_reaches_the_row_and_comes_again() {
-    let film = Film::of(&burst(2));
+    let frames = Frames::of(&burst(2));
     let states =
-        film.beats.iter().filter_map(|beat| beat.picture.request(2)).map(|it| (it.last, it.is_writing));
+        frames.beats.iter().filter_map(|beat| beat.picture.request(2)).map(|it| (it.last, it.is_writing));
     let mut states: Vec<_> = states.collect();
     states.dedup();
     let (read, writing) = ((StepKind::Read, false), (StepKind::Read, true));
@@ -143,7 +143,7 @@ fn a_failed_publish_loses_only_an_event_without_an_outbox_row() {
     let place = |in_outbox: bool| {
         let steps =
             [json!({ "kind": "committed", "version": 1, "in_outbox": in_outbox }), step("publish-failed", 1)];
-        end(&Film::of(&scene(Action::Cut { target: Link::Broker }, steps))).picture.events[0].place
+        end(&Frames::of(&scene(Action::Cut { target: Link::Broker }, steps))).picture.events[0].place
     };
     assert_eq!([place(true), place(false)], [Place::Outbox, Place::Lost]);
 }
@@ -164,7 +164,7 @@ fn the_outbox_drains_one_event_at_a_time_and_oldest_first() {
             .map(|chip| chip.version)
             .collect()
     };
-    let mut levels: Vec<_> = Film::of(&scene).beats.iter().map(unsent).collect();
+    let mut levels: Vec<_> = Frames::of(&scene).beats.iter().map(unsent).collect();
     levels.dedup();
     assert_eq!(levels, [vec![1, 2, 3], vec![2, 3], vec![3], vec![]]);
 }
@@ -178,23 +178,23 @@ fn a_kept_event_stays_held_as_a_twin() {
         applied(0, 3, Some(8)),
     ]);
     let scene = scene(Action::Hold {}, steps);
-    let film = Film::of(&scene);
-    assert_eq!((journey(&film, 3, 0).pop(), journey(&film, 3, 1)), (Some(Place::Applied), vec![Place::Held]));
+    let frames = Frames::of(&scene);
+    assert_eq!((journey(&frames, 3, 0).pop(), journey(&frames, 3, 1)), (Some(Place::Applied), vec![Place::Held]));
     assert!(crate::parts::shop_stage::has_held_events(&scene.traces[0]));
 }
 
 #[test]
 fn each_sentence_can_be_read_and_each_sprite_stays_on_the_stage() {
     for scene in [burst(2), burst(6), duplicate(step("duplicate-dropped", 3)), reorder(applied(3, 2, None))] {
-        let film = Film::of(&scene);
-        assert!(film.sentences.len() >= 3);
-        for sentence in 1..film.sentences.len() {
-            assert_eq!(film.beat(film.picture_of(sentence)).sentence, sentence);
-            let beat = film.beats.iter().find(|beat| beat.sentence == sentence).expect("a beat");
+        let frames = Frames::of(&scene);
+        assert!(frames.sentences.len() >= 3);
+        for sentence in 1..frames.sentences.len() {
+            assert_eq!(frames.beat(frames.picture_of(sentence)).sentence, sentence);
+            let beat = frames.beats.iter().find(|beat| beat.sentence == sentence).expect("a beat");
             assert!(beat.duration_ms >= SENTENCE_MS_MIN, "{beat:?}");
         }
-        assert!(film.beats.iter().map(|beat| beat.duration_ms).sum::<u32>() <= 15_000);
-        for sprite in film.beats.iter().flat_map(|beat| scene.sprites(&beat.picture)) {
+        assert!(frames.beats.iter().map(|beat| beat.duration_ms).sum::<u32>() <= 15_000);
+        for sprite in frames.beats.iter().flat_map(|beat| scene.sprites(&beat.picture)) {
             for (at, size) in [(sprite.at.wide, SIZE.wide), (sprite.at.narrow, SIZE.narrow)] {
                 assert!((0..=size.x).contains(&at.x) && (0..=size.y).contains(&at.y), "{sprite:?}");
             }
@@ -204,9 +204,9 @@ fn each_sentence_can_be_read_and_each_sprite_stays_on_the_stage() {
 
 #[test]
 fn the_tour_tells_an_outcome_only_when_it_is_drawn() {
-    let film = Film::of(&Scene { is_brief: true, ..duplicate(applied(3, 3, Some(9))) });
-    for beat in &film.beats {
-        assert_eq!(film.sentences[beat.sentence].tone == Tone::Bad, beat.picture.tables.shipments.len() == 2);
+    let frames = Frames::of(&Scene { is_brief: true, ..duplicate(applied(3, 3, Some(9))) });
+    for beat in &frames.beats {
+        assert_eq!(frames.sentences[beat.sentence].tone == Tone::Bad, beat.picture.tables.shipments.len() == 2);
     }
 }
 
@@ -220,7 +220,7 @@ fn orders_for_two_products_each_have_their_stock_row() {
         ]
     });
     let scene = scene(Action::Cut { target: Link::Broker }, steps);
-    let sprites = scene.sprites(&end(&Film::of(&scene)).picture);
+    let sprites = scene.sprites(&end(&Frames::of(&scene)).picture);
     let rows = sprites.iter().filter(|sprite| sprite.class == "shop-stock-line");
     assert_eq!(rows.map(|sprite| &sprite.text).collect::<Vec<_>>(), ["lamp: 9 left", "mug: 9 left"]);
 }
@@ -233,7 +233,7 @@ fn unsent_events_stay_in_the_outbox_until_the_broker_is_back() {
         let mut next = Scene { is_broker_cut: true, ..Scene::of(2, &trigger, Protections::ON) };
         next.follow(&before);
         assert!(!next.is_close_up(), "{trigger:?}");
-        assert_eq!(Film::of(&next).beat(0).picture.count(Place::Outbox), 3, "{trigger:?}");
+        assert_eq!(Frames::of(&next).beat(0).picture.count(Place::Outbox), 3, "{trigger:?}");
         before = next;
     }
 }
@@ -244,7 +244,7 @@ fn a_sentence_that_new_steps_displace_is_not_skipped() {
     whole.findings.damage = Some("1 lost event".to_owned());
     let mut part = whole.clone();
     part.traces[0].steps.truncate(2);
-    let (old, new) = (Film::of(&part), Film::of(&whole));
+    let (old, new) = (Frames::of(&part), Frames::of(&whole));
     assert_eq!(new.beat(old.position_in(&new, old.last_index())).sentence, 0);
 }
 
@@ -252,7 +252,7 @@ fn a_sentence_that_new_steps_displace_is_not_skipped() {
 fn later_steps_do_not_change_the_pictures_before_them() {
     let whole = reorder(step("late-ignored", 2));
     let pictures =
-        |scene: &Scene| Film::of(scene).beats.into_iter().map(|beat| beat.picture).collect::<Vec<_>>();
+        |scene: &Scene| Frames::of(scene).beats.into_iter().map(|beat| beat.picture).collect::<Vec<_>>();
     for count in 0..whole.traces[0].steps.len() {
         let mut part = whole.clone();
         part.traces[0].steps.truncate(count);
@@ -266,14 +266,14 @@ fn later_steps_do_not_change_the_pictures_before_them() {
 #[test]
 fn a_retry_without_a_conflict_is_not_told_as_one() {
     let steps = [json!({ "kind": "requested" }), json!({ "kind": "retry" }), step("committed", 1)];
-    assert_eq!(tone(&Film::of(&scene(Action::Burst { clients: None }, steps))), Tone::Plain);
+    assert_eq!(tone(&Frames::of(&scene(Action::Burst { clients: None }, steps))), Tone::Plain);
 }
 
 #[test]
 fn damage_among_orders_that_are_not_drawn_has_the_last_word() {
     let mut scene = burst(2);
     scene.findings.damage = Some("7 lost updates".to_owned());
-    assert_eq!(tone(&Film::of(&scene)), Tone::Bad);
+    assert_eq!(tone(&Frames::of(&scene)), Tone::Bad);
 }
 
 #[test]
@@ -284,15 +284,15 @@ fn an_unconfirmed_event_that_arrives_is_not_lost() {
         step("delivered", 3),
         applied(0, 3, Some(8)),
     ];
-    let film = Film::of(&scene(Action::Duplicate {}, steps));
-    assert_eq!((journey(&film, 3, 0).pop(), tone(&film)), (Some(Place::Applied), Tone::Plain));
+    let frames = Frames::of(&scene(Action::Duplicate {}, steps));
+    assert_eq!((journey(&frames, 3, 0).pop(), tone(&frames)), (Some(Place::Applied), Tone::Plain));
 }
 
 #[test]
 fn rows_that_may_still_change_do_not_outlast_their_scene() {
     let mut scene = reorder(applied(3, 2, None));
-    assert_eq!(end(&Film::of(&scene)).picture.settled_rows().views.len(), 1);
+    assert_eq!(end(&Frames::of(&scene)).picture.settled_rows().views.len(), 1);
     scene.traces[0].steps.pop();
-    let rows = end(&Film::of(&scene)).picture.settled_rows();
+    let rows = end(&Frames::of(&scene)).picture.settled_rows();
     assert!(rows.views.is_empty() && rows.shipments.is_empty());
 }

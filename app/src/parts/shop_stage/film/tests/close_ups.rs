@@ -21,7 +21,7 @@ fn traces(steps: impl IntoIterator<Item = Value>) -> Vec<Trace> {
 
 /// How often the last picture has a text.
 fn shown(scene: &Scene, text: &str) -> usize {
-    scene.sprites(&end(&Film::of(scene)).picture).iter().filter(|sprite| sprite.text == text).count()
+    scene.sprites(&end(&Frames::of(scene)).picture).iter().filter(|sprite| sprite.text == text).count()
 }
 
 fn all_sides() -> impl Iterator<Item = (&'static SceneSpec, usize)> {
@@ -32,7 +32,7 @@ fn all_sides() -> impl Iterator<Item = (&'static SceneSpec, usize)> {
 fn an_unplayed_side_has_its_premise_but_no_chip_and_no_damage() {
     for (spec, index) in all_sides() {
         let scene = Scene::of_side(spec, index, &[], &[]);
-        let sprites = scene.sprites(&end(&Film::of(&scene)).picture);
+        let sprites = scene.sprites(&end(&Frames::of(&scene)).picture);
         assert!(scene.is_close_up(), "{}", spec.name);
         assert!(sprites.iter().any(|it| it.class.contains("is-planned")), "{}", spec.name);
         assert!(sprites.iter().all(|it| it.order.is_none() && !it.class.contains("is-bad")), "{}", spec.name);
@@ -45,7 +45,7 @@ fn a_failed_order_is_told_as_failed_in_every_scene() {
     let sides = all_sides().map(|(spec, index)| side(spec.name, index, &failed));
     for scene in sides.chain([Scene::background(failed[..1].to_vec(), Protections::ON)]) {
         let expected = crate::words::dashboard::stage::requests::failed(1);
-        assert_eq!(Film::of(&scene).caption(usize::MAX).text, expected.text);
+        assert_eq!(Frames::of(&scene).caption(usize::MAX).text, expected.text);
     }
 }
 
@@ -59,10 +59,10 @@ fn an_order_that_met_no_fault_shows_no_damage() {
     let healthy = traces([json!({ "kind": "requested" })].into_iter().chain((1..=3).flat_map(life)));
     for (spec, index) in all_sides() {
         let scene = side(spec.name, index, &healthy);
-        let film = Film::of(&scene);
-        let sprites = scene.sprites(&end(&film).picture);
+        let frames = Frames::of(&scene);
+        let sprites = scene.sprites(&end(&frames).picture);
         let is_red = sprites.iter().any(|it| it.class.contains("is-bad") || it.class.contains("is-wrong"));
-        assert!(!is_red && tone(&film) != Tone::Bad, "{}", spec.name);
+        assert!(!is_red && tone(&frames) != Tone::Bad, "{}", spec.name);
     }
 }
 
@@ -78,10 +78,10 @@ fn each_delivery_leaves_its_trail() {
 #[test]
 fn a_sentence_knows_its_order_and_its_step() {
     let scene = side("lost-update", 1, &burst(2).traces);
-    let film = Film::of(&scene);
+    let frames = Frames::of(&scene);
     let conflict = scene.all_steps().find(|step| step.kind == StepKind::Conflict).expect("a conflict");
-    assert_eq!((film.beat(film.picture_of(2)).seq, film.sentences[2].order), (conflict.seq, Some(2)));
-    assert!(film.beats.is_sorted_by_key(|beat| beat.seq));
+    assert_eq!((frames.beat(frames.picture_of(2)).seq, frames.sentences[2].order), (conflict.seq, Some(2)));
+    assert!(frames.beats.is_sorted_by_key(|beat| beat.seq));
 }
 
 #[test]
@@ -139,11 +139,11 @@ fn the_marked_overwrites_add_up_to_the_lost_updates_in_every_interleaving_of_two
 }
 
 #[test]
-fn an_outage_and_its_end_are_one_film() {
+fn an_outage_and_its_end_are_one_frames() {
     let steps = ["committed", "published"].into_iter().flat_map(|kind| [1, 2, 3].map(|it| step(kind, it)));
     let scene = side("broker-outage", 1, &traces(steps));
-    let film = Film::of(&scene);
-    let is_back = |sentence| scene.is_broker_back(&film.beat(film.picture_of(sentence)).picture);
+    let frames = Frames::of(&scene);
+    let is_back = |sentence| scene.is_broker_back(&frames.beat(frames.picture_of(sentence)).picture);
     assert_eq!([0, 1, 2].map(is_back), [false, false, true]);
-    assert_eq!(journey(&film, 3, 0), [Place::Outbox, Place::AtRelay, Place::Partition(2)]);
+    assert_eq!(journey(&frames, 3, 0), [Place::Outbox, Place::AtRelay, Place::Partition(2)]);
 }
