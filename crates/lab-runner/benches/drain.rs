@@ -73,7 +73,7 @@ async fn main() -> Result<(), Failure> {
 
 /// A run with only an outbox and its relays.
 struct OutboxRun {
-    ground: Arc<PostgresRunDatabase>,
+    run_database: Arc<PostgresRunDatabase>,
     /// A connection to the run's tables.
     connection: PgConnection,
     relay: Relay,
@@ -103,9 +103,9 @@ impl OutboxRun {
         let reads_log = *beside == RelayResource::Slot;
         let slot = if reads_log { database.reserve_slot().await } else { None };
         let id = format!("drain{}", std::process::id());
-        let ground = PostgresRunDatabase::open(&database, &id, Reserved { connections, slot }, false).await?;
+        let run_database = PostgresRunDatabase::open(&database, &id, Reserved { connections, slot }, false).await?;
         let logged = reads_log.then_some(ChangeCapture { table: outbox(scenario)?, has_slot: true });
-        ground.set_up(&Layout { tables: scenario.tables.to_vec(), logged, ..Layout::default() }).await?;
+        run_database.set_up(&Layout { tables: scenario.tables.to_vec(), logged, ..Layout::default() }).await?;
         let name = format!("interleave_run_{id}");
         let address = match url.rsplit_once('/') {
             Some((server, _)) if reads_log => format!("{server}/{name}"),
@@ -115,7 +115,7 @@ impl OutboxRun {
         execute(&mut connection, &format!("set search_path to {name}")).await?;
         let outages = Arc::new(Outages::new(&spec, None, None));
         Ok(Self {
-            ground: Arc::new(ground),
+            run_database: Arc::new(run_database),
             connection,
             relay: *relay,
             place: *place,
@@ -136,7 +136,7 @@ impl OutboxRun {
         let setup = ActorSetup {
             number,
             spec: self.spec.clone(),
-            ground: self.ground.clone(),
+            run_database: self.run_database.clone(),
             network: self.network.clone(),
             outages: self.outages.clone(),
             doomed: Crashes::new(&[]),
@@ -158,7 +158,7 @@ impl OutboxRun {
             quiet: quiet.clone(),
         };
         let name = format!("relay-{}", number + 1);
-        Ok(ActorContext::new(&name, self.ground.session(number, &name).await?, turn, setup))
+        Ok(ActorContext::new(&name, self.run_database.session(number, &name).await?, turn, setup))
     }
 
     /// Runs the relays until no actor can add to the outbox.
@@ -182,7 +182,7 @@ impl OutboxRun {
 
     async fn close(self) -> Result<(), Failure> {
         self.connection.close().await?;
-        Ok(self.ground.tear_down().await?)
+        Ok(self.run_database.tear_down().await?)
     }
 }
 

@@ -155,7 +155,7 @@ impl Tools {
             steps: Steps::default(),
             operation: Operation::default(),
             process: Process::new(context.doomed),
-            database: Database::new(context.ground, session),
+            database: Database::new(context.run_database, session),
             rows: Rows::new(context.told),
             messages: Messages::new(context.network, context.takes_messages),
             batch: Batch::new(context.acks_first),

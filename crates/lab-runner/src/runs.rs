@@ -401,14 +401,14 @@ impl Lab {
         sender: mpsc::Sender<Entry>,
         admitted: Admitted,
     ) -> Result<Run, StartError> {
-        let ground = self.inner.provisioner.take(id, &spec, reserved).await?;
+        let run_database = self.inner.provisioner.take(id, &spec, reserved).await?;
         let locks = self.inner.provisioner.locks(id, &spec).await?;
         let broker = self.inner.provisioner.broker(id, &spec).await?;
         let account = self.inner.provisioner.account(id, &spec).await?;
         let recorder = Recorder::new(sender, !spec.is_scheduled());
         let Admitted { cancel, listener } = admitted;
         let listener = Some(listener);
-        Ok(Run { spec, ground, locks, broker, account, recorder, cancel, listener })
+        Ok(Run { spec, run_database, locks, broker, account, recorder, cancel, listener })
     }
 }
 

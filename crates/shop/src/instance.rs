@@ -105,7 +105,7 @@ impl Shop {
             model::spec::ZOOKEEPER => "ZooKeeper",
             _ => "lease table",
         };
-        let (store, broker) = (resources.engines.ground.version(), parts.topic().version());
+        let (store, broker) = (resources.engines.run_database.version(), parts.topic().version());
         let shop = Self(Arc::new(Inner {
             id,
             registry: Arc::downgrade(registry),

@@ -96,10 +96,10 @@ impl Parts {
     /// Creates empty tables and a topic, and starts the actors.
     pub(crate) async fn open(resources: &Resources) -> Result<Arc<Self>, ShopError> {
         let (parts, actors) = Self::set_up(resources, Scope::Whole).await?;
-        let (ground, names) = (resources.engines.ground.clone(), actor_names(Scope::Whole));
+        let (run_database, names) = (resources.engines.run_database.clone(), actor_names(Scope::Whole));
         let Wiring { tasks, journal, network, .. } = &parts.wiring;
         tasks.spawn(journal.clone().read(actors.entries));
-        tasks.spawn(watch_locks(ground, actors.flights, names, actors.recorder));
+        tasks.spawn(watch_locks(run_database, actors.flights, names, actors.recorder));
         let topic = network.topic.clone();
         tasks.spawn(async move { topic.drive().await });
         tasks.spawn(network.clone().resolve_doubts());
@@ -127,8 +127,8 @@ impl Parts {
 
     async fn set_up(resources: &Resources, scope: Scope) -> Result<(Self, Actors), ShopError> {
         let is_postgres = resources.engine_names.store == "postgres";
-        let inspector = Arc::new(Inspector::new(resources.engines.ground.clone()));
-        create_tables(&inspector, &*resources.engines.ground, is_postgres).await.map_err(unavailable)?;
+        let inspector = Arc::new(Inspector::new(resources.engines.run_database.clone()));
+        create_tables(&inspector, &*resources.engines.run_database, is_postgres).await.map_err(unavailable)?;
         let (sender, entries) = mpsc::channel(QUEUE_MAX);
         let (recorder, progress) = (Recorder::open_ended(sender), Arc::<Progress>::default());
         let arrivals = Arc::new(Notify::new());
@@ -390,13 +390,13 @@ impl Parts {
 
 async fn create_tables(
     inspector: &Inspector,
-    ground: &dyn RunDatabase,
+    run_database: &dyn RunDatabase,
     is_postgres: bool,
 ) -> Result<(), BackendError> {
     for statement in schema::drop_all() {
         inspector.run(query(statement, [])).await?;
     }
-    ground.set_up(&schema::layout()).await?;
+    run_database.set_up(&schema::layout()).await?;
     for statement in schema::create(is_postgres) {
         inspector.run(query(statement, [])).await?;
     }
@@ -452,7 +452,7 @@ async fn contexts(
 ) -> Result<Vec<ActorContext>, BackendError> {
     let settings = StandingSettings {
         engines: resources.engine_names.clone(),
-        database: resources.engines.ground.clone(),
+        database: resources.engines.run_database.clone(),
         broker: broker.clone(),
         locks: resources.engines.locks.clone(),
         partitions: PARTITIONS,
@@ -463,13 +463,13 @@ async fn contexts(
 
 /// Records which statements wait for a lock, and reconnects after an outage.
 async fn watch_locks(
-    ground: Arc<dyn RunDatabase>,
+    run_database: Arc<dyn RunDatabase>,
     flights: LockWaitSampler,
     names: Vec<Text>,
     recorder: Recorder,
 ) {
     loop {
-        if let Ok(Some(watch)) = ground.watch().await {
+        if let Ok(Some(watch)) = run_database.watch().await {
             let _ = flights.watch(&names, watch, &recorder).await;
         }
         sleep(RECONNECT_EVERY).await;

@@ -17,13 +17,13 @@ pub(crate) const INSPECTOR: usize = 0;
 
 /// The connection of the audit and of table views.
 pub(crate) struct Inspector {
-    ground: Arc<dyn RunDatabase>,
+    run_database: Arc<dyn RunDatabase>,
     session: Mutex<Option<Box<dyn Session>>>,
 }
 
 impl Inspector {
-    pub(crate) fn new(ground: Arc<dyn RunDatabase>) -> Self {
-        Self { ground, session: Mutex::default() }
+    pub(crate) fn new(run_database: Arc<dyn RunDatabase>) -> Self {
+        Self { run_database, session: Mutex::default() }
     }
 
     /// Runs one statement outside any transaction, and connects first if it has to.
@@ -68,25 +68,25 @@ impl Inspector {
                 answer => return Ok((answer?.records, session)),
             }
         }
-        self.ground.revive().await?;
-        let mut session = self.ground.session(INSPECTOR, "audit").await?;
+        self.run_database.revive().await?;
+        let mut session = self.run_database.session(INSPECTOR, "audit").await?;
         Ok((session.run(statement).await?.records, session))
     }
 
     /// Cuts the link of all the shop's connections, if the database has one.
     pub(crate) async fn cut_link(&self) {
-        if let Some(cable) = self.ground.cable() {
+        if let Some(cable) = self.run_database.cable() {
             // The sockets are closed in any case; an error only says that the server was not told.
             let _ = cable.cut().await;
         }
     }
 
     pub(crate) fn restart_lock_timeouts(&self) {
-        self.ground.restart_lock_timeouts();
+        self.run_database.restart_lock_timeouts();
     }
 
     pub(crate) fn restore_link(&self) {
-        self.ground.cable().iter().for_each(|cable| cable.lift());
+        self.run_database.cable().iter().for_each(|cable| cable.lift());
     }
 
     /// Closes this connection, and ends those that the shop's actors have left behind.

@@ -152,7 +152,7 @@ impl Tools {
         let asked = self.fault_at(step, FaultKind::Crash).and_then(|crash| crash.for_ms);
         let Some(for_ms) = asked else { return Ok(()) };
         let for_us = for_ms * 1_000 * self.turn.stretch();
-        if self.database.ground.notices_deaths() {
+        if self.database.run_database.notices_deaths() {
             self.process.restart_delay_us = for_us;
             return Ok(());
         }

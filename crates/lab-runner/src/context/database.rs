@@ -10,7 +10,7 @@ use crate::backends::store::{
 
 /// One actor's access to the database.
 pub(super) struct Database {
-    pub ground: Arc<dyn RunDatabase>,
+    pub run_database: Arc<dyn RunDatabase>,
     pub session: Box<dyn Session>,
     /// Receives notifications, once the actor listens.
     pub listener: Option<Box<dyn Listener>>,
@@ -18,8 +18,8 @@ pub(super) struct Database {
 }
 
 impl Database {
-    pub(super) fn new(ground: Arc<dyn RunDatabase>, session: Box<dyn Session>) -> Self {
-        Self { ground, session, listener: None, is_connected: true }
+    pub(super) fn new(run_database: Arc<dyn RunDatabase>, session: Box<dyn Session>) -> Self {
+        Self { run_database, session, listener: None, is_connected: true }
     }
 
     /// False from [`Database::disconnect`] until the next successful [`Database::connect`].
@@ -29,7 +29,7 @@ impl Database {
 
     /// Opens a new session for the actor.
     pub(super) async fn connect(&mut self, number: usize, actor: &str) -> Result<(), BackendError> {
-        self.session = self.ground.session(number, actor).await?;
+        self.session = self.run_database.session(number, actor).await?;
         self.is_connected = true;
         Ok(())
     }

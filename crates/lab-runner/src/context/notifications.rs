@@ -30,7 +30,7 @@ impl Tools {
     /// When the connection is lost, the process crashes, or the database has no notifications.
     pub async fn listen(&mut self) -> Result<(), Halt> {
         let mut draft = self.start_database_step("listen", None).await?;
-        match self.database.ground.listener().await.map_err(Halt::from_backend) {
+        match self.database.run_database.listener().await.map_err(Halt::from_backend) {
             Ok(listener) => self.database.listener = Some(listener),
             Err(Halt::Lost(reason)) => return Err(self.cut_off(draft, reason).await?),
             Err(halt) => return Err(halt),

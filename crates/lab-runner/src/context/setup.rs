@@ -20,7 +20,7 @@ pub struct ActorSetup {
     /// The run's spec.
     pub spec: Arc<Spec>,
     /// The run's database.
-    pub ground: Arc<dyn RunDatabase>,
+    pub run_database: Arc<dyn RunDatabase>,
     /// The simulated network in front of the run's broker.
     pub network: Arc<Network>,
     /// The run's outages.

@@ -73,7 +73,7 @@ impl StandingSettings {
         ActorSetup {
             number: 0,
             spec: Arc::new(spec),
-            ground: self.database.clone(),
+            run_database: self.database.clone(),
             network: Arc::new(network),
             outages,
             doomed: Crashes::new(names),

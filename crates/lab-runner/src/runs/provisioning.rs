@@ -186,19 +186,19 @@ impl Provisioner {
         let broken = |error: crate::backends::store::BackendError| StartError::unreachable(error.to_string());
         if let Some(reserved) = reserved {
             let opened = PostgresRunDatabase::open(self.database().await?, id, reserved, scheduled).await;
-            let mut ground = opened.map_err(broken)?;
+            let mut run_database = opened.map_err(broken)?;
             if crate::backends::outages::need_cable(spec, &super::constructors::supported_faults(spec)) {
-                ground.lay_cable().await.map_err(broken)?;
+                run_database.lay_cable().await.map_err(broken)?;
             }
-            return Ok(Arc::new(ground));
+            return Ok(Arc::new(run_database));
         }
         let path = self.folder.join(format!("{id}.db"));
-        let mut ground = SqliteRunDatabase::open(path, scheduled, spec.pace).await.map_err(broken)?;
+        let mut run_database = SqliteRunDatabase::open(path, scheduled, spec.pace).await.map_err(broken)?;
         let strategy = crate::strategies::find(&spec.scenario, &spec.strategy);
         if strategy.is_some_and(|strategy| strategy.about.shares_cache) {
-            ground.share_cache();
+            run_database.share_cache();
         }
-        Ok(Arc::new(ground))
+        Ok(Arc::new(run_database))
     }
 
     /// Opens this run's lock service, or its own namespace in one. Returns `None` if its leases are a table in its
@@ -249,7 +249,7 @@ impl Provisioner {
     }
 
     /// A database for a standing shop, which never waits long for connections.
-    pub(crate) async fn standing_ground(
+    pub(crate) async fn standing_database(
         &self,
         id: &str,
         store: &str,

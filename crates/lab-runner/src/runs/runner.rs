@@ -58,7 +58,7 @@ pub(crate) struct Run {
     /// The run's spec.
     pub spec: Arc<Spec>,
     /// The run's own database.
-    pub ground: Arc<dyn RunDatabase>,
+    pub run_database: Arc<dyn RunDatabase>,
     /// The lock service that the run's leases come from; without one they are a table of its database.
     pub locks: Option<Arc<dyn LockService>>,
     /// The run's own broker.
@@ -84,7 +84,7 @@ impl Run {
         let most = time_limit(&self.spec);
         let played = tokio::select! {
             played = self.play(listener) => played,
-            frozen = self.ground.until_frozen() => Err(Error::new(frozen.into_sentence())),
+            frozen = self.run_database.until_frozen() => Err(Error::new(frozen.into_sentence())),
             () = self.cancel.cancelled() => Err(Error::new(why_cancelled())),
             () = tokio::time::sleep(most) => {
                 Err(Error::new(format!("the run exceeded its time limit of {} s", most.as_secs())))
@@ -124,7 +124,7 @@ impl Run {
             Some(account) => account.close().await,
             None => Ok(()),
         };
-        self.ground.tear_down().await.and(account).and(locks).and(broker)
+        self.run_database.tear_down().await.and(account).and(locks).and(broker)
     }
 
     async fn play(&self, listener: Option<ControlReceiver>) -> Result<u64, Error> {
@@ -148,8 +148,8 @@ impl Run {
     }
 
     async fn set_up(&self, strategy: &Strategy, layout: &Layout) -> Result<(), Error> {
-        let mut ran = self.ground.set_up(layout).await?;
-        let mut engines = BTreeMap::from([("store".to_owned(), self.ground.version())]);
+        let mut ran = self.run_database.set_up(layout).await?;
+        let mut engines = BTreeMap::from([("store".to_owned(), self.run_database.version())]);
         if strategy.takes_messages() {
             engines.insert("broker".to_owned(), self.broker.version());
         }
@@ -161,14 +161,14 @@ impl Run {
         if self.account.is_some() {
             engines.insert("provider".to_owned(), provider::NAME.to_owned());
         }
-        let header = header::of(&self.spec, engines, self.ground.remarks());
+        let header = header::of(&self.spec, engines, self.run_database.remarks());
         let header = header.ok_or_else(|| Error::new("no such scenario"))?;
         let raw = BTreeMap::from([
             (SOURCE_BYTES.to_owned(), strategy.source.len().to_string()),
             (SourceId::KEY.to_owned(), SourceId::of(strategy.source).to_string()),
         ]);
         self.recorder.write(Draft { raw, ..Draft::of_run(0, header) }).await?;
-        let Contents { rows, sql, .. } = self.ground.contents(layout).await?;
+        let Contents { rows, sql, .. } = self.run_database.contents(layout).await?;
         ran.extend(sql);
         let draft = Draft { sql: ran, ..Draft::of_run(0, Event::Setup { rows }) };
         self.recorder.write(draft).await.map(drop)
@@ -184,7 +184,7 @@ impl Run {
     ) -> Result<u64, Error> {
         let chooser = Chooser::of(&self.spec.schedule, NamedRng::new(self.spec.seed));
         let (to_scheduler, inbox) = mpsc::channel(MESSAGES_MAX);
-        let outages = Arc::new(Outages::new(&self.spec, self.ground.cable(), self.locks.clone()));
+        let outages = Arc::new(Outages::new(&self.spec, self.run_database.cable(), self.locks.clone()));
         let (flights, quiet) = (LockWaitSampler::new(actors.len()), IdleDetector::new(actors.len()));
         let names: Vec<Text> = actors.iter().map(|actor| actor.name.clone()).collect();
         let doomed = Crashes::new(&names);
@@ -227,7 +227,7 @@ impl Run {
             tasks.spawn((scenario.live)(ctx, strategy, actor.clone()));
         }
         drop(to_scheduler);
-        let watch = self.ground.watch().await?;
+        let watch = self.run_database.watch().await?;
         let Some(chooser) = chooser else {
             tokio::select! {
                 joined = self.join_watched(&mut tasks, &flights, &names, watch) => joined?,
@@ -251,7 +251,7 @@ impl Run {
         ActorSetup {
             number: 0,
             spec: self.spec.clone(),
-            ground: self.ground.clone(),
+            run_database: self.run_database.clone(),
             network: Arc::new(network(&self.spec, strategy, self.broker.clone(), outages.clone())),
             outages: outages.clone(),
             doomed: doomed.clone(),
@@ -270,7 +270,7 @@ impl Run {
     async fn connect(&self, names: &[Text]) -> Result<Vec<Box<dyn Session>>, Error> {
         let mut sessions = Vec::with_capacity(names.len());
         for (number, name) in names.iter().enumerate() {
-            sessions.push(self.ground.session(number, name).await?);
+            sessions.push(self.run_database.session(number, name).await?);
         }
         Ok(sessions)
     }
@@ -302,7 +302,7 @@ impl Run {
         let sentence = |error: BackendError| Error::new(error.into_sentence());
         self.broker.settled().await.map_err(sentence)?;
         let raw = messages::close_deliveries(&self.spec, &*self.broker, &self.recorder, at_us).await?;
-        let Contents { rows, sales, mut records, sql } = self.ground.contents(layout).await?;
+        let Contents { rows, sales, mut records, sql } = self.run_database.contents(layout).await?;
         records.extend(self.broker.dead_letters().await.map_err(sentence)?.iter().map(dead_letter));
         let pages = sales.len().max(records.len()).div_ceil(PAGE).max(1);
         let (mut rows, mut sales, mut records) = (rows, sales.chunks(PAGE), records.chunks(PAGE));

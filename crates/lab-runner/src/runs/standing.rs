@@ -23,7 +23,7 @@ const SCRATCH_WAIT_MAX: Duration = Duration::from_secs(15);
 /// One shop's share of the engines.
 pub struct StandingEngines {
     /// The shop's own database, which starts without tables. On PostgreSQL its connections can be cut.
-    pub ground: Arc<dyn RunDatabase>,
+    pub run_database: Arc<dyn RunDatabase>,
     /// `None` where leases are a table of that database.
     pub locks: Option<Arc<dyn LockService>>,
     /// The broker is one of these two, or else the embedded one.
@@ -34,7 +34,7 @@ pub struct StandingEngines {
 impl StandingEngines {
     /// Removes the database and the locks.
     pub async fn tear_down(&self) {
-        let dropped = self.ground.tear_down().await;
+        let dropped = self.run_database.tear_down().await;
         let unlocked = match &self.locks {
             Some(locks) => locks.tear_down().await,
             None => Ok(()),
@@ -87,8 +87,8 @@ impl Lab {
         if let (None, KAFKA | RABBITMQ) = (&topic_server, names.broker.as_str()) {
             return Err(StartError::missing("engine.broker", how_to_get(&names.broker)));
         }
-        let ground = provisioner.standing_ground(id, &names.store, connections).await?;
-        self.add_locks(StandingEngines { ground, locks: None, nats, topic_server }, id, &names.locks, lease)
+        let run_database = provisioner.standing_database(id, &names.store, connections).await?;
+        self.add_locks(StandingEngines { run_database, locks: None, nats, topic_server }, id, &names.locks, lease)
             .await
     }
 
@@ -101,11 +101,11 @@ impl Lab {
         lease: Duration,
     ) -> Result<StandingEngines, StartError> {
         let provisioner = &self.inner.provisioner;
-        let ground = match names.store.as_str() {
+        let run_database = match names.store.as_str() {
             "postgres" => open_scratch_on_postgres(provisioner.database().await?, id, connections).await?,
-            store => provisioner.standing_ground(id, store, connections).await?,
+            store => provisioner.standing_database(id, store, connections).await?,
         };
-        let engines = StandingEngines { ground, locks: None, nats: None, topic_server: None };
+        let engines = StandingEngines { run_database, locks: None, nats: None, topic_server: None };
         self.add_locks(engines, id, &names.locks, lease).await
     }
 

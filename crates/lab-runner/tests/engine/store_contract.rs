@@ -12,9 +12,9 @@ use model::spec::Pace;
 
 use crate::harness::{Folder, STORES, postgres_url};
 
-async fn ground(store: &str, folder: &Folder) -> Box<dyn RunDatabase> {
+async fn run_database(store: &str, folder: &Folder) -> Box<dyn RunDatabase> {
     std::fs::create_dir_all(&folder.0).expect("made");
-    let ground: Box<dyn RunDatabase> = if store == "postgres" {
+    let run_database: Box<dyn RunDatabase> = if store == "postgres" {
         let database = Database::reach(&postgres_url()).await.expect("ours");
         let name = folder.0.file_name().expect("named").to_string_lossy().into_owned();
         Box::new(
@@ -27,8 +27,8 @@ async fn ground(store: &str, folder: &Folder) -> Box<dyn RunDatabase> {
             SqliteRunDatabase::open(folder.0.join("contract.db"), true, Pace::Instant).await.expect("opens"),
         )
     };
-    ground.set_up(&layout()).await.expect("set up");
-    ground
+    run_database.set_up(&layout()).await.expect("set up");
+    run_database
 }
 
 static NOTES: Table =
@@ -66,14 +66,14 @@ async fn ask(session: &mut Box<dyn Session>, statement: Statement) -> StatementR
 async fn write_reports_the_replaced_operation() {
     for store in STORES {
         let folder = Folder::new();
-        let ground = ground(store, &folder).await;
-        let mut a = ground.session(0, "a").await.expect("opens");
+        let run_database = run_database(store, &folder).await;
+        let mut a = run_database.session(0, "a").await.expect("opens");
         let answer = ask(&mut a, write("op-1", 9, None)).await;
         assert_eq!(answer.overwrote.as_deref(), Some("setup"), "{store}");
         assert_eq!(answer.row, Some(Counter { amount: 9, version: 2, last_op: "op-1".into() }), "{store}");
-        let contents = ground.contents(&layout()).await.expect("reads");
+        let contents = run_database.contents(&layout()).await.expect("reads");
         assert_eq!(contents.sales, [sale("op-1", 1)], "{store}");
-        ground.tear_down().await.expect("drops");
+        run_database.tear_down().await.expect("drops");
     }
 }
 
@@ -82,14 +82,14 @@ async fn write_reports_the_replaced_operation() {
 async fn stale_write_returns_the_current_row() {
     for store in STORES {
         let folder = Folder::new();
-        let ground = ground(store, &folder).await;
-        let mut a = ground.session(0, "a").await.expect("opens");
+        let run_database = run_database(store, &folder).await;
+        let mut a = run_database.session(0, "a").await.expect("opens");
         ask(&mut a, write("op-1", 9, Some(1))).await;
         let answer = ask(&mut a, write("op-2", 8, Some(1))).await;
         assert_eq!(answer.overwrote, None, "{store}");
         assert_eq!(answer.row.map(|row| (row.version, row.last_op)), Some((2, "op-1".into())), "{store}");
-        assert_eq!(ground.contents(&layout()).await.expect("reads").sales.len(), 1, "{store}");
-        ground.tear_down().await.expect("drops");
+        assert_eq!(run_database.contents(&layout()).await.expect("reads").sales.len(), 1, "{store}");
+        run_database.tear_down().await.expect("drops");
     }
 }
 
@@ -98,14 +98,14 @@ async fn stale_write_returns_the_current_row() {
 async fn guarded_take_never_oversells() {
     for store in STORES {
         let folder = Folder::new();
-        let ground = ground(store, &folder).await;
-        let mut a = ground.session(0, "a").await.expect("opens");
+        let run_database = run_database(store, &folder).await;
+        let mut a = run_database.session(0, "a").await.expect("opens");
         let answer = ask(&mut a, take("op-1", 11)).await;
         assert_eq!((answer.overwrote, answer.row.map(|row| row.amount)), (None, Some(10)), "{store}");
         ask(&mut a, take("op-2", 10)).await;
-        let contents = ground.contents(&layout()).await.expect("reads");
+        let contents = run_database.contents(&layout()).await.expect("reads");
         assert_eq!((contents.rows[0].counter.amount, contents.sales.len()), (0, 1), "{store}");
-        ground.tear_down().await.expect("drops");
+        run_database.tear_down().await.expect("drops");
     }
 }
 
@@ -114,15 +114,15 @@ async fn guarded_take_never_oversells() {
 async fn rollback_removes_write_and_sale() {
     for store in STORES {
         let folder = Folder::new();
-        let ground = ground(store, &folder).await;
-        let mut a = ground.session(0, "a").await.expect("opens");
+        let run_database = run_database(store, &folder).await;
+        let mut a = run_database.session(0, "a").await.expect("opens");
         ask(&mut a, Statement::Begin { isolation: Isolation::Standard }).await;
         ask(&mut a, write("op-1", 0, None)).await;
         assert!(a.in_transaction());
         ask(&mut a, Statement::Rollback).await;
-        let contents = ground.contents(&layout()).await.expect("reads");
+        let contents = run_database.contents(&layout()).await.expect("reads");
         assert_eq!((contents.rows[0].counter.amount, contents.sales.len()), (10, 0), "{store}");
-        ground.tear_down().await.expect("drops");
+        run_database.tear_down().await.expect("drops");
     }
 }
 
@@ -131,15 +131,15 @@ async fn rollback_removes_write_and_sale() {
 async fn operation_cannot_be_sold_twice() {
     for store in STORES {
         let folder = Folder::new();
-        let ground = ground(store, &folder).await;
-        let mut a = ground.session(0, "a").await.expect("opens");
+        let run_database = run_database(store, &folder).await;
+        let mut a = run_database.session(0, "a").await.expect("opens");
         ask(&mut a, write("op-1", 9, None)).await;
         match a.run(&write("op-1", 8, None)).await {
             Err(BackendError::Refused { refusal: Refusal::Duplicate, .. }) => {}
             other => panic!("{store}: {other:?}"),
         }
-        assert_eq!(ground.contents(&layout()).await.expect("reads").rows[0].counter.amount, 9, "{store}");
-        ground.tear_down().await.expect("drops");
+        assert_eq!(run_database.contents(&layout()).await.expect("reads").rows[0].counter.amount, 9, "{store}");
+        run_database.tear_down().await.expect("drops");
     }
 }
 
@@ -148,9 +148,9 @@ async fn operation_cannot_be_sold_twice() {
 async fn default_level_loses_update_only_on_postgres() {
     for store in STORES {
         let folder = Folder::new();
-        let ground = ground(store, &folder).await;
-        let mut a = ground.session(0, "a").await.expect("opens");
-        let mut b = ground.session(1, "b").await.expect("opens");
+        let run_database = run_database(store, &folder).await;
+        let mut a = run_database.session(0, "a").await.expect("opens");
+        let mut b = run_database.session(1, "b").await.expect("opens");
         for session in [&mut a, &mut b] {
             ask(session, Statement::Begin { isolation: Isolation::Standard }).await;
             ask(session, Statement::Read { row: row(), locking: Locking::None }).await;
@@ -171,16 +171,16 @@ async fn default_level_loses_update_only_on_postgres() {
             }
         }
         ask(&mut b, Statement::Rollback).await;
-        ground.tear_down().await.expect("drops");
+        run_database.tear_down().await.expect("drops");
     }
 }
 
 #[tokio::test]
 async fn sqlite_reports_a_busy_lock_at_once() {
     let folder = Folder::new();
-    let ground = ground("sqlite", &folder).await;
-    let mut a = ground.session(0, "a").await.expect("opens");
-    let mut b = ground.session(1, "b").await.expect("opens");
+    let run_database = run_database("sqlite", &folder).await;
+    let mut a = run_database.session(0, "a").await.expect("opens");
+    let mut b = run_database.session(1, "b").await.expect("opens");
     ask(&mut a, Statement::Begin { isolation: Isolation::Standard }).await;
     ask(&mut a, write("op-a", 9, None)).await;
     match b.run(&write("op-b", 9, None)).await {
@@ -195,10 +195,10 @@ async fn sqlite_reports_a_busy_lock_at_once() {
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn postgres_watch_reports_lock_waits() {
     let folder = Folder::new();
-    let ground = ground("postgres", &folder).await;
-    let mut watch = ground.watch().await.expect("opens").expect("postgres has one");
-    let mut a = ground.session(0, "a").await.expect("opens");
-    let mut b = ground.session(1, "b").await.expect("opens");
+    let run_database = run_database("postgres", &folder).await;
+    let mut watch = run_database.watch().await.expect("opens").expect("postgres has one");
+    let mut a = run_database.session(0, "a").await.expect("opens");
+    let mut b = run_database.session(1, "b").await.expect("opens");
     ask(&mut a, Statement::Begin { isolation: Isolation::Standard }).await;
     ask(&mut a, write("op-a", 9, None)).await;
     let waiting = tokio::spawn(async move { ask(&mut b, take("op-b", 1)).await });
@@ -211,7 +211,7 @@ async fn postgres_watch_reports_lock_waits() {
     assert_eq!((seen[0].actor, seen[0].by.clone()), (1, vec![0]));
     ask(&mut a, Statement::Commit).await;
     assert_eq!(waiting.await.expect("ends").overwrote.as_deref(), Some("op-a"));
-    ground.tear_down().await.expect("drops");
+    run_database.tear_down().await.expect("drops");
 }
 
 fn note(key: &str, state: &str, rank: i64, when_there: OnExisting) -> Statement {
@@ -228,8 +228,8 @@ fn note(key: &str, state: &str, rank: i64, when_there: OnExisting) -> Statement 
 async fn put_follows_its_conflict_action() {
     for store in STORES {
         let folder = Folder::new();
-        let ground = ground(store, &folder).await;
-        let mut a = ground.session(0, "a").await.expect("opens");
+        let run_database = run_database(store, &folder).await;
+        let mut a = run_database.session(0, "a").await.expect("opens");
         let effects = [
             ask(&mut a, note("n", "new", 1, OnExisting::Refuse)).await.effect,
             ask(&mut a, note("n", "other", 2, OnExisting::Leave)).await.effect,
@@ -242,13 +242,13 @@ async fn put_follows_its_conflict_action() {
             Err(BackendError::Refused { refusal: Refusal::Duplicate, .. }) => {}
             other => panic!("{store}: {other:?}"),
         }
-        let records = ground.contents(&layout()).await.expect("reads").records;
+        let records = run_database.contents(&layout()).await.expect("reads").records;
         assert_eq!(
             (records.len(), records[0].text("state"), records[0].number("rank")),
             (1, "old", 3),
             "{store}"
         );
-        ground.tear_down().await.expect("removed");
+        run_database.tear_down().await.expect("removed");
     }
 }
 
@@ -257,8 +257,8 @@ async fn put_follows_its_conflict_action() {
 async fn pending_records_come_in_number_order() {
     for store in STORES {
         let folder = Folder::new();
-        let ground = ground(store, &folder).await;
-        let mut a = ground.session(0, "a").await.expect("opens");
+        let run_database = run_database(store, &folder).await;
+        let mut a = run_database.session(0, "a").await.expect("opens");
         for key in ["z", "a", "m"] {
             ask(&mut a, note(key, "waits", 0, OnExisting::Refuse)).await;
         }
@@ -282,7 +282,7 @@ async fn pending_records_come_in_number_order() {
         let places: Vec<(i64, &str)> =
             records.iter().map(|record| (record.number("place"), record.row.key.as_str())).collect();
         assert_eq!(places, [(2, "a"), (3, "m")], "{store}");
-        ground.tear_down().await.expect("removed");
+        run_database.tear_down().await.expect("removed");
     }
 }
 
@@ -291,16 +291,16 @@ async fn pending_records_come_in_number_order() {
 async fn broken_connection_rolls_back_and_unlocks() {
     for store in STORES {
         let folder = Folder::new();
-        let ground = ground(store, &folder).await;
-        let mut a = ground.session(0, "a").await.expect("opens");
+        let run_database = run_database(store, &folder).await;
+        let mut a = run_database.session(0, "a").await.expect("opens");
         ask(&mut a, Statement::Begin { isolation: Isolation::Standard }).await;
         ask(&mut a, note("n", "never", 1, OnExisting::Refuse)).await;
         a.break_off().await;
-        let mut again = ground.session(0, "a").await.expect("opens again");
+        let mut again = run_database.session(0, "a").await.expect("opens again");
         let answer = ask(&mut again, note("n", "kept", 2, OnExisting::Leave)).await;
         assert_eq!(answer.effect, Some(Effect::Inserted), "{store}");
-        let records = ground.contents(&layout()).await.expect("reads").records;
+        let records = run_database.contents(&layout()).await.expect("reads").records;
         assert_eq!(records[0].text("state"), "kept", "{store}");
-        ground.tear_down().await.expect("removed");
+        run_database.tear_down().await.expect("removed");
     }
 }

@@ -39,17 +39,17 @@ async fn postgres(folder: &Folder, units: i64) -> Arc<dyn RunDatabase> {
     let database = Database::reach(&postgres_url()).await.expect("ours");
     let name = folder.0.file_name().expect("named").to_string_lossy().into_owned();
     let reserved = database.reserve(3).await.expect("enough");
-    let ground = PostgresRunDatabase::open(&database, &name, reserved, false).await.expect("opens");
-    ground.set_up(&layout(units)).await.expect("set up");
-    Arc::new(ground)
+    let run_database = PostgresRunDatabase::open(&database, &name, reserved, false).await.expect("opens");
+    run_database.set_up(&layout(units)).await.expect("set up");
+    Arc::new(run_database)
 }
 
-async fn contents(ground: &Arc<dyn RunDatabase>, units: i64) -> Contents {
-    ground.contents(&layout(units)).await.expect("reads")
+async fn contents(run_database: &Arc<dyn RunDatabase>, units: i64) -> Contents {
+    run_database.contents(&layout(units)).await.expect("reads")
 }
 
 /// Returns the context of a live actor, and a receiver for its entries.
-async fn ctx(ground: &Arc<dyn RunDatabase>, number: usize) -> (ActorContext, mpsc::Receiver<Entry>) {
+async fn ctx(run_database: &Arc<dyn RunDatabase>, number: usize) -> (ActorContext, mpsc::Receiver<Entry>) {
     let (lab, _folder) = open_lab().await;
     let spec = Arc::new(spec(&lab, "postgres", json!({ "workload": { "think_ms": 0 } })));
     let (sender, entries) = mpsc::channel(QUEUE_MAX);
@@ -82,7 +82,7 @@ async fn ctx(ground: &Arc<dyn RunDatabase>, number: usize) -> (ActorContext, mps
     let setup = ActorSetup {
         number,
         spec,
-        ground: ground.clone(),
+        run_database: run_database.clone(),
         network: Arc::new(network),
         outages,
         doomed: Crashes::new(&[]),
@@ -95,7 +95,7 @@ async fn ctx(ground: &Arc<dyn RunDatabase>, number: usize) -> (ActorContext, mps
         takes_messages: false,
         acks_first: false,
     };
-    let session = ground.session(number, "buyer").await.expect("opens");
+    let session = run_database.session(number, "buyer").await.expect("opens");
     (ActorContext::new("buyer", session, turn, setup), entries)
 }
 
@@ -121,10 +121,10 @@ async fn key_found(session: &mut Box<dyn Session>, locking: Locking) -> Option<T
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn postgres_skips_locked_units() {
     let folder = Folder::new();
-    let ground = postgres(&folder, 2).await;
+    let run_database = postgres(&folder, 2).await;
     let mut sessions = Vec::new();
     for (number, expected) in [Some("sku-001.001"), Some("sku-001.002"), None].into_iter().enumerate() {
-        let mut session = ground.session(number, "buyer").await.expect("opens");
+        let mut session = run_database.session(number, "buyer").await.expect("opens");
         ask(&mut session, Statement::Begin { isolation: Isolation::Standard }).await;
         assert_eq!(key_found(&mut session, Locking::SkipLocked).await.as_deref(), expected);
         // A read without a lock still sees the first unit.
@@ -134,17 +134,17 @@ async fn postgres_skips_locked_units() {
     for session in &mut sessions {
         ask(session, Statement::Rollback).await;
     }
-    ground.tear_down().await.expect("drops");
+    run_database.tear_down().await.expect("drops");
 }
 
 #[tokio::test]
 async fn sqlite_finds_a_unit_and_has_no_locks_to_skip() {
     let folder = Folder::new();
     std::fs::create_dir_all(&folder.0).expect("made");
-    let ground =
+    let run_database =
         SqliteRunDatabase::open(folder.0.join("units.db"), true, Pace::Instant).await.expect("opens");
-    ground.set_up(&layout(2)).await.expect("set up");
-    let mut session = ground.session(0, "buyer").await.expect("opens");
+    run_database.set_up(&layout(2)).await.expect("set up");
+    let mut session = run_database.session(0, "buyer").await.expect("opens");
     assert_eq!(key_found(&mut session, Locking::None).await.as_deref(), Some("sku-001.001"));
     for locking in [Locking::SkipLocked, Locking::Wait] {
         match session.run(&find(locking)).await {
@@ -160,38 +160,38 @@ async fn sqlite_finds_a_unit_and_has_no_locks_to_skip() {
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn two_units_are_two_rows_and_two_sales() {
     let folder = Folder::new();
-    let ground = postgres(&folder, 3).await;
-    let (buyer, _entries) = ctx(&ground, 0).await;
+    let run_database = postgres(&folder, 3).await;
+    let (buyer, _entries) = ctx(&run_database, 0).await;
     assert_eq!(buy_two(buyer).await, Outcome::Done);
-    let contents = contents(&ground, 3).await;
+    let contents = contents(&run_database, 3).await;
     let left: Vec<i64> = contents.rows.iter().map(|row| row.counter.amount).collect();
     let sold: Vec<&str> = contents.sales.iter().map(|sale| sale.key.as_str()).collect();
     assert_eq!((left, sold), (vec![0, 0, 1], vec!["sku-001.001", "sku-001.002"]));
-    ground.tear_down().await.expect("drops");
+    run_database.tear_down().await.expect("drops");
 }
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn short_buyer_unlocks_and_waits() {
     let folder = Folder::new();
-    let ground = postgres(&folder, 2).await;
-    let mut holder = ground.session(0, "holder").await.expect("opens");
+    let run_database = postgres(&folder, 2).await;
+    let mut holder = run_database.session(0, "holder").await.expect("opens");
     ask(&mut holder, Statement::Begin { isolation: Isolation::Standard }).await;
     ask(&mut holder, find(Locking::SkipLocked)).await;
-    let mut watch = ground.watch().await.expect("opens").expect("postgres has one");
-    let (buyer, _entries) = ctx(&ground, 1).await;
+    let mut watch = run_database.watch().await.expect("opens").expect("postgres has one");
+    let (buyer, _entries) = ctx(&run_database, 1).await;
     let buying = tokio::spawn(buy_two(buyer));
     while watch.waiting().await.expect("reads").is_empty() {}
-    let mut other = ground.session(2, "other").await.expect("opens");
+    let mut other = run_database.session(2, "other").await.expect("opens");
     assert_eq!(key_found(&mut other, Locking::SkipLocked).await.as_deref(), Some("sku-001.002"));
     let row = RowRef { key: "sku-001.001".into(), ..product() };
     let sale = Sale { operation: "holder.1".into(), key: row.key.clone(), quantity: 1 };
     ask(&mut holder, Statement::Write { row, amount: 0, guard: Guard::Nothing, sale }).await;
     ask(&mut holder, Statement::Commit).await;
     assert_eq!(buying.await.expect("ends"), Outcome::Refused(Reason::SoldOut));
-    let left: Vec<i64> = contents(&ground, 2).await.rows.iter().map(|row| row.counter.amount).collect();
+    let left: Vec<i64> = contents(&run_database, 2).await.rows.iter().map(|row| row.counter.amount).collect();
     assert_eq!(left, [0, 1]);
-    ground.tear_down().await.expect("drops");
+    run_database.tear_down().await.expect("drops");
 }
 
 #[tokio::test]

@@ -146,7 +146,7 @@ impl PostgresRunDatabase {
             schemas::create(&mut connection, &schema, tenant).await.map_err(errors::lost)?;
         }
         drop(connection);
-        let mut ground = Self {
+        let mut run_database = Self {
             database: database.clone(),
             options,
             schema,
@@ -163,9 +163,9 @@ impl PostgresRunDatabase {
             _shop_share: None,
         };
         if scheduled {
-            ground.learn_deadlock_timeout().await?;
+            run_database.learn_deadlock_timeout().await?;
         }
-        Ok(ground)
+        Ok(run_database)
     }
 
     /// Setting the timeout needs a privilege. Without it the server's value applies, and a remark says so.
