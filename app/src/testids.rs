@@ -217,7 +217,7 @@ pub const NEXT_TROUBLE: &str = "next-trouble";
 /// The state of the connection.
 pub const CONNECTION: &str = "connection";
 /// Runs a lab's typical failure.
-pub const PLAY_CLASSIC: &str = "play-classic";
+pub const PLAY_EXAMPLE: &str = "play-classic";
 /// Opens a run's spec in the workbench.
 pub const OPEN_WORKBENCH: &str = "open-workbench";
 /// The list of runs.

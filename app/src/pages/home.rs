@@ -78,10 +78,10 @@ fn lab_list(catalog: &Catalog, runs: &[EmbeddedRun]) -> AnyView {
 /// Renders the button that runs a lab's typical failure, and the quiet links to manual mode and to the lab.
 fn lab_links(scenario: &ScenarioCard, catalog: CatalogHandle) -> AnyView {
     let starting = RunStarter::default();
-    let manual = Spec { schedule: Schedule::Manual { choices: Vec::new() }, ..scenario.classic.clone() };
-    let (spec, workbench) = (scenario.classic.clone(), format!("{}/{}", labs::PAGE, scenario.lab));
+    let manual = Spec { schedule: Schedule::Manual { choices: Vec::new() }, ..scenario.example.clone() };
+    let (spec, workbench) = (scenario.example.clone(), format!("{}/{}", labs::PAGE, scenario.lab));
     view! {
-        <Play spec catalog starting class="button" testid=testids::PLAY_CLASSIC.to_owned()>
+        <Play spec catalog starting class="button" testid=testids::PLAY_EXAMPLE.to_owned()>
             {text(move || if starting.is_on.get() { words::STARTING } else { words::BREAK_IT })}
         </Play>
         <p class="fault" role="alert">{piece(move || starting.problem.get())}</p>

@@ -83,16 +83,16 @@ fn figure(EmbeddedRun { run, entries, .. }: &EmbeddedRun, catalog: &Catalog) -> 
 
 fn scenario(card: &ScenarioCard, is_first: bool, catalog: &Catalog) -> AnyView {
     let started = |address: String| format!("{address}&{START_KEY}=1");
-    let store = &card.classic.engine.store;
+    let store = &card.example.engine.store;
     let has_fix = catalog.strategy(&card.name, &card.fix).is_some_and(|fix| !fix.is_missing_on(store));
     let compare = has_fix.then(|| {
-        let address = compare_address(&card.classic, &[&card.classic.strategy, &card.fix], catalog);
+        let address = compare_address(&card.example, &[&card.example.strategy, &card.fix], catalog);
         view! { <a href=started(address)>{words::COMPARE}</a> }
     });
     view! {
         <div class="lab-scenario small-links" data-testid="lab-scenario">
             <h3 class:visually-hidden=is_first>{card.title.clone()}</h3>
-            <a class:button=is_first class:primary=is_first href=started(workbench_address(&card.classic, catalog))>{words::BREAK}</a>
+            <a class:button=is_first class:primary=is_first href=started(workbench_address(&card.example, catalog))>{words::BREAK}</a>
             {compare}
         </div>
     }

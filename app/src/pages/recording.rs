@@ -44,7 +44,7 @@ impl Recording {
     }
 
     /// Draws the run that a lab opens on.
-    pub fn of_classic(entries: &[Entry], catalog: &Catalog) -> Self {
+    pub fn of_example(entries: &[Entry], catalog: &Catalog) -> Self {
         Self { right: None, picture: Some(RunPicture::of(entries, &Focus::WHOLE, Some(catalog))) }
     }
 

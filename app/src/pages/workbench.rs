@@ -98,7 +98,7 @@ fn WorkbenchBody(
             // the whole page.
             class:is-choosing=flag(move || workbench.manual.chooses())
             class:is-announcing=flag(move || presenting.get() && replay.state.get().is_none())
-            class:offers-classic=flag(move || !workbench.opens_all && workbench.classic().is_some())
+            class:offers-example=flag(move || !workbench.opens_all && workbench.example().is_some())
             class:has-matrix=flag(move || has_matrix(form))
             data-testid="workbench"
             data-run-state=text(move || run_state(replay))

@@ -128,7 +128,7 @@ fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String
     let settings = card.map_or(&[][..], |card| &card.settings);
     // Where the order of delivery alone breaks the strategy, reordering messages does it with one consumer.
     let may_reorder = card.is_some_and(|card| {
-        card.messages && card.classic.faults.is_empty() && card.classic.strategy == spec.strategy
+        card.messages && card.example.faults.is_empty() && card.example.strategy == spec.strategy
     });
     let has_settings = |guarantee: &Guarantee| {
         let witness = guarantee.witness.as_ref();

@@ -79,15 +79,15 @@ impl Draft {
     /// strategy. The first run then shows what the lab is about.
     pub fn opening(lab: &str, catalog: &Catalog) -> Vec<(String, String)> {
         let scenario = catalog.scenarios.iter().find(|card| card.lab == lab && card.messages);
-        let Some(classic) = scenario.map(|card| &card.classic) else { return Vec::new() };
-        let has_faults = !classic.faults.is_empty();
+        let Some(example) = scenario.map(|card| &card.example) else { return Vec::new() };
+        let has_faults = !example.faults.is_empty();
         let is_included = |(key, _): &(String, String)| match has_faults {
             true => InjectedFault::KINDS.contains(&key.as_str()),
             false => matches!(key.as_str(), "schedule" | "choices"),
         };
         // After a crash the other actors wait, for seconds at the slowest speed. Virtual time skips the wait.
         let seeded = has_faults.then(|| ("schedule".to_owned(), "seeded".to_owned()));
-        query::pairs(classic, catalog).into_iter().filter(is_included).chain(seeded).collect()
+        query::pairs(example, catalog).into_iter().filter(is_included).chain(seeded).collect()
     }
 
     /// Reads a query. An invalid value falls back to its default and is reported.

@@ -11,6 +11,6 @@ pub(crate) fn failed(reason: &str) -> String {
 }
 
 /// The caption of the picture that a lab opens on.
-pub(crate) fn classic(strategy: &str) -> String {
+pub(crate) fn example(strategy: &str) -> String {
     format!("An example with \u{201c}{strategy}\u{201d}, not a run of your settings")
 }

@@ -325,7 +325,7 @@ impl Strategy {
     }
 
     /// Returns the smallest spec with this strategy's first counterexample applied, if it has one.
-    pub fn classic(&self, small: &Spec) -> Spec {
+    pub fn example(&self, small: &Spec) -> Spec {
         let broken = self.about.guarantees.iter().find(|cell| cell.value == GuaranteeValue::Breaks);
         let mut spec = with(small, &broken.map_or_else(Vec::new, GuaranteeDecl::shown));
         spec.strategy = self.about.name.into();

@@ -21,7 +21,7 @@ mod checkout;
 #[path = "engine/citations.rs"]
 mod citations;
 #[path = "engine/classics.rs"]
-mod classics;
+mod examples;
 #[path = "engine/dead_letters.rs"]
 mod dead_letters;
 #[path = "engine/decisive_steps.rs"]

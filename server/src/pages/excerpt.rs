@@ -27,7 +27,7 @@ pub(super) fn excerpt(all: &Catalog, lab: Option<&str>, course: Course<'_>) -> C
         all.scenarios.iter().any(|of| Some(of.lab.as_str()) == lab && card.scenarios.contains(&of.name))
     };
     let scenario = |card: &ScenarioCard| ScenarioCard {
-        classic: available_classic(all, card).unwrap_or_else(|| card.classic.clone()),
+        example: available_example(all, card).unwrap_or_else(|| card.example.clone()),
         ..card.clone()
     };
     let mut catalog = Catalog {
@@ -63,17 +63,17 @@ pub(super) fn add_hidden_failures(excerpt: &mut Catalog, all: &Catalog) {
 
 /// Returns a replacement for a classic failure whose database is unavailable: a counterexample on an available
 /// database, with the same workload if possible.
-pub(super) fn available_classic(catalog: &Catalog, card: &ScenarioCard) -> Option<Spec> {
+pub(super) fn available_example(catalog: &Catalog, card: &ScenarioCard) -> Option<Spec> {
     let is_available =
         |store: &str| catalog.engines_of("store").any(|card| card.available && card.name == store);
-    if is_available(&card.classic.engine.store) {
+    if is_available(&card.example.engine.store) {
         return None;
     }
     let cells = catalog.strategies_of(&card.name).flat_map(|strategy| &strategy.guarantees);
     let cells = cells.filter(|cell| cell.scenario == card.name && is_available(&cell.engine));
     let broken = cells.filter_map(|cell| cell.witness.as_ref());
-    let witness = broken.min_by_key(|spec| spec.workload != card.classic.workload)?;
-    Some(Spec { pace: card.classic.pace, ..witness.clone() })
+    let witness = broken.min_by_key(|spec| spec.workload != card.example.workload)?;
+    Some(Spec { pace: card.example.pace, ..witness.clone() })
 }
 
 fn trimmed(mut card: StrategyCard, is_shown: bool) -> StrategyCard {

@@ -35,7 +35,7 @@ pub(super) async fn page_data(
 ) -> PageData {
     let lab = &state.lab;
     let found = match (page, value(query, RUN_KEY)) {
-        (Route::Home | Route::Labs, _) => classics(state).await,
+        (Route::Home | Route::Labs, _) => examples(state).await,
         (Route::Workbench, Some(id)) => run_with_explanation(lab, &id).await,
         (Route::Run, _) => run_with_explanation(lab, name).await,
         (Route::Runs, _) => latest(lab).await,
@@ -105,7 +105,7 @@ async fn latest(lab: &Lab) -> Result<Vec<EmbeddedRun>, Error> {
 }
 
 /// Wraps a sample run. It is not stored, so it has no id.
-fn sample(classic: &Spec, entries: Vec<Entry>) -> EmbeddedRun {
+fn sample(example: &Spec, entries: Vec<Entry>) -> EmbeddedRun {
     let verdict = entries.last().and_then(|entry| match &entry.event {
         Event::Verdict(verdict) => Some((**verdict).clone()),
         _ => None,
@@ -113,7 +113,7 @@ fn sample(classic: &Spec, entries: Vec<Entry>) -> EmbeddedRun {
     let run = RunSummary {
         id: String::new(),
         state: RunState::Finished,
-        spec: classic.clone(),
+        spec: example.clone(),
         created_ms: 0,
         entries: entries.len() as u64,
         verdict,
@@ -124,20 +124,20 @@ fn sample(classic: &Spec, entries: Vec<Entry>) -> EmbeddedRun {
 }
 
 /// Returns a run of each scenario's classic failure: the latest finished one, or else the server's sample.
-async fn classics(AppState { lab, samples, .. }: &AppState) -> Result<Vec<EmbeddedRun>, Error> {
+async fn examples(AppState { lab, samples, .. }: &AppState) -> Result<Vec<EmbeddedRun>, Error> {
     let catalog = lab.catalog();
     let runs = lab.runs(None, RUNS_SEARCHED).await?;
     let mut found = Vec::new();
     for card in &catalog.scenarios {
-        let is_classic = |run: &&RunSummary| {
+        let is_example = |run: &&RunSummary| {
             run.state == RunState::Finished
-                && run.spec == Spec { pace: run.spec.pace, ..card.classic.clone() }
+                && run.spec == Spec { pace: run.spec.pace, ..card.example.clone() }
         };
-        if let Some(run) = runs.iter().find(is_classic) {
+        if let Some(run) = runs.iter().find(is_example) {
             let entries = lab.entries(&run.id, 0, ENTRIES_IN_PAGE).await?;
             found.push(EmbeddedRun { run: run.clone(), entries, explanation: None });
         } else if let Some(entries) = samples.of(&card.name) {
-            found.push(sample(&card.classic, entries));
+            found.push(sample(&card.example, entries));
         }
     }
     Ok(found)

@@ -48,7 +48,7 @@ impl Recorder {
     pub(crate) async fn of_page(&self, lab: &Lab, route: Route, name: &str) -> Recordings {
         let (all, wait_max) = match route {
             Route::Lesson => (self.questions(lab, name), LESSON_WAIT_MAX),
-            Route::Workbench => (self.classics(lab, name), LAB_WAIT_MAX),
+            Route::Workbench => (self.examples(lab, name), LAB_WAIT_MAX),
             _ => return Recordings::default(),
         };
         let deadline = tokio::time::Instant::now() + wait_max;
@@ -101,17 +101,17 @@ impl Recorder {
         })
     }
 
-    fn classics(&self, lab: &Lab, name: &str) -> Vec<(String, Pending)> {
+    fn examples(&self, lab: &Lab, name: &str) -> Vec<(String, Pending)> {
         let catalog = lab.catalog();
         let mut all = Vec::new();
         for card in catalog.scenarios.iter().filter(|card| card.lab == name) {
             let spec =
-                super::excerpt::available_classic(&catalog, card).unwrap_or_else(|| card.classic.clone());
+                super::excerpt::available_example(&catalog, card).unwrap_or_else(|| card.example.clone());
             if is_quick(&spec) {
                 let lab = lab.clone();
                 let record = async move {
                     let entries = run(&lab, &spec).await?;
-                    Ok(Arc::new(Recording::of_classic(&entries, &lab.catalog())))
+                    Ok(Arc::new(Recording::of_example(&entries, &lab.catalog())))
                 };
                 all.push((card.name.clone(), self.once(card.name.clone(), record)));
             }

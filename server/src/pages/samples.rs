@@ -41,9 +41,9 @@ pub struct Samples {
 impl Samples {
     /// Runs each lab's first classic failure in turn. One that fails to start gets no diagram.
     pub async fn make(&self, lab: &Lab) {
-        for classic in classics(&lab.catalog()) {
-            let scenario = classic.scenario.clone();
-            match lab.run_headless(classic, |_| ()).await {
+        for example in examples(&lab.catalog()) {
+            let scenario = example.scenario.clone();
+            match lab.run_headless(example, |_| ()).await {
                 Ok(entries) => {
                     self.journals.lock().unwrap_or_else(PoisonError::into_inner).insert(scenario, entries);
                 }
@@ -92,8 +92,8 @@ impl Samples {
 }
 
 /// The specs behind the home page's buttons, at instant pace.
-fn classics(catalog: &Catalog) -> Vec<Spec> {
+fn examples(catalog: &Catalog) -> Vec<Spec> {
     let first = |lab: &str| catalog.scenarios.iter().find(|card| card.lab == lab);
     let cards = catalog.labs.iter().filter_map(|lab| first(&lab.name));
-    cards.map(|card| Spec { pace: Pace::Instant, ..card.classic.clone() }).collect()
+    cards.map(|card| Spec { pace: Pace::Instant, ..card.example.clone() }).collect()
 }

@@ -302,7 +302,7 @@ fn chosen(catalog: &Catalog, (scenario, store): (&str, &str), strategies: &[Stri
     {
         let is_there =
             |name: &String| catalog.strategy(scenario, name).is_some_and(|card| !card.is_missing_on(store));
-        names.extend([card.classic.strategy.clone(), card.fix.clone()].into_iter().filter(is_there));
+        names.extend([card.example.strategy.clone(), card.fix.clone()].into_iter().filter(is_there));
     }
     let mut chosen: Vec<String> = Vec::new();
     for name in names {

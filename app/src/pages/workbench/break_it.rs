@@ -13,15 +13,15 @@ use crate::words::{question, search, workbench as words};
 
 /// The recording of the scenario's classic failure.
 #[component]
-pub fn ClassicPicture(workbench: Workbench) -> impl IntoView {
+pub fn ExamplePicture(workbench: Workbench) -> impl IntoView {
     let form = workbench.form;
     let scenario = Memo::new(move |_| workbench.replay.state.get().is_none().then(|| form.value("scenario")));
     piece(move || {
         let scenario = scenario.get()?;
         let picture = Recording::embedded(&scenario)?.picture.as_ref()?.view(usize::MAX);
         let caption = form.catalog.with_value(|catalog| {
-            let classic = &catalog.scenarios.iter().find(|card| card.name == scenario)?.classic;
-            catalog.strategy(&scenario, &classic.strategy).map(|card| question::classic(&card.title))
+            let example = &catalog.scenarios.iter().find(|card| card.name == scenario)?.example;
+            catalog.strategy(&scenario, &example.strategy).map(|card| question::example(&card.title))
         });
         Some(view! {
             <figure class="classic-picture" data-testid="classic-picture">
@@ -35,14 +35,14 @@ pub fn ClassicPicture(workbench: Workbench) -> impl IntoView {
 /// The link that starts the classic failure. Before hydration, its address does.
 #[component]
 pub fn BreakIt(workbench: Workbench) -> impl IntoView {
-    let classic = Memo::new(move |_| workbench.classic());
+    let example = Memo::new(move |_| workbench.example());
     piece(move || {
-        let spec = classic.get()?;
+        let spec = example.get()?;
         let address = workbench.form.catalog.with_value(|catalog| workbench_address(&spec, catalog));
         let start = move |event: web_sys::MouseEvent| {
             event.prevent_default();
             browser::move_keyboard_focus(PICKED);
-            workbench.start_classic(spec.clone());
+            workbench.start_example(spec.clone());
         };
         Some(view! {
             <div class="break-it">

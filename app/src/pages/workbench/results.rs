@@ -5,7 +5,7 @@ use model::journal::verdict::{Judgement, Ruling, Verdict};
 use model::spec::Spec;
 
 use super::NextButton;
-use super::break_it::{BreakIt, ClassicPicture};
+use super::break_it::{BreakIt, ExamplePicture};
 use super::crash_matrix::CrashMatrix;
 use super::interleavings::InterleavingsPanel;
 use super::sections::Tabs;
@@ -28,7 +28,7 @@ use crate::words::workbench as words;
 pub fn played(workbench: Workbench, presenting: RwSignal<bool>) -> AnyView {
     let (form, replay, catalog) = (workbench.form, workbench.replay, workbench.form.catalog);
     let every_order = view! { <InterleavingsPanel workbench /> }.into_any();
-    let invitation = ViewFn::from(move || view! { <ClassicPicture workbench /><BreakIt workbench /> });
+    let invitation = ViewFn::from(move || view! { <ExamplePicture workbench /><BreakIt workbench /> });
     start_feed(replay);
     start_explanation(replay);
     effect(move || workbench.note_trouble());

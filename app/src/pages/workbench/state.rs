@@ -109,22 +109,22 @@ impl Workbench {
     }
 
     /// The scenario's classic failure, while nothing has run and the user has not chosen a strategy (tracked).
-    pub(super) fn classic(&self) -> Option<Spec> {
+    pub(super) fn example(&self) -> Option<Spec> {
         if self.replay.state.get().is_some() || self.symptom().is_some() {
             return None;
         }
         let (lab, scenario, strategy) =
             (self.form.lab(), self.form.value("scenario"), self.form.value("strategy"));
         self.form.catalog.with_value(|catalog| {
-            let classic = &catalog.scenario(&lab, &scenario)?.classic;
+            let example = &catalog.scenario(&lab, &scenario)?.example;
             let is_default =
                 catalog.strategies_of(&scenario).next().is_some_and(|card| card.name == strategy);
-            (is_default || classic.strategy == strategy).then(|| classic.clone())
+            (is_default || example.strategy == strategy).then(|| example.clone())
         })
     }
 
     /// Runs the classic failure on the screen that a link from the home page gets: without the form and the checks.
-    pub(super) fn start_classic(&self, spec: Spec) {
+    pub(super) fn start_example(&self, spec: Spec) {
         if !self.opens_all {
             settings::show(false);
             self.sections.set(Vec::new());

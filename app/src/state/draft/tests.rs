@@ -36,7 +36,7 @@ fn catalog() -> Catalog {
         source: String::new(),
         source_path: String::new(),
     };
-    let classic = Spec {
+    let example = Spec {
         version: 1,
         lab: "concurrency".into(),
         scenario: "stock".into(),
@@ -58,7 +58,7 @@ fn catalog() -> Catalog {
         settings: vec![setting("buyers", 2)],
         messages: false,
         invariants: Vec::new(),
-        classic,
+        example,
         fix: "optimistic".into(),
         faults: Vec::new(),
         strikes: std::collections::BTreeMap::new(),

@@ -166,16 +166,16 @@ fn scenario_card(scenario: &Scenario) -> ScenarioCard {
     let pair = PAIRS.iter().find(|pair| pair.scenario == scenario.name);
     let broken = pair.and_then(|pair| strategies::find(pair.scenario, pair.broken));
     let small = smallest_spec(scenario);
-    let mut classic = broken.map_or_else(|| small.clone(), |strategy| strategy.classic(&small));
+    let mut example = broken.map_or_else(|| small.clone(), |strategy| strategy.example(&small));
     let extra_crashes = pair.map_or(&[][..], |pair| pair.extra_crashes);
-    classic.faults.extend(extra_crashes.iter().filter_map(|at| challenges::crash_at(at)));
+    example.faults.extend(extra_crashes.iter().filter_map(|at| challenges::crash_at(at)));
     let crowd = pair.and_then(|pair| crowd(pair, &about.settings));
     ScenarioCard {
         name: scenario.name.into(),
         lab: about.lab.into(),
         title: about.title.into(),
         description: about.description.into(),
-        classic,
+        example,
         messages: scenario.has_messages(),
         settings: about.settings,
         invariants: about.invariants.into_iter().map(str::to_owned).collect(),

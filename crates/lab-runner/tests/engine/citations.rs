@@ -143,16 +143,16 @@ async fn duplicate_is_not_called_delayed() {
 }
 
 /// Returns the classic run of the messages lab with this strategy.
-fn classic_under(explanations: &Transcript, strategy: &str) -> Spec {
-    let classic =
-        explanations.lab.catalog().scenario("messages", "order-status").expect("is there").classic.clone();
-    Spec { strategy: strategy.into(), ..classic }
+fn example_under(explanations: &Transcript, strategy: &str) -> Spec {
+    let example =
+        explanations.lab.catalog().scenario("messages", "order-status").expect("is there").example.clone();
+    Spec { strategy: strategy.into(), ..example }
 }
 
 #[tokio::test]
 async fn partition_is_cited_as_the_protection() {
     let mut explanations = Transcript::new().await;
-    let explanation = explanations.of_spec(classic_under(&explanations, "partitioned")).await;
+    let explanation = explanations.of_spec(example_under(&explanations, "partitioned")).await;
     assert_eq!(explanation.why[0].kind, SentenceKind::Protection, "{explanation:?}");
     assert!(explanation.cites(SentenceKind::Protection, "consumer-1 delivered"), "{explanation:?}");
     insta::assert_snapshot!(explanations);
@@ -161,7 +161,7 @@ async fn partition_is_cited_as_the_protection() {
 #[tokio::test]
 async fn wrong_view_cites_its_last_write() {
     let mut explanations = Transcript::new().await;
-    let explanation = explanations.of_spec(classic_under(&explanations, "arrival-order")).await;
+    let explanation = explanations.of_spec(example_under(&explanations, "arrival-order")).await;
     check_headline(explanation, "stored");
     insta::assert_snapshot!(explanations);
 }

@@ -16,8 +16,8 @@ async fn evidence_cites_the_decisive_steps() {
         ("payments", "no-double-charge", "published stored crashed delivered stored final-read", "stored"),
         ("order-status", "view-never-goes-back", "published delivered delivered stored stored", "stored"),
     ] {
-        let classic = &catalog.scenarios.iter().find(|card| card.name == scenario).unwrap().classic;
-        let explanation = explanations.of_spec(classic.clone()).await;
+        let example = &catalog.scenarios.iter().find(|card| card.name == scenario).unwrap().example;
+        let explanation = explanations.of_spec(example.clone()).await;
         let entries = &explanation.entries;
         let judgement =
             verdict(entries).judgements.iter().find(|judged| judged.invariant == invariant).unwrap();
@@ -47,8 +47,8 @@ async fn fix_meets_the_same_crashes() {
 
     for card in explanations.lab.catalog().scenarios.iter().filter(|card| card.messages) {
         let mut crashed = Vec::new();
-        for strategy in [&card.classic.strategy, &card.fix] {
-            let spec = model::spec::Spec { strategy: strategy.clone(), ..card.classic.clone() };
+        for strategy in [&card.example.strategy, &card.fix] {
+            let spec = model::spec::Spec { strategy: strategy.clone(), ..card.example.clone() };
             let explanation = explanations.of_spec(spec).await;
             let crashes = explanation.entries.iter().filter(|entry| entry.event.name() == "crashed");
             crashed.push(crashes.map(|entry| entry.actor.clone()).collect::<Vec<_>>());

@@ -153,7 +153,7 @@ async fn lone_buyer_is_reported_as_untested() {
             );
         }
         for scenario in &catalog.scenarios {
-            let mut fixed = Spec { pace: Pace::Instant, ..scenario.classic.clone() };
+            let mut fixed = Spec { pace: Pace::Instant, ..scenario.example.clone() };
             fixed.strategy.clone_from(&scenario.fix);
             fixed.engine.store = store.into();
             let entries = run(&lab, fixed).await;

@@ -171,11 +171,11 @@ async fn guarantees_cover_all_invariants_and_stores() {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
-async fn classic_failure_is_short_and_reliable() {
+async fn example_failure_is_short_and_reliable() {
     let (lab, _folder) = open_lab().await;
     for scenario in &lab.catalog().scenarios {
         for _ in seeds(2, 10) {
-            let entries = run(&lab, instantly(&scenario.classic)).await;
+            let entries = run(&lab, instantly(&scenario.example)).await;
             let at_most = match scenario.name.as_str() {
                 "stock" => 14,
                 "shop" => 30,
@@ -189,11 +189,11 @@ async fn classic_failure_is_short_and_reliable() {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
-async fn fix_holds_in_the_classic_interleaving() {
+async fn fix_holds_in_the_example_interleaving() {
     let (lab, _folder) = open_lab().await;
     for scenario in &lab.catalog().scenarios {
         for store in STORES {
-            let mut fixed = instantly(&scenario.classic);
+            let mut fixed = instantly(&scenario.example);
             fixed.strategy.clone_from(&scenario.fix);
             fixed.engine.store = store.into();
             let entries = run(&lab, fixed).await;

@@ -22,11 +22,11 @@ async fn only_the_fix_is_marked_as_protection() {
         ("shop", Counted::KnownToProvider),
     ] {
         let card = catalog.scenarios.iter().find(|card| card.name == scenario).expect("a scenario");
-        let classic = Spec { pace: Pace::Instant, ..card.classic.clone() };
-        let broken = check(scenario, &run(&lab, classic.clone()).await, &catalog);
+        let example = Spec { pace: Pace::Instant, ..card.example.clone() };
+        let broken = check(scenario, &run(&lab, example.clone()).await, &catalog);
         assert!(signs(&broken).is_empty(), "{scenario}: {:?}", signs(&broken));
         let fixed =
-            check(scenario, &run(&lab, Spec { strategy: card.fix.clone(), ..classic }).await, &catalog);
+            check(scenario, &run(&lab, Spec { strategy: card.fix.clone(), ..example }).await, &catalog);
         assert!(signs(&fixed).contains(&sign), "{scenario}: {:?}", signs(&fixed));
         labels.extend(fixed.saves().map(|saved| format!("{scenario}, {:?}: {}", saved.of, saved.words)));
         for sentence in &fixed.why {

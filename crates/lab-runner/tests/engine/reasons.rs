@@ -341,11 +341,11 @@ async fn version_gate_is_credited_for_early_message() {
 }
 
 #[tokio::test]
-async fn classic_fault_keeps_the_provider_call() {
+async fn example_fault_keeps_the_provider_call() {
     let mut explanations = Transcript::new().await;
     let (_, explanation) = explanations.at("duplicates?strategy=idempotency-key&effect=1&schedule=seeded&seed=1").await;
-    let classic = explanation.next.iter().find(|step| step.address.contains("crash=consumer-1/ack"));
-    assert!(classic.is_some_and(|step| step.address.contains("effect=provider-call")), "{:?}", explanation.next);
+    let example = explanation.next.iter().find(|step| step.address.contains("crash=consumer-1/ack"));
+    assert!(example.is_some_and(|step| step.address.contains("effect=provider-call")), "{:?}", explanation.next);
 }
 
 #[tokio::test]

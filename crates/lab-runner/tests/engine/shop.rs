@@ -97,12 +97,12 @@ async fn only_unprotected_stages_break() {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
-async fn every_stage_survives_the_classic_faults() {
+async fn every_stage_survives_the_example_faults() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
-    let classic = &catalog.scenario("whole", "shop").expect("it is registered").classic;
+    let example = &catalog.scenario("whole", "shop").expect("it is registered").example;
     for store in STORES {
-        let mut asked = model::spec::Spec { pace: model::spec::Pace::Instant, ..classic.clone() };
+        let mut asked = model::spec::Spec { pace: model::spec::Pace::Instant, ..example.clone() };
         asked.engine.store = store.into();
         let entries = run(&lab, asked.clone()).await;
         assert_eq!(broken(&entries), ["no-double-order", "no-event-lost", "no-double-effect"], "{store}");
@@ -194,8 +194,8 @@ async fn choosing_all_protections_equals_every_stage() {
 async fn unprotected_stages_are_not_suggested() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
-    let classic = catalog.scenario("whole", "shop").expect("it is registered").classic.clone();
-    let entries = run(&lab, model::spec::Spec { pace: model::spec::Pace::Instant, ..classic }).await;
+    let example = catalog.scenario("whole", "shop").expect("it is registered").example.clone();
+    let entries = run(&lab, model::spec::Spec { pace: model::spec::Pace::Instant, ..example }).await;
     let explanation = model::explanation::explain(&entries, &catalog).expect("a journal with a header");
     let addresses: Vec<&str> = explanation.next.iter().map(|step| step.address.as_str()).collect();
     assert!(addresses[0].contains("strategy=every-stage"), "{addresses:?}");

@@ -13,8 +13,8 @@ async fn every_cited_line_calls_the_ctx() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     for scenario in &catalog.scenarios {
-        for strategy in [&scenario.classic.strategy, &scenario.fix] {
-            let asked = Spec { strategy: strategy.clone(), pace: Pace::Instant, ..scenario.classic.clone() };
+        for strategy in [&scenario.example.strategy, &scenario.fix] {
+            let asked = Spec { strategy: strategy.clone(), pace: Pace::Instant, ..scenario.example.clone() };
             let entries = run(&lab, asked).await;
             let source = &catalog.strategy(&scenario.name, strategy).unwrap().source;
             assert_eq!(entries[0].raw[SOURCE_BYTES], source.len().to_string());

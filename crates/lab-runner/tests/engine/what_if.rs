@@ -31,15 +31,15 @@ async fn offered_faults_occur_at_their_entry() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     for scenario in &catalog.scenarios {
-        let classic = Spec { pace: Pace::Instant, ..scenario.classic.clone() };
-        let entries = run(&lab, classic.clone()).await;
+        let example = Spec { pace: Pace::Instant, ..scenario.example.clone() };
+        let entries = run(&lab, example.clone()).await;
         let moves = choices::of_journal(&entries);
-        let offered = entries.iter().flat_map(|entry| what_if::faults_at(entry, &classic, &scenario.strikes));
+        let offered = entries.iter().flat_map(|entry| what_if::faults_at(entry, &example, &scenario.strikes));
         // One of a kind for each actor or message is enough.
         let mut tried = BTreeSet::new();
         let firsts = offered.filter(|one| tried.insert((one.name(), one.at.actor.clone())));
         for fault in firsts.collect::<Vec<_>>() {
-            let spec = what_if::with(&classic, fault.clone(), moves.clone()).expect("a short run");
+            let spec = what_if::with(&example, fault.clone(), moves.clone()).expect("a short run");
             let written = serde_json::to_value(&spec).expect("JSON");
             assert_eq!(Spec::read(&written, &catalog), Ok(spec.clone()), "{}", scenario.name);
             let entries = run(&lab, spec).await;

@@ -144,8 +144,8 @@ impl<'a> Explainer<'a> {
     fn never_injected(&self) -> Option<Sentence> {
         // The classic failure lists a fault for each strategy, so most of its faults are never reached.
         let card = self.catalog.scenario(&self.spec.lab, &self.spec.scenario);
-        let is_classic =
-            |fault: &InjectedFault| card.is_some_and(|card| card.classic.faults.contains(fault));
+        let is_example =
+            |fault: &InjectedFault| card.is_some_and(|card| card.example.faults.contains(fault));
         // A crash before publishing and one before returning are the same fault, without and with an outbox.
         let is_paired = |fault: &InjectedFault| {
             self.spec.faults.iter().any(|other| {
@@ -156,7 +156,7 @@ impl<'a> Explainer<'a> {
                     && !self.pending_faults.contains(&other)
             })
         };
-        let missed = self.pending_faults.iter().filter(|fault| !is_classic(fault) && !is_paired(fault));
+        let missed = self.pending_faults.iter().filter(|fault| !is_example(fault) && !is_paired(fault));
         let places: Vec<String> =
             missed.map(|fault| format!("{} at {}", fault.name(), fault.place())).collect();
         let is_of_commit =

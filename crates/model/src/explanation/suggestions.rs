@@ -116,7 +116,7 @@ impl Suggester<'_> {
             .chain(suggester.other_choice(broken))
             .chain(suggester.fixes(broken))
             .collect();
-        if let Some(fix) = self.classic_fix() {
+        if let Some(fix) = self.example_fix() {
             steps.retain(|step| step.text != fix.text);
             steps.insert(0, fix);
         }
@@ -139,15 +139,15 @@ impl Suggester<'_> {
 
     /// The fix for the scenario's classic failure. That spec lists faults for both strategies where their steps
     /// differ.
-    fn classic_fix(&self) -> Option<Suggestion> {
-        let classic = &self.scenario.classic;
-        let mut requested = Spec { pace: classic.pace, seed: classic.seed, ..self.spec.clone() };
+    fn example_fix(&self) -> Option<Suggestion> {
+        let example = &self.scenario.example;
+        let mut requested = Spec { pace: example.pace, seed: example.seed, ..self.spec.clone() };
         // A failure that a crash causes occurs in any interleaving.
-        if !classic.faults.is_empty() {
-            requested.schedule = classic.schedule.clone();
+        if !example.faults.is_empty() {
+            requested.schedule = example.schedule.clone();
         }
         let card = self.catalog.strategy(&self.spec.scenario, &self.scenario.fix)?;
-        (requested == *classic && card.name != classic.strategy).then(|| {
+        (requested == *example && card.name != example.strategy).then(|| {
             // The steps of a manual run are only in its journal.
             let (again, same) = if self.spec.schedule.is_manual() {
                 self.again()
@@ -204,7 +204,7 @@ impl Suggester<'_> {
             ));
         }
         if is_untested {
-            steps.extend(self.classic());
+            steps.extend(self.example());
             steps.extend(self.more_actors());
         }
         steps.extend(self.outsider());
@@ -236,13 +236,13 @@ impl Suggester<'_> {
     }
 
     /// Suggests the interleaving of the scenario's classic failure, with this strategy.
-    fn classic(&self) -> Option<Suggestion> {
-        let classic = &self.scenario.classic;
+    fn example(&self) -> Option<Suggestion> {
+        let example = &self.scenario.example;
         let mut spec = Spec {
             strategy: self.spec.strategy.clone(),
             engine: self.spec.engine.clone(),
             pace: self.spec.pace,
-            ..classic.clone()
+            ..example.clone()
         };
         // The parameters that its guarantees distinguish define the variant of the strategy.
         for (setting, _) in
@@ -250,8 +250,8 @@ impl Suggester<'_> {
         {
             spec.workload.insert(setting.clone(), self.spec.setting(setting));
         }
-        let other = self.catalog.strategy(&self.spec.scenario, &classic.strategy)?;
-        (classic.strategy != self.spec.strategy && *self.spec != spec).then(|| {
+        let other = self.catalog.strategy(&self.spec.scenario, &example.strategy)?;
+        (example.strategy != self.spec.strategy && *self.spec != spec).then(|| {
             self.step(
                 "Replay the classic failure".to_owned(),
                 format!(
@@ -356,7 +356,7 @@ impl Suggester<'_> {
     }
 
     fn compare(&self, is_broken: bool) -> Suggestion {
-        let strategies = [&self.spec.strategy, &self.scenario.classic.strategy, &self.scenario.fix];
+        let strategies = [&self.spec.strategy, &self.scenario.example.strategy, &self.scenario.fix];
         let mut names: Vec<&str> = Vec::new();
         for name in strategies {
             let card = self.catalog.strategy(&self.spec.scenario, name);

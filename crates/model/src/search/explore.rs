@@ -140,7 +140,7 @@ pub fn smallest(scenario: &ScenarioCard, card: &StrategyCard, engine: &str) -> O
     if card.leases || card.messages && scenario.lab != ORDERING_LAB {
         return None;
     }
-    let mut spec = Spec { strategy: card.name.clone(), faults: Vec::new(), ..manual(&scenario.classic) };
+    let mut spec = Spec { strategy: card.name.clone(), faults: Vec::new(), ..manual(&scenario.example) };
     engine.clone_into(&mut spec.engine.store);
     spec.retry.attempts_max = ATTEMPTS;
     Some(spec)

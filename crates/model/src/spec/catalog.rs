@@ -76,7 +76,7 @@ pub struct ScenarioCard {
     /// The invariants that are judged, by name.
     pub invariants: Vec<String>,
     /// The pinned counterexample of the classic failure, which breaks every time.
-    pub classic: Spec,
+    #[serde(rename = "classic")] pub example: Spec,
     /// The strategy that fixes it on the same schedule.
     #[serde(rename = "cure")] pub fix: String,
     /// The kinds of fault that a spec of this scenario may list.

@@ -361,8 +361,8 @@ fn lesson_questions(catalog: &Catalog) -> Vec<AnyView> {
 /// Renders the lessons' questions, a button for each classic failure and its fix, and a field for any other run.
 pub(super) fn questions(catalog: &Catalog, problem: Option<String>, link: String) -> AnyView {
     let choices = catalog.scenarios.iter().filter_map(|card| {
-        let specs = [&card.classic.strategy, &card.fix]
-            .map(|strategy| Spec { strategy: strategy.clone(), ..card.classic.clone() });
+        let specs = [&card.example.strategy, &card.fix]
+            .map(|strategy| Spec { strategy: strategy.clone(), ..card.example.clone() });
         let buttons = specs.iter().filter(|spec| check_engines(spec, catalog).is_ok()).map(|spec| {
             let title =
                 catalog.strategy(&card.name, &spec.strategy).map_or(&spec.strategy, |card| &card.title);

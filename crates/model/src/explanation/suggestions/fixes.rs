@@ -191,7 +191,7 @@ impl Suggester<'_> {
             is_guaranteed: self.guarantees_all(card),
             is_tested_with_redelivery: !self.scenario.messages
                 || self.guarantees(card).any(is_tested_with_crashes),
-            protects: card.name != self.scenario.classic.strategy,
+            protects: card.name != self.scenario.example.strategy,
             is_no_worse,
             is_as_sound,
             given_up: own.map_or_else(Vec::new, |own| self.about(&spec).given_up(own, card, broken)),

@@ -212,8 +212,8 @@ impl Suggester<'_> {
         };
         // It never strikes in that run, but a comparison started from there needs it.
         let is_its_own = |crash: &InjectedFault| {
-            let mut classic = self.scenario.classic.faults.iter();
-            classic.any(|classic| is_alike(classic, crash)) && role(&crash.at.actor) != RELAY
+            let mut example = self.scenario.example.faults.iter();
+            example.any(|example| is_alike(example, crash)) && role(&crash.at.actor) != RELAY
         };
         let struck = self.circumstances.seen.faults.struck().iter();
         let crashes = struck
@@ -281,9 +281,9 @@ impl Suggester<'_> {
     /// Whether a fault strikes every strategy with the same actors. That is certain only for a step's first
     /// occurrence, since repeats depend on refusals and losses.
     fn is_shared(&self, fault: &InjectedFault) -> bool {
-        let is_similar = |classic: &InjectedFault| is_alike(classic, fault);
+        let is_similar = |example: &InjectedFault| is_alike(example, fault);
         let is_certain = fault.at.step == EVENT || fault.at.nth == 1 && self.finds_enough(&fault.at.actor);
-        is_certain && (is_common_step(fault) || self.scenario.classic.faults.iter().any(is_similar))
+        is_certain && (is_common_step(fault) || self.scenario.example.faults.iter().any(is_similar))
     }
 
     /// Whether a buyer writes under every fix. One that finds the product sold out does not, but the first buyer
