@@ -125,10 +125,10 @@ async fn cookies_over_tls_are_secure() {
 #[tokio::test]
 async fn teachers_run_skips_the_queue() {
     let (server, code, teacher) = shared().await;
-    let crowd = br#"{"workload": {"buyers": 64}, "schedule": {"kind": "by-hand"}}"#;
+    let load = br#"{"workload": {"buyers": 64}, "schedule": {"kind": "by-hand"}}"#;
     let mut answers = Vec::new();
     for key in [(JOIN, &code), (JOIN, &code), (JOIN, &code), (TEACHER, &teacher)] {
-        answers.push(server.send("POST /api/v1/runs", &[JSON, (key.0, key.1)], crowd).await.status);
+        answers.push(server.send("POST /api/v1/runs", &[JSON, (key.0, key.1)], load).await.status);
     }
     assert_eq!(answers, [201, 201, 202, 201]);
 }

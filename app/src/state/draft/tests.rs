@@ -63,7 +63,7 @@ fn catalog() -> Catalog {
         faults: Vec::new(),
         strikes: std::collections::BTreeMap::new(),
         designs: Vec::new(),
-        crowd: None,
+        load: None,
     };
     let engine = |port: &str, name: &str| EngineCard {
         port: port.into(),

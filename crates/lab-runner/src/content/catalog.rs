@@ -25,7 +25,7 @@ struct Pair {
     extra_crashes: &'static [&'static str],
     /// Parameters for a run with many actors. The first sets the number of actors; the rest add work and
     /// faults.
-    crowd: &'static [(&'static str, u64)],
+    load: &'static [(&'static str, u64)],
 }
 
 const PAIRS: [Pair; 8] = [
@@ -34,56 +34,56 @@ const PAIRS: [Pair; 8] = [
         broken: "unprotected",
         fix: "optimistic",
         extra_crashes: &[],
-        crowd: &[("buyers", 16)],
+        load: &[("buyers", 16)],
     },
     Pair {
         scenario: "transfer",
         broken: "versions-of-moved",
         fix: "versions-of-all-read",
         extra_crashes: &[],
-        crowd: &[("tellers", 16)],
+        load: &[("tellers", 16)],
     },
     Pair {
         scenario: "anomalies",
         broken: "read-committed",
         fix: "serializable",
         extra_crashes: &[],
-        crowd: &[],
+        load: &[],
     },
     Pair {
         scenario: "checkout",
         broken: "compensation-in-memory",
         fix: "saga-log",
         extra_crashes: &[],
-        crowd: &[("coordinators", 8)],
+        load: &[("coordinators", 8)],
     },
     Pair {
         scenario: "order-status",
         broken: "arrival-order",
         fix: "version-ignore-stale",
         extra_crashes: &[],
-        crowd: &[("consumers", 16), ("orders", 6), ("steps", 4), ("lost_messages", 20)],
+        load: &[("consumers", 16), ("orders", 6), ("steps", 4), ("lost_messages", 20)],
     },
     Pair {
         scenario: "payments",
         broken: "none",
         fix: "inbox",
         extra_crashes: &[],
-        crowd: &[("consumers", 8), ("payments", 24)],
+        load: &[("consumers", 8), ("payments", 24)],
     },
     Pair {
         scenario: "order-placed",
         broken: "publish-after-commit",
         fix: "outbox-polling",
         extra_crashes: &["service-1/return#1"],
-        crowd: &[("services", 8)],
+        load: &[("services", 8)],
     },
     Pair {
         scenario: "shop",
         broken: "no-stage",
         fix: "every-stage",
         extra_crashes: &["service-1/return#1", "consumer-1/ack#1"],
-        crowd: &[("customers", 8), ("services", 4), ("consumers", 4)],
+        load: &[("customers", 8), ("services", 4), ("consumers", 4)],
     },
 ];
 
@@ -169,7 +169,7 @@ fn scenario_card(scenario: &Scenario) -> ScenarioCard {
     let mut example = broken.map_or_else(|| small.clone(), |strategy| strategy.example(&small));
     let extra_crashes = pair.map_or(&[][..], |pair| pair.extra_crashes);
     example.faults.extend(extra_crashes.iter().filter_map(|at| challenges::crash_at(at)));
-    let crowd = pair.and_then(|pair| crowd(pair, &about.settings));
+    let load = pair.and_then(|pair| load(pair, &about.settings));
     ScenarioCard {
         name: scenario.name.into(),
         lab: about.lab.into(),
@@ -183,17 +183,17 @@ fn scenario_card(scenario: &Scenario) -> ScenarioCard {
         faults: about.faults.iter().map(|&(kind, _)| kind.to_owned()).collect(),
         strikes: about.faults.iter().map(|&(kind, at)| (kind.to_owned(), at.to_owned())).collect(),
         designs: designs::listed(scenario.name),
-        crowd,
+        load,
     }
 }
 
-fn crowd(pair: &Pair, settings: &[Setting]) -> Option<Design> {
-    let (count_setting, number) = pair.crowd.first()?;
+fn load(pair: &Pair, settings: &[Setting]) -> Option<Design> {
+    let (count_setting, number) = pair.load.first()?;
     let setting = settings.iter().find(|setting| setting.name == *count_setting)?;
     Some(Design {
         title: format!("{number} {}", setting.unit),
         strategy: pair.broken.into(),
-        settings: pair.crowd.iter().map(|&(setting, value)| (setting.to_owned(), value)).collect(),
+        settings: pair.load.iter().map(|&(setting, value)| (setting.to_owned(), value)).collect(),
     })
 }
 

@@ -91,7 +91,7 @@ pub struct ScenarioCard {
     /// The classic failure's strategy with many concurrent actors, to be run live, with a title such as `16 buyers`.
     /// Null if a script fixes the actors.
     #[serde(default)]
-    pub crowd: Option<Design>,
+    #[serde(rename = "crowd")] pub load: Option<Design>,
 }
 
 /// A strategy with the parameters that define a variant of it.

@@ -20,7 +20,7 @@ const BREAKABLE: [(&str, &[&str]); 7] = [
     ("shop", &["no-stage", "outbox-alone"]),
 ];
 /// Settings for several operations at once, so that many faults strike a bystander.
-const CROWD: [(&str, u64); 7] = [
+const LOAD: [(&str, u64); 7] = [
     ("buyers", 3),
     ("quantity", 3),
     ("payments", 3),
@@ -96,7 +96,7 @@ async fn cited_fault_hit_what_it_explains() {
         {
             let rates =
                 RATES.iter().enumerate().filter(|(bit, _)| (seed * 11) >> bit & 1 == 1).map(|(_, rate)| rate);
-            let settings = CROWD.iter().chain(rates).chain(&[("crashes", 12)]);
+            let settings = LOAD.iter().chain(rates).chain(&[("crashes", 12)]);
             let settings =
                 settings.filter(|(setting, _)| scenario.settings.iter().any(|known| known.name == *setting));
             let workload: serde_json::Map<_, _> =
