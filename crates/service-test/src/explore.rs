@@ -187,7 +187,7 @@ impl Attempt {
         self.doubts.extend(held_message.map(|reason| reason.at(world.cast.line_of_system())));
         if self.end() == Some(End::Exhausted) {
             self.doubts.extend(self.observations.doubts_about_leases(&evaluator.runner));
-            let collision = world.rig.brokers.ask(Broker::collision_doubt).map(Reason::Unsupported);
+            let collision = world.testbed.brokers.ask(Broker::collision_doubt).map(Reason::Unsupported);
             self.doubts.extend(collision.map(|reason| reason.at(world.cast.line_of_system())));
         }
     }
@@ -207,7 +207,7 @@ pub(crate) async fn with_world<T: Send + 'static>(
         let test = async {
             let mut world = World::open(file, &options).await?;
             let result = match options.cancel.run_until_cancelled(world.set_up()).await {
-                Some(Err(failure)) if world.rig.obstacle().is_none() => Err(failure),
+                Some(Err(failure)) if world.testbed.obstacle().is_none() => Err(failure),
                 Some(_) => work(&mut world, &options, started).await,
                 None => Err(Failure::Cancelled),
             };
@@ -258,7 +258,7 @@ pub(crate) async fn explore(
 impl<'w> Explorer<'w> {
     fn new(world: &'w mut World, options: &'w Options, started: Instant) -> Self {
         Self {
-            budget: Budget::new(options, started, world.rig.grace.spent.clone()),
+            budget: Budget::new(options, started, world.testbed.grace.spent.clone()),
             evaluator: RunEvaluator::new(world),
             options,
             has_begun: false,
@@ -296,7 +296,7 @@ impl<'w> Explorer<'w> {
 
     /// Turns an error into an undecided verdict if the system is known to do something that we cannot test.
     fn excuse_by_obstacle(&mut self, result: Result<(), Failure>) -> Result<(), Failure> {
-        let Some(obstacle) = self.evaluator.runner.world.rig.obstacle().filter(|_| result.is_err()) else {
+        let Some(obstacle) = self.evaluator.runner.world.testbed.obstacle().filter(|_| result.is_err()) else {
             return result;
         };
         self.replace_attempt(Attempt::default());
@@ -354,7 +354,7 @@ impl<'w> Explorer<'w> {
 
     /// Discards earlier results and establishes the serial baseline, before the search starts or restarts.
     async fn prepare(&mut self) -> Result<(), Halt> {
-        if let Some(obstacle) = self.evaluator.runner.world.rig.obstacle() {
+        if let Some(obstacle) = self.evaluator.runner.world.testbed.obstacle() {
             return Err(Failure::from(obstacle.to_error()).into());
         }
         let is_retaken = std::mem::replace(&mut self.has_begun, true);
@@ -452,7 +452,7 @@ impl<'w> Explorer<'w> {
         self.evaluator.check_ids(&record)?;
         self.budget.count_run();
         if self.budget.runs().is_power_of_two() {
-            self.evaluator.runner.world.rig.fleet.check_connections()?;
+            self.evaluator.runner.world.testbed.fleet.check_connections()?;
         }
         self.budget.add_run_time(began.elapsed());
         debug!(run = self.budget.runs(), cost = plan.cost(), steps = record.steps().len(), diverged = plan.has_diverged(), took = ?began.elapsed(), "run made");
@@ -532,7 +532,7 @@ impl<'w> Explorer<'w> {
                 announcer.announce(
                     first,
                     evaluator.serial_run(),
-                    waits.then_some(evaluator.world().rig.grace.length),
+                    waits.then_some(evaluator.world().testbed.grace.length),
                 );
             }
             confirmation.replay(evaluator, &mut attempt.doubts).await?;
@@ -570,7 +570,7 @@ impl<'w> Explorer<'w> {
         if attempt.end() == Some(End::Exhausted) && attempt.findings.shown().is_none() {
             attempt.doubts.extend(evaluator.runner.watch_idle_polls().await?);
         }
-        evaluator.runner.world.rig.fleet.check_connections()?;
+        evaluator.runner.world.testbed.fleet.check_connections()?;
         self.explain_finding().await?;
         self.attempt.add_last_doubts(&self.evaluator);
         Ok(())

@@ -62,7 +62,7 @@ impl Judge {
         };
         let ending =
             Ending { invariants: record.invariants().to_vec(), tables: record.take_tables(), serial };
-        let (analysis, is_broken) = (&mut runner.world.rig.analysis, !ending.broken().is_empty());
+        let (analysis, is_broken) = (&mut runner.world.testbed.analysis, !ending.broken().is_empty());
         let meetings = if is_broken { analysis.meetings(record.steps()) } else { Vec::new() };
         Ok(Judged { record, ending, cells, meetings })
     }
@@ -83,7 +83,7 @@ impl Judged {
 
 /// Fails if an entry of `ignore` names no table or column.
 fn check_ignored(world: &World) -> Result<(), Failure> {
-    let tables = world.rig.database.tables();
+    let tables = world.testbed.database.tables();
     let mut known = Vec::new();
     for table in tables.all() {
         known.push(table.name.clone());

@@ -106,7 +106,7 @@ use crate::step::ids::{ActorId, ClientId, RoundId};
 use crate::step::rows::TableColumn;
 use crate::step::{StepBody, hash, times};
 use crate::world::router::Surprise;
-use crate::world::{Phase, Renewal, Rig, World};
+use crate::world::{Phase, Renewal, Testbed, World};
 
 /// One of the requests of a session, or of `[[after]]`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -231,7 +231,7 @@ impl<'w> Runner<'w> {
             return Err(self.give_up_renewal().await);
         }
         if variation.advances_sequences {
-            self.world.rig.database.advance_sequences().await?;
+            self.world.testbed.database.advance_sequences().await?;
         }
         Ok(self.new_run(variation))
     }
@@ -245,7 +245,7 @@ impl<'w> Runner<'w> {
         };
         let clients = world.cast.actors.keys().map(|actor| world.new_client(id_of(actor))).collect();
         let record = Record::new(world, variation);
-        let mut state = RunState::new(&mut self.world.rig, &mut self.timing, record);
+        let mut state = RunState::new(&mut self.world.testbed, &mut self.timing, record);
         Run {
             clients: Clients::new(&mut state, clients),
             state,
@@ -303,8 +303,8 @@ impl<'r> Run<'r> {
             self.loops = Loops::default();
         }
         self.state.record.add_move(choice);
-        self.state.rig.restarts.has_had_work = true;
-        self.state.rig.end_closed_backends().await?;
+        self.state.testbed.restarts.has_had_work = true;
+        self.state.testbed.end_closed_backends().await?;
         self.state.set_place(actor, None);
         self.backoff.before(&mut self.state, &choice).await?;
         let action = self.downtime.as_mut().map_or(choice.action, |down| down.apply_to(&self.state, &choice));
@@ -399,20 +399,20 @@ impl<'r> Run<'r> {
                 return Ok(choices);
             }
             let Some(stuck) = self.state.actors().find(|actor| self.state.is_under_way(*actor)) else {
-                let paused = self.state.rig.brokers.ask(Broker::paused_backlogs);
+                let paused = self.state.testbed.brokers.ask(Broker::paused_backlogs);
                 self.offered_deadline = self.deadlines().next().await?;
                 if let Some((next, _)) = &self.offered_deadline {
                     return Ok(vec![Choice::step(next.actor, Action::PassTime, hash("time passes"))]);
                 }
                 let last = self.moves().last();
-                let is_over = last.iter().all(|choice| choice.actor() == self.state.rig.cast.after());
+                let is_over = last.iter().all(|choice| choice.actor() == self.state.testbed.cast.after());
                 if is_over && pauses::await_resume(&mut self.state, &paused).await? {
                     continue;
                 }
                 return Ok(last);
             };
             // A timeout of the server or the process may still free the actor.
-            if !self.state.rig.pump(deadline).await? {
+            if !self.state.testbed.pump(deadline).await? {
                 let is_blocked = self.state.lane(stuck).is_blocked;
                 self.state
                     .stall(stuck, if is_blocked { Stall::LockNeverReleased } else { Stall::NoWorkerLeft });
@@ -424,7 +424,7 @@ impl<'r> Run<'r> {
 
     /// Determines which workers have work now, or would have after simulated time passes.
     async fn look_for_work(&mut self) -> Result<(), Failure> {
-        self.workers.wake_listeners(self.state.rig).await?;
+        self.workers.wake_listeners(self.state.testbed).await?;
         if self.clock.may_end_short_delay()
             && let Some(worker) = self.deadlines().worker_after_short_delay().await?
         {
@@ -434,10 +434,10 @@ impl<'r> Run<'r> {
         // In a file with `horizon_seconds`, the fault `expire` may pause a request or a job until a poll
         // finds work.
         let (state, changes) = (&self.state, self.workers.changes());
-        let can_pause = state.rig.file.horizon.is_some()
-            && state.rig.file.faults.contains(&FaultKind::Expire)
+        let can_pause = state.testbed.file.horizon.is_some()
+            && state.testbed.file.faults.contains(&FaultKind::Expire)
             && !state.record.has_fault()
-            && state.rig.cast.after().earlier().any(|actor| state.is_under_way(actor));
+            && state.testbed.cast.after().earlier().any(|actor| state.is_under_way(actor));
         if can_pause && self.measured_at.replace(changes) != Some(changes) {
             self.times_until_work = self.deadlines().times_until_work().await?;
             if self.times_until_work.len() > PAUSES_MAX {
@@ -468,41 +468,41 @@ impl<'r> Run<'r> {
     pub(crate) async fn finish(mut self, reading: Reading) -> Result<Record, Halt> {
         self.complete().await?;
         let is_starting =
-            |rig: &Rig| rig.cast.processes().any(|id| rig.router().phase(id) == Phase::Starting);
-        while !self.state.record.is_aborted() && is_starting(self.state.rig) {
+            |testbed: &Testbed| testbed.cast.processes().any(|id| testbed.router().phase(id) == Phase::Starting);
+        while !self.state.record.is_aborted() && is_starting(self.state.testbed) {
             self.restart_crashed().await?;
         }
         if !self.state.record.is_aborted() {
             self.come_to_rest().await?;
-            self.state.rig.fallback.note_run();
+            self.state.testbed.fallback.note_run();
         }
         if self.downtime.as_ref().is_some_and(Downtime::may_be_remembered)
-            && self.state.rig.file.setup.requests.is_empty()
+            && self.state.testbed.file.setup.requests.is_empty()
         {
-            self.state.rig.restarts.request();
+            self.state.testbed.restarts.request();
         }
         if self.state.record.has_server_error() {
             // Wait for the service to finish logging the error.
-            self.state.rig.await_all_idle().await?;
+            self.state.testbed.await_all_idle().await?;
         }
         Ok(ending::read(self.state, self.leases, &self.cdc, &self.clock, reading).await?)
     }
 
     async fn come_to_rest(&mut self) -> Result<(), Halt> {
-        if self.state.rig.quiesce().await? {
+        if self.state.testbed.quiesce().await? {
             self.state.doubt_run(Reason::TransactionLeftOpen);
         }
         self.waiter.check_for_surprise(&mut self.state)?;
-        if let Some(read) = self.state.rig.take_outdated_read() {
+        if let Some(read) = self.state.testbed.take_outdated_read() {
             return Err(Halt::Surprised(read));
         }
-        if self.state.rig.calls.borrow().len() >= CALLS_MAX {
+        if self.state.testbed.calls.borrow().len() >= CALLS_MAX {
             self.state.doubt_run(Reason::TooManyCalls);
         }
         self.workers.doubt_failing_jobs(&mut self.state);
         if let Some(worker) = self.workers.stranded_worker(&self.state) {
             let reason =
-                Reason::JobNeverEnded { worker: self.state.rig.cast.title(self.state.process_of(worker)) };
+                Reason::JobNeverEnded { worker: self.state.testbed.cast.title(self.state.process_of(worker)) };
             let doubt = reason.at(self.state.line_of(worker));
             self.state.record.add_doubts([doubt.clone()]);
             self.state.record.add_excuses([doubt]);
@@ -520,12 +520,12 @@ impl<'r> Run<'r> {
     }
 
     pub(crate) fn read_output(&mut self) {
-        self.state.record.note_output(self.state.rig.fleet.output());
+        self.state.record.note_output(self.state.testbed.fleet.output());
     }
 
     /// Forces a real Kafka rebalance on each partition takeover, so that rebalance listeners run.
     pub(crate) fn rebalance_at_takeovers(&mut self) {
-        self.state.rig.brokers.change(Broker::rebalance_at_takeovers);
+        self.state.testbed.brokers.change(Broker::rebalance_at_takeovers);
     }
 
     /// Returns the step that an action would record, without executing it, for manual stepping.

@@ -1,7 +1,7 @@
 //! The lifecycle of the system under test: setup, reset between runs, and shutdown.
 //!
 //! [`World::set_up`] creates the saved state, and [`World::reset`] restores it before each run. A run itself
-//! uses only the [`Rig`]. All I/O goes through `driver`.
+//! uses only the [`Testbed`]. All I/O goes through `driver`.
 
 pub(crate) mod background;
 mod brokers;
@@ -22,7 +22,7 @@ mod registrations;
 mod renewal;
 mod reset;
 mod restarts;
-mod rig;
+mod testbed;
 pub(crate) mod router;
 mod saved;
 mod seeding;
@@ -40,7 +40,7 @@ use fallback::{Fallback, Patience};
 pub(crate) use fleet::{Fleet, Pending};
 pub(crate) use readiness::Readiness;
 pub(crate) use renewal::Renewal;
-pub(crate) use rig::{Judgement, Rig};
+pub(crate) use testbed::{Judgement, Testbed};
 pub(crate) use router::Phase;
 use saved::{QueuedWork, TimedRows};
 use seeding::Remarks;
@@ -59,7 +59,7 @@ use crate::step::ids::{LineNumber, ProcessId};
 pub(crate) struct World {
     pub file: Arc<Parts>,
     pub cast: Cast,
-    pub rig: Rig,
+    pub testbed: Testbed,
     /// The database server's name and version.
     pub server: String,
     pub guard: Rc<Guard>,
@@ -105,7 +105,7 @@ impl World {
         Self {
             server: driver.server.clone(),
             guard: Rc::clone(&driver.guard),
-            rig: Rig::new(
+            testbed: Testbed::new(
                 Arc::clone(&file),
                 links,
                 driver,
@@ -132,11 +132,11 @@ impl World {
 
     /// Stops the processes and drops the scratch databases. Returns all warnings, such as a failed drop.
     pub(crate) async fn close(mut self) -> Vec<String> {
-        self.rig.fleet.close().await;
+        self.testbed.fleet.close().await;
         for process in self.cast.processes_with_setup() {
-            self.rig.router.close(process);
+            self.testbed.router.close(process);
         }
-        self.remarks.warnings.extend(self.rig.database.close().await);
+        self.remarks.warnings.extend(self.testbed.database.close().await);
         self.remarks.warnings
     }
 
@@ -146,19 +146,19 @@ impl World {
     }
 
     pub(crate) fn has_brokers(&self) -> bool {
-        self.rig.brokers.are_used()
+        self.testbed.brokers.are_used()
     }
 
     /// Requests a restart before the next run, unless setup requests may have left state in memory.
     pub(crate) fn prefer_restart(&mut self) {
         if self.file.setup.requests.is_empty() {
-            self.rig.restarts.request();
+            self.testbed.restarts.request();
         }
     }
 
     /// The report's notes about the connection guard, the setup and the simulated brokers.
     pub(crate) fn notes(&self) -> Vec<String> {
-        [self.guard.notes(self.has_failed_by_refusal), self.remarks.notes.clone(), self.rig.brokers.notes()]
+        [self.guard.notes(self.has_failed_by_refusal), self.remarks.notes.clone(), self.testbed.brokers.notes()]
             .concat()
     }
 
@@ -188,7 +188,7 @@ impl World {
 
     /// Shows the user the first SQL error of their service right away, without waiting for the report.
     pub(crate) fn announce_sql_error(&self) {
-        if let Some((notify, (_, error))) = self.options.on_notice.as_ref().zip(self.rig.fleet.sql_error()) {
+        if let Some((notify, (_, error))) = self.options.on_notice.as_ref().zip(self.testbed.fleet.sql_error()) {
             let mut text = error.to_string();
             self.secrets.mask(&mut text);
             notify(&text);

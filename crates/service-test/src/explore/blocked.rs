@@ -20,7 +20,7 @@ impl Explorer<'_> {
     pub(super) fn suspects_blocked_queue(&self, doubts: &[Doubt]) -> bool {
         let is_sign = |doubt: &Doubt| matches!(doubt.reason, Reason::JobAlwaysFails { .. });
         let serial = self.attempt.findings.serial();
-        let has_signs = self.evaluator.runner.world.rig.fallback.has_endless_jobs
+        let has_signs = self.evaluator.runner.world.testbed.fallback.has_endless_jobs
             || self.attempt.has_ignored_row
             || serial.is_some_and(|finding| finding.judged.record.has_ignored_row())
             || doubts.iter().any(is_sign);
@@ -34,9 +34,9 @@ impl Explorer<'_> {
     pub(super) async fn look_for_blocked_queue(&mut self) -> Result<bool, Failure> {
         self.notify("A worker may be stuck on a row, so it now runs free for a while.");
         let world = &mut *self.evaluator.runner.world;
-        let (doubts, background) = (world.doubts.clone(), std::mem::take(world.rig.background_mut()));
+        let (doubts, background) = (world.doubts.clone(), std::mem::take(world.testbed.background_mut()));
         let timing = std::mem::take(&mut self.evaluator.runner.timing);
-        let (runs, cause) = (self.budget.runs(), world.rig.restarts.cause().map(str::to_owned));
+        let (runs, cause) = (self.budget.runs(), world.testbed.restarts.cause().map(str::to_owned));
         match self.first_sample().await {
             Ok(first) if first.record.blocker().is_some() => {
                 self.keep_blocked_queue(first.record).await.map_err(failure_of)?;
@@ -47,8 +47,8 @@ impl Explorer<'_> {
             Err(halt) => return Err(failure_of(halt)),
         }
         let world = &mut *self.evaluator.runner.world;
-        *world.rig.background_mut() = background;
-        world.rig.restarts.set_cause(cause);
+        *world.testbed.background_mut() = background;
+        world.testbed.restarts.set_cause(cause);
         world.doubts = doubts;
         self.evaluator.runner.timing = timing;
         self.budget.recount(runs, self.budget.bursts());
@@ -63,16 +63,16 @@ impl Explorer<'_> {
     ) -> Result<Record, Failure> {
         let ending =
             sql_check::Ending { invariants: record.invariants().to_vec(), tables: Vec::new(), serial: None };
-        let (rig, mut unshown) = (&mut self.evaluator.runner.world.rig, None);
+        let (testbed, mut unshown) = (&mut self.evaluator.runner.world.testbed, None);
         let judged = Judged { record, ending, cells: Vec::new(), meetings: Vec::new() };
         let place = if judged.record.breaks_an_invariant() {
-            self.announcer.announce(&judged, None, Some(rig.grace.length));
+            self.announcer.announce(&judged, None, Some(testbed.grace.length));
             &mut self.attempt.findings.pending
         } else {
             &mut unshown
         };
         let finding = place.insert(Finding::new(judged, Violation::default(), self.budget.runs()));
-        let result = examine_suspects(rig, &mut finding.judged.record, suspects).await;
+        let result = examine_suspects(testbed, &mut finding.judged.record, suspects).await;
         let record = place.take().map(|finding| finding.judged.record).unwrap_or_default();
         result.map(|()| record)
     }
@@ -94,7 +94,7 @@ impl Explorer<'_> {
         self.sampled.get_or_insert_default();
         // A sampled run has no schedule that could be saved for replay.
         record.note_unscheduled();
-        let waited = Some(self.evaluator.world().rig.grace.length);
+        let waited = Some(self.evaluator.world().testbed.grace.length);
         let violation =
             Violation { is_repeatable: true, waited, ending: Ending::AtRest, ..Violation::default() };
         let mut finding = Finding::new(self.evaluator.judge(record).await?, violation, self.budget.runs());

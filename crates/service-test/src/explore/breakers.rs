@@ -69,7 +69,7 @@ pub(super) async fn check(
     record: &Record,
     broken: &[String],
 ) -> Result<Option<Doubt>, Halt> {
-    let (grace, longest) = (evaluator.world().rig.grace.length, waits::longest_timer(None));
+    let (grace, longest) = (evaluator.world().testbed.grace.length, waits::longest_timer(None));
     let is_refused = keeps_refusing(record);
     let has_signs = is_refused || has_spun(record) || has_failed_call(record) && record.has_work_in_sight();
     if !has_signs {

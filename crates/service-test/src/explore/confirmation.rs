@@ -37,7 +37,7 @@ impl<'f> Confirmation<'f> {
         seen.violation = violation_of(evaluator, &seen.judged.record, &broken);
         // Once late repairs have used a third of the grace period, assume that this work is late too.
         let late_work =
-            evaluator.runner.timing.rests.late_work_beyond(evaluator.world().rig.grace.length / 3);
+            evaluator.runner.timing.rests.late_work_beyond(evaluator.world().testbed.grace.length / 3);
         let would_wait =
             || may_be_late(evaluator, &seen.judged, &broken) || breakers::keeps_refusing(&seen.judged.record);
         seen.violation.excuses.extend(late_work.filter(|_| would_wait()));
@@ -101,7 +101,7 @@ impl<'f> Confirmation<'f> {
             let again = evaluator.judge(record).await?;
             doubts.extend(again.record.doubts().to_vec());
             if again.breaks_any(&broken) && (violation.is_proven() || violation.waited.is_some()) {
-                let waited = violation.waited.or(has_waited.then_some(evaluator.world().rig.grace.length));
+                let waited = violation.waited.or(has_waited.then_some(evaluator.world().testbed.grace.length));
                 *seen = Finding::new(again, Violation { waited, ..violation }, seen.run);
                 return Ok(());
             } else if again.breaks_any(&broken) {
@@ -130,7 +130,7 @@ impl<'f> Confirmation<'f> {
 fn prefer_fresh_processes(evaluator: &mut RunEvaluator<'_>) {
     let world = &mut *evaluator.runner.world;
     let may_remember = world.file.services.len() > 1 || world.file.faults.contains(&FaultKind::Outage);
-    if world.rig.brokers.has_kafka() || world.has_id_blocks() || may_remember {
+    if world.testbed.brokers.has_kafka() || world.has_id_blocks() || may_remember {
         world.prefer_restart();
     }
 }
@@ -175,8 +175,8 @@ async fn rest(
     } else {
         evaluator.runner.rest(record, look_for_timers(evaluator, record, broken)).await?
     };
-    evaluator.runner.world.rig.fleet.check_connections()?;
-    let waited = gets_grace.then_some(evaluator.world().rig.grace.length);
+    evaluator.runner.world.testbed.fleet.check_connections()?;
+    let waited = gets_grace.then_some(evaluator.world().testbed.grace.length);
     Ok(Violation { waited, ..rested_violation(evaluator, record, broken, missed_work) })
 }
 
@@ -202,10 +202,10 @@ fn look_for_timers(evaluator: &RunEvaluator<'_>, record: &Record, broken: &[Stri
     match world.file.settle {
         _ if broken.iter().all(|name| is_final(name)) => waits::OUTPUT,
         Some(settle) => settle,
-        None if world.rig.background().metrics.has_suspects() && !record.has_done_too_much() => {
+        None if world.testbed.background().metrics.has_suspects() && !record.has_done_too_much() => {
             waits::SETTLE_AFTER_STRAY_COUNT
         }
-        None if is_always_broken && world.rig.background().rounds.is_empty() => {
+        None if is_always_broken && world.testbed.background().rounds.is_empty() => {
             waits::SETTLE_IF_ALWAYS_BROKEN
         }
         None => waits::SETTLE,

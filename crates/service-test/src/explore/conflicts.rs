@@ -11,7 +11,7 @@ use crate::world::World;
 /// Returns the pairs of the run's moves that conflict, meaning that their order may matter. The search
 /// takes them as plain numbers.
 pub(crate) fn between_moves(world: &mut World, record: &Record) -> Vec<(usize, usize)> {
-    let mut steps = world.rig.analysis.races(record.steps());
+    let mut steps = world.testbed.analysis.races(record.steps());
     steps.extend(with_expiry(world, record));
     steps.extend(with_crash(record));
     steps.extend(within_a_process(world, record));
@@ -34,7 +34,7 @@ fn with_expiry(world: &mut World, record: &Record) -> Vec<(StepId, StepId)> {
         let aged: BTreeSet<_> = aged.collect();
         for (index, other) in record.steps().iter_enumerated() {
             let Some(statement) = other.statement() else { continue };
-            let tables = world.rig.analysis.tables_read(statement.database, &statement.source);
+            let tables = world.testbed.analysis.tables_read(statement.database, &statement.source);
             if tables.is_none_or(|tables| !tables.is_disjoint(&aged)) {
                 pairs.push((fault, index));
             }
@@ -56,7 +56,7 @@ fn with_crash(record: &Record) -> Vec<(StepId, StepId)> {
 /// through its memory.
 fn within_a_process(world: &World, record: &Record) -> Vec<(StepId, StepId)> {
     let (file, cast) = (&world.file, &world.cast);
-    let has_consumer = |process: ProcessId| !cast.has_twin(process) && world.rig.brokers.consumes(process);
+    let has_consumer = |process: ProcessId| !cast.has_twin(process) && world.testbed.brokers.consumes(process);
     let mut shared = BTreeSet::new();
     for (index, service) in file.services.iter_enumerated() {
         let is_shared = service.processes < file.clients_of(index).count() || file.is_called(index);
@@ -117,7 +117,7 @@ pub(crate) fn missed_writes(
             let last = if read.has_snapshot { record.steps().next_key() - 1 } else { reader };
             for reader in reader.through(last).filter(is_in(read.transaction)) {
                 let Some(read) = record.steps()[reader].statement() else { continue };
-                if changes.iter().any(|change| world.rig.analysis.may_read(read, change)) {
+                if changes.iter().any(|change| world.testbed.analysis.may_read(read, change)) {
                     missed.insert(MissedWrite { read: reader, write: writer });
                 }
             }

@@ -49,11 +49,11 @@ impl<'w> RunEvaluator<'w> {
 
     /// Records the serial baseline run unless it is still valid, and creates the judge for later runs.
     pub(super) async fn prepare(&mut self, is_retaken: bool, activity: &mut Activity) -> Result<(), Halt> {
-        let rounds = self.runner.world.rig.background().rounds.len();
+        let rounds = self.runner.world.testbed.background().rounds.len();
         if self.baseline.is_none() || rounds != self.baseline_rounds || !self.runner.timing.is_warm {
             self.baseline = None;
             // A baseline needs fresh processes, unless a restart would erase in-memory setup state.
-            if is_retaken && self.runner.world.rig.restarts.has_had_work {
+            if is_retaken && self.runner.world.testbed.restarts.has_had_work {
                 self.runner.world.prefer_restart();
             }
             self.baseline = Some(Baseline::take(&mut self.runner, activity).await?);
@@ -91,7 +91,7 @@ impl<'w> RunEvaluator<'w> {
     pub(crate) async fn watch_for_auto_commits(&mut self) -> Result<(), Halt> {
         let world = &self.runner.world;
         if !self.knows_auto_commits
-            && world.rig.brokers.has_kafka()
+            && world.testbed.brokers.has_kafka()
             && world.file.faults.contains(&FaultKind::Crash)
         {
             let mut run = self.runner.begin(&Variation::default()).await?;
@@ -115,7 +115,7 @@ impl<'w> RunEvaluator<'w> {
 
     pub(super) async fn judge(&mut self, record: Record) -> Result<Judged, Halt> {
         if record.stall().is_none() {
-            self.runner.world.rig.fallback.note_progress();
+            self.runner.world.testbed.fallback.note_progress();
         }
         self.judge.get_or_insert(Judge { serial: None }).judge(&mut self.runner, record).await
     }

@@ -58,7 +58,7 @@ impl Finding {
     /// Computes the run's conflicting steps and stale reads, which are needed to explain it.
     pub(crate) fn find_conflicts(&mut self, world: &mut World) {
         self.invariants = self.judged.record.broken_of(&world.file).map(|one| one.sql.text.clone()).collect();
-        self.conflicts = world.rig.analysis.conflicts(self.judged.record.steps());
+        self.conflicts = world.testbed.analysis.conflicts(self.judged.record.steps());
         self.missed = missed_writes(world, &self.judged.record, &self.conflicts);
     }
 

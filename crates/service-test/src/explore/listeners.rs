@@ -53,7 +53,7 @@ impl Trials {
         while let Some(trial) = self.take_next() {
             info!(cases = trial.cases.len(), "a run is repeated with real rebalances");
             let first = evaluator.play(&trial.schedule).await?;
-            evaluator.runner.world.rig.wait_until(waits::CLOCK_TICK, |_| false).await?;
+            evaluator.runner.world.testbed.wait_until(waits::CLOCK_TICK, |_| false).await?;
             let second = evaluator.play(&trial.schedule).await?;
             evaluator.warm_up().await?;
             let (rebalanced, _) =
@@ -160,7 +160,7 @@ pub(crate) fn activate_listeners(
     let mut is_new = false;
     for consumer in consumers {
         let process = world.cast.actors[consumer].process;
-        is_new |= world.rig.brokers.change(|broker| broker.activate_listeners(process.get()));
+        is_new |= world.testbed.brokers.change(|broker| broker.activate_listeners(process.get()));
     }
     if !is_new {
         return Ok(());

@@ -20,11 +20,11 @@ pub(super) fn of_search(evaluator: &RunEvaluator<'_>, attempt: &Attempt, verdict
     let world = evaluator.world();
     let finding = attempt.findings.confirmed().map(|finding| &finding.judged.record);
     // An undecided verdict already lists the SQL error among its doubts.
-    let sql_error = world.rig.fleet.sql_error().into_iter().filter(|_| verdict != Verdict::Undecided);
+    let sql_error = world.testbed.fleet.sql_error().into_iter().filter(|_| verdict != Verdict::Undecided);
     let mut notes: Vec<_> = sql_error.map(|(_, error)| error.to_string()).collect();
     notes
         .extend([world.notes(), world.system_notes(), time_notes(evaluator, &attempt.observations)].concat());
-    let metrics = world.rig.background().metrics.known().take(1);
+    let metrics = world.testbed.background().metrics.known().take(1);
     notes.extend(metrics.map(|metric| {
         format!(
             "`{}` came on a timer, and nothing followed it. It was taken for a metric, and is no step.",
@@ -65,7 +65,7 @@ pub(super) fn of_search(evaluator: &RunEvaluator<'_>, attempt: &Attempt, verdict
     for note in memory_notes(evaluator, finding.is_some()).iter() {
         add(true, note);
     }
-    let has_polls = world.rig.background().rounds.iter().any(|round| round.has_worked);
+    let has_polls = world.testbed.background().rounds.iter().any(|round| round.has_worked);
     add(
         has_polls && finding.is_none(),
         "Background work was scheduled like the requests, one job at a time in each process.",
@@ -74,7 +74,7 @@ pub(super) fn of_search(evaluator: &RunEvaluator<'_>, attempt: &Attempt, verdict
         add(verdict == Verdict::Holds, &bound.text());
     }
     add(
-        world.rig.background().rounds.is_empty()
+        world.testbed.background().rounds.is_empty()
             && !world.has_brokers()
             && evaluator.runner.timing.idle_bound.is_none()
             && world.file.settle.is_none()
@@ -125,7 +125,7 @@ pub(super) fn caveats(world: &World, timing: &Timing) -> Vec<String> {
     let pause = (!timing.pause_after_fault.is_zero()).then(|| {
         format!("After a fault, new work waited {} for your code to recover.", span(timing.pause_after_fault))
     });
-    let trying = world.rig.background().rounds.iter().find(|round| round.may_be_a_try);
+    let trying = world.testbed.background().rounds.iter().find(|round| round.may_be_a_try);
     let idle = trying.and_then(|round| round.senders.keys().next()).map(|process| {
         let worker = world.cast.title(*process);
         format!("A poll of {worker} changed nothing {TRIES_MAX} times in a row, so it counted as idle.")
@@ -151,7 +151,7 @@ fn time_notes(evaluator: &RunEvaluator<'_>, observations: &Observations) -> Vec<
 fn memory_notes(evaluator: &RunEvaluator<'_>, has_finding: bool) -> Vec<String> {
     let (world, mut notes) = (evaluator.world(), Vec::new());
     let holds_ids = evaluator.baseline().is_some_and(|baseline| baseline.held_ids.has_any());
-    if let Some(cause) = world.rig.restarts.cause() {
+    if let Some(cause) = world.testbed.restarts.cause() {
         notes.push(format!("The processes were restarted for each run, because {cause}."));
     } else if evaluator.serial_run().is_some_and(|serial| !assigned_consumers(serial).is_empty()) {
         notes.push(

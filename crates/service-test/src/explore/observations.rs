@@ -55,7 +55,7 @@ impl Observations {
                 let is_batch = record.is_batch(index);
                 is_batch.then(|| "it is a whole transaction in one query string".to_owned())
             };
-            if let Some(clause) = world.rig.analysis.hides_steps(statement).or_else(batch) {
+            if let Some(clause) = world.testbed.analysis.hides_steps(statement).or_else(batch) {
                 self.has_hidden_steps = true;
                 let statement = clip_to(&one_line(&statement.source), 80);
                 let doubt = Reason::StepsInsideStatement { statement, clause }.at(step.line);

@@ -44,7 +44,7 @@ impl<'a> Report<'a> {
             doubts: &doubts,
         });
         if verdict == Verdict::Undecided && !doubts.is_empty() {
-            let sql_error = world.rig.fleet.sql_error().cloned();
+            let sql_error = world.testbed.fleet.sql_error().cloned();
             doubts.extend(sql_error.map(|(line, error)| Reason::SqlError(error).at(line)));
         }
         Self { attempt, budget, verdict, doubts, limit }

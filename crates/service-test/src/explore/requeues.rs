@@ -67,7 +67,7 @@ impl Explorer<'_> {
     /// Plans the trials that a run needs. Call right after the run, because this asks the broker.
     pub(super) fn plan_quick_retries(&mut self, record: &Record) -> Vec<(Spared, Trial)> {
         let mut planned = Vec::new();
-        for spared in self.evaluator.world().rig.brokers.ask(Broker::spared_messages) {
+        for spared in self.evaluator.world().testbed.brokers.ask(Broker::spared_messages) {
             if spared.protocol != Protocol::Amqp {
                 self.doubt_retries(&spared);
                 // SQS waits between two deliveries, so its limit is reached only if the other work is minutes late.
@@ -104,7 +104,7 @@ impl Explorer<'_> {
             let is_spared_again = self
                 .evaluator
                 .world()
-                .rig
+                .testbed
                 .brokers
                 .ask(Broker::spared_messages)
                 .iter()

@@ -28,7 +28,7 @@ use crate::run::record::{Abort, Record};
 use crate::run::sampling::{Guide, Plan, Sample, find_repair};
 use crate::run::{Halt, Timing};
 use crate::step::ids::{LineNumber, StepId};
-use crate::world::{Rig, World};
+use crate::world::{Testbed, World};
 
 /// The maximum number of reruns made to reproduce a sampled violation.
 const REPEATS_MAX: usize = 2;
@@ -52,7 +52,7 @@ impl Sampled {
     }
 
     /// Reports a known timer that did not fire in this run, but might repair the invariants' tables.
-    fn missed_timer(&self, rig: &Rig, guide: &Guide, record: &Record) -> Option<Doubt> {
+    fn missed_timer(&self, testbed: &Testbed, guide: &Guide, record: &Record) -> Option<Doubt> {
         self.reasons.iter().find_map(|doubt| {
             let (Reason::SlowTimer { statement } | Reason::NotScheduled { statement: Some(statement), .. }) =
                 &doubt.reason
@@ -60,7 +60,7 @@ impl Sampled {
                 return None;
             };
             let has_fired = record.steps().iter().any(|step| step.body.outline().trim() == statement.trim());
-            (!has_fired && guide.is_about(rig, statement))
+            (!has_fired && guide.is_about(testbed, statement))
                 .then(|| Reason::SlowTimer { statement: statement.clone() }.at(doubt.line))
         })
     }
@@ -76,7 +76,7 @@ impl Sampled {
             Some(Doubt { line, .. }) if verdict == Verdict::Broken => format!(
                 "Sampling found this, after the search had left a doubt about line {line}. It happened twice, and \
                  was still wrong after {} at rest and a restart. If a slower timer repairs it, raise settle_ms.",
-                span(world.rig.grace.length.max(sampling::REST))
+                span(world.testbed.grace.length.max(sampling::REST))
             ),
             _ => "Each sampled run had new processes in real time, and at most one held step or one fault.".into(),
         });
@@ -93,9 +93,9 @@ fn calls_for_sampling(doubt: &Doubt) -> bool {
 
 /// Whether real-time runs may show more than the search did. After a crash, the search has already restarted
 /// the worker and let time pass, so only a timer could still take its job over.
-fn may_be_settled_by_sampling(rig: &Rig, doubt: &Doubt) -> bool {
+fn may_be_settled_by_sampling(testbed: &Testbed, doubt: &Doubt) -> bool {
     match doubt.reason {
-        Reason::JobNotTakenOver { fault: FaultKind::Crash, .. } => rig.may_have_unscheduled_timers(),
+        Reason::JobNotTakenOver { fault: FaultKind::Crash, .. } => testbed.may_have_unscheduled_timers(),
         _ => calls_for_sampling(doubt),
     }
 }
@@ -117,19 +117,19 @@ impl Explorer<'_> {
         self.excuse_by_obstacle(result)?;
         let end = Instant::now() + self.options.max_time.saturating_sub(self.budget.time_used());
         let ((verdict, reasons), world) = (self.decide().into_verdict(), &mut *self.evaluator.runner.world);
-        let (was_cut_short, error) = (world.rig.fallback.was_cut_short(), world.rig.fallback.take_error());
+        let (was_cut_short, error) = (world.testbed.fallback.was_cut_short(), world.testbed.fallback.take_error());
         let has_own_error = self.attempt.has_failing_request
             || reasons.iter().any(|doubt| matches!(doubt.reason, Reason::JobAlwaysFails { .. }));
         let is_wanted = verdict == Verdict::Undecided
-            && reasons.iter().any(|doubt| may_be_settled_by_sampling(&world.rig, doubt))
+            && reasons.iter().any(|doubt| may_be_settled_by_sampling(&world.testbed, doubt))
             && !has_own_error
             && !self.attempt.has_late_work();
-        if !is_wanted || !self.options.may_sample || !world.rig.can_be_sampled() || Instant::now() >= end {
+        if !is_wanted || !self.options.may_sample || !world.testbed.can_be_sampled() || Instant::now() >= end {
             let may_be_stuck = verdict != Verdict::Holds && self.suspects_blocked_queue(&reasons);
             let is_stuck = may_be_stuck && Instant::now() < end && self.look_for_blocked_queue().await?;
             return error.filter(|_| !is_stuck).map_or(Ok(()), Err);
         }
-        world.rig.fallback.stop_watching();
+        world.testbed.fallback.stop_watching();
         self.notify("The search gave no verdict, so runs are now sampled in real time.");
         self.budget.start_clock();
         self.switch_to_samples(Attempt::default(), 0);
@@ -156,7 +156,7 @@ impl Explorer<'_> {
                 self.evaluator
                     .runner
                     .world
-                    .rig
+                    .testbed
                     .fallback
                     .take_error()
                     .filter(|_| !has_right_run)
@@ -186,7 +186,7 @@ impl Explorer<'_> {
             let workers = world.cast.declared_processes();
             for process in workers.filter(|process| world.cast.first_twin(*process) == *process) {
                 let title = format!("That run included {}.", world.cast.title(process));
-                notice += &format!("\n{}", world.rig.fleet.explain(process, &title));
+                notice += &format!("\n{}", world.testbed.fleet.explain(process, &title));
             }
             world.secrets.mask(&mut notice);
             notify(&notice);
@@ -261,7 +261,7 @@ impl Explorer<'_> {
             return Ok(false);
         }
         self.sampled.get_or_insert_default().serial = Some(first.record);
-        let plans = guide.plans(&self.evaluator.runner.world.rig);
+        let plans = guide.plans(&self.evaluator.runner.world.testbed);
         for (index, plan) in plans.iter().enumerate() {
             progress(self.budget.progress(plans.len() - index));
             let is_late = Instant::now() >= if index < LIKELIEST_PLANS { end } else { until };
@@ -363,20 +363,20 @@ impl Explorer<'_> {
                 is_repeated |= violation.excuses.is_empty();
                 continue;
             }
-            let (sampled, rig) = (self.sampled.as_ref(), &self.evaluator.world().rig);
-            violation.excuses.extend(sampled.and_then(|sampled| sampled.missed_timer(rig, guide, &record)));
+            let (sampled, testbed) = (self.sampled.as_ref(), &self.evaluator.world().testbed);
+            violation.excuses.extend(sampled.and_then(|sampled| sampled.missed_timer(testbed, guide, &record)));
             if violation.is_proven() {
                 let repair = self.possible_repair(&record).await?;
                 violation.excuses.extend(
                     repair.map(|reason| reason.at(self.evaluator.runner.world.cast.line_of_system())),
                 );
             }
-            self.evaluator.runner.world.rig.kill_processes().await?;
+            self.evaluator.runner.world.testbed.kill_processes().await?;
             let judged = self.evaluator.judge(record).await?;
             self.keep_sampled(judged, violation);
             return Ok(());
         }
-        self.evaluator.runner.world.rig.kill_processes().await?;
+        self.evaluator.runner.world.testbed.kill_processes().await?;
         if excuses.is_empty() {
             self.doubt(Reason::SampleNotRepeated { invariants: broken });
         }
@@ -387,14 +387,14 @@ impl Explorer<'_> {
     /// Checks whether a timer or a process restart repairs the violation, and returns which one did.
     async fn possible_repair(&mut self, record: &Record) -> Result<Option<Reason>, Failure> {
         if self.evaluator.runner.world.file.settle.is_some() {
-            return find_repair(&mut self.evaluator.runner.world.rig, record, Duration::ZERO).await;
+            return find_repair(&mut self.evaluator.runner.world.testbed, record, Duration::ZERO).await;
         }
-        let grace = self.evaluator.world().rig.grace.length;
+        let grace = self.evaluator.world().testbed.grace.length;
         self.notify(&format!(
             "A sampled run broke an invariant twice. Your timers now get {} to repair it; settle_ms sets that time.",
             span(grace)
         ));
-        find_repair(&mut self.evaluator.runner.world.rig, record, grace).await
+        find_repair(&mut self.evaluator.runner.world.testbed, record, grace).await
     }
 
     /// Stores a sampled violation as a finding, and infers its cause by comparison with the serial run.

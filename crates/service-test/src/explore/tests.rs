@@ -113,7 +113,7 @@ impl Case {
             let driver = self.system.driver(&cast, &links);
             let mut world = World::new(Arc::clone(&file), &options, links, driver);
             let set_up = world.set_up().await;
-            assert!(set_up.is_ok() || world.rig.obstacle().is_some(), "{set_up:?}");
+            assert!(set_up.is_ok() || world.testbed.obstacle().is_some(), "{set_up:?}");
             let started = Instant::now();
             let mut explorer = Explorer::new(&mut world, &options, started);
             let result = explorer.run(&mut |_| ()).await;

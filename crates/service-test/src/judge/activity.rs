@@ -178,7 +178,7 @@ impl Activity {
         });
         let doubt = |process| {
             world
-                .rig
+                .testbed
                 .fleet
                 .doubt_about(process, Reason::WorkerWithoutWork { worker: world.cast.title(process) })
         };

@@ -60,7 +60,7 @@ impl Backlog {
 
     /// The name of a queue-like table that was filled and never consumed. None if the file sets `settle_ms`.
     pub(super) fn table(&self, world: &World) -> Option<&str> {
-        let is_polled = |oid: u32| world.rig.background().is_polled(oid);
+        let is_polled = |oid: u32| world.testbed.background().is_polled(oid);
         let mut filled = self.filled.iter().filter(|_| world.file.settle.is_none());
         let is_captured = |table: &TableInfo| world.file.cdc.iter().any(|cdc| cdc.may_name(table));
         filled
@@ -87,7 +87,7 @@ impl Backlog {
         if let Some(view) = view.filter(|_| !self.has_calls) {
             return Some(format!("interleave.{view}"));
         }
-        let tables = world.rig.database.tables();
+        let tables = world.testbed.database.tables();
         let is_unchanged = |name: &&str| names.contains(*name) && !self.changed.contains(*name);
         let table = tables.all().iter().map(|table| short_name(table)).find(is_unchanged);
         // An invariant may also read its tables through a view or a function.

@@ -64,16 +64,16 @@ impl Baseline {
         let mut cold = run(runner).await?;
         if let Some(doubt) = cold.stall().filter(|doubt| doubt.reason.is_missing_ack()).cloned() {
             runner.unacknowledged_run = Some(cold);
-            return Err(runner.world.rig.give_up(doubt).into());
+            return Err(runner.world.testbed.give_up(doubt).into());
         }
         let horizon_note = horizon::fit(runner, &cold).await?;
         if runner.horizon != Horizon::of(&runner.world.file) {
             runner.world.prefer_restart();
             cold = run(runner).await?;
         }
-        runner.world.rig.fleet.check_connections()?;
-        if !runner.world.rig.fleet.has_connected()
-            && !runner.world.rig.fleet.was_refused()
+        runner.world.testbed.fleet.check_connections()?;
+        if !runner.world.testbed.fleet.has_connected()
+            && !runner.world.testbed.fleet.was_refused()
             && !cold.is_aborted()
         {
             // The service may use the database only after it has responded, so wait for a connection.
@@ -96,10 +96,10 @@ impl Baseline {
         if difference.is_some() && !warm.is_aborted() {
             runner.await_leftover_timers().await?;
         }
-        if runner.world.rig.restarts.cause().is_none() && (difference.is_some() || has_counter) {
+        if runner.world.testbed.restarts.cause().is_none() && (difference.is_some() || has_counter) {
             let column = counting_column(runner.world, &cold, &warm, &held_ids);
             info!(?difference, column, "two serial runs differ, so the processes start again");
-            runner.world.rig.restarts.request();
+            runner.world.testbed.restarts.request();
             let restarted = run(runner).await?;
             let is_repeated = signature(runner.world, &restarted) == first;
             match difference {
@@ -122,9 +122,9 @@ impl Baseline {
             restart_for_each_run(runner, cause.clone());
         }
         runner.timing.is_warm = true;
-        runner.world.rig.restarts.set_warm(true);
-        let needs_warming = cold.shapes() != warm.shapes() && runner.world.rig.restarts.cause().is_none();
-        let record = if runner.world.rig.restarts.cause().is_some() { cold } else { warm };
+        runner.world.testbed.restarts.set_warm(true);
+        let needs_warming = cold.shapes() != warm.shapes() && runner.world.testbed.restarts.cause().is_none();
+        let record = if runner.world.testbed.restarts.cause().is_some() { cold } else { warm };
         activity.add(runner.world, &record);
         Ok(Self { signature: first, record, needs_warming, held_ids, doubt, horizon_note })
     }
@@ -136,9 +136,9 @@ impl Baseline {
 
     /// Makes a serial run to warm up freshly started processes, if they behave differently when cold.
     pub(crate) async fn warm_up(&self, runner: &mut Runner<'_>) -> Result<(), Halt> {
-        if self.needs_warming && runner.world.rig.restarts.is_cold() {
+        if self.needs_warming && runner.world.testbed.restarts.is_cold() {
             run(runner).await?;
-            runner.world.rig.restarts.set_warm(true);
+            runner.world.testbed.restarts.set_warm(true);
         }
         Ok(())
     }
@@ -175,8 +175,8 @@ impl Baseline {
             activity.add(runner.world, &record);
             return Ok(());
         };
-        if runner.world.rig.restarts.cause().is_none() && record.doubts().is_empty() {
-            runner.world.rig.restarts.request();
+        if runner.world.testbed.restarts.cause().is_none() && record.doubts().is_empty() {
+            runner.world.testbed.restarts.request();
             let restarted = self::run(runner).await?;
             if signature(runner.world, &restarted) == self.signature && !record.is_aborted() {
                 restart_for_each_run(runner, without_restart(&difference));
@@ -214,7 +214,7 @@ impl Signature {
 
 /// Makes the processes restart before each run. A restart cancels pending timers, so runs then wait for them.
 fn restart_for_each_run(runner: &mut Runner<'_>, cause: String) {
-    runner.world.rig.restarts.set_cause(Some(cause));
+    runner.world.testbed.restarts.set_cause(Some(cause));
     runner.timing.wait_for_timers(runner.world.file.settle.unwrap_or(waits::TIMER));
 }
 
@@ -237,9 +237,9 @@ fn hidden_state(world: &World, difference: &str) -> Doubt {
 fn refuse_unusable(world: &mut World, first: &mut Record) -> Result<(), Failure> {
     world.secrets.extend(first.secrets());
     if let Some(Abort::Stall { doubt, process }) = first.abort() {
-        let error = failure_at(doubt.line, world.rig.fleet.explain(*process, &format!("{}.", doubt.reason)));
+        let error = failure_at(doubt.line, world.testbed.fleet.explain(*process, &format!("{}.", doubt.reason)));
         return Err(if doubt.reason.calls_for_sampling() {
-            world.rig.cannot_schedule(*process, error)
+            world.testbed.cannot_schedule(*process, error)
         } else {
             error
         });
@@ -247,25 +247,25 @@ fn refuse_unusable(world: &mut World, first: &mut Record) -> Result<(), Failure>
     let has_got_through = first.answers().values().any(|answer| !(300..500).contains(&answer.status.code));
     // A service without a database may hand all its work to a worker. An idle worker is a doubt of its own.
     let hands_over =
-        !world.file.workers.is_empty() && (world.rig.fleet.redis().is_some() || world.has_brokers());
+        !world.file.workers.is_empty() && (world.testbed.fleet.redis().is_some() || world.has_brokers());
     let needs_none =
         world.guard.decides && hands_over || world.file.launches().all(|launch| launch.has_no_database);
-    if !world.rig.fleet.has_connected() && (has_got_through && !needs_none || world.rig.fleet.was_refused()) {
-        let advice = if world.rig.fleet.was_refused() {
+    if !world.testbed.fleet.has_connected() && (has_got_through && !needs_none || world.testbed.fleet.was_refused()) {
+        let advice = if world.testbed.fleet.was_refused() {
             ""
         } else {
             " It must take its database from DATABASE_URL or the PG variables; env can pass {{database_url}} under \
                  another name. If it has used another database, check that one."
         };
         let cause = format!("the service never connected through the proxy.{advice}");
-        return Err(world.rig.fleet.failure_of(ProcessId::FIRST, &cause));
+        return Err(world.testbed.fleet.failure_of(ProcessId::FIRST, &cause));
     }
     first.take_failed_capture().map_or(Ok(()), Err)
 }
 
 fn matters(world: &World, table: &TableInfo) -> bool {
     let is_ignored = world.file.ignore.iter().any(|entry| entry.text == table.name);
-    !is_ignored && !is_library_table(table) && !world.rig.router().heartbeats.has_table(table)
+    !is_ignored && !is_library_table(table) && !world.testbed.router().heartbeats.has_table(table)
 }
 
 /// The run's final table differences, except in ignored, queue library and heartbeat tables.

@@ -38,7 +38,7 @@ impl HeldIds {
             return held;
         }
         let (before, after) = (integers(world, first), integers(world, second));
-        let lookups = world.rig.analysis.lookups(second.steps());
+        let lookups = world.testbed.analysis.lookups(second.steps());
         for (column, old) in &before {
             let Some(new) = after.get(column) else { continue };
             let (lost, gained) = (surplus(old, new), surplus(new, old));
@@ -75,7 +75,7 @@ impl HeldIds {
         if !keeps_blocks(world) {
             return None;
         }
-        let ranked = world.rig.analysis.lookups(record.steps()).ranked;
+        let ranked = world.testbed.analysis.lookups(record.steps()).ranked;
         let mut saved = BTreeMap::new();
         for (_, change) in changes(record) {
             let Some((column, id, highest)) = new_id(change) else { continue };
@@ -121,11 +121,11 @@ fn named_text(world: &World, first: &Record, second: &Record) -> Option<String> 
 }
 
 fn keeps_blocks(world: &World) -> bool {
-    world.rig.restarts.cause().is_none() && world.has_id_blocks()
+    world.testbed.restarts.cause().is_none() && world.has_id_blocks()
 }
 
 fn name_of(world: &World, (oid, column): &NamedColumn) -> String {
-    let tables = world.rig.database.tables();
+    let tables = world.testbed.database.tables();
     format!("{}.{column}", tables.get(*oid).map_or("", |table| &table.name))
 }
 

@@ -61,12 +61,12 @@ pub(crate) struct Serial {
 
 impl Serial {
     pub(crate) async fn new(runner: &mut Runner<'_>) -> Result<Self, Halt> {
-        let (file, tables) = (runner.world.file.clone(), runner.world.rig.database.tables());
+        let (file, tables) = (runner.world.file.clone(), runner.world.testbed.database.tables());
         let of_libraries = tables
             .all()
             .iter()
             .filter(|table| {
-                is_library_table(table) || runner.world.rig.background().is_heartbeat_table(table.oid)
+                is_library_table(table) || runner.world.testbed.background().is_heartbeat_table(table.oid)
             })
             .map(|table| table.name.clone());
         let ignored: Vec<_> =
@@ -226,9 +226,9 @@ impl Serial {
         if self.outcomes.len() > CACHED_MAX {
             self.outcomes.clear();
         }
-        let has_workers = !runner.world.rig.background().rounds.is_empty()
+        let has_workers = !runner.world.testbed.background().rounds.is_empty()
             || runner.world.has_brokers()
-            || runner.world.cast.processes().any(|process| runner.world.rig.router().listens(process));
+            || runner.world.cast.processes().any(|process| runner.world.testbed.router().listens(process));
         let mut candidates = candidates(as_ended(&file, record, skipped), has_workers);
         for order in candidates.by_ref().take(SERIAL_ORDERS_MAX) {
             if !self.outcomes.contains_key(&order) {

@@ -28,8 +28,8 @@ impl Takeovers {
         let world = &*runner.world;
         let is_missed = |claim: &&Claim| {
             !claim.is_taken_over
-                && world.rig.background().is_polled(claim.table.oid)
-                && !world.rig.background().is_heartbeat_table(claim.table.oid)
+                && world.testbed.background().is_polled(claim.table.oid)
+                && !world.testbed.background().is_heartbeat_table(claim.table.oid)
                 && runner.timing.passing_states.contains(claim.table.oid, claim.shape)
         };
         let missed = self.0.values().find(is_missed);

@@ -30,7 +30,7 @@ impl Scope {
         let words = world.file.invariants.iter().flat_map(|invariant| words(&invariant.sql.text));
         let names: BTreeSet<_> = words.map(|word| word.to_lowercase()).collect();
         let names_table =
-            world.rig.database.tables().all().iter().any(|table| names.contains(&short_name(table)));
+            world.testbed.database.tables().all().iter().any(|table| names.contains(&short_name(table)));
         Self { names_data: names_table || names.contains("calls") || names.contains("published"), names }
     }
 

@@ -27,7 +27,7 @@ pub(crate) fn is_never_deleted(state: &RunState, actor: ActorId) -> bool {
         chosen.filter(|step| step.messages.iter().any(|message| last.messages.contains(message))).count()
     };
     let sqs_queue = Address::Queue(last.subject.clone());
-    state.rig.brokers.ask(|broker| broker.is_consumed(&sqs_queue))
+    state.testbed.brokers.ask(|broker| broker.is_consumed(&sqs_queue))
         && count(&[Act::Receive]) >= DELIVERIES_MIN
         && count(&[Act::Ack, Act::Requeue, Act::Reject]) == 0
 }
@@ -51,7 +51,7 @@ pub(crate) fn check_deletes(state: &mut RunState) {
     let mut queues: BTreeSet<_> =
         received.clone().map(|(step, own)| (step.line, own.subject.clone())).collect();
     queues.retain(|(_, queue)| {
-        state.rig.brokers.ask(|broker| broker.is_consumed(&Address::Queue(queue.clone())))
+        state.testbed.brokers.ask(|broker| broker.is_consumed(&Address::Queue(queue.clone())))
     });
     queues.retain(|(_, queue)| {
         let starts = received.clone().filter(|(_, own)| own.subject == *queue);
@@ -81,6 +81,6 @@ pub(crate) fn excuse_missing_ack(state: &mut RunState) -> Option<String> {
             _ => "did not acknowledge a message",
         };
         state.record.add_excuses([doubt]);
-        format!("{} {failure}", state.rig.cast.title(process))
+        format!("{} {failure}", state.testbed.cast.title(process))
     })
 }

@@ -32,9 +32,9 @@ impl Backoff {
         let left = pause.saturating_sub(since.elapsed());
         // Long delays occur only while confirming a finding, and do not count against the time limit.
         if pause > waits::longest_timer(None) {
-            state.rig.wait_in_grace(left, |_| false).await.map(drop)
+            state.testbed.wait_in_grace(left, |_| false).await.map(drop)
         } else {
-            state.rig.wait_patiently(left, |_| false).await.map(drop)
+            state.testbed.wait_patiently(left, |_| false).await.map(drop)
         }
     }
 

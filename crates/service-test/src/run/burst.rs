@@ -14,7 +14,7 @@ use crate::report::doubt::{Reason, Stall};
 use crate::step::ids::{ActorId, ChannelId, ProcessId};
 use crate::step::{Step, StepBody};
 use crate::transport::{OperationKind, Stage};
-use crate::world::Rig;
+use crate::world::Testbed;
 use crate::world::router::{Line, Mode, Owner};
 
 impl Run<'_> {
@@ -22,8 +22,8 @@ impl Run<'_> {
     pub(crate) async fn burst(&mut self) -> Result<(), Halt> {
         self.state.record.note_unscheduled();
         self.state.record.note_overlap();
-        self.state.rig.gate().set_mode(Mode::Watching);
-        let sessions = self.state.rig.cast.sessions();
+        self.state.testbed.gate().set_mode(Mode::Watching);
+        let sessions = self.state.testbed.cast.sessions();
         let (mut last_progress, mut lanes) = (Instant::now(), ConnectionActors::default());
         // Redis keys never expire in a burst, so deadlocked lock-retry loops need their own timeout.
         let mut last_other_step = Instant::now();
@@ -41,7 +41,7 @@ impl Run<'_> {
             // Check before waiting for idleness, so that any timer due by now has sent its work afterwards.
             let are_timers_due = last_progress.elapsed() >= self.state.timing.longest_delay();
             // Wait for all processes, because a notification may have woken a worker.
-            self.state.rig.await_all_idle().await?;
+            self.state.testbed.await_all_idle().await?;
             let has_open_work = self.run_wave(&mut lanes).await?;
             let is_waiting = sessions.clone().any(|actor| self.state.is_in_flight(actor));
             if !self.state.record.steps()[first_new..].iter().all(is_command_without_effect) {
@@ -56,13 +56,13 @@ impl Run<'_> {
                 break;
             } else if last_progress.elapsed() > self.state.stall_limit() + self.state.timing.longest_delay() {
                 give_up(&mut self.state);
-            } else if !self.state.rig.pump(Instant::now() + waits::DISMISS_PAUSE).await? {
-                for process in self.state.rig.cast.service_processes() {
-                    self.state.rig.gate().dismiss_polls(process);
+            } else if !self.state.testbed.pump(Instant::now() + waits::DISMISS_PAUSE).await? {
+                for process in self.state.testbed.cast.service_processes() {
+                    self.state.testbed.gate().dismiss_polls(process);
                 }
             }
         }
-        self.state.rig.gate().set_mode(Mode::Scheduled);
+        self.state.testbed.gate().set_mode(Mode::Scheduled);
         for actor in self.state.actors() {
             self.state.set_place(actor, None);
         }
@@ -80,17 +80,17 @@ impl Run<'_> {
             let is_call = state.router().operation(id).is_some_and(|held| held.kind == OperationKind::Call);
             match is_call.then(|| lanes.lane_of(state, id)).flatten() {
                 Some(caller) => state.start(caller, id),
-                None => state.rig.gate().start(id),
+                None => state.testbed.gate().start(id),
             }
         }
-        let has_ended = |rig: &Rig| wave.iter().all(|id| rig.router().stage(*id) != Stage::Running);
-        state.rig.wait_until(waits::WAVE, has_ended).await?;
+        let has_ended = |testbed: &Testbed| wave.iter().all(|id| testbed.router().stage(*id) != Stage::Running);
+        state.testbed.wait_until(waits::WAVE, has_ended).await?;
         for id in state.router().ids_where(|line| line.stage() == Stage::Done) {
             let (lane, operation) = (lanes.lane_of(state, id), state.router().operation(id));
             if let Some(actor) = lane {
                 state.move_with(actor, id);
             }
-            let finished = state.rig.gate().finish(id);
+            let finished = state.testbed.gate().finish(id);
             let (Some(finished), Some(actor), Some(operation)) = (finished, lane, operation) else {
                 continue;
             };
@@ -116,7 +116,7 @@ fn is_command_without_effect(step: &Step) -> bool {
 
 fn give_up(state: &mut RunState) {
     let reason = Reason::Stall { actor: "a burst".into(), stall: Stall::EndlessBurst };
-    let doubt = reason.at(state.rig.cast.line_of_system());
+    let doubt = reason.at(state.testbed.cast.line_of_system());
     state.record.note_abort(Abort::Stall { doubt, process: ProcessId::FIRST });
 }
 
@@ -130,11 +130,11 @@ impl ConnectionActors {
     fn lane_of(&mut self, state: &mut RunState, id: ChannelId) -> Option<ActorId> {
         let process = state.router().line(id)?.process;
         let sessions: Vec<_> =
-            state.rig.cast.sessions().filter(|actor| state.process_of(*actor) == process).collect();
+            state.testbed.cast.sessions().filter(|actor| state.process_of(*actor) == process).collect();
         let connection = match (&sessions[..], state.router().step(id)?) {
             ([only], _) => return Some(*only),
             ([_, ..], StepBody::Statement(statement)) => statement.connection,
-            _ => return Some(state.rig.cast.worker_in(process)),
+            _ => return Some(state.testbed.cast.worker_in(process)),
         };
         let name = format!("connection-{}", self.0.len() + 1);
         Some(*self.0.entry(connection).or_insert_with(|| state.add_worker(name, process)))

@@ -36,7 +36,7 @@ impl Connector {
 
     /// Publishes the outbox rows that the actor has just committed.
     pub(super) async fn publish(&mut self, state: &mut RunState<'_>, actor: ActorId) -> Result<(), Failure> {
-        let rows = state.rig.take_outbox_rows().await?;
+        let rows = state.testbed.take_outbox_rows().await?;
         self.add_steps(state, actor, &rows)?;
         if !rows.is_empty() && std::mem::take(&mut self.will_crash) {
             state.add_step(actor, Fault::CdcCrash);
@@ -48,8 +48,8 @@ impl Connector {
 
     fn add_steps(&mut self, state: &mut RunState, actor: ActorId, rows: &[Inserted]) -> Result<(), Failure> {
         for row in rows {
-            let step = publish(&state.rig.file.cdc[row.cdc], row, &state.rig.brokers)?;
-            self.lines.insert(state.add_step(actor, step), state.rig.file.cdc[row.cdc].line);
+            let step = publish(&state.testbed.file.cdc[row.cdc], row, &state.testbed.brokers)?;
+            self.lines.insert(state.add_step(actor, step), state.testbed.file.cdc[row.cdc].line);
         }
         Ok(())
     }
@@ -72,7 +72,7 @@ impl Connector {
 /// Whether a held operation commits inserts into a table that change data capture publishes.
 pub(crate) fn commits_changes(state: &RunState, channel: ChannelId) -> bool {
     let is_commit = state.router().operation(channel).is_some_and(|held| held.effect == Effect::Durable);
-    let cdc = &state.rig.file.cdc;
+    let cdc = &state.testbed.file.cdc;
     let held = state.router().step(channel).filter(|_| is_commit && !cdc.is_empty());
     let Some(StepBody::Statement(commit)) = held else {
         return false;

@@ -71,7 +71,7 @@ impl Clients {
         let sessions = clients.into_iter().map(|client| Session { client, ..Session::default() });
         let mut clients = Self { sessions: sessions.collect(), accepted: 0 };
         for actor in state.actors() {
-            state.rig.gate().set_answered(actor, false);
+            state.testbed.gate().set_answered(actor, false);
             clients.go_to(state, actor, 0);
         }
         clients
@@ -96,7 +96,7 @@ impl Clients {
     /// Whether some session is at work, or will send a request.
     pub(crate) fn have_more_to_do(&self, state: &RunState) -> bool {
         let has_request = |actor: ActorId| self.sessions[actor].request < state.requests(actor).len();
-        state.rig.cast.sessions().any(|actor| state.is_under_way(actor) || has_request(actor))
+        state.testbed.cast.sessions().any(|actor| state.is_under_way(actor) || has_request(actor))
     }
 
     /// Whether the client may send now. Rejected deliveries wait for other sessions, then take turns.
@@ -109,15 +109,15 @@ impl Clients {
                 !self.has_request_left(state, other) || turn(other) >= turn(actor)
             }
         };
-        turn(actor) == 0 || state.rig.cast.sessions().all(lets_it_go)
+        turn(actor) == 0 || state.testbed.cast.sessions().all(lets_it_go)
     }
 
     fn next_process(&self, state: &RunState, actor: ActorId) -> ProcessId {
         let service = state.requests(actor)[self.sessions[actor].request].service;
         if state.record.variation().shares_one_process {
-            state.rig.cast.first_instance(service)
+            state.testbed.cast.first_instance(service)
         } else {
-            state.rig.cast.process_for(&state.rig.file, actor, service)
+            state.testbed.cast.process_for(&state.testbed.file, actor, service)
         }
     }
 
@@ -131,7 +131,7 @@ impl Clients {
 
     /// Whether two copies of a session are both unstarted and interchangeable (symmetry reduction).
     pub(super) fn are_alike(&self, state: &RunState, one: ActorId, other: ActorId) -> bool {
-        let (file, cast) = (&state.rig.file, &state.rig.cast);
+        let (file, cast) = (&state.testbed.file, &state.testbed.cast);
         let is_new = |id: ActorId| self.sessions[id].sent.is_none() && self.has_request_left(state, id);
         let is_placed_alike = |(index, service): (ServiceId, &Service)| {
             let has_worked = |id| state.lane(cast.worker_in(cast.process_for(file, id, index))).jobs > 0;
@@ -151,11 +151,11 @@ impl Clients {
         let Session { request, client, .. } = &self.sessions[actor];
         let outgoing = Outgoing::new(&state.requests(actor)[*request], &client.variables)?;
         let keeps_cookies = match state.record.actors()[actor].kind {
-            ActorKind::After => state.rig.file.keeps_cookies(),
-            _ => state.rig.file.program(actor).keeps_cookies,
+            ActorKind::After => state.testbed.file.keeps_cookies(),
+            _ => state.testbed.file.program(actor).keeps_cookies,
         };
         let outgoing = if keeps_cookies { outgoing.with_cookies(&client.cookies) } else { outgoing };
-        let service = state.rig.cast.service_name(self.next_process(state, actor)).map(str::to_owned);
+        let service = state.testbed.cast.service_name(self.next_process(state, actor)).map(str::to_owned);
         let step = StepBody::Request(Http { service, ..outgoing.shown() });
         Ok((outgoing, step))
     }
@@ -170,10 +170,10 @@ impl Clients {
         state.set_place(actor, None);
         state.set_request(actor, own.request, own.repeats);
         state.begin_work(actor, hash(state.requests(actor)[own.request].number));
-        state.rig.gate().set_answered(actor, false);
+        state.testbed.gate().set_answered(actor, false);
         state.record.note_request(RequestId { actor, position: own.request });
         state.add_step(actor, step);
-        state.replace_pending(actor, Some(state.rig.fleet.send(state.process_of(actor), outgoing)));
+        state.replace_pending(actor, Some(state.testbed.fleet.send(state.process_of(actor), outgoing)));
         Ok(())
     }
 
@@ -188,12 +188,12 @@ impl Clients {
         let reply = reply_to(state, actor);
         let response = state.replace_pending(actor, None).and_then(|pending| pending.get());
         let Some((reply, response)) = reply.zip(response) else { return Ok(()) };
-        let (file, index) = (state.rig.file.clone(), self.sessions[actor].request);
+        let (file, index) = (state.testbed.file.clone(), self.sessions[actor].request);
         let requests =
             if actor < file.sessions.next_key() { &file.program(actor).requests } else { &file.after };
         let (request, name) = (&requests[index], state.record.actors()[actor].name.clone());
         let step = state.add_step(actor, StepBody::Response(reply));
-        state.rig.gate().set_answered(actor, true);
+        state.testbed.gate().set_answered(actor, true);
         state.set_last_step_undone(actor, false);
         // Skip the session's remaining requests unless this request's captures succeed.
         let (mut status, mut next) = (Status::default(), usize::MAX);
@@ -204,7 +204,7 @@ impl Clients {
                 return Err(failure_at(request.line, cause));
             }
             (Ok(response), Session { sent: Some(sent), client, .. }) => {
-                if actor == state.rig.cast.after() {
+                if actor == state.testbed.cast.after() {
                     state.record.note_after_request(AfterRequest {
                         id: RequestId { actor, position: index },
                         outgoing: sent.clone(),
@@ -220,7 +220,7 @@ impl Clients {
                 }));
                 client.cookies.store(uri, response);
                 state.record.secrets_mut().learn_cookies(response);
-                match client.capture(request, response, state.rig, state.record.secrets_mut()).await? {
+                match client.capture(request, response, state.testbed, state.record.secrets_mut()).await? {
                     Ok(()) => next = index + 1,
                     Err(lack) if status.is_accepted() => state.record.note_failed_capture(lack),
                     Err(_) => {}
@@ -229,7 +229,7 @@ impl Clients {
             _ => {
                 // A missing response may mean that the process is crashing, so wait briefly for its exit.
                 let process = state.process_of(actor);
-                state.rig.wait_until(waits::EXIT, |rig| rig.fleet.exit_of(process).is_some()).await?;
+                state.testbed.wait_until(waits::EXIT, |testbed| testbed.fleet.exit_of(process).is_some()).await?;
                 state.notice_exit();
             }
         }
@@ -267,7 +267,7 @@ impl Clients {
 
     /// Delays the next retry as `Retry-After` asks, unless the client already waits in simulated time.
     fn honour_retry_after(&mut self, state: &mut RunState, actor: ActorId, pause: Duration) {
-        let (own, limit) = (&mut self.sessions[actor], state.rig.grace.length.max(waits::GRACE));
+        let (own, limit) = (&mut self.sessions[actor], state.testbed.grace.length.max(waits::GRACE));
         if own.waits_since.is_none() && pause > limit {
             state.record.add_excuses([Reason::RetryAfterTooLong { limit }.at(state.line_of(actor))]);
         } else if own.waits_since.is_none() {

@@ -27,22 +27,22 @@ struct Write<'a> {
 
 /// Names a count that the jobs of `worker` kept raising in this run, and that a statement or a poll may read.
 pub(super) fn find(state: &mut RunState, worker: ActorId) -> Option<String> {
-    let RunState { rig, record, .. } = state;
+    let RunState { testbed, record, .. } = state;
     let own: Vec<_> = record.steps().iter().filter(|step| step.actor == worker).collect();
     let statements: Vec<_> = record.steps().iter().filter_map(Step::statement).collect();
     let writes = committed_writes(&own);
     for (write, column) in growing_columns(&writes) {
         let table = &write.change.table;
         let name = &table.columns[column].name;
-        let mut polls = rig.background().rounds.iter().flat_map(|round| &round.probes);
+        let mut polls = testbed.background().rounds.iter().flat_map(|round| &round.probes);
         let is_polled = polls.any(|Probe::Sql(poll)| words(&poll.source).any(|word| word == *name));
-        if is_polled || is_column_read(&mut rig.analysis, &statements, write, column) {
+        if is_polled || is_column_read(&mut testbed.analysis, &statements, write, column) {
             return Some(format!("{}.{name}", table.name));
         }
     }
     for Write { change, .. } in growing_tables(&writes) {
         let mut own_statements = own.iter().filter_map(|step| step.statement());
-        if own_statements.any(|statement| rig.analysis.may_read(statement, change)) {
+        if own_statements.any(|statement| testbed.analysis.may_read(statement, change)) {
             return Some(format!("the rows of {}", change.table.name));
         }
     }

@@ -121,7 +121,7 @@ impl Deadlines<'_, '_> {
         } else if !self.has_abandoned_lease() {
             return Ok(None);
         }
-        let horizon = self.state.rig.file.horizon();
+        let horizon = self.state.testbed.file.horizon();
         let ended = self.state.record.count_passages(DeadlineKind::Lease);
         let mut found = None;
         if self.clock.remaining() + USUAL_AGES[0] < horizon && ended < EXACT_PASSAGES {
@@ -160,11 +160,11 @@ impl Deadlines<'_, '_> {
 
     /// Finds a worker with a briefly delayed job that could race with the remaining work.
     pub(crate) async fn worker_after_short_delay(&mut self) -> Result<Option<ActorId>, Failure> {
-        let (state, rounds) = (&*self.state, &self.state.rig.background().rounds);
+        let (state, rounds) = (&*self.state, &self.state.testbed.background().rounds);
         let is_polled = |table| rounds.iter().any(|round| round.may_read_clock && round.may_touch(table));
         let has_job = self.leases.of(Holder::Finished).any(|row| row.has_times() && is_polled(row.table.oid));
         let has_work = |worker| state.is_under_way(worker) || !Inbox::of(state, worker).messages().is_empty();
-        if has_job && (self.clients.have_more_to_do(state) || state.rig.cast.workers().any(has_work)) {
+        if has_job && (self.clients.have_more_to_do(state) || state.testbed.cast.workers().any(has_work)) {
             let aging = Aging { by: SHORT_DELAY, holder: Holder::Finished, is_shared: false };
             for poller in self.pollers(true).await? {
                 if self.finds_more(&Poller { shows_times: true, ..poller }, aging).await? {
@@ -199,7 +199,7 @@ impl Deadlines<'_, '_> {
             ages.push(age);
             past = just_after(age);
             let edits = self.trial_edits(shared(past));
-            aged.now = self.state.rig.trial(poller.process, poller.round, &edits).await?;
+            aged.now = self.state.testbed.trial(poller.process, poller.round, &edits).await?;
             aged.shows_times = true;
         }
         // A poll with a LIMIT shows only the rows that are due first, so look for later ones in each row alone.
@@ -224,15 +224,15 @@ impl Deadlines<'_, '_> {
     /// The row updates that simulate a time jump by backdating timestamps. While requests remain, setup rows
     /// in unpolled tables are left alone, so that logins do not expire.
     pub(crate) fn row_edits(&self, aging: Aging) -> Vec<Edit> {
-        let has_requests = !self.state.rig.file.after.is_empty() || self.clients.have_more_to_do(self.state);
-        self.leases.edits(aging, |table| !has_requests || self.state.rig.background().is_polled(table.oid))
+        let has_requests = !self.state.testbed.file.after.is_empty() || self.clients.have_more_to_do(self.state);
+        self.leases.edits(aging, |table| !has_requests || self.state.testbed.background().is_polled(table.oid))
     }
 
     /// The writes for a dry run of a time jump: backdate rows, renew heartbeats, free abandoned jobs.
     fn trial_edits(&mut self, aging: Aging) -> Vec<Edit> {
         let mut edits = self.row_edits(aging);
         if !edits.is_empty() {
-            edits.extend(self.state.rig.heartbeats_mut().refresh());
+            edits.extend(self.state.testbed.heartbeats_mut().refresh());
         }
         edits.extend(Reaper::all(self.state, self.leases, aging.holder).iter().map(Reaper::edit));
         edits
@@ -247,7 +247,7 @@ impl Deadlines<'_, '_> {
                 let Edit::Replace(Cells { table, .. }) = &edit else { continue };
                 let is_accepted = match self.state.timing.accepts_aging.get(&table.oid) {
                     Some(known) => *known,
-                    None => self.state.rig.database.accepts(&edit).await?,
+                    None => self.state.testbed.database.accepts(&edit).await?,
                 };
                 self.state.timing.accepts_aging.insert(table.oid, is_accepted);
                 if !is_accepted {
@@ -269,7 +269,7 @@ impl Deadlines<'_, '_> {
                 continue;
             }
             let edits = self.trial_edits(shared(Duration::from_secs(remaining.as_secs())));
-            let later = self.state.rig.trial(poller.process, poller.round, &edits).await?;
+            let later = self.state.testbed.trial(poller.process, poller.round, &edits).await?;
             let round = self.state.round(poller.round);
             if later.counts != poller.now.counts && round.was_ignored(later) {
                 let reason = Reason::DueWorkIgnored { subject: self.subject_of(poller) };
@@ -283,7 +283,7 @@ impl Deadlines<'_, '_> {
     pub(crate) async fn hides_work(&mut self, aging: Aging) -> Result<bool, Failure> {
         let edits = self.trial_edits(aging);
         for Poller { actor, process, round, now, .. } in self.pollers(false).await? {
-            let later = self.state.rig.trial(process, round, &edits).await?;
+            let later = self.state.testbed.trial(process, round, &edits).await?;
             let has_work = |trial| self.workers.work_in(self.state, actor, round, trial).is_some();
             if has_work(now) && !has_work(later) {
                 return Ok(true);
@@ -299,7 +299,7 @@ impl Deadlines<'_, '_> {
     }
 
     fn message_deadline(&self) -> Option<Deadline> {
-        let (cast, brokers) = (&self.state.rig.cast, &self.state.rig.brokers);
+        let (cast, brokers) = (&self.state.testbed.cast, &self.state.testbed.brokers);
         let fake_brokers::Deadline { after, subject, .. } =
             brokers.ask(fake_brokers::Broker::next_deadline)?;
         let consumer = cast.processes().find(|process| brokers.consumes(*process))?;
@@ -309,7 +309,7 @@ impl Deadlines<'_, '_> {
     /// Dry-runs each distinct poll. `needs_timed_rows` skips polls of tables with no rows to backdate.
     async fn pollers(&mut self, needs_timed_rows: bool) -> Result<Vec<Poller>, Failure> {
         let mut pollers: Vec<Poller> = Vec::new();
-        for actor in self.state.rig.cast.workers() {
+        for actor in self.state.testbed.cast.workers() {
             for round in rounds_of(self.state, actor) {
                 let (process, known) = (self.state.process_of(actor), self.state.round(round));
                 let latest = |process: ProcessId| known.senders.get(&process)?.as_ref();
@@ -319,7 +319,7 @@ impl Deadlines<'_, '_> {
                 };
                 let is_wanted = !needs_timed_rows || self.timed_rows(round).next().is_some();
                 if !known.is_heartbeat && is_wanted && !pollers.iter().any(is_equal) {
-                    let now = self.state.rig.trial(process, round, &[]).await?;
+                    let now = self.state.testbed.trial(process, round, &[]).await?;
                     pollers.push(Poller { actor, process, round, now, shows_times: false, only_row: None });
                 }
             }
@@ -331,7 +331,7 @@ impl Deadlines<'_, '_> {
         let mut pollers = self.pollers(!self.has_abandoned_lease()).await?;
         let edits = self.trial_edits(shared(SECOND));
         for poller in &mut pollers {
-            let later = self.state.rig.trial(poller.process, poller.round, &edits).await?;
+            let later = self.state.testbed.trial(poller.process, poller.round, &edits).await?;
             poller.shows_times = later.counts == poller.now.counts && later.rows != poller.now.rows;
         }
         Ok(pollers)
@@ -352,7 +352,7 @@ impl Deadlines<'_, '_> {
             return Ok(false);
         }
         let compares_rows = round.has_steady_rows && !poller.shows_times;
-        let later = self.state.rig.trial(poller.process, poller.round, &edits).await?;
+        let later = self.state.testbed.trial(poller.process, poller.round, &edits).await?;
         let differs = later.counts != poller.now.counts || compares_rows && later.rows != poller.now.rows;
         Ok(differs && self.workers.work_in(self.state, poller.actor, poller.round, later).is_some())
     }
@@ -418,7 +418,7 @@ impl Deadlines<'_, '_> {
     fn subject_of(&self, poller: &Poller) -> String {
         let tables: BTreeSet<_> = self.timed_rows(poller.round).map(|row| row.table.name.as_str()).collect();
         let place = tables.first().map(|table| format!(" in the table {table}")).unwrap_or_default();
-        format!("a job of {}{place}", self.state.rig.cast.title(poller.process))
+        format!("a job of {}{place}", self.state.testbed.cast.title(poller.process))
     }
 
     /// Describes the delayed work that falls due only after the simulated time limit, if any.

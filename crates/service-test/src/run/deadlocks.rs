@@ -50,14 +50,14 @@ fn next_try(state: &RunState, wait: &Wait) -> Option<ChannelId> {
 
 /// Returns the wait-for cycle that contains the actor, starting with the actor's own wait.
 pub(crate) fn cycle_of(state: &RunState, actor: ActorId) -> Option<Vec<Wait>> {
-    state.rig.fleet.redis()?;
+    state.testbed.fleet.redis()?;
     let goes_on = |wait: &Wait| wait.key.is_none() || next_try(state, wait).is_some();
     cycle(state.record.steps(), actor).filter(|waits| waits.iter().all(goes_on))
 }
 
 /// The lock of the cycle that expires first, with its time to live.
 fn first_to_expire(state: &RunState, waits: &[Wait]) -> Option<(Duration, Key)> {
-    let server = state.rig.fleet.redis()?;
+    let server = state.testbed.fleet.redis()?;
     let keys = waits.iter().filter_map(|wait| wait.key.as_ref());
     let lives = keys.filter_map(|(key, taken)| Some((server.time_to_live(key)?, *taken, key)));
     lives.min().map(|(time, _, key)| (time, key.clone()))
@@ -65,14 +65,14 @@ fn first_to_expire(state: &RunState, waits: &[Wait]) -> Option<(Duration, Key)> 
 
 /// How long a deadlocked actor gets to give up: the grace period, but no less than any other retry loop.
 fn patience(state: &RunState) -> Duration {
-    state.rig.grace.length.max(waits::LOOP)
+    state.testbed.grace.length.max(waits::LOOP)
 }
 
 /// A hash of the code that an actor runs: its program, and the route of its request.
 fn handler_of(state: &RunState, actor: ActorId) -> u64 {
     let mut own = state.record.steps().iter().filter(|step| step.actor == actor);
     let request = own.rfind(|step| matches!(step.body, StepBody::Request(_)));
-    hash((state.rig.cast.first_twin(state.place_of(actor)), request.map(|step| step.body.outline())))
+    hash((state.testbed.cast.first_twin(state.place_of(actor)), request.map(|step| step.body.outline())))
 }
 
 impl Run<'_> {
@@ -88,10 +88,10 @@ impl Run<'_> {
             limit = limit.min(waits::LOOP);
         }
         // Only a wait that ends is repeated in later runs, so only that counts against the time limit.
-        let spent = self.state.rig.grace.spent.get();
-        self.state.rig.grace.spent.set(spent + limit);
+        let spent = self.state.testbed.grace.spent.get();
+        self.state.testbed.grace.spent.set(spent + limit);
         if !self.retry_for(limit, cycle).await? {
-            self.state.rig.grace.spent.set(spent);
+            self.state.testbed.grace.spent.set(spent);
             self.deadlocks.awaited.clear();
             return Ok(());
         }
@@ -115,7 +115,7 @@ impl Run<'_> {
             if others_tried.elapsed() > OTHERS_PAUSE {
                 others_tried = Instant::now();
                 waiters = cycle;
-                self.state.rig.fallback.note_progress();
+                self.state.testbed.fallback.note_progress();
             }
             let goes_on = self.try_again(waiters).await?;
             bystanders.excuse_timeouts(&mut self.state);
@@ -124,7 +124,7 @@ impl Run<'_> {
             } else if is_last {
                 break;
             } else if tries > QUICK_TRIES {
-                self.state.rig.wait_until(TRY_PAUSE, |_| false).await?;
+                self.state.testbed.wait_until(TRY_PAUSE, |_| false).await?;
             }
         }
         Ok(true)
@@ -150,7 +150,7 @@ impl Run<'_> {
 fn end_deadlock(state: &mut RunState, cycle: &[Wait], expiry: Option<(Duration, Key)>) {
     let waited = expiry.as_ref().map_or(Duration::MAX, |(time, _)| *time).min(patience(state));
     if let Some((time, key)) = expiry.filter(|(time, _)| *time <= waits::LOOP) {
-        let changes = state.rig.fleet.redis().map(|server| server.expire(std::slice::from_ref(&key)));
+        let changes = state.testbed.fleet.redis().map(|server| server.expire(std::slice::from_ref(&key)));
         let expired = Command::expiry(vec![key], changes.unwrap_or_default());
         state.add_step(cycle[0].actor, Fault::TimePasses(Vec::new(), time));
         state.add_step(cycle[0].actor, StepBody::Command(Box::new(expired)));

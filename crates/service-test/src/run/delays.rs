@@ -82,7 +82,7 @@ impl Delay {
             Self::Pause => ("it pauses a partition".into(), "that pause"),
             Self::Rebalance => ("its group rebalances".into(), "its heartbeat.interval.ms"),
         };
-        let process = state.rig.cast.title(state.rig.cast.first_twin(state.place_of(actor)));
+        let process = state.testbed.cast.title(state.testbed.cast.first_twin(state.place_of(actor)));
         let (total, count) = state.timing.delays.0.entry((process, occasion, setting)).or_default();
         *total += time;
         *count += 1;

@@ -24,7 +24,7 @@ use crate::report::doubt::Stall;
 use crate::step::ids::{ActorId, ProcessId};
 use crate::transport::OperationKind;
 use crate::transport::brokers::{commit_key, shape_of};
-use crate::world::Rig;
+use crate::world::Testbed;
 use crate::world::router::Owner;
 
 #[derive(Default)]
@@ -67,7 +67,7 @@ impl Deliveries {
     }
 
     pub(super) fn choices(&self, state: &RunState, actor: ActorId) -> Vec<Choice> {
-        let (inbox, brokers) = (Inbox::of(state, actor), &state.rig.brokers);
+        let (inbox, brokers) = (Inbox::of(state, actor), &state.testbed.brokers);
         // A held broker operation would block anything that a second handler sends to the broker.
         let has_broker_step = || state.held(actor).iter().any(|(_, held)| held.kind == OperationKind::Broker);
         if !state.is_under_way(actor) {
@@ -98,7 +98,7 @@ impl Deliveries {
     /// Records that a busy consumer does not handle this kind of message concurrently.
     pub(crate) fn note_left_waiting(&self, state: &mut RunState, actor: ActorId, message: &Delivery) {
         let (process, busy_with) = (state.process_of(actor), *self.busy_with.get(&actor).unwrap_or(&0));
-        state.rig.brokers.note_left_waiting(process, busy_with, message);
+        state.testbed.brokers.note_left_waiting(process, busy_with, message);
     }
 
     /// Waits until a silent consumer acknowledges its messages or sends another operation, since its handler
@@ -114,35 +114,35 @@ impl Deliveries {
         let own = state.record.steps().iter().filter(|step| step.actor == actor);
         let last = own.rev().find_map(|step| step.broker());
         // A Kafka client may leave its group and restart after several failures, even in a known state.
-        let must_poll = is_new || state.rig.brokers.has_kafka() || last.is_some_and(Step::is_delivery);
-        let has_ended = |rig: &Rig| {
-            let has_polled = !must_poll || rig.brokers.is_subscribed(process);
-            let is_paid = rig.brokers.debt(process).is_none_or(|debt| debt == Debt::Delete && !is_new);
-            has_polled && is_paid && !rig.router().has_open_transaction(actor)
+        let must_poll = is_new || state.testbed.brokers.has_kafka() || last.is_some_and(Step::is_delivery);
+        let has_ended = |testbed: &Testbed| {
+            let has_polled = !must_poll || testbed.brokers.is_subscribed(process);
+            let is_paid = testbed.brokers.debt(process).is_none_or(|debt| debt == Debt::Delete && !is_new);
+            has_polled && is_paid && !testbed.router().has_open_transaction(actor)
         };
-        if self.open.get(&actor) > Some(&1) || state.rig.brokers.ask(|broker| broker.may_seek(process.get()))
+        if self.open.get(&actor) > Some(&1) || state.testbed.brokers.ask(|broker| broker.may_seek(process.get()))
         {
             // Also wait for the process to idle: one handler may have acknowledged another's message, and a
             // client's own thread may fetch before the handler has paused or sought.
-            state.rig.await_idle(process).await?;
+            state.testbed.await_idle(process).await?;
         }
-        state.rig.brokers.change(|broker| broker.expect_fetch(process.get()));
+        state.testbed.brokers.change(|broker| broker.expect_fetch(process.get()));
         // Handlers rarely fail in the warm-up runs, so a silent one there is probably at work in another thread.
         let time_to_delete = if state.timing.is_warm { DELETE } else { DELETE.max(state.timeout()) };
         let (since, mut pause, mut is_commit_late) = (Instant::now(), DISMISS_PAUSE, false);
         let until_late = || LATE_COMMIT.checked_sub(since.elapsed()).unwrap_or(FETCH_PAUSE_MAX);
-        while !watch.wait_or(state.rig, pause.min(until_late()), has_ended).await? {
+        while !watch.wait_or(state.testbed, pause.min(until_late()), has_ended).await? {
             if !is_commit_late
                 && since.elapsed() > LATE_COMMIT
-                && state.rig.brokers.debt(process) == Some(Debt::Commit)
+                && state.testbed.brokers.debt(process) == Some(Debt::Commit)
             {
                 // On a busy machine, the handler may only be waiting for a core.
-                state.rig.await_idle(process).await?;
-                is_commit_late = !watch.has_progress(state.rig);
+                state.testbed.await_idle(process).await?;
+                is_commit_late = !watch.has_progress(state.testbed);
                 continue;
             }
-            let has_fetched = !state.rig.brokers.ask(|broker| broker.owes_fetch(process.get()));
-            let limit = match state.rig.brokers.debt(process) {
+            let has_fetched = !state.testbed.brokers.ask(|broker| broker.owes_fetch(process.get()));
+            let limit = match state.testbed.brokers.debt(process) {
                 Some(Debt::Commit) if has_fetched && since.elapsed() > AUTO_COMMIT => {
                     return learn_timer(state, process);
                 }
@@ -151,7 +151,7 @@ impl Deliveries {
                 _ => state.timeout() + POLL_ALLOWANCE,
             };
             if since.elapsed() > limit {
-                let stall = match state.rig.brokers.debt(process) {
+                let stall = match state.testbed.brokers.debt(process) {
                     Some(Debt::Ack) => Stall::NoAck(limit),
                     Some(Debt::Rejoin) => Stall::NoRejoin(limit),
                     _ => Stall::SilentConsumer(limit),
@@ -159,16 +159,16 @@ impl Deliveries {
                 state.stall(actor, stall);
                 return Ok(());
             }
-            if has_fetched && state.rig.brokers.debt(process) == Some(Debt::Commit) {
+            if has_fetched && state.testbed.brokers.debt(process) == Some(Debt::Commit) {
                 // The handler may still pause its partition, which only a later fetch shows.
-                state.rig.brokers.change(|broker| broker.expect_fetch(process.get()));
+                state.testbed.brokers.change(|broker| broker.expect_fetch(process.get()));
             }
             pauses::detect(state, watch, since.elapsed()).await?;
-            state.rig.gate().dismiss_polls(process);
-            state.rig.brokers.change(|broker| broker.dismiss_fetches(process.get()));
+            state.testbed.gate().dismiss_polls(process);
+            state.testbed.brokers.change(|broker| broker.dismiss_fetches(process.get()));
             pause = FETCH_PAUSE_MAX.min(2 * pause);
         }
-        if !watch.has_progress(state.rig) && state.rig.brokers.ask(Broker::paused_backlogs).is_empty() {
+        if !watch.has_progress(state.testbed) && state.testbed.brokers.ask(Broker::paused_backlogs).is_empty() {
             Delay::Silence.note(state, actor, since);
         }
         let has_commit = state.held_work(actor).iter().any(|(_, operation)| operation.key == commit_key());
@@ -178,10 +178,10 @@ impl Deliveries {
 
 /// Records that a consumer uses auto-commit, and restarts the search unless this is a warm-up run.
 fn learn_timer(state: &mut RunState, process: ProcessId) -> Result<(), Halt> {
-    let (is_first_run, had_news) = (!state.timing.is_warm, state.rig.brokers.ask(Broker::has_news));
-    state.rig.brokers.change(|broker| broker.learn_timer(process.get()));
+    let (is_first_run, had_news) = (!state.timing.is_warm, state.testbed.brokers.ask(Broker::has_news));
+    state.testbed.brokers.change(|broker| broker.learn_timer(process.get()));
     state.timing.forget();
-    if is_first_run && !had_news && state.rig.brokers.take_news() {
+    if is_first_run && !had_news && state.testbed.brokers.take_news() {
         state.timing.is_outdated = true;
         return Ok(());
     }
@@ -196,9 +196,9 @@ pub(crate) async fn await_receiver(
 ) -> Result<(), Halt> {
     let (process, since) = (state.process_of(actor), Instant::now());
     let is_overlap = state.is_under_way(actor);
-    let can_deliver = |rig: &Rig| rig.brokers.ask(|broker| broker.can_deliver(batch));
+    let can_deliver = |testbed: &Testbed| testbed.brokers.ask(|broker| broker.can_deliver(batch));
     let limit = state.timeout() + POLL_ALLOWANCE;
-    while !can_deliver(state.rig) && !state.notice_exit() {
+    while !can_deliver(state.testbed) && !state.notice_exit() {
         if since.elapsed() > limit {
             state.stall(actor, Stall::NoFetch(limit));
             break;
@@ -206,9 +206,9 @@ pub(crate) async fn await_receiver(
         if is_overlap && since.elapsed() > TIMER {
             break;
         }
-        state.rig.brokers.change(|broker| broker.dismiss_polls(process.get()));
-        state.rig.gate().dismiss_polls(process);
-        state.rig.wait_until(DISMISS_PAUSE, can_deliver).await?;
+        state.testbed.brokers.change(|broker| broker.dismiss_polls(process.get()));
+        state.testbed.gate().dismiss_polls(process);
+        state.testbed.wait_until(DISMISS_PAUSE, can_deliver).await?;
     }
     Delay::Poll.note(state, actor, since);
     Ok(())
@@ -216,7 +216,7 @@ pub(crate) async fn await_receiver(
 
 /// Delivers a batch and returns its steps. In a stress run, also fills the consumer's prefetch capacity.
 pub(crate) fn hand_over(state: &mut RunState, actor: ActorId, batch: &[Delivery]) -> Vec<Step> {
-    let deliver = |batch: &[Delivery]| state.rig.brokers.change(|broker| broker.deliver(batch));
+    let deliver = |batch: &[Delivery]| state.testbed.brokers.change(|broker| broker.deliver(batch));
     let mut steps = deliver(batch);
     if state.record.variation().floods_consumers {
         steps.extend(std::iter::from_fn(|| {
@@ -234,11 +234,11 @@ pub(crate) fn hand_over(state: &mut RunState, actor: ActorId, batch: &[Delivery]
 /// Waits until a consumer of Kafka has joined its group again or sends something. Returns false if it stalls.
 pub(crate) async fn await_rejoin(state: &mut RunState<'_>, watch: &Watch) -> Result<bool, Halt> {
     let (process, limit) = (state.process_of(watch.actor()), state.timeout() + POLL_ALLOWANCE);
-    let is_back = |rig: &Rig| rig.brokers.debt(process) != Some(Debt::Rejoin);
+    let is_back = |testbed: &Testbed| testbed.brokers.debt(process) != Some(Debt::Rejoin);
     while watch.since().elapsed() <= limit {
-        state.rig.brokers.change(|broker| broker.dismiss_fetches(process.get()));
-        state.rig.gate().dismiss_polls(process);
-        if watch.wait_or(state.rig, DISMISS_PAUSE, is_back).await? {
+        state.testbed.brokers.change(|broker| broker.dismiss_fetches(process.get()));
+        state.testbed.gate().dismiss_polls(process);
+        if watch.wait_or(state.testbed, DISMISS_PAUSE, is_back).await? {
             Delay::Rebalance.note(state, watch.actor(), watch.since());
             return Ok(true);
         }
@@ -253,12 +253,12 @@ pub(crate) fn check_listener(
     watch: &Watch,
     taken_over: Option<&Delivery>,
 ) -> Result<(), Halt> {
-    let (process, has_acted) = (state.process_of(watch.actor()), watch.has_progress(state.rig));
-    state.rig.brokers.change(|broker| broker.learn_listener(process.get(), has_acted));
+    let (process, has_acted) = (state.process_of(watch.actor()), watch.has_progress(state.testbed));
+    state.testbed.brokers.change(|broker| broker.learn_listener(process.get(), has_acted));
     let inbox = Inbox::of(state, watch.actor());
     let has_sought = taken_over
         .is_some_and(|taken| inbox.messages().iter().all(|next| next.step.messages != taken.step.messages));
-    if has_acted || has_sought && state.rig.brokers.change(|broker| broker.activate_listeners(process.get()))
+    if has_acted || has_sought && state.testbed.brokers.change(|broker| broker.activate_listeners(process.get()))
     {
         state.timing.forget();
         return Err(Halt::Learned);
@@ -269,13 +269,13 @@ pub(crate) fn check_listener(
 /// Waits until the real timer of an idle Kafka consumer has tried to commit its records, or should have.
 pub(crate) async fn await_commit_timer(state: &mut RunState<'_>, actor: ActorId) -> Result<(), Halt> {
     let (process, paused) = (state.process_of(actor), HeldWork::of_others(state, |other| other != actor));
-    let has_fired = |rig: &Rig| !rig.brokers.ask(|broker| broker.owes_timer_commit(process.get()));
+    let has_fired = |testbed: &Testbed| !testbed.brokers.ask(|broker| broker.owes_timer_commit(process.get()));
     let since = Instant::now();
-    while since.elapsed() < AUTO_COMMIT && !state.rig.wait_until(FETCH_PAUSE_MAX, has_fired).await? {
+    while since.elapsed() < AUTO_COMMIT && !state.testbed.wait_until(FETCH_PAUSE_MAX, has_fired).await? {
         // Some clients commit only between two fetches.
-        state.rig.brokers.change(|broker| broker.dismiss_fetches(process.get()));
+        state.testbed.brokers.change(|broker| broker.dismiss_fetches(process.get()));
     }
-    state.rig.await_idle(process).await?;
+    state.testbed.await_idle(process).await?;
     paused.excuse_timeouts(state);
     Ok(())
 }
@@ -286,7 +286,7 @@ pub(crate) fn auto_commit(
     actor: ActorId,
     commit: fn(&mut Broker, usize) -> Option<Step>,
 ) {
-    if let Some(step) = state.rig.brokers.change(|broker| commit(broker, state.process_of(actor).get())) {
+    if let Some(step) = state.testbed.brokers.change(|broker| commit(broker, state.process_of(actor).get())) {
         state.add_step(actor, step);
     }
 }

@@ -25,17 +25,17 @@ pub(crate) fn check_unfinished_work(state: &mut RunState, leases: &Leases) {
     let is_unfinished = |row: &&Written| state.timing.passing_states.contains(row.table.oid, row.shape);
     let unfinished: Vec<_> = leases.of(Holder::AnyStruck).filter(is_unfinished).collect();
     let reads_one = |invariant: &Invariant| unfinished.iter().any(|row| invariant.mentions(&row.table.name));
-    if !unfinished.is_empty() && state.record.broken_of(&state.rig.file).all(reads_one) {
+    if !unfinished.is_empty() && state.record.broken_of(&state.testbed.file).all(reads_one) {
         state.record.note_unfinished_row();
     }
     if state.record.calls() > state.timing.usual_calls {
         state.record.note_extra_calls();
         return;
-    } else if state.rig.file.assume.contains(&Assumption::NoRedelivery) {
+    } else if state.testbed.file.assume.contains(&Assumption::NoRedelivery) {
         return;
     }
     let left = unfinished.iter().find(|row| {
-        let is_polled = state.rig.background().is_polled(row.table.oid);
+        let is_polled = state.testbed.background().is_polled(row.table.oid);
         row.has_times() || !row.was_retried && !is_polled
     });
     if let Some(row) = left {
@@ -51,26 +51,26 @@ fn line_of_writer(state: &RunState, table: &TableInfo) -> LineNumber {
         step.statement().is_some_and(|own| own.changes.iter().any(|change| change.table.oid == table.oid))
     };
     match state.record.steps().iter().rfind(writes) {
-        Some(step) => state.rig.cast.line_of(step.process),
-        None => state.rig.cast.line_of_system(),
+        Some(step) => state.testbed.cast.line_of(step.process),
+        None => state.testbed.cast.line_of_system(),
     }
 }
 
 /// Flags a process that checks for work at startup before it subscribes to notifications. A job committed in
 /// between would be missed, and the scheduler does not explore that race.
 pub(crate) fn check_late_listener(state: &mut RunState, process: ProcessId, sent: &[StartStatement]) {
-    let (rig, job_shapes) = (&mut *state.rig, &state.timing.job_shapes);
-    let has_poll = rig.router().rounds_of_copies(process).any(|(_, round)| !round.is_periodic);
+    let (testbed, job_shapes) = (&mut *state.testbed, &state.timing.job_shapes);
+    let has_poll = testbed.router().rounds_of_copies(process).any(|(_, round)| !round.is_periodic);
     // A queue library's polling eventually finds every job, so a missed notification is harmless.
-    if !rig.router().gets_notifications(process) || has_poll && rig.has_job_library() {
+    if !testbed.router().gets_notifications(process) || has_poll && testbed.has_job_library() {
         return;
     }
-    rig.note_written();
+    testbed.note_written();
     let tables: Vec<_> =
-        sent.iter().map(|own| rig.analysis.tables_read(own.database?, &own.source)).collect();
+        sent.iter().map(|own| testbed.analysis.tables_read(own.database?, &own.source)).collect();
     let statements = || sent.iter().zip(tables.iter().map(Option::as_ref));
     let may_find_work = |early: &StartStatement, tables| match early.database {
-        Some(_) => rig.may_have_written(tables),
+        Some(_) => testbed.may_have_written(tables),
         None => job_shapes.contains(&early.shape),
     };
     let is_repeated = |early: &StartStatement, tables: Option<&BTreeSet<u32>>| {
@@ -79,7 +79,7 @@ pub(crate) fn check_late_listener(state: &mut RunState, process: ProcessId, sent
             later.was_listening && (later.shape == early.shape || is_alike)
         };
         let after_listen = statements().filter(|(later, _)| catches_up(later)).map(|(_, tables)| tables);
-        let polls = rig.router().rounds_of_copies(process).map(|(_, round)| round.tables.as_ref());
+        let polls = testbed.router().rounds_of_copies(process).map(|(_, round)| round.tables.as_ref());
         after_listen
             .chain(polls)
             .any(|later| tables.zip(later).is_none_or(|(early, later)| !early.is_disjoint(later)))
@@ -89,14 +89,14 @@ pub(crate) fn check_late_listener(state: &mut RunState, process: ProcessId, sent
     });
     if let Some((statement, _)) = missed {
         let reason =
-            Reason::ListensLate { process: rig.cast.title(process), read: outline_of(&statement.source) };
-        state.record.add_doubts([reason.at(rig.cast.line_of(process))]);
+            Reason::ListensLate { process: testbed.cast.title(process), read: outline_of(&statement.source) };
+        state.record.add_doubts([reason.at(testbed.cast.line_of(process))]);
     }
 }
 
 /// Marks the run inconclusive if a lease is too long for `expire` to end within the simulated time limit.
 pub(crate) fn check_long_lease(state: &mut RunState, leases: &Leases) {
-    let file = &state.rig.file;
+    let file = &state.testbed.file;
     let has_expired = state.record.moves().iter().any(|choice| choice.action == Action::Expire);
     let is_tried = has_expired || file.faults.contains(&FaultKind::Expire);
     let matters = is_tried && !file.assume.contains(&Assumption::NoTimeouts);
@@ -109,8 +109,8 @@ pub(crate) fn check_long_lease(state: &mut RunState, leases: &Leases) {
 
 /// Marks the run inconclusive if it used Redis in a way that cannot be scheduled or compared.
 pub(crate) fn check_redis(state: &mut RunState) {
-    let Some(server) = state.rig.fleet.redis() else { return };
-    let (file, line) = (&state.rig.file, state.rig.cast.line_of_system());
+    let Some(server) = state.testbed.fleet.redis() else { return };
+    let (file, line) = (&state.testbed.file, state.testbed.cast.line_of_system());
     let unscheduled = unscheduled_in_redis(state, server);
     let mut reasons = unscheduled.clone();
     if let Some(key) = server.changed_key().filter(|_| file.invariants.is_empty()) {
@@ -125,14 +125,14 @@ pub(crate) fn check_redis(state: &mut RunState) {
 
 fn unscheduled_in_redis(state: &RunState, server: &Server) -> Vec<Reason> {
     let mut reasons: Vec<_> = server.doubts().into_iter().map(Reason::Unsupported).collect();
-    reasons.extend(state.rig.background().timer_in(server).map(|(_, reason)| reason));
+    reasons.extend(state.testbed.background().timer_in(server).map(|(_, reason)| reason));
     if server.has_lost_a_key() {
         reasons.push(Reason::KeyExpiredEarly);
     }
     let is_worker_crash = |step: &Step| {
         matches!(step.body, StepBody::Fault(Fault::Crash { .. })) && state.is_worker(step.actor)
     };
-    let may_come_again = !state.rig.file.assume.contains(&Assumption::NoRedelivery);
+    let may_come_again = !state.testbed.file.assume.contains(&Assumption::NoRedelivery);
     if server.has_celery() && may_come_again && state.record.steps().iter().any(is_worker_crash) {
         reasons.push(Reason::CeleryRedelivery);
     } else if let Some(key) = server.open_job().filter(|_| may_come_again && !state.record.is_aborted()) {
@@ -143,27 +143,27 @@ fn unscheduled_in_redis(state: &RunState, server: &Server) -> Vec<Reason> {
 
 /// Marks the run inconclusive where the simulated brokers may have behaved unlike real ones.
 pub(crate) fn check_brokers(state: &mut RunState) {
-    let line = state.rig.cast.line_of_system();
-    let silent = state.rig.brokers.ask(|broker| broker.group_without_commits().map(str::to_owned));
+    let line = state.testbed.cast.line_of_system();
+    let silent = state.testbed.brokers.ask(|broker| broker.group_without_commits().map(str::to_owned));
     let silent = silent
         .filter(|_| state.record.has_fault())
         .map(|group| Reason::GroupWithoutCommits { group }.at(line));
-    let ignored = state.rig.brokers.ask(Broker::has_ignored_a_commit).then(|| Reason::CommitIgnored.at(line));
+    let ignored = state.testbed.brokers.ask(Broker::has_ignored_a_commit).then(|| Reason::CommitIgnored.at(line));
     state.record.add_excuses(silent.clone().or(ignored));
     state.record.add_doubts(silent);
-    if state.rig.brokers.ask(Broker::depends_on_nack_count) {
+    if state.testbed.brokers.ask(Broker::depends_on_nack_count) {
         state.doubt_run(Reason::NackCountDiffers);
         state.excuse_run(Reason::NackCountDiffers);
     }
     // A sampled run has no moves, so it cannot be repeated with quick retries.
-    let spared = state.rig.brokers.ask(Broker::spared_messages).into_iter().find(|spared| {
+    let spared = state.testbed.brokers.ask(Broker::spared_messages).into_iter().find(|spared| {
         spared.protocol == fake_brokers::Protocol::Amqp && spared.has_limit && spared.was_deferred
     });
     if let Some(spared) = spared.filter(|_| state.record.moves().is_empty()) {
         state.doubt_run(Reason::RequeuesMayRunOut { queue: spared.queue });
     }
-    let mut doubts = state.rig.brokers.doubts();
-    if state.rig.background().rounds.iter().any(|round| round.is_tick) {
+    let mut doubts = state.testbed.brokers.doubts();
+    if state.testbed.background().rounds.iter().any(|round| round.is_tick) {
         doubts.retain(|doubt| doubt.reason != Reason::PublishOnTimer);
     }
     // A violation without a race or fault is probably caused by a gap in the simulated broker.
@@ -171,14 +171,14 @@ pub(crate) fn check_brokers(state: &mut RunState) {
         state.record.add_excuses(doubts.clone());
     }
     state.record.add_doubts(doubts);
-    let ticks = state.rig.background().rounds.iter().filter(|round| round.is_tick);
+    let ticks = state.testbed.background().rounds.iter().filter(|round| round.is_tick);
     let tickers = ticks.filter_map(|round| round.senders.keys().next());
     state
         .record
-        .add_doubts(tickers.map(|process| Reason::PublishOnTimer.at(state.rig.cast.line_of(*process))));
-    let file = &state.rig.file;
+        .add_doubts(tickers.map(|process| Reason::PublishOnTimer.at(state.testbed.cast.line_of(*process))));
+    let file = &state.testbed.file;
     let may_fail = file.has_faults() && !file.assume.contains(&Assumption::NoFailedEntries);
-    if may_fail && state.rig.brokers.ask(Broker::has_sent_a_batch) {
+    if may_fail && state.testbed.brokers.ask(Broker::has_sent_a_batch) {
         state.record.add_doubts([Reason::BatchEntriesNeverFail.at(line)]);
     }
 }
@@ -188,12 +188,12 @@ pub(crate) fn check_brokers(state: &mut RunState) {
 pub(crate) fn check_message_timestamps(state: &mut RunState, passed: Duration) {
     let has_waited = state.record.count_passages(DeadlineKind::Message) > 0;
     let is_misjudged = |time: Found| {
-        time.is_within(state.rig.file.reach())
+        time.is_within(state.testbed.file.reach())
             && (has_waited || (0.0..passed.as_secs_f64()).contains(&time.seconds_ahead()))
     };
     let has_one =
         |body: &[u8]| !passed.is_zero() && times::find(&String::from_utf8_lossy(body)).any(is_misjudged);
-    let destination = state.rig.brokers.ask(|broker| {
+    let destination = state.testbed.brokers.ask(|broker| {
         let found =
             broker.published().iter().find(|sent| sent.message.body.as_deref().is_some_and(has_one))?;
         Some(found.message.address.destination().to_owned())
@@ -205,11 +205,11 @@ pub(crate) fn check_message_timestamps(state: &mut RunState, passed: Duration) {
 
 /// Marks any violation as inconclusive if a caller hung up, since our pausing may have caused its timeout.
 pub(crate) fn check_abandoned_calls(state: &mut RunState) {
-    for (_, line) in state.rig.router().lines().filter(|(_, line)| !line.is_orphan && line.is_abandoned()) {
+    for (_, line) in state.testbed.router().lines().filter(|(_, line)| !line.is_orphan && line.is_abandoned()) {
         // In a serial run, an external call is never delayed, so an abandoned one is fire-and-forget.
         if line.call().is_some() || state.record.is_concurrent() {
-            let reason = Reason::CallTimedOut { caller: state.rig.cast.title(line.process) };
-            state.record.add_excuses([reason.at(state.rig.cast.line_of(line.process))]);
+            let reason = Reason::CallTimedOut { caller: state.testbed.cast.title(line.process) };
+            state.record.add_excuses([reason.at(state.testbed.cast.line_of(line.process))]);
         }
     }
 }

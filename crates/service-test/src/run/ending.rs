@@ -12,7 +12,7 @@ use crate::report::doubt::Reason;
 use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT, STUCK_INVARIANT};
 use crate::step::BACKGROUND;
 use crate::transport::http::json_of;
-use crate::world::{Judgement, Rig};
+use crate::world::{Judgement, Testbed};
 
 /// How much final state to read after a run. A violated invariant always causes a full read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,27 +32,27 @@ pub(super) async fn read(
     clock: &Clock,
     reading: Reading,
 ) -> Result<Record, Failure> {
-    state.record.note_output(state.rig.fleet.output());
+    state.record.note_output(state.testbed.fleet.output());
     if state.record.is_aborted() {
-        state.rig.kill_processes().await?;
-        state.rig.restarts.request();
+        state.testbed.kill_processes().await?;
+        state.testbed.restarts.request();
     } else {
         judge(&mut state, &leases, clock).await?;
     }
     add_failures(&mut state);
-    let RunState { rig, record, timing, .. } = &mut state;
-    if record.has_outage() && record.breaks_an_invariant() && rig.file.setup.requests.is_empty() {
+    let RunState { testbed, record, timing, .. } = &mut state;
+    if record.has_outage() && record.breaks_an_invariant() && testbed.file.setup.requests.is_empty() {
         // A client that the outage has left unusable would break the next run too.
-        rig.restarts.request();
+        testbed.restarts.request();
     }
-    let published = rig.brokers.ask(|broker| broker.published().len());
-    record.note_calls(rig.calls.borrow().len() + published.saturating_sub(cdc.repeated()));
+    let published = testbed.brokers.ask(|broker| broker.published().len());
+    record.note_calls(testbed.calls.borrow().len() + published.saturating_sub(cdc.repeated()));
     let reading = if record.breaks_an_invariant() { Reading::Tables } else { reading };
     if reading >= Reading::Changes {
-        rig.note_written();
-        let (differences, mut tables) = (rig.database.differences().await?, Vec::new());
+        testbed.note_written();
+        let (differences, mut tables) = (testbed.database.differences().await?, Vec::new());
         for difference in differences.iter().filter(|_| reading == Reading::Tables) {
-            tables.push(rig.database.rows_of(&difference.table).await?);
+            tables.push(testbed.database.rows_of(&difference.table).await?);
         }
         record.note_final_rows(differences, tables);
     }
@@ -62,7 +62,7 @@ pub(super) async fn read(
     }
     if is_usual {
         // Only fault-free runs count, because a fault may have disconnected the consumers.
-        rig.brokers.note_unread_messages();
+        testbed.brokers.note_unread_messages();
         acks::check_deletes(&mut state);
     }
     doubts::check_unfinished_work(&mut state, &leases);
@@ -77,17 +77,17 @@ pub(super) async fn read(
 /// Evaluates the invariants before and after restoring backdated timestamps. A violation counts only if it
 /// shows both times: a process may have copied a backdated value, or an invariant may use `now()`.
 pub(super) async fn judge(state: &mut RunState<'_>, leases: &Leases, clock: &Clock) -> Result<(), Failure> {
-    let RunState { rig, record, .. } = state;
-    let while_older = if leases.has_aged() { invariants(rig, record).await?.0 } else { Vec::new() };
+    let RunState { testbed, record, .. } = state;
+    let while_older = if leases.has_aged() { invariants(testbed, record).await?.0 } else { Vec::new() };
     // If a constraint rejects the original timestamp, the row keeps the backdated one.
-    rig.database.edit_each(leases.undo_aging_edits()).await?;
-    let (mut results, values) = invariants(rig, record).await?;
+    testbed.database.edit_each(leases.undo_aging_edits()).await?;
+    let (mut results, values) = invariants(testbed, record).await?;
     for (result, earlier) in results.iter_mut().zip(while_older) {
         if earlier.holds() {
             *result = earlier;
         } else if result.holds() && !clock.now().is_zero() {
             let reason = Reason::WrongOnlyWhileOlder { invariant: earlier.name };
-            record.add_doubts([reason.at(rig.cast.line_of_system())]);
+            record.add_doubts([reason.at(testbed.cast.line_of_system())]);
         }
     }
     record.note_invariants(results, values);
@@ -95,25 +95,25 @@ pub(super) async fn judge(state: &mut RunState<'_>, leases: &Leases, clock: &Clo
 }
 
 /// Reads the invariants, with the responses, calls and publishes so far.
-pub(super) async fn invariants(rig: &mut Rig, record: &Record) -> Result<Judgement, Failure> {
-    invariants_with(rig, record, record.responses()).await
+pub(super) async fn invariants(testbed: &mut Testbed, record: &Record) -> Result<Judgement, Failure> {
+    invariants_with(testbed, record, record.responses()).await
 }
 
 /// Reads the invariants, with these rows as `interleave.responses`.
 pub(crate) async fn invariants_with(
-    rig: &mut Rig,
+    testbed: &mut Testbed,
     record: &Record,
     responses: &[Json],
 ) -> Result<Judgement, Failure> {
-    if !rig.file.invariants.is_empty() {
-        let (calls, published) = (rig.calls.borrow().clone(), published(rig, record));
-        rig.database.set_lists(responses, &calls, &published).await?;
+    if !testbed.file.invariants.is_empty() {
+        let (calls, published) = (testbed.calls.borrow().clone(), published(testbed, record));
+        testbed.database.set_lists(responses, &calls, &published).await?;
     }
-    rig.invariants().await
+    testbed.invariants().await
 }
 
 /// Builds the rows of `interleave.published`, through which invariants see published messages.
-fn published(rig: &Rig, record: &Record) -> Vec<Json> {
+fn published(testbed: &Testbed, record: &Record) -> Vec<Json> {
     let publisher = |number: usize| {
         let publishes =
             |step: &fake_brokers::Step| step.act == Act::Publish && step.messages.contains(&number);
@@ -130,7 +130,7 @@ fn published(rig: &Rig, record: &Record) -> Vec<Json> {
             "body": message.body.as_deref().map(json_of),
         })
     };
-    rig.brokers.ask(|broker| broker.published().iter().map(row).collect())
+    testbed.brokers.ask(|broker| broker.published().iter().map(row).collect())
 }
 
 /// Records a 5xx, a process exit or a deadlock as a violation. An exit after a fault is only inconclusive.

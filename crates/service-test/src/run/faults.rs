@@ -19,7 +19,7 @@ use crate::step::queues::{has_optional_reaper, is_library_table};
 use crate::step::{Fault, StepBody, hash, outline_of};
 use crate::transport::calls::Ends;
 use crate::world::router::StartStatement;
-use crate::world::{Phase, Readiness, Rig};
+use crate::world::{Phase, Readiness, Testbed};
 
 impl Run<'_> {
     /// Crashes the process that sent the actor's next operation. A pending response to a call is lost.
@@ -46,8 +46,8 @@ impl Run<'_> {
     /// Ends the work of every actor in the actor's process, and starts a new process.
     pub(super) async fn restart(&mut self, actor: ActorId) -> Result<(), Failure> {
         let (state, process) = (&self.state, self.state.place_of(actor));
-        let is_calling = |rig: &Rig, other| rig.router().callees_of(other).any(|callee| callee == process);
-        let callers: Vec<_> = state.actors().filter(|other| is_calling(state.rig, *other)).collect();
+        let is_calling = |testbed: &Testbed, other| testbed.router().callees_of(other).any(|callee| callee == process);
+        let callers: Vec<_> = state.actors().filter(|other| is_calling(state.testbed, *other)).collect();
         let victims: Vec<_> = state.actors().filter(|other| state.process_of(*other) == process).collect();
         for caller in callers.iter().chain([&actor]).filter(|other| !victims.contains(other)) {
             self.leases.abandon(*caller, state.is_in_flight(*caller));
@@ -68,20 +68,20 @@ impl Run<'_> {
         self.state.process_in_outage.take_if(|struck| *struck == process);
         self.statements.abandon(&mut self.state, process);
         self.workers.outdate_trials();
-        if let Some(standby) = self.state.rig.replace(process).await? {
+        if let Some(standby) = self.state.testbed.replace(process).await? {
             self.doubt_recovery(standby);
             self.add_unscheduled_steps();
         }
         // Wait for in-flight calls to the killed process to fail. Each failure becomes a separate step.
-        let have_failed = |rig: &Rig| !callers.iter().any(|caller| is_calling(rig, *caller));
-        self.state.rig.wait_until(self.state.rig.file.timeout, have_failed).await.map(drop)
+        let have_failed = |testbed: &Testbed| !callers.iter().any(|caller| is_calling(testbed, *caller));
+        self.state.testbed.wait_until(self.state.testbed.file.timeout, have_failed).await.map(drop)
     }
 
     /// Waits for a crashed process to be ready again, unless its start waits for a lock of a paused actor.
     pub(super) async fn restart_crashed(&mut self) -> Result<(), Failure> {
-        for process in self.state.rig.cast.processes() {
+        for process in self.state.testbed.cast.processes() {
             if self.state.router().phase(process) == Phase::Starting && !self.state.record.is_aborted() {
-                Readiness::of(process).wait(self.state.rig).await?;
+                Readiness::of(process).wait(self.state.testbed).await?;
                 self.doubt_recovery(process);
                 self.add_unscheduled_steps();
             }
@@ -93,17 +93,17 @@ impl Run<'_> {
     /// Startup is not interleaved, so races with that recovery code are untested.
     fn doubt_recovery(&mut self, process: ProcessId) {
         let state = &mut self.state;
-        let reads = state.rig.gate().take_start_statements();
+        let reads = state.testbed.gate().take_start_statements();
         doubts::check_late_listener(state, process, &reads);
         let has_acted = state.router().has_acted_unscheduled(process);
         let is_rival = |actor: ActorId| state.process_of(actor) != process && state.is_under_way(actor);
-        let is_atomic = state.rig.file.assume.contains(&Assumption::AtomicRoutines);
+        let is_atomic = state.testbed.file.assume.contains(&Assumption::AtomicRoutines);
         if !has_acted || is_atomic || !state.actors().any(is_rival) {
             return;
         }
         let of_user = self.leases.rows().filter(|row| !is_library_table(&row.table));
         let written: BTreeSet<_> = of_user.map(|row| row.table.oid).collect();
-        let analysis = &mut state.rig.analysis;
+        let analysis = &mut state.testbed.analysis;
         let is_racy = |read: &&StartStatement| {
             read.has_read_rows
                 && read
@@ -113,17 +113,17 @@ impl Run<'_> {
         };
         if let Some(read) = reads.iter().find(is_racy) {
             let reason = Reason::RecoveryNotInterleaved {
-                process: state.rig.cast.title(process),
+                process: state.testbed.cast.title(process),
                 read: outline_of(&read.source),
             };
-            state.doubt(state.rig.cast.worker_in(process), reason);
+            state.doubt(state.testbed.cast.worker_in(process), reason);
         }
     }
 
     /// Records as steps the writes and calls that processes made as they started.
     pub(super) fn add_unscheduled_steps(&mut self) {
-        for (process, body) in self.state.rig.gate().take_unscheduled() {
-            let step = self.state.add_step(self.state.rig.cast.worker_in(process), body);
+        for (process, body) in self.state.testbed.gate().take_unscheduled() {
+            let step = self.state.add_step(self.state.testbed.cast.worker_in(process), body);
             self.state.record.assign_to_process(step, process);
             self.leases.record(&self.state.record.steps()[step], 0);
         }
@@ -151,7 +151,7 @@ impl Run<'_> {
         state.extend_history(actor, hash("lost call"));
         self.deliveries.begin_turn(state, actor, state.lane(actor).jobs);
         state.start(actor, id);
-        state.rig.gate().lose_answer(id);
+        state.testbed.gate().lose_answer(id);
         state.set_last_step_undone(actor, false);
         self.workers.note_interruption(actor);
         // If the actor gives up, its lease runs out as after a crash.
@@ -188,7 +188,7 @@ impl Run<'_> {
         }
         let next_steps =
             choices.iter().filter(|next| next.rank == 0 && matches!(next.action, Action::Release(_)));
-        for actor in next_steps.map(Choice::actor).filter(|actor| *actor != self.state.rig.cast.after()) {
+        for actor in next_steps.map(Choice::actor).filter(|actor| *actor != self.state.testbed.cast.after()) {
             // A request's pause until the first deadline is `Action::Expire`.
             let first = match self.pause_of(actor) {
                 Some(_) => 1,
@@ -218,7 +218,7 @@ impl Run<'_> {
     /// If a poll reveals the lease's length, all data ages by that much. Otherwise only the actor's rows age,
     /// because a maximal jump would also end logins and retention periods.
     pub(super) async fn expire(&mut self, actor: ActorId) -> Result<(), Halt> {
-        let (holder, horizon) = (Holder::AtWork(actor), self.state.rig.file.horizon());
+        let (holder, horizon) = (Holder::AtWork(actor), self.state.testbed.file.horizon());
         let process = self.state.process_of(actor);
         let longest = if self.state.record.variation().expires_beyond_horizon { FAR } else { horizon };
         let mut aging = Aging { by: longest, holder, is_shared: false };
@@ -229,7 +229,7 @@ impl Run<'_> {
             let pause = self.deadlines().age_that_wakes(holder, &ages_up_to(horizon)).await?;
             let ends_later =
                 pause.is_none() && self.deadlines().age_that_wakes(holder, &[FAR]).await?.is_some();
-            let background = self.state.rig.background();
+            let background = self.state.testbed.background();
             self.leases.note_long_lease(actor, ends_later, |table| background.is_polled(table));
             self.note_struck_job(actor, FaultKind::Expire, pause.is_some());
             if let Some((by, _)) = pause {
@@ -243,7 +243,7 @@ impl Run<'_> {
         self.workers.note_interruption(actor);
         let state = &mut self.state;
         let lost = state
-            .rig
+            .testbed
             .brokers
             .change(|broker| state.is_worker(actor).then(|| broker.expire(process.get()))?);
         let Some(lost_messages) = lost else { return Ok(()) };
@@ -259,9 +259,9 @@ impl Run<'_> {
 
     /// Suspends a process's heartbeat after one last beat, and tracks the heartbeat rows as leases.
     async fn pause_heartbeat(&mut self, process: ProcessId) -> Result<(), Failure> {
-        let rig = &mut *self.state.rig;
-        rig.refresh_heartbeats(true).await?;
-        self.leases.adopt(&rig.heartbeats_mut().pause(process), rig.cast.worker_in(process));
+        let testbed = &mut *self.state.testbed;
+        testbed.refresh_heartbeats(true).await?;
+        self.leases.adopt(&testbed.heartbeats_mut().pause(process), testbed.cast.worker_in(process));
         Ok(())
     }
 
@@ -277,7 +277,7 @@ impl Run<'_> {
         let Some((deadline, aging)) = self.offered_deadline.take() else { return Ok(()) };
         let state = &mut self.state;
         if let Some(after) = self.clock.checkpoint_within(aging.by).filter(|_| aging.is_shared) {
-            let (results, _) = ending::invariants(state.rig, &state.record).await?;
+            let (results, _) = ending::invariants(state.testbed, &state.record).await?;
             if let Some(broken) = results.into_iter().find(|result| !result.holds()) {
                 let subject = deadline.subject.clone();
                 let reason = Reason::WrongUntilDeadline { invariant: broken.name, subject, after };
@@ -305,11 +305,11 @@ impl Run<'_> {
         let edits = self.deadlines().row_edits(aging);
         let state = &mut self.state;
         state.record.note_aging();
-        let mut changes = state.rig.database.edit_each(edits).await?;
-        let heartbeats = state.rig.heartbeats_mut().refresh();
-        state.rig.database.edit_each(heartbeats).await?;
+        let mut changes = state.testbed.database.edit_each(edits).await?;
+        let heartbeats = state.testbed.heartbeats_mut().refresh();
+        state.testbed.database.edit_each(heartbeats).await?;
         for reaper in Reaper::all(state, &self.leases, aging.holder) {
-            changes.extend(reaper.run(state.rig).await?);
+            changes.extend(reaper.run(state.testbed).await?);
         }
         self.leases.note_aged(aging, &changes);
         let tables = changes.iter().map(|change| change.table.oid).collect();
@@ -320,12 +320,12 @@ impl Run<'_> {
         self.keys.age(state, actor, aging);
         if aging.is_shared {
             self.clock.advance(aging.by);
-            for step in state.rig.brokers.change(|broker| broker.age(aging.by)) {
+            for step in state.testbed.brokers.change(|broker| broker.age(aging.by)) {
                 state.add_step(actor, step);
             }
         }
-        state.rig.brokers.change(|broker| broker.note_effect(None));
-        self.workers.note_aging(state.rig, &tables);
+        state.testbed.brokers.change(|broker| broker.note_effect(None));
+        self.workers.note_aging(state.testbed, &tables);
         Ok(tables)
     }
 }

@@ -23,7 +23,7 @@ impl<'s> Inbox<'s> {
     pub(super) fn of(state: &'s RunState, actor: ActorId) -> Self {
         let process = state.process_of(actor);
         let is_ready = state.router().phase(process) == Phase::Ready;
-        let messages = is_ready.then(|| state.rig.brokers.ask(|broker| broker.deliveries(process.get())));
+        let messages = is_ready.then(|| state.testbed.brokers.ask(|broker| broker.deliveries(process.get())));
         let mut messages = messages.unwrap_or_default();
         for message in &mut messages {
             message.is_deferred &= !has_quick_retry_left(state, message);
@@ -59,12 +59,12 @@ impl<'s> Inbox<'s> {
 
     /// The next message of the same partition or FIFO group.
     fn successor(&self, index: InboxIndex) -> Option<Delivery> {
-        self.state.rig.brokers.ask(|broker| broker.successor(self.messages.get(index)?))
+        self.state.testbed.brokers.ask(|broker| broker.successor(self.messages.get(index)?))
     }
 
     /// Returns the pairs of messages that can share a batch and have no ordering guarantee.
     fn pairs(&self) -> impl Iterator<Item = [InboxIndex; 2]> {
-        let (all, brokers) = (&self.messages, &self.state.rig.brokers);
+        let (all, brokers) = (&self.messages, &self.state.testbed.brokers);
         let can_share = move |one: InboxIndex, other: InboxIndex| {
             brokers.ask(|broker| broker.can_share_a_batch(&all[one], &all[other]))
         };
@@ -124,7 +124,7 @@ fn has_quick_retry_left(state: &RunState, next: &Delivery) -> bool {
 /// Returns a move that redelivers a repeatedly failing message. Offered last, to avoid starving others.
 pub(crate) fn deferred_delivery(state: &RunState) -> Option<Choice> {
     let deferred = |actor| Inbox::of(state, actor).singles(|message| message.is_deferred);
-    state.rig.cast.workers().flat_map(deferred).next()
+    state.testbed.cast.workers().flat_map(deferred).next()
 }
 
 #[cfg(test)]

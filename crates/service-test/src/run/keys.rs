@@ -50,7 +50,7 @@ impl KeyLeases {
     }
 
     pub(crate) fn has_any(&self, state: &RunState, holder: Holder) -> bool {
-        state.rig.fleet.redis().is_some()
+        state.testbed.fleet.redis().is_some()
             && !(self.expiring(state, holder).is_empty() && self.timed(state, holder).is_empty())
     }
 
@@ -71,7 +71,7 @@ impl KeyLeases {
 
     /// The earliest expiry among the Redis leases of crashed workers.
     pub(super) fn deadline(&self, state: &RunState) -> Option<Deadline> {
-        let server = state.rig.fleet.redis()?;
+        let server = state.testbed.fleet.redis()?;
         let deadline = |(key, taken): (Key, StepId)| {
             let actor = Some(state.record.steps()[taken].actor).filter(|actor| state.is_worker(*actor))?;
             let after = server.time_to_live(&key)?;
@@ -83,7 +83,7 @@ impl KeyLeases {
 
     /// Simulates elapsed time in the run's Redis keys: shortens TTLs and backdates timestamps.
     pub(super) fn age(&mut self, state: &mut RunState, actor: ActorId, aging: Aging) {
-        let Some(server) = state.rig.fleet.redis() else { return };
+        let Some(server) = state.testbed.fleet.redis() else { return };
         let is_struck = !aging.is_shared || aging.holder != Holder::AnyStruck;
         let mut expired = if is_struck { self.expiring(state, aging.holder) } else { BTreeSet::new() };
         let mut timed = self.timed(state, aging.holder);
@@ -95,7 +95,7 @@ impl KeyLeases {
             timed.clone_from(&self.with_times);
         }
         let (timed, reach) =
-            (timed.into_iter().map(|(key, _)| key).collect::<BTreeSet<_>>(), state.rig.file.reach());
+            (timed.into_iter().map(|(key, _)| key).collect::<BTreeSet<_>>(), state.testbed.file.reach());
         let older: Vec<_> =
             timed.difference(&expired).flat_map(|key| server.age_times(key, aging.by, reach)).collect();
         let expired: Vec<_> = expired.into_iter().collect();
@@ -114,9 +114,9 @@ impl KeyLeases {
     /// Records a completed Redis command. If it spins on a crashed process's lease, expires that lease.
     pub(crate) fn note_command(&mut self, state: &mut RunState, actor: ActorId, step: StepId, shape: u64) {
         let Some(command) = state.record.steps()[step].command() else { return };
-        let Some(server) = state.rig.fleet.redis() else { return };
+        let Some(server) = state.testbed.fleet.redis() else { return };
         for key in command.changes.iter().map(|change| &change.key) {
-            if server.has_times(key, state.rig.file.reach()) {
+            if server.has_times(key, state.testbed.file.reach()) {
                 self.with_times.push((key.clone(), step))
             } else {
                 self.with_times.retain(|(known, _)| known != key)
@@ -135,7 +135,7 @@ impl KeyLeases {
         let abandoned = [self.leased(state, holder), self.timed(state, holder)].concat();
         if abandoned.iter().any(|(key, _)| command.keys.contains(key)) {
             let lives = abandoned.iter().map(|(key, _)| server.time_to_live(key));
-            let by = lives.map(|life| life.unwrap_or(state.rig.file.horizon())).max().unwrap_or_default();
+            let by = lives.map(|life| life.unwrap_or(state.testbed.file.horizon())).max().unwrap_or_default();
             state.add_step(actor, Fault::TimePasses(Vec::new(), by));
             self.age(state, actor, Aging { by, holder, is_shared: false });
             self.abandoned.clear();
@@ -160,7 +160,7 @@ fn keys_read_again(state: &RunState, actor: ActorId) -> Vec<Key> {
     let is_read = |command: &Command| !command.may_write && command.name != "WATCH";
     let is_own = |step: &&Step| step.actor == actor && !matches!(step.body, StepBody::Fault(_));
     let last = state.record.steps().iter().rfind(is_own).and_then(Step::command).filter(|last| is_read(last));
-    let (Some(server), Some(last)) = (state.rig.fleet.redis(), last) else { return Vec::new() };
+    let (Some(server), Some(last)) = (state.testbed.fleet.redis(), last) else { return Vec::new() };
     let next_read = |(channel, _)| match state.router().step(channel)? {
         StepBody::Command(next) if is_read(&next) => Some(next.keys),
         _ => None,

@@ -36,7 +36,7 @@ impl Moves<'_> {
     /// Lists all possible moves. `can_expire` says whether the `expire` fault would affect an actor.
     pub(super) fn all(&self, can_expire: &dyn Fn(ActorId) -> bool) -> Vec<Choice> {
         // The requests of `[[after]]` run alone.
-        let after = self.state.rig.cast.after();
+        let after = self.state.testbed.cast.after();
         if self.state.is_under_way(after)
             && let Some(step) = self.steps_of(after).first()
         {
@@ -119,7 +119,7 @@ impl Moves<'_> {
             Some(last) => [vec![last], faults_before(self.state, &last, &|_| false)].concat(),
             None => self
                 .clients
-                .send_choice(self.state, self.state.rig.cast.after())
+                .send_choice(self.state, self.state.testbed.cast.after())
                 .into_iter()
                 .collect::<Vec<_>>(),
         }
@@ -142,12 +142,12 @@ impl Moves<'_> {
         if !state.is_worker(actor) {
             return twins.any(|twin| self.clients.are_alike(state, twin, actor));
         }
-        let can_crash = state.rig.file.faults.contains(&FaultKind::Crash) && !state.record.has_fault();
+        let can_crash = state.testbed.file.faults.contains(&FaultKind::Crash) && !state.record.has_fault();
         let is_new = |worker: ActorId| {
             // A crash would also strike a request in the worker's process.
             let is_beside =
                 |other| state.process_of(other) == state.process_of(worker) && state.is_under_way(other);
-            state.lane(worker).jobs == 0 && !(can_crash && state.rig.cast.sessions().any(is_beside))
+            state.lane(worker).jobs == 0 && !(can_crash && state.testbed.cast.sessions().any(is_beside))
         };
         twins.any(|twin| is_new(twin) && is_new(actor) && self.shapes_of(twin) == self.shapes_of(actor))
     }
@@ -162,8 +162,8 @@ fn is_rejoin(state: &RunState, choice: &Choice) -> bool {
 /// Returns a final Kafka auto-commit as a move, only so that a fault can be injected before it.
 fn last_commit(state: &RunState) -> Option<Choice> {
     let awaits_timer =
-        |process: &ProcessId| state.rig.brokers.ask(|broker| broker.awaits_timer(process.get()));
-    let actor = state.rig.cast.worker_in(state.rig.cast.processes().find(awaits_timer)?);
+        |process: &ProcessId| state.testbed.brokers.ask(|broker| broker.awaits_timer(process.get()));
+    let actor = state.testbed.cast.worker_in(state.testbed.cast.processes().find(awaits_timer)?);
     let redelivers = |fault: &FaultKind| matches!(fault, FaultKind::Crash | FaultKind::Expire);
     let matters = !state.record.has_fault() && fault_kinds(state, actor).iter().any(redelivers);
     matters.then(|| Choice::durable(actor, Action::AutoCommit, hash("auto-commit")))
@@ -180,7 +180,7 @@ fn faults_before(state: &RunState, next: &Choice, can_expire: &dyn Fn(ActorId) -
         return can_crash.then(|| Choice::auto_commit_and_crash(actor)).into_iter().collect::<Vec<_>>();
     }
     let is_call = |held: Operation| matches!(held.kind, OperationKind::Call | OperationKind::ServiceAnswer);
-    let (process, brokers) = (state.process_of(actor), &state.rig.brokers);
+    let (process, brokers) = (state.process_of(actor), &state.testbed.brokers);
     let can_lose_messages =
         || state.is_worker(actor) && brokers.ask(|broker| broker.can_expire(process.get()));
     for kind in fault_kinds(state, actor) {
@@ -214,7 +214,7 @@ fn faults_before(state: &RunState, next: &Choice, can_expire: &dyn Fn(ActorId) -
         faults.push(after_commit);
     }
     for caller in state.router().callers_of(actor) {
-        let name = ("crash of a caller", state.rig.cast.first_twin(caller));
+        let name = ("crash of a caller", state.testbed.cast.first_twin(caller));
         if faults.iter().all(|known| known.offered.shape != hash(name)) {
             faults.push(Choice::fault(actor, Action::CrashCaller(caller), name));
         }
@@ -229,11 +229,11 @@ fn faults_before(state: &RunState, next: &Choice, can_expire: &dyn Fn(ActorId) -
 
 /// The fault kinds to offer for an actor: the test file's, then any extras enabled for this run.
 fn fault_kinds(state: &RunState, actor: ActorId) -> Vec<FaultKind> {
-    let mut kinds = state.rig.file.faults.clone();
+    let mut kinds = state.testbed.file.faults.clone();
     if state.record.variation().offers_other_faults {
         let own = if state.is_worker(actor) { FaultKind::Expire } else { FaultKind::LostResponse };
         let others = [FaultKind::Crash, own].into_iter();
-        kinds.extend(others.filter(|kind| !state.rig.file.faults.contains(kind)));
+        kinds.extend(others.filter(|kind| !state.testbed.file.faults.contains(kind)));
     }
     kinds
 }

@@ -27,7 +27,7 @@ use crate::limits::waits::{self, OUTAGE, POLL_ALLOWANCE};
 use crate::report::doubt::{Reason, Stall};
 use crate::step::ids::{ActorId, ChannelId, ProcessId, RoundId};
 use crate::step::{CallError, Fault, Outage, StepBody, hash};
-use crate::world::Rig;
+use crate::world::Testbed;
 use crate::world::router::Owner;
 
 /// The maximum number of failures injected into an actor that contacts other servers between retries.
@@ -64,10 +64,10 @@ impl Server {
     }
 
     /// Advice on how to make the client in `process` give up before an outage of this server ends.
-    fn remedy(self, rig: &Rig, process: ProcessId) -> &'static str {
+    fn remedy(self, testbed: &Testbed, process: ProcessId) -> &'static str {
         match self {
             Self::Broker(protocol) => {
-                rig.brokers.ask(|broker| broker.way_to_give_up(process.get(), protocol))
+                testbed.brokers.ask(|broker| broker.way_to_give_up(process.get(), protocol))
             }
             Self::Outside(_) | Self::Service(_) => "lower the retries of the HTTP client",
         }
@@ -166,9 +166,9 @@ impl Downtime {
         };
         let began = Instant::now();
         let (retries, last_retry) = self.fail_retries(state, length, ending).await?;
-        state.rig.brokers.change(Broker::end_outage);
-        let has_lost_queues = !consumes_again(state.rig, self.process);
-        let reaction = if !length.is_zero() && ending.has_come(state.rig) {
+        state.testbed.brokers.change(Broker::end_outage);
+        let has_lost_queues = !consumes_again(state.testbed, self.process);
+        let reaction = if !length.is_zero() && ending.has_come(state.testbed) {
             Delay::Outage.note(state, self.actor, began);
             Reaction::GoesOn
         } else {
@@ -181,8 +181,8 @@ impl Downtime {
                 _ => next_retry,
             };
             let is_back =
-                |rig: &Rig| ending.has_come(rig) || has_lost_queues && consumes_again(rig, self.process);
-            if !state.rig.wait_patiently(limit, is_back).await? {
+                |testbed: &Testbed| ending.has_come(testbed) || has_lost_queues && consumes_again(testbed, self.process);
+            if !state.testbed.wait_patiently(limit, is_back).await? {
                 Reaction::FallsSilent(next_retry)
             } else if has_lost_queues || self.next_retry(state).is_some() {
                 Reaction::Outlasts
@@ -200,7 +200,7 @@ impl Downtime {
         }
         let outages = &mut state.timing.outages;
         if matches!(reaction, Reaction::Outlasts) {
-            outages.hidden_by.insert(self.server.remedy(state.rig, self.process));
+            outages.hidden_by.insert(self.server.remedy(state.testbed, self.process));
             match self.server {
                 // The consumer's message was requeued with the connection, whatever its handler does next.
                 Server::Broker(Protocol::Amqp) if has_lost_queues => {}
@@ -234,16 +234,16 @@ impl Downtime {
                     }
                     state.record.ask_for(OutageTrial::OneMessage);
                 }
-                state.rig.wait_patiently(waits::FAILED_RETRY, |_| false).await?;
-                if state.rig.gate().fail(retry, self.error, false).is_none() {
+                state.testbed.wait_patiently(waits::FAILED_RETRY, |_| false).await?;
+                if state.testbed.gate().fail(retry, self.error, false).is_none() {
                     break;
                 }
                 (retries, last_retry) = (retries + 1, began.elapsed());
-            } else if ending.has_come(state.rig) {
+            } else if ending.has_come(state.testbed) {
                 break;
-            } else if !state.rig.wait_patiently(waits::GRACE_LOOK, |rig| ending.has_come(rig)).await? {
+            } else if !state.testbed.wait_patiently(waits::GRACE_LOOK, |testbed| ending.has_come(testbed)).await? {
                 // Answer parked polls, which may occupy the connection that the actor needs.
-                state.rig.gate().dismiss_polls(self.process);
+                state.testbed.gate().dismiss_polls(self.process);
             } else {
                 continue;
             }
@@ -266,11 +266,11 @@ struct RetryEnd {
 }
 
 impl RetryEnd {
-    fn has_come(&self, rig: &Rig) -> bool {
+    fn has_come(&self, testbed: &Testbed) -> bool {
         self.watch.has_new_response()
-            || rig.fleet.exit_of(self.process).is_some()
-            || rig.router().held(Owner::Actor(self.watch.actor())).any(|(id, _)| !self.earlier.contains(&id))
-            || self.round.is_some_and(|round| rig.router().parked(self.process, round).is_some())
+            || testbed.fleet.exit_of(self.process).is_some()
+            || testbed.router().held(Owner::Actor(self.watch.actor())).any(|(id, _)| !self.earlier.contains(&id))
+            || self.round.is_some_and(|round| testbed.router().parked(self.process, round).is_some())
     }
 }
 
@@ -319,13 +319,13 @@ impl Run<'_> {
         state.extend_history(actor, hash(("outage", error)));
         state.set_last_step_undone(actor, false);
         state.process_in_outage = Some(process);
-        if state.rig.file.invariants.is_empty() {
+        if state.testbed.file.invariants.is_empty() {
             // Without an invariant, runs are compared with serial runs, in which no call ever fails.
             state.doubt_run(Reason::OutageWithoutInvariant);
             state.excuse_run(Reason::OutageWithoutInvariant);
         }
         if state.record.variation().outage_trial == Some(OutageTrial::Refusal) {
-            let reason = Reason::OutageHidden { remedy: server.remedy(state.rig, process) };
+            let reason = Reason::OutageHidden { remedy: server.remedy(state.testbed, process) };
             state.record.add_excuses([reason.at(state.line_of(actor))]);
         }
         self.workers.note_interruption(actor);
@@ -342,7 +342,7 @@ impl Run<'_> {
         let work = (downtime.server != Server::Broker(Protocol::Kafka)).then_some(downtime.work);
         let mut place = hash((place_in_code(state, actor, id), work, error));
         let shape = state.router().operation(id).map(|operation| operation.shape);
-        let blocks_polling = state.is_worker(actor) && state.rig.brokers.debt(process) == Some(Debt::Poll);
+        let blocks_polling = state.is_worker(actor) && state.testbed.brokers.debt(process) == Some(Debt::Poll);
         let ends_job = |round: &RoundId| {
             !state.round(*round).races_with_itself() && state.router().parked(process, *round).is_none()
         };
@@ -357,12 +357,12 @@ impl Run<'_> {
         let trial = state.record.variation().outage_trial;
         let is_brief = state.record.variation().has_brief_outage || trial == Some(OutageTrial::Refusal);
         if trial == Some(OutageTrial::OneMessage) {
-            state.rig.brokers.change(Broker::stay_reachable);
+            state.testbed.brokers.change(Broker::stay_reachable);
         }
-        let Some(mut outage) = state.rig.gate().fail(id, *error, is_brief) else { return Ok(None) };
+        let Some(mut outage) = state.testbed.gate().fail(id, *error, is_brief) else { return Ok(None) };
         if blocks_polling {
-            state.rig.await_idle(process).await?;
-            if state.rig.brokers.debt(process) == Some(Debt::Delete) && !ending.has_come(state.rig) {
+            state.testbed.await_idle(process).await?;
+            if state.testbed.brokers.debt(process) == Some(Debt::Delete) && !ending.has_come(state.testbed) {
                 // The handler has left its message to SQS. One full wait shows whether it retries all the same.
                 place = hash(("polls again", state.line_of(actor), shape, error));
             }
@@ -376,9 +376,9 @@ impl Run<'_> {
         }
         paused.excuse_timeouts(state);
         let is_unnoticed = matches!(outage, Outage::Publish(_, PublishError::ConnectionClosed));
-        if is_unnoticed || began.elapsed() > waits::SETTLE && state.rig.file.setup.requests.is_empty() {
+        if is_unnoticed || began.elapsed() > waits::SETTLE && state.testbed.file.setup.requests.is_empty() {
             // Restart, so that a closed connection or a long backoff does not leak into the next run.
-            state.rig.restarts.request();
+            state.testbed.restarts.request();
         }
         self.downtime = Some(downtime);
         Ok(Some(outage))
@@ -402,19 +402,19 @@ fn content_of(state: &RunState, id: ChannelId) -> Option<u64> {
     }
 }
 
-fn consumes_again(rig: &Rig, process: ProcessId) -> bool {
-    rig.brokers.debt(process) != Some(Debt::Rejoin) && rig.brokers.is_subscribed(process)
+fn consumes_again(testbed: &Testbed, process: ProcessId) -> bool {
+    testbed.brokers.debt(process) != Some(Debt::Rejoin) && testbed.brokers.is_subscribed(process)
 }
 
 /// Waits for a consumer to resubscribe after an outage, unless the actor still has held operations.
 pub(crate) async fn await_consumers(state: &mut RunState<'_>, actor: ActorId) -> Result<(), Failure> {
     let process = state.place_of(actor);
-    let is_back = |rig: &Rig| consumes_again(rig, process);
+    let is_back = |testbed: &Testbed| consumes_again(testbed, process);
     if !state.has_met_outage(actor) || !state.held_work(actor).is_empty() || state.record.is_aborted() {
         return Ok(());
     }
     let limit = state.timeout() + POLL_ALLOWANCE;
-    if !Watch::of(state, actor).wait_or(state.rig, limit, is_back).await? {
+    if !Watch::of(state, actor).wait_or(state.testbed, limit, is_back).await? {
         state.stall(actor, Stall::NoRejoin(limit));
     }
     Ok(())

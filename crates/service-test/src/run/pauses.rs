@@ -33,13 +33,13 @@ pub(crate) async fn detect(
     silence: Duration,
 ) -> Result<(), Failure> {
     let (process, job) = (state.process_of(watch.actor()), state.lane(watch.actor()).history);
-    let (rig, known) = (&mut *state.rig, &mut state.timing.pauses.jobs);
+    let (testbed, known) = (&mut *state.testbed, &mut state.timing.pauses.jobs);
     let omits = |broker: &Broker| broker.omits_a_partition(process.get());
-    if rig.brokers.ask(omits) && (silence > PARTITION_PAUSE || known.contains(&job)) {
+    if testbed.brokers.ask(omits) && (silence > PARTITION_PAUSE || known.contains(&job)) {
         // On a busy machine, the handler may only be slow.
-        rig.await_idle(process).await?;
-        if rig.brokers.ask(omits) && !watch.has_progress(rig) {
-            rig.brokers.change(|broker| broker.note_pause(process.get()));
+        testbed.await_idle(process).await?;
+        if testbed.brokers.ask(omits) && !watch.has_progress(testbed) {
+            testbed.brokers.change(|broker| broker.note_pause(process.get()));
             if known.len() < CACHED_MAX {
                 known.insert(job);
             }
@@ -55,17 +55,17 @@ pub(crate) async fn await_resume(
 ) -> Result<bool, Failure> {
     let Some((process, partition)) = paused.first().cloned() else { return Ok(false) };
     let (since, limit) = (Instant::now(), state.timeout() + POLL_ALLOWANCE);
-    let actor = state.rig.cast.worker_in(process.into());
+    let actor = state.testbed.cast.worker_in(process.into());
     while !state.timing.pauses.has_waited_in_vain {
-        state.rig.brokers.change(|broker| broker.dismiss_fetches(process));
-        let is_surprised = state.rig.wait_until(DISMISS_PAUSE, |rig| rig.router().surprise.is_some()).await?;
-        if is_surprised || state.rig.brokers.ask(Broker::paused_backlogs) != paused || state.notice_exit() {
+        state.testbed.brokers.change(|broker| broker.dismiss_fetches(process));
+        let is_surprised = state.testbed.wait_until(DISMISS_PAUSE, |testbed| testbed.router().surprise.is_some()).await?;
+        if is_surprised || state.testbed.brokers.ask(Broker::paused_backlogs) != paused || state.notice_exit() {
             Delay::Pause.note(state, actor, since);
             return Ok(true);
         }
         state.timing.pauses.has_waited_in_vain = since.elapsed() > limit;
     }
     let stall = Stall::NoResume { partition, waited: limit };
-    state.doubt(actor, Reason::Stall { actor: state.rig.cast.title(process.into()), stall });
+    state.doubt(actor, Reason::Stall { actor: state.testbed.cast.title(process.into()), stall });
     Ok(false)
 }

@@ -12,12 +12,12 @@ use crate::report::doubt::{Doubt, Reason};
 use crate::step::ids::{ActorId, ProcessId};
 use crate::step::{Step, StepBody};
 use crate::transport::brokers::commit_key;
-use crate::world::Rig;
+use crate::world::Testbed;
 
 impl Run<'_> {
     /// Forces each worker to poll, and marks the run inconclusive if one finds work that dry runs missed.
     pub(crate) async fn check_trials(&mut self) -> Result<(), Halt> {
-        for actor in self.state.rig.cast.workers() {
+        for actor in self.state.testbed.cast.workers() {
             for round in rounds_of(&self.state, actor) {
                 let known = self.state.round(round);
                 if known.is_periodic || !known.heartbeats.is_empty() {
@@ -36,9 +36,9 @@ impl Run<'_> {
                     let poll = self.state.round(round).text.clone();
                     self.state.doubt(actor, Reason::PollFoundMore { poll });
                 } else {
-                    let RunState { rig, record, .. } = &mut self.state;
+                    let RunState { testbed, record, .. } = &mut self.state;
                     let mut polls = record.steps()[first..].iter().filter_map(Step::statement);
-                    if polls.any(|poll| taken_rows(rig, poll).is_some()) {
+                    if polls.any(|poll| taken_rows(testbed, poll).is_some()) {
                         record.note_ignored_row();
                     }
                     self.state.record.truncate(first);
@@ -74,7 +74,7 @@ impl Run<'_> {
         let Some(broken) = state.record.invariants().iter().find(|result| !result.holds()) else {
             return Ok(None);
         };
-        let title = state.rig.cast.title(state.process_of(worker));
+        let title = state.testbed.cast.title(state.process_of(worker));
         let reason = Reason::BrokenByRepeats { worker: title, invariant: broken.name.clone(), times };
         Ok(Some(reason.at(state.line_of(worker))))
     }
@@ -87,18 +87,18 @@ impl Run<'_> {
             let (choices, offer) = self.offer().await?;
             let Some(choice) = plan.choose(&offer).map(|index| choices[index]) else { return Ok(()) };
             let process = self.state.process_of(choice.actor());
-            let is_open = |rig: &Rig| rig.brokers.ask(|broker| broker.has_uncommitted_record(process.get()));
+            let is_open = |testbed: &Testbed| testbed.brokers.ask(|broker| broker.has_uncommitted_record(process.get()));
             let is_work =
                 |channel| self.state.router().operation(channel).is_some_and(|held| held.key != commit_key());
-            let kind = self.state.rig.cast.first_twin(process);
+            let kind = self.state.testbed.cast.first_twin(process);
             let is_paused = matches!(choice.action, Action::Release(channel) if is_work(channel));
-            if is_paused && is_open(self.state.rig) && !watched.contains(&kind) {
+            if is_paused && is_open(self.state.testbed) && !watched.contains(&kind) {
                 watched.push(kind);
-                let has_fired = |rig: &Rig| !is_open(rig) || rig.router().surprise.is_some();
-                self.state.rig.wait_until(AUTO_COMMIT, has_fired).await?;
+                let has_fired = |testbed: &Testbed| !is_open(testbed) || testbed.router().surprise.is_some();
+                self.state.testbed.wait_until(AUTO_COMMIT, has_fired).await?;
                 self.waiter.check_for_surprise(&mut self.state)?;
             }
-            let is_silent = self.state.rig.brokers.ask(|broker| broker.group_without_commits().is_some());
+            let is_silent = self.state.testbed.brokers.ask(|broker| broker.group_without_commits().is_some());
             if choice.action == Action::AutoCommit && is_silent {
                 // The consumer's first job may have left its timer nothing to commit.
                 await_commit_timer(&mut self.state, choice.actor()).await?;

@@ -8,7 +8,7 @@ use crate::file::{Located, failure_at};
 use crate::step::edits::Edit;
 use crate::step::ids::{ActorId, DatabaseId};
 use crate::step::rows::RowChange;
-use crate::world::Rig;
+use crate::world::Testbed;
 
 pub(super) struct Reaper {
     database: DatabaseId,
@@ -17,7 +17,7 @@ pub(super) struct Reaper {
 
 impl Reaper {
     pub(super) fn of(state: &RunState, actor: ActorId) -> Option<Self> {
-        let launch = state.rig.cast.launch(&state.rig.file, state.process_of(actor));
+        let launch = state.testbed.cast.launch(&state.testbed.file, state.process_of(actor));
         let sql = launch.reaper.clone().filter(|_| state.is_worker(actor))?;
         Some(Self { database: launch.database.unwrap_or(DatabaseId::FIRST), sql })
     }
@@ -33,8 +33,8 @@ impl Reaper {
     }
 
     /// Runs the reaper's SQL and returns the changed rows, or none if it times out on a lock.
-    pub(super) async fn run(&self, rig: &mut Rig) -> Result<Vec<RowChange>, Failure> {
-        match rig.database.edit(&[self.edit()]).await? {
+    pub(super) async fn run(&self, testbed: &mut Testbed) -> Result<Vec<RowChange>, Failure> {
+        match testbed.database.edit(&[self.edit()]).await? {
             Ok(changes) => Ok(changes),
             Err(error) if error.is_lock_timeout => Ok(Vec::new()),
             Err(error) => Err(failure_at(self.sql.line, format!("the reaper failed: {}", error.message))),

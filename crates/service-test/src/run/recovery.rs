@@ -33,13 +33,13 @@ impl Runner<'_> {
 
     /// Waits until `deadline` for an operation that no move has caused.
     pub(super) async fn await_surprise(&mut self, deadline: Instant) -> Result<(), Halt> {
-        self.world.rig.wait_until(deadline - Instant::now(), |rig| rig.router().surprise.is_some()).await?;
+        self.world.testbed.wait_until(deadline - Instant::now(), |testbed| testbed.router().surprise.is_some()).await?;
         // On a busy machine, a process whose timer has fired may still be waiting for CPU time.
-        self.world.rig.await_all_idle().await?;
-        if std::mem::take(&mut self.world.rig.background_mut().has_news) {
+        self.world.testbed.await_all_idle().await?;
+        if std::mem::take(&mut self.world.testbed.background_mut().has_news) {
             return Err(Halt::Learned);
         }
-        let surprise = self.world.rig.gate().take_surprise().or_else(|| self.world.rig.take_outdated_read());
+        let surprise = self.world.testbed.gate().take_surprise().or_else(|| self.world.testbed.take_outdated_read());
         surprise.map_or(Ok(()), |surprise| Err(Halt::Surprised(surprise)))
     }
 
@@ -47,28 +47,28 @@ impl Runner<'_> {
     pub(crate) async fn recover(&mut self, mut surprise: Option<Surprise>) -> Result<bool, Failure> {
         // Other work after a metrics query shows that it began a job. A further metrics query does not.
         if let Some(surprise) = surprise.as_ref().filter(|surprise| self.metric_in(surprise).is_none()) {
-            self.world.rig.background_mut().metrics.refute_recent(surprise.process);
-            let (rig, process) = (&mut self.world.rig, surprise.process);
+            self.world.testbed.background_mut().metrics.refute_recent(surprise.process);
+            let (testbed, process) = (&mut self.world.testbed, surprise.process);
             let is_worker =
-                rig.cast.is_declared(process) || rig.router().rounds_of_copies(process).next().is_some();
-            rig.fallback.note_surprise(surprise, is_worker);
+                testbed.cast.is_declared(process) || testbed.router().rounds_of_copies(process).next().is_some();
+            testbed.fallback.note_surprise(surprise, is_worker);
         }
         let since_new_path = self.timing.last_new_path.0.elapsed();
         let since_last_timer = since_new_path.min(self.timing.rests.since_last());
         let since_ready = self.world.ready_since.elapsed();
         // The longest process uptime is an upper bound on the interval of any timer that has fired.
-        let uptimes = self.world.cast.processes().map(|process| self.world.rig.fleet.uptime(process));
+        let uptimes = self.world.cast.processes().map(|process| self.world.testbed.fleet.uptime(process));
         let age = uptimes.fold(since_ready, Duration::max);
         if let Some(commit) = surprise.as_ref().filter(|surprise| surprise.key == commit_key()) {
-            self.world.rig.brokers.change(|broker| broker.learn_timer(commit.process.get()));
+            self.world.testbed.brokers.change(|broker| broker.learn_timer(commit.process.get()));
             self.timing.forget();
             surprise = None;
         }
         self.world.abandon_run().await?;
-        self.world.rig.brokers.take_news();
+        self.world.testbed.brokers.take_news();
         let Some(surprise) = surprise else {
-            self.world.rig.run_free(self.timing.patience).await?;
-            self.world.rig.background_mut().has_news = false;
+            self.world.testbed.run_free(self.timing.patience).await?;
+            self.world.testbed.background_mut().has_news = false;
             return Ok(true);
         };
         let count = self.timing.surprises.entry(surprise.key).and_modify(|count| *count += 1).or_insert(1);
@@ -78,21 +78,21 @@ impl Runner<'_> {
         if self.metric_in(&surprise).is_some() {
             // If the query repeats quickly, treat it as a poll rather than as a metric.
             self.world.restore().await?;
-            let mut study = Study::new(&mut self.world.rig, self.world.ready_since);
+            let mut study = Study::new(&mut self.world.testbed, self.world.ready_since);
             if study.watch(Some(surprise.key), self.world.file.settle.unwrap_or(waits::SETTLE)).await? {
                 self.world.keep_queued_work().await?;
                 self.timing.forget();
             }
-            if self.world.rig.background().is_in_a_round(surprise.key) || self.learn_metric(&surprise, age) {
+            if self.world.testbed.background().is_in_a_round(surprise.key) || self.learn_metric(&surprise, age) {
                 return Ok(true);
             }
         }
         if count == 1 && surprise.owner.is_none() {
             // Drain one-shot timers from earlier runs first. In sequence they would look like a poller.
-            self.world.rig.run_free(since_ready.min(longest)).await?;
-            self.world.rig.quiesce().await?;
+            self.world.testbed.run_free(since_ready.min(longest)).await?;
+            self.world.testbed.quiesce().await?;
             self.world.restore().await?;
-            let mut study = Study::new(&mut self.world.rig, self.world.ready_since);
+            let mut study = Study::new(&mut self.world.testbed, self.world.ready_since);
             let has_new_poll = match study.watch(Some(surprise.key), waits::for_repeat(age, longest)).await {
                 Ok(has_new_poll) => has_new_poll,
                 Err(failure) => Box::pin(self.world.set_up_after_race(failure)).await.map(|()| true)?,
@@ -113,7 +113,7 @@ impl Runner<'_> {
             let patience = waits::for_missed_timer(self.timing.patience, since_new_path);
             self.timing.wait_for_timers(patience.min(longest));
         }
-        self.world.rig.run_free(self.timing.patience).await?;
+        self.world.testbed.run_free(self.timing.patience).await?;
         // Repeat the warm-up runs, which may have ended before their deferred work ran.
         self.timing.is_warm &= surprise.owner.is_some();
         self.timing.passing_states = Default::default();
@@ -121,12 +121,12 @@ impl Runner<'_> {
     }
 
     fn give_up_on(&mut self, surprise: &Surprise) {
-        self.world.rig.background_mut().give_up_on(surprise.key);
+        self.world.testbed.background_mut().give_up_on(surprise.key);
         // If the user has limited the wait with `settle_ms`, a read from a slower timer is ignored. In a poller's
         // process, it may instead be the first step of giving up.
-        let rig = &self.world.rig;
+        let testbed = &self.world.testbed;
         let has_own_poll =
-            rig.background().rounds_of(surprise.process).any(|(id, _)| !rig.is_of_a_job_library(id));
+            testbed.background().rounds_of(surprise.process).any(|(id, _)| !testbed.is_of_a_job_library(id));
         if surprise.effect == Effect::Reads && self.world.file.settle.is_some() && !has_own_poll {
             return;
         }

@@ -117,22 +117,22 @@ impl RepeatedJobs {
 
     /// If the run has reached the limit on jobs, records the repeated ones as endless. Returns whether one is new.
     pub(crate) fn learn(&mut self, state: &mut RunState) -> bool {
-        let Some(worker) = state.rig.cast.workers().find(|worker| state.lane(*worker).jobs >= JOBS_MAX)
+        let Some(worker) = state.testbed.cast.workers().find(|worker| state.lane(*worker).jobs >= JOBS_MAX)
         else {
             return false;
         };
         let mut is_new = false;
         for (id, history) in &self.polls {
-            let round = &state.rig.background().rounds[*id];
+            let round = &state.testbed.background().rounds[*id];
             let Some(process) = round.senders.keys().next() else { continue };
             for (path, _) in history.repeats.iter().filter(|(_, repeats)| **repeats > TOTAL_MAX) {
                 is_new |= state.timing.endless_jobs.paths.insert(*path);
-                state.timing.endless_jobs.workers.insert(round.shape, state.rig.cast.title(*process));
+                state.timing.endless_jobs.workers.insert(round.shape, state.testbed.cast.title(*process));
             }
         }
         if is_new && let Some(count) = counters::find(state, worker) {
             let reason =
-                Reason::TriesCounted { worker: state.rig.cast.title(state.process_of(worker)), count };
+                Reason::TriesCounted { worker: state.testbed.cast.title(state.process_of(worker)), count };
             let doubt = reason.at(state.line_of(worker));
             state.timing.endless_jobs.doubts.add(doubt);
         }

@@ -21,7 +21,7 @@ use crate::step::queues::is_library_table;
 use crate::step::rows::RowChange;
 use crate::step::{StepBody, TransactionEnd, hash};
 use crate::transport::brokers::shape_of;
-use crate::world::Rig;
+use crate::world::Testbed;
 use crate::world::background::Round;
 use crate::world::router::Mode;
 
@@ -64,8 +64,8 @@ impl Runner<'_> {
     /// work that the run missed, or a monitoring query that never arrived.
     pub(crate) async fn rest(&mut self, record: &Record, settle: Duration) -> Result<Option<Doubt>, Halt> {
         let key = hash((record.shapes(), settle));
-        self.world.rig.gate().take_unscheduled();
-        self.world.rig.gate().free_polls();
+        self.world.testbed.gate().take_unscheduled();
+        self.world.testbed.gate().free_polls();
         if !record.is_burst() && self.timing.rests.settled.contains(&key) {
             self.await_timers(settle).await?;
         } else {
@@ -74,9 +74,9 @@ impl Runner<'_> {
         }
         let is_repairable = settle > waits::OUTPUT && !record.has_done_too_much();
         let unseen_metric = if is_repairable { self.await_metrics().await? } else { None };
-        self.world.rig.quiesce().await?;
-        let passed = self.world.rig.gate().take_unscheduled();
-        let missed = passed.iter().find(|(_, step)| is_new_work(&self.world.rig.background().rounds, step));
+        self.world.testbed.quiesce().await?;
+        let passed = self.world.testbed.gate().take_unscheduled();
+        let missed = passed.iter().find(|(_, step)| is_new_work(&self.world.testbed.background().rounds, step));
         if missed.is_none() && self.timing.rests.settled.len() < CACHED_MAX {
             self.timing.rests.settled.insert(key);
         }
@@ -98,27 +98,27 @@ impl Runner<'_> {
         if !record.is_burst() && self.timing.rests.outlasted.contains(&key) {
             return Ok(None);
         }
-        let (rig, mut began) = (&mut self.world.rig, Instant::now());
+        let (testbed, mut began) = (&mut self.world.testbed, Instant::now());
         self.timing.rests.last = Moment::default();
-        rig.note_written();
-        rig.gate().take_unscheduled();
-        if record.has_work_in_sight() || rig.background().rounds.iter().any(|round| round.is_tick) {
+        testbed.note_written();
+        testbed.gate().take_unscheduled();
+        if record.has_work_in_sight() || testbed.background().rounds.iter().any(|round| round.is_tick) {
             // Watch for timers before releasing polls, whose jobs would be mistaken for timer work.
-            let look = waits::SETTLE.min(rig.grace.length);
+            let look = waits::SETTLE.min(testbed.grace.length);
             self.await_surprise(began + look).await?;
             began = Instant::now();
         } else {
-            let look = waits::longest_timer(rig.file.settle).min(rig.grace.length);
-            rig.gate().free_polls();
+            let look = waits::longest_timer(testbed.file.settle).min(testbed.grace.length);
+            testbed.gate().free_polls();
             // A consumer that resumes or seeks late needs the rest of the grace period to get its record.
-            rig.wait_in_grace(look, |rig| rig.router().surprise.is_some() || rig.brokers.has_delivery())
+            testbed.wait_in_grace(look, |testbed| testbed.router().surprise.is_some() || testbed.brokers.has_delivery())
                 .await?;
             self.await_surprise(Instant::now()).await?;
             if let Some(unseen_metric) = self.await_metrics().await? {
                 return Ok(Some(unseen_metric));
             }
         }
-        let reason = run_free(&mut self.world.rig, record, broken, began).await?;
+        let reason = run_free(&mut self.world.testbed, record, broken, began).await?;
         let doubt = reason.map(|reason| reason.at(self.world.cast.line_of_system()));
         self.world.abandon_run().await?;
         if doubt.is_some() || record.has_work_in_sight() || began.elapsed() > waits::longest_timer(None) {
@@ -129,7 +129,7 @@ impl Runner<'_> {
             Some(doubt) => self.timing.rests.note_late_work(began.elapsed(), doubt.clone()),
             None if self.timing.rests.outlasted.len() < CACHED_MAX => {
                 self.timing.rests.outlasted.insert(key);
-                self.world.rig.grace.has_outlasted_row |= record.is_serial() && record.has_ignored_row();
+                self.world.testbed.grace.has_outlasted_row |= record.is_serial() && record.has_ignored_row();
             }
             None => {}
         }
@@ -140,41 +140,41 @@ impl Runner<'_> {
 /// Forwards all operations until the `broken` invariants hold or the grace period ends. Returns a reason why
 /// the violation may be a false positive, if any.
 async fn run_free(
-    rig: &mut Rig,
+    testbed: &mut Testbed,
     record: &Record,
     broken: &[String],
     began: Instant,
 ) -> Result<Option<Reason>, Failure> {
-    rig.gate().set_mode(Mode::Free);
-    rig.gate().free_polls();
+    testbed.gate().set_mode(Mode::Free);
+    testbed.gate().free_polls();
     let mut work = LateWork::default();
     loop {
-        let left = rig.grace.length.saturating_sub(began.elapsed());
-        rig.wait_in_grace(left.min(waits::GRACE_LOOK), |_| false).await?;
+        let left = testbed.grace.length.saturating_sub(began.elapsed());
+        testbed.wait_in_grace(left.min(waits::GRACE_LOOK), |_| false).await?;
         if left.is_zero() {
             // On a busy machine, a process may be in the middle of its repair.
-            rig.await_all_idle().await?
+            testbed.await_all_idle().await?
         } else {
-            rig.feed_consumers()?
+            testbed.feed_consumers()?
         }
-        let passed = rig.gate().take_unscheduled();
+        let passed = testbed.gate().take_unscheduled();
         for (_, step) in passed.iter() {
-            work.add(rig, step);
+            work.add(testbed, step);
         }
         if !passed.is_empty() || left.is_zero() {
-            let (results, _) = invariants(rig, record).await?;
+            let (results, _) = invariants(testbed, record).await?;
             if broken.iter().all(|name| results.iter().any(|now| now.name == *name && now.holds())) {
                 return Ok(Some(Reason::RepairedLate { after: began.elapsed() }));
             }
         }
-        if let Some((process, status)) = rig.fleet.first_exit() {
+        if let Some((process, status)) = testbed.fleet.first_exit() {
             return Ok(Some(Reason::ExitAtRest {
-                exit: format!("{} ended ({status})", rig.cast.title(process)),
+                exit: format!("{} ended ({status})", testbed.cast.title(process)),
             }));
         } else if left.is_zero() {
             return match work.first {
                 Some(step) => Ok(Some(Reason::StillAtWork { step })),
-                None => after::repeat(rig, record, broken).await,
+                None => after::repeat(testbed, record, broken).await,
             };
         }
     }
@@ -191,13 +191,13 @@ struct LateWork {
 }
 
 impl LateWork {
-    fn add(&mut self, rig: &Rig, step: &StepBody) {
-        let rounds = &rig.background().rounds;
+    fn add(&mut self, testbed: &Testbed, step: &StepBody) {
+        let rounds = &testbed.background().rounds;
         let done = match step {
             StepBody::Statement(statement) => {
                 let tables: BTreeSet<_> = statement.changes.iter().map(|change| change.table.oid).collect();
-                let can_judge = !rig.file.invariants.is_empty() && rig.file.after.is_empty();
-                if is_new_work(rounds, step) && (!can_judge || rig.may_have_written(Some(&tables))) {
+                let can_judge = !testbed.file.invariants.is_empty() && testbed.file.after.is_empty();
+                if is_new_work(rounds, step) && (!can_judge || testbed.may_have_written(Some(&tables))) {
                     self.open = Some((statement.transaction, step.outline()));
                 }
                 let is_commit = statement.end == Some(TransactionEnd::Committed);
@@ -208,7 +208,7 @@ impl LateWork {
             StepBody::Broker(publish) if rounds.iter().any(|round| round.shape == shape_of(publish)) => None,
             // Invariants see calls directly, and Redis writes matter only to `[[after]]` requests.
             StepBody::Call(_) => None,
-            StepBody::Command(_) if rig.file.after.is_empty() => None,
+            StepBody::Command(_) if testbed.file.after.is_empty() => None,
             _ => Some(step.outline()),
         };
         self.first = self.first.take().or(done);

@@ -86,8 +86,8 @@ impl HeldWork {
     pub(crate) fn excuse_timeouts(&self, state: &mut RunState) {
         for (id, process) in &self.0 {
             if state.router().line(*id).is_none() {
-                let reason = Reason::HeldStepTimedOut { process: state.rig.cast.title(*process) };
-                let doubt = reason.at(state.rig.cast.line_of(*process));
+                let reason = Reason::HeldStepTimedOut { process: state.testbed.cast.title(*process) };
+                let doubt = reason.at(state.testbed.cast.line_of(*process));
                 state.record.add_excuses([doubt.clone()]);
                 state.record.add_doubts([doubt]);
             }
@@ -104,7 +104,7 @@ pub(crate) fn loop_choice(
 ) -> Option<Choice> {
     let shape = state.router().operation(channel)?.shape;
     let never_gives_up = state.timing.loops.endless.contains(&shape)
-        || state.rig.file.assume.contains(&Assumption::NoTimeouts);
+        || state.testbed.file.assume.contains(&Assumption::NoTimeouts);
     let choice = Choice::durable(actor, Action::Repeat(channel), hash(("repeat", shape)));
     (!never_gives_up || !can_yield).then_some(choice)
 }

@@ -42,7 +42,7 @@ use crate::step::{ActorKind, Fault, Step, StepBody, TransactionEnd};
 use crate::transport::{Effect, Operation, OperationKind, Stage};
 use crate::world::fallback::IdleClock;
 use crate::world::router::Owner;
-use crate::world::{Readiness, Rig};
+use crate::world::{Readiness, Testbed};
 
 /// How many repeats of a query with an empty result the transcript shows per process.
 const IDLE_READS_SHOWN: usize = 2;
@@ -143,13 +143,13 @@ impl Guide {
     }
 
     /// Whether `outline`, a statement's shortened SQL, names a table that the invariants read.
-    pub(crate) fn is_about(&self, rig: &Rig, outline: &str) -> bool {
+    pub(crate) fn is_about(&self, testbed: &Testbed, outline: &str) -> bool {
         let words = outline.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
-        subject::tables_named(rig, words.map(str::to_owned)).into_iter().any(|table| self.subject.has(table))
+        subject::tables_named(testbed, words.map(str::to_owned)).into_iter().any(|table| self.subject.has(table))
     }
 
-    pub(crate) fn plans(&self, rig: &Rig) -> Vec<Plan> {
-        plan::plans(&self.seen, &self.effects, &rig.file.faults, rig.cast.sessions())
+    pub(crate) fn plans(&self, testbed: &Testbed) -> Vec<Plan> {
+        plan::plans(&self.seen, &self.effects, &testbed.file.faults, testbed.cast.sessions())
     }
 }
 
@@ -158,10 +158,10 @@ impl Runner<'_> {
     pub(crate) async fn sample(&mut self, plan: Plan, guide: &Guide, rests: bool) -> Result<Sample, Halt> {
         self.world.reset_for_sample().await?;
         let subject =
-            if plan == Plan::Serial { Subject::of(&mut self.world.rig) } else { guide.subject.clone() };
+            if plan == Plan::Serial { Subject::of(&mut self.world.testbed) } else { guide.subject.clone() };
         let Run { state, clients, cdc, leases, .. } = self.new_run(&Variation::default());
         let mut sampler = Sampler {
-            processes: state.rig.cast.processes().map(|_| Process::default()).collect(),
+            processes: state.testbed.cast.processes().map(|_| Process::default()).collect(),
             state,
             clients,
             cdc,
@@ -195,35 +195,35 @@ impl Runner<'_> {
 
 /// Tests whether a suspect row blocks its queue, records the result, and kills the processes.
 pub(crate) async fn examine_suspects(
-    rig: &mut Rig,
+    testbed: &mut Testbed,
     record: &mut Record,
     suspects: &[Suspect],
 ) -> Result<(), Failure> {
-    if let Some(finding) = blockers::examine(rig, record, suspects).await? {
-        note_blocker(rig, record, finding);
+    if let Some(finding) = blockers::examine(testbed, record, suspects).await? {
+        note_blocker(testbed, record, finding);
     }
-    rig.kill_processes().await
+    testbed.kill_processes().await
 }
 
 /// Records a row that blocks its queue as a violation, and any other stuck row as inconclusive.
-fn note_blocker(rig: &Rig, record: &mut Record, finding: Finding) {
+fn note_blocker(testbed: &Testbed, record: &mut Record, finding: Finding) {
     match finding {
         Finding::NeverFinished(blocker) => {
             let Step { actor, process, .. } = record.steps()[blocker.steps[0]];
             let reason =
                 Reason::RowTakenAgain { worker: record.actors()[actor].name.clone(), row: blocker.row };
             let printed = blocker.error.map(|error| format!(" It printed: {error}")).unwrap_or_default();
-            record.add_excuses([reason.at(rig.cast.line_of(process)).with_output(printed)]);
+            record.add_excuses([reason.at(testbed.cast.line_of(process)).with_output(printed)]);
         }
         Finding::GivenUp(blocker) => {
             let Step { actor, process, .. } = record.steps()[blocker.steps[0]];
             let reason =
                 Reason::RowGivenUpLate { worker: record.actors()[actor].name.clone(), row: blocker.row };
-            record.add_excuses([reason.at(rig.cast.line_of(process))]);
+            record.add_excuses([reason.at(testbed.cast.line_of(process))]);
         }
         Finding::Blocks(blocker) => {
             // Sampled runs deliver no broker messages, so drop invariant results that may depend on them.
-            record.note_blocker(blocker, rig.can_be_sampled());
+            record.note_blocker(blocker, testbed.can_be_sampled());
         }
     }
 }
@@ -231,9 +231,9 @@ fn note_blocker(rig: &Rig, record: &mut Record, finding: Finding) {
 impl Sampler<'_, '_> {
     async fn follow(&mut self) -> Result<(), Halt> {
         while !self.state.record.is_aborted() && !self.state.notice_exit() {
-            self.state.rig.pump(Instant::now() + sampling::LOOK).await?;
-            self.clock.advance(self.state.rig);
-            self.state.rig.offer_pops()?;
+            self.state.testbed.pump(Instant::now() + sampling::LOOK).await?;
+            self.clock.advance(self.state.testbed);
+            self.state.testbed.offer_pops()?;
             self.watch_starts().await?;
             self.serve_clients().await?;
             self.watch_hold().await?;
@@ -258,19 +258,19 @@ impl Sampler<'_, '_> {
         if self.plan != Plan::Serial || self.state.record.is_aborted() {
             return Ok(Vec::new());
         }
-        let (results, _) = super::ending::invariants(self.state.rig, &self.state.record).await?;
+        let (results, _) = super::ending::invariants(self.state.testbed, &self.state.record).await?;
         let is_right = results.iter().all(InvariantResult::holds) && !self.changing_effects.is_empty();
         Ok(if is_right {
             Vec::new()
         } else {
-            blockers::suspects(self.state.rig, &self.state.record, self.clock.now())
+            blockers::suspects(self.state.testbed, &self.state.record, self.clock.now())
         })
     }
 
     async fn finish(mut self) -> Result<Sample, Halt> {
-        self.state.rig.fleet.check_connections()?;
+        self.state.testbed.fleet.check_connections()?;
         if !self.rests {
-            self.state.rig.kill_processes().await?;
+            self.state.testbed.kill_processes().await?;
         }
         let reasons = [self.older_time_used(), self.lapsed_lease()];
         for reason in reasons.into_iter().flatten() {
@@ -311,11 +311,11 @@ impl Sampler<'_, '_> {
 
     /// Starts the stopped processes of the service, and the first or all copies of each worker.
     fn start_processes(&mut self, all_copies: bool) -> Result<(), Failure> {
-        let cast = self.state.rig.cast.clone();
+        let cast = self.state.testbed.cast.clone();
         for (index, process) in self.processes.iter_mut_enumerated() {
             let is_wanted = all_copies || !cast.is_declared(index) || cast.first_twin(index) == index;
             if is_wanted && matches!(process.start, Start::Stopped) {
-                self.state.rig.spawn_watched(index)?;
+                self.state.testbed.spawn_watched(index)?;
                 let start = Start::Starting(Box::new(Readiness::of(index)));
                 *process = Process { start, starts: process.starts + 1, ..Process::default() };
             }
@@ -327,7 +327,7 @@ impl Sampler<'_, '_> {
         for process in &mut self.processes {
             let Start::Starting(readiness) = &mut process.start else { continue };
             self.last_news = self.clock.now();
-            if readiness.is_up(self.state.rig).await? {
+            if readiness.is_up(self.state.testbed).await? {
                 process.start = Start::Up;
             }
         }
@@ -336,7 +336,7 @@ impl Sampler<'_, '_> {
 
     /// Receives responses and sends requests: concurrently in a race plan, otherwise session by session.
     async fn serve_clients(&mut self) -> Result<(), Halt> {
-        let (sessions, after) = (self.state.rig.cast.sessions(), self.state.rig.cast.after());
+        let (sessions, after) = (self.state.testbed.cast.sessions(), self.state.testbed.cast.after());
         for actor in sessions.clone().chain(self.effects_before_after.as_ref().map(|_| after)) {
             if self.state.has_response(actor) {
                 self.note_news();
@@ -346,7 +346,7 @@ impl Sampler<'_, '_> {
                     self.clients.receive(&mut self.state, actor, None).await?;
                 }
             }
-            let mut services = self.state.rig.cast.service_processes();
+            let mut services = self.state.testbed.cast.service_processes();
             let is_up = services.all(|process| matches!(self.processes[process].start, Start::Up));
             let can_send = |client| self.clients.send_choice(&self.state, client).is_some();
             let is_next = !sessions
@@ -366,7 +366,7 @@ impl Sampler<'_, '_> {
             |actor: &ActorId| self.state.process_of(*actor) == process && self.state.is_in_flight(*actor);
         match self.state.actors().filter(waits).collect::<Vec<_>>()[..] {
             [only] => only,
-            _ => self.state.rig.cast.worker_in(process),
+            _ => self.state.testbed.cast.worker_in(process),
         }
     }
 
@@ -395,12 +395,12 @@ impl Sampler<'_, '_> {
             let loses_answer = self.loses_answer(operation);
             let body = match self.state.router().step(*id) {
                 Some(StepBody::Call(call)) if loses_answer => {
-                    self.state.rig.gate().lose_answer(*id);
+                    self.state.testbed.gate().lose_answer(*id);
                     self.trail.struck.push(self.writer(*process));
                     self.start_processes(true)?;
                     Some(StepBody::Fault(Fault::LostCall(call)))
                 }
-                _ => self.state.rig.gate().finish(*id).map(|finished| finished.step),
+                _ => self.state.testbed.gate().finish(*id).map(|finished| finished.step),
             };
             let is_shown = |body: &StepBody| {
                 operation.kind != OperationKind::Preparation && !matches!(body, StepBody::Notification { .. })
@@ -423,7 +423,7 @@ impl Sampler<'_, '_> {
         operation: Operation,
         body: StepBody,
     ) -> Vec<WriteStep> {
-        let touches_subject = self.subject.is_touched(self.state.rig, operation.shape, &body);
+        let touches_subject = self.subject.is_touched(self.state.testbed, operation.shape, &body);
         let sent = self.processes[process].shapes.entry(operation.shape);
         let count = *sent.and_modify(|count| *count += 1).or_insert(1);
         if count == 1 {
@@ -492,8 +492,8 @@ impl Sampler<'_, '_> {
             for change in changes.iter() {
                 self.trail.add_row(&self.guide.usual, change, write, first_effect.is_some())
             }
-            if let Some((command, server)) = step.command().zip(self.state.rig.fleet.redis()) {
-                let has_times = |key: &_| server.has_times(key, self.state.rig.file.reach());
+            if let Some((command, server)) = step.command().zip(self.state.testbed.fleet.redis()) {
+                let has_times = |key: &_| server.has_times(key, self.state.testbed.file.reach());
                 self.trail.add_keys(&self.guide.usual, &command.changes, write, has_times);
             }
             let is_effect = self.is_effect(index);

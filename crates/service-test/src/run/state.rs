@@ -1,4 +1,4 @@
-//! The state shared by all parts of a run: the test rig, the record, and each actor's progress.
+//! The state shared by all parts of a run: the test testbed, the record, and each actor's progress.
 //!
 //! [`RunState`] answers queries about actors, and attributes steps and doubts to them. Choosing moves,
 //! waiting, and the state of clients, jobs, deliveries and time belong to other modules.
@@ -23,7 +23,7 @@ use crate::step::{Actor, ActorKind, Reply, Step, StepBody};
 use crate::transport::{Operation, OperationKind};
 use crate::world::background::Round;
 use crate::world::router::{Owner, Router};
-use crate::world::{Pending, Rig};
+use crate::world::{Pending, Testbed};
 
 /// The progress of one actor's current request or job. Only [`RunState`] modifies it.
 #[derive(Default)]
@@ -59,7 +59,7 @@ impl Lane {
 }
 
 pub(super) struct RunState<'r> {
-    pub rig: &'r mut Rig,
+    pub testbed: &'r mut Testbed,
     pub timing: &'r mut Timing,
     pub record: Record,
     /// The process whose call or publish an outage has struck, until it is restarted.
@@ -68,17 +68,17 @@ pub(super) struct RunState<'r> {
 }
 
 impl<'r> RunState<'r> {
-    pub(super) fn new(rig: &'r mut Rig, timing: &'r mut Timing, record: Record) -> Self {
+    pub(super) fn new(testbed: &'r mut Testbed, timing: &'r mut Timing, record: Record) -> Self {
         let lanes = record.actors().iter().map(|_| Lane::default()).collect();
-        Self { rig, timing, record, process_in_outage: None, lanes }
+        Self { testbed, timing, record, process_in_outage: None, lanes }
     }
 
     pub(super) fn router(&self) -> &Router {
-        self.rig.router()
+        self.testbed.router()
     }
 
     pub(super) fn round(&self, id: RoundId) -> &Round {
-        &self.rig.background().rounds[id]
+        &self.testbed.background().rounds[id]
     }
 
     pub(super) fn actors(&self) -> Ids<ActorId> {
@@ -116,9 +116,9 @@ impl<'r> RunState<'r> {
     /// The exit status of a worker that quit to be restarted, after an outage or a rejected commit.
     pub(crate) fn expected_exit(&self, actor: ActorId) -> Option<ExitStatus> {
         let process = self.process_of(actor);
-        let status = self.rig.fleet.exit_of(process)?;
+        let status = self.testbed.fleet.exit_of(process)?;
         let is_struck = self.is_worker(actor) && self.process_in_outage == Some(process);
-        (is_struck || self.rig.brokers.ask(|broker| broker.was_evicted(process.get()))).then_some(status)
+        (is_struck || self.testbed.brokers.ask(|broker| broker.was_evicted(process.get()))).then_some(status)
     }
 
     pub(crate) fn set_place(&mut self, actor: ActorId, place: Option<ProcessId>) {
@@ -127,7 +127,7 @@ impl<'r> RunState<'r> {
 
     /// Records which process the actor runs in after this channel's operation, such as a called service.
     pub(crate) fn move_with(&mut self, actor: ActorId, channel: ChannelId) {
-        if let Some(line) = self.rig.router().line(channel) {
+        if let Some(line) = self.testbed.router().line(channel) {
             self.lanes[actor].place = Some(line.receiver());
             self.lanes[actor].callees.extend(line.call().map(|call| call.callee));
         }
@@ -135,7 +135,7 @@ impl<'r> RunState<'r> {
 
     /// The actor's symmetry class: the id of the first actor that runs the same code.
     pub(crate) fn class_of(&self, actor: ActorId) -> ActorId {
-        let (file, cast) = (&self.rig.file, &self.rig.cast);
+        let (file, cast) = (&self.testbed.file, &self.testbed.cast);
         match self.record.actors()[actor].kind {
             ActorKind::Worker => cast.worker_in(cast.first_twin(self.process_of(actor))),
             ActorKind::After => actor,
@@ -149,14 +149,14 @@ impl<'r> RunState<'r> {
     /// The other copies of a worker that have begun a job.
     pub(crate) fn working_copies(&self, actor: ActorId) -> impl Iterator<Item = ActorId> {
         let is_copy = move |other: &ActorId| *other != actor && self.class_of(*other) == self.class_of(actor);
-        self.rig.cast.workers().filter(is_copy).filter(|copy| self.lanes[*copy].jobs > 0)
+        self.testbed.cast.workers().filter(is_copy).filter(|copy| self.lanes[*copy].jobs > 0)
     }
 
     /// The requests that the test file gives an actor. A worker has none.
     pub(super) fn requests(&self, actor: ActorId) -> &[Request] {
         match self.record.actors()[actor].kind {
-            ActorKind::Client | ActorKind::Delivery => &self.rig.file.program(actor).requests,
-            ActorKind::After => &self.rig.file.after,
+            ActorKind::Client | ActorKind::Delivery => &self.testbed.file.program(actor).requests,
+            ActorKind::After => &self.testbed.file.after,
             ActorKind::Worker => &[],
         }
     }
@@ -167,7 +167,7 @@ impl<'r> RunState<'r> {
 
     /// The test file line of the actor's current request, or of its command if it is a worker.
     pub(super) fn line_of(&self, actor: ActorId) -> LineNumber {
-        self.request_of(actor).map_or(self.rig.cast.line_of(self.process_of(actor)), |request| request.line)
+        self.request_of(actor).map_or(self.testbed.cast.line_of(self.process_of(actor)), |request| request.line)
     }
 
     pub(crate) fn is_in_flight(&self, actor: ActorId) -> bool {
@@ -180,7 +180,7 @@ impl<'r> RunState<'r> {
 
     /// The actor's operations that await release, in a deterministic order independent of arrival.
     pub(super) fn held(&self, actor: ActorId) -> Vec<(ChannelId, Operation)> {
-        let router = self.rig.router();
+        let router = self.testbed.router();
         let held = router.held(Owner::Actor(actor)).filter_map(|(id, _)| Some((id, router.operation(id)?)));
         let mut held: Vec<_> = held.collect();
         if held.len() > 1 {
@@ -261,16 +261,16 @@ impl<'r> RunState<'r> {
     /// Attributes the process's next operations to this actor. Returns a sequence number that tags them.
     pub(crate) fn begin_turn(&mut self, actor: ActorId) -> u64 {
         let place = self.place_of(actor);
-        self.rig.gate().begin_turn(actor, place, self.lanes[actor].callees.clone())
+        self.testbed.gate().begin_turn(actor, place, self.lanes[actor].callees.clone())
     }
 
     /// Releases a held operation. An external call is labelled with the actor's name in `interleave.calls`,
     /// unless it comes from a service's background work.
     pub(super) fn start(&mut self, actor: ActorId, channel: ChannelId) {
         let is_call = self.router().operation(channel).is_some_and(|held| held.kind == OperationKind::Call);
-        let is_named = !self.is_worker(actor) || !self.rig.cast.is_service(self.process_of(actor));
-        self.rig.gate().start(channel);
-        if let Some(call) = self.rig.calls.borrow_mut().last_mut().filter(|_| is_call && is_named) {
+        let is_named = !self.is_worker(actor) || !self.testbed.cast.is_service(self.process_of(actor));
+        self.testbed.gate().start(channel);
+        if let Some(call) = self.testbed.calls.borrow_mut().last_mut().filter(|_| is_call && is_named) {
             call["session"] = self.record.actors()[actor].name.as_str().into();
         }
     }
@@ -288,7 +288,7 @@ impl<'r> RunState<'r> {
             self.request_of(actor).map(|_| RequestId { actor, position: self.lanes[actor].request });
         self.record.note_effect(request);
         let consumer = self.is_worker(actor).then(|| self.process_of(actor));
-        self.rig.brokers.change(|broker| broker.note_effect(consumer.map(ProcessId::get)));
+        self.testbed.brokers.change(|broker| broker.note_effect(consumer.map(ProcessId::get)));
     }
 
     /// Mixes a step's hash into the hashes that identify the actor's state and code path.
@@ -300,7 +300,7 @@ impl<'r> RunState<'r> {
 
     /// The test file's inactivity timeout, extended after an outage to allow for client backoff.
     pub(super) fn timeout(&self) -> Duration {
-        self.rig.file.timeout + self.process_in_outage.map_or(Duration::ZERO, |_| waits::OUTAGE)
+        self.testbed.file.timeout + self.process_in_outage.map_or(Duration::ZERO, |_| waits::OUTAGE)
     }
 
     /// How long an actor may be silent before the run is aborted. Shorter once the service is warm.
@@ -312,10 +312,10 @@ impl<'r> RunState<'r> {
 
     /// Aborts the run if a process has exited unexpectedly, and returns whether one has.
     pub(crate) fn notice_exit(&mut self) -> bool {
-        let Some((process, status)) = self.rig.fleet.first_exit() else { return false };
+        let Some((process, status)) = self.testbed.fleet.first_exit() else { return false };
         if !self.record.is_aborted() {
             let last = self.record.steps().iter().rfind(|step| step.process == process);
-            let actor = last.map_or(self.rig.cast.worker_in(process), |step| step.actor);
+            let actor = last.map_or(self.testbed.cast.worker_in(process), |step| step.actor);
             self.set_place(actor, Some(process));
             self.add_step(actor, StepBody::Response(Reply::Exited(status.to_string())));
             let name = &self.record.actors()[actor].name;
@@ -356,12 +356,12 @@ impl<'r> RunState<'r> {
 
     /// Records why a pass of this run would be inconclusive, without blaming a particular actor.
     pub(crate) fn doubt_run(&mut self, reason: Reason) {
-        self.record.add_doubts([reason.at(self.rig.cast.line_of_system())]);
+        self.record.add_doubts([reason.at(self.testbed.cast.line_of_system())]);
     }
 
     /// Records why a violation in this run might be caused by the tester itself.
     pub(crate) fn excuse_run(&mut self, reason: Reason) {
-        self.record.add_excuses([reason.at(self.rig.cast.line_of_system())]);
+        self.record.add_excuses([reason.at(self.testbed.cast.line_of_system())]);
     }
 }
 

@@ -19,7 +19,7 @@ use crate::step::ids::{ActorId, ChannelId, ProcessId, StepId};
 use crate::step::tokens::words;
 use crate::step::{StepBody, TransactionEnd, hash};
 use crate::transport::{Effect, Finished, Operation, OperationKind, Stage};
-use crate::world::Rig;
+use crate::world::Testbed;
 use crate::world::driver::Waits;
 use crate::world::metrics::looks_like_metric;
 use crate::world::router::{Line, Owner};
@@ -67,8 +67,8 @@ impl Statements {
         state.move_with(actor, id);
         if operation.effect == Effect::Reads && body.statement().is_some_and(looks_like_metric) {
             let (state_hash, uptime) =
-                (state.lane(actor).history, state.rig.fleet.uptime(state.place_of(actor)));
-            state.rig.background_mut().metrics.note_step(operation.key, state_hash, uptime);
+                (state.lane(actor).history, state.testbed.fleet.uptime(state.place_of(actor)));
+            state.testbed.background_mut().metrics.note_step(operation.key, state_hash, uptime);
         }
         let step = state.add_step(actor, body);
         if operation.kind == OperationKind::Batch {
@@ -106,7 +106,7 @@ impl Statements {
             return Ok(None);
         }
         self.await_database(state).await?;
-        let ended = self.0.iter().filter(|sent| !is_running(state.rig, sent.channel));
+        let ended = self.0.iter().filter(|sent| !is_running(state.testbed, sent.channel));
         Ok(ended.min_by_key(|sent| (sent.step != cause, sent.actor, sent.step)).copied())
     }
 
@@ -117,7 +117,7 @@ impl Statements {
         sent: Sent,
         cause: StepId,
     ) -> Result<Option<Completed>, Failure> {
-        let finished = state.rig.gate().finish(sent.channel);
+        let finished = state.testbed.gate().finish(sent.channel);
         let is_prepared =
             sent.operation.kind == OperationKind::Preparation && has_succeeded(finished.as_ref());
         if is_prepared && let Some(bind) = sent.execute_prepared(state).await? {
@@ -127,7 +127,7 @@ impl Statements {
             return Ok(None);
         }
         self.remove(state, sent);
-        let overtook = |other: &Sent| other.step < sent.step && is_running(state.rig, other.channel);
+        let overtook = |other: &Sent| other.step < sent.step && is_running(state.testbed, other.channel);
         if sent.step != cause && self.0.iter().any(overtook) {
             state.record.note_unusual_choice();
         }
@@ -143,21 +143,21 @@ impl Statements {
         let mut quick_looks = if pause.is_zero() { QUICK_LOOKS } else { 0 };
         loop {
             let channels = self.0.iter().map(|sent| sent.channel);
-            let running: Vec<_> = channels.filter(|channel| is_running(state.rig, *channel)).collect();
-            let has_one_ended = |rig: &Rig| running.iter().any(|channel| !is_running(rig, *channel));
+            let running: Vec<_> = channels.filter(|channel| is_running(state.testbed, *channel)).collect();
+            let has_one_ended = |testbed: &Testbed| running.iter().any(|channel| !is_running(testbed, *channel));
             if running.is_empty() {
                 return Ok(());
             } else if pause.is_zero() {
-                state.rig.poll_sockets().await?;
+                state.testbed.poll_sockets().await?;
             } else {
-                state.rig.wait_until(pause, has_one_ended).await?;
+                state.testbed.wait_until(pause, has_one_ended).await?;
             }
-            if has_one_ended(state.rig) {
+            if has_one_ended(state.testbed) {
                 earlier = None;
                 pause = Duration::ZERO;
                 continue;
             }
-            let mut waits = state.rig.waits().await?;
+            let mut waits = state.testbed.waits().await?;
             waits.retain(|(channel, _)| running.contains(channel));
             let numbers = |channels: &[ChannelId]| channels.iter().map(|channel| channel.get()).collect();
             let graph = waits.iter().map(|(waiter, holders)| (waiter.get(), numbers(holders))).collect();
@@ -165,7 +165,7 @@ impl Statements {
             if is_deadlock || waits.len() > 1 {
                 state.record.note_contention();
             }
-            if waits.len() == running.len() && !is_deadlock && !waits_for_passing_work(state.rig, &waits) {
+            if waits.len() == running.len() && !is_deadlock && !waits_for_passing_work(state.testbed, &waits) {
                 // Reading lock waits is not atomic, so with several waiters require two equal readings.
                 if waits.len() == 1 || earlier.as_ref() == Some(&waits) {
                     for sent in &self.0 {
@@ -175,11 +175,11 @@ impl Statements {
                 }
                 earlier = Some(waits);
                 pause = Duration::ZERO;
-            } else if started.elapsed() > state.rig.file.timeout {
+            } else if started.elapsed() > state.testbed.file.timeout {
                 let slow = self.0.iter().rfind(|sent| running.contains(&sent.channel));
                 state.stall(
                     slow.map_or(ActorId::FIRST, |sent| sent.actor),
-                    Stall::SlowStatement(state.rig.file.timeout),
+                    Stall::SlowStatement(state.testbed.file.timeout),
                 );
                 return Ok(());
             } else {
@@ -205,8 +205,8 @@ impl Sent {
     async fn execute_prepared(self, state: &mut RunState<'_>) -> Result<Option<Self>, Failure> {
         let Self { actor, channel, operation, step } = self;
         let watch = Watch::of(state, actor);
-        let has_gone_on = |rig: &Rig| has_next(rig, channel) || watch.has_new_response();
-        state.rig.wait_until(EXECUTE_PREPARED, has_gone_on).await?;
+        let has_gone_on = |testbed: &Testbed| has_next(testbed, channel) || watch.has_new_response();
+        state.testbed.wait_until(EXECUTE_PREPARED, has_gone_on).await?;
         let is_own = state.router().held(Owner::Actor(actor)).any(|(id, _)| id == channel);
         let next = state.router().operation(channel).filter(|next| is_own && next.shape == operation.shape);
         let (Some(next), Some(StepBody::Statement(mut bind))) = (next, state.router().step(channel)) else {
@@ -226,7 +226,7 @@ impl Sent {
         let are_locks_held =
             others.any(|(_, line)| line.backend().is_some_and(|backend| backend.may_hold_locks));
         has_waited
-            || !is_running(state.rig, self.channel)
+            || !is_running(state.testbed, self.channel)
             || self.operation.effect == Effect::Tentative && are_locks_held
     }
 
@@ -236,7 +236,7 @@ impl Sent {
         // Blame the connection's last owner, since an advisory lock can outlive its transaction.
         let owner = |line: &Line| match line.owner {
             Some(Owner::Actor(actor)) => actor,
-            _ => state.rig.cast.worker_in(line.process),
+            _ => state.testbed.cast.worker_in(line.process),
         };
         let actors: BTreeSet<_> =
             blockers.iter().filter_map(|id| state.router().line(*id)).map(owner).collect();
@@ -245,7 +245,7 @@ impl Sent {
         statement.waits_for = Some(actors.into_iter().collect::<Vec<_>>());
         let backend = state.router().line(self.channel).and_then(Line::backend);
         let may_time_out = backend.is_some_and(|backend| backend.has_lock_timeout);
-        if may_time_out && !state.rig.file.assume.contains(&Assumption::NoTimeouts) {
+        if may_time_out && !state.testbed.file.assume.contains(&Assumption::NoTimeouts) {
             let statement = state.record.steps()[self.step].body.outline();
             state.doubt(self.actor, Reason::LockTimeoutNotTried { statement });
         }
@@ -264,7 +264,7 @@ impl Sent {
         let backend = state.router().line(channel).and_then(Line::backend);
         if let Some(lock) =
             state.record.steps()[step].statement().filter(|sql| takes_advisory_lock(&sql.source))
-            && let Some(reason) = state.rig.fleet.note_advisory_lock(lock.database, backend)
+            && let Some(reason) = state.testbed.fleet.note_advisory_lock(lock.database, backend)
         {
             state.doubt(actor, reason);
         }
@@ -292,8 +292,8 @@ impl Sent {
     }
 }
 
-fn is_running(rig: &Rig, channel: ChannelId) -> bool {
-    rig.router().stage(channel) == Stage::Running
+fn is_running(testbed: &Testbed, channel: ChannelId) -> bool {
+    testbed.router().stage(channel) == Stage::Running
 }
 
 fn has_succeeded(finished: Option<&Finished>) -> bool {
@@ -307,14 +307,14 @@ fn takes_advisory_lock(sql: &str) -> bool {
     sql.contains("advisory") && words(&sql).any(is_lock)
 }
 
-fn has_next(rig: &Rig, channel: ChannelId) -> bool {
-    matches!(rig.router().stage(channel), Stage::Held | Stage::Closed)
+fn has_next(testbed: &Testbed, channel: ChannelId) -> bool {
+    matches!(testbed.router().stage(channel), Stage::Held | Stage::Closed)
 }
 
 /// Whether a statement waits only for unscheduled work, which ends by itself.
-fn waits_for_passing_work(rig: &Rig, waits: &Waits) -> bool {
+fn waits_for_passing_work(testbed: &Testbed, waits: &Waits) -> bool {
     let is_passing = |line: &Line| line.owner == Some(Owner::Unscheduled) && line.is_in_transaction();
-    waits.iter().any(|(_, blockers)| blockers.iter().all(|id| rig.router().line(*id).is_some_and(is_passing)))
+    waits.iter().any(|(_, blockers)| blockers.iter().all(|id| testbed.router().line(*id).is_some_and(is_passing)))
 }
 
 /// Returns the actor's concurrent Parse messages with identical SQL. These must run ahead, because ordering
@@ -344,18 +344,18 @@ pub(crate) async fn prepare_ahead(
 ) -> Result<Option<Completed>, Failure> {
     let held = state.router().operation(channel).zip(state.router().step(channel));
     let Some((operation, body)) = held.filter(|_| !state.record.is_aborted()) else { return Ok(None) };
-    let limit = state.rig.file.timeout;
-    state.rig.gate().start(channel);
-    if !state.rig.wait_until(limit, |rig| !is_running(rig, channel)).await? {
+    let limit = state.testbed.file.timeout;
+    state.testbed.gate().start(channel);
+    if !state.testbed.wait_until(limit, |testbed| !is_running(testbed, channel)).await? {
         state.stall(actor, Stall::SlowStatement(limit));
         return Ok(None);
     }
-    let finished = state.rig.gate().finish(channel);
+    let finished = state.testbed.gate().finish(channel);
     if !has_succeeded(finished.as_ref()) {
         let sent = Sent { actor, channel, operation, step: state.add_step(actor, body) };
         return Ok(Some(sent.record_result(state, finished, sent.step)));
     }
-    state.rig.wait_until(EXECUTE_PREPARED, |rig| has_next(rig, channel)).await?;
+    state.testbed.wait_until(EXECUTE_PREPARED, |testbed| has_next(testbed, channel)).await?;
     Ok(None)
 }
 

@@ -21,11 +21,11 @@ use crate::step::ids::{ActorId, ChannelId, RoundId, StepId};
 use crate::step::{Reply, Step, StepBody, hash};
 use crate::transport::OperationKind;
 use crate::transport::brokers::shape_of;
-use crate::world::Rig;
+use crate::world::Testbed;
 
 impl Run<'_> {
     pub(super) async fn send(&mut self, actor: ActorId) -> Result<(), Halt> {
-        self.state.rig.wait_patiently(self.clients.time_until_retry(actor), |_| false).await?;
+        self.state.testbed.wait_patiently(self.clients.time_until_retry(actor), |_| false).await?;
         self.leases.begin_request(actor);
         self.loops.reset(actor);
         self.clients.send(&mut self.state, actor)?;
@@ -60,7 +60,7 @@ impl Run<'_> {
         if let Some((channel, answer)) = self.workers.await_poll(&mut self.state, actor, round).await? {
             Delay::Poll.note(&mut self.state, actor, since);
             self.begin_job(actor, Some(round), answer);
-            self.state.rig.gate().unpark(channel, actor);
+            self.state.testbed.gate().unpark(channel, actor);
             self.start(actor, channel).await;
         }
         Ok(())
@@ -135,20 +135,20 @@ impl Run<'_> {
         let (place, process) = (state.place_of(actor), state.process_of(actor));
         let is_first_run = !state.timing.is_warm && !state.record.is_concurrent();
         let statement = state.record.steps()[step].statement().filter(|_| is_first_run);
-        let error = statement.and_then(|statement| state.rig.fleet.note_sql_error(place, statement));
+        let error = statement.and_then(|statement| state.testbed.fleet.note_sql_error(place, statement));
         let Some(error) = error.filter(|_| state.is_worker(actor)) else { return Ok(()) };
         if self.workers.repeats_sql_error(actor, &error) {
-            return Err(state.rig.give_up(error));
+            return Err(state.testbed.give_up(error));
         }
         let watch = Watch::of(state, actor);
-        state.rig.await_idle(process).await?;
-        let has_gone_on = |rig: &Rig| {
-            let owes_broker = self.deliveries.is_open(actor) && rig.brokers.debt(process).is_some();
-            !owes_broker || rig.router().lines_of(actor).any(|line| line.is_waiting())
+        state.testbed.await_idle(process).await?;
+        let has_gone_on = |testbed: &Testbed| {
+            let owes_broker = self.deliveries.is_open(actor) && testbed.brokers.debt(process).is_some();
+            !owes_broker || testbed.router().lines_of(actor).any(|line| line.is_waiting())
         };
-        let is_alive = watch.wait_or(state.rig, waits::AFTER_SQL_ERROR, has_gone_on).await?
-            && state.rig.fleet.exit_of(process).is_none();
-        if is_alive { Ok(()) } else { Err(state.rig.give_up(error)) }
+        let is_alive = watch.wait_or(state.testbed, waits::AFTER_SQL_ERROR, has_gone_on).await?
+            && state.testbed.fleet.exit_of(process).is_none();
+        if is_alive { Ok(()) } else { Err(state.testbed.give_up(error)) }
     }
 
     /// Waits until a resumed actor has sent all its next operations, or has finished its work.
@@ -166,7 +166,7 @@ impl Run<'_> {
         }
         outages::await_consumers(&mut self.state, actor).await?;
         let (process, state) = (self.state.process_of(actor), &mut self.state);
-        state.rig.gate().end_turn();
+        state.testbed.gate().end_turn();
         let is_answered = state.has_response(actor) || !state.is_in_flight(actor);
         if !state.is_worker(actor) && is_answered && state.has_own_work(actor) {
             state.timing.longest_follow_up = state.timing.longest_follow_up.max(released.elapsed());
@@ -180,7 +180,7 @@ impl Run<'_> {
         } else if state.is_worker(actor) && !state.is_under_way(actor) {
             let was_a_delivery = self.deliveries.close(actor);
             if was_a_delivery {
-                state.rig.brokers.change(|broker| broker.end_job(process.get()));
+                state.testbed.brokers.change(|broker| broker.end_job(process.get()));
             }
             self.note_end_of_work(actor);
             self.workers.end_job(&mut self.state, actor, was_a_delivery)?;
@@ -193,7 +193,7 @@ impl Run<'_> {
         let silent = self.waiter.await_silence(&mut self.state, actor, &self.workers, &self.deliveries);
         let Some(state_hash) = silent.await? else { return Ok(()) };
         self.look_for_work().await?;
-        if self.state.rig.cast.workers().any(|worker| !self.moves().shapes_of(worker).is_empty()) {
+        if self.state.testbed.cast.workers().any(|worker| !self.moves().shapes_of(worker).is_empty()) {
             self.state.timing.note(state_hash, Continuation::AwaitsWorker)
         } else {
             stall_silent(&mut self.state, actor)
@@ -234,7 +234,7 @@ impl Run<'_> {
             self.deliveries.open(&mut self.state, actor);
             if is_learning {
                 // Only waiting can distinguish a handler that sleeps first from one that has not started.
-                watch.wait(self.state.rig, waits::TIMER + 2 * self.state.timing.longest_reaction).await?;
+                watch.wait(self.state.testbed, waits::TIMER + 2 * self.state.timing.longest_reaction).await?;
             }
             self.await_actor(actor).await?;
         }
@@ -243,7 +243,7 @@ impl Run<'_> {
         }
         if !is_overlap {
             self.deliveries.note_first(&mut self.state, &watch, &batch[0]);
-        } else if is_learning && !watch.has_progress(self.state.rig) && !self.state.record.is_aborted() {
+        } else if is_learning && !watch.has_progress(self.state.testbed) && !self.state.record.is_aborted() {
             self.deliveries.note_left_waiting(&mut self.state, actor, &batch[0]);
             return Err(Halt::Learned);
         }
@@ -252,7 +252,7 @@ impl Run<'_> {
 
     /// Runs a Kafka rebalance if the delivery needs one. Returns true if `batch` must not be delivered now.
     async fn rebalance(&mut self, actor: ActorId, batch: &[Delivery]) -> Result<bool, Halt> {
-        let brokers = &self.state.rig.brokers;
+        let brokers = &self.state.testbed.brokers;
         let is_takeover = brokers.ask(|broker| batch.iter().any(|next| broker.is_silent_takeover(next)));
         if is_takeover {
             self.state.record.note_silent_takeover(actor);
@@ -274,7 +274,7 @@ impl Run<'_> {
             return self.await_actor(actor).await.map(|()| true);
         }
         // Some clients resume fetching before their rebalance listener has finished.
-        self.state.rig.await_idle(self.state.process_of(actor)).await?;
+        self.state.testbed.await_idle(self.state.process_of(actor)).await?;
         if self.state.notice_exit() {
             return Ok(true);
         }

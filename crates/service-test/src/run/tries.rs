@@ -31,9 +31,9 @@ impl Run<'_> {
             return Ok(());
         }
         self.workers.is_probing = true;
-        if self.state.rig.file.setup.requests.is_empty() {
+        if self.state.testbed.file.setup.requests.is_empty() {
             // The process may count these tries.
-            self.state.rig.restarts.request();
+            self.state.testbed.restarts.request();
         }
         let state = &self.state;
         let is_awaited = |choice: &Choice| {
@@ -51,7 +51,7 @@ impl Run<'_> {
             }
             self.state.timing.tries.learn(&job, outcome);
         }
-        self.state.rig.fallback.note_progress();
+        self.state.testbed.fallback.note_progress();
         Err(Halt::Learned)
     }
 
@@ -67,14 +67,14 @@ impl Run<'_> {
         while tries < TRIES_MAX && !self.has_left_its_try(worker) {
             let since = Instant::now();
             let is_repeated = self.repeat_job(worker, job.round).await?;
-            self.state.rig.exempt_from_time_limits(since.elapsed());
+            self.state.testbed.exempt_from_time_limits(since.elapsed());
             if !is_repeated || self.state.record.is_aborted() {
                 break;
             }
             self.state.uncount_job(worker);
             tries += 1;
         }
-        let title = self.state.rig.cast.title(self.state.process_of(worker));
+        let title = self.state.testbed.cast.title(self.state.process_of(worker));
         if paused.has_timed_out(&self.state) {
             // The end of that connection may have released a lock, for which the job was waiting.
             return Ok(Some(Outcome::NoEffect { worker: title, tries: tries - 1 }));
@@ -120,7 +120,7 @@ impl Run<'_> {
         }
         let state = &mut self.state;
         if hash(&state.lane(worker).path) != repeats.next_path {
-            let title = state.rig.cast.title(state.process_of(worker));
+            let title = state.testbed.cast.title(state.process_of(worker));
             let doubt = Reason::TriesOrTime { worker: title, tries: repeats.tries }.at(state.line_of(worker));
             state.timing.tries.doubts.add(doubt);
         }

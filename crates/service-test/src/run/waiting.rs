@@ -23,7 +23,7 @@ use crate::step::ids::{ActorId, ProcessId};
 use crate::transport::Stage;
 use crate::world::calls::cycle_of;
 use crate::world::router::{Line, Owner};
-use crate::world::{Pending, Rig};
+use crate::world::{Pending, Testbed};
 
 /// How often a request must resume right after a faked poll reply before the poll is taken for its own query.
 const COINCIDENCES_MAX: u32 = 3;
@@ -57,25 +57,25 @@ impl Watch {
         self.pending.as_ref().is_some_and(Pending::has_come)
     }
 
-    pub(crate) fn has_progress(&self, rig: &Rig) -> bool {
-        rig.router().arrivals(self.actor) != self.arrivals || self.has_new_response()
+    pub(crate) fn has_progress(&self, testbed: &Testbed) -> bool {
+        testbed.router().arrivals(self.actor) != self.arrivals || self.has_new_response()
     }
 
     /// Waits up to `limit` for the actor's next operation or response. Returns whether one arrived.
-    pub(super) async fn wait(&self, rig: &mut Rig, limit: Duration) -> Result<bool, Failure> {
-        self.wait_or(rig, limit, |_| false).await?;
-        Ok(self.has_progress(rig))
+    pub(super) async fn wait(&self, testbed: &mut Testbed, limit: Duration) -> Result<bool, Failure> {
+        self.wait_or(testbed, limit, |_| false).await?;
+        Ok(self.has_progress(testbed))
     }
 
     /// Waits up to `limit` for progress, a process exit or `is_met`. Returns false on timeout.
     pub(crate) async fn wait_or(
         &self,
-        rig: &mut Rig,
+        testbed: &mut Testbed,
         limit: Duration,
-        is_met: impl Fn(&Rig) -> bool,
+        is_met: impl Fn(&Testbed) -> bool,
     ) -> Result<bool, Failure> {
-        let has_exited = |rig: &Rig| rig.fleet.exit_of(self.process).is_some();
-        rig.wait_until(limit, |rig| self.has_progress(rig) || has_exited(rig) || is_met(rig)).await
+        let has_exited = |testbed: &Testbed| testbed.fleet.exit_of(self.process).is_some();
+        testbed.wait_until(limit, |testbed| self.has_progress(testbed) || has_exited(testbed) || is_met(testbed)).await
     }
 }
 
@@ -118,7 +118,7 @@ impl Waiter {
             let mut known = state.timing.continuation(state_hash);
             if is_at_end && watch.pending.is_some() || is_waiting_for_callee(state, actor) {
                 match known {
-                    Some(Continuation::AwaitsWorker) => state.rig.await_idle(watch.process).await?,
+                    Some(Continuation::AwaitsWorker) => state.testbed.await_idle(watch.process).await?,
                     _ if await_owed(state, &watch, state_hash).await? => continue,
                     _ => return Ok(Some(state_hash)),
                 }
@@ -135,7 +135,7 @@ impl Waiter {
                 }
                 match known {
                     Some(Continuation::More(delay)) => {
-                        _ = watch.wait(state.rig, waits::for_expected(delay)).await?
+                        _ = watch.wait(state.testbed, waits::for_expected(delay)).await?
                     }
                     Some(_) => {}
                     None if overlaps_earlier_request(state, actor) => {
@@ -145,23 +145,23 @@ impl Waiter {
                         look_for_more(state, &watch, is_at_end.then(|| hash((&lane.path, &held)))).await?
                     }
                 }
-                if is_at_end && !watch.has_progress(state.rig) && state.is_worker(actor) {
+                if is_at_end && !watch.has_progress(state.testbed) && state.is_worker(actor) {
                     let is_new = known.is_none() || state.has_met_outage(actor);
                     if deliveries.is_open(actor) {
                         deliveries.await_end(state, &watch, is_new).await?
                     } else {
                         let since = Instant::now();
                         workers.await_end(state, &watch, is_new).await?;
-                        if !watch.has_progress(state.rig) && workers.round_of(actor).is_some() {
+                        if !watch.has_progress(state.testbed) && workers.round_of(actor).is_some() {
                             Delay::Poll.note(state, actor, since);
                         }
                     }
                 }
-                let delay = watch.has_progress(state.rig).then(|| watch.since.elapsed());
+                let delay = watch.has_progress(state.testbed).then(|| watch.since.elapsed());
                 state.timing.note(state_hash, delay.map_or(Continuation::Nothing, Continuation::More));
                 self.0.insert(actor, Quiet { state_hash, since: watch.since });
             }
-            if !watch.has_progress(state.rig) {
+            if !watch.has_progress(state.testbed) {
                 break;
             }
             Delay::Silence.note(state, actor, watch.since);
@@ -171,10 +171,10 @@ impl Waiter {
 
     /// Halts the run if an unexpected operation arrived, since earlier choices did not account for it.
     pub(crate) fn check_for_surprise(&self, state: &mut RunState) -> Result<(), Halt> {
-        if std::mem::take(&mut state.rig.background_mut().has_news) || state.rig.brokers.take_news() {
+        if std::mem::take(&mut state.testbed.background_mut().has_news) || state.testbed.brokers.take_news() {
             return Err(Halt::Learned);
         }
-        let Some(mut surprise) = state.rig.gate().take_surprise() else { return Ok(()) };
+        let Some(mut surprise) = state.testbed.gate().take_surprise() else { return Ok(()) };
         let in_process = state.actors().filter(|actor| {
             state.place_of(*actor) == surprise.process
                 || state.lane(*actor).callees.contains(&surprise.process)
@@ -213,9 +213,9 @@ fn works_in_several_calls(state: &RunState, actor: ActorId) -> bool {
 /// Waits until the process is idle, to see whether it sends more. If the request or job seems finished,
 /// `path` is the hash of its code path, and this also waits briefly for timers that it set.
 async fn look_for_more(state: &mut RunState<'_>, watch: &Watch, path: Option<u64>) -> Result<(), Failure> {
-    state.rig.await_idle(watch.process).await?;
-    let Some(path) = path.filter(|_| !watch.has_progress(state.rig)) else { return Ok(()) };
-    let least = if state.rig.brokers.has_kafka() { waits::PRODUCER_BATCH } else { waits::AFTER_NEW_PATH };
+    state.testbed.await_idle(watch.process).await?;
+    let Some(path) = path.filter(|_| !watch.has_progress(state.testbed)) else { return Ok(()) };
+    let least = if state.testbed.brokers.has_kafka() { waits::PRODUCER_BATCH } else { waits::AFTER_NEW_PATH };
     // Cache timer delays by code path, since the same steps in any order set the same timers.
     let wait = match state.timing.continuation(path) {
         _ if state.timing.note_path(path) => least.max(state.timing.patience),
@@ -223,11 +223,11 @@ async fn look_for_more(state: &mut RunState<'_>, watch: &Watch, path: Option<u64
         _ => return Ok(()),
     };
     let since = Instant::now();
-    if !watch.wait(state.rig, wait).await? {
+    if !watch.wait(state.testbed, wait).await? {
         // The timer may have fired, and its work may still wait for a core or for a connection.
-        state.rig.await_idle(watch.process).await?;
+        state.testbed.await_idle(watch.process).await?;
     }
-    if watch.has_progress(state.rig) {
+    if watch.has_progress(state.testbed) {
         state.timing.note(path, Continuation::More(since.elapsed()));
     }
     Ok(())
@@ -244,9 +244,9 @@ async fn look_beside_earlier_request(state: &mut RunState<'_>, watch: &Watch) ->
     let timing = &state.timing;
     let usual = if state.has_response(watch.actor) { timing.longest_delay() } else { timing.longest_silence };
     let wait = usual + waits::AFTER_NEW_PATH.max(timing.patience);
-    state.rig.await_idle(watch.process).await?;
-    watch.wait(state.rig, wait).await?;
-    state.rig.await_idle(watch.process).await
+    state.testbed.await_idle(watch.process).await?;
+    watch.wait(state.testbed, wait).await?;
+    state.testbed.await_idle(watch.process).await
 }
 
 /// Waits for the next operation or response of a request with nothing held. Returns false on timeout.
@@ -256,26 +256,26 @@ async fn await_owed(state: &mut RunState<'_>, watch: &Watch, state_hash: u64) ->
     let (limit, mut pause) = (state.stall_limit(), DISMISS_PAUSE);
     let mut made_up = state.router().made_up_replies(actor);
     while since.elapsed() < limit {
-        let got_made_up_reply = move |rig: &Rig| rig.router().made_up_replies(actor) > made_up;
+        let got_made_up_reply = move |testbed: &Testbed| testbed.router().made_up_replies(actor) > made_up;
         let wait = pause.min(limit.saturating_sub(since.elapsed()));
-        let has_timed_out = !watch.wait_or(state.rig, wait, got_made_up_reply).await?;
-        if !watch.has_progress(state.rig) {
+        let has_timed_out = !watch.wait_or(state.testbed, wait, got_made_up_reply).await?;
+        if !watch.has_progress(state.testbed) {
             // On a busy machine the process may only be slow.
-            state.rig.await_idle(process).await?;
+            state.testbed.await_idle(process).await?;
         }
-        if watch.has_progress(state.rig) || state.rig.fleet.exit_of(process).is_some() {
+        if watch.has_progress(state.testbed) || state.testbed.fleet.exit_of(process).is_some() {
             state.timing.longest_silence = state.timing.longest_silence.max(since.elapsed());
             Delay::Silence.note(state, actor, since);
-            note_made_up_reply(state, actor, state_hash, got_made_up_reply(state.rig));
+            note_made_up_reply(state, actor, state_hash, got_made_up_reply(state.testbed));
             return Ok(true);
         }
         made_up = state.router().made_up_replies(actor);
         if has_timed_out {
-            state.rig.gate().dismiss_polls(process);
+            state.testbed.gate().dismiss_polls(process);
             pause *= 2;
         }
     }
-    let cycle = cycle_of(&state.rig.file, &state.rig.cast, state.router(), Some(Owner::Actor(actor)));
+    let cycle = cycle_of(&state.testbed.file, &state.testbed.cast, state.router(), Some(Owner::Actor(actor)));
     cycle.map_or(Ok(false), Err)
 }
 
@@ -329,7 +329,7 @@ mod tests {
     fn later_work_is_a_surprise() {
         with_run("", working_after_response(500), async |run| {
             play(run, &[ANN]).await;
-            assert!(!Watch::of(&run.state, ANN).wait(run.state.rig, Duration::from_secs(1)).await.unwrap());
+            assert!(!Watch::of(&run.state, ANN).wait(run.state.testbed, Duration::from_secs(1)).await.unwrap());
             assert!(matches!(run.waiter.check_for_surprise(&mut run.state), Err(Halt::Surprised(_))));
         });
     }

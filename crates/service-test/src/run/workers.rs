@@ -24,7 +24,7 @@ use crate::step::{TransactionEnd, hash};
 use crate::transport::postgres::Trial;
 use crate::transport::{Effect, OperationKind};
 use crate::world::router::Line;
-use crate::world::{Phase, Rig};
+use crate::world::{Phase, Testbed};
 
 /// The placeholder result hash for a poll without a dry run, such as a periodic task that is due.
 const DUE: u64 = 0;
@@ -93,9 +93,9 @@ impl Workers {
 
     /// Returns a move that fires a timer task. Each fires once, then again after any effect or fault.
     pub(crate) fn tick_choice(&self, state: &RunState) -> Option<Choice> {
-        let mut ticks = state.rig.background().rounds.iter_enumerated().filter(|(_, round)| round.is_tick);
+        let mut ticks = state.testbed.background().rounds.iter_enumerated().filter(|(_, round)| round.is_tick);
         let (id, round) = ticks.find(|(id, _)| !self.fresh_ticks.contains(id))?;
-        let ticker = state.rig.cast.worker_in(*round.senders.keys().next()?);
+        let ticker = state.testbed.cast.worker_in(*round.senders.keys().next()?);
         (state.lane(ticker).jobs < TICKS_MAX)
             .then(|| Choice::durable(ticker, Action::Poll(id), hash(("tick", round.shape))))
     }
@@ -110,17 +110,17 @@ impl Workers {
     }
 
     /// Makes pending notifications and blocking Redis pops available as moves, and renews heartbeats.
-    pub(crate) async fn wake_listeners(&mut self, rig: &mut Rig) -> Result<(), Failure> {
+    pub(crate) async fn wake_listeners(&mut self, testbed: &mut Testbed) -> Result<(), Failure> {
         if std::mem::take(&mut self.may_have_notified) {
-            rig.fetch_notifications().await?;
+            testbed.fetch_notifications().await?;
         }
-        rig.offer_pops()?;
-        rig.refresh_heartbeats(false).await
+        testbed.offer_pops()?;
+        testbed.refresh_heartbeats(false).await
     }
 
     /// Dry-runs the workers' polls to determine which of them have work.
     pub(crate) async fn try_polls(&mut self, state: &mut RunState<'_>) -> Result<(), Failure> {
-        for actor in state.rig.cast.workers() {
+        for actor in state.testbed.cast.workers() {
             self.watch_for_handover(state, actor).await?;
             let is_ready = state.router().phase(state.process_of(actor)) == Phase::Ready;
             if is_ready && self.all[actor].findings.is_none() && self.may_poll(state, actor) {
@@ -141,15 +141,15 @@ impl Workers {
             return Ok(());
         };
         let process = state.process_of(actor);
-        let has_polled = |rig: &Rig| rig.router().parked(process, round).is_some();
-        let known = &mut state.rig.background_mut().rounds[round];
+        let has_polled = |testbed: &Testbed| testbed.router().parked(process, round).is_some();
+        let known = &mut state.testbed.background_mut().rounds[round];
         if is_taken && !known.is_periodic && !std::mem::replace(&mut known.was_watched_in_a_job, true) {
             let limit = waits::for_handover(known.interval);
-            state.rig.wait_until(limit, has_polled).await?;
-            state.rig.await_idle(process).await?;
+            state.testbed.wait_until(limit, has_polled).await?;
+            state.testbed.await_idle(process).await?;
         }
-        if has_polled(state.rig) {
-            state.rig.background_mut().note_handover(round);
+        if has_polled(state.testbed) {
+            state.testbed.background_mut().note_handover(round);
         }
         Ok(())
     }
@@ -177,7 +177,7 @@ impl Workers {
             } else if known.is_periodic {
                 self.all[actor].due.contains(&round).then_some(DUE)
             } else {
-                let trial = state.rig.trial(process, round, &[]).await?;
+                let trial = state.testbed.trial(process, round, &[]).await?;
                 let is_empty = state.round(round).work_in(trial).is_none();
                 has_empty_polls &= is_empty;
                 self.all[actor].have_been_empty.extend(is_empty.then_some(round));
@@ -223,7 +223,7 @@ impl Workers {
     /// The move for a poll that has work although it is postponed. Several workers take turns.
     pub(crate) fn postponed_poll(&self, state: &RunState) -> Option<Choice> {
         let poll_of = |actor| Some(poll_choice(state, actor, *self.rounds_with_work(state, actor).first()?));
-        let polls = state.rig.cast.workers().filter_map(poll_of);
+        let polls = state.testbed.cast.workers().filter_map(poll_of);
         let poll = polls.min_by_key(|poll| state.lane(poll.actor()).jobs);
         poll.filter(|_| self.stranded_worker(state).is_none())
     }
@@ -235,7 +235,7 @@ impl Workers {
             state.lane(*actor).jobs >= self.repeated.jobs_max()
                 && self.rounds_with_work(state, *actor).iter().any(|round| self.repeated.is_postponed(*round))
         };
-        state.rig.cast.workers().find(is_stranded).filter(|_| !state.record.is_serial())
+        state.testbed.cast.workers().find(is_stranded).filter(|_| !state.record.is_serial())
     }
 
     pub(crate) fn last_try(&self, actor: ActorId) -> Option<&Try> {
@@ -259,7 +259,7 @@ impl Workers {
         if is_new {
             // The bound may change the serial run too.
             state.timing.is_warm = false;
-            state.rig.fallback.note_progress();
+            state.testbed.fallback.note_progress();
         }
         is_new
     }
@@ -289,7 +289,7 @@ impl Workers {
         }
         worker.job = Some(Job::new(round, cause, worker.job.is_some()));
         if state.lane(actor).jobs > self.repeated.jobs_max() {
-            state.rig.fallback.has_endless_jobs |= round.is_some() && state.record.is_serial();
+            state.testbed.fallback.has_endless_jobs |= round.is_some() && state.record.is_serial();
             state.stall(actor, Stall::TooManyJobs);
         }
     }
@@ -304,13 +304,13 @@ impl Workers {
         let answer = self.all[actor].findings.as_ref().and_then(|findings| findings.get(&round));
         let (process, since) = (state.process_of(actor), Instant::now());
         let limit = 3 * state.round(round).interval + state.stall_limit();
-        let parked = |rig: &Rig| rig.router().parked(process, round);
-        let is_held = |rig: &Rig| rig.router().is_poll_held(process, round);
+        let parked = |testbed: &Testbed| testbed.router().parked(process, round);
+        let is_held = |testbed: &Testbed| testbed.router().is_poll_held(process, round);
         let mut is_refreshed = false;
         while since.elapsed() < limit && !state.notice_exit() {
-            let is_at_a_poll = |rig: &Rig| is_held(rig) || is_at_faster_poll(rig, process, round);
-            state.rig.wait_until(DISMISS_PAUSE, is_at_a_poll).await?;
-            let is_held = is_held(state.rig);
+            let is_at_a_poll = |testbed: &Testbed| is_held(testbed) || is_at_faster_poll(testbed, process, round);
+            state.testbed.wait_until(DISMISS_PAUSE, is_at_a_poll).await?;
+            let is_held = is_held(state.testbed);
             // `now()` is fixed at BEGIN, so a poll in an already open transaction may see a stale time.
             let has_old_clock = |line: &Line| {
                 state.round(round).may_read_clock && line.backend().is_some_and(|backend| backend.has_begun)
@@ -321,12 +321,12 @@ impl Workers {
                     .line(id)
                     .is_some_and(|line| line.arrived > self.last_change.0 && !has_old_clock(line))
             };
-            match parked(state.rig) {
-                None => state.rig.gate().dismiss_polls(process),
+            match parked(state.testbed) {
+                None => state.testbed.gate().dismiss_polls(process),
                 Some(_) if !is_held => {}
                 Some(id) if is_refreshed || is_fresh(id) => return Ok(Some((id, *answer.unwrap_or(&DUE)))),
                 Some(id) => {
-                    state.rig.gate().refresh_poll(id);
+                    state.testbed.gate().refresh_poll(id);
                     is_refreshed = true;
                 }
             }
@@ -348,19 +348,19 @@ impl Workers {
         let known = round.map(|round| state.round(round));
         let must_poll = round.filter(|_| is_new || known.is_some_and(|round| round.has_cursor));
         let limit = known.map_or(Duration::ZERO, |round| 2 * round.interval) + state.timeout();
-        let has_ended = |rig: &Rig| {
+        let has_ended = |testbed: &Testbed| {
             let has_polled = must_poll.is_none_or(|round| {
-                rig.router().parked(process, round).is_some() || is_at_faster_poll(rig, process, round)
+                testbed.router().parked(process, round).is_some() || is_at_faster_poll(testbed, process, round)
             });
-            has_polled && !rig.fleet.owes_a_pop(process) && !rig.router().has_open_transaction(actor)
+            has_polled && !testbed.fleet.owes_a_pop(process) && !testbed.router().has_open_transaction(actor)
         };
         let (since, mut pause) = (Instant::now(), DISMISS_PAUSE);
-        while !watch.wait_or(state.rig, pause, has_ended).await? {
+        while !watch.wait_or(state.testbed, pause, has_ended).await? {
             if since.elapsed() > limit {
                 state.stall(actor, Stall::SilentJob(limit));
                 break;
             }
-            state.rig.gate().dismiss_polls(process);
+            state.testbed.gate().dismiss_polls(process);
             pause = (2 * pause).min(DISMISS_PAUSE_MAX);
         }
         Ok(())
@@ -381,15 +381,15 @@ impl Workers {
     ) -> Result<(), Halt> {
         let (process, has_rival) = (state.process_of(actor), !state.rivals(actor).is_empty());
         let may_learn = self.forced_poll.is_none() && !state.has_met_outage(actor);
-        state.rig.heartbeats_mut().resume(process);
+        state.testbed.heartbeats_mut().resume(process);
         if let Some(job) = self.all[actor].job.as_ref().filter(|job| job.has_effect())
             && let Some(round) = job.round().filter(|round| !state.round(*round).is_periodic)
         {
             self.repeated.note_job(state, actor, round, job);
         }
         let path = hash(&state.lane(actor).path);
-        let may_count = self.round_of(actor).is_some_and(|round| !state.rig.is_of_a_job_library(round));
-        let (worker, background) = (&mut self.all[actor], state.rig.background_mut());
+        let may_count = self.round_of(actor).is_some_and(|round| !state.testbed.is_of_a_job_library(round));
+        let (worker, background) = (&mut self.all[actor], state.testbed.background_mut());
         let Some(job) = worker.job.take().filter(|_| !was_a_delivery) else { return Ok(()) };
         let Some(id) = job.round() else {
             return if job.end_of_notification(background, process) { Err(Halt::Learned) } else { Ok(()) };
@@ -457,9 +457,9 @@ impl Workers {
         }
         if let Some(statement) = state.record.steps()[step].statement() {
             self.may_have_notified |= statement.end == Some(TransactionEnd::Committed);
-            if !is_periodic && state.rig.background().rounds.iter().any(|round| round.is_periodic) {
-                let read = state.rig.analysis.tables_read(statement.database, &statement.source);
-                self.mark_periodic_rounds(state.rig, committed, &read.unwrap_or_default());
+            if !is_periodic && state.testbed.background().rounds.iter().any(|round| round.is_periodic) {
+                let read = state.testbed.analysis.tables_read(statement.database, &statement.source);
+                self.mark_periodic_rounds(state.testbed, committed, &read.unwrap_or_default());
             }
         }
         let is_plain_read = operation.effect == Effect::Reads && !may_take_a_lock(state, step);
@@ -479,8 +479,8 @@ impl Workers {
     }
 
     /// Updates the workers after a simulated time jump has changed rows in `tables`.
-    pub(crate) fn note_aging(&mut self, rig: &Rig, tables: &BTreeSet<u32>) {
-        self.mark_periodic_rounds(rig, tables, &BTreeSet::new());
+    pub(crate) fn note_aging(&mut self, testbed: &Testbed, tables: &BTreeSet<u32>) {
+        self.mark_periodic_rounds(testbed, tables, &BTreeSet::new());
         self.allow_retries(Retry::AfterChange, None);
         self.repeated.note_change();
         self.may_have_notified = true;
@@ -502,13 +502,13 @@ impl Workers {
     }
 
     /// Marks periodic tasks as due if their tables changed, or were read before the task first ran.
-    fn mark_periodic_rounds(&mut self, rig: &Rig, changed: &BTreeSet<u32>, read: &BTreeSet<u32>) {
-        let rounds = rig.background().rounds.iter_enumerated();
+    fn mark_periodic_rounds(&mut self, testbed: &Testbed, changed: &BTreeSet<u32>, read: &BTreeSet<u32>) {
+        let rounds = testbed.background().rounds.iter_enumerated();
         for (id, round) in rounds.filter(|(_, round)| round.is_periodic) {
             let is_changed = changed.iter().any(|table| round.may_touch(*table));
             let is_read = read.iter().any(|table| round.may_touch(*table));
             for process in round.senders.keys() {
-                let worker = &mut self.all[rig.cast.worker_in(*process)];
+                let worker = &mut self.all[testbed.cast.worker_in(*process)];
                 if (is_changed || is_read && !worker.has_run.contains(&id)) && worker.due.insert(id) {
                     worker.findings = None;
                 }
@@ -542,7 +542,7 @@ impl Workers {
         for (actor, worker) in state.record.actors().iter().zip(&self.all) {
             let Some(error) = worker.failure.clone().filter(|_| !worker.has_empty_polls) else { continue };
             let reason = Reason::JobAlwaysFails { worker: actor.name.clone(), error };
-            doubts.push(state.rig.fleet.doubt_about(actor.process, reason));
+            doubts.push(state.testbed.fleet.doubt_about(actor.process, reason));
         }
         state.record.add_doubts(doubts);
     }
@@ -554,8 +554,8 @@ fn poll_choice(state: &RunState, actor: ActorId, round: RoundId) -> Choice {
 }
 
 /// Whether the process is waiting for the answer to a poll that `round` follows in its loop.
-fn is_at_faster_poll(rig: &Rig, process: ProcessId, round: RoundId) -> bool {
-    rig.background().rounds[round].follows.iter().any(|poll| rig.router().is_poll_held(process, *poll))
+fn is_at_faster_poll(testbed: &Testbed, process: ProcessId, round: RoundId) -> bool {
+    testbed.background().rounds[round].follows.iter().any(|poll| testbed.router().is_poll_held(process, *poll))
 }
 
 /// Distrusts a violation if the worker got to the task `round` only because a poll that had work was answered with
@@ -564,7 +564,7 @@ fn check_skipped_polls(state: &mut RunState, actor: ActorId, round: RoundId, emp
     let process = state.process_of(actor);
     if let Some(poll) = state.round(round).follows.difference(empty).next().copied() {
         let (task, poll) = (state.round(round).text.clone(), state.round(poll).text.clone());
-        let reason = Reason::PollsSkipped { worker: state.rig.cast.title(process), task, poll };
+        let reason = Reason::PollsSkipped { worker: state.testbed.cast.title(process), task, poll };
         state.record.add_excuses([reason.at(state.line_of(actor))]);
     }
 }
@@ -586,19 +586,19 @@ async fn watch_for_second_poll(
         return Ok(());
     }
     let (process, state_hash) = (state.process_of(actor), state_of_job(state, actor));
-    let has_polled = |rig: &Rig| rig.router().parked(process, round).is_some();
+    let has_polled = |testbed: &Testbed| testbed.router().parked(process, round).is_some();
     let is_new = !known.polls_in_state.contains_key(&state_hash);
     if is_new {
         let deadline = Instant::now() + waits::for_next_round(known.interval);
-        while !state.rig.wait_until(DISMISS_PAUSE, has_polled).await? && Instant::now() < deadline {
+        while !state.testbed.wait_until(DISMISS_PAUSE, has_polled).await? && Instant::now() < deadline {
             // Answer other parked polls, which may occupy the connection that this poll needs.
-            state.rig.gate().dismiss_polls(process);
+            state.testbed.gate().dismiss_polls(process);
         }
-        state.rig.await_idle(process).await?;
+        state.testbed.await_idle(process).await?;
     }
-    let has_polled = has_polled(state.rig);
+    let has_polled = has_polled(state.testbed);
     if is_new || has_polled {
-        state.rig.background_mut().note_poll_in_state(round, state_hash, has_polled);
+        state.testbed.background_mut().note_poll_in_state(round, state_hash, has_polled);
     }
     Ok(())
 }
@@ -618,10 +618,10 @@ pub(crate) fn rounds_of(state: &RunState, actor: ActorId) -> Vec<RoundId> {
 
 /// Whether a read-only statement may take a lock: it mentions advisory locks, or its tables are unknown.
 fn may_take_a_lock(state: &mut RunState, step: StepId) -> bool {
-    let has_polls = !state.rig.background().rounds.is_empty();
+    let has_polls = !state.testbed.background().rounds.is_empty();
     let Some(statement) = state.record.steps()[step].statement().filter(|_| has_polls) else { return false };
     statement.source.contains("advisory")
-        || state.rig.analysis.tables_read(statement.database, &statement.source).is_none()
+        || state.testbed.analysis.tables_read(statement.database, &statement.source).is_none()
 }
 
 #[cfg(test)]

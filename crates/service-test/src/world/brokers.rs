@@ -288,7 +288,7 @@ mod tests {
     #[test]
     fn a_few_destinations_without_a_consumer_are_remembered() {
         with_world("", job_queue(0), async |world| {
-            let brokers = &mut world.rig.brokers;
+            let brokers = &mut world.testbed.brokers;
             brokers.begin_run(&Variables::new());
             for queue in 0..=UNREAD_MAX {
                 let draft = Draft::new(Address::Queue(format!("queue-{queue}")), "paid".into());

@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 use sql_check::Failure;
 use text::clip_to;
 
-use super::Rig;
+use super::Testbed;
 use crate::file::template::{Variables, fill_sql};
 use crate::file::{Capture, Request, Source, failure_at};
 use crate::report::secrets::Secrets;
@@ -29,11 +29,11 @@ impl Client {
         &mut self,
         request: &Request,
         response: &Response,
-        rig: &mut Rig,
+        testbed: &mut Testbed,
         secrets: &mut Secrets,
     ) -> Result<Result<(), Failure>, Failure> {
         for capture in &request.captures {
-            let found = self.find(capture, request, response, rig).await?;
+            let found = self.find(capture, request, response, testbed).await?;
             let value = found
                 .and_then(|value| capture.extract(value).ok_or_else(|| "its pattern does not match".into()));
             match value {
@@ -56,13 +56,13 @@ impl Client {
         capture: &Capture,
         request: &Request,
         response: &Response,
-        rig: &mut Rig,
+        testbed: &mut Testbed,
     ) -> Result<Result<Json, String>, Failure> {
         let lack = match &capture.source {
             Source::Sql(sql) => {
                 let database =
-                    rig.file.services[request.service].launch.database.unwrap_or(DatabaseId::FIRST);
-                let rows = rig.database.query(database, &fill_sql(sql, &self.variables)).await?;
+                    testbed.file.services[request.service].launch.database.unwrap_or(DatabaseId::FIRST);
+                let rows = testbed.database.query(database, &fill_sql(sql, &self.variables)).await?;
                 let rows = rows.map_err(|error| {
                     let cause = format!("the capture {} failed: {}", capture.name, error.message);
                     failure_at(capture.line, cause)
@@ -71,7 +71,7 @@ impl Client {
                 return Ok(cell.map(typed).ok_or_else(|| "its query returns no row, or NULL".into()));
             }
             Source::Call(pointer) => {
-                let calls = rig.calls.borrow();
+                let calls = testbed.calls.borrow();
                 let Some(body) = calls.last().map(|call| &call["body"]) else {
                     return Ok(Err("nothing has called {{outside}} yet".into()));
                 };

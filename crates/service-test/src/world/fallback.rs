@@ -10,7 +10,7 @@ use tokio::time::Instant;
 use tracing::info;
 
 use super::router::{Router, Surprise};
-use super::{Phase, Rig};
+use super::{Phase, Testbed};
 use crate::file::cast::Cast;
 use crate::limits::waits::{self, Moment, sampling};
 use crate::report::doubt::{Doubt, Reason};
@@ -36,19 +36,19 @@ impl IdleClock {
     }
 
     /// Samples the processes and adds the elapsed idle time. Returns false if no sample was due.
-    pub(crate) fn advance(&mut self, rig: &mut Rig) -> bool {
+    pub(crate) fn advance(&mut self, testbed: &mut Testbed) -> bool {
         // Cap the interval: a longer gap between samples was spent on our own work.
         let elapsed = self.looked.0.elapsed().min(2 * sampling::LOOK);
-        let is_stopped = |process| rig.router.phase(process) == Phase::Stopped;
-        if !is_stopped(rig.cast.setup_process()) {
+        let is_stopped = |process| testbed.router.phase(process) == Phase::Stopped;
+        if !is_stopped(testbed.cast.setup_process()) {
             // Do not count the setup command: a build may take minutes, and has its own time limit.
             self.looked = Moment::default();
             return false;
         } else if elapsed < sampling::LOOK {
             return false;
         }
-        let mut running = rig.cast.processes().filter(|process| !is_stopped(*process));
-        let is_asleep = running.all(|process| rig.fleet.activity(process).is_none_or(|seen| seen.is_asleep));
+        let mut running = testbed.cast.processes().filter(|process| !is_stopped(*process));
+        let is_asleep = running.all(|process| testbed.fleet.activity(process).is_none_or(|seen| seen.is_asleep));
         self.now += if is_asleep { elapsed } else { elapsed / AWAKE_DIVISOR };
         self.looked = Moment::default();
         true
@@ -158,7 +158,7 @@ impl Fallback {
     }
 }
 
-impl Rig {
+impl Testbed {
     /// Whether random sampling can test this system. Sampling needs background work and an invariant, and can
     /// neither deliver broker messages nor attribute a call to a session.
     pub(crate) fn can_be_sampled(&self) -> bool {

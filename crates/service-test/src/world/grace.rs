@@ -7,7 +7,7 @@ use std::time::Duration;
 use sql_check::Failure;
 use tokio::time::Instant;
 
-use super::Rig;
+use super::Testbed;
 use crate::limits::waits;
 
 pub(crate) struct Grace {
@@ -25,7 +25,7 @@ impl Grace {
     }
 }
 
-impl Rig {
+impl Testbed {
     /// Waits like [`Self::wait_until`], but without triggering the timeout that falls back to sampling.
     pub(crate) async fn wait_patiently(
         &mut self,

@@ -45,13 +45,13 @@ impl World {
 
     /// Whether a database has a sequence that hands out blocks of ids.
     pub(crate) fn has_id_blocks(&self) -> bool {
-        let tables = self.rig.database.tables();
+        let tables = self.testbed.database.tables();
         tables.all().iter().flat_map(|table| &table.columns).any(|column| column.highest_saved_id.is_some())
     }
 
     /// Whether the system has workers, brokers or pollers, so that setup requests may leave work queued.
     pub(crate) fn has_background_work(&self) -> bool {
-        !self.file.workers.is_empty() || self.has_brokers() || !self.rig.background().rounds.is_empty()
+        !self.file.workers.is_empty() || self.has_brokers() || !self.testbed.background().rounds.is_empty()
     }
 
     /// Redoes the setup, and tests whether its requests can be repeated. Sets `renewal` to `On` or `Failed`.
@@ -60,12 +60,12 @@ impl World {
         let trial = async {
             self.set_up_again().await?;
             self.send_setup_again().await?;
-            self.rig.note_written();
-            let calls = self.rig.calls.borrow().len();
-            self.rig.run_free(self.file.settle.unwrap_or(waits::TIMER)).await?;
-            self.rig.quiesce().await?;
+            self.testbed.note_written();
+            let calls = self.testbed.calls.borrow().len();
+            self.testbed.run_free(self.file.settle.unwrap_or(waits::TIMER)).await?;
+            self.testbed.quiesce().await?;
             let has_late_work =
-                !self.rig.database.take_written().is_empty() || self.rig.calls.borrow().len() > calls;
+                !self.testbed.database.take_written().is_empty() || self.testbed.calls.borrow().len() > calls;
             self.restore().await?;
             Ok(!has_late_work)
         };
@@ -86,8 +86,8 @@ impl World {
         }
         let result = async {
             self.send_setup_again().await?;
-            self.rig.quiesce().await?;
-            self.timed_rows = TimedRows::read(&mut *self.rig.database, self.file.reach()).await?;
+            self.testbed.quiesce().await?;
+            self.timed_rows = TimedRows::read(&mut *self.testbed.database, self.file.reach()).await?;
             Ok(!self.has_background_work())
         };
         let result = result.await;
@@ -95,12 +95,12 @@ impl World {
     }
 
     async fn send_setup_again(&mut self) -> Result<(), Failure> {
-        self.rig.router.set_mode(Mode::Free);
+        self.testbed.router.set_mode(Mode::Free);
         self.client = Client::default();
         for request in &self.file.clone().setup.requests {
             self.send_setup_request(request).await?;
         }
-        self.rig.run_free(Duration::ZERO).await
+        self.testbed.run_free(Duration::ZERO).await
     }
 
     /// Marks token renewal as failed if it proved unusable. The user never asked for it, so this is no error.

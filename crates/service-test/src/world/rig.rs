@@ -1,6 +1,6 @@
 //! The running system under test, and the event loop that handles its traffic.
 //!
-//! Events are handled only while a caller drives the loop, as with [`Rig::pump`]. A run may wait, kill and
+//! Events are handled only while a caller drives the loop, as with [`Testbed::pump`]. A run may wait, kill and
 //! start processes and edit rows, but not set up, save or reset. It changes the router only via [`Gate`].
 
 use std::collections::BTreeSet;
@@ -46,7 +46,7 @@ const IDLE_TIMEOUTS_MAX: u32 = 2;
 /// The invariants' results, and the values that the false ones compared.
 pub(crate) type Judgement = (Vec<InvariantResult>, Vec<InvariantValue>);
 
-pub(crate) struct Rig {
+pub(crate) struct Testbed {
     pub file: Arc<Parts>,
     pub cast: Cast,
     pub fleet: Fleet,
@@ -71,7 +71,7 @@ pub(crate) struct Rig {
     events: Receiver<(Origin, Event)>,
 }
 
-impl Rig {
+impl Testbed {
     pub(super) fn new(
         file: Arc<Parts>,
         links: Links,
@@ -300,7 +300,7 @@ impl Rig {
             matches!(line.stage(), Stage::Running | Stage::Busy) && line.owner != Some(Owner::Standby)
                 || line.owner == Some(Owner::Unscheduled) && may_lock
         };
-        let is_quiet = |rig: &Self| !rig.router.lines().any(|(_, line)| is_passing(line));
+        let is_quiet = |testbed: &Self| !testbed.router.lines().any(|(_, line)| is_passing(line));
         self.wait_until(waits::QUIESCE, is_quiet).await?;
         let has_writes = |line: &Line| line.backend().is_some_and(|backend| backend.has_uncommitted_writes);
         let was_left_open = self.router.lines().any(|(_, line)| has_writes(line));
@@ -325,7 +325,7 @@ impl Rig {
         for (_, channel) in listeners.iter() {
             channel.borrow_mut().fetch_notifications();
         }
-        let have_answered = |rig: &Self| listeners.iter().all(|(id, _)| rig.router.stage(*id) != Stage::Busy);
+        let have_answered = |testbed: &Self| listeners.iter().all(|(id, _)| testbed.router.stage(*id) != Stage::Busy);
         self.wait_until(waits::QUIESCE, have_answered).await.map(drop)
     }
 
@@ -349,7 +349,7 @@ impl Rig {
     }
 }
 
-impl Rig {
+impl Testbed {
     fn spawn(&mut self, process: ProcessId) -> Result<(), Failure> {
         let file = self.file.clone();
         self.spawn_as(process, self.cast.launch(&file, process))
@@ -463,7 +463,7 @@ impl Rig {
     }
 }
 
-impl Rig {
+impl Testbed {
     /// Terminates the PostgreSQL backends of closed connections, and waits until their locks are released.
     pub(crate) async fn end_closed_backends(&mut self) -> Result<(), Failure> {
         let closed = self.router.take_closed();

@@ -8,7 +8,7 @@ use fake_brokers::Broker;
 use sql_check::Failure;
 use text::{clip_to, one_line};
 
-use super::{Phase, Rig};
+use super::{Phase, Testbed};
 use crate::Options;
 use crate::database::{Loaded, SetupKey, Traces};
 use crate::file::{Launch, Parts, Setup, failure_at};
@@ -29,7 +29,7 @@ pub(super) struct Remarks {
 
 /// Runs the setup's commands and SQL to fill the scratch databases.
 pub(super) struct Seeder<'w> {
-    pub rig: &'w mut Rig,
+    pub testbed: &'w mut Testbed,
     pub options: &'w Options,
     pub secrets: &'w Secrets,
     pub remarks: &'w mut Remarks,
@@ -38,17 +38,17 @@ pub(super) struct Seeder<'w> {
 impl Seeder<'_> {
     /// Seeds each database, from the cache if possible. If `is_first`, runs the build command beforehand.
     pub(crate) async fn fill_databases(&mut self, is_first: bool) -> Result<(), Failure> {
-        let file = self.rig.file.clone();
+        let file = self.testbed.file.clone();
         if is_first {
             self.run_command(DatabaseId::FIRST, &file.build, true).await?;
         }
         for (place, (database, setup)) in file.setups().enumerate() {
             // The cache needs an empty database, which a `[setup]` after a `[[database]]` does not have.
             let is_empty =
-                place == database.get() && self.rig.router.phase(ProcessId::FIRST) == Phase::Stopped;
+                place == database.get() && self.testbed.router.phase(ProcessId::FIRST) == Phase::Stopped;
             let key = is_empty.then(|| setup_key(&file, database, setup)).transpose()?;
             if let Some(key) = &key {
-                match self.rig.database.load_setup(database, key).await? {
+                match self.testbed.database.load_setup(database, key).await? {
                     Loaded::Hit => {
                         let note = format!("The setup came from the cache, which covers {}.", key.describe());
                         if is_first && !setup.cache.is_empty() {
@@ -68,9 +68,9 @@ impl Seeder<'_> {
             let command_began = setup.command.is_some().then(SystemTime::now);
             self.run_setup(database, setup).await?;
             if let Some(key) = key.filter(|_| self.can_cache(setup)) {
-                let ports = self.rig.fleet.driver().addresses(self.rig.cast.setup_process()).all_ports;
+                let ports = self.testbed.fleet.driver().addresses(self.testbed.cast.setup_process()).all_ports;
                 let note =
-                    self.rig.database.store_setup(database, &key, &Traces { command_began, ports }).await;
+                    self.testbed.database.store_setup(database, &key, &Traces { command_began, ports }).await;
                 self.remarks.notes.extend(note);
             }
         }
@@ -78,7 +78,7 @@ impl Seeder<'_> {
     }
 
     async fn run_setup(&mut self, database: DatabaseId, setup: &Setup) -> Result<(), Failure> {
-        let file = self.rig.file.clone();
+        let file = self.testbed.file.clone();
         self.run_command(database, setup, false).await?;
         if let Some((name, sql)) = &setup.sql_file {
             let place = |lines_before| (name.line, format!("{}, line {}", name.text, lines_before + 1));
@@ -99,7 +99,7 @@ impl Seeder<'_> {
         is_build: bool,
     ) -> Result<(), Failure> {
         let Some(command) = &setup.command else { return Ok(()) };
-        let (file, process) = (self.rig.file.clone(), self.rig.cast.setup_process());
+        let (file, process) = (self.testbed.file.clone(), self.testbed.cast.setup_process());
         let first = file.launches().find(|launch| launch.database.unwrap_or(DatabaseId::FIRST) == database);
         let launch = Launch {
             command: command.clone(),
@@ -113,26 +113,26 @@ impl Seeder<'_> {
             reaper: None,
             is_build,
         };
-        self.rig.spawn_as(process, &launch)?;
+        self.testbed.spawn_as(process, &launch)?;
         let mut next_notice = waits::SLOW_SETUP;
-        while self.rig.fleet.exit_of(process).is_none() && self.rig.fleet.uptime(process) < SETUP_TIMEOUT {
-            if self.rig.fleet.uptime(process) > next_notice {
+        while self.testbed.fleet.exit_of(process).is_none() && self.testbed.fleet.uptime(process) < SETUP_TIMEOUT {
+            if self.testbed.fleet.uptime(process) > next_notice {
                 self.show_slow_setup(next_notice);
                 next_notice *= 2;
             }
-            self.rig.fleet.check_connections()?;
-            self.rig.wait_until(waits::SETUP_LOOK, |rig| rig.fleet.exit_of(process).is_some()).await?;
+            self.testbed.fleet.check_connections()?;
+            self.testbed.wait_until(waits::SETUP_LOOK, |testbed| testbed.fleet.exit_of(process).is_some()).await?;
         }
-        let cause = match self.rig.fleet.exit_of(process) {
+        let cause = match self.testbed.fleet.exit_of(process) {
             Some(status) if status.success() => {
                 // Drain the sockets first: the command may have exited right after an unconfirmed publish.
-                self.rig.poll_sockets().await?;
-                return self.rig.kill(process).await;
+                self.testbed.poll_sockets().await?;
+                return self.testbed.kill(process).await;
             }
             Some(status) => format!("the setup's command failed ({status})."),
             None => format!("the setup's command did not end within {} s.", SETUP_TIMEOUT.as_secs()),
         };
-        Err(failure_at(command.line, self.rig.fleet.explain(process, &cause)))
+        Err(failure_at(command.line, self.testbed.fleet.explain(process, &cause)))
     }
 
     /// Runs setup SQL. `place` maps an error's line offset to the test file's line and a name for the SQL.
@@ -144,7 +144,7 @@ impl Seeder<'_> {
     ) -> Result<(), Failure> {
         loop {
             let Ok(answer) =
-                tokio::time::timeout(SETUP_TIMEOUT, self.rig.database.set_up(database, sql)).await
+                tokio::time::timeout(SETUP_TIMEOUT, self.testbed.database.set_up(database, sql)).await
             else {
                 let (line, name) = place(0);
                 let seconds = SETUP_TIMEOUT.as_secs();
@@ -152,31 +152,31 @@ impl Seeder<'_> {
             };
             let Some(error) = answer? else { return Ok(()) };
             // Some services create their tables when they start.
-            let is_stopped = self.rig.router.phase(ProcessId::FIRST) == Phase::Stopped;
-            if error.lacks_table && is_stopped && start_first_time(self.rig).await.is_ok() {
+            let is_stopped = self.testbed.router.phase(ProcessId::FIRST) == Phase::Stopped;
+            if error.lacks_table && is_stopped && start_first_time(self.testbed).await.is_ok() {
                 continue;
             }
             if error.lacks_table {
-                check_for_bypass(self.rig).await?;
+                check_for_bypass(self.testbed).await?;
             }
-            self.rig.fleet.check_connections()?;
+            self.testbed.fleet.check_connections()?;
             let (line, name) = place(error.lines_before);
             return Err(failure_at(line, format!("{name} failed: {}", error.message)));
         }
     }
 
     fn can_cache(&self, setup: &Setup) -> bool {
-        let has_started = self.rig.router.phase(ProcessId::FIRST) != Phase::Stopped;
+        let has_started = self.testbed.router.phase(ProcessId::FIRST) != Phase::Stopped;
         // The cache holds only PostgreSQL's state, not Redis keys, broker state or registered schemas.
-        let has_other_state = self.rig.fleet.redis().is_some_and(Server::has_keys)
-            || self.rig.brokers.ask(|broker| broker.has_served(self.rig.cast.setup_process().get()))
-            || setup.command.is_some() && self.rig.file.names("schema_registry");
+        let has_other_state = self.testbed.fleet.redis().is_some_and(Server::has_keys)
+            || self.testbed.brokers.ask(|broker| broker.has_served(self.testbed.cast.setup_process().get()))
+            || setup.command.is_some() && self.testbed.file.names("schema_registry");
         (self.options.setups.is_some() || !setup.cache.is_empty()) && !has_started && !has_other_state
     }
 
     fn show_slow_setup(&self, time: Duration) {
         let Some(notify) = &self.options.on_notice else { return };
-        let mut output = self.rig.fleet.driver().log(self.rig.cast.setup_process()).text();
+        let mut output = self.testbed.fleet.driver().log(self.testbed.cast.setup_process()).text();
         self.secrets.mask(&mut output);
         let last = match output.rsplit(['\n', '\r']).find(|line| !line.trim().is_empty()) {
             Some(line) => format!("Its last line: {}", clip_to(&one_line(line), RESPONSE_CHARACTERS_MAX)),
@@ -197,39 +197,39 @@ fn setup_key(file: &Parts, database: DatabaseId, setup: &Setup) -> Result<SetupK
 
 /// Starts all processes without letting their migrations race. If tables are missing, one copy of each
 /// program starts first, one at a time per database. If a process exits, retries with one program at a time.
-pub(crate) async fn start_first_time(rig: &mut Rig) -> Result<(), Failure> {
-    let cast = rig.cast.clone();
+pub(crate) async fn start_first_time(testbed: &mut Testbed) -> Result<(), Failure> {
+    let cast = testbed.cast.clone();
     let mut has_schema = true;
-    for database in DatabaseId::up_to(rig.file.databases.len().max(1)) {
-        has_schema = has_schema && has_tables(rig, database).await?;
+    for database in DatabaseId::up_to(testbed.file.databases.len().max(1)) {
+        has_schema = has_schema && has_tables(testbed, database).await?;
     }
     let firsts: Vec<_> = cast.processes().filter(|process| cast.first_twin(*process) == *process).collect();
-    let waves = if has_schema { Vec::new() } else { one_for_each_database(rig, &firsts) };
+    let waves = if has_schema { Vec::new() } else { one_for_each_database(testbed, &firsts) };
     if waves.len() < firsts.len() {
-        match start_in_waves(rig, waves).await {
-            Err(failure) if rig.brokers.ask(Broker::has_missing) => return Err(failure),
-            Err(_) if rig.fleet.first_exit().is_some() && cast.processes().len() > 1 => {
-                rig.kill_processes().await?;
-                rig.fleet.clear_output();
+        match start_in_waves(testbed, waves).await {
+            Err(failure) if testbed.brokers.ask(Broker::has_missing) => return Err(failure),
+            Err(_) if testbed.fleet.first_exit().is_some() && cast.processes().len() > 1 => {
+                testbed.kill_processes().await?;
+                testbed.fleet.clear_output();
             }
             result => return result,
         }
     }
-    start_in_waves(rig, firsts.into_iter().map(|first| vec![first]).collect()).await
+    start_in_waves(testbed, firsts.into_iter().map(|first| vec![first]).collect()).await
 }
 
 /// Starts the groups in `waves` one after another, each in parallel, and then all remaining processes.
-async fn start_in_waves(rig: &mut Rig, waves: Vec<Vec<ProcessId>>) -> Result<(), Failure> {
+async fn start_in_waves(testbed: &mut Testbed, waves: Vec<Vec<ProcessId>>) -> Result<(), Failure> {
     for wave in waves {
-        rig.start(wave.into_iter()).await?;
+        testbed.start(wave.into_iter()).await?;
     }
-    rig.start(rig.cast.processes()).await
+    testbed.start(testbed.cast.processes()).await
 }
 
 /// Splits processes into groups that can start in parallel, because no two in a group share a database.
-fn one_for_each_database(rig: &Rig, processes: &[ProcessId]) -> Vec<Vec<ProcessId>> {
+fn one_for_each_database(testbed: &Testbed, processes: &[ProcessId]) -> Vec<Vec<ProcessId>> {
     let database_of = |process: &ProcessId| {
-        let launch = rig.cast.launch(&rig.file, *process);
+        let launch = testbed.cast.launch(&testbed.file, *process);
         (!launch.has_no_database).then(|| launch.database.unwrap_or(DatabaseId::FIRST))
     };
     let mut waves: Vec<Vec<ProcessId>> = Vec::new();
@@ -246,23 +246,23 @@ fn one_for_each_database(rig: &Rig, processes: &[ProcessId]) -> Vec<Vec<ProcessI
 }
 
 /// Fails if the setup command bypassed the proxy and left no tables: it may have migrated a real database.
-pub(crate) async fn check_for_bypass(rig: &mut Rig) -> Result<(), Failure> {
-    let (file, process) = (rig.file.clone(), rig.cast.setup_process());
+pub(crate) async fn check_for_bypass(testbed: &mut Testbed) -> Result<(), Failure> {
+    let (file, process) = (testbed.file.clone(), testbed.cast.setup_process());
     for (database, setup) in file.setups() {
-        let Some(command) = setup.command.as_ref().filter(|_| !rig.fleet.slot(process).has_connected) else {
+        let Some(command) = setup.command.as_ref().filter(|_| !testbed.fleet.slot(process).has_connected) else {
             continue;
         };
-        if !has_tables(rig, database).await? {
+        if !has_tables(testbed, database).await? {
             let cause = "the setup's command never connected through the proxy, and the tables are missing. If it \
                              runs migrations, another database may have changed; check it. The command must take its \
                              database from DATABASE_URL or the PG variables, and no file may override them.";
-            return Err(failure_at(command.line, rig.fleet.explain(process, cause)));
+            return Err(failure_at(command.line, testbed.fleet.explain(process, cause)));
         }
     }
     Ok(())
 }
 
-async fn has_tables(rig: &mut Rig, database: DatabaseId) -> Result<bool, Failure> {
-    let tables = rig.database.query(database, "select 1 from pg_catalog.pg_stat_user_tables limit 1").await?;
+async fn has_tables(testbed: &mut Testbed, database: DatabaseId) -> Result<bool, Failure> {
+    let tables = testbed.database.query(database, "select 1 from pg_catalog.pg_stat_user_tables limit 1").await?;
     Ok(tables.is_ok_and(|rows| !rows.is_empty()))
 }

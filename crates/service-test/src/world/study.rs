@@ -15,7 +15,7 @@ use sql_check::external::Role;
 use tokio::time::Instant;
 use tracing::info;
 
-use super::Rig;
+use super::Testbed;
 use super::background::{IdleAnswer, Round};
 use super::heartbeats::is_beat;
 use super::registrations::Values;
@@ -160,7 +160,7 @@ fn is_search(statement: &Statement, tables: &[Rc<TableInfo>]) -> bool {
 }
 
 pub(crate) struct Study<'r> {
-    rig: &'r mut Rig,
+    testbed: &'r mut Testbed,
     ready_since: Instant,
     /// For each observed loop iteration that wrote or called an API, the hash of its first operation.
     writes: BTreeSet<u64>,
@@ -171,9 +171,9 @@ pub(crate) struct Study<'r> {
 }
 
 impl<'r> Study<'r> {
-    pub(crate) fn new(rig: &'r mut Rig, ready_since: Instant) -> Self {
+    pub(crate) fn new(testbed: &'r mut Testbed, ready_since: Instant) -> Self {
         Self {
-            rig,
+            testbed,
             ready_since,
             writes: BTreeSet::new(),
             min_duration: Duration::ZERO,
@@ -187,27 +187,27 @@ impl<'r> Study<'r> {
 
     /// Whether a one-off write was observed, which is not part of any repeating background work.
     pub(crate) fn has_seen_single_write(&self) -> bool {
-        self.writes.iter().any(|key| !self.rig.background().is_in_a_round(*key))
+        self.writes.iter().any(|key| !self.testbed.background().is_in_a_round(*key))
     }
 
     /// Builds the error for an unschedulable process from its name and `cause`. May fall back to sampling.
     fn refuse(&mut self, process: ProcessId, cause: &str) -> Failure {
-        let error = self.rig.fleet.failure_of(process, &format!("{} {cause}", self.rig.cast.title(process)));
-        self.rig.cannot_schedule(process, error)
+        let error = self.testbed.fleet.failure_of(process, &format!("{} {cause}", self.testbed.cast.title(process)));
+        self.testbed.cannot_schedule(process, error)
     }
 
     /// Watches the idle processes to learn their polling loops, and returns whether it found a new one. Waits
     /// up to `window` for each operation to repeat, starting with the hash `suspect`. Writes are not undone.
     pub(crate) async fn watch(&mut self, suspect: Option<u64>, window: Duration) -> Result<bool, Failure> {
-        let (known, mut began) = (self.rig.background().rounds.next_key(), Instant::now());
+        let (known, mut began) = (self.testbed.background().rounds.next_key(), Instant::now());
         let mut seen: HashMap<(ProcessId, u64), Observed> = HashMap::new();
         let mut open: HashMap<u64, Instant> = suspect.into_iter().map(|key| (key, began + window)).collect();
         let mut task = None;
-        self.rig.fallback.note_study(Some(began));
-        self.rig.router.set_mode(Mode::Watching);
-        self.rig.restarts.note_use();
+        self.testbed.fallback.note_study(Some(began));
+        self.testbed.router.set_mode(Mode::Watching);
+        self.testbed.restarts.note_use();
         loop {
-            open.retain(|key, until| !self.rig.background().is_in_a_round(*key) && Instant::now() < *until);
+            open.retain(|key, until| !self.testbed.background().is_in_a_round(*key) && Instant::now() < *until);
             self.check_exits()?;
             let is_quiet = open.is_empty() && task.is_none();
             if is_quiet && began.elapsed() >= self.min_duration && !self.lacks_a_poll(began)? {
@@ -217,7 +217,7 @@ impl<'r> Study<'r> {
                 Some(task) => task,
                 None => {
                     let Some(id) = self.next_wake_up().await? else { continue };
-                    let process = self.rig.router.line(id).map_or(ProcessId::FIRST, |line| line.process);
+                    let process = self.testbed.router.line(id).map_or(ProcessId::FIRST, |line| line.process);
                     (process, self.follow(id, process).await?, window)
                 }
             };
@@ -230,7 +230,7 @@ impl<'r> Study<'r> {
             if began.elapsed() > waits::DRAIN + 3 * window && round.has_effect() {
                 let time = began.elapsed();
                 let cause = format!("works for ever: it still wrote after {time:.0?} without a request.");
-                self.rig.fallback.has_endless_jobs = true;
+                self.testbed.fallback.has_endless_jobs = true;
                 return Err(self.refuse(process, &cause));
             }
             if let Some(earlier) = &earlier {
@@ -247,8 +247,8 @@ impl<'r> Study<'r> {
                     } else if round.count < TRIES_MAX && self.may_be_a_try(&round) {
                         // These rounds are limited by their number, so they use up none of the study's time.
                         began = Instant::now();
-                        self.rig.fallback.note_study(Some(began));
-                        self.rig.exempt_from_time_limits(round.began - earlier.began);
+                        self.testbed.fallback.note_study(Some(began));
+                        self.testbed.exempt_from_time_limits(round.began - earlier.began);
                         open.insert(key, began + window);
                         seen.insert((process, key), round);
                     } else {
@@ -264,22 +264,22 @@ impl<'r> Study<'r> {
                 }
             }
         }
-        self.rig.fallback.note_study(None);
+        self.testbed.fallback.note_study(None);
         self.await_other_senders(known).await?;
         self.find_shared_loops(known).await?;
-        self.rig.quiesce().await?;
-        for round in known.until(self.rig.background().rounds.next_key()) {
+        self.testbed.quiesce().await?;
+        for round in known.until(self.testbed.background().rounds.next_key()) {
             self.learn_idle_answer(round).await?;
         }
-        self.rig.router.background.has_news = false;
-        Ok(self.rig.background().rounds.next_key() > known || !self.emptied.is_empty())
+        self.testbed.router.background.has_news = false;
+        Ok(self.testbed.background().rounds.next_key() > known || !self.emptied.is_empty())
     }
 
     fn check_exits(&mut self) -> Result<(), Failure> {
-        let Some((process, status)) = self.rig.fleet.first_exit().filter(|_| !self.emptied.is_empty()) else {
-            return self.rig.fleet.check_exits("while it was idle");
+        let Some((process, status)) = self.testbed.fleet.first_exit().filter(|_| !self.emptied.is_empty()) else {
+            return self.testbed.fleet.check_exits("while it was idle");
         };
-        self.rig.fallback.has_endless_jobs = true;
+        self.testbed.fallback.has_endless_jobs = true;
         let cause = format!(
             "ended ({status}) after the test had emptied a table, to see what a worker does without work. Let a \
              request or a message create the rows that the worker keeps taking."
@@ -290,7 +290,7 @@ impl<'r> Study<'r> {
     /// Empties the tables that a `[[worker]]` polls if it keeps working on the same rows, so that its next rounds
     /// show an idle poll. Returns whether to keep watching the round that begins with the operation `key`.
     async fn hide_work(&mut self, process: ProcessId, key: u64, round: &Observed) -> Result<bool, Failure> {
-        if !self.rig.cast.is_declared(process) || self.emptied.contains(&key) {
+        if !self.testbed.cast.is_declared(process) || self.emptied.contains(&key) {
             return Ok(false);
         }
         for (index, (.., finished)) in round.steps.iter().enumerate() {
@@ -300,11 +300,11 @@ impl<'r> Study<'r> {
             if has_rows && (round.adds_something() || round.works_on_rows_of(index, &polled)) {
                 let names: Vec<&str> = polled.iter().map(|table| table.sql.as_str()).collect();
                 let truncate = Edit::Sql(poll.database, format!("truncate {} cascade", names.join(", ")));
-                if let Err(refusal) = self.rig.database.edit(&[truncate]).await? {
+                if let Err(refusal) = self.testbed.database.edit(&[truncate]).await? {
                     return Ok(refusal.is_lock_timeout);
                 }
                 info!(%process, ?names, "tables emptied, because a worker is never idle");
-                self.rig.has_emptied_tables = true;
+                self.testbed.has_emptied_tables = true;
                 self.emptied.insert(key);
                 return Ok(true);
             } else if finished.has_effect {
@@ -317,46 +317,46 @@ impl<'r> Study<'r> {
     /// Whether a round without effect gets a row from a table, even a count of 0. Its worker may be counting its
     /// tries, and give up later. An idle round that reads its tenants or settings looks the same.
     fn may_be_a_try(&mut self, round: &Observed) -> bool {
-        if self.rig.has_job_library() || round.has_effect() {
+        if self.testbed.has_job_library() || round.has_effect() {
             return false;
         }
         round.statements().any(|poll| !poll.rows.is_empty() && !self.tables_read_by(poll).is_empty())
     }
 
     fn tables_read_by(&mut self, poll: &Statement) -> Vec<Rc<TableInfo>> {
-        let read = self.rig.analysis.tables_read(poll.database, &poll.source).unwrap_or_default();
-        self.rig.database.tables().all().iter().filter(|table| read.contains(&table.oid)).cloned().collect()
+        let read = self.testbed.analysis.tables_read(poll.database, &poll.source).unwrap_or_default();
+        self.testbed.database.tables().all().iter().filter(|table| read.contains(&table.oid)).cloned().collect()
     }
 
     /// Whether a `[[worker]]` has yet to poll, listen or subscribe. Fails after its start timeout.
     fn lacks_a_poll(&mut self, began: Instant) -> Result<bool, Failure> {
-        for process in self.rig.cast.declared_processes() {
+        for process in self.testbed.cast.declared_processes() {
             let has_poll = self
-                .rig
+                .testbed
                 .router
                 .rounds_of_copies(process)
                 .any(|(_, round)| !round.is_periodic || round.is_tick);
             // Wait longer for known job queue libraries: they all poll, even those that also LISTEN.
             let window =
-                if self.rig.has_job_library() { waits::LIBRARY_STUDY } else { waits::LISTENER_STUDY };
+                if self.testbed.has_job_library() { waits::LIBRARY_STUDY } else { waits::LISTENER_STUDY };
             let has_waited = self.ready_since.elapsed() > window;
-            let is_fed = self.rig.router.listens(process) || self.rig.brokers.consumes(process);
+            let is_fed = self.testbed.router.listens(process) || self.testbed.brokers.consumes(process);
             let is_off_duty =
-                self.rig.router.standbys.contains(process) || self.rig.postponed_copies.contains(&process);
+                self.testbed.router.standbys.contains(process) || self.testbed.postponed_copies.contains(&process);
             if has_poll || is_fed && has_waited || is_off_duty {
                 continue;
             }
-            let launch = self.rig.cast.launch(&self.rig.file, process);
+            let launch = self.testbed.cast.launch(&self.testbed.file, process);
             if began.elapsed() < launch.start_timeout {
                 return Ok(true);
             }
             // A poll in Redis is never scheduled, so it does not matter whether it ever finds its queue empty.
-            let timer = self.rig.fleet.redis().and_then(|server| self.rig.background().timer_in(server));
+            let timer = self.testbed.fleet.redis().and_then(|server| self.testbed.background().timer_in(server));
             if let Some((_, reason)) = timer.filter(|(sender, _)| *sender == process) {
-                return Err(self.rig.give_up(reason.at(self.rig.cast.line_of(process))));
+                return Err(self.testbed.give_up(reason.at(self.testbed.cast.line_of(process))));
             }
             let seconds = launch.start_timeout.as_secs();
-            let cause = match self.rig.background().rounds_of(process).next() {
+            let cause = match self.testbed.background().rounds_of(process).next() {
                 Some(_) => format!(
                     "works for ever: for {seconds} s it wrote each time that it woke up, and never found its queue empty."
                 ),
@@ -365,60 +365,60 @@ impl<'r> Study<'r> {
                      consumed no queue or topic. If it polls less often, raise start_seconds."
                 ),
             };
-            let has_rounds = self.rig.background().rounds_of(process).next().is_some();
-            self.rig.fallback.has_endless_jobs |= has_rounds;
+            let has_rounds = self.testbed.background().rounds_of(process).next().is_some();
+            self.testbed.fallback.has_endless_jobs |= has_rounds;
             return Err(self.refuse(process, &cause));
         }
         Ok(false)
     }
 
     async fn next_wake_up(&mut self) -> Result<Option<ChannelId>, Failure> {
-        let oldest = |rig: &Rig| {
-            rig.router.held(Owner::Unexpected).min_by_key(|(_, line)| line.arrived).map(|(id, _)| id)
+        let oldest = |testbed: &Testbed| {
+            testbed.router.held(Owner::Unexpected).min_by_key(|(_, line)| line.arrived).map(|(id, _)| id)
         };
-        if !self.rig.wait_until(waits::STUDY_LOOK, |rig| oldest(rig).is_some()).await? {
+        if !self.testbed.wait_until(waits::STUDY_LOOK, |testbed| oldest(testbed).is_some()).await? {
             // Answer the held polls, since one may occupy the connection that another poll needs.
-            for process in self.rig.cast.processes() {
-                self.rig.gate().dismiss_polls(process);
+            for process in self.testbed.cast.processes() {
+                self.testbed.gate().dismiss_polls(process);
             }
         }
-        Ok(oldest(self.rig))
+        Ok(oldest(self.testbed))
     }
 
     /// Runs and records one iteration of a background loop, starting with the operation held on `first`.
     async fn follow(&mut self, first: ChannelId, process: ProcessId) -> Result<Observed, Failure> {
-        let began = self.rig.router.line(first).map_or_else(Instant::now, |line| line.arrived);
+        let began = self.testbed.router.line(first).map_or_else(Instant::now, |line| line.arrived);
         let mut observed = Observed { began, steps: Vec::new(), count: 1, first_began: began };
-        let worker = self.rig.cast.worker_in(process);
+        let worker = self.testbed.cast.worker_in(process);
         // Wait before the turn begins, so that parallel operations of this timer tick count separately.
-        self.rig.await_idle(process).await?;
-        self.rig.router.assign(first, Owner::Actor(worker));
-        self.rig.gate().begin_turn(worker, process, BTreeSet::new());
-        let timeout = self.rig.file.timeout;
-        let is_open = |rig: &Rig| {
-            rig.router.has_open_transaction(worker) || rig.router.callees_of(worker).next().is_some()
+        self.testbed.await_idle(process).await?;
+        self.testbed.router.assign(first, Owner::Actor(worker));
+        self.testbed.gate().begin_turn(worker, process, BTreeSet::new());
+        let timeout = self.testbed.file.timeout;
+        let is_open = |testbed: &Testbed| {
+            testbed.router.has_open_transaction(worker) || testbed.router.callees_of(worker).next().is_some()
         };
-        let next = |rig: &Rig| rig.router.held(Owner::Actor(worker)).next().map(|(id, _)| id);
+        let next = |testbed: &Testbed| testbed.router.held(Owner::Actor(worker)).next().map(|(id, _)| id);
         for _ in 0..STEPS_MAX {
-            self.rig.wait_until(timeout, |rig| next(rig).is_some() || !is_open(rig)).await?;
-            let Some(id) = next(self.rig) else { break };
-            self.rig.wait_until(timeout, |rig| rig.router.stage(id) != Stage::Busy).await?;
-            let held = self.rig.router.operation(id);
+            self.testbed.wait_until(timeout, |testbed| next(testbed).is_some() || !is_open(testbed)).await?;
+            let Some(id) = next(self.testbed) else { break };
+            self.testbed.wait_until(timeout, |testbed| testbed.router.stage(id) != Stage::Busy).await?;
+            let held = self.testbed.router.operation(id);
             let operation = held.filter(|operation| operation.kind != OperationKind::Preparation);
-            let probe = self.rig.router.channel(id).and_then(|channel| channel.borrow().probe());
-            self.rig.router.followed = self.rig.router.followed.or(operation.map(|operation| operation.key));
-            self.rig.gate().start(id);
-            if !self.rig.wait_until(timeout, |rig| rig.router.stage(id) != Stage::Running).await? {
+            let probe = self.testbed.router.channel(id).and_then(|channel| channel.borrow().probe());
+            self.testbed.router.followed = self.testbed.router.followed.or(operation.map(|operation| operation.key));
+            self.testbed.gate().start(id);
+            if !self.testbed.wait_until(timeout, |testbed| testbed.router.stage(id) != Stage::Running).await? {
                 let cause = "waits inside a statement while it is idle, as in a long poll. Make it poll without waiting.";
                 return Err(self.refuse(process, cause));
             }
-            if let Some((operation, finished)) = operation.zip(self.rig.gate().finish(id)) {
-                self.rig.router.note_election(process, operation, &finished.step);
+            if let Some((operation, finished)) = operation.zip(self.testbed.gate().finish(id)) {
+                self.testbed.router.note_election(process, operation, &finished.step);
                 observed.steps.push((operation, probe, finished));
             }
-            self.rig.await_idle(self.rig.router.awaited.map_or(process, |(_, place)| place)).await?;
+            self.testbed.await_idle(self.testbed.router.awaited.map_or(process, |(_, place)| place)).await?;
         }
-        self.rig.gate().end_turn();
+        self.testbed.gate().end_turn();
         if observed.steps.first().is_some_and(|(first, ..)| first.kind == OperationKind::Notification) {
             observed.steps.clear();
         }
@@ -427,14 +427,14 @@ impl<'r> Study<'r> {
 
     /// Fails if a worker's poll has a SQL error, and the worker has no other way to get work.
     fn check_for_sql_error(&mut self, process: ProcessId, observed: &Observed) -> Result<(), Failure> {
-        let has_other_work = !self.rig.cast.is_declared(process)
-            || self.rig.router.listens(process)
-            || self.rig.brokers.consumes(process)
-            || self.rig.router.rounds_of_copies(process).any(|(_, round)| !round.is_periodic);
+        let has_other_work = !self.testbed.cast.is_declared(process)
+            || self.testbed.router.listens(process)
+            || self.testbed.brokers.consumes(process)
+            || self.testbed.router.rounds_of_copies(process).any(|(_, round)| !round.is_periodic);
         for statement in observed.statements() {
-            if let Some(doubt) = self.rig.fleet.note_sql_error(process, statement).filter(|_| !has_other_work)
+            if let Some(doubt) = self.testbed.fleet.note_sql_error(process, statement).filter(|_| !has_other_work)
             {
-                return Err(self.rig.give_up(doubt));
+                return Err(self.testbed.give_up(doubt));
             }
         }
         Ok(())
@@ -445,13 +445,13 @@ impl<'r> Study<'r> {
         let heartbeats = observed.heartbeats_beside_a_poll();
         let is_periodic = observed.has_effect() && heartbeats.is_empty();
         let Some((entry, first_probe, first)) = observed.steps.first() else { return Ok(()) };
-        if self.rig.background().round_with_entry(entry.key).is_some() {
+        if self.testbed.background().round_with_entry(entry.key).is_some() {
             return Ok(());
         }
         let is_heartbeat = is_periodic && observed.only_updates_timestamps();
         if is_heartbeat {
             for beat in observed.changes() {
-                self.rig.router.heartbeats.learn(beat);
+                self.testbed.router.heartbeats.learn(beat);
             }
         }
         let mut round = Round {
@@ -479,7 +479,7 @@ impl<'r> Study<'r> {
                 if matches!(statement.role, Role::Commit | Role::Rollback | Role::RollbackTo) {
                     continue;
                 }
-                let named = self.rig.analysis.tables_read(statement.database, &statement.source);
+                let named = self.testbed.analysis.tables_read(statement.database, &statement.source);
                 let changed = statement.changes.iter().map(|change| change.table.oid);
                 let both = round.tables.zip(named);
                 round.tables =
@@ -491,67 +491,67 @@ impl<'r> Study<'r> {
         }
         let statements = round.replies.len();
         info!(%process, ?interval, is_periodic, statements, poll = round.text, "round learned");
-        self.rig.router.background.add(round);
+        self.testbed.router.background.add(round);
         // Reclassify the held operations, since some may be instances of the poll just learned.
-        self.rig.router.admit_again();
+        self.testbed.router.admit_again();
         Ok(())
     }
 
     /// Waits one interval to see whether all copies of a program send the new polls, or only a leader.
     async fn await_other_senders(&mut self, first_new: RoundId) -> Result<(), Failure> {
-        self.rig.router.set_mode(Mode::Free);
-        let rounds = &self.rig.router.background.rounds[first_new..];
+        self.testbed.router.set_mode(Mode::Free);
+        let rounds = &self.testbed.router.background.rounds[first_new..];
         let longest = rounds.iter().map(|round| round.interval).max().unwrap_or_default();
-        let has_all = |rig: &Rig| {
-            rig.router.background.rounds[first_new..].iter().all(|round| {
+        let has_all = |testbed: &Testbed| {
+            testbed.router.background.rounds[first_new..].iter().all(|round| {
                 let is_twin =
-                    |process| round.senders.keys().any(|sender| rig.cast.are_twins(*sender, process));
+                    |process| round.senders.keys().any(|sender| testbed.cast.are_twins(*sender, process));
                 let mut at_work =
-                    rig.cast.processes().filter(|process| !rig.router.standbys.contains(*process));
+                    testbed.cast.processes().filter(|process| !testbed.router.standbys.contains(*process));
                 at_work.all(|process| !is_twin(process) || round.senders.contains_key(&process))
             })
         };
-        self.rig.wait_until(longest + 10 * waits::STUDY_LOOK, has_all).await.map(drop)
+        self.testbed.wait_until(longest + 10 * waits::STUDY_LOOK, has_all).await.map(drop)
     }
 
     /// Holds all polls, to see which slow rounds do not come while a faster poll of their process is held.
     async fn find_shared_loops(&mut self, first_new: RoundId) -> Result<(), Failure> {
-        let rounds = &self.rig.background().rounds;
+        let rounds = &self.testbed.background().rounds;
         let mut pairs = Vec::new();
         for (slow, task) in rounds.iter_enumerated() {
             for (fast, poll) in rounds.iter_enumerated().filter(|(fast, _)| slow.max(*fast) >= first_new) {
                 let shares_process = poll.senders.keys().any(|process| task.senders.contains_key(process));
-                let is_users_poll = !poll.is_periodic && !self.rig.is_of_a_job_library(fast);
+                let is_users_poll = !poll.is_periodic && !self.testbed.is_of_a_job_library(fast);
                 if shares_process && is_users_poll && poll.interval * 3 / 2 < task.interval {
                     pairs.push((slow, fast));
                 }
             }
         }
         let Some(longest) = pairs.iter().map(|(slow, _)| rounds[*slow].interval).max() else { return Ok(()) };
-        let are_held = |rig: &Rig, (slow, fast): (RoundId, RoundId)| {
-            let is_held = |process, round| rig.router.parked(process, round).is_some();
-            rig.cast.processes().any(|process| is_held(process, slow) && is_held(process, fast))
+        let are_held = |testbed: &Testbed, (slow, fast): (RoundId, RoundId)| {
+            let is_held = |process, round| testbed.router.parked(process, round).is_some();
+            testbed.cast.processes().any(|process| is_held(process, slow) && is_held(process, fast))
         };
         let (since, limit) = (Instant::now(), waits::for_next_round(longest));
-        self.rig.fallback.note_progress();
-        if !self.rig.wait_until(limit, |rig| pairs.iter().all(|pair| are_held(rig, *pair))).await? {
-            self.rig.await_all_idle().await?;
+        self.testbed.fallback.note_progress();
+        if !self.testbed.wait_until(limit, |testbed| pairs.iter().all(|pair| are_held(testbed, *pair))).await? {
+            self.testbed.await_all_idle().await?;
         }
-        self.rig.exempt_from_time_limits(since.elapsed());
-        pairs.retain(|pair| !are_held(self.rig, *pair));
+        self.testbed.exempt_from_time_limits(since.elapsed());
+        pairs.retain(|pair| !are_held(self.testbed, *pair));
         for (slow, fast) in pairs {
-            self.rig.router.background.rounds[slow].follows.insert(fast);
+            self.testbed.router.background.rounds[slow].follows.insert(fast);
         }
         Ok(())
     }
 
     async fn learn_idle_answer(&mut self, round: RoundId) -> Result<(), Failure> {
-        let Some(process) = self.rig.router.background.rounds[round].senders.keys().next().copied() else {
+        let Some(process) = self.testbed.router.background.rounds[round].senders.keys().next().copied() else {
             return Ok(());
         };
-        let first = self.rig.trial(process, round, &[]).await?;
-        let second = self.rig.trial(process, round, &[]).await?;
-        let round = &mut self.rig.router.background.rounds[round];
+        let first = self.testbed.trial(process, round, &[]).await?;
+        let second = self.testbed.trial(process, round, &[]).await?;
+        let round = &mut self.testbed.router.background.rounds[round];
         round.has_steady_rows = first == second;
         round.quiet_answers = vec![round.answer_of(second)];
         Ok(())
@@ -566,10 +566,10 @@ mod tests {
     #[test]
     fn a_poll_is_learned_once_with_its_interval() {
         with_world(WITH_WORKER, job_queue(0), async |world| {
-            let [round] = &world.rig.background().rounds.raw[..] else { panic!("one round is expected") };
+            let [round] = &world.testbed.background().rounds.raw[..] else { panic!("one round is expected") };
             assert_eq!(round.interval, Duration::from_millis(50));
             assert!(round.may_read_clock && !round.is_periodic);
-            assert!(!Study::new(&mut world.rig, world.ready_since).watch(None, waits::TIMER).await.unwrap());
+            assert!(!Study::new(&mut world.testbed, world.ready_since).watch(None, waits::TIMER).await.unwrap());
         });
     }
 }

@@ -55,7 +55,7 @@ impl Desk {
     ) -> Self {
         let roles: TiVec<_, _> = world.cast.actors.keys().map(|actor| role_of(world, actor)).collect();
         let topics = world.file.topics.iter().map(|topic| (topic.name.clone(), topic.partitions));
-        let topics = world.rig.brokers.has_kafka().then(|| topics.collect::<BTreeMap<_, _>>());
+        let topics = world.testbed.brokers.has_kafka().then(|| topics.collect::<BTreeMap<_, _>>());
         let map = FlowMap::new(roles.clone(), topics).with_services(services(world));
         Self {
             purpose,
@@ -78,10 +78,10 @@ impl Desk {
 
     /// Builds the data flow diagram of a finished run.
     pub(super) fn draw(&mut self, world: &mut World, record: &Record) -> Flow {
-        let tables = world.rig.database.tables();
+        let tables = world.testbed.database.tables();
         self.map.learn_polls(record.steps(), |statement: &Statement| {
             let read =
-                world.rig.analysis.tables_read(statement.database, &statement.source).unwrap_or_default();
+                world.testbed.analysis.tables_read(statement.database, &statement.source).unwrap_or_default();
             read.into_iter().filter_map(|oid| Some(tables.get(oid)?.name.clone())).collect()
         });
         self.map.draw(record.steps())
@@ -187,9 +187,9 @@ impl Explorer<'_> {
         while !updates.is_closed() {
             self.until_undisturbed(async |explorer| explorer.serve_requests().await).await?;
             // Stop holding operations while idle, or an unknown poller could exhaust the connection pool.
-            self.evaluator.runner.world.rig.run_free(Duration::ZERO).await?;
+            self.evaluator.runner.world.testbed.run_free(Duration::ZERO).await?;
             while !updates.is_closed() && self.desk.as_ref().is_some_and(|desk| desk.requests.is_empty()) {
-                self.evaluator.runner.world.rig.pump(Instant::now() + IDLE_PAUSE).await?;
+                self.evaluator.runner.world.testbed.pump(Instant::now() + IDLE_PAUSE).await?;
             }
         }
         Ok(())
@@ -203,7 +203,7 @@ impl Explorer<'_> {
         let found = self.desk.as_mut().zip(findings.confirmed());
         let counterexample = found.map(|(desk, finding)| desk.counterexample(&mut self.evaluator, finding));
         drop(updates.send(Update::Searched(Box::new(tested), counterexample.map(Box::new))).await);
-        self.evaluator.runner.world.rig.obstacle().map_or(Ok(()), |obstacle| Err(obstacle.to_error().into()))
+        self.evaluator.runner.world.testbed.obstacle().map_or(Ok(()), |obstacle| Err(obstacle.to_error().into()))
     }
 
     /// Retries `work` until no newly discovered timer or poller interrupts it.

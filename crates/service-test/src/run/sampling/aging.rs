@@ -41,14 +41,14 @@ fn older(mark: &Mark, by: Duration) -> Option<Edit> {
 impl Sampler<'_, '_> {
     /// Ends the leases of a process that has crashed or is paused. Returns the rows that this changed.
     pub(super) async fn end_leases(&mut self, process: ProcessId) -> Result<Vec<RowChange>, Failure> {
-        let (file, writer) = (self.state.rig.file.clone(), self.writer(process));
+        let (file, writer) = (self.state.testbed.file.clone(), self.writer(process));
         self.trail.struck.push(writer);
         let mut edits = Vec::new();
         for (place, mark) in
             self.trail.marks.iter().filter(|(_, mark)| mark.writer == writer && !mark.is_receipt)
         {
             let is_schedule = !mark.is_unfinished(&self.guide.usual) && mark.deadline() > Some(HEARTBEAT_MAX);
-            match (place, &mark.row, self.state.rig.fleet.redis()) {
+            match (place, &mark.row, self.state.testbed.fleet.redis()) {
                 (Place::Key(key), _, Some(server))
                     if server.time_to_live(key).is_some_and(|life| life <= LEASE_MAX) =>
                 {
@@ -64,15 +64,15 @@ impl Sampler<'_, '_> {
             }
         }
         let mut changes = self.age_rows(edits, file.horizon()).await?;
-        if let Some(reaper) = Reaper::of(&self.state, self.state.rig.cast.worker_in(process)) {
-            changes.extend(reaper.run(self.state.rig).await?);
+        if let Some(reaper) = Reaper::of(&self.state, self.state.testbed.cast.worker_in(process)) {
+            changes.extend(reaper.run(self.state.testbed).await?);
         }
         Ok(changes)
     }
 
     /// Makes one delayed job due now, such as a retry in backoff. Returns whether there was one.
     pub(super) async fn hasten_delayed_job(&mut self) -> Result<bool, Failure> {
-        let file = self.state.rig.file.clone();
+        let file = self.state.testbed.file.clone();
         let is_in_reach = |mark: &Mark| mark.deadline().is_none_or(|ahead| ahead < file.horizon());
         let mut marks = self.trail.marks.iter_mut();
         let Some((place, mark)) =
@@ -81,7 +81,7 @@ impl Sampler<'_, '_> {
             return Ok(false);
         };
         mark.was_hastened = true;
-        let by = match (place, self.state.rig.fleet.redis()) {
+        let by = match (place, self.state.testbed.fleet.redis()) {
             (Place::Key(key), Some(server)) => {
                 server.age_times(key, file.horizon(), file.reach());
                 file.horizon()
@@ -89,7 +89,7 @@ impl Sampler<'_, '_> {
             _ if let Some(ahead) = mark.deadline() => ahead + SLACK,
             _ => return Ok(false),
         };
-        let (edit, actor) = (older(mark, by), self.state.rig.cast.worker_in(mark.writer.process));
+        let (edit, actor) = (older(mark, by), self.state.testbed.cast.worker_in(mark.writer.process));
         let changes = self.age_rows(edit.into_iter().collect::<Vec<_>>(), by).await?;
         self.state.add_step(actor, Fault::TimePasses(changes, by));
         Ok(true)
@@ -97,7 +97,7 @@ impl Sampler<'_, '_> {
 
     /// Applies backdating edits and returns the changes. Skips locked rows, as a sweeper would.
     async fn age_rows(&mut self, edits: Vec<Edit>, by: Duration) -> Result<Vec<RowChange>, Failure> {
-        let changes = self.state.rig.database.edit_each(edits).await?;
+        let changes = self.state.testbed.database.edit_each(edits).await?;
         self.leases.note_aged(Aging { by, holder: Holder::AnyStruck, is_shared: false }, &changes);
         self.trail.note_aged(&changes);
         Ok(changes)

@@ -27,7 +27,7 @@ use crate::step::queues::is_library_table;
 use crate::step::rows::{Row, TableInfo};
 use crate::step::{ActorKind, Statement, Step, StepBody, TransactionEnd, hash, times};
 use crate::transport::is_steady;
-use crate::world::Rig;
+use crate::world::Testbed;
 use crate::world::fallback::IdleClock;
 use crate::world::router::Mode;
 
@@ -63,11 +63,11 @@ pub(super) enum Finding {
 }
 
 /// Returns the table and keys of the rows that a statement fetched, if its result includes a full key.
-pub(crate) fn taken_rows(rig: &mut Rig, statement: &Statement) -> Option<(Rc<TableInfo>, Vec<Row>)> {
+pub(crate) fn taken_rows(testbed: &mut Testbed, statement: &Statement) -> Option<(Rc<TableInfo>, Vec<Row>)> {
     statement.rows.first()?;
-    let mut used = rig.analysis.tables_read(statement.database, &statement.source).unwrap_or_default();
+    let mut used = testbed.analysis.tables_read(statement.database, &statement.source).unwrap_or_default();
     used.extend(statement.changes.iter().map(|change| change.table.oid));
-    let tables = rig.database.tables();
+    let tables = testbed.database.tables();
     let mut candidates =
         tables.all().iter().filter(|table| used.contains(&table.oid) && !is_library_table(table));
     candidates.find_map(|table| {
@@ -91,7 +91,7 @@ pub(crate) fn taken_rows(rig: &mut Rig, statement: &Statement) -> Option<(Rc<Tab
 }
 
 /// Finds rows that a worker fetched repeatedly during a sampled run. `time` is the run's idle time.
-pub(crate) fn suspects(rig: &mut Rig, record: &Record, time: Duration) -> Vec<Suspect> {
+pub(crate) fn suspects(testbed: &mut Testbed, record: &Record, time: Duration) -> Vec<Suspect> {
     let mut by_statement: BTreeMap<u64, Suspect> = BTreeMap::new();
     for (index, step) in record.steps().iter_enumerated() {
         let Some(statement) =
@@ -99,7 +99,7 @@ pub(crate) fn suspects(rig: &mut Rig, record: &Record, time: Duration) -> Vec<Su
         else {
             continue;
         };
-        let Some((table, rows)) = taken_rows(rig, statement) else { continue };
+        let Some((table, rows)) = taken_rows(testbed, statement) else { continue };
         let name = hash((step.process, without_values(&step.body)));
         let earlier = by_statement.remove(&name).filter(|earlier| earlier.rows.first() == rows.first());
         let mut steps = earlier.map(|earlier| earlier.steps).unwrap_or_default();
@@ -152,7 +152,7 @@ impl Effects {
 
 /// Tests on the running processes whether one suspect row blocks its queue.
 struct Experiment<'a> {
-    rig: &'a mut Rig,
+    testbed: &'a mut Testbed,
     record: &'a Record,
     suspect: &'a Suspect,
     /// The kinds of write and call seen since the worker got stuck. A new kind means progress.
@@ -163,11 +163,11 @@ struct Experiment<'a> {
 
 /// Tests each suspect row for blocking its queue, using the processes left running by a sampled run.
 pub(crate) async fn examine(
-    rig: &mut Rig,
+    testbed: &mut Testbed,
     record: &Record,
     suspects: &[Suspect],
 ) -> Result<Option<Finding>, Failure> {
-    rig.gate().set_mode(Mode::Free);
+    testbed.gate().set_mode(Mode::Free);
     let mut unfinished = None;
     for suspect in suspects {
         let mut effects = Effects::default();
@@ -175,7 +175,7 @@ pub(crate) async fn examine(
             effects.add(&step.body, &suspect.table);
         }
         let window = for_next_round(suspect.interval);
-        let mut experiment = Experiment { rig, record, suspect, effects, window };
+        let mut experiment = Experiment { testbed, record, suspect, effects, window };
         match experiment.run().await? {
             Some(finding @ (Finding::Blocks(_) | Finding::GivenUp(_))) => return Ok(Some(finding)),
             finding => unfinished = unfinished.or(finding),
@@ -232,13 +232,13 @@ impl Experiment<'_> {
     async fn read(&mut self, condition: &str) -> Result<Option<Row>, Failure> {
         let table = &self.suspect.table;
         let sql = format!("select * from {} where {condition} limit 1", table.sql);
-        let rows = self.rig.database.query(table.database, &sql).await?.unwrap_or_default();
+        let rows = self.testbed.database.query(table.database, &sql).await?.unwrap_or_default();
         Ok(rows.into_iter().find(|row| row.len() == table.columns.len()))
     }
 
     /// Returns column values that make a row look old and out of retry attempts.
     fn exhausted_values(&self, row: &Row) -> Vec<(ColumnId, String)> {
-        let (table, file) = (&self.suspect.table, &self.rig.file);
+        let (table, file) = (&self.suspect.table, &self.testbed.file);
         let changes =
             self.record.steps().iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes);
         let number =
@@ -265,8 +265,8 @@ impl Experiment<'_> {
     /// Applies an edit, retrying while the worker locks the row. Returns whether it succeeded.
     async fn edit(&mut self, edit: Edit) -> Result<bool, Failure> {
         for _ in 0..EDIT_TRIES_MAX {
-            pass_on(self.rig).await?;
-            if self.rig.database.edit(std::slice::from_ref(&edit)).await?.is_ok() {
+            pass_on(self.testbed).await?;
+            if self.testbed.database.edit(std::slice::from_ref(&edit)).await?.is_ok() {
                 return Ok(true);
             }
         }
@@ -275,23 +275,23 @@ impl Experiment<'_> {
 
     /// Waits out the grace period for the stuck worker to progress. False at once if such a wait has failed.
     async fn goes_on_in_time(&mut self) -> Result<bool, Failure> {
-        let deadline = Instant::now() + self.rig.grace.length;
-        while !self.rig.grace.has_outlasted_row && Instant::now() < deadline {
-            self.rig.wait_in_grace(sampling::LOOK, |_| false).await?;
-            self.rig.offer_pops()?;
+        let deadline = Instant::now() + self.testbed.grace.length;
+        while !self.testbed.grace.has_outlasted_row && Instant::now() < deadline {
+            self.testbed.wait_in_grace(sampling::LOOK, |_| false).await?;
+            self.testbed.offer_pops()?;
             if self.has_new_effect() {
                 return Ok(true);
             }
         }
-        self.rig.grace.has_outlasted_row = true;
+        self.testbed.grace.has_outlasted_row = true;
         Ok(false)
     }
 
     async fn does_something_new(&mut self) -> Result<bool, Failure> {
         let mut clock = IdleClock::default();
         while clock.now() < self.window {
-            pass_on(self.rig).await?;
-            clock.advance(self.rig);
+            pass_on(self.testbed).await?;
+            clock.advance(self.testbed);
             if self.has_new_effect() {
                 return Ok(true);
             }
@@ -303,7 +303,7 @@ impl Experiment<'_> {
     fn has_new_effect(&mut self) -> bool {
         let (known, process) =
             (self.effects.committed.len(), self.record.steps()[self.suspect.steps[0]].process);
-        for (_, body) in self.rig.gate().take_unscheduled().iter().filter(|(sender, _)| *sender == process) {
+        for (_, body) in self.testbed.gate().take_unscheduled().iter().filter(|(sender, _)| *sender == process) {
             self.effects.add(body, &self.suspect.table);
         }
         self.effects.committed.len() > known

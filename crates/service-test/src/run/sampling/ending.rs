@@ -19,8 +19,8 @@ const LOOP_STEPS_MAX: usize = 20_000;
 impl Sampler<'_, '_> {
     /// Records a reason why a violation in this run might be a false positive.
     pub(super) fn excuse(&mut self, reason: Reason) {
-        let rig = &self.state.rig;
-        self.state.record.add_excuses([reason.at(rig.cast.line_of(rig.cast.setup_process() - 1))]);
+        let testbed = &self.state.testbed;
+        self.state.record.add_excuses([reason.at(testbed.cast.line_of(testbed.cast.setup_process() - 1))]);
     }
 
     pub(super) fn lapsed_lease(&self) -> Option<Reason> {
@@ -47,9 +47,9 @@ impl Sampler<'_, '_> {
 
     /// Whether a request, a delayed step, or work on a table that invariants read is still in progress.
     fn is_under_way(&self) -> bool {
-        let sessions = self.state.rig.cast.sessions();
+        let sessions = self.state.testbed.cast.sessions();
         let mut clients =
-            sessions.chain(self.effects_before_after.as_ref().map(|_| self.state.rig.cast.after()));
+            sessions.chain(self.effects_before_after.as_ref().map(|_| self.state.testbed.cast.after()));
         let is_on_subject = |shape: u64| self.subject.tables_of(shape).next().is_some();
         let mut running = self.state.router().lines().filter(|(_, line)| line.stage() == Stage::Running);
         self.is_holding()
@@ -71,7 +71,7 @@ impl Sampler<'_, '_> {
             return false;
         }
         self.last_reading = now;
-        suspects(self.state.rig, &self.state.record, now).iter().any(|suspect| suspect.interval < QUIET)
+        suspects(self.state.testbed, &self.state.record, now).iter().any(|suspect| suspect.interval < QUIET)
     }
 
     pub(super) async fn has_ended(&mut self) -> Result<bool, Failure> {
@@ -88,9 +88,9 @@ impl Sampler<'_, '_> {
             self.note_news();
             return Ok(false);
         }
-        let (settle, is_patient) = (self.state.rig.file.settle.unwrap_or_default(), quiet < patience);
+        let (settle, is_patient) = (self.state.testbed.file.settle.unwrap_or_default(), quiet < patience);
         let unfinished = self.trail.unfinished(&self.guide.usual, self.has_extra_effect());
-        let awaits_after = !self.state.rig.file.after.is_empty() && self.effects_before_after.is_none();
+        let awaits_after = !self.state.testbed.file.after.is_empty() && self.effects_before_after.is_none();
         let is_done =
             self.has_done(if awaits_after { &self.guide.effects_before_after } else { &self.guide.effects });
         let is_unknown =
@@ -111,7 +111,7 @@ impl Sampler<'_, '_> {
             return Ok(false);
         }
         self.last_reading = now;
-        let (results, _) = invariants(self.state.rig, &self.state.record).await?;
+        let (results, _) = invariants(self.state.testbed, &self.state.record).await?;
         let is_right = results.iter().all(|result| result.holds());
         let has_ended = match self.plan {
             _ if !is_patient => true,

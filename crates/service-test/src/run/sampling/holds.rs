@@ -107,8 +107,8 @@ impl Sampler<'_, '_> {
             // A paused process may finish its other transactions, whose locks would stop the other copies.
             let is_paused = matches!(self.plan, Plan::Expire(_))
                 && held.process == process
-                && self.state.rig.cast.is_declared(process)
-                && self.state.rig.cast.has_twin(process)
+                && self.state.testbed.cast.is_declared(process)
+                && self.state.testbed.cast.has_twin(process)
                 && !self.state.router().line(id).is_some_and(|line| line.is_in_transaction());
             return held.channel == id || is_paused;
         }
@@ -139,7 +139,7 @@ impl Sampler<'_, '_> {
         let is_within_job = self.open.get(&id).is_some_and(|open| open.touches_subject);
         let Some(step) = self.state.router().step(id).filter(|_| !is_within_job) else { return false };
         let is_job_open = self.open.values().any(|open| open.touches_subject);
-        self.subject.is_touched(self.state.rig, operation.shape, &step)
+        self.subject.is_touched(self.state.testbed, operation.shape, &step)
             && self.spacing.must_wait(id, operation.shape, self.clock.now(), is_job_open)
     }
 
@@ -186,7 +186,7 @@ impl Sampler<'_, '_> {
 
     /// The timeout for expected work that has not happened yet.
     pub(super) fn patience(&self) -> Duration {
-        PATIENCE.max(self.state.rig.file.settle.unwrap_or_default())
+        PATIENCE.max(self.state.testbed.file.settle.unwrap_or_default())
     }
 
     /// Whether this operation is the call whose answer the run's plan loses.
@@ -221,14 +221,14 @@ impl Sampler<'_, '_> {
         let fault = self.state.add_step(actor, Fault::Crash { was_answered: false });
         self.state.record.assign_to_process(fault, process);
         self.fault = Some(InjectedFault { step: fault, victim_step: Some(struck) });
-        self.state.rig.kill(process).await?;
+        self.state.testbed.kill(process).await?;
         for client in self.state.actors() {
             if self.state.process_of(client) == process {
                 self.clients.drop_response(&mut self.state, client);
             }
         }
         let changes = self.end_leases(process).await?;
-        self.state.add_step(actor, Fault::TimePasses(changes, self.state.rig.file.horizon()));
+        self.state.add_step(actor, Fault::TimePasses(changes, self.state.testbed.file.horizon()));
         self.processes[process].start = Start::Stopped;
         self.start_processes(true)
     }

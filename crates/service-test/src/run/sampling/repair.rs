@@ -14,64 +14,64 @@ use crate::run::ending::invariants;
 use crate::run::record::Record;
 use crate::world::fallback::IdleClock;
 use crate::world::router::Mode;
-use crate::world::{Readiness, Rig};
+use crate::world::{Readiness, Testbed};
 
 /// Reports what repairs the violation: a timer within `wait`, or else a process restart. `None` if neither.
 pub(crate) async fn find_repair(
-    rig: &mut Rig,
+    testbed: &mut Testbed,
     record: &Record,
     wait: Duration,
 ) -> Result<Option<Reason>, Failure> {
-    rig.gate().set_mode(Mode::Free);
+    testbed.gate().set_mode(Mode::Free);
     let since = Instant::now();
     let mut is_last_look = wait.is_zero();
     while !is_last_look {
         is_last_look = since.elapsed() >= wait;
-        rig.wait_in_grace(GRACE_LOOK, |_| false).await?;
-        rig.offer_pops()?;
-        if is_repaired(rig, record).await? {
+        testbed.wait_in_grace(GRACE_LOOK, |_| false).await?;
+        testbed.offer_pops()?;
+        if is_repaired(testbed, record).await? {
             return Ok(Some(Reason::RepairedByTimer));
         }
     }
-    restart(rig).await?;
-    run_free(rig, SETTLE).await?;
-    rig.kill_processes().await?;
-    Ok(is_repaired(rig, record).await?.then_some(Reason::RepairedByRestart))
+    restart(testbed).await?;
+    run_free(testbed, SETTLE).await?;
+    testbed.kill_processes().await?;
+    Ok(is_repaired(testbed, record).await?.then_some(Reason::RepairedByRestart))
 }
 
 /// Kills all processes, then starts one instance of each service and worker.
-async fn restart(rig: &mut Rig) -> Result<(), Failure> {
-    rig.kill_processes().await?;
-    let cast = rig.cast.clone();
+async fn restart(testbed: &mut Testbed) -> Result<(), Failure> {
+    testbed.kill_processes().await?;
+    let cast = testbed.cast.clone();
     let firsts = || cast.processes().filter(|process| cast.first_twin(*process) == *process);
     for process in firsts() {
-        rig.spawn_watched(process)?;
+        testbed.spawn_watched(process)?;
     }
     for process in firsts() {
         let mut readiness = Readiness::of(process);
-        while rig.fleet.first_exit().is_none() && !readiness.is_up(rig).await? {
-            pass_on(rig).await?;
+        while testbed.fleet.first_exit().is_none() && !readiness.is_up(testbed).await? {
+            pass_on(testbed).await?;
         }
     }
     Ok(())
 }
 
-async fn run_free(rig: &mut Rig, idle_time: Duration) -> Result<(), Failure> {
+async fn run_free(testbed: &mut Testbed, idle_time: Duration) -> Result<(), Failure> {
     let mut clock = IdleClock::default();
     while clock.now() < idle_time {
-        pass_on(rig).await?;
-        clock.advance(rig);
+        pass_on(testbed).await?;
+        clock.advance(testbed);
     }
     Ok(())
 }
 
 /// Lets the processes run for a moment, and serves their blocking pops.
-pub(super) async fn pass_on(rig: &mut Rig) -> Result<(), Failure> {
-    rig.wait_until(sampling::LOOK, |_| false).await?;
-    rig.offer_pops()
+pub(super) async fn pass_on(testbed: &mut Testbed) -> Result<(), Failure> {
+    testbed.wait_until(sampling::LOOK, |_| false).await?;
+    testbed.offer_pops()
 }
 
-async fn is_repaired(rig: &mut Rig, record: &Record) -> Result<bool, Failure> {
-    let now = invariants(rig, record).await?.0;
+async fn is_repaired(testbed: &mut Testbed, record: &Record) -> Result<bool, Failure> {
+    let now = invariants(testbed, record).await?.0;
     Ok(record.invariants().iter().zip(now).all(|(before, now)| before.holds() || now.holds()))
 }

@@ -7,7 +7,7 @@ use crate::limits::CACHED_MAX;
 use crate::step::StepBody;
 use crate::step::ids::DatabaseId;
 use crate::step::tokens::words;
-use crate::world::Rig;
+use crate::world::Testbed;
 
 #[derive(Clone, Default)]
 pub(super) struct Subject {
@@ -16,24 +16,24 @@ pub(super) struct Subject {
     used: HashMap<u64, BTreeSet<u32>>,
 }
 
-pub(crate) fn tables_named(rig: &Rig, words: impl Iterator<Item = String>) -> BTreeSet<u32> {
+pub(crate) fn tables_named(testbed: &Testbed, words: impl Iterator<Item = String>) -> BTreeSet<u32> {
     let words: BTreeSet<_> = words.map(|word| word.to_lowercase()).collect();
     let is_named = |name: &str| {
         words.contains(&name.rsplit('.').next().unwrap_or(name).trim_matches('"').to_lowercase())
     };
-    let tables = rig.database.tables();
+    let tables = testbed.database.tables();
     tables.all().iter().filter(|table| is_named(&table.name)).map(|table| table.oid).collect()
 }
 
-fn tables_in(rig: &mut Rig, database: DatabaseId, sql: &Rc<str>) -> BTreeSet<u32> {
-    &rig.analysis.tables_read(database, sql).unwrap_or_default() | &tables_named(rig, words(sql))
+fn tables_in(testbed: &mut Testbed, database: DatabaseId, sql: &Rc<str>) -> BTreeSet<u32> {
+    &testbed.analysis.tables_read(database, sql).unwrap_or_default() | &tables_named(testbed, words(sql))
 }
 
 impl Subject {
-    pub(super) fn of(rig: &mut Rig) -> Self {
+    pub(super) fn of(testbed: &mut Testbed) -> Self {
         let mut subject = Self::default();
-        for invariant in &rig.file.clone().invariants {
-            subject.tables.extend(tables_in(rig, invariant.database, &invariant.sql.text.as_str().into()));
+        for invariant in &testbed.file.clone().invariants {
+            subject.tables.extend(tables_in(testbed, invariant.database, &invariant.sql.text.as_str().into()));
         }
         subject
     }
@@ -47,12 +47,12 @@ impl Subject {
         self.used.get(&shape).into_iter().flatten().copied()
     }
 
-    pub(crate) fn is_touched(&mut self, rig: &mut Rig, shape: u64, step: &StepBody) -> bool {
+    pub(crate) fn is_touched(&mut self, testbed: &mut Testbed, shape: u64, step: &StepBody) -> bool {
         let StepBody::Statement(statement) = step else { return step.is_outgoing() };
         if self.used.len() >= CACHED_MAX {
             self.used.clear();
         }
-        let named = || &tables_in(rig, statement.database, &statement.source) & &self.tables;
+        let named = || &tables_in(testbed, statement.database, &statement.source) & &self.tables;
         let used = self.used.entry(shape).or_insert_with(named);
         // Skip writes at commit: all commits share one hash, but only some fire deferred triggers.
         let written =
