@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::OptionFuture;
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use tokio::net::TcpListener;
 use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
@@ -59,7 +59,7 @@ impl Default for ServerConfig {
 /// When the socket has no address.
 pub async fn serve(
     listener: TcpListener,
-    lab: Lab,
+    lab: LabRunner,
     config: ServerConfig,
     stop: CancellationToken,
 ) -> io::Result<()> {

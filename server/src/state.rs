@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 
 use axum::http::HeaderMap;
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use shop::Shops;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
@@ -32,7 +32,7 @@ use crate::support::limits::{FEEDS_MAX, TEACHERS_FEEDS_MAX, WAITING_MAX};
 #[derive(Clone)]
 pub struct AppState {
     /// The engine.
-    pub lab: Lab,
+    pub lab: LabRunner,
     /// The dashboard's shops.
     pub shops: Shops,
     /// The owner of each shop.
@@ -79,7 +79,7 @@ pub struct AppState {
 
 impl AppState {
     /// The state of a server that listens on `address`.
-    pub fn new(lab: Lab, address: SocketAddr, site: Site, class: Class, stop: CancellationToken) -> Self {
+    pub fn new(lab: LabRunner, address: SocketAddr, site: Site, class: Class, stop: CancellationToken) -> Self {
         let share = class.share.map(Arc::new);
         Self {
             shops: Shops::new(lab.clone()),

@@ -14,7 +14,7 @@ use app::words::symptoms;
 use axum::extract::Query;
 use axum::http::Uri;
 use lab_runner::content::catalog::{Missing, catalog};
-use lab_runner::{Config, Lab};
+use lab_runner::{Config, LabRunner};
 use model::journal::event::Event;
 use model::journal::verdict::{Ruling, Verdict};
 use model::spec::{Pace, Spec};
@@ -22,7 +22,7 @@ use model::teaching::lesson_file::Lessons;
 use sql_check::examples::{self, Role};
 
 /// Runs the spec in a lab's address, as the page reads it.
-async fn verdict(lab: &Lab, address: &str) -> Verdict {
+async fn verdict(lab: &LabRunner, address: &str) -> Verdict {
     let uri: Uri = address.parse().unwrap();
     let Query(pairs) = Query::<Pairs>::try_from_uri(&uri).unwrap();
     let (draft, errors) = Draft::read(uri.path().trim_start_matches("/labs/"), pairs, &lab.catalog());
@@ -42,7 +42,7 @@ async fn every_symptom_breaks_and_its_fix_holds() {
     let postgres = test_support::POSTGRES.url();
     let data = tempfile::tempdir().unwrap();
     let config = Config { data: data.path().to_owned(), postgres: Some(postgres), ..Config::default() };
-    let lab = Lab::open(config).await.unwrap();
+    let lab = LabRunner::open(config).await.unwrap();
     let mut wrong = Vec::new();
     for symptom in symptoms::all() {
         let [failing, fixed] = run_addresses(symptom, &lab.catalog());

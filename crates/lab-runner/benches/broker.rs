@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use async_nats::jetstream;
 use async_nats::jetstream::consumer::{AckPolicy, pull};
 use futures::StreamExt;
-use lab_runner::{Config, Lab};
+use lab_runner::{Config, LabRunner};
 use model::journal::event::{Entry, Event};
 use model::spec::Spec;
 
@@ -58,7 +58,7 @@ async fn ours(
         nats: std::env::var("INTERLEAVE_TEST_NATS").ok().filter(|_| broker == "nats"),
         ..Config::default()
     };
-    let lab = Lab::open(config).await?;
+    let lab = LabRunner::open(config).await?;
     let asked = serde_json::json!({
         "lab": "messages", "scenario": "order-status", "strategy": "partitioned-versioned", "pace": "instant",
         "engine": { "store": store, "broker": broker }, "schedule": { "kind": "live" },

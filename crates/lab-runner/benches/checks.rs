@@ -7,7 +7,7 @@
 
 use std::time::{Duration, Instant};
 
-use lab_runner::{Config, Lab};
+use lab_runner::{Config, LabRunner};
 use model::checks::Judge;
 use model::journal::event::Entry;
 use model::spec::Spec;
@@ -32,7 +32,7 @@ async fn main() -> Result<(), Failure> {
     let mut arguments = std::env::args().skip(1).filter(|argument| argument != "--bench");
     let entries = arguments.next().map_or(Ok(ENTRIES), |text| text.parse())?;
     let data = tempfile::tempdir()?;
-    let lab = Lab::open(Config { data: data.path().to_owned(), ..Config::default() }).await?;
+    let lab = LabRunner::open(Config { data: data.path().to_owned(), ..Config::default() }).await?;
     println!("scenario        entries  million a second   time against a tenth");
     for scenario in ["stock", "order-status"] {
         let few = lab.run_headless(spec(&lab, scenario, entries / TENTH)?, |_| ()).await?;
@@ -77,7 +77,7 @@ fn time(journal: &[Entry]) -> f64 {
 }
 
 /// Returns the spec of a run with about this many entries, which is more than a user may ask for.
-fn spec(lab: &Lab, scenario: &str, entries: u64) -> Result<Spec, Failure> {
+fn spec(lab: &LabRunner, scenario: &str, entries: u64) -> Result<Spec, Failure> {
     let (asked, setting, entries_each) = match scenario {
         // A purchase has three entries: its start, its write and its outcome.
         "stock" => {

@@ -15,7 +15,7 @@
 //!
 //! # Example
 //!
-//! [`Lab`] is the entry point. This lets two buyers read the stock before either writes, on the embedded SQLite:
+//! [`LabRunner`] is the entry point. This lets two buyers read the stock before either writes, on the embedded SQLite:
 //!
 //! ```
 //! use lab_runner::{Config, Lab};
@@ -60,10 +60,10 @@ use runs::PostgresStarter;
 
 pub use journal::{Feed, FeedError, Lines, PINNED_BYTES_MAX};
 pub use runs::runner::header::actors;
-pub use runs::{DeleteResult, LOCK_FILE, Lab, Priority};
+pub use runs::{DeleteResult, LOCK_FILE, LabRunner, Priority};
 pub use schedule::listener::{MoveRefusal, UserWaitLimits};
 
-/// The settings for opening a [`Lab`].
+/// The settings for opening a [`LabRunner`].
 #[derive(Default)]
 pub struct Config {
     /// The data folder, which is created if it is missing.

@@ -55,7 +55,7 @@ const GATHER: Duration = Duration::from_millis(1);
 
 /// The entry point: starts runs and reads their journals. It is cheap to clone.
 #[derive(Clone)]
-pub struct Lab {
+pub struct LabRunner {
     inner: Arc<Inner>,
     content: Arc<Content>,
 }
@@ -96,7 +96,7 @@ pub enum DeleteResult {
     Unknown,
 }
 
-impl Lab {
+impl LabRunner {
     /// Opens the journal in the data folder, and connects to the configured backends.
     ///
     /// # Errors
@@ -188,10 +188,10 @@ impl Lab {
         self.start_as(Priority::InTurn, spec).await
     }
 
-    /// Like [`Lab::start`], with a priority.
+    /// Like [`LabRunner::start`], with a priority.
     ///
     /// # Errors
-    /// As [`Lab::start`].
+    /// As [`LabRunner::start`].
     pub async fn start_as(&self, rank: Priority, spec: Spec) -> Result<RunSummary, StartError> {
         self.check(&spec).await?;
         let lab = self.clone();

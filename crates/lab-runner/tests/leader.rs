@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use lab_runner::backends::locks::LockService;
 use lab_runner::backends::locks::zookeeper::ZooKeeper;
-use lab_runner::{Config, Lab};
+use lab_runner::{Config, LabRunner};
 use model::checks;
 use model::journal::event::{Entry, Event};
 use model::spec::Spec;
@@ -49,7 +49,7 @@ fn kill_the_leader(cluster: &str) -> usize {
     leaders[0]
 }
 
-fn fenced(lab: &Lab, seed: u64, lease_ms: u64, pauses: u64) -> Spec {
+fn fenced(lab: &LabRunner, seed: u64, lease_ms: u64, pauses: u64) -> Spec {
     let fields = json!({
         "scenario": "stock", "strategy": "distributed-lock-fenced", "seed": seed, "pace": "instant",
         "schedule": { "kind": "seeded" }, "engine": { "store": "sqlite", "locks": "zookeeper" },
@@ -94,7 +94,7 @@ async fn locks_survive_the_loss_of_the_leader() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let config =
         Config { data: folder.path().to_owned(), zookeeper: Some(cluster.clone()), ..Config::default() };
-    let lab = Lab::open(config).await.expect("the lab opens");
+    let lab = LabRunner::open(config).await.expect("the lab opens");
 
     // Kill it during a run, between a grant and its write.
     let mut killed = None;

@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::products::SCARCE;
 use super::tour::on_new_shop;
 use super::{Shop, ShopError};
-use lab_runner::runs::Lab;
+use lab_runner::runs::LabRunner;
 
 /// The orders in a shop without a seed, at the time of the ticket.
 const ORDERS: u64 = 20;
@@ -35,7 +35,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(20);
 /// # Errors
 /// When the shop fails or is too slow, or the fault does no damage.
 pub async fn record_case(
-    lab: Lab,
+    lab: LabRunner,
     incident: &'static Incident,
     case: &'static Case,
 ) -> Result<CaseFile, ShopError> {
@@ -50,7 +50,7 @@ pub async fn record_case(
 /// # Errors
 /// As [`record_case`]. A run that fails has no verdict.
 pub async fn record_attempt(
-    lab: Lab,
+    lab: LabRunner,
     incident: &'static Incident,
     case: &'static Case,
     choice: &'static Choice,
@@ -66,7 +66,7 @@ pub async fn record_attempt(
 /// # Errors
 /// As [`record_case`].
 pub async fn record_seeded_case(
-    lab: Lab,
+    lab: LabRunner,
     incident: &'static Incident,
     case: &'static Case,
     seed: Seed,
@@ -79,7 +79,7 @@ pub async fn record_seeded_case(
 /// # Errors
 /// As [`record_attempt`].
 pub async fn record_seeded_attempt(
-    lab: Lab,
+    lab: LabRunner,
     incident: &'static Incident,
     case: &'static Case,
     seed: Seed,
@@ -89,7 +89,7 @@ pub async fn record_seeded_attempt(
 }
 
 async fn on_seeded_shop<T, F: Future<Output = Result<T, ShopError>>>(
-    lab: Lab,
+    lab: LabRunner,
     incident: &'static Incident,
     case: &'static Case,
     seed: Seed,

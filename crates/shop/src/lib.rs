@@ -78,7 +78,7 @@ pub use feed::Watcher;
 pub use incidents::{record_attempt, record_case, record_seeded_attempt, record_seeded_case};
 pub use instance::Shop;
 use lab_runner::StartError;
-use lab_runner::runs::{Lab, Priority};
+use lab_runner::runs::{LabRunner, Priority};
 pub use tour::{record_side, record_tour};
 
 /// The most shops on one server. One place is reserved for the teacher.
@@ -176,7 +176,7 @@ pub enum ShopError {
 pub struct Shops(Arc<Registry>);
 
 struct Registry {
-    lab: Lab,
+    lab: LabRunner,
     limits: Limits,
     /// The duration of a lease on the stock.
     lease_ms: u64,
@@ -195,16 +195,16 @@ struct Slot {
 
 impl Shops {
     /// Creates an empty registry, whose shops will run on this lab's engines.
-    pub fn new(lab: Lab) -> Self {
+    pub fn new(lab: LabRunner) -> Self {
         Self::with_limits(lab, Limits::default())
     }
 
     /// Creates an empty registry with other limits.
-    pub fn with_limits(lab: Lab, limits: Limits) -> Self {
+    pub fn with_limits(lab: LabRunner, limits: Limits) -> Self {
         Self::with_lease(lab, limits, state::LEASE_MS)
     }
 
-    fn with_lease(lab: Lab, limits: Limits, lease_ms: u64) -> Self {
+    fn with_lease(lab: LabRunner, limits: Limits, lease_ms: u64) -> Self {
         Self(Arc::new(Registry {
             lab,
             limits,

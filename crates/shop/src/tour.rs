@@ -6,14 +6,14 @@ use model::shop::{ActionResult, Settings, TourRecording, TourStop, Trace};
 
 use super::scenes::{SCENE_LEASE_MS, SideRunner};
 use super::{Limits, Shop, ShopError, Shops};
-use lab_runner::runs::{Lab, Priority};
+use lab_runner::runs::{LabRunner, Priority};
 
 /// Plays one side of a scene on a new shop, and returns the result and the traces of each trigger. The last trigger has
 /// the traces of all orders.
 ///
 /// # Errors
 /// When the shop cannot start, refuses a trigger, or does not settle in time.
-pub async fn record_side(lab: Lab, side: &SideSpec) -> Result<Vec<(ActionResult, Vec<Trace>)>, ShopError> {
+pub async fn record_side(lab: LabRunner, side: &SideSpec) -> Result<Vec<(ActionResult, Vec<Trace>)>, ShopError> {
     on_new_shop(lab, side.settings(), |shop| async move { player(&shop).play(side).await }).await
 }
 
@@ -21,7 +21,7 @@ pub async fn record_side(lab: Lab, side: &SideSpec) -> Result<Vec<(ActionResult,
 ///
 /// # Errors
 /// When a shop cannot start, or does not settle in time.
-pub async fn record_tour(lab: Lab) -> Result<TourRecording, ShopError> {
+pub async fn record_tour(lab: LabRunner) -> Result<TourRecording, ShopError> {
     let scenes = scenes::TOUR.map(|scene| {
         on_new_shop(lab.clone(), scene.sides[0].settings(), move |shop| {
             record_stops(shop, TourStop::all_of(scene))
@@ -51,7 +51,7 @@ fn player(shop: &Shop) -> SideRunner<impl FnMut(&[ActionResult], &[Trace])> {
 
 /// Starts a shop for one recording, and stops it however the recording ends.
 pub(crate) async fn on_new_shop<T, F: Future<Output = Result<T, ShopError>>>(
-    lab: Lab,
+    lab: LabRunner,
     settings: Settings,
     record: impl FnOnce(Shop) -> F,
 ) -> Result<T, ShopError> {

@@ -9,7 +9,7 @@ use axum::http::{Method, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use futures::{StreamExt, stream};
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::journal::event::Entry;
 use model::spec::dice::SEED_MAX;
 
@@ -88,7 +88,7 @@ type Page = (Result<String, io::Error>, Option<u64>);
 
 /// Reads one page and returns the next cursor. An error aborts the response, so that the client cannot mistake a partial
 /// journal for a complete one.
-async fn page(lab: Lab, id: String, after: Option<u64>) -> Option<Page> {
+async fn page(lab: LabRunner, id: String, after: Option<u64>) -> Option<Page> {
     match lab.entries(&id, after?, PAGE).await {
         Ok(entries) => match entries.last() {
             Some(last) => Some((lines(&entries), Some(last.seq))),

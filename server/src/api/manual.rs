@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::{FromRequest, Request, State};
 use axum::http::{HeaderMap, Method};
 use axum::routing::{get, post};
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::journal::manual::{IDLE_S_MAX, MANUAL_OUTAGE_S_MAX, ManualMove, Offer, PAUSED_S_MAX};
 use model::spec::{FieldError, FieldErrors};
 
@@ -89,7 +89,7 @@ pub(crate) const MOVE: Call = Call {
         },
         Limit {
             name: "seconds in total for a manual run",
-            max: Lab::MANUAL_S_MAX,
+            max: LabRunner::MANUAL_S_MAX,
             text: "Then it is interrupted.",
         },
         Limit {
@@ -104,7 +104,7 @@ pub(crate) const MOVE: Call = Call {
         },
         Limit {
             name: "actors in all manual runs together",
-            max: Lab::MANUAL_ACTORS_MAX as u64,
+            max: LabRunner::MANUAL_ACTORS_MAX as u64,
             text: "A run that would exceed this is queued. Manual runs do not use the slots of other runs.",
         },
         Limit {

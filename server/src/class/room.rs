@@ -12,7 +12,7 @@ use axum::http::{HeaderMap, header};
 use axum::response::{Html, Redirect};
 use axum::routing::{get, post};
 use futures::future::join_all;
-use lab_runner::{DeleteResult, Lab};
+use lab_runner::{DeleteResult, LabRunner};
 use leptos::prelude::*;
 use qrcode::QrCode;
 use qrcode::render::svg;
@@ -202,7 +202,7 @@ async fn clear(
 }
 
 /// Deletes a run once it has ended. Returns false on timeout.
-async fn forget(lab: &Lab, id: &str) -> Result<bool, lab_runner::Error> {
+async fn forget(lab: &LabRunner, id: &str) -> Result<bool, lab_runner::Error> {
     for _ in 0..WAITS_MAX {
         // A run that is already deleted counts as success.
         if lab.forget(id).await? != DeleteResult::GoesOn {

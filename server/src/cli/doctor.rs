@@ -5,7 +5,7 @@ use std::process::Command;
 
 use lab_runner::backends::broker::nats::Nats;
 use lab_runner::backends::store::postgres::Database;
-use lab_runner::{Config, Lab};
+use lab_runner::{Config, LabRunner};
 use model::journal::event::Event;
 use model::spec::catalog::{Catalog, EngineCard};
 use model::spec::schedule::Schedule;
@@ -39,7 +39,7 @@ pub(super) async fn doctor(arguments: ServeArguments) -> Result<Exit, Failure> {
     let mut findings = vec![
         port(&arguments.listen, arguments.share).await,
         folders::check_writable(&data)
-            .and_then(|()| Lab::check_folder(&data).map_err(Failure::from))
+            .and_then(|()| LabRunner::check_folder(&data).map_err(Failure::from))
             .map(|()| format!("journals can be stored in {}", data.display())),
         disk(&data),
         site(arguments.site.as_deref()),
@@ -139,9 +139,9 @@ async fn catalog(engines: &Engines) -> Result<Catalog, Failure> {
 }
 
 /// Opens a lab in a temporary folder.
-pub(super) async fn open(engines: &Engines) -> Result<(Lab, Scratch), Failure> {
+pub(super) async fn open(engines: &Engines) -> Result<(LabRunner, Scratch), Failure> {
     let scratch = Scratch::new()?;
-    let lab = Lab::open(Config {
+    let lab = LabRunner::open(Config {
         data: scratch.folder().to_owned(),
         postgres: engines.postgres.clone(),
         nats: engines.nats.clone(),

@@ -3,7 +3,7 @@
 use std::pin::pin;
 
 use lab_runner::search::matrix::MatrixError;
-use lab_runner::{Config, Lab};
+use lab_runner::{Config, LabRunner};
 use model::journal::event::Entry;
 use model::search::explore::Reduced;
 use model::search::matrix::CrashResult;
@@ -22,7 +22,7 @@ const POINTS_MAX: usize = 500;
 /// An engine that stores no runs.
 pub(super) struct Headless {
     /// The engine.
-    pub(super) lab: Lab,
+    pub(super) lab: LabRunner,
     /// The addresses of the external engines.
     pub(super) engines: Engines,
     /// Cancelled by a signal.
@@ -42,7 +42,7 @@ impl Headless {
             zookeeper: engines.zookeeper.clone(),
             ..Config::default()
         };
-        let lab = Lab::open(config).await.map_err(|error| mask_passwords(error.into(), &engines))?;
+        let lab = LabRunner::open(config).await.map_err(|error| mask_passwords(error.into(), &engines))?;
         let stop = CancellationToken::new();
         signals::cancel(stop.clone())?;
         Ok(Self { lab, engines, stop, _scratch: scratch })

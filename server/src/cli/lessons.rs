@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::teaching::lesson_file::{Lessons, parse};
 
 use self::answer_key::Outcome;
@@ -104,7 +104,7 @@ impl Checked {
         &mut self,
         name: &str,
         path: &Path,
-        lab: &Lab,
+        lab: &LabRunner,
         exercises: Option<&Library>,
     ) -> Result<(), String> {
         let shown = path.display().to_string();

@@ -4,7 +4,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 
 const REDRAW_EVERY: Duration = Duration::from_millis(100);
 const WITH_LIMIT: &str = "{msg} [{bar:30}] {pos} of at most {len} runs, {elapsed}";
@@ -21,7 +21,7 @@ pub(super) fn of_steps() -> ProgressBar {
 
 /// Awaits `work`, and meanwhile counts the runs that end in `lab`. The bar is erased at the end.
 pub(super) async fn show<T>(
-    lab: &Lab,
+    lab: &LabRunner,
     label: &str,
     runs_max: Option<u64>,
     work: impl Future<Output = T>,

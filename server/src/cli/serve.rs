@@ -5,7 +5,7 @@ use std::path::Path;
 
 use futures::future::{FutureExt, ready};
 use lab_runner::runs::PostgresState;
-use lab_runner::{Config, Lab};
+use lab_runner::{Config, LabRunner};
 use model::spec::catalog::Catalog;
 use tokio_util::sync::CancellationToken;
 
@@ -59,7 +59,7 @@ pub(super) async fn serve(arguments: ServeArguments) -> Result<Exit, Failure> {
         postgres_starter: starter,
         ..Config::default()
     };
-    let mut lab = Lab::open(config).await.map_err(|error| mask_passwords(error.into(), &engines))?;
+    let mut lab = LabRunner::open(config).await.map_err(|error| mask_passwords(error.into(), &engines))?;
     if let Some(lessons) = own_lessons {
         lab = lab.with_lessons(lessons);
     }

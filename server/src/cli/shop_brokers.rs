@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use lab_runner::backends::broker::shop_brokers::ShopBrokers;
-use lab_runner::{Config, Lab, Priority};
+use lab_runner::{Config, LabRunner, Priority};
 use model::shop::{KAFKA, OrderRequest, RABBITMQ, SHOP_BROKER_PORT, Settings};
 use model::spec::catalog::EngineCard;
 use shop::{Shop, Shops};
@@ -114,7 +114,7 @@ pub(super) async fn check(flags: &[String]) -> Vec<Result<String, Failure>> {
 async fn try_shop(name: &str, brokers: ShopBrokers) -> Result<(), Failure> {
     let scratch = Scratch::new()?;
     let config = Config { data: scratch.folder().to_owned(), shop_brokers: brokers, ..Config::default() };
-    let lab = Lab::open(config).await?;
+    let lab = LabRunner::open(config).await?;
     let (shops, mut settings) = (Shops::new(lab.clone()), Settings::default());
     (settings.engine.broker, settings.traffic.orders_per_s) = (name.to_owned(), Some(0));
     let shipped = match shops.start(settings, Priority::InTurn).await {

@@ -9,7 +9,7 @@ use app::pages::ideas::{IDEA_RUNS, Idea, IdeaMenu, IdeaRun, Label};
 use app::pages::recording::Recording;
 use axum::Json;
 use axum::extract::{Path, State};
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::journal::event::{Entry, Event};
 use model::spec::catalog::{Catalog, GuaranteeValue};
 use model::spec::{Pace, Spec};
@@ -58,7 +58,7 @@ pub(super) async fn idea_run(
     Ok(Json(IdeaRun::clone(&recorded)))
 }
 
-async fn record(lab: Lab, idea: &'static Idea, question: &'static Question) -> Result<Arc<IdeaRun>, String> {
+async fn record(lab: LabRunner, idea: &'static Idea, question: &'static Question) -> Result<Arc<IdeaRun>, String> {
     let catalog = lab.catalog();
     let spec = Spec { pace: Pace::Instant, ..lab_runner::content::lessons::spec(&question.run, &catalog)? };
     let recording = if catalog.missing_engine(&spec).is_some() {

@@ -9,7 +9,7 @@ use app::pages::route::Route;
 use axum::Json;
 use axum::extract::{Path, State};
 use futures::future::join_all;
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::journal::event::{Entry, Event};
 use model::shop::scenes::{SceneSpec, SideSpec};
 use model::spec::{Pace, Spec};
@@ -35,13 +35,13 @@ pub(super) struct LessonScenes(Mutex<HashMap<String, watch::Receiver<Option<Outc
 
 impl LessonScenes {
     /// Returns the recording for a lesson's document, if it is ready in time.
-    pub(super) async fn of_page(&self, lab: &Lab, page: Route, name: &str) -> Option<Recording> {
+    pub(super) async fn of_page(&self, lab: &LabRunner, page: Route, name: &str) -> Option<Recording> {
         let lessons = lab.lessons();
         let lesson = lessons.get(name).filter(|lesson| page == Route::Lesson && lesson.scene.is_some())?;
         self.wait(lab, lesson, PAGE_WAIT_MAX).await.ok()
     }
 
-    async fn wait(&self, lab: &Lab, lesson: &LessonFile, limit: Duration) -> Outcome {
+    async fn wait(&self, lab: &LabRunner, lesson: &LessonFile, limit: Duration) -> Outcome {
         let mut recording = self.join_or_start(lab, lesson);
         // Without an outcome after the wait, the recording is late or its task has died.
         drop(timeout(limit, recording.wait_for(Option::is_some)).await);
@@ -50,7 +50,7 @@ impl LessonScenes {
     }
 
     /// Starts a recording unless one runs or has succeeded. Its task outlives a learner who leaves, and stops its shops.
-    fn join_or_start(&self, lab: &Lab, lesson: &LessonFile) -> watch::Receiver<Option<Outcome>> {
+    fn join_or_start(&self, lab: &LabRunner, lesson: &LessonFile) -> watch::Receiver<Option<Outcome>> {
         let mut recordings = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = recordings.get(&lesson.name) {
             let is_running = known.has_changed().is_ok();
@@ -83,7 +83,7 @@ pub(super) async fn recording(
     Ok(Json(outcome.map_err(ShopError::Unavailable)?))
 }
 
-async fn record(lab: &Lab, lesson: &LessonFile) -> Result<Recording, ShopError> {
+async fn record(lab: &LabRunner, lesson: &LessonFile) -> Result<Recording, ShopError> {
     let sides = lesson.scene.as_deref().and_then(SceneSpec::opening).map_or(&[][..], SceneSpec::lesson_sides);
     if lesson.sides.is_empty() {
         return record_shops(lab, sides).await;
@@ -99,7 +99,7 @@ async fn record(lab: &Lab, lesson: &LessonFile) -> Result<Recording, ShopError> 
     Ok(Recording::Runs(journals))
 }
 
-async fn record_shops(lab: &Lab, specs: &'static [SideSpec]) -> Result<Recording, ShopError> {
+async fn record_shops(lab: &LabRunner, specs: &'static [SideSpec]) -> Result<Recording, ShopError> {
     let shops: Vec<_> = specs.iter().map(|side| record_side(lab.clone(), side)).collect();
     let mut sides = Vec::new();
     for (triggers, side) in join_all(shops).await.into_iter().zip(specs) {

@@ -5,7 +5,7 @@ use app::pages::route::Route;
 use app::parts::explanation::render::html;
 use app::state::address::{listed, value};
 use app::state::draft::RUN_KEY;
-use lab_runner::{Error, Lab};
+use lab_runner::{Error, LabRunner};
 use model::journal::event::{Entry, Event};
 use model::journal::wire::{RunState, RunSummary};
 use model::spec::Spec;
@@ -70,13 +70,13 @@ pub(super) async fn page_data(
     PageData { catalog: trimmed, shown, problem }
 }
 
-async fn run(lab: &Lab, id: &str) -> Result<Vec<EmbeddedRun>, Error> {
+async fn run(lab: &LabRunner, id: &str) -> Result<Vec<EmbeddedRun>, Error> {
     let Some(run) = lab.run(id).await? else { return Ok(Vec::new()) };
     let entries = lab.entries(id, 0, ENTRIES_IN_PAGE).await?;
     Ok(vec![EmbeddedRun { run, entries, explanation: None }])
 }
 
-async fn run_with_explanation(lab: &Lab, id: &str) -> Result<Vec<EmbeddedRun>, Error> {
+async fn run_with_explanation(lab: &LabRunner, id: &str) -> Result<Vec<EmbeddedRun>, Error> {
     let mut found = run(lab, id).await?;
     for shown in found.iter_mut().filter(|shown| shown.run.entries <= INLINE_EXPLANATION_ENTRIES_MAX) {
         shown.explanation = explanation::of(lab, &shown.run).await?.as_ref().map(html);
@@ -84,7 +84,7 @@ async fn run_with_explanation(lab: &Lab, id: &str) -> Result<Vec<EmbeddedRun>, E
     Ok(found)
 }
 
-async fn compared_runs(lab: &Lab, ids: &[String]) -> Result<Vec<EmbeddedRun>, Error> {
+async fn compared_runs(lab: &LabRunner, ids: &[String]) -> Result<Vec<EmbeddedRun>, Error> {
     let mut found = Vec::new();
     for id in ids.iter().take(COMPARED_MAX) {
         found.extend(run(lab, id).await?);
@@ -93,7 +93,7 @@ async fn compared_runs(lab: &Lab, ids: &[String]) -> Result<Vec<EmbeddedRun>, Er
 }
 
 /// Returns the pinned and the recent runs. The list shows only rulings, so the evidence is removed.
-async fn latest(lab: &Lab) -> Result<Vec<EmbeddedRun>, Error> {
+async fn latest(lab: &LabRunner) -> Result<Vec<EmbeddedRun>, Error> {
     let mut runs = lab.pinned(RUNS_LISTED).await?;
     runs.extend(lab.runs(None, RUNS_LISTED).await?.into_iter().filter(|run| !run.pinned));
     for judgement in

@@ -11,7 +11,7 @@ use app::pages::route::Route;
 use axum::Json;
 use axum::extract::{Path, State};
 use futures::future::{BoxFuture, FutureExt, Shared};
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::journal::event::Entry;
 use model::spec::{Pace, Spec};
 use model::teaching::lesson_file::Question;
@@ -45,7 +45,7 @@ impl<T> Default for Recorder<T> {
 
 impl Recorder {
     /// Returns the recordings of a page that are ready in time.
-    pub(crate) async fn of_page(&self, lab: &Lab, route: Route, name: &str) -> Recordings {
+    pub(crate) async fn of_page(&self, lab: &LabRunner, route: Route, name: &str) -> Recordings {
         let (all, wait_max) = match route {
             Route::Lesson => (self.questions(lab, name), LESSON_WAIT_MAX),
             Route::Workbench => (self.examples(lab, name), LAB_WAIT_MAX),
@@ -62,7 +62,7 @@ impl Recorder {
     }
 
     /// A page waits only for runs on the embedded engines. The browser asks for the others, until they are made.
-    fn questions(&self, lab: &Lab, name: &str) -> Vec<(String, Pending)> {
+    fn questions(&self, lab: &LabRunner, name: &str) -> Vec<(String, Pending)> {
         let (catalog, lessons) = (lab.catalog(), lab.lessons());
         let parts =
             catalog.lessons.iter().filter(|lesson| lesson.name == name).flat_map(|lesson| &lesson.parts);
@@ -85,7 +85,7 @@ impl Recorder {
         all.get(key).and_then(Shared::peek).is_some_and(Result::is_ok)
     }
 
-    fn question(&self, lab: &Lab, lesson: &str, question: &Question) -> Pending {
+    fn question(&self, lab: &LabRunner, lesson: &str, question: &Question) -> Pending {
         let (key, lab, question) = (full_id(lesson, question), lab.clone(), question.clone());
         self.once(key, async move {
             let (catalog, right) = (lab.catalog(), question.right());
@@ -101,7 +101,7 @@ impl Recorder {
         })
     }
 
-    fn examples(&self, lab: &Lab, name: &str) -> Vec<(String, Pending)> {
+    fn examples(&self, lab: &LabRunner, name: &str) -> Vec<(String, Pending)> {
         let catalog = lab.catalog();
         let mut all = Vec::new();
         for card in catalog.scenarios.iter().filter(|card| card.lab == name) {
@@ -148,7 +148,7 @@ fn is_quick(spec: &Spec) -> bool {
     spec.engine.store == "sqlite" && spec.engine.locks == "lease-table"
 }
 
-pub(super) async fn run(lab: &Lab, spec: &Spec) -> Result<Vec<Entry>, String> {
+pub(super) async fn run(lab: &LabRunner, spec: &Spec) -> Result<Vec<Entry>, String> {
     let run = lab.run_headless(Spec { pace: Pace::Instant, ..spec.clone() }, |_| ());
     let ended = tokio::time::timeout(RECORDING_MAX, run).await;
     let ended = ended.map_err(|_| format!("The run took more than {} s.", RECORDING_MAX.as_secs()))?;

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::journal::event::Entry;
 use model::shop::TourRecording;
 use model::spec::catalog::Catalog;
@@ -40,7 +40,7 @@ pub struct Samples {
 
 impl Samples {
     /// Runs each lab's first classic failure in turn. One that fails to start gets no diagram.
-    pub async fn make(&self, lab: &Lab) {
+    pub async fn make(&self, lab: &LabRunner) {
         for example in examples(&lab.catalog()) {
             let scenario = example.scenario.clone();
             match lab.run_headless(example, |_| ()).await {
@@ -58,7 +58,7 @@ impl Samples {
     }
 
     /// Returns the journal of a whole run of a challenge, or no entries if it cannot be made now.
-    pub(crate) async fn rehearsal(&self, lab: &Lab, challenge: &Challenge) -> Vec<Entry> {
+    pub(crate) async fn rehearsal(&self, lab: &LabRunner, challenge: &Challenge) -> Vec<Entry> {
         let rehearse = async {
             let mut rehearsals = self.rehearsals.lock().await;
             if !rehearsals.contains_key(&challenge.name) {
@@ -75,7 +75,7 @@ impl Samples {
     }
 
     /// Returns the traces of the tour. The first visitor has them recorded, so a server without one does not pay for it.
-    pub(crate) async fn tour(self: &Arc<Self>, lab: &Lab) -> TourRecording {
+    pub(crate) async fn tour(self: &Arc<Self>, lab: &LabRunner) -> TourRecording {
         let (samples, lab) = (self.clone(), lab.clone());
         // In a task, so that a visitor who leaves does not leave the recording's shops running.
         let recording = tokio::spawn(async move {

@@ -1,6 +1,6 @@
 //! Builds a finished run's explanation from its journal, page by page, so that a long journal is never held in memory.
 
-use lab_runner::{Error, Lab};
+use lab_runner::{Error, LabRunner};
 use model::checks::Judge;
 use model::journal::event::{Entry, Event};
 use model::journal::verdict::Verdict;
@@ -17,7 +17,7 @@ const RUNS_SEARCHED: usize = 20;
 ///
 /// # Errors
 /// When the journal cannot be read.
-pub(crate) async fn of(lab: &Lab, run: &RunSummary) -> Result<Option<Explanation>, Error> {
+pub(crate) async fn of(lab: &LabRunner, run: &RunSummary) -> Result<Option<Explanation>, Error> {
     let Some(verdict) = verdict(lab, run).await? else { return Ok(None) };
     let catalog = lab.catalog();
     let mut teller = Explainer::new(&run.spec, &verdict, &catalog);
@@ -35,7 +35,7 @@ pub(crate) async fn of(lab: &Lab, run: &RunSummary) -> Result<Option<Explanation
 }
 
 /// The verdict of a run, or `None` while it is in progress.
-async fn verdict(lab: &Lab, run: &RunSummary) -> Result<Option<Verdict>, Error> {
+async fn verdict(lab: &LabRunner, run: &RunSummary) -> Result<Option<Verdict>, Error> {
     if let Some(verdict) = &run.verdict {
         return Ok(Some(verdict.clone()));
     }
@@ -57,7 +57,7 @@ async fn verdict(lab: &Lab, run: &RunSummary) -> Result<Option<Verdict>, Error> 
 
 /// Visits every entry after `after`.
 async fn for_each_entry(
-    lab: &Lab,
+    lab: &LabRunner,
     run: &RunSummary,
     mut after: u64,
     mut see: impl FnMut(&Entry),

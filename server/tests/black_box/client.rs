@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use futures::{SinkExt, StreamExt};
-use lab_runner::{Config, Lab};
+use lab_runner::{Config, LabRunner};
 use model::journal::event::Entry;
 use model::journal::wire::{CloseReason, Frame, Problem, RunSummary};
 use server::ServerConfig;
@@ -89,7 +89,7 @@ impl Server {
 
     async fn open(site: Site, class: Class, postgres: Option<String>) -> Self {
         let data = Folder::new();
-        let lab = Lab::open(Config { data: data.0.clone(), postgres, ..Config::default() }).await.unwrap();
+        let lab = LabRunner::open(Config { data: data.0.clone(), postgres, ..Config::default() }).await.unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let (address, stop) = (listener.local_addr().unwrap(), CancellationToken::new());
         let config = ServerConfig { site, class, ..ServerConfig::default() };

@@ -4,7 +4,7 @@
 
 use std::path::{Path, PathBuf};
 
-use lab_runner::{Config, Lab};
+use lab_runner::{Config, LabRunner};
 use serde_json::{Value, json};
 use server::ServerConfig;
 use server::exercises::Library;
@@ -95,7 +95,7 @@ fn assert_kept(name: &str, old: &Value, new: &Value) {
 pub(crate) async fn server_on_released_data(release: Release) -> (Server, Folder) {
     let data = Folder::new();
     std::fs::write(data.0.join("journal.db"), release.unpack("journal.db")).unwrap();
-    let lab = Lab::open(Config { data: data.0.clone(), ..Config::default() }).await.unwrap();
+    let lab = LabRunner::open(Config { data: data.0.clone(), ..Config::default() }).await.unwrap();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let mut client = Server::at(listener.local_addr().unwrap());
     let served = server::serve(listener, lab, ServerConfig::default(), client.stop.clone());

@@ -7,7 +7,7 @@ use model::spec::Spec;
 use parking_lot::MutexGuard;
 use tokio_util::sync::CancellationToken;
 
-use super::Lab;
+use super::LabRunner;
 use super::slots::SlotRequest;
 use crate::StartError;
 use crate::journal::{FIRST_OPEN_MAX, RUNS_OPEN_MAX};
@@ -44,7 +44,7 @@ pub(super) struct Admitted {
     pub(super) listener: ControlReceiver,
 }
 
-impl Lab {
+impl LabRunner {
     /// Whether a run is running or queued.
     pub fn is_open(&self, id: &str) -> bool {
         self.lock_open().contains_key(id)
@@ -139,7 +139,7 @@ mod tests {
     async fn long_specs_are_refused_at_the_limit() {
         let data = tempfile::tempdir().expect("a temporary folder");
         let config = Config { data: data.path().to_owned(), ..Config::default() };
-        let lab = Lab::open(config).await.expect("it opens");
+        let lab = LabRunner::open(config).await.expect("it opens");
         let short = Spec::read(&serde_json::json!({}), &lab.catalog()).expect("defaults are a spec");
         let actor = "x".repeat(SPECS_BYTES_MAX / 4);
         let choices = vec![Choice { actor, label: "read".into(), occurrence: 1 }];

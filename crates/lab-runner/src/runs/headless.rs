@@ -6,7 +6,7 @@ use model::journal::event::{Entry, Event};
 use model::spec::Spec;
 use uuid::Uuid;
 
-use super::{Admitted, CHUNK_MAX, GATHER, Lab};
+use super::{Admitted, CHUNK_MAX, GATHER, LabRunner};
 use crate::journal::recorder;
 use crate::schedule::listener::ManualControl;
 use crate::{DISK_FULL, StartError};
@@ -14,7 +14,7 @@ use crate::{DISK_FULL, StartError};
 /// A run's interruption is among this many last entries.
 const FINAL_ENTRIES: usize = 3;
 
-impl Lab {
+impl LabRunner {
     /// Returns the number of headless runs that have ended. Progress bars poll this.
     pub fn headless_runs(&self) -> u64 {
         self.inner.headless_runs.load(std::sync::atomic::Ordering::Relaxed)
@@ -23,7 +23,7 @@ impl Lab {
     /// Runs a spec without storing it. `each` sees every entry as it is written. Dropping the future cancels the run.
     ///
     /// # Errors
-    /// As [`Lab::start`].
+    /// As [`LabRunner::start`].
     pub async fn run_headless(
         &self,
         spec: Spec,
@@ -33,10 +33,10 @@ impl Lab {
         self.run_headless_with_moves(spec, each, |manual| async { drop(manual) }).await
     }
 
-    /// Like [`Lab::run_headless`], with `moves` acting as the user.
+    /// Like [`LabRunner::run_headless`], with `moves` acting as the user.
     ///
     /// # Errors
-    /// As [`Lab::start`].
+    /// As [`LabRunner::start`].
     pub(crate) async fn run_headless_with_moves<M: Future<Output = ()> + Send>(
         &self,
         spec: Spec,

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use model::journal::manual::{ManualMove, Offer};
 use tokio::sync::watch;
 
-use super::Lab;
+use super::LabRunner;
 use crate::schedule::listener::{ManualControl, MoveRefusal};
 
 /// The controls of this many finished runs are kept, so that the move that ended a run can be resent. A client does
@@ -29,7 +29,7 @@ impl FinishedControls {
     }
 }
 
-impl Lab {
+impl LabRunner {
     /// The most actors of all concurrent manual runs: enough for a class in which each student takes their time.
     pub const MANUAL_ACTORS_MAX: u32 = 128;
     /// The longest that a manual run may take, in seconds.

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use model::spec::{Pace, Spec};
 use tokio::sync::Semaphore;
 
-use super::Lab;
+use super::LabRunner;
 use super::provisioning::connections;
 
 /// The most actors of all slowed-down runs together: enough for a class that presses the same button at once. Each
@@ -47,7 +47,7 @@ impl SlotRequest {
         let actors = |most: u32| actors(spec, most);
         match spec.pace {
             _ if spec.schedule.is_manual() => {
-                Self { queue: Queue::Manual, weight: actors(Lab::MANUAL_ACTORS_MAX) }
+                Self { queue: Queue::Manual, weight: actors(LabRunner::MANUAL_ACTORS_MAX) }
             }
             Pace::Instant => Self { queue: Queue::FullSpeed, weight: 1 },
             Pace::Watch | Pace::Brisk => Self { queue: Queue::Watched, weight: actors(WATCHED_ACTORS_MAX) },
@@ -79,7 +79,7 @@ impl RunSlots {
     pub(super) fn new() -> Self {
         let free = |permits: u32| Arc::new(Semaphore::new(permits as usize));
         Self {
-            manual: free(Lab::MANUAL_ACTORS_MAX),
+            manual: free(LabRunner::MANUAL_ACTORS_MAX),
             watched: free(WATCHED_ACTORS_MAX),
             quick: free(QUICK_MAX),
             ahead: free(AHEAD_ACTORS_MAX),

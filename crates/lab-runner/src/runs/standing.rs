@@ -6,7 +6,7 @@ use std::time::Duration;
 use model::shop::{KAFKA, RABBITMQ};
 use model::spec::Engines;
 
-use super::Lab;
+use super::LabRunner;
 use crate::StartError;
 use crate::backends::broker::nats::Nats;
 use crate::backends::broker::shop_brokers::{TopicServer, how_to_get};
@@ -72,7 +72,7 @@ async fn open_scratch_on_postgres(
     Ok(Arc::new(opened.map_err(|error| StartError::unreachable(error.into_sentence()))?))
 }
 
-impl Lab {
+impl LabRunner {
     /// Provides the named engines for a shop with this many connections and leases of this length.
     pub async fn standing_engines(
         &self,

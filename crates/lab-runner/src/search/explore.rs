@@ -13,7 +13,7 @@ use model::search::explore::{self, Explored, ExploredInterleaving, Reduced};
 use model::spec::schedule::Schedule;
 use model::spec::{FieldError, FieldErrors, Spec};
 
-use crate::runs::Lab;
+use crate::runs::LabRunner;
 use crate::search::matrix::MatrixError;
 use classes::{Class, Classes};
 use reduction::{Rules, Step};
@@ -38,7 +38,7 @@ enum Searched {
     Restart(Rules),
 }
 
-impl Lab {
+impl LabRunner {
     /// Runs a spec once for each interleaving of its steps, in at most `runs_max` runs, which are not stored.
     ///
     /// An actor that thinks or backs off may wake at any move. A poll that would find no message is not a move. Timers,
@@ -46,19 +46,19 @@ impl Lab {
     /// as incomplete. Dropping the future cancels the runs.
     ///
     /// # Errors
-    /// When every run is too long, and as [`Lab::start`].
+    /// When every run is too long, and as [`LabRunner::start`].
     pub async fn explore(&self, spec: &Spec, runs_max: usize) -> Result<Explored, MatrixError> {
         let Reduced { orders, is_all, .. } = self.explore_with(spec, Rules::NONE, runs_max).await?;
         Ok(Explored { orders, is_all })
     }
 
-    /// Like [`Lab::explore`], but runs one of each class of equivalent interleavings, and counts the class.
+    /// Like [`LabRunner::explore`], but runs one of each class of equivalent interleavings, and counts the class.
     ///
     /// Interleavings are equivalent if they differ only in the order of steps that commute, or in the names of identical
     /// buyers. Specs with faults, messages, leases or lock timeouts are not reduced.
     ///
     /// # Errors
-    /// As [`Lab::explore`].
+    /// As [`LabRunner::explore`].
     pub async fn explore_reduced(&self, spec: &Spec, runs_max: usize) -> Result<Reduced, MatrixError> {
         self.explore_with(spec, Rules::of(spec), runs_max).await
     }

@@ -8,7 +8,7 @@ use model::spec::{FieldError, FieldErrors, INJECTED_FAULTS_MAX, Pace, Selector, 
 use tokio_util::sync::CancellationToken;
 
 use crate::StartError;
-use crate::runs::Lab;
+use crate::runs::LabRunner;
 
 /// The most runs of one matrix in progress at once.
 const AT_ONCE: usize = 4;
@@ -30,13 +30,13 @@ impl MatrixError {
     }
 }
 
-impl Lab {
+impl LabRunner {
     /// Crashes once before every step of a spec's run, or of one actor in it, and returns each result. The runs are
     /// not stored. Dropping the future cancels them.
     ///
     /// # Errors
     /// When the scenario has no crashes, when that actor has no step or there are more than `points_max`, and as
-    /// [`Lab::start`].
+    /// [`LabRunner::start`].
     pub async fn matrix(
         &self,
         spec: &Spec,

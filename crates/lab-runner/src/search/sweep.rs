@@ -3,7 +3,7 @@
 use model::search::sweep::{self, SweepPoint, VALUES};
 use model::spec::{FieldError, FieldErrors, Spec};
 
-use crate::runs::Lab;
+use crate::runs::LabRunner;
 use crate::search::matrix::MatrixError;
 
 /// A run that is shorter than this is repeated, up to `RUNS_MAX` times, because one stall of the machine would halve
@@ -11,12 +11,12 @@ use crate::search::matrix::MatrixError;
 const STEADY_US: u64 = 150_000;
 const RUNS_MAX: usize = 3;
 
-impl Lab {
+impl LabRunner {
     /// Runs a spec under rising contention, and returns the requests completed per second. The runs are not stored.
     /// Dropping the future cancels them.
     ///
     /// # Errors
-    /// When the scenario has no setting for the number of concurrent workers, and as [`Lab::start`].
+    /// When the scenario has no setting for the number of concurrent workers, and as [`LabRunner::start`].
     pub async fn sweep(&self, spec: &Spec) -> Result<Vec<SweepPoint>, MatrixError> {
         let catalog = self.catalog();
         let card = catalog.scenario(&spec.lab, &spec.scenario);

@@ -1,13 +1,13 @@
 //! Tests consumers that take messages in batches.
 
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::journal::event::{Entry, Event, Text};
 use model::journal::verdict::Ruling;
 use serde_json::{Value, json};
 
 use crate::harness::{open_lab, run, seeds, spec, verdict};
 
-async fn journal(lab: &Lab, store: &str, fields: Value) -> Vec<Entry> {
+async fn journal(lab: &LabRunner, store: &str, fields: Value) -> Vec<Entry> {
     let mut asked =
         json!({ "lab": "messages", "scenario": "order-status", "schedule": { "kind": "seeded" } });
     let given = fields.as_object().expect("fields").clone();

@@ -2,7 +2,7 @@
 //! privileges.
 
 use lab_runner::backends::store::postgres::Database;
-use lab_runner::{Config, Lab, StartError};
+use lab_runner::{Config, LabRunner, StartError};
 use model::journal::canon;
 use model::journal::event::{Entry, Event, Refusal};
 use model::journal::verdict::Ruling;
@@ -12,7 +12,7 @@ use sqlx::{AssertSqlSafe, Connection, PgConnection};
 
 use crate::harness::{Folder, open_lab, postgres_url, run, seeds, spec, verdict};
 
-fn cdc_spec(lab: &Lab, workload: Value, choices: Option<Value>) -> Spec {
+fn cdc_spec(lab: &LabRunner, workload: Value, choices: Option<Value>) -> Spec {
     let schedule = match choices {
         Some(choices) => json!({ "kind": "recorded", "choices": choices }),
         None => json!({ "kind": "seeded" }),
@@ -259,7 +259,7 @@ async fn missing_replication_privilege_is_named() {
     let (host, _) = place.rsplit_once('/').expect("a path");
     let folder = Folder::new();
     let postgres = Some(format!("postgres://{name}:clerk@{host}/{name}"));
-    let lab = Lab::open(Config { data: folder.0.clone(), postgres, ..Config::default() }).await;
+    let lab = LabRunner::open(Config { data: folder.0.clone(), postgres, ..Config::default() }).await;
     let lab = lab.expect("the lab opens: everything else can be done");
     let grant = format!("alter role {name} replication");
     let card = lab.catalog().engines.iter().find(|card| card.port == "log").cloned().expect("it is listed");

@@ -1,6 +1,6 @@
 //! Checks that every challenge starts unsolved, can be solved, and accepts only sound solutions.
 
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use lab_runner::content::challenges;
 use model::spec::catalog::{Guarantee, GuaranteeValue};
 use model::spec::schedule::Schedule;
@@ -12,14 +12,14 @@ use crate::harness::{open_lab, run, seeds, verdict};
 /// A search for an interleaving that holds gives up after this many seeds.
 const SEARCHED_SEEDS: u64 = 10;
 
-async fn outcome(lab: &Lab, challenge: &Challenge, spec: Spec) -> ChallengeResult {
+async fn outcome(lab: &LabRunner, challenge: &Challenge, spec: Spec) -> ChallengeResult {
     let spec = Spec { pace: Pace::Instant, ..spec };
     let entries = run(lab, spec.clone()).await;
     challenge.outcome(&spec, verdict(&entries), struck(&entries), &lab.catalog())
 }
 
 /// The challenge's spec with the counterexample's interleaving or faults.
-fn solution(lab: &Lab, challenge: &Challenge) -> Spec {
+fn solution(lab: &LabRunner, challenge: &Challenge) -> Spec {
     let witness = challenges::witness(challenge, &lab.catalog().strategies).expect("it has a counterexample");
     match challenge.means {
         Means::Order => Spec { schedule: witness.schedule, ..challenge.spec.clone() },
@@ -55,7 +55,7 @@ async fn break_challenges_can_be_solved_and_missed() {
 }
 
 /// The outcome of the first seeded interleaving that breaks no invariant.
-async fn first_unbroken_outcome(lab: &Lab, challenge: &Challenge) -> Option<ChallengeResult> {
+async fn first_unbroken_outcome(lab: &LabRunner, challenge: &Challenge) -> Option<ChallengeResult> {
     for seed in 1..=SEARCHED_SEEDS {
         let seeded = Spec { seed, schedule: Schedule::Seeded, ..challenge.spec.clone() };
         let outcome = outcome(lab, challenge, seeded).await;

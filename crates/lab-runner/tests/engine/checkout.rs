@@ -15,7 +15,7 @@ fn checkout(strategy: &str, workload: Value, choices: Value) -> Value {
     })
 }
 
-fn crash_at(lab: &lab_runner::Lab, store: &str, workload: Value, step: &str) -> Spec {
+fn crash_at(lab: &lab_runner::LabRunner, store: &str, workload: Value, step: &str) -> Spec {
     let mut fields = checkout("saga-log", workload, json!([]));
     fields["hardships"] = json!([{ "kind": "crash", "at": format!("coordinator-1/{step}") }]);
     spec(lab, store, fields)
@@ -67,7 +67,7 @@ async fn failing_compensation_needs_manual_repair() {
 }
 
 /// Returns a spec in which the response to this step's first call is lost, and the call is not retried.
-fn lost_response(lab: &lab_runner::Lab, store: &str, strategy: &str, step: &str) -> Spec {
+fn lost_response(lab: &lab_runner::LabRunner, store: &str, strategy: &str, step: &str) -> Spec {
     let mut fields = checkout(strategy, json!({}), json!([]));
     fields["hardships"] = json!([{ "kind": "lost-answer", "at": format!("coordinator-1/{step}#1") }]);
     fields["retry"] = json!({ "attempts_max": 1 });

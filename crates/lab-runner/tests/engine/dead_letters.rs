@@ -1,13 +1,13 @@
 //! Tests dead letters, the buffer for early events, and redrives.
 
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::journal::event::{Entry, Event, Text};
 use model::journal::verdict::Ruling;
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, open_lab, run, seeds, spec, verdict};
 
-async fn journal(lab: &Lab, store: &str, strategy: &str, workload: Value, faults: Value) -> Vec<Entry> {
+async fn journal(lab: &LabRunner, store: &str, strategy: &str, workload: Value, faults: Value) -> Vec<Entry> {
     let fields = json!({
         "lab": "messages", "strategy": strategy, "workload": workload, "hardships": faults,
         "schedule": { "kind": "seeded" },

@@ -1,12 +1,12 @@
 //! Tests writes that run as an explicit BEGIN, write and COMMIT instead of autocommit.
 
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::journal::event::{Entry, Event, Lock, Text};
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, open_lab, run, seeds, spec, verdict};
 
-async fn played(lab: &Lab, store: &str, fields: Value) -> Vec<Entry> {
+async fn played(lab: &LabRunner, store: &str, fields: Value) -> Vec<Entry> {
     run(lab, spec(lab, store, fields)).await.to_vec()
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::journal::canon;
 use model::journal::event::{Entry, Event};
 use model::search::explore::{Explored, ExploredInterleaving, Reduced};
@@ -15,7 +15,7 @@ use crate::harness::{STORES, is_full_tier, open_lab, run, sample, spec, verdict}
 /// No strategy has more interleavings with two buyers and one item. SQLite and PostgreSQL differ in where actors wait.
 const INTERLEAVINGS_MAX: usize = 400;
 
-async fn explored(lab: &Lab, store: &str, fields: Value) -> Explored {
+async fn explored(lab: &LabRunner, store: &str, fields: Value) -> Explored {
     lab.explore(&spec(lab, store, fields), INTERLEAVINGS_MAX).await.expect("the search runs")
 }
 
@@ -50,7 +50,7 @@ async fn four_of_six_interleavings_lose_an_update() {
 }
 
 /// Checks that a strategy's guarantees hold in every interleaving, and that the first and the last one replay.
-async fn check_all_interleavings(lab: &Lab, card: &StrategyCard, store: &str, spec: &Spec) {
+async fn check_all_interleavings(lab: &LabRunner, card: &StrategyCard, store: &str, spec: &Spec) {
     let explored = lab.explore(spec, INTERLEAVINGS_MAX).await.expect("the search runs");
     let place = format!("{} on {store}", card.name);
     assert!(explored.is_all, "{place}: more than {INTERLEAVINGS_MAX} orders");
@@ -177,7 +177,7 @@ async fn reduction_covers_2520_in_24_runs() {
 }
 
 /// The verdict and the final tables of an interleaving, without the names of actors.
-async fn outcome(lab: &Lab, order: &ExploredInterleaving) -> String {
+async fn outcome(lab: &LabRunner, order: &ExploredInterleaving) -> String {
     let broken: Vec<&String> = order.broken.iter().map(|(name, _)| name).collect();
     let (mut tables, mut ends) = (String::new(), Vec::new());
     for entry in run(lab, order.spec.clone()).await.iter() {
@@ -196,7 +196,7 @@ async fn outcome(lab: &Lab, order: &ExploredInterleaving) -> String {
 }
 
 /// Returns the number of interleavings with each outcome.
-async fn outcomes(lab: &Lab, found: &Reduced) -> BTreeMap<String, u64> {
+async fn outcomes(lab: &LabRunner, found: &Reduced) -> BTreeMap<String, u64> {
     let mut outcomes = BTreeMap::new();
     for (order, count) in found.orders.iter().zip(&found.counts) {
         *outcomes.entry(outcome(lab, order).await).or_default() += count;
@@ -205,7 +205,7 @@ async fn outcomes(lab: &Lab, found: &Reduced) -> BTreeMap<String, u64> {
 }
 
 /// Compares both searches, and returns the runs that the reduction saved. `None` if the full search is too large.
-async fn compare_searches(lab: &Lab, spec: &Spec) -> Option<u64> {
+async fn compare_searches(lab: &LabRunner, spec: &Spec) -> Option<u64> {
     let place = format!("{} on {} with {:?}", spec.strategy, spec.engine.store, spec.workload);
     let reduced = lab.explore_reduced(spec, INTERLEAVINGS_MAX).await.expect("it is explored");
     if !reduced.is_all || reduced.total() > INTERLEAVINGS_MAX as u64 {

@@ -3,7 +3,7 @@
 use std::net::TcpListener;
 
 use lab_runner::backends::store::postgres::{Database, DatabaseError};
-use lab_runner::{Config, Lab};
+use lab_runner::{Config, LabRunner};
 use serde_json::json;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -31,7 +31,7 @@ async fn guest(role_options: &str, is_owner: bool) -> String {
 async fn a_run_over_the_roles_limit_is_refused() {
     let (url, folder) = (guest("connection limit 8", true).await, Folder::new());
     let config = Config { data: folder.0.clone(), postgres: Some(url), ..Config::default() };
-    let lab = Lab::open(config).await.expect("the lab opens");
+    let lab = LabRunner::open(config).await.expect("the lab opens");
     let with = |buyers: u64| {
         let fields = json!({ "strategy": "row-lock", "schedule": { "kind": "seeded" }, "workload": { "buyers": buyers } });
         spec(&lab, "postgres", fields)
@@ -83,7 +83,7 @@ async fn the_roles_timeouts_do_not_end_a_run() {
                 alter role current_user set statement_timeout to '1ms'";
     sqlx::raw_sql(text).execute(&mut connection).await.expect("they are set");
     let config = Config { data: folder.0.clone(), postgres: Some(url), ..Config::default() };
-    let lab = Lab::open(config).await.expect("the lab opens");
+    let lab = LabRunner::open(config).await.expect("the lab opens");
     let fields = json!({ "strategy": "row-lock", "schedule": { "kind": "live" } });
     assert!(verdict(&run(&lab, spec(&lab, "postgres", fields)).await).holds());
 }

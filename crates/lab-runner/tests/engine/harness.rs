@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use futures::StreamExt;
-use lab_runner::{Config, Lab};
+use lab_runner::{Config, LabRunner};
 use model::journal::event::Entry;
 use model::journal::manual::NETWORK;
 use model::spec::schedule::Schedule;
@@ -45,18 +45,18 @@ impl Folder {
 }
 
 /// Opens a lab on SQLite, and on PostgreSQL if the tests have one. The folder must outlive the lab.
-pub(crate) async fn open_lab() -> (Lab, Folder) {
+pub(crate) async fn open_lab() -> (LabRunner, Folder) {
     let folder = Folder::new();
     let config = Config {
         data: folder.0.clone(),
         postgres: test_support::POSTGRES.optional_url(),
         ..Config::default()
     };
-    (Lab::open(config).await.expect("the lab opens"), folder)
+    (LabRunner::open(config).await.expect("the lab opens"), folder)
 }
 
 /// Builds a spec at instant pace, with these fields over the defaults.
-pub(crate) fn spec(lab: &Lab, store: &str, fields: Value) -> Spec {
+pub(crate) fn spec(lab: &LabRunner, store: &str, fields: Value) -> Spec {
     let mut json = json!({ "pace": "instant", "engine": { "store": store } });
     for (key, value) in fields.as_object().expect("fields are an object") {
         json[key] = value.clone();
@@ -65,7 +65,7 @@ pub(crate) fn spec(lab: &Lab, store: &str, fields: Value) -> Spec {
 }
 
 /// Executes a spec and returns its journal.
-pub(crate) async fn run(lab: &Lab, spec: Spec) -> Arc<[Entry]> {
+pub(crate) async fn run(lab: &LabRunner, spec: Spec) -> Arc<[Entry]> {
     let entries = lab.run_headless(spec, |_| ()).await.expect("the run starts");
     // The steps of manual message actions are named after their messages.
     let of_actors = entries.iter().filter(|entry| entry.actor.as_deref() != Some(NETWORK));
@@ -77,7 +77,7 @@ pub(crate) async fn run(lab: &Lab, spec: Spec) -> Arc<[Entry]> {
 }
 
 /// Executes the run at a lab page's address; seeded, if the address names no schedule.
-pub(crate) async fn run_at(lab: &Lab, address: &str) -> Arc<[Entry]> {
+pub(crate) async fn run_at(lab: &LabRunner, address: &str) -> Arc<[Entry]> {
     let mut spec = crate::explanations::spec_at(address, &lab.catalog()).expect("the address of a workbench");
     if !address.contains("schedule=") {
         spec.schedule = Schedule::Seeded;
@@ -108,7 +108,7 @@ const RUNS_AT_ONCE: usize = 6;
 
 /// Executes specs several at a time, and passes each journal to `check` with the spec's label, in order.
 pub(crate) async fn run_all<T>(
-    lab: &Lab,
+    lab: &LabRunner,
     specs: impl IntoIterator<Item = (T, Spec)>,
     mut check: impl FnMut(T, &[Entry]),
 ) {

@@ -1,13 +1,13 @@
 //! Tests stored runs: the journal, the feed, and what a restart finds.
 
-use lab_runner::{Config, DeleteResult, Lab};
+use lab_runner::{Config, DeleteResult, LabRunner};
 use model::journal::event::Entry;
 use model::journal::wire::RunState;
 use serde_json::json;
 
 use crate::harness::{Folder, open_lab, spec};
 
-async fn drain(lab: &Lab, id: &str, after: u64) -> Vec<Entry> {
+async fn drain(lab: &LabRunner, id: &str, after: u64) -> Vec<Entry> {
     let mut feed = lab.feed(id, after).await.expect("the journal reads").expect("the run is there");
     let mut entries = Vec::new();
     while let Some(lines) = feed.next().await.expect("the journal reads") {
@@ -70,12 +70,12 @@ async fn cancelled_run_ends_with_a_verdict() {
 async fn run_survives_a_restart_until_deleted() {
     let folder = Folder::new();
     let config = || Config { data: folder.0.clone(), ..Config::default() };
-    let lab = Lab::open(config()).await.expect("opens");
+    let lab = LabRunner::open(config()).await.expect("opens");
     let run = lab.start(spec(&lab, "sqlite", json!({}))).await.expect("starts");
     let before = drain(&lab, &run.id, 0).await;
     lab.close().await;
     drop(lab);
-    let lab = Lab::open(config()).await.expect("opens again");
+    let lab = LabRunner::open(config()).await.expect("opens again");
     assert_eq!(drain(&lab, &run.id, 0).await, before);
     assert_eq!(lab.forget(&run.id).await.expect("writes"), DeleteResult::Done);
     assert!(lab.run(&run.id).await.expect("reads").is_none());

@@ -13,7 +13,7 @@ fn load(actors: &str, percent: u64) -> ManualMove {
 }
 
 /// Starts a live run that is too slow to end before it is sped up, and returns its id and first offer.
-async fn start_slow_run(lab: &lab_runner::Lab, name: &str, strategy: &str) -> (String, Offer) {
+async fn start_slow_run(lab: &lab_runner::LabRunner, name: &str, strategy: &str) -> (String, Offer) {
     let fields =
         json!({ "lab": name, "strategy": strategy, "schedule": { "kind": "live" }, "pace": "watch" });
     let id = lab.start(spec(lab, "sqlite", fields)).await.expect("it starts").id;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::journal::canon;
 use model::journal::event::{Entry, Event, Refusal};
 use model::view::fold::Stage;
@@ -12,7 +12,7 @@ use crate::harness::{is_full_tier, open_lab, run, seeds, spec, verdict};
 use crate::manual_mode::recorded;
 
 /// Returns the journal of a run, after checking that a scheduled one replays from its recorded choices.
-async fn check(lab: &Lab, mut fields: Value) -> Arc<[Entry]> {
+async fn check(lab: &LabRunner, mut fields: Value) -> Arc<[Entry]> {
     fields["strategy"] = json!("row-lock-timeout");
     let asked = spec(lab, "postgres", fields);
     let entries = run(lab, asked.clone()).await;

@@ -1,6 +1,6 @@
 //! Tests what happens to the locks and connections of a machine that is down for a while.
 
-use lab_runner::{Config, Lab};
+use lab_runner::{Config, LabRunner};
 use model::journal::canon;
 use model::journal::event::{Entry, Event};
 use serde_json::json;
@@ -58,7 +58,7 @@ async fn terminated_connections_interrupt_the_run() {
     let (base, _) = url.rsplit_once('/').expect("a URL has a path");
     let (folder, own) = (Folder::new(), Some(format!("{base}/{name}")));
     let config = Config { data: folder.0.clone(), postgres: own, ..Config::default() };
-    let lab = Lab::open(config).await.expect("the lab opens");
+    let lab = LabRunner::open(config).await.expect("the lab opens");
     let workload = json!({ "buyers": 4, "purchases": 500, "quantity": 2_000 });
     let asked = spec(&lab, "postgres", json!({ "schedule": { "kind": "seeded" }, "workload": workload }));
     let (begun, is_running) = oneshot::channel();

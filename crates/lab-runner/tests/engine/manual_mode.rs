@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use lab_runner::{Config, Lab, MoveRefusal, UserWaitLimits};
+use lab_runner::{Config, LabRunner, MoveRefusal, UserWaitLimits};
 use model::checks;
 use model::journal::canon;
 use model::journal::choices;
@@ -17,14 +17,14 @@ use crate::harness::{Folder, STORES, open_lab, postgres_url, run, sample, spec};
 
 /// A run that a test steps manually.
 pub(crate) struct ManualRun<'a> {
-    pub lab: &'a Lab,
+    pub lab: &'a LabRunner,
     pub run: RunSummary,
     pub offers: tokio::sync::watch::Receiver<Option<Offer>>,
     pub moves: u64,
 }
 
 impl<'a> ManualRun<'a> {
-    pub(crate) async fn start(lab: &'a Lab, spec: Spec) -> Self {
+    pub(crate) async fn start(lab: &'a LabRunner, spec: Spec) -> Self {
         let run = lab.start(spec).await.expect("the run starts");
         let offers = lab.offers(&run.id).expect("the run goes on");
         Self { lab, run, offers, moves: 0 }
@@ -65,7 +65,7 @@ impl<'a> ManualRun<'a> {
 }
 
 /// Returns the journal of a run, once it is over.
-async fn journal_of(lab: &Lab, id: &str) -> (Vec<Entry>, RunState) {
+async fn journal_of(lab: &LabRunner, id: &str) -> (Vec<Entry>, RunState) {
     let mut feed = lab.feed(id, 0).await.expect("readable").expect("there");
     let mut entries = Vec::new();
     while let Some(more) = feed.next().await.expect("readable") {
@@ -74,7 +74,7 @@ async fn journal_of(lab: &Lab, id: &str) -> (Vec<Entry>, RunState) {
     (entries, lab.run(id).await.expect("readable").expect("there").state)
 }
 
-pub(crate) fn manual(lab: &Lab, store: &str, mut fields: Value) -> Spec {
+pub(crate) fn manual(lab: &LabRunner, store: &str, mut fields: Value) -> Spec {
     if fields.get("schedule").is_none() {
         fields["schedule"] = json!({ "kind": "by-hand" });
     }
@@ -95,7 +95,7 @@ fn not_now(answer: Result<Offer, MoveRefusal>) -> String {
 }
 
 /// Replays a journal's choices as a recorded schedule.
-pub(crate) async fn recorded(lab: &Lab, spec: &Spec, journal: &[Entry]) -> std::sync::Arc<[Entry]> {
+pub(crate) async fn recorded(lab: &LabRunner, spec: &Spec, journal: &[Entry]) -> std::sync::Arc<[Entry]> {
     let schedule = Schedule::Recorded { choices: choices::of_journal(journal) };
     run(lab, Spec { schedule, ..spec.clone() }).await
 }
@@ -311,7 +311,7 @@ async fn idle_manual_run_ends_and_paused_run_resumes() {
     let patience = UserWaitLimits { idle: Duration::ZERO, paused: Duration::ZERO };
     let config =
         Config { data: folder.0.clone(), postgres: Some(postgres_url()), patience, ..Config::default() };
-    let lab = Lab::open(config).await.expect("the lab opens");
+    let lab = LabRunner::open(config).await.expect("the lab opens");
     let idle = lab.start(manual(&lab, "postgres", json!({}))).await.expect("it starts");
     let (journal, state) = journal_of(&lab, &idle.id).await;
     assert_eq!(state, RunState::Interrupted);
@@ -335,7 +335,7 @@ async fn idle_manual_run_ends_and_paused_run_resumes() {
 async fn manual_runs_do_not_block_others() {
     let (lab, _folder) = open_lab().await;
     let mut waiting = Vec::new();
-    for _ in 0..=Lab::MANUAL_ACTORS_MAX / 2 {
+    for _ in 0..=LabRunner::MANUAL_ACTORS_MAX / 2 {
         waiting.push(lab.start(manual(&lab, "sqlite", json!({}))).await.expect("it starts"));
     }
     let other = lab.start(spec(&lab, "sqlite", json!({}))).await.expect("it starts");
@@ -360,11 +360,11 @@ async fn thirty_slow_runs_start_at_once() {
 #[tokio::test(flavor = "multi_thread")]
 async fn manual_runs_respect_their_limit() {
     let (lab, _folder) = open_lab().await;
-    let starts = (0..Lab::MANUAL_ACTORS_MAX).map(|_| lab.start(manual(&lab, "sqlite", json!({}))));
+    let starts = (0..LabRunner::MANUAL_ACTORS_MAX).map(|_| lab.start(manual(&lab, "sqlite", json!({}))));
     let runs = futures::future::try_join_all(starts).await.expect("they start");
     let running = runs.iter().filter(|run| run.state == RunState::Running).count();
     // Each has two buyers.
-    assert!((1..=Lab::MANUAL_ACTORS_MAX as usize / 2).contains(&running), "{running}");
+    assert!((1..=LabRunner::MANUAL_ACTORS_MAX as usize / 2).contains(&running), "{running}");
     lab.close().await;
 }
 

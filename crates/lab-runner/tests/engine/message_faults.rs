@@ -1,6 +1,6 @@
 //! Tests faults that a spec aims at one message, such as the second event of an order.
 
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::journal::event::{Entry, Event, Text};
 use model::journal::manual::InFlightActionKind;
 use model::journal::verdict::Ruling;
@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use crate::harness::{STORES, open_lab, run, spec, verdict};
 
 async fn run_with_faults(
-    lab: &Lab,
+    lab: &LabRunner,
     store: &str,
     strategy: &str,
     workload: Value,

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use lab_runner::backends::broker::nats::Nats;
 use lab_runner::backends::broker::{BrokerSettings, Topology};
-use lab_runner::{Config, Lab, OpenError};
+use lab_runner::{Config, LabRunner, OpenError};
 use model::journal::canon;
 use model::journal::event::{Entry, Event};
 use model::journal::verdict::Ruling;
@@ -17,10 +17,10 @@ use serde_json::json;
 
 use crate::harness::{Folder, nats_url, run, run_all, sample, seeds, spec, unused_name, verdict};
 
-pub(crate) async fn open_at(url: String) -> (Lab, Folder) {
+pub(crate) async fn open_at(url: String) -> (LabRunner, Folder) {
     let folder = Folder::new();
     let config = Config { data: folder.0.clone(), nats: Some(url), ..Config::default() };
-    (Lab::open(config).await.expect("the lab opens"), folder)
+    (LabRunner::open(config).await.expect("the lab opens"), folder)
 }
 
 /// Returns the same spec on NATS, at the pace *instant*.
@@ -169,7 +169,7 @@ async fn only_streams_of_dead_servers_are_removed() {
 async fn unreachable_nats_error_hides_the_password() {
     let folder = Folder::new();
     let url = Some("nats://u:secret@127.0.0.1:1".into());
-    match Lab::open(Config { data: folder.0.clone(), nats: url, ..Config::default() }).await {
+    match LabRunner::open(Config { data: folder.0.clone(), nats: url, ..Config::default() }).await {
         Err(OpenError::Engine(sentence)) => {
             assert!(sentence.contains("127.0.0.1:1") && sentence.contains("--engine nats="), "{sentence}");
             assert!(!sentence.contains("secret"), "{sentence}");
@@ -182,7 +182,7 @@ async fn unreachable_nats_error_hides_the_password() {
 async fn unconfigured_nats_is_refused() {
     let folder = Folder::new();
     let config = Config { data: folder.0.clone(), ..Config::default() };
-    let lab = Lab::open(config).await.expect("the lab opens");
+    let lab = LabRunner::open(config).await.expect("the lab opens");
     let asked = through_nats(&spec(&lab, "sqlite", json!({ "lab": "messages" })));
     let refused = lab.start(asked).await.expect_err("there is none").to_string();
     assert!(refused.contains("--engine nats="), "{refused}");

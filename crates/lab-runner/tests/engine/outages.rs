@@ -228,7 +228,7 @@ async fn events_are_sent_after_a_broker_cut() {
 }
 
 /// Starts a live run that lasts long enough for a test to control it.
-async fn long_run(lab: &lab_runner::Lab, store: &str) -> String {
+async fn long_run(lab: &lab_runner::LabRunner, store: &str) -> String {
     let fields = json!({
         "workload": { "services": 2, "orders": 200, "changes": 1 },
         "schedule": { "kind": "live" }
@@ -239,7 +239,7 @@ async fn long_run(lab: &lab_runner::Lab, store: &str) -> String {
     id
 }
 
-pub(crate) async fn judged(lab: &lab_runner::Lab, id: &str) -> Vec<Entry> {
+pub(crate) async fn judged(lab: &lab_runner::LabRunner, id: &str) -> Vec<Entry> {
     let mut feed = lab.feed(id, 0).await.expect("it can be read").expect("it is there");
     let mut entries = Vec::new();
     while !matches!(entries.last().map(|entry: &Entry| &entry.event), Some(Event::Verdict(_))) {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::journal::event::{Entry, Event};
 use model::journal::verdict::Ruling;
 use model::spec::{Pace, Spec};
@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::harness::{is_full_tier, open_lab, run, seeds, spec, verdict};
 
-async fn events(lab: &Lab, strategy: &str, workload: Value, seed: u64) -> Vec<Entry> {
+async fn events(lab: &LabRunner, strategy: &str, workload: Value, seed: u64) -> Vec<Entry> {
     let fields = json!({
         "lab": "messages", "strategy": strategy, "workload": workload, "schedule": { "kind": "seeded" }, "seed": seed,
     });

@@ -1,6 +1,6 @@
 //! Tests runs whose leases come from three in-process Raft nodes, with and without partitions.
 
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::journal::canon;
 use model::journal::event::{
     Entry, Event, LeaseReleased, OutageBegan, OutageEnded, OutageMode, OutageTarget,
@@ -12,13 +12,13 @@ use serde_json::{Value, json};
 
 use crate::harness::{Folder, run, run_all, sample, seeds, spec, verdict};
 
-async fn open_lab() -> (Lab, Folder) {
+async fn open_lab() -> (LabRunner, Folder) {
     let folder = Folder::new();
     let config = lab_runner::Config { data: folder.0.clone(), ..lab_runner::Config::default() };
-    (Lab::open(config).await.expect("the lab opens"), folder)
+    (LabRunner::open(config).await.expect("the lab opens"), folder)
 }
 
-fn raft_spec(lab: &Lab, strategy: &str, fields: Value) -> Spec {
+fn raft_spec(lab: &LabRunner, strategy: &str, fields: Value) -> Spec {
     let mut json = json!({
         "strategy": strategy, "schedule": { "kind": "recorded", "choices": [] },
         "workload": { "buyers": 2, "purchases": 1, "quantity": 5 },
@@ -131,7 +131,7 @@ async fn journal_records_partitions_and_leaders() {
 }
 
 /// Returns a seeded spec with three buyers and these faults.
-fn seeded(lab: &Lab, strategy: &str, seed: u64, pauses: u64, faults: &Value) -> Spec {
+fn seeded(lab: &LabRunner, strategy: &str, seed: u64, pauses: u64, faults: &Value) -> Spec {
     let fields = json!({
         "seed": seed, "schedule": { "kind": "seeded" }, "hardships": faults["hardships"],
         "workload": { "buyers": 3, "purchases": 2, "quantity": 4, "think_ms": 3, "pauses": pauses },
@@ -140,7 +140,7 @@ fn seeded(lab: &Lab, strategy: &str, seed: u64, pauses: u64, faults: &Value) -> 
 }
 
 /// Checks that the fenced lock holds with each seed.
-async fn check_fenced(lab: &Lab, pauses: u64, faults: &Value) {
+async fn check_fenced(lab: &LabRunner, pauses: u64, faults: &Value) {
     let specs =
         seeds(2, 10).map(|seed| (seed, seeded(lab, "distributed-lock-fenced", seed, pauses, faults)));
     run_all(lab, specs, |seed, entries| {

@@ -1,13 +1,13 @@
 //! Tests that the lab names the cause and the remedy when it refuses to open or to start a run.
 
-use lab_runner::{Config, Lab, OpenError, StartError};
+use lab_runner::{Config, LabRunner, OpenError, StartError};
 use serde_json::json;
 use sqlx::{Connection, Executor, PgConnection};
 
 use crate::harness::{Folder, open_lab, postgres_url, spec};
 
 async fn refused(config: Config) -> String {
-    match Lab::open(config).await {
+    match LabRunner::open(config).await {
         Ok(_) => panic!("the lab opened"),
         Err(OpenError::Data(sentence) | OpenError::Engine(sentence)) => sentence,
     }
@@ -72,7 +72,7 @@ async fn a_data_folder_in_use_is_refused() {
 #[tokio::test]
 async fn unconfigured_postgres_is_refused() {
     let folder = Folder::new();
-    let lab = Lab::open(Config { data: folder.0.clone(), ..Config::default() }).await.expect("opens");
+    let lab = LabRunner::open(Config { data: folder.0.clone(), ..Config::default() }).await.expect("opens");
     match lab.start(spec(&lab, "postgres", json!({}))).await {
         Err(StartError::EngineMissing(fault)) => check(&fault.message, &["--engine postgres=URL"]),
         other => panic!("{other:?}"),

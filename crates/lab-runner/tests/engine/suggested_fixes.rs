@@ -1,7 +1,7 @@
 //! Runs every fix that an explanation suggests for a counterexample, and checks that the broken invariant then holds.
 
 use futures::future::join_all;
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::journal::verdict::{Ruling, Verdict};
 use model::spec::catalog::{Guarantee, GuaranteeValue};
 use model::spec::{Pace, Spec};
@@ -19,7 +19,7 @@ fn broken(verdict: &Verdict) -> impl Iterator<Item = &str> {
 }
 
 /// Returns the invariants that still break under a fix that was suggested for them.
-async fn failures(lab: &Lab, place: &str, witness: &Spec) -> Vec<String> {
+async fn failures(lab: &LabRunner, place: &str, witness: &Spec) -> Vec<String> {
     let catalog = lab.catalog();
     let entries = run(lab, Spec { pace: Pace::Instant, ..witness.clone() }).await;
     let explanation = explain(&entries, &catalog).expect("a journal with a header");

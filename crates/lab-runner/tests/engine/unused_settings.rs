@@ -1,6 +1,6 @@
 //! Tests that a setting that a strategy declares unused does not change its journal.
 
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::journal::canon;
 use model::spec::Spec;
 use model::spec::catalog::{GuaranteeValue, StrategyCard};
@@ -26,7 +26,7 @@ fn faulty_workload(scenario: &str) -> Value {
     }
 }
 
-async fn journal(lab: &Lab, asked: Spec) -> Vec<String> {
+async fn journal(lab: &LabRunner, asked: Spec) -> Vec<String> {
     // The first entry holds the spec, and with it the setting.
     run(lab, asked).await.iter().skip(1).map(canon::line).collect()
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use lab_runner::backends::locks::zookeeper::{ZooKeeper, ZooKeeperRun};
-use lab_runner::{Config, Lab, OpenError};
+use lab_runner::{Config, LabRunner, OpenError};
 use model::journal::canon;
 use model::journal::event::{Entry, Event};
 use model::journal::verdict::Ruling;
@@ -22,13 +22,13 @@ fn cluster() -> String {
     test_support::ZOOKEEPER.url()
 }
 
-async fn open_lab() -> (Lab, Folder) {
+async fn open_lab() -> (LabRunner, Folder) {
     let folder = Folder::new();
     let config = Config { data: folder.0.clone(), zookeeper: Some(cluster()), ..Config::default() };
-    (Lab::open(config).await.expect("the lab opens"), folder)
+    (LabRunner::open(config).await.expect("the lab opens"), folder)
 }
 
-fn zookeeper_spec(lab: &Lab, strategy: &str, fields: Value) -> Spec {
+fn zookeeper_spec(lab: &LabRunner, strategy: &str, fields: Value) -> Spec {
     let mut json = json!({
         "strategy": strategy, "schedule": { "kind": "recorded", "choices": [] },
         "workload": { "buyers": 2, "purchases": 1, "quantity": 5 },
@@ -142,7 +142,7 @@ async fn unreachable_zookeeper_names_the_remedy() {
     let folder = Folder::new();
     let config =
         Config { data: folder.0.clone(), zookeeper: Some("127.0.0.1:1".into()), ..Config::default() };
-    match Lab::open(config).await {
+    match LabRunner::open(config).await {
         Err(OpenError::Engine(sentence)) => {
             assert!(
                 sentence.contains("127.0.0.1:1") && sentence.contains("--engine zookeeper="),

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use lab_runner::{Config, Lab};
+use lab_runner::{Config, LabRunner};
 use model::journal::event::{Entry, Event};
 use model::spec::Spec;
 use serde_json::Value;
@@ -34,10 +34,10 @@ pub(crate) async fn eventually<T>(what: &str, mut check: impl AsyncFnMut() -> Op
 }
 
 /// Opens a lab on a PostgreSQL or a NATS, or returns why that is refused.
-pub(crate) async fn open(url: &str) -> Result<(Lab, TempDir), String> {
+pub(crate) async fn open(url: &str) -> Result<(LabRunner, TempDir), String> {
     let (folder, is_postgres) = (folder(), url.starts_with("postgres"));
     let (postgres, nats) = (is_postgres.then(|| url.to_owned()), (!is_postgres).then(|| url.to_owned()));
-    let lab = Lab::open(Config { data: folder.path().to_owned(), postgres, nats, ..Config::default() }).await;
+    let lab = LabRunner::open(Config { data: folder.path().to_owned(), postgres, nats, ..Config::default() }).await;
     lab.map(|lab| (lab, folder)).map_err(|error| error.to_string())
 }
 
@@ -46,13 +46,13 @@ pub(crate) async fn refusal(url: &str) -> String {
     open(url).await.err().expect("it is refused")
 }
 
-pub(crate) fn spec(lab: &Lab, mut json: Value) -> Spec {
+pub(crate) fn spec(lab: &LabRunner, mut json: Value) -> Spec {
     json["pace"] = "instant".into();
     Spec::read(&json, &lab.catalog()).expect("a valid spec")
 }
 
 /// Runs a spec whose invariants must hold.
-pub(crate) async fn run_holding(lab: &Lab, json: Value) -> Vec<Entry> {
+pub(crate) async fn run_holding(lab: &LabRunner, json: Value) -> Vec<Entry> {
     let entries = lab.run_headless(spec(lab, json), |_| ()).await.expect("the run starts");
     assert_eq!(interruption(&entries), None);
     assert!(model::checks::judge(&entries).holds());

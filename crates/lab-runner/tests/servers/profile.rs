@@ -4,7 +4,7 @@
 //! application uses the same login, so no privilege check protects it from us.
 
 use lab_runner::backends::store::postgres::resolve_url;
-use lab_runner::{Lab, Priority};
+use lab_runner::{LabRunner, Priority};
 use model::shop::Status;
 use serde_json::{Value, json};
 use shop::{Shop, Shops};
@@ -17,7 +17,7 @@ use crate::harness::{Server, certificates, eventually, is_full_tier, open, path}
 const NEIGHBOURS: usize = 8;
 
 pub(crate) struct Profile {
-    pub lab: Lab,
+    pub lab: LabRunner,
     pub shops: Shops,
     /// The URL that the lab uses.
     pub url: String,

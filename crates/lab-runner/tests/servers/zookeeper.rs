@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use lab_runner::backends::locks::LockService;
 use lab_runner::backends::locks::zookeeper::ZooKeeper;
-use lab_runner::{Config, Lab, Priority};
+use lab_runner::{Config, LabRunner, Priority};
 use shop::Shops;
 use uuid::Uuid;
 use zookeeper_client::{Acls, Client, CreateMode};
@@ -36,7 +36,7 @@ async fn only_a_dead_runs_folder_is_swept() {
 
     let folder = folder();
     let config = Config { data: folder.path().to_owned(), zookeeper: Some(cluster), ..Config::default() };
-    Lab::open(config).await.expect("the lab opens").close().await;
+    LabRunner::open(config).await.expect("the lab opens").close().await;
     let left = observer.list_children("/interleave").await.expect("it answers");
     assert_eq!([&dead, &live, &unmarked].map(|run| left.contains(run)), [false, true, true]);
     running.expect("it opens").tear_down().await.expect("it is removed");
@@ -49,7 +49,7 @@ async fn a_lost_owner_node_is_restored() {
     let cluster = test_support::ZOOKEEPER.url();
     let (observer, folder) = (Client::connect(&cluster).await.expect("a session"), folder());
     let config = Config { data: folder.path().to_owned(), zookeeper: Some(cluster), ..Config::default() };
-    let shops = Shops::new(Lab::open(config).await.expect("the lab opens"));
+    let shops = Shops::new(LabRunner::open(config).await.expect("the lab opens"));
     let settings = serde_json::from_str(r#"{ "engine": { "locks": "zookeeper" } }"#).expect("settings");
     let shop = shops.start(settings, Priority::InTurn).await.expect("a system");
     let owner = format!("/interleave/{}/.owner", shop.id());

@@ -5,7 +5,7 @@ use std::ops::Deref;
 use std::time::Duration;
 
 use lab_runner::backends::broker::shop_brokers::ShopBrokers;
-use lab_runner::{Config, Lab, Priority};
+use lab_runner::{Config, LabRunner, Priority};
 use model::journal::event::Value;
 use model::shop::{Anomalies, Evidence, Frame, KAFKA, Notice, NoticeKind, RABBITMQ, Status};
 use serde_json::{Value as Json, json};
@@ -46,7 +46,7 @@ impl Server {
         let (folder, mut brokers) = (TempDir::new().expect("a folder"), ShopBrokers::default());
         brokers.add(name, url).await?;
         let config = Config { data: folder.path().to_owned(), shop_brokers: brokers, ..Config::default() };
-        let lab = Lab::open(config).await.expect("a lab");
+        let lab = LabRunner::open(config).await.expect("a lab");
         // No page watches the soak, which outlasts the usual limit.
         let limits = Limits { unwatched: Duration::from_hours(1), ..Limits::default() };
         Ok(Self { shops: Shops::with_limits(lab, limits), _folder: folder })
@@ -70,7 +70,7 @@ impl Server {
             ..Config::default()
         };
         Self {
-            shops: Shops::with_limits(Lab::open(config).await.expect("a lab"), limits),
+            shops: Shops::with_limits(LabRunner::open(config).await.expect("a lab"), limits),
             _folder: folder,
         }
     }

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use lab_runner::runs::PostgresState;
 use model::spec::FieldError;
 use parking_lot::{Mutex, MutexGuard};
@@ -66,7 +66,7 @@ pub struct Runner {
     pub(in crate::api) exercises: FairQueue,
     pub(in crate::api) grades: Grades,
     /// Provides PostgreSQL, if the engines have none.
-    lab: Option<Lab>,
+    lab: Option<LabRunner>,
     /// The scratch databases of exercises.
     pub(in crate::api) pool: Pool,
 }
@@ -95,13 +95,13 @@ impl Runner {
     }
 
     /// Lets scripts use the PostgreSQL that this lab starts on demand.
-    pub(crate) fn with_postgres_of(self, lab: Lab) -> Self {
+    pub(crate) fn with_postgres_of(self, lab: LabRunner) -> Self {
         Self { lab: Some(lab), ..self }
     }
 
     /// The state of the lab's PostgreSQL.
     pub(in crate::api) fn postgres_state(&self) -> PostgresState {
-        self.lab.as_ref().map_or(PostgresState::Missing, Lab::postgres_state)
+        self.lab.as_ref().map_or(PostgresState::Missing, LabRunner::postgres_state)
     }
 
     /// Waits for the database's start, if this is its first use.

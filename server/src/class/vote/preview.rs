@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use app::pages::recording::{Recording, deciding_seq};
 use app::sql::filled;
-use lab_runner::{Error, Lab};
+use lab_runner::{Error, LabRunner};
 use leptos::prelude::*;
 use model::journal::event::{Entry, Event};
 use model::spec::catalog::Catalog;
@@ -25,13 +25,13 @@ const STATEMENTS_MAX: usize = 40;
 const ACTORS_MAX: usize = 6;
 
 /// The HTML of the beginning of a question's run.
-pub(super) async fn beginning<'a>(lab: &Lab, question: &'a Question) -> Option<&'a str> {
+pub(super) async fn beginning<'a>(lab: &LabRunner, question: &'a Question) -> Option<&'a str> {
     question.preview.get_or_init(|| draw(lab, question)).await.as_deref()
 }
 
 /// The HTML of the pictures that play the rest of a lesson's run; none until the run has answered the question.
 pub(super) async fn frames<'a>(
-    lab: &Lab,
+    lab: &LabRunner,
     question: &'a Question,
     run: Option<&Answering>,
 ) -> Result<&'a [String], Error> {
@@ -49,7 +49,7 @@ pub(super) async fn frames<'a>(
 }
 
 /// Runs the spec headless and renders its beginning. A lab's live and manual runs are not repeatable, so they get `None`.
-async fn draw(lab: &Lab, question: &Question) -> Option<String> {
+async fn draw(lab: &LabRunner, question: &Question) -> Option<String> {
     let spec = &question.spec;
     if question.lesson.is_none() && (!spec.is_scheduled() || spec.schedule.is_manual()) {
         return None;
@@ -74,7 +74,7 @@ async fn draw(lab: &Lab, question: &Question) -> Option<String> {
     }
 }
 
-fn recording_of(lab: &Lab, question: &str, entries: &[Entry]) -> Option<Recording> {
+fn recording_of(lab: &LabRunner, question: &str, entries: &[Entry]) -> Option<Recording> {
     Recording::of_asked(lab.lessons().question(question)?, entries, &lab.catalog())
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::journal::event::{Entry, Event, Value};
 use model::journal::verdict::Verdict;
 use model::shop::scenes::SceneSpec;
@@ -35,7 +35,7 @@ pub(super) enum Outcome {
 }
 
 /// Checks that the run supports the marked answer and no other, and has the facts and the step that the file names.
-pub(super) async fn check(question: &Question, key: &str, lab: &Lab) -> Result<Outcome, Mistake> {
+pub(super) async fn check(question: &Question, key: &str, lab: &LabRunner) -> Result<Outcome, Mistake> {
     let catalog = lab.catalog();
     let spec = valid_spec(&question.run, key, &catalog)?;
     if let Some(engine) = catalog.missing_engine(&spec) {
@@ -122,7 +122,7 @@ fn check_picture(picture: &Picture, key: &str, entries: &[Entry]) -> Result<(), 
 }
 
 /// Checks that each run of the lesson's scene ends as its side should.
-pub(super) async fn check_sides(lesson: &LessonFile, lab: &Lab) -> Result<(), Mistake> {
+pub(super) async fn check_sides(lesson: &LessonFile, lab: &LabRunner) -> Result<(), Mistake> {
     let Some(scene) = lesson.scene.as_deref().and_then(SceneSpec::opening) else { return Ok(()) };
     for (index, (side, expected)) in lesson.sides.iter().zip(scene.sides).enumerate() {
         let key = format!("side[{index}]");
@@ -136,7 +136,7 @@ pub(super) async fn check_sides(lesson: &LessonFile, lab: &Lab) -> Result<(), Mi
     Ok(())
 }
 
-async fn run(spec: Spec, lab: &Lab) -> Result<(Vec<Entry>, Verdict), String> {
+async fn run(spec: Spec, lab: &LabRunner) -> Result<(Vec<Entry>, Verdict), String> {
     let running = lab.run_headless(Spec { pace: Pace::Instant, ..spec }, |_| ());
     let ended = tokio::time::timeout(RUN_MAX, running).await;
     let ended = ended.map_err(|_| format!("the run took more than the limit of {} s.", RUN_MAX.as_secs()))?;

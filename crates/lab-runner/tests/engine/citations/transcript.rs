@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use lab_runner::Lab;
+use lab_runner::LabRunner;
 use model::journal::event::Entry;
 use model::spec::{Pace, Spec};
 use model::explanation::SentenceKind;
@@ -21,7 +21,7 @@ impl Explained {
 
 /// The explanations of a test's runs. Only scheduled runs belong in a snapshot: a live run differs each time.
 pub(crate) struct Transcript {
-    pub lab: Lab,
+    pub lab: LabRunner,
     _folder: Folder,
     render: fn(&Explained) -> String,
     explanations: Vec<String>,
