@@ -7,7 +7,7 @@ use model::journal::verdict::{Judgement, Ruling, Verdict};
 use model::journal::wire::RunSummary;
 use model::spec::catalog::Catalog;
 use model::explanation::Explanation;
-use model::view::fold::Stage;
+use model::view::fold::FoldedRun;
 
 use crate::parts::stage_view::LegendItems;
 use crate::parts::explanation::render::{headline, pieces};
@@ -62,7 +62,7 @@ fn page(
     let left_out = usize::try_from(run.entries).unwrap_or(usize::MAX).saturating_sub(entries.len());
     let is_cut = left_out > 0;
     let left_out = is_cut.then(|| own::left_out(entries.len(), left_out));
-    let folded = Stage::of(entries);
+    let folded = FoldedRun::of(entries);
     let items = entries.iter().map(|entry| entry_item(entry, &folded)).each();
     let time = if run.spec.is_scheduled() { stage::TIME_VIRTUAL } else { stage::TIME_REAL };
     let is_wide = entries.len() > SHORT_RUN_ENTRIES_MAX;
@@ -104,7 +104,7 @@ fn page(
 fn diagrams(
     run: &RunSummary,
     entries: &[Entry],
-    stage: &Stage,
+    stage: &FoldedRun,
     explanation: Option<&Explanation>,
     catalog: &Catalog,
 ) -> AnyView {
@@ -197,7 +197,7 @@ fn judgement_item(judgement: &Judgement, catalog: &Catalog) -> AnyView {
     .into_any()
 }
 
-fn entry_item(entry: &Entry, stage: &Stage) -> AnyView {
+fn entry_item(entry: &Entry, stage: &FoldedRun) -> AnyView {
     let sql: Vec<String> = entry.sql.iter().map(|sql| filled(sql) + ";").collect();
     let sql = (!sql.is_empty()).then(|| view! { <pre>{sql.join("\n")}</pre> });
     view! {

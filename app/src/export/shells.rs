@@ -8,7 +8,7 @@ use std::fmt::Write;
 
 use model::journal::event::{Entry, Event, Header, Refusal, Sql};
 use model::spec::{FaultKind, InjectedFault};
-use model::view::fold::Stage;
+use model::view::fold::FoldedRun;
 
 use crate::sql::{LISTEN, filled};
 use crate::words::{ruling, sentence, shells as words};
@@ -81,7 +81,7 @@ pub fn script(entries: &[Entry], shell: Shell) -> Result<String, String> {
     }
     let mut script = Script {
         shell,
-        stage: Stage::of(entries),
+        stage: FoldedRun::of(entries),
         text: String::new(),
         steps: 0,
         waits: waits(entries),
@@ -131,7 +131,7 @@ fn waits(entries: &[Entry]) -> BTreeMap<u64, Entry> {
 
 struct Script {
     shell: Shell,
-    stage: Stage,
+    stage: FoldedRun,
     text: String,
     steps: usize,
     waits: BTreeMap<u64, Entry>,

@@ -6,7 +6,7 @@ mod live_metrics;
 use leptos::prelude::*;
 use model::journal::wire::RunState;
 use model::spec::catalog::StrategyCard;
-use model::view::fold::Stage;
+use model::view::fold::FoldedRun;
 
 use self::key_sql::KeySql;
 use self::live_metrics::LiveMetrics;
@@ -71,7 +71,7 @@ pub fn Screen(
     let replay = manual.replay;
     // A waiting run shows the wait-for graph in its own panel; in a live run it changes too fast.
     let had_waits = move || {
-        let waits = |stage: &Stage| stage.has_waits;
+        let waits = |stage: &FoldedRun| stage.has_waits;
         (replay.is_over() || manual.goes_on() && !replay.is_live())
             && replay.with_stage_at(replay.count.get(), waits).unwrap_or_default()
     };

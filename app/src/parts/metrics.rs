@@ -3,7 +3,7 @@
 use leptos::prelude::*;
 use model::journal::metrics::Metrics;
 use model::spec::Pace;
-use model::view::fold::Stage;
+use model::view::fold::FoldedRun;
 
 use crate::platform::reactive::{Each, piece};
 use crate::state::replay::Replay;
@@ -25,7 +25,7 @@ pub fn MetricsPanel(
     };
     // A memo, because each step through the run would otherwise rebuild the metrics.
     let has_messages =
-        Memo::new(move |_| replay.with_stage_at(replay.count.get(), Stage::has_messages).unwrap_or_default());
+        Memo::new(move |_| replay.with_stage_at(replay.count.get(), FoldedRun::has_messages).unwrap_or_default());
     let body = piece(move || match metrics() {
         None => view! { <p class="quiet">{words::EMPTY}</p> }.into_any(),
         Some(metrics) => figures(&metrics, has_messages.get(), timing()),

@@ -1,7 +1,7 @@
 //! Shows the outbox's rows and the status of each.
 
 use leptos::prelude::*;
-use model::view::fold::{Outbox, OutboxRow, OutboxRowStatus, Stage};
+use model::view::fold::{Outbox, OutboxRow, OutboxRowStatus, FoldedRun};
 
 use super::icon::{Icon, Sign};
 use crate::platform::reactive::{piece, piece_when, text};
@@ -18,7 +18,7 @@ pub fn OutboxPanel(
     /// The run.
     replay: Replay,
 ) -> impl IntoView {
-    let is_used = |stage: &Stage| stage.outbox.ever() > 0;
+    let is_used = |stage: &FoldedRun| stage.outbox.ever() > 0;
     let has_rows = move || replay.with_stage(is_used).unwrap_or_default();
     piece_when(has_rows, move || {
         let summary = text(move || replay.with_stage_at(replay.moment(), summary_line).unwrap_or_default());
@@ -34,7 +34,7 @@ pub fn OutboxPanel(
 }
 
 /// Returns the outbox's depth, age and progress in one line.
-fn summary_line(stage: &Stage) -> String {
+fn summary_line(stage: &FoldedRun) -> String {
     let outbox = &stage.outbox;
     let all = outbox.ever();
     let oldest_us = outbox.oldest_since_us().map(|since_us| stage.end_us.saturating_sub(since_us));

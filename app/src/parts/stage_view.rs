@@ -15,7 +15,7 @@ use leptos::prelude::*;
 use model::journal::wire::RunState;
 use model::spec::Spec;
 use model::spec::names::SHIPMENTS;
-use model::view::fold::Stage;
+use model::view::fold::FoldedRun;
 
 pub use self::canvas::Painter;
 use self::canvas::{LivePicture, watch};
@@ -220,7 +220,7 @@ fn time_words(replay: Replay) -> &'static str {
 
 /// Whether a finished live run may have had lock waits.
 fn has_sampled_waits(replay: Replay) -> bool {
-    let may_wait = |stage: &Stage| stage.has_waits || stage.lanes.iter().any(|lane| lane.has_locks);
+    let may_wait = |stage: &FoldedRun| stage.has_waits || stage.lanes.iter().any(|lane| lane.has_locks);
     replay.is_live() && replay.is_over() && replay.with_stage(may_wait).unwrap_or_default()
 }
 
@@ -293,8 +293,8 @@ fn StaticDiagram(replay: Replay, catalog: CatalogHandle) -> impl IntoView {
     }
     let draw = move || {
         let look = DiagramOptions::still(SVG_WIDTH, Axis::Entries, replay.breaches(catalog));
-        let drawn = |stage: &Stage| (Picture::of(stage, &look), summary::stage(stage));
-        replay.with_stage_at(count, drawn).unwrap_or_else(|| drawn(&Stage::default()))
+        let drawn = |stage: &FoldedRun| (Picture::of(stage, &look), summary::stage(stage));
+        replay.with_stage_at(count, drawn).unwrap_or_else(|| drawn(&FoldedRun::default()))
     };
     still("still", draw)
 }

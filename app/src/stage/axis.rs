@@ -2,7 +2,7 @@
 
 mod slices;
 
-use model::view::fold::{Mark, Span, Stage};
+use model::view::fold::{Mark, Span, FoldedRun};
 
 pub use slices::Slices;
 
@@ -82,7 +82,7 @@ impl Axis {
     }
 
     /// Returns the extra width of each entry on the time axis. All entries together get as much as the run's duration.
-    fn entry_us(self, stage: &Stage, zoom: Zoom) -> f64 {
+    fn entry_us(self, stage: &FoldedRun, zoom: Zoom) -> f64 {
         let is_short = (1..=SPACED_MAX as u64).contains(&stage.seq);
         // Compared runs share a clock, so only time may count.
         if self == Self::Entries || !is_short || matches!(zoom, Zoom::Until(_)) {
@@ -94,7 +94,7 @@ impl Axis {
 
 impl Zoom {
     /// Returns a zoom around an entry of a long run that shows as many marks as can be told apart at this width.
-    pub fn around(stage: &Stage, axis: Axis, seq: u64, width: f64) -> Self {
+    pub fn around(stage: &FoldedRun, axis: Axis, seq: u64, width: f64) -> Self {
         let whole = Scale::of(stage, axis, Self::Whole, None, (0.0, width));
         let index = stage.marks.partition_point(|mark| mark.seq < seq);
         let beside = (width / MARK_PX / 2.0) as usize;
@@ -115,7 +115,7 @@ impl Zoom {
 impl Scale {
     /// Creates the scale for the pixels from `left` to `right`. It shows `focus` if there is one, or else the latest
     /// moment.
-    pub fn of(stage: &Stage, axis: Axis, zoom: Zoom, focus: Option<u64>, (left, right): (f64, f64)) -> Self {
+    pub fn of(stage: &FoldedRun, axis: Axis, zoom: Zoom, focus: Option<u64>, (left, right): (f64, f64)) -> Self {
         let entry_us = axis.entry_us(stage, zoom);
         let closing = stage.closing.unwrap_or(u64::MAX);
         let least = if right - left < SHORT_PX { ENTRIES_MIN_SHORT } else { ENTRIES_MIN };
@@ -176,7 +176,7 @@ impl Scale {
     }
 
     /// Returns the x coordinates of a span's ends. An open span reaches to the latest moment of the run.
-    pub fn span(&self, span: &Span, stage: &Stage) -> (f64, f64) {
+    pub fn span(&self, span: &Span, stage: &FoldedRun) -> (f64, f64) {
         let from = self.at(span.from_seq, span.from_us);
         let to = self.at(span.to_seq.unwrap_or(stage.seq), span.to_us.unwrap_or(stage.end_us));
         (from, to.max(from))
@@ -193,7 +193,7 @@ impl Scale {
     }
 
     /// Returns the visible lines of the time grid: round run times, each with its x coordinate.
-    pub fn clock(&self, stage: &Stage) -> Vec<(u64, f64)> {
+    pub fn clock(&self, stage: &FoldedRun) -> Vec<(u64, f64)> {
         let mut lines = Vec::new();
         if self.axis == Axis::Entries {
             return lines;
@@ -215,7 +215,7 @@ impl Scale {
     }
 
     /// Returns the average distance between two entries, in pixels.
-    pub fn entry_px(&self, stage: &Stage) -> f64 {
+    pub fn entry_px(&self, stage: &FoldedRun) -> f64 {
         let whole = (self.right - self.left) * self.times;
         match self.axis {
             Axis::Entries => whole / ((self.to - self.from) * self.times + 2.0),
@@ -239,7 +239,7 @@ fn round_up(length_us: f64) -> u64 {
 }
 
 /// Returns the last entry before a run time that has a mark or ends a span.
-fn last_before(stage: &Stage, at_us: u64) -> u64 {
+fn last_before(stage: &FoldedRun, at_us: u64) -> u64 {
     let mut last = 0;
     for mark in &stage.marks {
         if mark.at_us < at_us {
@@ -257,7 +257,7 @@ fn last_before(stage: &Stage, at_us: u64) -> u64 {
 }
 
 /// The run time of an entry, or of the next one that has a mark.
-fn at_us(stage: &Stage, seq: u64) -> u64 {
+fn at_us(stage: &FoldedRun, seq: u64) -> u64 {
     let after = stage.marks.partition_point(|mark| mark.seq < seq);
     stage.marks.get(after).map_or(stage.end_us, |mark| mark.at_us)
 }
@@ -268,8 +268,8 @@ mod tests {
 
     use super::*;
 
-    fn stage(entries: u64) -> Stage {
-        let mut stage = Stage::default();
+    fn stage(entries: u64) -> FoldedRun {
+        let mut stage = FoldedRun::default();
         stage.seq = entries;
         stage.end_us = entries * 100;
         stage
@@ -350,7 +350,7 @@ mod tests {
 
     #[test]
     fn empty_run_has_a_scale() {
-        let scale = Scale::of(&Stage::default(), Axis::Time, Zoom::Auto, Some(7), (0.0, 100.0));
+        let scale = Scale::of(&FoldedRun::default(), Axis::Time, Zoom::Auto, Some(7), (0.0, 100.0));
         assert_eq!(scale.x(0.0), 0.0);
     }
 }

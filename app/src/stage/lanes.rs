@@ -1,6 +1,6 @@
 //! Computes the vertical position of each lane, and of a row's amount within its lane.
 
-use model::view::fold::{Lane, LaneKind, Stage};
+use model::view::fold::{Lane, LaneKind, FoldedRun};
 
 /// The margin above the first lane, for the labels of bars.
 const TOP: f64 = 14.0;
@@ -60,7 +60,7 @@ pub struct LaneBounds {
 impl LaneLayout {
     /// Lays out a stage's lanes. `large` is for a presentation and `narrow` for a phone. If the lanes are higher than
     /// `height_max`, they shrink, within a limit.
-    pub fn of(stage: &Stage, large: bool, narrow: bool, height_max: Option<f64>) -> Self {
+    pub fn of(stage: &FoldedRun, large: bool, narrow: bool, height_max: Option<f64>) -> Self {
         let rows = stage.lanes.iter().filter(|lane| lane.kind == LaneKind::Row).count();
         let height =
             lane_height(stage.lanes.len(), large, narrow || stage.lanes.len() - rows > TALL_ACTORS_MAX);
@@ -76,7 +76,7 @@ impl LaneLayout {
     }
 
     /// Lays out the lanes with the given heights for actors and rows.
-    fn with(stage: &Stage, rows: usize, height: f64, row_height: f64) -> Self {
+    fn with(stage: &FoldedRun, rows: usize, height: f64, row_height: f64) -> Self {
         let mut top = TOP;
         let mut before = None;
         let mut lanes = vec![LaneBounds::default(); stage.lanes.len()];
@@ -109,7 +109,7 @@ impl LaneLayout {
     }
 
     /// If not all lanes fit, the contended rows come before the actors.
-    fn put_rows_first(&mut self, stage: &Stage) {
+    fn put_rows_first(&mut self, stage: &FoldedRun) {
         let actors = stage.lanes.partition_point(|lane| lane.kind == LaneKind::Actor);
         let Some(first) = self.lanes.iter().skip(actors).map(|place| place.top).reduce(f64::min) else {
             return;
@@ -208,10 +208,10 @@ mod tests {
         }
     }
 
-    fn stage(actors: usize, amounts: &[i64]) -> Stage {
+    fn stage(actors: usize, amounts: &[i64]) -> FoldedRun {
         let mut lanes: Vec<Lane> = (0..actors).map(|_| lane("buyer", LaneKind::Actor, &[])).collect();
         lanes.push(lane("stock", LaneKind::Row, amounts));
-        let mut stage = Stage::default();
+        let mut stage = FoldedRun::default();
         stage.lanes = lanes;
         stage
     }

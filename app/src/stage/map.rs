@@ -13,7 +13,7 @@ mod text;
 pub(super) use boxes::is_partition;
 
 use model::spec::names::OUTBOX;
-use model::view::fold::{Lane, LaneKind, Mark, MarkKind, SpanKind, Stage};
+use model::view::fold::{Lane, LaneKind, Mark, MarkKind, SpanKind, FoldedRun};
 
 pub use self::boxes::key;
 use self::columns::{Column, grouped};
@@ -104,7 +104,7 @@ impl Frame {
 }
 
 /// Draws the map of a stage.
-pub fn draw(stage: &Stage, look: &DiagramOptions) -> Picture {
+pub fn draw(stage: &FoldedRun, look: &DiagramOptions) -> Picture {
     let Layout { frames, height, headings, vacant, broker } = layout_of(stage, look);
     let mut shapes = Vec::new();
     faults::outages(stage, &frames, broker, &mut shapes);
@@ -165,7 +165,7 @@ pub fn draw(stage: &Stage, look: &DiagramOptions) -> Picture {
 
 /// A thin line between boxes that interacted, drawn below the boxes. If there are few, arrows show the flow of work: from a
 /// partition or the outbox to its reader, and otherwise from caller to callee.
-fn paths(stage: &Stage, frames: &[Frame], is_at_rest: bool, out: &mut Vec<Shape>) {
+fn paths(stage: &FoldedRun, frames: &[Frame], is_at_rest: bool, out: &mut Vec<Shape>) {
     let outbox = stage.lane(OUTBOX);
     let mut paths: Vec<([usize; 2], bool)> = Vec::new();
     for mark in stage.marks.iter().rev().take(RECENT_MARKS_MAX) {
@@ -191,12 +191,12 @@ fn paths(stage: &Stage, frames: &[Frame], is_at_rest: bool, out: &mut Vec<Shape>
 }
 
 /// Returns the box that a step involves besides its actor's.
-fn other_end(stage: &Stage, mark: &Mark) -> Option<usize> {
+fn other_end(stage: &FoldedRun, mark: &Mark) -> Option<usize> {
     mark.row_lane.or_else(|| lock_service::place(stage).filter(|_| stage.leases.answered(mark.seq)))
 }
 
 /// Whether the current entry has no actor: it starts or ends an outage, or is the final read.
-fn has_no_actor(stage: &Stage, look: &DiagramOptions) -> bool {
+fn has_no_actor(stage: &FoldedRun, look: &DiagramOptions) -> bool {
     let current = look.selected.or(look.lit.last().copied()).or(look.now);
     let mut moments = stage.outages.iter().flat_map(|outage| [Some(outage.from), outage.until]).flatten();
     let is_closing = stage.closing.is_some() && current >= stage.closing && !stage.is_over;
@@ -204,7 +204,7 @@ fn has_no_actor(stage: &Stage, look: &DiagramOptions) -> bool {
 }
 
 /// Returns, for each box, the latest entry that involves it, among the last [`MARKS_LOOKED_AT`] marks.
-fn last_marks(stage: &Stage) -> Vec<Option<u64>> {
+fn last_marks(stage: &FoldedRun) -> Vec<Option<u64>> {
     let mut last = vec![None; stage.lanes.len() + 1];
     for mark in stage.marks.iter().rev().take(RECENT_MARKS_MAX) {
         for lane in std::iter::once(mark.lane).chain(other_end(stage, mark)) {
@@ -215,14 +215,14 @@ fn last_marks(stage: &Stage) -> Vec<Option<u64>> {
 }
 
 /// Returns the actor whose current step has no mark and touches nothing.
-fn thinking_actor(stage: &Stage, look: &DiagramOptions) -> Option<usize> {
+fn thinking_actor(stage: &FoldedRun, look: &DiagramOptions) -> Option<usize> {
     let now = look.now.filter(|_| look.selected.is_none() && look.lit.is_empty() && !stage.is_over)?;
     let does_it = |lane: &Lane| lane.kind == LaneKind::Actor && lane.last_seq == now;
     stage.mark_of(now).is_none().then(|| stage.lanes.iter().position(does_it)).flatten()
 }
 
 /// Returns the row that the evidence is about, once the highlight has reached the final read.
-fn finally_read_row(stage: &Stage, look: &DiagramOptions) -> Option<usize> {
+fn finally_read_row(stage: &FoldedRun, look: &DiagramOptions) -> Option<usize> {
     let last = *look.lit.last()?;
     stage.marks.last().filter(|mark| mark.seq < last)?;
     look.lit.iter().rev().find_map(|seq| stage.mark_of(*seq)?.row_lane)
@@ -230,7 +230,7 @@ fn finally_read_row(stage: &Stage, look: &DiagramOptions) -> Option<usize> {
 
 /// The mark of the selected step, or else of the latest. A response goes to its actor's caller; if there is none and the
 /// response is the violation, its cause is shown.
-fn current_mark(stage: &Stage, look: &DiagramOptions) -> Option<Mark> {
+fn current_mark(stage: &FoldedRun, look: &DiagramOptions) -> Option<Mark> {
     // In a finished run, the last step is seldom the one that matters.
     let broke = look.breaches.first().filter(|_| stage.is_over).map(|breach| breach.seq);
     let pointed = look.selected.or(look.lit.last().copied()).or(broke).or(look.now);
@@ -252,7 +252,7 @@ fn current_mark(stage: &Stage, look: &DiagramOptions) -> Option<Mark> {
 
 /// Draws a step as an arrow between two boxes and returns the arrow's midpoint, or as a ring if it involves only one
 /// box.
-fn step(stage: &Stage, mark: &Mark, frames: &[Frame], out: &mut Vec<Shape>) -> Option<(u64, Point)> {
+fn step(stage: &FoldedRun, mark: &Mark, frames: &[Frame], out: &mut Vec<Shape>) -> Option<(u64, Point)> {
     let is_of_lease = stage.leases.answered(mark.seq);
     let is_granted = is_of_lease
         && stage.lanes[mark.lane]

@@ -16,7 +16,7 @@ mod spans;
 mod violations;
 
 use model::spec::names::{ACCOUNTS, BUFFER, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS, SHIPMENTS, STOCK, VIEW};
-use model::view::fold::{LaneKind, PROVIDER, Stage};
+use model::view::fold::{LaneKind, PROVIDER, FoldedRun};
 
 pub use columns::{HistogramExtent, stands_alone};
 pub use look::DiagramOptions;
@@ -88,7 +88,7 @@ impl Picture {
     }
 
     /// Draws a stage.
-    pub fn of(stage: &Stage, look: &DiagramOptions) -> Self {
+    pub fn of(stage: &FoldedRun, look: &DiagramOptions) -> Self {
         if look.view == View::Map {
             return map::draw(stage, look);
         }
@@ -169,7 +169,7 @@ impl Picture {
 }
 
 /// Computes the scale for the space between the lanes' names and the rows' totals.
-fn scale(stage: &Stage, look: &DiagramOptions, gutter: f64) -> Scale {
+fn scale(stage: &FoldedRun, look: &DiagramOptions, gutter: f64) -> Scale {
     let end: f64 = match (look.width < NARROW_PX, look.large) {
         (true, false) => 48.0,
         (true, true) => 60.0,
@@ -194,7 +194,7 @@ fn scale(stage: &Stage, look: &DiagramOptions, gutter: f64) -> Scale {
 }
 
 struct Drawing<'a> {
-    stage: &'a Stage,
+    stage: &'a FoldedRun,
     look: &'a DiagramOptions,
     scale: Scale,
     places: LaneLayout,
@@ -302,7 +302,7 @@ impl Drawing<'_> {
 }
 
 /// Returns the unit of the amounts of a row, a table or a partition.
-pub(super) fn counted(stage: &Stage, name: &str) -> &'static str {
+pub(super) fn counted(stage: &FoldedRun, name: &str) -> &'static str {
     let is_key = name.contains(' ');
     match name {
         _ if map::is_partition(name) => words::MESSAGES,

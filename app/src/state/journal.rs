@@ -5,7 +5,7 @@ mod timeline;
 
 use model::journal::event::{Entry, Event};
 use model::journal::verdict::Verdict;
-use model::view::fold::Stage;
+use model::view::fold::FoldedRun;
 
 use self::checkpoints::Checkpoints;
 use self::timeline::{Incident, violations};
@@ -18,7 +18,7 @@ pub const ENTRIES_HELD_MAX: usize = 200_000;
 pub struct Journal {
     entries: Vec<Entry>,
     last_seq: u64,
-    head: Stage,
+    head: FoldedRun,
     checkpoints: Checkpoints,
     incidents: Vec<(u64, Incident)>,
     kinds: Vec<&'static str>,
@@ -126,7 +126,7 @@ impl Journal {
     }
 
     /// Returns the folded state of the first `shown` entries.
-    pub fn stage(&mut self, shown: usize) -> &Stage {
+    pub fn stage(&mut self, shown: usize) -> &FoldedRun {
         if shown >= self.entries.len() {
             return &self.head;
         }

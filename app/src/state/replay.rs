@@ -14,7 +14,7 @@ use model::journal::event::Entry;
 use model::journal::manual::Offer;
 use model::journal::verdict::{Evidence, Verdict};
 use model::journal::wire::{RunState, RunSummary};
-use model::view::fold::Stage;
+use model::view::fold::FoldedRun;
 
 use crate::platform::browser;
 use crate::platform::reactive::clear_subscribers;
@@ -205,12 +205,12 @@ impl Replay {
     }
 
     /// Calls `read` with the folded state of the shown entries (tracked).
-    pub fn with_stage<T>(&self, read: impl FnOnce(&Stage) -> T) -> Option<T> {
+    pub fn with_stage<T>(&self, read: impl FnOnce(&FoldedRun) -> T) -> Option<T> {
         self.with_stage_at(self.shown(), read)
     }
 
     /// Calls `read` with the folded state of the first `shown` entries.
-    pub fn with_stage_at<T>(&self, shown: usize, read: impl FnOnce(&Stage) -> T) -> Option<T> {
+    pub fn with_stage_at<T>(&self, shown: usize, read: impl FnOnce(&FoldedRun) -> T) -> Option<T> {
         self.journal.try_update_value(|journal| read(journal.stage(shown)))
     }
 

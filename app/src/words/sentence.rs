@@ -16,7 +16,7 @@ use model::journal::event::{
 use model::spec::names::{
     ACCOUNTS, CANCELLED, INBOX, LEDGER, OPEN, ORDERS, OUTBOX, SAGAS, SENT, SETUP, TEST,
 };
-use model::view::fold::{MarkKind, Stage};
+use model::view::fold::{MarkKind, FoldedRun};
 
 use self::answer::answered;
 use self::fields::describe;
@@ -34,7 +34,7 @@ const RECORDS_LISTED_MAX: usize = 4;
 const UNREAD_WRITE: &str = " It had not read that write.";
 
 /// Describes an entry, with what the run's diagram knows about it.
-pub fn on(stage: &Stage, entry: &Entry) -> String {
+pub fn on(stage: &FoldedRun, entry: &Entry) -> String {
     let loses = matches!(entry.event, Event::Wrote { .. })
         && stage.mark_of(entry.seq).is_some_and(|mark| mark.kind == MarkKind::BlindWrite);
     of(entry)

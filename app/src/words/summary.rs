@@ -6,7 +6,7 @@ use model::spec::Spec;
 use model::spec::catalog::{Catalog, Setting};
 use model::spec::query;
 use model::spec::schedule::Schedule;
-use model::view::fold::{LaneKind, MarkKind, Stage};
+use model::view::fold::{LaneKind, MarkKind, FoldedRun};
 
 use super::controls;
 use super::units::count;
@@ -132,7 +132,7 @@ fn order(schedule: &Schedule) -> String {
 }
 
 /// The text alternative of the diagram.
-pub fn stage(stage: &Stage) -> String {
+pub fn stage(stage: &FoldedRun) -> String {
     if stage.lanes.is_empty() {
         return "The diagram is empty.".to_owned();
     }

@@ -5,7 +5,7 @@ use model::journal::canon;
 use model::journal::choices;
 use model::journal::event::{CounterRow, Entry, Event, RowRef, Sale};
 use model::journal::verdict::{Ruling, Verdict};
-use model::view::fold::{MarkKind, SpanKind, Stage};
+use model::view::fold::{MarkKind, SpanKind, FoldedRun};
 
 fn journal(name: &str) -> Vec<Entry> {
     let path = format!("{}/tests/golden/{name}.jsonl", env!("CARGO_MANIFEST_DIR"));
@@ -42,7 +42,7 @@ fn extreme_numbers_do_not_panic() {
             let read = lines.map(|line| serde_json::from_str(line).expect("an entry"));
             let entries: Vec<Entry> = read.collect();
             assert!(!checks::judge(&entries).judgements.is_empty());
-            Stage::of(&entries);
+            FoldedRun::of(&entries);
         }
     }
 }
@@ -242,7 +242,7 @@ fn canonical_form_ignores_wall_time_and_raw() {
 #[test]
 fn lost_update_is_drawn_as_an_arc() {
     let entries = journal("unprotected-sqlite");
-    let stage = Stage::of(&entries);
+    let stage = FoldedRun::of(&entries);
     let names: Vec<&str> = stage.lanes.iter().map(|lane| lane.name.as_str()).collect();
     assert_eq!(names, ["buyer-1", "buyer-2", "stock sku-001"]);
     assert_eq!(stage.arcs.len(), 1);
@@ -262,13 +262,13 @@ fn write_recorded_late_is_not_drawn_as_lost() {
             counter.last_op.clone_from(&stamp);
         }
     }
-    let stage = Stage::of(&entries);
+    let stage = FoldedRun::of(&entries);
     assert!(stage.arcs.is_empty() && stage.marks.iter().all(|mark| mark.kind != MarkKind::BlindWrite));
 }
 
 #[test]
 fn wait_is_drawn_as_a_closed_span() {
-    let stage = Stage::of(&journal("transaction-only-postgres"));
+    let stage = FoldedRun::of(&journal("transaction-only-postgres"));
     let waits = stage.lanes[1].spans.iter().filter(|span| span.kind == SpanKind::Wait).collect::<Vec<_>>();
     assert_eq!(waits.len(), 1);
     assert!(waits[0].label.contains("buyer-1") && waits[0].to_us.is_some());
@@ -278,8 +278,8 @@ fn wait_is_drawn_as_a_closed_span() {
 fn incremental_fold_equals_full_fold() {
     for name in ["unprotected-sqlite", "row-lock-postgres"] {
         let entries = journal(name);
-        let mut stage = Stage::default();
+        let mut stage = FoldedRun::default();
         entries.iter().for_each(|entry| stage.see(entry));
-        assert_eq!(stage, Stage::of(&entries), "{name}");
+        assert_eq!(stage, FoldedRun::of(&entries), "{name}");
     }
 }

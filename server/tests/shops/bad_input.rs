@@ -211,7 +211,7 @@ async fn more_orders_than_the_service_can_queue_get_429_with_retry_after() {
     let caller = Caller::of(&server);
     let id = caller.create(r#"{"traffic":{"orders_per_s":0,"payment_check_ms":2000}}"#).await;
     let mut orders: FuturesUnordered<_> =
-        (0..lab_runner::shop::ORDERS_IN_FLIGHT_MAX + 16).map(|_| caller.order(&id, "")).collect();
+        (0..shop::ORDERS_IN_FLIGHT_MAX + 16).map(|_| caller.order(&id, "")).collect();
     let answer = loop {
         let answer = orders.next().await.expect("an order is refused");
         if answer.status == 429 {

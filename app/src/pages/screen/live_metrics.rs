@@ -5,7 +5,7 @@ use std::sync::Arc;
 use leptos::prelude::*;
 use model::journal::event::{Entry, Event};
 use model::spec::names::OUTBOX;
-use model::view::fold::Stage;
+use model::view::fold::FoldedRun;
 
 use crate::parts::tile::Tile;
 use crate::platform::reactive::{Each, Live, piece_when, text};
@@ -115,7 +115,7 @@ fn Tiles(replay: Replay) -> impl IntoView {
         let end_us = replay.with_stage(|stage| stage.end_us).unwrap_or_default();
         (replay.generation.get(), if replay.is_over() { end_us } else { end_us / REFRESH_US * REFRESH_US })
     });
-    let has = move |read: fn(&Stage) -> bool| replay.with_stage(read).unwrap_or_default();
+    let has = move |read: fn(&FoldedRun) -> bool| replay.with_stage(read).unwrap_or_default();
     let counters = COUNTERS.iter().enumerate().map(|(index, counter)| {
         let wanted = counter.has_messages;
         let read = move || {
@@ -124,7 +124,7 @@ fn Tiles(replay: Replay) -> impl IntoView {
             times.with_value(|times| counted(&times.of[index], end_us))
         };
         piece_when(
-            move || wanted.is_none_or(|wanted| wanted == has(Stage::has_messages)),
+            move || wanted.is_none_or(|wanted| wanted == has(FoldedRun::has_messages)),
             move || tile(COUNTERS[index].name, COUNTERS[index].label, Memo::new(move |_| read())),
         )
     });
@@ -172,7 +172,7 @@ fn counted(times: &[u64], end_us: u64) -> Reading {
 }
 
 /// The rows that wait in the outbox at `end_us`, and over time.
-fn backlog(stage: &Stage, end_us: u64) -> Reading {
+fn backlog(stage: &FoldedRun, end_us: u64) -> Reading {
     let levels = stage.lane(OUTBOX).map_or(&[][..], |lane| &stage.lanes[lane].levels);
     let until = |at_us: u64| &levels[..levels.partition_point(|level| level.at_us <= at_us)];
     let depth = |at_us: u64| until(at_us).last().map_or(0, |level| level.amount);

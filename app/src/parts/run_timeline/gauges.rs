@@ -5,7 +5,7 @@ use model::journal::verdict::Judgement;
 use model::spec::catalog::Catalog;
 use model::spec::counters::{self, Counters};
 use model::spec::names::{LEDGER, ORDERS, OUTBOX, PAYMENTS, RESERVATIONS, SHIPMENTS, STEPS, VIEW, WAITS};
-use model::view::fold::{PROVIDER, Stage};
+use model::view::fold::{PROVIDER, FoldedRun};
 use model::view::tables::Tables;
 
 use super::focus::Emphasis;
@@ -217,7 +217,7 @@ impl Gauge<'_> {
                 Reading::of(rows(table).map(|fields| number(fields, "amount")).sum::<i64>())
             }
             Self::Charges => {
-                let stage = Stage::of(past);
+                let stage = FoldedRun::of(past);
                 let known = stage.lane(PROVIDER).and_then(|lane| stage.lanes[lane].levels.last());
                 Reading::of(known.map_or(0, |level| level.amount))
             }

@@ -1,7 +1,7 @@
 //! Explains a run's marks, drawing them with the same code as the diagram.
 
 use leptos::prelude::*;
-use model::view::fold::{LaneKind, Mark, MarkKind, SpanKind, Stage};
+use model::view::fold::{LaneKind, Mark, MarkKind, SpanKind, FoldedRun};
 
 use super::Painter;
 use crate::platform::reactive::{Each, piece};
@@ -63,7 +63,7 @@ pub struct LegendItems {
 impl LegendItems {
     /// Collects the kinds that occur in a stage. With `is_counted`, those in histograms are left out; they have their
     /// own legend.
-    pub fn of(stage: &Stage, is_counted: bool) -> Self {
+    pub fn of(stage: &FoldedRun, is_counted: bool) -> Self {
         let mut kinds: Vec<MarkKind> = Vec::new();
         let mut seen = [false; MarkKind::COUNT];
         for mark in &stage.marks {

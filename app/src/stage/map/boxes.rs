@@ -2,7 +2,7 @@
 
 use model::spec::names::{OUTBOX, VIEW};
 use model::view::fold::{
-    ActorActivity, LaneKind, MarkKind, OutboxRowStatus, PROVIDER, RETRY_TOPIC, SECOND_TOPIC, Stage,
+    ActorActivity, LaneKind, MarkKind, OutboxRowStatus, PROVIDER, RETRY_TOPIC, SECOND_TOPIC, FoldedRun,
 };
 
 use super::Frame;
@@ -25,7 +25,7 @@ pub fn is_partition(name: &str) -> bool {
 }
 
 /// Draws a lane's box, and an actor's as crashed if requested.
-pub(super) fn draw(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<Shape>) {
+pub(super) fn draw(stage: &FoldedRun, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<Shape>) {
     let row = &stage.lanes[lane];
     let Frame { x, y, w, h, is_compact, .. } = frame;
     if row.kind == LaneKind::Actor {
@@ -68,7 +68,7 @@ pub(super) fn draw(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out:
 }
 
 /// Draws a row's lock holder or an actor's lease on the box's upper edge, which has no text.
-pub(super) fn holder(stage: &Stage, lane: usize, Frame { x, y, w, .. }: Frame, out: &mut Vec<Shape>) {
+pub(super) fn holder(stage: &FoldedRun, lane: usize, Frame { x, y, w, .. }: Frame, out: &mut Vec<Shape>) {
     let believed = stage.leases.believed(lane);
     let is_gone = believed.is_some() && stage.token(lane) != believed;
     let forms: [fn(u64) -> String; 2] = if is_gone {
@@ -100,7 +100,7 @@ pub(super) fn around(Frame { x, y, w, h, .. }: Frame, by: f64) -> Vec<Point> {
     vec![(left, top), (right, top), (right, bottom), (left, bottom), (left, top)]
 }
 
-fn actor(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<Shape>) {
+fn actor(stage: &FoldedRun, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<Shape>) {
     let Frame { x, y, w, h, is_compact, .. } = frame;
     let (doing, about) =
         if is_dead { (ActorActivity::Dead, words::CRASHED.to_owned()) } else { stage.doing(lane) };
@@ -155,7 +155,7 @@ fn actor(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<
 }
 
 /// Draws the messages: outlined ones are waiting, and filled ones are delivered but not acknowledged.
-fn partition(stage: &Stage, lane: usize, frame: Frame, out: &mut Vec<Shape>) {
+fn partition(stage: &FoldedRun, lane: usize, frame: Frame, out: &mut Vec<Shape>) {
     let lying: Vec<bool> = stage.lying(lane).map(|lying| lying.with.is_some()).collect();
     let waiting = lying.iter().filter(|is_delivered| !**is_delivered).count();
     for (at, is_delivered) in symbol_positions(frame, lying.len()).into_iter().zip(&lying) {
@@ -166,7 +166,7 @@ fn partition(stage: &Stage, lane: usize, frame: Frame, out: &mut Vec<Shape>) {
 }
 
 /// Draws the outbox's rows in order: filled if sent, outlined if not, and crossed out if parked.
-fn outbox(stage: &Stage, waiting: i64, frame: Frame, out: &mut Vec<Shape>) {
+fn outbox(stage: &FoldedRun, waiting: i64, frame: Frame, out: &mut Vec<Shape>) {
     let rows = stage.outbox.rows();
     let room = symbol_positions(frame, rows.len());
     // Start at the oldest unsent row, or earlier if there is space.

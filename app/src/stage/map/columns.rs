@@ -2,7 +2,7 @@
 
 use model::journal::event::OutageTarget;
 use model::spec::names::{DEAD_LETTERS, OUTBOX};
-use model::view::fold::{Lane, LaneKind, PROVIDER, Stage};
+use model::view::fold::{Lane, LaneKind, PROVIDER, FoldedRun};
 
 use super::{boxes, lock_service};
 use crate::stage::picture::DiagramOptions;
@@ -53,7 +53,7 @@ impl Column {
     }
 
     /// Returns the column's heading, which also says if it is unreachable.
-    pub(super) fn head(self, at: Point, stage: &Stage, look: &DiagramOptions) -> Shape {
+    pub(super) fn head(self, at: Point, stage: &FoldedRun, look: &DiagramOptions) -> Shape {
         let words = match self {
             Self::Clients => words::CLIENTS,
             Self::Services => words::SERVICES,
@@ -74,7 +74,7 @@ impl Column {
 }
 
 /// The column of each lane. A table or row follows the actor that touched it first.
-fn columns(stage: &Stage) -> Vec<Column> {
+fn columns(stage: &FoldedRun) -> Vec<Column> {
     let of_actor = |name: &str| match name.trim_end_matches(|letter: char| letter.is_ascii_digit()) {
         "service-" => Column::Services,
         "relay" | "relay-" => Column::Relays,
@@ -103,7 +103,7 @@ fn columns(stage: &Stage) -> Vec<Column> {
 
 /// The lanes of each column, from left to right. An empty column is reserved if an actor will need it, so that the others
 /// do not move later.
-pub(super) fn grouped(stage: &Stage) -> Vec<(Column, Vec<usize>)> {
+pub(super) fn grouped(stage: &FoldedRun) -> Vec<(Column, Vec<usize>)> {
     let columns = columns(stage);
     let has = |column| columns.contains(&column);
     let is_needed = |column| match column {

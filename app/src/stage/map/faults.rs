@@ -1,7 +1,7 @@
 //! Draws outages, unsent messages and violations on the map.
 
 use model::journal::event::OutageTarget;
-use model::view::fold::{Mark, MarkKind, PROVIDER, Stage};
+use model::view::fold::{Mark, MarkKind, PROVIDER, FoldedRun};
 
 use super::boxes::around;
 use super::{Column, Frame, GAP, STACK_BELOW_PX, grouped};
@@ -17,7 +17,7 @@ const CROSS_R: f64 = 6.0;
 const UNSENT_SHARE: f64 = 0.7;
 
 /// Draws a dashed line around each unreachable box.
-pub(super) fn outages(stage: &Stage, frames: &[Frame], broker: Option<Frame>, out: &mut Vec<Shape>) {
+pub(super) fn outages(stage: &FoldedRun, frames: &[Frame], broker: Option<Frame>, out: &mut Vec<Shape>) {
     let provider = stage.lane(PROVIDER);
     for (column, lanes) in grouped(stage) {
         if column.port().and_then(|port| stage.outage(port)).is_none() {
@@ -38,7 +38,7 @@ pub(super) fn outages(stage: &Stage, frames: &[Frame], broker: Option<Frame>, ou
 
 /// Draws the path to the broker of a message that was never sent.
 pub(super) fn never_sent(
-    stage: &Stage,
+    stage: &FoldedRun,
     look: &DiagramOptions,
     frames: &[Frame],
     broker: Frame,
@@ -73,7 +73,7 @@ fn failed_path(sender: Frame, broker: Frame, label: &str, frames: &[Frame], out:
 }
 
 /// Labels each violation at the box of the affected row or actor.
-pub(super) fn breaches(stage: &Stage, look: &DiagramOptions, frames: &[Frame], out: &mut Vec<Shape>) {
+pub(super) fn breaches(stage: &FoldedRun, look: &DiagramOptions, frames: &[Frame], out: &mut Vec<Shape>) {
     let lane_of =
         |breach: &Violation| stage.mark_of(breach.seq).map(|mark| mark.row_lane.unwrap_or(mark.lane));
     for lane in (0..frames.len()).filter(|_| look.lit.is_empty()) {

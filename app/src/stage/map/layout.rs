@@ -1,6 +1,6 @@
 //! Positions the map's columns side by side, or stacks them on narrow screens.
 
-use model::view::fold::{PROVIDER, Stage};
+use model::view::fold::{PROVIDER, FoldedRun};
 
 use super::{Column, Frame, GAP, HEIGHTS, Layout, STACK_BELOW_PX, grouped, lock_service};
 use crate::stage::picture::DiagramOptions;
@@ -37,7 +37,7 @@ const CROWD_HIGH: usize = 16;
 const NAME_WIDTH: f64 = 96.0;
 
 /// Computes the position of each box and of each column's heading.
-pub(super) fn layout_of(stage: &Stage, look: &DiagramOptions) -> Layout {
+pub(super) fn layout_of(stage: &FoldedRun, look: &DiagramOptions) -> Layout {
     let groups = grouped(stage);
     let nowhere =
         Frame { x: 0.0, y: 0.0, w: 0.0, h: 0.0, is_compact: false, is_large: look.large, is_stacked: false };

@@ -2,7 +2,7 @@
 
 use model::journal::event::OutageTarget;
 use model::spec::RAFT;
-use model::view::fold::Stage;
+use model::view::fold::FoldedRun;
 
 use super::Frame;
 use super::text::{body_text, title};
@@ -16,12 +16,12 @@ const NODE_PX: f64 = 16.0;
 const NODES_WIDTH_MIN: f64 = 110.0;
 
 /// Returns the index of the lock service's box, which follows those of the lanes, if it is used.
-pub(super) fn place(stage: &Stage) -> Option<usize> {
+pub(super) fn place(stage: &FoldedRun) -> Option<usize> {
     stage.leases.is_used.then_some(stage.lanes.len())
 }
 
 /// Draws the lock service's box.
-pub(super) fn draw(stage: &Stage, frame: Frame, out: &mut Vec<Shape>) {
+pub(super) fn draw(stage: &FoldedRun, frame: Frame, out: &mut Vec<Shape>) {
     let Frame { x, y, w, h, is_compact, .. } = frame;
     out.push(Shape::Bar { x, y, w, h, ink: Ink::Paper, fill: Fill::Solid });
     out.push(Shape::Bar { x, y, w, h, ink: Ink::Transaction, fill: Fill::Outline });

@@ -1,7 +1,7 @@
 //! Tests that the map's boxes do not overlap, follow the flow, and are joined by the right arrow.
 
 use model::journal::event::{Entry, Event, Outcome};
-use model::view::fold::Stage;
+use model::view::fold::FoldedRun;
 
 use super::*;
 use crate::stage::axis::Axis;
@@ -21,7 +21,7 @@ fn golden(name: &str, count: usize) -> Vec<Entry> {
 
 #[test]
 fn boxes_do_not_overlap_at_any_width() {
-    let stage = Stage::of(&golden("row-lock-postgres", 30));
+    let stage = FoldedRun::of(&golden("row-lock-postgres", 30));
     for width in [360.0, 700.0, 1_400.0] {
         let Layout { frames, height, .. } = layout_of(&stage, &look(width));
         for (place, one) in frames.iter().enumerate() {
@@ -36,7 +36,7 @@ fn boxes_do_not_overlap_at_any_width() {
 
 #[test]
 fn narrow_presentation_drops_text_not_boxes() {
-    let stage = Stage::of(&golden("row-lock-postgres", 30));
+    let stage = FoldedRun::of(&golden("row-lock-postgres", 30));
     let shown = |large| layout_of(&stage, &DiagramOptions { large, room: Some(150.0), ..look(500.0) });
     assert!(shown(true).height <= 150.0, "{}", shown(true).height);
     assert!(shown(false).frames.iter().all(|frame| !frame.is_compact));
@@ -44,7 +44,7 @@ fn narrow_presentation_drops_text_not_boxes() {
 
 #[test]
 fn clients_are_left_of_the_storage() {
-    let stage = Stage::of(&golden("row-lock-postgres", 30));
+    let stage = FoldedRun::of(&golden("row-lock-postgres", 30));
     let frames = layout_of(&stage, &look(1_000.0)).frames;
     let (buyer, row) = (stage.lane("buyer-1").expect("a buyer"), stage.lane("stock sku-001").expect("a row"));
     assert!(frames[buyer].x + frames[buyer].w < frames[row].x);
@@ -54,7 +54,7 @@ fn clients_are_left_of_the_storage() {
 fn read_is_an_arrow_from_the_row() {
     let entries = golden("row-lock-postgres", 8);
     assert!(matches!(entries.last().map(|entry| &entry.event), Some(Event::Read { .. })));
-    let stage = Stage::of(&entries);
+    let stage = FoldedRun::of(&entries);
     let picture = draw(&stage, &look(1_000.0));
     let arrow = picture.shapes.iter().find_map(|shape| match shape {
         Shape::Arrow { from, to, ink, .. } => Some((*from, *to, *ink)),
@@ -63,12 +63,12 @@ fn read_is_an_arrow_from_the_row() {
     let ((from_x, _), (to_x, _), ink) = arrow.expect("an arrow");
     assert!(from_x > to_x && ink == Ink::Read);
     assert!(travelling(&picture).contains("line ink-read"));
-    assert_eq!(travelling(&draw(&Stage::default(), &look(1_000.0))), "");
+    assert_eq!(travelling(&draw(&FoldedRun::default(), &look(1_000.0))), "");
 }
 
 #[test]
 fn waiting_actor_says_what_it_waits_for() {
-    let stage = Stage::of(&golden("row-lock-postgres", 9));
+    let stage = FoldedRun::of(&golden("row-lock-postgres", 9));
     let picture = draw(&stage, &look(1_400.0));
     let text = picture
         .shapes
@@ -80,7 +80,7 @@ fn waiting_actor_says_what_it_waits_for() {
 #[test]
 fn lock_holder_is_shown_until_commit() {
     for (count, holder) in [(7, None), (8, Some("buyer-2")), (13, Some("buyer-2")), (14, None)] {
-        let stage = Stage::of(&golden("row-lock-postgres", count));
+        let stage = FoldedRun::of(&golden("row-lock-postgres", count));
         let map = draw(&stage, &look(1_400.0));
         let lanes = Picture::of(&stage, &DiagramOptions { view: View::Lanes, ..look(1_400.0) });
         let text = |picture: &Picture| {
@@ -98,7 +98,7 @@ fn lock_holder_is_shown_until_commit() {
 
 #[test]
 fn click_on_a_box_selects_its_latest_entry() {
-    let stage = Stage::of(&golden("row-lock-postgres", 8));
+    let stage = FoldedRun::of(&golden("row-lock-postgres", 8));
     let picture = draw(&stage, &look(1_000.0));
     let frames = layout_of(&stage, &look(1_000.0)).frames;
     let buyer = frames[stage.lane("buyer-2").expect("a buyer")];
@@ -122,7 +122,7 @@ fn actors_stay_put_when_a_table_appears() {
     let mut with_messages = 0;
     for entries in excerpts("stories") {
         let actors = |count: usize| {
-            let stage = Stage::of(&entries[..count]);
+            let stage = FoldedRun::of(&entries[..count]);
             let frames = layout_of(&stage, &look(1_200.0)).frames;
             let actors = stage.lanes.iter().zip(&frames).filter(|(lane, _)| lane.kind == LaneKind::Actor);
             actors.map(|(lane, frame)| (lane.name.clone(), frame.x, frame.w)).collect::<Vec<_>>()
@@ -138,7 +138,7 @@ fn actors_stay_put_when_a_table_appears() {
 
 #[test]
 fn arrows_shrink_before_names_are_truncated() {
-    let stages: Vec<Stage> = excerpts("stories").map(|entries| Stage::of(&entries)).collect();
+    let stages: Vec<FoldedRun> = excerpts("stories").map(|entries| FoldedRun::of(&entries)).collect();
     let stage = stages.iter().find(|stage| grouped(stage).len() == 6 && stage.lane("partition 0").is_some());
     let stage = stage.expect("a way of six columns");
     for width in [640.0, 720.0] {
@@ -163,7 +163,7 @@ fn response_is_an_arrow_to_the_caller() {
         event: Event::OperationEnded { outcome: Outcome::Done },
         ..entries[place].clone()
     });
-    let stage = Stage::of(&answered);
+    let stage = FoldedRun::of(&answered);
     let caller = entries[place].actor.as_deref().and_then(|caller| stage.lane(caller));
     let mark = current_mark(&stage, &look(1_200.0)).expect("a step");
     assert_eq!((mark.kind, mark.row_lane), (MarkKind::Done, caller));
@@ -173,7 +173,7 @@ fn response_is_an_arrow_to_the_caller() {
 fn stale_reads_are_shown_only_without_locks() {
     let text = |entries: &[Entry]| {
         let prefixes =
-            (1..=entries.len()).flat_map(|count| draw(&Stage::of(&entries[..count]), &look(1_400.0)).shapes);
+            (1..=entries.len()).flat_map(|count| draw(&FoldedRun::of(&entries[..count]), &look(1_400.0)).shapes);
         let words = prefixes.filter_map(|shape| match shape {
             Shape::Text { words, .. } if words.starts_with("has read") => Some(words),
             _ => None,
@@ -191,7 +191,7 @@ fn dual_write() -> Vec<Entry> {
     let publishes = |entry: &Entry| by_service(entry) && matches!(entry.event, Event::Published { .. });
     let writes = |entry: &Entry| by_service(entry) && matches!(entry.event, Event::Stored { .. });
     let is_it = |entries: &Vec<Entry>| {
-        let is_alone = Stage::of(entries).lane("service-2").is_none();
+        let is_alone = FoldedRun::of(entries).lane("service-2").is_none();
         is_alone && entries.iter().any(publishes) && entries.iter().any(writes)
     };
     excerpts("causes").find(is_it).expect("a dual write")
@@ -199,7 +199,7 @@ fn dual_write() -> Vec<Entry> {
 
 #[test]
 fn publish_arrow_bypasses_the_database() {
-    let stage = Stage::of(&dual_write());
+    let stage = FoldedRun::of(&dual_write());
     for width in [360.0, 1_200.0] {
         let frames = layout_of(&stage, &look(width)).frames;
         let [service, orders, broker] =
@@ -216,7 +216,7 @@ fn publish_arrow_bypasses_the_database() {
 
 #[test]
 fn every_heading_has_a_box() {
-    let stage = Stage::of(&dual_write()[..1]);
+    let stage = FoldedRun::of(&dual_write()[..1]);
     let Layout { frames, headings, vacant, .. } = layout_of(&stage, &look(1_200.0));
     assert!(!vacant.is_empty());
     for ((x, _), column) in headings {
@@ -226,14 +226,14 @@ fn every_heading_has_a_box() {
 
 #[test]
 fn final_read_highlights_a_row_without_arrow() {
-    let stage = Stage::of(&golden("unprotected-sqlite", 13));
+    let stage = FoldedRun::of(&golden("unprotected-sqlite", 13));
     let look = DiagramOptions { lit: vec![9, 11, 13], ..look(1_200.0) };
     assert_eq!(finally_read_row(&stage, &look), stage.lane("stock sku-001"));
     assert!(!draw(&stage, &look).shapes.iter().any(|shape| matches!(shape, Shape::Arrow { .. })));
 }
 
 /// Returns the folded state of a run with two buyers after these events.
-fn after(events: &[(Option<&str>, serde_json::Value)]) -> Stage {
+fn after(events: &[(Option<&str>, serde_json::Value)]) -> FoldedRun {
     let mut entries = golden("unprotected-sqlite", 4);
     for (actor, event) in events {
         let seq = entries.len() + 1;
@@ -241,10 +241,10 @@ fn after(events: &[(Option<&str>, serde_json::Value)]) -> Stage {
             serde_json::json!({ "seq": seq, "at_us": seq, "wall_us": 0, "actor": actor, "event": event });
         entries.push(serde_json::from_value(entry).expect("an entry"));
     }
-    Stage::of(&entries)
+    FoldedRun::of(&entries)
 }
 
-fn shows_text(stage: &Stage, text: &str) -> bool {
+fn shows_text(stage: &FoldedRun, text: &str) -> bool {
     let shapes = draw(stage, &look(1_200.0)).shapes;
     shapes.iter().any(|shape| matches!(shape, Shape::Text { words, .. } if words == text))
 }
@@ -288,7 +288,7 @@ fn outage_is_labelled_while_it_lasts() {
 
 #[test]
 fn final_read_has_no_actor() {
-    let stage = Stage::of(&golden("unprotected-sqlite", 13));
+    let stage = FoldedRun::of(&golden("unprotected-sqlite", 13));
     assert!(has_no_actor(&stage, &DiagramOptions { now: stage.closing, ..look(1_200.0) }));
     assert!(!has_no_actor(
         &stage,
@@ -309,7 +309,7 @@ fn step_label_wraps_or_moves_below() {
 
 #[test]
 fn published_message_is_not_crossed_out() {
-    let stage = Stage::of(&dual_write());
+    let stage = FoldedRun::of(&dual_write());
     let seq_of = |kind| stage.marks.iter().find(|mark| mark.kind == kind).expect("such a mark").seq;
     let lost = Violation { seq: seq_of(MarkKind::Write), words: Vec::new(), is_unsent: true, origin: None };
     let is_crossed = |kind| {

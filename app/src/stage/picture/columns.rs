@@ -5,7 +5,7 @@
 
 mod key;
 
-use model::view::fold::{LaneKind, MarkKind, Stage};
+use model::view::fold::{LaneKind, MarkKind, FoldedRun};
 
 pub(super) use self::key::Key;
 use super::Drawing;
@@ -134,7 +134,7 @@ impl HistogramExtent {
 
 impl Columns {
     /// Counts the visible marks. Returns nothing if they can be told apart without a histogram.
-    pub fn of(stage: &Stage, scale: &Scale) -> Option<Self> {
+    pub fn of(stage: &FoldedRun, scale: &Scale) -> Option<Self> {
         if stage.seq <= SPACED_MAX as u64 || scale.entry_px(stage) >= APART_PX {
             return None;
         }

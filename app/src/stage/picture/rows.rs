@@ -1,7 +1,7 @@
 //! Draws each row's amount over time as a stepped band.
 
 use model::spec::names::{LEDGER, PAYMENTS, STOCK, VIEW};
-use model::view::fold::{Lane, LaneKind, Level, PROVIDER, Stage};
+use model::view::fold::{Lane, LaneKind, Level, PROVIDER, FoldedRun};
 
 use super::Drawing;
 use crate::stage::lanes::LaneBounds;
@@ -25,7 +25,7 @@ const BETWEEN_PX: [f64; 2] = [8.0, 56.0];
 
 /// Returns the width of the sales total of the largest stock. It is reserved from the start, so that the axis does not
 /// jump when the run ends.
-pub(super) fn totals_width(stage: &Stage, large: bool) -> f64 {
+pub(super) fn totals_width(stage: &FoldedRun, large: bool) -> f64 {
     let stocks = stage.lanes.iter().filter(|lane| lane.name.starts_with(STOCK));
     let first = stocks.filter_map(|lane| lane.levels.first()).map(|level| level.amount);
     let most = first.chain(stage.sold.values().copied()).fold(0, i64::max);
@@ -297,7 +297,7 @@ mod tests {
     use super::*;
     use crate::stage::axis::Zoom;
 
-    fn shows_text(stage: &Stage, look: &DiagramOptions, label: &str) -> bool {
+    fn shows_text(stage: &FoldedRun, look: &DiagramOptions, label: &str) -> bool {
         Picture::of(stage, look)
             .shapes
             .iter()

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use model::journal::event::{Counter, CounterRow, Entry, Event, Header, RowRef, Text};
 use model::spec::{Engines, Pace, Spec};
-use model::view::fold::Stage;
+use model::view::fold::FoldedRun;
 
 use super::*;
 
@@ -60,7 +60,7 @@ pub(super) fn header(actors: usize) -> Event {
 }
 
 /// Two buyers read the same amount, and the second write destroys the first.
-pub(super) fn lost_update() -> Stage {
+pub(super) fn lost_update() -> FoldedRun {
     let read = || Event::Read { row: row(), found: Some(counter(1, "setup")), locking: false };
     let wrote = |overwrote: &str, now: &str| Event::Wrote {
         row: row(),
@@ -73,7 +73,7 @@ pub(super) fn lost_update() -> Stage {
         Event::Setup { rows: vec![CounterRow { row: row(), counter: counter(1, "setup"), unit_of: None }] };
     let mut last = entry(6, Some("buyer-2"), wrote("buyer-1/1", "buyer-2/1"));
     last.causes = vec![4];
-    Stage::of(&[
+    FoldedRun::of(&[
         entry(1, None, header(2)),
         entry(2, None, setup),
         entry(3, Some("buyer-1"), read()),
@@ -142,13 +142,13 @@ fn dense_marks_are_merged() {
         entries.push(entry(seq, Some(&actor), Event::Committed));
     }
     let whole = DiagramOptions { zoom: Zoom::Whole, ..look(900.0) };
-    let picture = Picture::of(&Stage::of(&entries), &whole);
+    let picture = Picture::of(&FoldedRun::of(&entries), &whole);
     assert!(picture.shapes.len() < 12_000, "{} shapes", picture.shapes.len());
 }
 
 #[test]
 fn empty_run_has_a_diagram() {
-    let picture = Picture::of(&Stage::default(), &look(300.0));
+    let picture = Picture::of(&FoldedRun::default(), &look(300.0));
     assert!(picture.height > 0.0 && picture.spots.is_empty());
 }
 
@@ -165,7 +165,7 @@ fn outage_band_spans_its_duration() {
         entry(4, None, Event::OutageEnded(OutageEnded { port: OutageTarget::Node1, manual: true })),
         entry(5, Some("buyer-1"), Event::NothingThere),
     ];
-    let stage = Stage::of(&entries);
+    let stage = FoldedRun::of(&entries);
     let untils: Vec<Option<u64>> =
         stage.outages.iter().map(|outage| outage.until.map(|(seq, _)| seq)).collect();
     assert_eq!(untils, [Some(4), None]);
@@ -188,7 +188,7 @@ fn outage_band_spans_its_duration() {
 }
 
 /// Two events are published and delivered to different consumers, the first to the upper lane.
-fn two_messages() -> Stage {
+fn two_messages() -> FoldedRun {
     let told = |seq: u64, actor: &str, kind: &str, id: &str, cause: u64| {
         let message = serde_json::json!({ "id": id, "key": "order-1", "version": 1, "body": {} });
         let event = serde_json::json!({ "type": kind, "message": message, "partition": 0, "offset": seq % 2, "delivery": 1 });
@@ -199,7 +199,7 @@ fn two_messages() -> Stage {
     if let Event::Header(header) = &mut header {
         header.actors = ["publisher", "consumer-1", "consumer-2"].map(Into::into).to_vec();
     }
-    Stage::of(&[
+    FoldedRun::of(&[
         entry(1, None, header),
         told(2, "publisher", "published", "placed", 1),
         told(3, "publisher", "published", "paid", 1),
@@ -260,7 +260,7 @@ fn long_run_shows_its_end_then_its_violation() {
     let breaches =
         vec![Violation { seq: 40, words: vec!["lost update".into()], is_unsent: false, origin: None }];
     let look = DiagramOptions { breaches, ..look(340.0) };
-    let mut stage = Stage::of(&entries);
+    let mut stage = FoldedRun::of(&entries);
     let mut shows = |is_over| {
         stage.is_over = is_over;
         let picture = Picture::of(&stage, &look);
@@ -280,7 +280,7 @@ fn violation_label_covers_no_mark() {
     for seq in [2, 20, 49] {
         let breaches =
             vec![Violation { seq, words: vec!["lost update".into()], is_unsent: false, origin: None }];
-        let picture = Picture::of(&Stage::of(&entries), &DiagramOptions { breaches, ..look(1_300.0) });
+        let picture = Picture::of(&FoldedRun::of(&entries), &DiagramOptions { breaches, ..look(1_300.0) });
         let sign = picture.shapes.iter().find_map(|shape| match shape {
             Shape::Bar { x, y, w, h, ink: Ink::Trouble, fill: Fill::Solid } => {
                 Some((*x..*x + *w, *y..*y + *h))
@@ -325,7 +325,7 @@ fn labels_do_not_overlap_in_low_lanes() {
         entries.push(entry(seq, Some(&format!("buyer-{}", seq % 8 + 1)), read));
     }
     let picture =
-        Picture::of(&Stage::of(&entries), &DiagramOptions { room: Some(150.0), large: true, ..look(700.0) });
+        Picture::of(&FoldedRun::of(&entries), &DiagramOptions { room: Some(150.0), large: true, ..look(700.0) });
     let mut said: Vec<Point> = Vec::new();
     for shape in &picture.shapes {
         if let Shape::Text { at, words, large: false, .. } = shape
@@ -348,7 +348,7 @@ fn long_amounts_overlap_nothing() {
     };
     let falling = (2..300).map(|seq| entry(seq, None, holds(999_999 - seq as i64)));
     let entries: Vec<Entry> = std::iter::once(entry(1, None, header(1))).chain(falling).collect();
-    let picture = Picture::of(&Stage::of(&entries), &DiagramOptions { zoom: Zoom::Whole, ..look(900.0) });
+    let picture = Picture::of(&FoldedRun::of(&entries), &DiagramOptions { zoom: Zoom::Whole, ..look(900.0) });
     let amounts = picture.shapes.iter().filter_map(|shape| match shape {
         Shape::Text { at, words, .. } if words.starts_with("999") => Some(at.0),
         _ => None,

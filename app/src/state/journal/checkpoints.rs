@@ -1,7 +1,7 @@
 //! Saves checkpoints of the fold, so that stepping back in a long run need not start at the first entry.
 
 use model::journal::event::Entry;
-use model::view::fold::Stage;
+use model::view::fold::FoldedRun;
 
 /// The most checkpoints. Each holds all marks up to its position, so together they are about as large as the entries.
 const CHECKPOINTS_MAX: usize = 8;
@@ -14,20 +14,20 @@ const NEAR: usize = 500;
 /// entries.
 #[derive(Debug, Default)]
 pub(super) struct Checkpoints {
-    latest: Stage,
+    latest: FoldedRun,
     /// The checkpoints, earliest first.
-    saved: Vec<Stage>,
+    saved: Vec<FoldedRun>,
     /// The checkpoint shortly before the position that the user stepped back to.
-    near: Option<Stage>,
+    near: Option<FoldedRun>,
     /// Whether the checkpoints were made after the run ended, and so have all its lanes.
     is_of_finished_run: bool,
 }
 
 impl Checkpoints {
     /// Returns the folded state of the first `shown` entries. `head` is the state of all entries.
-    pub fn at(&mut self, shown: usize, entries: &[Entry], head: &Stage) -> &Stage {
+    pub fn at(&mut self, shown: usize, entries: &[Entry], head: &FoldedRun) -> &FoldedRun {
         // The lanes of a running run are not known yet, and existing checkpoints must not change.
-        let empty = || if head.is_over { head.emptied() } else { Stage::default() };
+        let empty = || if head.is_over { head.emptied() } else { FoldedRun::default() };
         if head.is_over != self.is_of_finished_run {
             *self = Self { latest: empty(), saved: Vec::new(), near: None, is_of_finished_run: head.is_over };
         }
@@ -37,7 +37,7 @@ impl Checkpoints {
         if shown < folded_count(&self.latest)
             || nearest.is_some_and(|copy| folded_count(copy) > folded_count(&self.latest) + SPACING_MIN)
         {
-            self.latest = nearest.map_or_else(empty, Stage::clone);
+            self.latest = nearest.map_or_else(empty, FoldedRun::clone);
         }
         let spacing = (entries.len() / CHECKPOINTS_MAX + 1).max(SPACING_MIN);
         for entry in &entries[folded_count(&self.latest)..shown] {
@@ -61,7 +61,7 @@ impl Checkpoints {
     }
 }
 
-fn folded_count(stage: &Stage) -> usize {
+fn folded_count(stage: &FoldedRun) -> usize {
     stage.seq as usize
 }
 
@@ -82,7 +82,7 @@ mod tests {
         let (entries, mut checkpoints) = (long_run(), Checkpoints::default());
         for shown in [7_000, 6_999, 6_998, 6_499, 6_498, 4_000, 3_999, 0, 6_500, 2_001] {
             assert!(
-                *checkpoints.at(shown, &entries[..8_000], &Stage::default()) == Stage::of(&entries[..shown]),
+                *checkpoints.at(shown, &entries[..8_000], &FoldedRun::default()) == FoldedRun::of(&entries[..shown]),
                 "{shown}"
             );
         }
@@ -93,7 +93,7 @@ mod tests {
     fn steps_back_share_a_near_checkpoint() {
         let (entries, mut checkpoints) = (long_run(), Checkpoints::default());
         for shown in (6_990..=7_000).rev() {
-            checkpoints.at(shown, &entries, &Stage::default());
+            checkpoints.at(shown, &entries, &FoldedRun::default());
         }
         assert_eq!(checkpoints.near.as_ref().map(folded_count), Some(6_999 - NEAR));
     }
@@ -102,7 +102,7 @@ mod tests {
     fn checkpoints_are_bounded_as_journal_grows() {
         let (entries, mut checkpoints) = (long_run(), Checkpoints::default());
         for held in (1_000..=entries.len()).step_by(1_000) {
-            checkpoints.at(held - 1, &entries[..held], &Stage::default());
+            checkpoints.at(held - 1, &entries[..held], &FoldedRun::default());
         }
         assert_eq!(checkpoints.saved.len(), CHECKPOINTS_MAX);
     }

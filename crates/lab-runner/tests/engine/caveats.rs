@@ -3,7 +3,7 @@
 use model::journal::event::Event;
 use model::spec::{Pace, Spec};
 use model::explanation::SentenceKind;
-use model::view::fold::{PROVIDER, Stage};
+use model::view::fold::{PROVIDER, FoldedRun};
 use serde_json::{Value, json};
 
 use crate::citations::transcript::Transcript;
@@ -82,7 +82,7 @@ async fn checkout_diagram_has_no_provider_lane() {
         json!({ "scenario": "checkout", "strategy": "saga-log", "workload": { "lost_answers": 100 } });
     let entries = explanations.of(fields).await.entries;
     assert!(entries.iter().any(|entry| matches!(entry.event, Event::NoAnswer(_))));
-    assert_eq!(Stage::of(&entries).lane(PROVIDER), None);
+    assert_eq!(FoldedRun::of(&entries).lane(PROVIDER), None);
 }
 
 #[tokio::test]

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use model::journal::event::{Entry, Event};
-use model::view::fold::{ActorActivity, OutboxRowStatus, SpanKind, Stage};
+use model::view::fold::{ActorActivity, OutboxRowStatus, SpanKind, FoldedRun};
 use model::view::tables::Tables;
 
 use crate::harness::{open_lab, run_at, verdict};
@@ -19,7 +19,7 @@ fn up_to(entries: &[Entry], is_it: impl Fn(&Entry) -> bool) -> &[Entry] {
 }
 
 fn standings(entries: &[Entry]) -> Vec<OutboxRowStatus> {
-    let outbox = Stage::of(entries).outbox;
+    let outbox = FoldedRun::of(entries).outbox;
     outbox.rows().into_iter().map(|row| outbox.standing(row)).collect()
 }
 
@@ -29,7 +29,7 @@ async fn wait_span_ends_with_the_read() {
     let entries = played("concurrency?strategy=row-lock&buyers=5&quantity=5&engine.store=postgres").await;
     assert!(entries.iter().any(|entry| matches!(entry.event, Event::Queued { .. })));
     for read in entries.iter().filter(|entry| matches!(entry.event, Event::Read { .. })) {
-        let stage = Stage::of(up_to(&entries, |entry| entry.seq == read.seq));
+        let stage = FoldedRun::of(up_to(&entries, |entry| entry.seq == read.seq));
         let lane = read.actor.as_deref().and_then(|actor| stage.lane(actor)).expect("its lane");
         let mut waits = stage.lanes[lane].spans.iter().filter(|span| span.kind == SpanKind::Wait);
         assert!(waits.all(|wait| wait.to_seq.is_some()), "at {}", read.seq);
@@ -39,7 +39,7 @@ async fn wait_span_ends_with_the_read() {
 #[tokio::test]
 async fn unanswered_call_ends_the_consumers_span() {
     let entries = played("duplicates?strategy=idempotency-key&effect=1&lost-answer=consumer-1/call#1").await;
-    let stage = Stage::of(entries.iter());
+    let stage = FoldedRun::of(entries.iter());
     let spans = &stage.lanes[stage.lane("consumer-1").expect("a consumer")].spans;
     assert!(spans.len() > 1 && spans.iter().all(|span| span.to_seq.is_some()), "{spans:?}");
 }
@@ -71,7 +71,7 @@ async fn logged_row_is_sent_once_the_slot_advances() {
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn outbox_lane_falls_when_the_slot_advances() {
     let entries = played("outbox?strategy=outbox-cdc&engine.store=postgres").await;
-    let mut stage = Stage::default();
+    let mut stage = FoldedRun::default();
     let moved =
         up_to(&entries, |entry| entry.step.as_deref() == Some("advance#1") && entry.operation.is_some());
     moved.iter().for_each(|entry| stage.see(entry));
@@ -105,7 +105,7 @@ async fn rolled_back_id_is_not_counted() {
 
 /// Returns the named lane's level after these entries.
 fn level(entries: &[Entry], name: &str) -> i64 {
-    let stage = Stage::of(entries);
+    let stage = FoldedRun::of(entries);
     stage.lanes[stage.lane(name).expect("its lane")].levels.last().map_or(0, |level| level.amount)
 }
 
@@ -133,7 +133,7 @@ async fn rolled_back_write_leaves_no_trace() {
         played("concurrency?scenario=transfer&strategy=transaction-only&crash=teller-1/write#2&tellers=1")
             .await;
     let crashed = up_to(&entries, |entry| matches!(entry.event, Event::Crashed));
-    assert_eq!(Stage::of(crashed).rows, Stage::of(&entries[..2]).rows);
+    assert_eq!(FoldedRun::of(crashed).rows, FoldedRun::of(&entries[..2]).rows);
 }
 
 #[tokio::test]
@@ -141,7 +141,7 @@ async fn replay_shows_a_pause_before_its_entry() {
     let order = "schedule=recorded&choices=buyer-1/acquire#1";
     let entries =
         played(&format!("concurrency?strategy=distributed-lock&pause=buyer-1/write#1&{order}")).await;
-    let mut stage = Stage::of(entries.iter()).emptied();
+    let mut stage = FoldedRun::of(entries.iter()).emptied();
     up_to(&entries, |entry| matches!(entry.event, Event::Wrote { .. }))
         .iter()
         .for_each(|entry| stage.see(entry));

@@ -4,7 +4,7 @@ use model::journal::event::{Entry, Event};
 use model::journal::verdict::Ruling;
 use model::spec::Spec;
 use model::spec::schedule::Schedule;
-use model::view::fold::{MarkKind, Stage};
+use model::view::fold::{MarkKind, FoldedRun};
 use serde_json::json;
 
 use crate::harness::{STORES, open_lab, run, run_at, sample, seeds, spec, verdict};
@@ -24,7 +24,7 @@ async fn unprotected_buyers_lose_updates() {
 
 /// Returns the number of writes that the diagram shows as lost updates.
 fn shown_as_lost(entries: &[Entry]) -> u64 {
-    Stage::of(entries).marks.iter().filter(|mark| mark.kind == MarkKind::BlindWrite).count() as u64
+    FoldedRun::of(entries).marks.iter().filter(|mark| mark.kind == MarkKind::BlindWrite).count() as u64
 }
 
 #[tokio::test(flavor = "multi_thread")]

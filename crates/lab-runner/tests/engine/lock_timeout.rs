@@ -5,7 +5,7 @@ use std::sync::Arc;
 use lab_runner::LabRunner;
 use model::journal::canon;
 use model::journal::event::{Entry, Event, Refusal};
-use model::view::fold::Stage;
+use model::view::fold::FoldedRun;
 use serde_json::{Value, json};
 
 use crate::harness::{is_full_tier, open_lab, run, seeds, spec, verdict};
@@ -20,7 +20,7 @@ async fn check(lab: &LabRunner, mut fields: Value) -> Arc<[Entry]> {
     if asked.is_scheduled() {
         let again = recorded(lab, &asked, &entries).await;
         assert_eq!(canon::form(&entries[1..]), canon::form(&again[1..]), "{asked:?}");
-        let mut stage = Stage::default();
+        let mut stage = FoldedRun::default();
         for entry in entries.iter() {
             stage.see(entry);
             assert!(stage.waits.circle().is_empty(), "one lock makes no deadlock: {entry:?}");

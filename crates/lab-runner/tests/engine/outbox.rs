@@ -208,7 +208,7 @@ async fn crash_before_batch_mark_resends_all() {
 
 /// Returns the levels of the outbox's lane, each with the event that set it.
 fn levels(entries: &[Entry]) -> Vec<(String, i64)> {
-    let stage = model::view::fold::Stage::of(entries);
+    let stage = model::view::fold::FoldedRun::of(entries);
     let lane = stage.lane("outbox").expect("the outbox has a lane");
     let name =
         |seq: u64| entries.iter().find(|entry| entry.seq == seq).map(|entry| entry.event.name().to_owned());

@@ -225,7 +225,7 @@ async fn buyer_waits_for_each_holder_in_turn() {
         "strategy": "units-skip-locked", "schedule": { "kind": "recorded", "choices": choices },
         "workload": { "buyers": 3, "quantity": 2, "think_ms": 0 },
     });
-    let mut stage = model::view::fold::Stage::default();
+    let mut stage = model::view::fold::FoldedRun::default();
     let mut told = Vec::new();
     for entry in run(&lab, spec(&lab, "postgres", fields)).await.iter() {
         stage.see(entry);

@@ -41,7 +41,7 @@ pub use waits::{Awaited, Wait, Waits};
 
 /// The folded state of a run up to some entry.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub struct Stage {
+pub struct FoldedRun {
     /// Lanes from top to bottom: actors in order, then rows.
     pub lanes: Vec<Lane>,
     /// Marks in entry order.
@@ -135,7 +135,7 @@ pub struct Stage {
     sent: HashMap<usize, Vec<Text>>,
 }
 
-impl Stage {
+impl FoldedRun {
     /// Folds a whole journal.
     pub fn of<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> Self {
         let mut stage = Self::default();

@@ -1,6 +1,6 @@
 //! Draws the histogram's legend and scale inside the diagram, because the scale changes with the zoom.
 
-use model::view::fold::Stage;
+use model::view::fold::FoldedRun;
 
 use super::{Category, Columns};
 use crate::stage::axis::Axis;
@@ -24,7 +24,7 @@ pub struct Key {
 }
 
 impl Key {
-    pub(in crate::stage::picture) fn of(columns: &Columns, stage: &Stage, look: &DiagramOptions) -> Self {
+    pub(in crate::stage::picture) fn of(columns: &Columns, stage: &FoldedRun, look: &DiagramOptions) -> Self {
         let scale = words::columns(columns.slices.length, look.axis == Axis::Time, columns.reach.highest());
         let mut key = Self { shapes: Vec::new(), height: LINE_PX };
         let mut x = key.append_text(0.0, &scale, look);

@@ -12,7 +12,7 @@ const REFUSED_AT: u64 = 7_001;
 const CRASHED_AT: u64 = 12_000;
 
 /// Four buyers write in turn; one is refused once, and one crashes.
-fn crowd() -> Stage {
+fn crowd() -> FoldedRun {
     let mut entries = vec![entry(1, None, header(4))];
     for seq in 2..=ENTRIES {
         let event = match seq {
@@ -28,7 +28,7 @@ fn crowd() -> Stage {
         };
         entries.push(entry(seq, Some(&format!("buyer-{}", seq % 4 + 1)), event));
     }
-    Stage::of(&entries)
+    FoldedRun::of(&entries)
 }
 
 fn whole() -> DiagramOptions {

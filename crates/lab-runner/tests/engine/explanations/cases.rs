@@ -106,7 +106,7 @@ async fn a_declined_transfer_is_not_sold_out() {
     let explanation =
         Transcript::new().await.of(json!({ "scenario": "transfer", "strategy": "locks-on-all-read" })).await;
     assert!(verdict(&explanation.entries).metrics.sold_out > 0);
-    let stage = model::view::fold::Stage::of(&explanation.entries);
+    let stage = model::view::fold::FoldedRun::of(&explanation.entries);
     assert!(stage.marks.iter().any(|mark| mark.label == "insufficient funds"));
     assert!(!explanation.full_text().contains("sold"), "{explanation:?}");
 }

@@ -1,6 +1,6 @@
 //! Reports what each actor is doing and what each partition holds at one moment.
 
-use super::{Mark, MarkKind, Span, SpanKind, Stage};
+use super::{Mark, MarkKind, Span, SpanKind, FoldedRun};
 use crate::journal::event::{Entry, Event, Redriven, Text};
 use crate::spec::names::{MACHINE_DOWN_LABEL, PAUSED_LABEL};
 
@@ -35,7 +35,7 @@ pub struct QueuedMessage {
     pub with: Option<usize>,
 }
 
-impl Stage {
+impl FoldedRun {
     /// Returns the process pause that a lane's actor is in. A pause is recorded at its end, so it is found only if the
     /// whole run is known or a live run announced it.
     pub fn standstill(&self, lane: usize) -> Option<Span> {
@@ -202,8 +202,8 @@ mod tests {
     }
 
     /// A stage with a publisher and a consumer, after these events.
-    fn after(events: Vec<(&str, Event)>) -> Stage {
-        let mut stage = Stage::default();
+    fn after(events: Vec<(&str, Event)>) -> FoldedRun {
+        let mut stage = FoldedRun::default();
         for actor in ["publisher", "consumer-1"] {
             stage.add_lane(actor, LaneKind::Actor);
         }
@@ -215,7 +215,7 @@ mod tests {
         stage
     }
 
-    fn queued(stage: &Stage) -> Vec<(&str, bool)> {
+    fn queued(stage: &FoldedRun) -> Vec<(&str, bool)> {
         let queue = stage.lane("partition 0").unwrap();
         stage.lying(queue).map(|lying| (lying.id.as_str(), lying.with.is_some())).collect()
     }
@@ -236,7 +236,7 @@ mod tests {
     }
 
     /// Returns the number of messages that a partition's lane shows.
-    fn level(stage: &Stage, partition: u64) -> i64 {
+    fn level(stage: &FoldedRun, partition: u64) -> i64 {
         let lane = stage.lane(&format!("partition {partition}")).unwrap();
         stage.lanes[lane].levels.last().unwrap().amount
     }

@@ -1,7 +1,7 @@
 //! Draws calls, remembered ids and pruning, and counts the known charges on the provider's lane.
 
 use super::row_values::Change;
-use super::{MarkKind, Stage};
+use super::{MarkKind, FoldedRun};
 use crate::journal::event::{Entry, Event, NoAnswer, Pruned, Text};
 use crate::spec::names::{LEDGER, PAYMENTS};
 
@@ -16,7 +16,7 @@ const PUT: &str = "PUT";
 /// The lowest HTTP status that is an error.
 const REFUSED_FROM: u16 = 400;
 
-impl Stage {
+impl FoldedRun {
     /// Draws events about calls, cached ids and pruning. Returns false for any other event.
     pub(super) fn see_call(&mut self, lane: usize, entry: &Entry) -> bool {
         match &entry.event {

@@ -1,6 +1,6 @@
 //! Draws the three services of a checkout and its coordinator's log.
 
-use super::Stage;
+use super::FoldedRun;
 use super::records::version_label;
 use crate::journal::event::{Entry, Fields, Value};
 use crate::spec::names::{
@@ -14,7 +14,7 @@ const SERVICES: [(&str, &str, &str); 3] = [
     (PARCELS, "shipped", "recalled"),
 ];
 
-impl Stage {
+impl FoldedRun {
     /// Adds the lanes of all three services when the first is used, so that a service that was never called is visible.
     pub(super) fn open_services(&mut self, table: &str, entry: &Entry) {
         // A cancellation starts at the last service. Other scenarios also have a payments table.
@@ -65,7 +65,7 @@ mod tests {
 
     #[test]
     fn uncalled_service_gets_an_empty_lane() {
-        let mut stage = Stage::default();
+        let mut stage = FoldedRun::default();
         stage.add_lane("coordinator-1", LaneKind::Actor);
         let writes = [
             (RESERVATIONS, json!({ "state": TAKEN, "previous_state": null })),

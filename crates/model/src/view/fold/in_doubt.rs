@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use super::Stage;
+use super::FoldedRun;
 use super::locks::is_commit;
 use super::row_values::Change;
 use crate::journal::event::{Effect, Entry, Event, Record, RowRef};
@@ -31,7 +31,7 @@ struct UnknownCommit {
     changes: Vec<(usize, Change)>,
 }
 
-impl Stage {
+impl FoldedRun {
     /// Observes an actor's entry. Call this before the transaction's pending changes are dropped.
     pub(super) fn see_doubts(&mut self, lane: usize, entry: &Entry) {
         let doubts = &mut self.doubts;

@@ -1,8 +1,8 @@
 //! Creates and orders the lanes of the diagram.
 
-use super::{Lane, LaneKind, SpanKind, Stage};
+use super::{Lane, LaneKind, SpanKind, FoldedRun};
 
-impl Stage {
+impl FoldedRun {
     /// Returns an empty diagram with the same lanes, so that a partial replay keeps the layout.
     pub fn emptied(&self) -> Self {
         let mut empty = Self::default();

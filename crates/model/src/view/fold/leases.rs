@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{MarkKind, Span, SpanKind, Stage};
+use super::{MarkKind, Span, SpanKind, FoldedRun};
 use crate::journal::event::{Entry, Event, FenceRaised, LeaseReleased, Text};
 
 /// The SQL fragment with which an UPDATE also sets the row's fence.
@@ -143,7 +143,7 @@ impl Leases {
     }
 }
 
-impl Stage {
+impl FoldedRun {
     /// Takes a response from the lock service. A lease ends at its release, its expiry or the next grant, whichever
     /// is first.
     pub(super) fn see_lease(&mut self, lane: usize, entry: &Entry) {

@@ -1,6 +1,6 @@
 //! Tracks each row lock from the statement that takes it to the end of its transaction.
 
-use super::{Span, SpanKind, Stage};
+use super::{Span, SpanKind, FoldedRun};
 use crate::journal::event::{Effect, Entry, Event, Lock};
 
 /// The spec name of the database that has a single write lock.
@@ -12,7 +12,7 @@ const ADVISORY_LOCK_FUNCTION: &str = "pg_advisory_xact_lock";
 /// A database-wide lock is drawn on all rows if there are at most this many, and otherwise on the written row.
 const LOCKED_TOGETHER_MAX: usize = 8;
 
-impl Stage {
+impl FoldedRun {
     /// Returns the actor that holds the lock on a lane's row.
     pub fn holder(&self, row: usize) -> Option<&str> {
         self.ongoing(row, &[SpanKind::Lock]).map(|span| span.label.as_str())
@@ -100,7 +100,7 @@ mod tests {
     /// Returns the holder, first entry and last entry of each row's locks, after `buyer-1` ran `events` from entry 2
     /// on.
     fn locks(has_one_lock: bool, events: &[Value]) -> [Vec<(String, u64, Option<u64>)>; 2] {
-        let mut stage = Stage { has_one_lock, ..Stage::default() };
+        let mut stage = FoldedRun { has_one_lock, ..FoldedRun::default() };
         stage.add_lane("buyer-1", LaneKind::Actor);
         let counters =
             ["a", "b"].map(|key| json!({ "row": row(key), "amount": 2, "version": 1, "last_op": "setup" }));

@@ -1,8 +1,8 @@
 //! Keeps a running count of marks by kind, so that the page need not recount them for each frame.
 
-use super::{Mark, MarkKind, Stage};
+use super::{Mark, MarkKind, FoldedRun};
 
-impl Stage {
+impl FoldedRun {
     /// Returns the number of marks of a kind.
     pub fn count(&self, kind: MarkKind) -> u64 {
         self.mark_counts[kind as usize]

@@ -2,7 +2,7 @@
 
 use super::outbox::{ADVANCE, is_step};
 use super::row_values::Change;
-use super::{Arc, LaneKind, Mark, MarkKind, SpanKind, Stage, checkouts};
+use super::{Arc, LaneKind, Mark, MarkKind, SpanKind, FoldedRun, checkouts};
 use crate::journal::event::{
     CutOff, DeadLettered, Effect, Entry, Event, Fields, InFlightAction, Marked, Rebalanced, Record, Redriven,
     RowRef, Stuck, Value,
@@ -30,7 +30,7 @@ pub fn partition_name(partition: u64, retry: Option<u64>) -> String {
 /// The suffix of a redelivered message's name.
 const AGAIN: &str = ", again";
 
-impl Stage {
+impl FoldedRun {
     /// Returns the number of distinct messages that were published.
     pub fn published(&self) -> usize {
         self.publications.len()

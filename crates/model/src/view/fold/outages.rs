@@ -1,6 +1,6 @@
 //! Tracks the periods in which a database, broker or lock node was unreachable.
 
-use super::Stage;
+use super::FoldedRun;
 use crate::journal::event::{Entry, Event, OutageMode, OutageTarget};
 
 /// A moment of a run: the entry and its run time in microseconds.
@@ -19,7 +19,7 @@ pub struct Outage {
     pub until: Option<Moment>,
 }
 
-impl Stage {
+impl FoldedRun {
     /// Returns the current outage of a service, if any.
     pub fn outage(&self, port: OutageTarget) -> Option<&Outage> {
         self.outages.iter().rfind(|outage| outage.port == port).filter(|outage| outage.until.is_none())

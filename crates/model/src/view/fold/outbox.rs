@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use super::{SpanKind, Stage};
+use super::{SpanKind, FoldedRun};
 use crate::journal::event::{Effect, Entry, Event, Fields, Marked, Record, Text, Value};
 use crate::spec::names::{OUTBOX, PARKED, PLACE, SENT};
 
@@ -154,7 +154,7 @@ impl Outbox {
     }
 }
 
-impl Stage {
+impl FoldedRun {
     /// Updates the outbox from an entry.
     pub(super) fn see_outbox(&mut self, entry: &Entry) {
         let actor = entry.actor.clone().unwrap_or_default();

@@ -112,7 +112,7 @@ impl SpanKind {
 pub struct Mark {
     /// The entry.
     pub seq: u64,
-    /// Index into `Stage::lanes`.
+    /// Index into `FoldedRun::lanes`.
     pub lane: usize,
     /// The row's lane that it touched, if it touched one.
     pub row_lane: Option<usize>,

@@ -1,10 +1,10 @@
 //! Chooses the mark and the label for a write to a record.
 
-use super::{MarkKind, Stage, checkouts};
+use super::{MarkKind, FoldedRun, checkouts};
 use crate::journal::event::{Effect, Fields, RowRef, Value};
 use crate::spec::names::{OUTBOX, SENT, VIEW};
 
-impl Stage {
+impl FoldedRun {
     /// Returns the mark kind and the label for a stored record.
     pub(super) fn shape_of(&self, row: &RowRef, effect: Effect, now: &Fields) -> (MarkKind, String) {
         let is_sent =

@@ -1,6 +1,6 @@
 //! Tracks each row's value and its lost updates, and reverts both when a transaction rolls back.
 
-use super::{Arc, Level, MarkKind, SpanKind, Stage};
+use super::{Arc, Level, MarkKind, SpanKind, FoldedRun};
 use crate::journal::event::{Counter, Entry, Event, RowRef};
 
 /// An uncommitted write to a row.
@@ -32,7 +32,7 @@ pub(super) enum Change {
     },
 }
 
-impl Stage {
+impl FoldedRun {
     pub(super) fn change(&mut self, lane: usize, entry: &Entry, change: Change) {
         let before = self.lanes[lane].levels.last().map_or(0, |level| level.amount);
         match change {
@@ -158,12 +158,12 @@ mod tests {
 
     /// Folds a run in which two buyers read, the first writes, and the second writes in a transaction that ends with
     /// `last`.
-    fn ended_by(last: &str) -> Stage {
+    fn ended_by(last: &str) -> FoldedRun {
         let row = json!({ "table": "stock", "key": "sku-1" });
         let counter = |amount: i64, by: &str| json!({ "amount": amount, "version": 0, "last_op": by });
         let wrote = |over: &str, by: &str, committed: bool| json!({ "type": "wrote", "row": row, "overwrote": over, "now": counter(0, by), "basis": "earlier-read", "committed": committed });
         let read = json!({ "type": "read", "row": row, "found": counter(1, "setup"), "locking": false });
-        let mut stage = Stage::default();
+        let mut stage = FoldedRun::default();
         for actor in ["buyer-1", "buyer-2"] {
             stage.add_lane(actor, LaneKind::Actor);
         }
@@ -201,7 +201,7 @@ mod tests {
     #[test]
     fn versions_follow_the_database_order() {
         let drawn = |writes: &[(i64, i64)]| {
-            let mut stage = Stage::default();
+            let mut stage = FoldedRun::default();
             stage.add_lane("consumer-1", LaneKind::Actor);
             for (seq, (previous, version)) in (1..).zip(writes) {
                 let now = json!({ "version": version, "previous_version": previous });
@@ -220,7 +220,7 @@ mod tests {
 
     #[test]
     fn update_is_lost_only_at_commit() {
-        let lost = |stage: &Stage| {
+        let lost = |stage: &FoldedRun| {
             (stage.arcs.len(), stage.marks.iter().filter(|mark| mark.kind == MarkKind::BlindWrite).count())
         };
         assert_eq!(lost(&ended_by("committed")), (1, 1));

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{SpanKind, Stage};
+use super::{SpanKind, FoldedRun};
 use crate::checks::mail::is_relay;
 use crate::journal::event::{Entry, Event, Lock, Refusal, Text};
 
@@ -126,7 +126,7 @@ fn waits_for_itself(arrows: &[Wait], actor: &Text) -> bool {
     false
 }
 
-impl Stage {
+impl FoldedRun {
     /// A lane's actor took the lock on this row or name. A wait is recorded only once, so the remaining waiters now
     /// wait for this actor.
     pub(super) fn pass_lock_to(&mut self, holder: usize, locked: &str) {
@@ -245,7 +245,7 @@ mod tests {
     }
 
     fn of(events: Vec<(&str, Event)>) -> Waits {
-        let mut stage = Stage::default();
+        let mut stage = FoldedRun::default();
         for (index, (actor, event)) in events.into_iter().enumerate() {
             stage.see_wait(actor, &entry(index as u64 + 1, actor, event));
         }
@@ -258,7 +258,7 @@ mod tests {
 
     #[test]
     fn late_wait_starts_early_and_changes_holder() {
-        let mut stage = Stage { has_one_lock: true, ..Stage::default() };
+        let mut stage = FoldedRun { has_one_lock: true, ..FoldedRun::default() };
         ["a", "b", "c"]
             .into_iter()
             .for_each(|actor| stage.add_lane(actor, crate::view::fold::LaneKind::Actor));
@@ -296,7 +296,7 @@ mod tests {
     fn refused_lease_waits_for_its_holder() {
         let granted = Event::LeaseGranted { lease: "x".into(), token: 1, until_us: None };
         let refused = Event::LeaseRefused { lease: "x".into(), no_majority: None };
-        let mut stage = Stage::default();
+        let mut stage = FoldedRun::default();
         ["a", "b"].iter().for_each(|name| stage.add_lane(name, super::super::LaneKind::Actor));
         for (index, (actor, event)) in [("a", granted), ("b", refused)].into_iter().enumerate() {
             stage.see(&entry(index as u64 + 1, actor, event));

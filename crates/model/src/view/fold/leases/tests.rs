@@ -6,8 +6,8 @@ use super::super::LaneKind;
 use super::*;
 
 /// Entry n is at n milliseconds; the actors are `a` and `b`.
-fn stage(events: &[(&str, Value)]) -> Stage {
-    let mut stage = Stage::default();
+fn stage(events: &[(&str, Value)]) -> FoldedRun {
+    let mut stage = FoldedRun::default();
     ["a", "b"].into_iter().for_each(|actor| stage.add_lane(actor, LaneKind::Actor));
     for (seq, (actor, event)) in (1_u64..).zip(events) {
         let sql = json!([{ "text": event["sql"].as_str().unwrap_or_default() }]);
@@ -53,7 +53,7 @@ fn paused() -> Value {
     json!({ "type": "paused", "for_us": 500 })
 }
 
-fn lease(stage: &Stage) -> &Span {
+fn lease(stage: &FoldedRun) -> &Span {
     stage.lanes[0].spans.iter().find(|span| span.kind == SpanKind::Lease).unwrap()
 }
 
