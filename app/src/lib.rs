@@ -60,7 +60,7 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
     let has_files = visit.route == Route::Recipe;
     view! {
         <!DOCTYPE html>
-        <html lang="en" data-static=is_static data-shared=is_shared data-teachers-shop=has_teachers_shop>
+        <html lang="en" data-static=is_static data-shared=is_shared data-teachers-system=has_teachers_shop>
             <head>
                 <meta charset="utf-8" />
                 <meta name="viewport" content="width=device-width, initial-scale=1" />

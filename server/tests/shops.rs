@@ -2,22 +2,22 @@
 
 #![expect(clippy::unwrap_used, reason = "in a test, a panic is the report")]
 
-#[path = "systems/bad_input.rs"]
+#[path = "shops/bad_input.rs"]
 mod bad_input;
-#[path = "systems/caller.rs"]
+#[path = "shops/caller.rs"]
 mod caller;
-#[path = "systems/class.rs"]
+#[path = "shops/class.rs"]
 mod class;
 #[expect(dead_code, reason = "its methods for runs are used by the black_box target")]
 #[path = "black_box/client.rs"]
 mod client;
-#[path = "systems/comparisons.rs"]
+#[path = "shops/comparisons.rs"]
 mod comparisons;
-#[path = "systems/feed.rs"]
+#[path = "shops/feed.rs"]
 mod feed;
-#[path = "systems/routes.rs"]
+#[path = "shops/routes.rs"]
 mod routes;
-#[path = "systems/scenes.rs"]
+#[path = "shops/scenes.rs"]
 mod scenes;
-#[path = "systems/traces.rs"]
+#[path = "shops/traces.rs"]
 mod traces;

@@ -67,9 +67,9 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
 }
 
 fn lab_list(catalog: &Catalog, runs: &[EmbeddedRun]) -> AnyView {
-    let catalog = StoredValue::new(catalog.clone());
+    let stored = StoredValue::new(catalog.clone());
     let cards = catalog.labs.iter().filter_map(|lab| {
-        let links = lab_links(labs::scenarios_of(lab, catalog).next()?, catalog);
+        let links = lab_links(labs::scenarios_of(lab, catalog).next()?, stored);
         Some(labs::card(lab, view! { <h3>{lab.title.clone()}</h3> }.into_any(), links, runs, catalog))
     });
     cards.each().into_any()

@@ -89,7 +89,7 @@ fn RunBody(shown: EmbeddedRun, catalog: CatalogHandle) -> impl IntoView {
     });
     set_title(|| crate::words::titled(&title));
     view! {
-        <div class="run-page" class:following=is_following class:presenting=flag(move || presenting.get()) class:is-choosing=flag(move || manual.chooses()) data-run-state=text(move || run_state(replay)) data-manual=attribute(move || manual.turn())>
+        <div class="run-page" class:following=is_following class:presenting=flag(move || presenting.get()) class:is-choosing=flag(move || manual.chooses()) data-run-state=text(move || run_state(replay)) data-hand=attribute(move || manual.turn())>
             <RunKeys manual presenting on_run=None />
             <div class="page-head">
                 <h1>{title.clone()}</h1>

@@ -102,7 +102,7 @@ fn WorkbenchBody(
             class:has-matrix=flag(move || has_matrix(form))
             data-testid="workbench"
             data-run-state=text(move || run_state(replay))
-            data-manual=attribute(move || workbench.manual.turn())
+            data-hand=attribute(move || workbench.manual.turn())
             data-section=text(open_sections)
         >
             <Head workbench title=title.clone() />

@@ -324,11 +324,11 @@ fn spare(manual: ManualMode, standing: &ActorStatus, restart: Callback<Restart>)
 
 #[component]
 fn PausedTools(manual: ManualMode, on_anew: Option<Callback<Restart>>, may_kill: bool) -> impl IntoView {
-    let manual =
+    let may_choose =
         manual.replay.offer.with_untracked(|offer| offer.as_ref().is_some_and(|offer| offer.may_choose));
     let (step, resume) =
-        if manual { (words::SEED_ONCE, words::SEED_GOES_ON) } else { (words::ONE_STEP, words::GO_ON) };
-    let back = on_anew.filter(|_| manual).map(|restart| {
+        if may_choose { (words::SEED_ONCE, words::SEED_GOES_ON) } else { (words::ONE_STEP, words::GO_ON) };
+    let back = on_anew.filter(|_| may_choose).map(|restart| {
         let is_first = attribute(move || {
             manual.replay.count.track();
             manual.replay
@@ -355,7 +355,7 @@ fn PausedTools(manual: ManualMode, on_anew: Option<Callback<Restart>>, may_kill:
         }
     });
     let kills = manual.kills;
-    let kill = (may_kill && manual).then(|| {
+    let kill = (may_kill && may_choose).then(|| {
         view! {
             <button
                 type="button"
@@ -370,7 +370,7 @@ fn PausedTools(manual: ManualMode, on_anew: Option<Callback<Restart>>, may_kill:
     });
     // The button disappears with the panel, and the focus then moves to the verdict.
     let go_on = press(move || {
-        manual.pressed.set_value(manual.then(|| testids::MANUAL_RESUME.to_owned()));
+        manual.pressed.set_value(may_choose.then(|| testids::MANUAL_RESUME.to_owned()));
         manual.make(MoveAction::Resume);
     });
     view! {

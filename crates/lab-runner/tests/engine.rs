@@ -20,7 +20,7 @@ mod challenges;
 mod checkout;
 #[path = "engine/citations.rs"]
 mod citations;
-#[path = "engine/classics.rs"]
+#[path = "engine/examples.rs"]
 mod examples;
 #[path = "engine/dead_letters.rs"]
 mod dead_letters;
@@ -64,7 +64,7 @@ mod lock_contract;
 mod lock_timeout;
 #[path = "engine/machine_down.rs"]
 mod machine_down;
-#[path = "engine/manual_message_stories.rs"]
+#[path = "engine/manual_message_explanations.rs"]
 mod manual_message_explanations;
 #[path = "engine/manual_mode.rs"]
 mod manual_mode;
@@ -78,7 +78,7 @@ mod outages;
 mod outbox;
 #[path = "engine/owner_check.rs"]
 mod owner_check;
-#[path = "engine/ownership_stories.rs"]
+#[path = "engine/ownership_explanations.rs"]
 mod ownership_explanations;
 #[path = "engine/partitions.rs"]
 mod partitions;
@@ -114,7 +114,7 @@ mod source_lines;
 mod spec;
 #[path = "engine/store_contract.rs"]
 mod store_contract;
-#[path = "engine/stories.rs"]
+#[path = "engine/explanations.rs"]
 mod explanations;
 #[path = "engine/suggested_fixes.rs"]
 mod suggested_fixes;

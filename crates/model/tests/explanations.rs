@@ -1,22 +1,22 @@
 //! Tests of the explanations of recorded runs, in one binary so that they link once.
 
-#[path = "stories/causes.rs"]
+#[path = "explanations/causes.rs"]
 mod causes;
-#[path = "stories/duplicates.rs"]
+#[path = "explanations/duplicates.rs"]
 mod duplicates;
-#[path = "stories/explained.rs"]
+#[path = "explanations/explained.rs"]
 mod explained;
-#[path = "stories/faults.rs"]
+#[path = "explanations/faults.rs"]
 mod faults;
-#[path = "stories/fixes.rs"]
+#[path = "explanations/fixes.rs"]
 mod fixes;
-#[path = "stories/guarantees.rs"]
+#[path = "explanations/guarantees.rs"]
 mod guarantees;
-#[path = "stories/protections.rs"]
+#[path = "explanations/protections.rs"]
 mod protections;
-#[path = "stories/recorded.rs"]
+#[path = "explanations/recorded.rs"]
 mod recorded;
-#[path = "stories/sentences.rs"]
+#[path = "explanations/sentences.rs"]
 mod sentences;
-#[path = "stories/without_fault.rs"]
+#[path = "explanations/without_fault.rs"]
 mod without_fault;

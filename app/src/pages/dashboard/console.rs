@@ -59,7 +59,7 @@ pub fn page(shop: Shop, engines: Vec<EngineCard>, has_settings: bool) -> AnyView
             class:shows-sale=flag(move || shop.layout.wants_sale.get())
             data-testid=testids::DASHBOARD
             data-phase=text(move || shop.connection.phase.with(|phase| phase.name()))
-            data-shop=text(move || shop.connection.id.get().unwrap_or_default())
+            data-system=text(move || shop.connection.id.get().unwrap_or_default())
             on:click=keys::blur_clicked_button
         >
             {head::head(shop)}

@@ -97,7 +97,7 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
             class:presenting=flag(move || shop.layout.is_presenting.get())
             data-testid=testids::DASHBOARD
             data-phase=text(move || shop.connection.phase.with(|phase| phase.name()))
-            data-shop=text(move || shop.connection.id.get().unwrap_or_default())
+            data-system=text(move || shop.connection.id.get().unwrap_or_default())
             data-scene=text(move || stop.get().scene.name)
             data-play=text(move || playback.state().name())
             on:click=keys::blur_clicked_button

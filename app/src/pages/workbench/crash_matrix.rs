@@ -60,9 +60,9 @@ fn try_all(search: Search, workbench: Workbench, tried_with: RwSignal<String>) {
     spec.faults.clear();
     tried_with.set(words::tried_with(&workbench.form.catalog.with_value(|catalog| {
         // Do not report the form's value for a parameter that the designs set themselves.
-        let settings = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.settings);
+        let offered = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.settings);
         for setting in
-            settings.iter().filter(|setting| designs.iter().any(|design| design.settings.contains_key(&setting.name)))
+            offered.iter().filter(|setting| designs.iter().any(|design| design.settings.contains_key(&setting.name)))
         {
             spec.workload.insert(setting.name.clone(), setting.default);
         }

@@ -65,7 +65,7 @@ impl Search {
 /// The settings besides the strategy that affect every interleaving: the engines, the non-default parameters and retries,
 /// and the seed, which picks rows and faults.
 pub fn settings(spec: &Spec, catalog: &Catalog) -> Vec<String> {
-    let settings = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.settings);
+    let offered = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.settings);
     let (mut settings, is_usual) = (Vec::new(), spec.retry == Retry::default());
     for (label, value) in summary::spec(spec, catalog) {
         match label.as_str() {
@@ -74,7 +74,7 @@ pub fn settings(spec: &Spec, catalog: &Catalog) -> Vec<String> {
             _ => {}
         }
     }
-    let set = settings.iter().filter(|setting| spec.setting(&setting.name) != setting.default).map(|setting| {
+    let set = offered.iter().filter(|setting| spec.setting(&setting.name) != setting.default).map(|setting| {
         let value = spec.setting(&setting.name);
         match setting.word(value) {
             Some(word) => format!("{}: {}", setting.label, word.title),

@@ -27,12 +27,15 @@ use crate::schedule::turn::Turn;
 pub struct StandingSettings {
     /// The names of the engines below.
     pub engines: Engines,
+    /// The shop's database.
     pub database: Arc<dyn RunDatabase>,
+    /// The shop's broker.
     pub broker: Arc<dyn Broker>,
     /// `None` where leases are rows of the database.
     pub locks: Option<Arc<dyn LockService>>,
     /// The number of the broker's partitions, and of consumers.
     pub partitions: u64,
+    /// The length of a lease.
     pub lease_ms: u64,
 }
 

@@ -28,6 +28,7 @@ pub struct StandingEngines {
     pub locks: Option<Arc<dyn LockService>>,
     /// The broker is one of these two, or else the embedded one.
     pub nats: Option<Nats>,
+    /// Kafka or RabbitMQ.
     pub topic_server: Option<Arc<dyn TopicServer>>,
 }
 

@@ -1,6 +1,6 @@
 //! Tests what the explanation of a run cites, and what it must not cite.
 
-#[path = "../../../model/tests/stories/explained.rs"]
+#[path = "../../../model/tests/explanations/explained.rs"]
 pub(crate) mod explained;
 #[path = "citations/transcript.rs"]
 pub(crate) mod transcript;

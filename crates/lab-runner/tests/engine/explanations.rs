@@ -1,9 +1,9 @@
 //! Checks explanations against real journals: every name and number comes from a cited entry or the verdict, every
 //! total can be recounted, and every broken invariant has a cause.
 
-#[path = "stories/cases.rs"]
+#[path = "explanations/cases.rs"]
 mod cases;
-#[path = "stories/struck.rs"]
+#[path = "explanations/struck.rs"]
 mod struck;
 
 use std::collections::{BTreeSet, HashSet};
