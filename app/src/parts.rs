@@ -30,7 +30,7 @@ pub mod stage_view;
 pub mod step_view;
 pub mod explanation;
 pub mod switch;
-pub mod shop_flow;
+pub mod system_flow;
 pub mod tables;
 pub mod tile;
 pub mod timeline;

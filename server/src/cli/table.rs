@@ -64,7 +64,7 @@ pub(super) fn report(
         // Without an explanation, the evidence is all there is to show.
         let brief = explanation.filter(|_| !arguments.verbose);
         let text = match brief {
-            Some(explanation) => summary(header, verdict, outcome) + &explanation(explanation, verdict),
+            Some(explanation) => summary(header, verdict, outcome) + &explanation_text(explanation, verdict),
             None => table(header, verdict, outcome) + &explanation.map(details).unwrap_or_default(),
         };
         say(&text);
@@ -106,7 +106,7 @@ fn what_happened(explanation: &Explanation) -> String {
 }
 
 /// Formats the explanation, the most notable guarantee and the first run to try.
-fn explanation(explanation: &Explanation, verdict: &Verdict) -> String {
+fn explanation_text(explanation: &Explanation, verdict: &Verdict) -> String {
     let mut text = what_happened(explanation);
     let is_notable = |guarantee: &&GuaranteeCheck| {
         matches!(guarantee.outcome, GuaranteeOutcome::OutsideItsPremises | GuaranteeOutcome::Contradicted)

@@ -7,7 +7,7 @@ use model::spec::names::{SHIPMENTS, VIEW};
 use super::layout::{CONSUMERS, Focus, OUTBOX_SLOTS, Part, Plan, Point, SIZE, Zone};
 use super::player::Shown;
 use super::surroundings::Surroundings;
-use crate::parts::shop_flow::Trouble;
+use crate::parts::system_flow::Trouble;
 use crate::platform::reactive::{Each, Live, attribute, flag, piece, text};
 use crate::words::dashboard::{brokers, flow, stage as words};
 

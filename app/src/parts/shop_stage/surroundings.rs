@@ -5,7 +5,7 @@ use model::shop::{Lane, Protection, Protections};
 use super::layout::{CONSUMERS, Zone};
 use super::player::Shown;
 use super::script::Subject;
-use crate::parts::shop_flow::Trouble;
+use crate::parts::system_flow::Trouble;
 use crate::words::dashboard::{flow, stage as words};
 
 /// The events that fill the outbox's smallest scale. A random cut of the default traffic stays below it.

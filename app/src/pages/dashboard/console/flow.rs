@@ -12,7 +12,7 @@ use crate::pages::dashboard::state::{Dialogs, Measurements, Phase, Playlist, Sho
 use crate::pages::dashboard::testids;
 use crate::parts::shop_stage::flow::{self, Followed, Host};
 use crate::parts::shop_stage::{Subject, Surroundings, Verdict, Zone};
-use crate::parts::shop_flow::Trouble;
+use crate::parts::system_flow::Trouble;
 use crate::parts::widgets::Button;
 use crate::platform::browser;
 use crate::platform::reactive::{effect, flag, text};

@@ -10,7 +10,7 @@ use crate::pages::dashboard::state::history::History;
 use crate::pages::dashboard::state::{LiveStatus, Measurements, Playlist, Shop};
 use crate::pages::dashboard::testids;
 use crate::parts::shop_stage::{self, Extras, Subject, Surroundings, TOOL, Zone};
-use crate::parts::shop_flow::Trouble;
+use crate::parts::system_flow::Trouble;
 use crate::parts::widgets::Button;
 use crate::platform::browser;
 use crate::platform::reactive::{effect, flag, piece, piece_when, text};

@@ -4,7 +4,7 @@ use model::shop::{AnomalyKind, KAFKA, Lane, Link, Protection, Status};
 
 use super::history::{History, Series, has_backlog};
 use crate::parts::shop_stage::{Surroundings, Zone};
-use crate::parts::shop_flow::Trouble;
+use crate::parts::system_flow::Trouble;
 use crate::words::dashboard::{brokers, flow as words, live_flow, stage};
 
 /// The shop at a status, whose sample is the newest of `history`.

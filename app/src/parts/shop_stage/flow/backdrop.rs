@@ -12,7 +12,7 @@ use crate::parts::shop_stage::backdrop::{heading_texts, lane_texts, names};
 use crate::parts::shop_stage::layout::CONSUMERS;
 use crate::parts::shop_stage::picture::LAST_VERSION;
 use crate::parts::shop_stage::{Surroundings, Zone};
-use crate::parts::shop_flow::Trouble;
+use crate::parts::system_flow::Trouble;
 use crate::platform::reactive::{Each, attribute, flag, piece, piece_when, press, text};
 use crate::words::dashboard::{brokers, live_flow as words, number, stage};
 

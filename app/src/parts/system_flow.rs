@@ -1,4 +1,4 @@
-//! Draws the boxes and gauges of a shop's flow, for a shop under `interleave test`.
+//! Draws the boxes and gauges of a system's flow, for a system under `interleave test`.
 //!
 //! Their style is `style/pages/dashboard-flow.css`.
 
@@ -6,7 +6,7 @@ use leptos::prelude::*;
 
 use crate::platform::reactive::{Each, Live, attribute, text};
 
-/// What is wrong with a part of a shop, and the words on its badge.
+/// What is wrong with a part of a system, and the words on its badge.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Trouble {
     /// It does not work.
@@ -33,7 +33,7 @@ impl Trouble {
     }
 }
 
-/// The box of one part of a shop. `name` ends its test id.
+/// The box of one part of a system. `name` ends its test id.
 pub fn node(name: &str, title: String, trouble: Live<Option<Trouble>>, content: AnyView) -> AnyView {
     let badge = {
         let trouble = trouble.clone();
