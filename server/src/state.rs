@@ -79,7 +79,13 @@ pub struct AppState {
 
 impl AppState {
     /// The state of a server that listens on `address`.
-    pub fn new(lab: LabRunner, address: SocketAddr, site: Site, class: Class, stop: CancellationToken) -> Self {
+    pub fn new(
+        lab: LabRunner,
+        address: SocketAddr,
+        site: Site,
+        class: Class,
+        stop: CancellationToken,
+    ) -> Self {
         let share = class.share.map(Arc::new);
         Self {
             shops: Shops::new(lab.clone()),

@@ -2,10 +2,10 @@
 
 pub(crate) mod content_folder;
 pub mod engines;
+pub(crate) mod explanation;
 pub(crate) mod limited_read;
 pub mod limits;
 pub(crate) mod open_files;
-pub(crate) mod explanation;
 pub(crate) mod strict_json;
 pub(crate) mod temp_folder;
 pub(crate) mod text_file;

@@ -207,8 +207,10 @@ fn triggers_work_with_a_binary_log_and_reach_no_other_database() {
     let each = "for name in plain session body; do
         \"$0\" check $name.sql --engine \"mysql=$INTERLEAVE_TEST_MYSQL\" >$name.out 2>&1; echo $?
     done";
-    let mut command =
-        test_support::program(concat!(env!("CARGO_MANIFEST_DIR"), "/engine/throwaway-mariadb.sh"));
+    let mut command = test_support::program(concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../crates/test-support/throwaway-mariadb.sh"
+    ));
     command.args(["sh", "-c", each, env!("CARGO_BIN_EXE_interleave")]).current_dir(&folder.0);
     let codes = String::from_utf8(command.env("MARIADB_BINARY_LOG", "1").output().unwrap().stdout).unwrap();
     let [plain, session, body] = ["plain", "session", "body"]

@@ -2,15 +2,15 @@
 
 use crate::platform::reactive::Each;
 use leptos::prelude::*;
+use model::explanation::Explanation;
 use model::journal::event::Entry;
 use model::journal::verdict::{Judgement, Ruling, Verdict};
 use model::journal::wire::RunSummary;
 use model::spec::catalog::Catalog;
-use model::explanation::Explanation;
 use model::view::fold::FoldedRun;
 
-use crate::parts::stage_view::LegendItems;
 use crate::parts::explanation::render::{headline, pieces};
+use crate::parts::stage_view::LegendItems;
 use crate::sql::filled;
 use crate::stage::axis::Axis;
 use crate::stage::picture::{DiagramOptions, Picture, View, Violation};
@@ -36,7 +36,12 @@ const STYLE: &str = concat!(
 const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'";
 
 /// Renders the document. `entries` is the journal, or its first [`ENTRIES_MAX`] entries.
-pub fn document(run: &RunSummary, entries: &[Entry], explanation: Option<&Explanation>, catalog: &Catalog) -> String {
+pub fn document(
+    run: &RunSummary,
+    entries: &[Entry],
+    explanation: Option<&Explanation>,
+    catalog: &Catalog,
+) -> String {
     // Views need a reactive owner even if nothing in them changes.
     Owner::new().with(|| format!("<!DOCTYPE html>\n{}", page(run, entries, explanation, catalog).to_html()))
 }
@@ -156,7 +161,8 @@ fn with_links(text: &str, listed: usize) -> AnyView {
 
 /// Renders the explanation without its suggestions, which need a server.
 fn explanation_view(explanation: &Explanation, listed: usize) -> AnyView {
-    let why = explanation.why.iter().map(|sentence| view! { <li>{with_links(&sentence.text, listed)}</li> }).each();
+    let why =
+        explanation.why.iter().map(|sentence| view! { <li>{with_links(&sentence.text, listed)}</li> }).each();
     let guarantee = explanation.guarantee.iter().map(|pledge| {
         view! { <li><b>{pledge.title.clone()}</b>" "{pledge.text.clone()}</li> }
     });
@@ -236,7 +242,8 @@ mod tests {
             "version": "1", "labs": [], "scenarios": [], "strategies": [], "invariants": [], "engines": []
         }))
         .expect("a catalog");
-        let html = document(&run, &entries, model::explanation::explain(&entries, &catalog).as_ref(), &catalog);
+        let html =
+            document(&run, &entries, model::explanation::explain(&entries, &catalog).as_ref(), &catalog);
         assert!(html.starts_with("<!DOCTYPE html>\n<html"), "{}", &html[..60]);
         for entry in &entries {
             assert!(html.contains(&format!("id=\"entry-{}\"", entry.seq)), "{}", entry.seq);

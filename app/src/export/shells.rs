@@ -150,8 +150,7 @@ impl Script {
         self.comment(&words::run(&header.program, &spec.scenario, &spec.strategy, spec.seed, engine));
         self.comment(&words::terminals(&header.actors.join(", ")));
         self.comment(self.shell.open());
-        let is_silent =
-            |fault: &&InjectedFault| fault.kind == FaultKind::Crash && fault.for_ms.is_some();
+        let is_silent = |fault: &&InjectedFault| fault.kind == FaultKind::Crash && fault.for_ms.is_some();
         let silent = spec.faults.iter().filter(is_silent).filter(|_| self.shell != Shell::Sqlite3);
         self.silent_crashes = silent.map(|fault| fault.at.to_string()).collect();
         if self.shell == Shell::Sqlite3 {

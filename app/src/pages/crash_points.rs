@@ -83,9 +83,8 @@ fn points(replay: Replay, catalog: CatalogHandle) -> Vec<(String, Spec)> {
                 at: at.clone(),
                 for_ms: None,
             });
-            let run = |fault: InjectedFault| {
-                Some((fault.at.to_string(), what_if::with(&calm, fault, Vec::new())?))
-            };
+            let run =
+                |fault: InjectedFault| Some((fault.at.to_string(), what_if::with(&calm, fault, Vec::new())?));
             faults.filter(|fault| !calm.faults.contains(fault)).filter_map(run).collect()
         })
     })

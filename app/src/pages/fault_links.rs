@@ -4,8 +4,8 @@ use leptos::prelude::*;
 use model::journal::choices;
 use model::journal::event::Entry;
 use model::search::what_if;
-use model::spec::settings::RELAY_KILLED_MS;
 use model::spec::schedule::{Choice, Schedule};
+use model::spec::settings::RELAY_KILLED_MS;
 use model::spec::{FaultKind, InjectedFault, Spec};
 
 use crate::parts::play::{Play, RunStarter};
@@ -67,8 +67,7 @@ fn variants(replay: Replay, catalog: CatalogHandle) -> Option<(Vec<Variant>, Opt
     let may_shift =
         faults.iter().any(|each| each.kind == FaultKind::Crash && what_if::may_shift(&spec, &each.at.actor));
     let (again, choices) = replay.with_entries(|entries| replay_up_to(spec, entries, entry.seq));
-    let run =
-        |fault: InjectedFault| Some((fault.clone(), what_if::with(&again, fault, choices.clone())?));
+    let run = |fault: InjectedFault| Some((fault.clone(), what_if::with(&again, fault, choices.clone())?));
     let variants: Vec<Variant> = faults.into_iter().filter_map(run).collect();
     let caveats = [
         (variants.is_empty(), TOO_MANY_MOVES),

@@ -16,16 +16,16 @@ use super::recipes;
 use crate::parts::connection::ConnectionState;
 use crate::parts::entries::EntriesPanel;
 use crate::parts::example_link;
-use crate::parts::manual_panel::ManualPanel;
+use crate::parts::explanation::ExplanationPanel;
+use crate::parts::guarantees::Guarantees;
 use crate::parts::inspector::Inspector;
+use crate::parts::manual_panel::ManualPanel;
+use crate::parts::metrics::MetricsPanel;
 use crate::parts::outage_panel::OutagePanel;
 use crate::parts::outbox::OutboxPanel;
-use crate::parts::metrics::MetricsPanel;
-use crate::parts::guarantees::Guarantees;
 use crate::parts::replay_bar::ReplayBar;
 use crate::parts::source::SourceFile;
 use crate::parts::stage_view::StageView;
-use crate::parts::explanation::ExplanationPanel;
 use crate::parts::tables::TablesPanel;
 use crate::parts::verdict::VerdictPanel;
 use crate::parts::wait_graph::WaitGraph;
@@ -143,7 +143,7 @@ fn AboutStrategy(catalog: CatalogHandle, names: Signal<(String, String)>) -> imp
         card.map(|card| {
             view! {
                 // A presentation shows the scenario before the run; elsewhere it is in the form.
-                <p class="scenario-story">{explanation}</p>
+                <p class="scenario-description">{explanation}</p>
                 <StrategyFacts card scenario catalog />
             }
         })

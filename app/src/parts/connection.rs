@@ -146,7 +146,8 @@ fn ShowNext(replay: Replay, catalog: CatalogHandle) -> impl IntoView {
         let mut broken: Vec<Judgement> = judged(replay)?.judgements.into_iter().filter(is_broken).collect();
         let (index, all) = (next.get(), broken.len());
         let judgement = (index < all).then(|| broken.swap_remove(index))?;
-        let what = catalog.with_value(|catalog| Some(catalog.invariant(&judgement.invariant)?.breach.clone()));
+        let what =
+            catalog.with_value(|catalog| Some(catalog.invariant(&judgement.invariant)?.breach.clone()));
         let words = crate::words::verdict::show_me(what.filter(|_| all > 1), index > 0);
         let show = press(move || {
             replay.show_me(judgement.evidence.clone());

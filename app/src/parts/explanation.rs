@@ -30,7 +30,7 @@ pub fn ExplanationPanel(
     let body =
         text(move || part(replay, 1).unwrap_or_else(|| format!("<p class=\"quiet\">{}</p>", waiting())));
     view! {
-        <section class="story panel" aria-labelledby="story-title">
+        <section class="explanation panel" aria-labelledby="story-title">
             <h2 id="story-title">{words::EXPLANATION}</h2>
             <div data-testid=testids::EXPLANATION on:click=select_cited_entry(replay) inner_html=body></div>
         </section>
@@ -100,7 +100,9 @@ pub fn takes_more(replay: Replay, invariant: &str) -> bool {
 /// Returns the cause of the violation whose evidence is highlighted (tracked).
 fn highlighted_cause(replay: Replay) -> Option<String> {
     let proven = replay.proven()?;
-    let index = replay.explanation.with(|explanation| explanation.as_ref()?.split(BREAK).position(|part| part == proven))?;
+    let index = replay
+        .explanation
+        .with(|explanation| explanation.as_ref()?.split(BREAK).position(|part| part == proven))?;
     part(replay, index + 1)
 }
 

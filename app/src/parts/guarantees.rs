@@ -40,7 +40,7 @@ pub fn Guarantees(
         let mut rows: Vec<AnyView> = Vec::new();
         if let Some(title) = title {
             let head = view! {
-                <tr class="promises-about">
+                <tr class="guarantees-about">
                     <th scope="rowgroup" colspan=words::COLUMNS.len().to_string()>{title}</th>
                 </tr>
             };
@@ -54,7 +54,7 @@ pub fn Guarantees(
         <div class:hides-tests=flag(move || !shows_tests.get()) data-testid=testids::GUARANTEES>
             <p class="fault" role="alert">{piece(move || starting.problem.get())}</p>
             <div class="table-scroll" tabindex="0" role="group" aria-label=words::TABLE>
-                <table class="promises">
+                <table class="guarantees">
                     <caption class="visually-hidden">{words::CAPTION}</caption>
                     <thead>
                         <tr>{heads}</tr>
@@ -114,7 +114,8 @@ fn row(merged: Vec<Guarantee>, catalog: CatalogHandle, starting: RunStarter) -> 
     let title = catalog.with_value(|catalog| {
         catalog.invariant(&invariant).map_or_else(|| invariant.clone(), |card| card.title.clone())
     });
-    let words = if settings.is_empty() { words::guarantee(value) } else { words::guarantee_with_settings(value) };
+    let words =
+        if settings.is_empty() { words::guarantee(value) } else { words::guarantee_with_settings(value) };
     let (icon, class) = match value {
         GuaranteeValue::Holds => (Icon::Tick, "promise-value is-good"),
         GuaranteeValue::Breaks => (Icon::Cross, "promise-value is-bad"),
@@ -132,7 +133,7 @@ fn row(merged: Vec<Guarantee>, catalog: CatalogHandle, starting: RunStarter) -> 
                     {words}
                 </span>
             </td>
-            <td>{premises} <ul class="promise-engines">{engines}</ul></td>
+            <td>{premises} <ul class="guarantee-engines">{engines}</ul></td>
         </tr>
     }
     .into_any()

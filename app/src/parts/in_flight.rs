@@ -66,7 +66,7 @@ fn Cards(manual: ManualMode, cards: Memo<Option<Vec<InFlightMessage>>>) -> impl 
     let any_moves = move || cards.with(|cards| !in_flight(cards.as_deref().unwrap_or_default()).is_empty());
     let drop = move |event: PointerEvent| drop_card(manual, cards, &event);
     view! {
-        <section class="tray panel" aria-labelledby="tray-title" data-testid=testids::IN_FLIGHT inert=attribute(move || manual.is_replaced().then_some(""))>
+        <section class="in-flight panel" aria-labelledby="tray-title" data-testid=testids::IN_FLIGHT inert=attribute(move || manual.is_replaced().then_some(""))>
             <h2 id="tray-title">{words::TITLE}</h2>
             <p class="quiet">{words::ABOUT}</p>
             {piece_when(is_empty, || view! { <p class="quiet">{words::EMPTY}</p> })}
@@ -99,7 +99,11 @@ fn OneCard(manual: ManualMode, card: InFlightMessage, place: usize, names: Vec<S
         let make = press(move || {
             if is_enabled {
                 manual.pressed.set_value(Some(button_id.clone()));
-                manual.make(MoveAction::InFlight(InFlightMove { act, card: card.clone(), before: before.clone() }));
+                manual.make(MoveAction::InFlight(InFlightMove {
+                    act,
+                    card: card.clone(),
+                    before: before.clone(),
+                }));
             }
         });
         view! {

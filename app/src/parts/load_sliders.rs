@@ -20,7 +20,8 @@ pub fn LoadSliders(
     // A slider stays the same element while it is moved.
     let kinds = Memo::new(move |_| {
         let kind = |load: &Load| (load.actors.clone(), load.count);
-        manual.replay
+        manual
+            .replay
             .offer
             .with(|offer| offer.iter().flat_map(|offer| &offer.loads).map(kind).collect::<Vec<_>>())
     });
@@ -56,7 +57,8 @@ fn slider(manual: ManualMode, actors: Text, count: u64) -> AnyView {
     });
     let percent = move || {
         let mine = |load: &&Load| actors.with_value(|actors| load.actors == *actors);
-        let offered = manual.replay.offer.with(|offer| Some(offer.as_ref()?.loads.iter().find(mine)?.percent));
+        let offered =
+            manual.replay.offer.with(|offer| Some(offer.as_ref()?.loads.iter().find(mine)?.percent));
         held.get().map(|(percent, _)| percent).or(offered).unwrap_or(LOAD_FULL)
     };
     let hold = move |value: String, is_released: bool| {

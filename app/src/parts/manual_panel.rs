@@ -57,7 +57,8 @@ fn Panel(manual: ManualMode, on_anew: Option<Callback<Restart>>, catalog: Catalo
     if on_anew.is_some() && offer.with_untracked(|offer| offer.as_ref().is_some_and(|offer| offer.may_choose))
     {
         // With in-flight messages below the diagram, there is no room for what is above it.
-        let has_in_flight_messages = offer.with_untracked(|offer| offer.as_ref().is_some_and(|offer| offer.in_flight.is_some()));
+        let has_in_flight_messages =
+            offer.with_untracked(|offer| offer.as_ref().is_some_and(|offer| offer.in_flight.is_some()));
         effect(move || browser::scroll_soon("hand", has_in_flight_messages));
     }
     let replayed = manual.replay.run.with_untracked(|run| {
@@ -93,7 +94,7 @@ fn Panel(manual: ManualMode, on_anew: Option<Callback<Restart>>, catalog: Catalo
     });
     view! {
         <section
-            class="hand panel"
+            class="manual panel"
             id="hand"
             aria-labelledby="hand-title"
             data-testid=testids::MANUAL
@@ -104,11 +105,11 @@ fn Panel(manual: ManualMode, on_anew: Option<Callback<Restart>>, catalog: Catalo
         >
             <h2 id="hand-title">{offer_text(title)}</h2>
             {aim.map(|words| view! { <p class="aim" data-testid=testids::AIM>{words}</p> })}
-            <div class="hand-body">
-                <div class="hand-actors">
+            <div class="manual-body">
+                <div class="manual-actors">
                     <ol class:is-moving=flag(move || manual.is_moving.get() || manual.is_replaced())>{list}</ol>
                     {awaited.then(|| view! { <p class="awaited">{words::AWAITED}</p> })}
-                    <div class="hand-tools" role="group" aria-label=words::TOOLS>
+                    <div class="manual-tools" role="group" aria-label=words::TOOLS>
                         <PausedTools manual on_anew may_kill=may_kill.is_some() />
                     </div>
                     <p class="fault" role="alert" data-testid=testids::MANUAL_PROBLEM>{piece(move || manual.problem.get())}</p>
@@ -134,13 +135,14 @@ fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String
         let witness = guarantee.witness.as_ref();
         let gives_up = witness.is_none_or(|witness| spec.retry.gives_up_like(&witness.retry));
         // Every other fault has a manual equivalent: a crash, a wait, or a change to an in-flight message.
-        let is_poisoned =
-            |spec: &Spec| spec.faults.iter().any(|fault| fault.kind == FaultKind::Poison);
+        let is_poisoned = |spec: &Spec| spec.faults.iter().any(|fault| fault.kind == FaultKind::Poison);
         gives_up
             && (is_poisoned(spec) || !witness.is_some_and(is_poisoned))
             && settings.iter().all(|setting| {
-                let (needed, set) =
-                    (witness.map_or(setting.default, |witness| witness.setting(&setting.name)), spec.setting(&setting.name));
+                let (needed, set) = (
+                    witness.map_or(setting.default, |witness| witness.setting(&setting.name)),
+                    spec.setting(&setting.name),
+                );
                 let is_alone = set == 1 && needed > 1 && !(may_reorder && setting.name == "consumers");
                 !is_alone
                     && (needed == setting.default
@@ -148,7 +150,8 @@ fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String
                         || MANUAL.contains(&setting.name.as_str()))
             })
     };
-    let guarantees = catalog.strategy(&spec.scenario, &spec.strategy).map_or(&[][..], |card| &card.guarantees);
+    let guarantees =
+        catalog.strategy(&spec.scenario, &spec.strategy).map_or(&[][..], |card| &card.guarantees);
     let breaks = guarantees.iter().filter(|guarantee| {
         guarantee.value == GuaranteeValue::Breaks
             && guarantee.scenario == spec.scenario
@@ -173,7 +176,9 @@ fn leases_never_expire(spec: &Spec, catalog: &Catalog) -> bool {
     let silences = |fault: &InjectedFault| {
         matches!(fault.kind, FaultKind::Pause | FaultKind::Crash | FaultKind::CutNode)
     };
-    has_lock_service(spec, catalog) && spec.setting(settings::PAUSES) == 0 && !spec.faults.iter().any(silences)
+    has_lock_service(spec, catalog)
+        && spec.setting(settings::PAUSES) == 0
+        && !spec.faults.iter().any(silences)
 }
 
 fn has_lock_service(spec: &Spec, catalog: &Catalog) -> bool {
@@ -331,7 +336,8 @@ fn PausedTools(manual: ManualMode, on_anew: Option<Callback<Restart>>, may_kill:
     let back = on_anew.filter(|_| may_choose).map(|restart| {
         let is_first = attribute(move || {
             manual.replay.count.track();
-            manual.replay
+            manual
+                .replay
                 .with_entries(|entries| model::journal::choices::of_journal(entries).is_empty())
                 .then_some("true")
         });

@@ -17,21 +17,23 @@ pub fn MetricsPanel(
     /// The run.
     replay: Replay,
 ) -> impl IntoView {
-    let metrics = move || replay.verdict.with(|verdict| verdict.as_ref().map(|verdict| verdict.metrics.clone()));
+    let metrics =
+        move || replay.verdict.with(|verdict| verdict.as_ref().map(|verdict| verdict.metrics.clone()));
     let timing = move || {
         replay
             .run
             .with(|run| run.as_ref().map(|run| (run.spec.is_scheduled(), run.spec.pace)).unwrap_or_default())
     };
     // A memo, because each step through the run would otherwise rebuild the metrics.
-    let has_messages =
-        Memo::new(move |_| replay.with_stage_at(replay.count.get(), FoldedRun::has_messages).unwrap_or_default());
+    let has_messages = Memo::new(move |_| {
+        replay.with_stage_at(replay.count.get(), FoldedRun::has_messages).unwrap_or_default()
+    });
     let body = piece(move || match metrics() {
         None => view! { <p class="quiet">{words::EMPTY}</p> }.into_any(),
         Some(metrics) => figures(&metrics, has_messages.get(), timing()),
     });
     view! {
-        <section class="price panel" aria-labelledby="price-title" data-testid=testids::METRICS>
+        <section class="metrics panel" aria-labelledby="price-title" data-testid=testids::METRICS>
             <h2 id="price-title">{words::TITLE}</h2>
             {body}
         </section>
@@ -47,8 +49,9 @@ fn figures(metrics: &Metrics, has_messages: bool, (is_scheduled, pace): (bool, P
     let may_sell_out = has_operations && (!has_messages || metrics.sold_out > 0);
     // An operation without a response has no latency, and there may be no other operation.
     let has_latency = has_operations && (metrics.operations_per_second > 0.0 || metrics.p99_us > 0);
-    let unknown =
-        metrics.operations.saturating_sub(metrics.done + metrics.replayed + metrics.sold_out + metrics.gave_up);
+    let unknown = metrics
+        .operations
+        .saturating_sub(metrics.done + metrics.replayed + metrics.sold_out + metrics.gave_up);
     let rows = [
         ("operations", words::OPERATIONS, metrics.operations.to_string(), has_operations),
         ("done", words::DONE, metrics.done.to_string(), has_operations && (!has_messages || sells)),
@@ -83,7 +86,12 @@ fn figures(metrics: &Metrics, has_messages: bool, (is_scheduled, pace): (bool, P
             words::operations_per_second(metrics.operations_per_second),
             has_latency,
         ),
-        ("done_per_second", words::DONE_RATE, words::done_rate(metrics), !has_messages && metrics.gave_up > 0),
+        (
+            "done_per_second",
+            words::DONE_RATE,
+            words::done_rate(metrics),
+            !has_messages && metrics.gave_up > 0,
+        ),
         ("p50_us", words::P50, duration(metrics.p50_us), has_latency),
         ("p95_us", words::P95, duration(metrics.p95_us), has_latency),
         ("p99_us", words::P99, duration(metrics.p99_us), has_latency),

@@ -30,13 +30,13 @@ pub fn OutagePanel(
     let crashes = piece(move || may_crash.get().into_iter().map(|actor| crash_button(manual, actor)).each());
     view! {
         <section
-            class="hand outages panel"
+            class="manual outages panel"
             aria-labelledby="outages-title"
             data-testid=testids::OUTAGES
             data-mover="everybody"
         >
             <LoadSliders manual />
-            <div class="hand-tools" role="group" aria-label=words::BUTTONS title=words::ABOUT>
+            <div class="manual-tools" role="group" aria-label=words::BUTTONS title=words::ABOUT>
                 <h2 id="outages-title">{words::TITLE}</h2>
                 {buttons}
                 {crashes}
@@ -75,7 +75,8 @@ fn crash_button(manual: ManualMode, actor: Text) -> AnyView {
 #[component]
 fn OutageButtons(manual: ManualMode, port: OutageTarget) -> impl IntoView {
     let is_down = move || {
-        manual.replay
+        manual
+            .replay
             .offer
             .with(|offer| offer.iter().flat_map(|offer| &offer.down).any(|down| down.port == port))
     };
@@ -85,12 +86,9 @@ fn OutageButtons(manual: ManualMode, port: OutageTarget) -> impl IntoView {
             move || if is_down() { words::lift(&words::port(port)) } else { words::cut(&words::port(port)) },
         );
     let testid = text(move || format!("{}-{}", if is_down() { "lift" } else { "cut" }, port.name()));
-    let switch =
-        press(
-            move || {
-                if untrack(is_down) { manual.make(MoveAction::Lift { port }) } else { inject(OutageMode::Cut) }
-            },
-        );
+    let switch = press(move || {
+        if untrack(is_down) { manual.make(MoveAction::Lift { port }) } else { inject(OutageMode::Cut) }
+    });
     let id = format!("outage-{}", port.name());
     // The button stays while it is disabled, so that other buttons do not move.
     let stall = (port == OutageTarget::Database).then(|| {

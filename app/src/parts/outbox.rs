@@ -1,7 +1,7 @@
 //! Shows the outbox's rows and the status of each.
 
 use leptos::prelude::*;
-use model::view::fold::{Outbox, OutboxRow, OutboxRowStatus, FoldedRun};
+use model::view::fold::{FoldedRun, Outbox, OutboxRow, OutboxRowStatus};
 
 use super::icon::{Icon, Sign};
 use crate::platform::reactive::{piece, piece_when, text};

@@ -153,7 +153,7 @@ fn Paces(manual: ManualMode) -> impl IntoView {
         }
     });
     view! {
-        <div class="hand-tools paces" role="group" aria-label=words::PACES data-testid=testids::PACES>
+        <div class="manual-tools paces" role="group" aria-label=words::PACES data-testid=testids::PACES>
             {paces.each()}
         </div>
         <p class="fault" role="alert">{piece(move || manual.problem.get().filter(|_| !manual.may_break()))}</p>

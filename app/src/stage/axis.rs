@@ -2,7 +2,7 @@
 
 mod slices;
 
-use model::view::fold::{Mark, Span, FoldedRun};
+use model::view::fold::{FoldedRun, Mark, Span};
 
 pub use slices::Slices;
 
@@ -115,7 +115,13 @@ impl Zoom {
 impl Scale {
     /// Creates the scale for the pixels from `left` to `right`. It shows `focus` if there is one, or else the latest
     /// moment.
-    pub fn of(stage: &FoldedRun, axis: Axis, zoom: Zoom, focus: Option<u64>, (left, right): (f64, f64)) -> Self {
+    pub fn of(
+        stage: &FoldedRun,
+        axis: Axis,
+        zoom: Zoom,
+        focus: Option<u64>,
+        (left, right): (f64, f64),
+    ) -> Self {
         let entry_us = axis.entry_us(stage, zoom);
         let closing = stage.closing.unwrap_or(u64::MAX);
         let least = if right - left < SHORT_PX { ENTRIES_MIN_SHORT } else { ENTRIES_MIN };

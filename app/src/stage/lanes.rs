@@ -1,6 +1,6 @@
 //! Computes the vertical position of each lane, and of a row's amount within its lane.
 
-use model::view::fold::{Lane, LaneKind, FoldedRun};
+use model::view::fold::{FoldedRun, Lane, LaneKind};
 
 /// The margin above the first lane, for the labels of bars.
 const TOP: f64 = 14.0;

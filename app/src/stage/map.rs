@@ -13,7 +13,7 @@ mod text;
 pub(super) use boxes::is_partition;
 
 use model::spec::names::OUTBOX;
-use model::view::fold::{Lane, LaneKind, Mark, MarkKind, SpanKind, FoldedRun};
+use model::view::fold::{FoldedRun, Lane, LaneKind, Mark, MarkKind, SpanKind};
 
 pub use self::boxes::key;
 use self::columns::{Column, grouped};

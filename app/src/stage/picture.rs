@@ -16,7 +16,7 @@ mod spans;
 mod violations;
 
 use model::spec::names::{ACCOUNTS, BUFFER, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS, SHIPMENTS, STOCK, VIEW};
-use model::view::fold::{LaneKind, PROVIDER, FoldedRun};
+use model::view::fold::{FoldedRun, LaneKind, PROVIDER};
 
 pub use columns::{HistogramExtent, stands_alone};
 pub use look::DiagramOptions;

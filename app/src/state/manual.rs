@@ -92,7 +92,8 @@ impl ManualMode {
         if !self.is_free() || self.replaced.get_untracked().is_some() {
             return;
         }
-        let needs_offer = matches!(deed, MoveAction::Choose { .. } | MoveAction::InFlight(_) | MoveAction::Step);
+        let needs_offer =
+            matches!(deed, MoveAction::Choose { .. } | MoveAction::InFlight(_) | MoveAction::Step);
         // The user may be pausing to read the selected entry.
         let advances = needs_offer || matches!(deed, MoveAction::Resume);
         let expect = self.shown_offer();
@@ -117,7 +118,8 @@ impl ManualMode {
         let manual = *self;
         spawn_local(async move {
             let response = runs::move_manually(&id, &request).await;
-            let is_shown = manual.replay.run.with_untracked(|run| run.as_ref().is_some_and(|run| run.id == id));
+            let is_shown =
+                manual.replay.run.with_untracked(|run| run.as_ref().is_some_and(|run| run.id == id));
             // A later action on a later offer proves that this one was applied, whatever its response.
             if manual.answered_offer.try_get_value() != Some(expect) {
                 return;

@@ -160,7 +160,9 @@ impl Replay {
         self.state.set(Some(run.state));
         self.connection.set(Connection::Idle);
         self.run.set(Some(run));
-        let Self { run, state, connection, count, position, selected, lit, verdict, explanation, offer, .. } = self;
+        let Self {
+            run, state, connection, count, position, selected, lit, verdict, explanation, offer, ..
+        } = self;
         let followed: [&dyn Source; 10] =
             [run, state, connection, count, position, selected, lit, verdict, explanation, offer];
         followed.into_iter().for_each(clear_subscribers);
@@ -260,7 +262,9 @@ impl Replay {
     pub fn breaches(&self, catalog: CatalogHandle) -> Vec<Violation> {
         let of = |verdict: &Verdict| {
             self.count.track();
-            self.with_entries(|entries| catalog.with_value(|catalog| Violation::of(verdict, catalog, entries)))
+            self.with_entries(|entries| {
+                catalog.with_value(|catalog| Violation::of(verdict, catalog, entries))
+            })
         };
         self.verdict.with(|verdict| verdict.as_ref().map(of)).unwrap_or_default()
     }

@@ -192,7 +192,9 @@ pub fn planned(label: &str, table: Option<&str>) -> String {
         "log" => "log the progress",
         "conclude" => "record the order's result",
         "recover" => "after a restart, read the unfinished orders",
-        "read" | "write" | "look" | "order" | "outbox" | "claim" => return capital(manual::step(label, table)),
+        "read" | "write" | "look" | "order" | "outbox" | "claim" => {
+            return capital(manual::step(label, table));
+        }
         _ => return capital(manual::step(label, None)),
     };
     capital(text.to_owned())

@@ -16,7 +16,7 @@ use model::journal::event::{
 use model::spec::names::{
     ACCOUNTS, CANCELLED, INBOX, LEDGER, OPEN, ORDERS, OUTBOX, SAGAS, SENT, SETUP, TEST,
 };
-use model::view::fold::{MarkKind, FoldedRun};
+use model::view::fold::{FoldedRun, MarkKind};
 
 use self::answer::answered;
 use self::fields::describe;

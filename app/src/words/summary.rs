@@ -6,7 +6,7 @@ use model::spec::Spec;
 use model::spec::catalog::{Catalog, Setting};
 use model::spec::query;
 use model::spec::schedule::Schedule;
-use model::view::fold::{LaneKind, MarkKind, FoldedRun};
+use model::view::fold::{FoldedRun, LaneKind, MarkKind};
 
 use super::controls;
 use super::units::count;
@@ -67,8 +67,11 @@ pub fn spec(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     for setting in card.map_or(&[][..], |card| &card.settings).iter().filter(changes_something) {
         let value = spec.setting(&setting.name);
         let is_switch = setting.words.is_empty() && setting.max == 1;
-        let words =
-            if is_switch { Some(yes_or_no(value)) } else { setting.word(value).map(|word| word.title.clone()) };
+        let words = if is_switch {
+            Some(yes_or_no(value))
+        } else {
+            setting.word(value).map(|word| word.title.clone())
+        };
         lines.push((setting.label.clone(), words.unwrap_or_else(|| amount(value, &setting.unit))));
     }
     if strategy.is_some_and(|card| card.retries) {

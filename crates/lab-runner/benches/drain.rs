@@ -19,8 +19,8 @@ use lab_runner::backends::broker::{BrokerSettings, LEASE_US, Topology};
 use lab_runner::backends::outages::Outages;
 use lab_runner::backends::store::postgres::{Database, PostgresRunDatabase, Reserved};
 use lab_runner::backends::store::{ChangeCapture, Layout, RunDatabase};
-use lab_runner::context::{ActorSetup, ActorContext, CausalOrder, Replies, Requests};
 use lab_runner::content::scenarios;
+use lab_runner::context::{ActorContext, ActorSetup, CausalOrder, Replies, Requests};
 use lab_runner::journal::recorder::{Entries, QUEUE_MAX, Recorder, queue};
 use lab_runner::schedule::live::{Crashes, LockWaitSampler};
 use lab_runner::schedule::quiet::IdleDetector;
@@ -103,9 +103,12 @@ impl OutboxRun {
         let reads_log = *beside == RelayResource::Slot;
         let slot = if reads_log { database.reserve_slot().await } else { None };
         let id = format!("drain{}", std::process::id());
-        let run_database = PostgresRunDatabase::open(&database, &id, Reserved { connections, slot }, false).await?;
+        let run_database =
+            PostgresRunDatabase::open(&database, &id, Reserved { connections, slot }, false).await?;
         let logged = reads_log.then_some(ChangeCapture { table: outbox(scenario)?, has_slot: true });
-        run_database.set_up(&Layout { tables: scenario.tables.to_vec(), logged, ..Layout::default() }).await?;
+        run_database
+            .set_up(&Layout { tables: scenario.tables.to_vec(), logged, ..Layout::default() })
+            .await?;
         let name = format!("interleave_run_{id}");
         let address = match url.rsplit_once('/') {
             Some((server, _)) if reads_log => format!("{server}/{name}"),

@@ -43,8 +43,8 @@
 //! ```
 
 pub mod backends;
-pub mod context;
 pub mod content;
+pub mod context;
 pub mod journal;
 pub mod runs;
 pub mod schedule;

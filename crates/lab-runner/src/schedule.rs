@@ -6,7 +6,6 @@
 
 mod actor_state;
 pub(crate) mod chooser;
-pub(crate) mod scheduler;
 pub(crate) mod listener;
 pub mod live;
 pub(crate) mod lock_holders;
@@ -17,6 +16,7 @@ mod outage;
 mod pacing;
 pub mod quiet;
 mod replay;
+pub(crate) mod scheduler;
 mod selection;
 mod settle;
 mod timeout;

@@ -14,7 +14,9 @@ use model::spec::{InjectedFault, Spec};
 
 pub use about::{About, GuaranteeDecl};
 
-use crate::context::{ActorContext, Command, Delivery, HANDED_ON_SETTING, Halt, HandsOn, Purchase, QUEUE_SETTING, Transfer};
+use crate::context::{
+    ActorContext, Command, Delivery, HANDED_ON_SETTING, Halt, HandsOn, Purchase, QUEUE_SETTING, Transfer,
+};
 
 /// A strategy's registry entry.
 pub struct Strategy {
@@ -271,10 +273,8 @@ impl Strategy {
         let about = self.about;
         let everywhere = [GuaranteeCase { settings: &[], trial: about.trial, guarantees: about.guarantees }];
         let cases = if self.cases.is_empty() { &everywhere[..] } else { self.cases };
-        let cells =
-            cases.iter().flat_map(|case| case.guarantees.iter().map(move |cell| (case, cell)));
-        let engines =
-            cells.flat_map(|(case, cell)| cell.engines.iter().map(move |on| (case, cell, *on)));
+        let cells = cases.iter().flat_map(|case| case.guarantees.iter().map(move |cell| (case, cell)));
+        let engines = cells.flat_map(|(case, cell)| cell.engines.iter().map(move |on| (case, cell, *on)));
         let guarantees =
             engines.map(|(case, cell, on)| self.guarantee(case, cell, on, small, large)).collect();
         StrategyCard {

@@ -1,134 +1,134 @@
 //! The engine's tests, in one binary so that they link once.
 
-#[path = "engine/ack_timeout.rs"]
+#[path = "labs/ack_timeout.rs"]
 mod ack_timeout;
-#[path = "engine/anomalies.rs"]
+#[path = "labs/anomalies.rs"]
 mod anomalies;
-#[path = "engine/batches.rs"]
+#[path = "labs/batches.rs"]
 mod batches;
-#[path = "engine/blame.rs"]
+#[path = "labs/blame.rs"]
 mod blame;
-#[path = "engine/broker_contract.rs"]
+#[path = "labs/broker_contract.rs"]
 mod broker_contract;
-#[path = "engine/caveats.rs"]
+#[path = "labs/caveats.rs"]
 mod caveats;
-#[path = "engine/cdc.rs"]
+#[path = "labs/cdc.rs"]
 mod cdc;
-#[path = "engine/challenges.rs"]
+#[path = "labs/challenges.rs"]
 mod challenges;
-#[path = "engine/checkout.rs"]
+#[path = "labs/checkout.rs"]
 mod checkout;
-#[path = "engine/citations.rs"]
+#[path = "labs/citations.rs"]
 mod citations;
-#[path = "engine/examples.rs"]
-mod examples;
-#[path = "engine/dead_letters.rs"]
+#[path = "labs/dead_letters.rs"]
 mod dead_letters;
-#[path = "engine/decisive_steps.rs"]
+#[path = "labs/decisive_steps.rs"]
 mod decisive_steps;
-#[path = "engine/diagrams.rs"]
+#[path = "labs/diagrams.rs"]
 mod diagrams;
-#[path = "engine/early_ack.rs"]
+#[path = "labs/early_ack.rs"]
 mod early_ack;
-#[path = "engine/explicit_transactions.rs"]
-mod explicit_transactions;
-#[path = "engine/explore.rs"]
-mod explore;
-#[path = "engine/fault_examples.rs"]
-mod fault_examples;
-#[path = "engine/foreign_schedules.rs"]
-mod foreign_schedules;
-#[path = "engine/guarantees.rs"]
-mod guarantees;
-#[path = "engine/guest.rs"]
-mod guest;
-#[path = "engine/harness.rs"]
-mod harness;
-#[path = "engine/in_flight.rs"]
-mod in_flight;
-#[path = "engine/journal.rs"]
-mod journal;
-#[path = "engine/kafka.rs"]
-mod kafka;
-#[path = "engine/leases.rs"]
-mod leases;
-#[path = "engine/lessons.rs"]
-mod lessons;
-#[path = "engine/live.rs"]
-mod live;
-#[path = "engine/loads.rs"]
-mod loads;
-#[path = "engine/lock_contract.rs"]
-mod lock_contract;
-#[path = "engine/lock_timeout.rs"]
-mod lock_timeout;
-#[path = "engine/machine_down.rs"]
-mod machine_down;
-#[path = "engine/manual_message_explanations.rs"]
-mod manual_message_explanations;
-#[path = "engine/manual_mode.rs"]
-mod manual_mode;
-#[path = "engine/message_faults.rs"]
-mod message_faults;
-#[path = "engine/nats.rs"]
-mod nats;
-#[path = "engine/outages.rs"]
-mod outages;
-#[path = "engine/outbox.rs"]
-mod outbox;
-#[path = "engine/owner_check.rs"]
-mod owner_check;
-#[path = "engine/ownership_explanations.rs"]
-mod ownership_explanations;
-#[path = "engine/partitions.rs"]
-mod partitions;
-#[path = "engine/payments.rs"]
-mod payments;
-#[path = "engine/proofs.rs"]
-mod proofs;
-#[path = "engine/protection_markers.rs"]
-mod protection_markers;
-#[path = "engine/raft.rs"]
-mod raft;
-#[path = "engine/raft_runs.rs"]
-mod raft_runs;
-#[path = "engine/reasons.rs"]
-mod reasons;
-#[path = "engine/recorded_outages.rs"]
-mod recorded_outages;
-#[path = "engine/recount.rs"]
-mod recount;
-#[path = "engine/refetch.rs"]
-mod refetch;
-#[path = "engine/refusals.rs"]
-mod refusals;
-#[path = "engine/reproducible.rs"]
-mod reproducible;
-#[path = "engine/shop.rs"]
-mod shop;
-#[path = "engine/single_writer.rs"]
-mod single_writer;
-#[path = "engine/source_lines.rs"]
-mod source_lines;
-#[path = "engine/spec.rs"]
-mod spec;
-#[path = "engine/store_contract.rs"]
-mod store_contract;
-#[path = "engine/explanations.rs"]
+#[path = "labs/examples.rs"]
+mod examples;
+#[path = "labs/explanations.rs"]
 mod explanations;
-#[path = "engine/suggested_fixes.rs"]
+#[path = "labs/explicit_transactions.rs"]
+mod explicit_transactions;
+#[path = "labs/explore.rs"]
+mod explore;
+#[path = "labs/fault_examples.rs"]
+mod fault_examples;
+#[path = "labs/foreign_schedules.rs"]
+mod foreign_schedules;
+#[path = "labs/guarantees.rs"]
+mod guarantees;
+#[path = "labs/guest.rs"]
+mod guest;
+#[path = "labs/harness.rs"]
+mod harness;
+#[path = "labs/in_flight.rs"]
+mod in_flight;
+#[path = "labs/journal.rs"]
+mod journal;
+#[path = "labs/kafka.rs"]
+mod kafka;
+#[path = "labs/leases.rs"]
+mod leases;
+#[path = "labs/lessons.rs"]
+mod lessons;
+#[path = "labs/live.rs"]
+mod live;
+#[path = "labs/loads.rs"]
+mod loads;
+#[path = "labs/lock_contract.rs"]
+mod lock_contract;
+#[path = "labs/lock_timeout.rs"]
+mod lock_timeout;
+#[path = "labs/machine_down.rs"]
+mod machine_down;
+#[path = "labs/manual_message_explanations.rs"]
+mod manual_message_explanations;
+#[path = "labs/manual_mode.rs"]
+mod manual_mode;
+#[path = "labs/message_faults.rs"]
+mod message_faults;
+#[path = "labs/nats.rs"]
+mod nats;
+#[path = "labs/outages.rs"]
+mod outages;
+#[path = "labs/outbox.rs"]
+mod outbox;
+#[path = "labs/owner_check.rs"]
+mod owner_check;
+#[path = "labs/ownership_explanations.rs"]
+mod ownership_explanations;
+#[path = "labs/partitions.rs"]
+mod partitions;
+#[path = "labs/payments.rs"]
+mod payments;
+#[path = "labs/proofs.rs"]
+mod proofs;
+#[path = "labs/protection_markers.rs"]
+mod protection_markers;
+#[path = "labs/raft.rs"]
+mod raft;
+#[path = "labs/raft_runs.rs"]
+mod raft_runs;
+#[path = "labs/reasons.rs"]
+mod reasons;
+#[path = "labs/recorded_outages.rs"]
+mod recorded_outages;
+#[path = "labs/recount.rs"]
+mod recount;
+#[path = "labs/refetch.rs"]
+mod refetch;
+#[path = "labs/refusals.rs"]
+mod refusals;
+#[path = "labs/reproducible.rs"]
+mod reproducible;
+#[path = "labs/shop.rs"]
+mod shop;
+#[path = "labs/single_writer.rs"]
+mod single_writer;
+#[path = "labs/source_lines.rs"]
+mod source_lines;
+#[path = "labs/spec.rs"]
+mod spec;
+#[path = "labs/store_contract.rs"]
+mod store_contract;
+#[path = "labs/suggested_fixes.rs"]
 mod suggested_fixes;
-#[path = "engine/tables.rs"]
+#[path = "labs/tables.rs"]
 mod tables;
-#[path = "engine/transaction_cursor.rs"]
+#[path = "labs/transaction_cursor.rs"]
 mod transaction_cursor;
-#[path = "engine/transfer.rs"]
+#[path = "labs/transfer.rs"]
 mod transfer;
-#[path = "engine/units.rs"]
+#[path = "labs/units.rs"]
 mod units;
-#[path = "engine/unused_settings.rs"]
+#[path = "labs/unused_settings.rs"]
 mod unused_settings;
-#[path = "engine/what_if.rs"]
+#[path = "labs/what_if.rs"]
 mod what_if;
-#[path = "engine/zookeeper.rs"]
+#[path = "labs/zookeeper.rs"]
 mod zookeeper;

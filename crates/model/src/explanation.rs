@@ -59,7 +59,8 @@ pub const SUGGESTIONS_MAX: usize = 3;
 #[cfg_attr(feature = "schema", schemars(rename = "Story"))]
 pub struct Explanation {
     /// The guarantee for each invariant, with its outcome.
-    #[serde(rename = "promise")] pub guarantee: Vec<GuaranteeCheck>,
+    #[serde(rename = "promise")]
+    pub guarantee: Vec<GuaranteeCheck>,
     /// The sentences on what happened and why.
     pub why: Vec<Sentence>,
     /// The suggestions for what to try next.
@@ -131,7 +132,8 @@ pub enum GuaranteeOutcome {
     /// The journal does not say enough.
     Undecided,
     /// There is no guarantee for this engine with these settings.
-    #[serde(rename = "nothing-promised")] NothingGuaranteed,
+    #[serde(rename = "nothing-promised")]
+    NothingGuaranteed,
 }
 
 /// A sentence about what happened.

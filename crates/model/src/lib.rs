@@ -40,10 +40,10 @@
 #![allow(unreachable_pub, reason = "this crate's modules are still public")]
 
 pub mod checks;
+pub mod explanation;
 pub mod journal;
 pub mod search;
 pub mod shop;
 pub mod spec;
-pub mod explanation;
 pub mod teaching;
 pub mod view;

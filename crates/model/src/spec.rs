@@ -4,13 +4,13 @@ pub mod catalog;
 pub mod counters;
 pub mod dice;
 mod injected_faults;
-pub mod settings;
 pub mod names;
 mod parse;
 pub(crate) mod partitions;
 pub mod query;
 pub mod retry;
 pub mod schedule;
+pub mod settings;
 
 use std::collections::BTreeMap;
 
@@ -56,7 +56,8 @@ pub struct Spec {
     /// The injected faults, at most [`INJECTED_FAULTS_MAX`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(feature = "schema", schemars(description = "The trouble that is injected.", length(max = INJECTED_FAULTS_MAX)))]
-    #[serde(rename = "hardships")] pub faults: Vec<InjectedFault>,
+    #[serde(rename = "hardships")]
+    pub faults: Vec<InjectedFault>,
     /// The database, broker and lock service.
     pub engine: Engines,
     /// The schedule, which decides which actor moves next.
@@ -187,14 +188,14 @@ impl Spec {
 
     /// The broker's ack timeout, in microseconds of run time.
     pub fn ack_timeout_us(&self) -> u64 {
-        let ms = self.workload.get(settings::ACK_TIMEOUT_MS).copied().unwrap_or(settings::ACK_TIMEOUT_MS_DEFAULT);
+        let ms =
+            self.workload.get(settings::ACK_TIMEOUT_MS).copied().unwrap_or(settings::ACK_TIMEOUT_MS_DEFAULT);
         ms.saturating_mul(1_000 * self.stretch())
     }
 
     /// Adds a fault, unless one of its kind is listed for that place. Returns false if the list is full.
     pub fn add_fault(&mut self, fault: InjectedFault) -> bool {
-        let is_listed =
-            self.faults.iter().any(|known| known.kind == fault.kind && known.at == fault.at);
+        let is_listed = self.faults.iter().any(|known| known.kind == fault.kind && known.at == fault.at);
         let has_room = self.faults.len() < INJECTED_FAULTS_MAX;
         if has_room && !is_listed {
             self.faults.push(fault);

@@ -5,7 +5,7 @@ use model::journal::canon;
 use model::journal::choices;
 use model::journal::event::{CounterRow, Entry, Event, RowRef, Sale};
 use model::journal::verdict::{Ruling, Verdict};
-use model::view::fold::{MarkKind, SpanKind, FoldedRun};
+use model::view::fold::{FoldedRun, MarkKind, SpanKind};
 
 fn journal(name: &str) -> Vec<Entry> {
     let path = format!("{}/tests/golden/{name}.jsonl", env!("CARGO_MANIFEST_DIR"));

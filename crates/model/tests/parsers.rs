@@ -56,7 +56,8 @@ fn any_json_is_refused_or_round_trips() {
 #[test]
 fn valid_settings_and_faults_round_trip() {
     for card in &CATALOG.scenarios {
-        let settings = card.settings.iter().flat_map(|setting| [setting.min, setting.max].map(|value| (setting, value)));
+        let settings =
+            card.settings.iter().flat_map(|setting| [setting.min, setting.max].map(|value| (setting, value)));
         let settings = settings.map(|(setting, value)| (setting.name.clone(), setting.written(value)));
         let pairs: Vec<(String, String)> = settings.chain(card.strikes.clone()).collect();
         let start = format!("{}?scenario={}&engine.store=postgres", card.lab, card.name);

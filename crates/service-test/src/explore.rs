@@ -296,7 +296,8 @@ impl<'w> Explorer<'w> {
 
     /// Turns an error into an undecided verdict if the system is known to do something that we cannot test.
     fn excuse_by_obstacle(&mut self, result: Result<(), Failure>) -> Result<(), Failure> {
-        let Some(obstacle) = self.evaluator.runner.world.testbed.obstacle().filter(|_| result.is_err()) else {
+        let Some(obstacle) = self.evaluator.runner.world.testbed.obstacle().filter(|_| result.is_err())
+        else {
             return result;
         };
         self.replace_attempt(Attempt::default());

@@ -467,8 +467,9 @@ impl<'r> Run<'r> {
     /// Completes the run serially, then evaluates the invariants and returns the record.
     pub(crate) async fn finish(mut self, reading: Reading) -> Result<Record, Halt> {
         self.complete().await?;
-        let is_starting =
-            |testbed: &Testbed| testbed.cast.processes().any(|id| testbed.router().phase(id) == Phase::Starting);
+        let is_starting = |testbed: &Testbed| {
+            testbed.cast.processes().any(|id| testbed.router().phase(id) == Phase::Starting)
+        };
         while !self.state.record.is_aborted() && is_starting(self.state.testbed) {
             self.restart_crashed().await?;
         }
@@ -501,8 +502,9 @@ impl<'r> Run<'r> {
         }
         self.workers.doubt_failing_jobs(&mut self.state);
         if let Some(worker) = self.workers.stranded_worker(&self.state) {
-            let reason =
-                Reason::JobNeverEnded { worker: self.state.testbed.cast.title(self.state.process_of(worker)) };
+            let reason = Reason::JobNeverEnded {
+                worker: self.state.testbed.cast.title(self.state.process_of(worker)),
+            };
             let doubt = reason.at(self.state.line_of(worker));
             self.state.record.add_doubts([doubt.clone()]);
             self.state.record.add_excuses([doubt]);

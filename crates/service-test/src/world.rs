@@ -22,13 +22,13 @@ mod registrations;
 mod renewal;
 mod reset;
 mod restarts;
-mod testbed;
 pub(crate) mod router;
 mod saved;
 mod seeding;
 mod setup;
 mod standbys;
 mod study;
+mod testbed;
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -40,12 +40,12 @@ use fallback::{Fallback, Patience};
 pub(crate) use fleet::{Fleet, Pending};
 pub(crate) use readiness::Readiness;
 pub(crate) use renewal::Renewal;
-pub(crate) use testbed::{Judgement, Testbed};
 pub(crate) use router::Phase;
 use saved::{QueuedWork, TimedRows};
 use seeding::Remarks;
 use sql_check::{Failure, ScriptError};
 pub(crate) use study::Study;
+pub(crate) use testbed::{Judgement, Testbed};
 use tokio::time::Instant;
 
 use crate::Options;
@@ -158,8 +158,12 @@ impl World {
 
     /// The report's notes about the connection guard, the setup and the simulated brokers.
     pub(crate) fn notes(&self) -> Vec<String> {
-        [self.guard.notes(self.has_failed_by_refusal), self.remarks.notes.clone(), self.testbed.brokers.notes()]
-            .concat()
+        [
+            self.guard.notes(self.has_failed_by_refusal),
+            self.remarks.notes.clone(),
+            self.testbed.brokers.notes(),
+        ]
+        .concat()
     }
 
     /// The report's notes that change data capture and the schema registry were simulated, if they were used.
@@ -188,7 +192,9 @@ impl World {
 
     /// Shows the user the first SQL error of their service right away, without waiting for the report.
     pub(crate) fn announce_sql_error(&self) {
-        if let Some((notify, (_, error))) = self.options.on_notice.as_ref().zip(self.testbed.fleet.sql_error()) {
+        if let Some((notify, (_, error))) =
+            self.options.on_notice.as_ref().zip(self.testbed.fleet.sql_error())
+        {
             let mut text = error.to_string();
             self.secrets.mask(&mut text);
             notify(&text);

@@ -19,7 +19,7 @@ use self::pages::Pages;
 use self::stock::StockAudit;
 use super::progress::{Order, OrderFindings};
 use super::{
-    Feed, Health, Inspector, Journal, Limits, Products, Progress, Results, ShopNetwork, ShopError, Wiring,
+    Feed, Health, Inspector, Journal, Limits, Products, Progress, Results, ShopError, ShopNetwork, Wiring,
 };
 
 pub(crate) use reopening::Reopened;

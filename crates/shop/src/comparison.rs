@@ -90,11 +90,7 @@ impl Plan {
     }
 
     /// Measures all rows. However that ends, the scratch tables are dropped and the place is free afterwards.
-    async fn run(
-        &self,
-        comparison: &Mutex<Comparison>,
-        ended: &CancellationToken,
-    ) -> Result<(), ShopError> {
+    async fn run(&self, comparison: &Mutex<Comparison>, ended: &CancellationToken) -> Result<(), ShopError> {
         let _place = ended.drop_guard_ref();
         let engines = ended.run_until_cancelled(self.registry.comparing.engines()).await;
         let _engines = engines.ok_or_else(|| self.why_cancelled())?;

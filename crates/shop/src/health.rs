@@ -60,9 +60,7 @@ impl Health {
     pub(crate) fn check_database(&self) -> Result<(), ShopError> {
         let down = self.down.lock();
         if down.cut.contains(&Link::Database) {
-            return Err(ShopError::Unavailable(
-                "The link to the database is cut; restore it first.".into(),
-            ));
+            return Err(ShopError::Unavailable("The link to the database is cut; restore it first.".into()));
         }
         match down.unreachable.get(Link::Database.name()) {
             Some(error) => Err(ShopError::Unavailable(format!("The database does not answer: {error}"))),

@@ -21,8 +21,8 @@ use super::budget::{Budget, Claim};
 use super::comparison::{Comparisons, Plan};
 use super::feed::{Wanted, Watcher};
 use super::scenes::{Plays, SCENE_LEASE_MS};
-use super::state::{CONNECTIONS, Resources, Parts};
-use super::{Feed, Limits, Registry, Switches, ShopError, Tempo, detached, validation};
+use super::state::{CONNECTIONS, Parts, Resources};
+use super::{Feed, Limits, Registry, ShopError, Switches, Tempo, detached, validation};
 use lab_runner::StartError;
 use lab_runner::runs::Priority;
 
@@ -196,11 +196,7 @@ impl Shop {
     ///
     /// # Errors
     /// When the request is invalid, the product is sold out, the queue is full, or the database is down.
-    pub async fn order(
-        &self,
-        request: OrderRequest,
-        key: Option<String>,
-    ) -> Result<OrderPlaced, ShopError> {
+    pub async fn order(&self, request: OrderRequest, key: Option<String>) -> Result<OrderPlaced, ShopError> {
         validation::order(&request, key.as_deref())?;
         self.0.plays.interrupt("an order").await;
         self.0.tempo.hurry();
@@ -573,9 +569,9 @@ impl Shop {
             let traces = self.parts().journal().tracer().take_unsent();
             inner.feed.send_traces(&traces);
             self.parts().journal().flow().send();
-            inner
-                .feed
-                .sample(|| self.with_details(self.parts().results().take_unsent(), inner.plays.take_unsent()));
+            inner.feed.sample(|| {
+                self.with_details(self.parts().results().take_unsent(), inner.plays.take_unsent())
+            });
             inner.tempo.note_sample();
             if inner.feed.has_watchers() {
                 self.keep_running();

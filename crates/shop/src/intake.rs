@@ -12,7 +12,7 @@ use super::progress::Work;
 use super::race::Races;
 use super::random_faults::{OrderFault, RandomFaults};
 use super::{
-    Audit, Health, Journal, Limits, OrderService, Progress, Request, Switches, ShopError, Tasks, Wiring,
+    Audit, Health, Journal, Limits, OrderService, Progress, Request, ShopError, Switches, Tasks, Wiring,
 };
 
 /// The generator wakes at most this often.

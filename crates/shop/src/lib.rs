@@ -244,11 +244,7 @@ impl Shops {
     ///
     /// # Errors
     /// When another comparison runs on this server.
-    pub fn compare(
-        &self,
-        engines: Engines,
-        stop: CancellationToken,
-    ) -> Result<RunningComparison, ShopError> {
+    pub fn compare(&self, engines: Engines, stop: CancellationToken) -> Result<RunningComparison, ShopError> {
         let (registry, rank) = (self.0.clone(), Priority::InTurn);
         comparison::Plan { registry, engines, owner_stopped: stop, rank, row_time: COMPARISON_ROW_TIME }
             .start(1)

@@ -13,7 +13,7 @@ use super::held::{HeldEvents, Taken, UNATTENDED_MAX};
 use super::orders::actor;
 use super::protections::outbox::Outbox;
 use super::schema::order_of;
-use super::{Feed, Journal, Results, ShopNetwork, ShopError, Wiring};
+use super::{Feed, Journal, Results, ShopError, ShopNetwork, Wiring};
 use lab_runner::backends::broker::Broker;
 use lab_runner::backends::store::BackendError;
 use lab_runner::context::{ActorContext, Halt};

@@ -25,7 +25,7 @@ use super::state::Scope;
 use super::workers::{Pool, Worker, recover};
 use super::{
     Breakpoints, Health, Inventory, Journal, Mark, Messaging, Pinned, Point, Product, Products, Progress,
-    Results, Switches, ShopError, TargetedFault, Tasks, Wiring,
+    Results, ShopError, Switches, TargetedFault, Tasks, Wiring,
 };
 use lab_runner::context::{ActorContext, Halt, Isolation, fields, integer};
 

@@ -14,7 +14,7 @@ use tokio::sync::RwLock;
 use super::protections::mutex::Mutexes;
 use super::schema::{query, row, text};
 use super::tables::unavailable;
-use super::{Audit, Feed, Inspector, Switches, ShopError, Wiring, validation};
+use super::{Audit, Feed, Inspector, ShopError, Switches, Wiring, validation};
 use lab_runner::context::integer;
 
 pub(crate) use model::shop::REGULAR_PRODUCTS as REGULAR;
@@ -121,12 +121,7 @@ impl Inventory {
         self.add_product(SCARCE, SCARCE_UNITS, false).await.map(drop)
     }
 
-    async fn add_product(
-        &self,
-        name: &str,
-        units: u64,
-        is_ticket: bool,
-    ) -> Result<Arc<Product>, ShopError> {
+    async fn add_product(&self, name: &str, units: u64, is_ticket: bool) -> Result<Arc<Product>, ShopError> {
         if self.products.by_name.lock().len() >= PRODUCTS_MAX {
             return Err(ShopError::NotNow(format!(
                 "The shop has {PRODUCTS_MAX} products, the most that it may; reset it."

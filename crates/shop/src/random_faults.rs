@@ -13,7 +13,7 @@ use model::shop::{Action, Link};
 use self::cuts::Cuts;
 pub(crate) use self::order_faults::OrderFault;
 use self::order_faults::OrderFaults;
-use super::{Audit, Health, OrderService, Request, Results, Switches, ShopError, Tempo, Wiring};
+use super::{Audit, Health, OrderService, Request, Results, ShopError, Switches, Tempo, Wiring};
 
 /// No cut begins this soon after a press. From then on, the trigger's open result keeps cuts away.
 const CALM_AFTER_PRESS: Duration = Duration::from_secs(2);

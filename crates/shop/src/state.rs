@@ -29,7 +29,7 @@ use super::triggers::Triggers;
 use super::workers::{Pool, RECONNECT_EVERY};
 use super::{
     Audit, Feed, Health, Inspector, Inventory, Journal, Limits, Messaging, OrderService, PARTITIONS,
-    Progress, Results, ShopNetwork, Switches, ShopError, Tasks, Tempo, Wiring, schema, switches,
+    Progress, Results, ShopError, ShopNetwork, Switches, Tasks, Tempo, Wiring, schema, switches,
 };
 use lab_runner::backends::broker::shop_brokers::topic_name;
 use lab_runner::backends::broker::standing::{MemoryTopic, Topic};
@@ -128,7 +128,9 @@ impl Parts {
     async fn set_up(resources: &Resources, scope: Scope) -> Result<(Self, Actors), ShopError> {
         let is_postgres = resources.engine_names.store == "postgres";
         let inspector = Arc::new(Inspector::new(resources.engines.run_database.clone()));
-        create_tables(&inspector, &*resources.engines.run_database, is_postgres).await.map_err(unavailable)?;
+        create_tables(&inspector, &*resources.engines.run_database, is_postgres)
+            .await
+            .map_err(unavailable)?;
         let (sender, entries) = mpsc::channel(QUEUE_MAX);
         let (recorder, progress) = (Recorder::open_ended(sender), Arc::<Progress>::default());
         let arrivals = Arc::new(Notify::new());

@@ -13,7 +13,10 @@ use lab_runner::runs::{LabRunner, Priority};
 ///
 /// # Errors
 /// When the shop cannot start, refuses a trigger, or does not settle in time.
-pub async fn record_side(lab: LabRunner, side: &SideSpec) -> Result<Vec<(ActionResult, Vec<Trace>)>, ShopError> {
+pub async fn record_side(
+    lab: LabRunner,
+    side: &SideSpec,
+) -> Result<Vec<(ActionResult, Vec<Trace>)>, ShopError> {
     on_new_shop(lab, side.settings(), |shop| async move { player(&shop).play(side).await }).await
 }
 

@@ -42,9 +42,7 @@ use self::repair::Repairer;
 use self::replay::Replayer;
 use super::random_faults::RandomFaults;
 use super::reader::{Reader, interrupted};
-use super::{
-    Audit, Health, Inventory, Messaging, OrderService, Switches, ShopError, TargetedFault, Wiring,
-};
+use super::{Audit, Health, Inventory, Messaging, OrderService, ShopError, Switches, TargetedFault, Wiring};
 
 /// The most triggers that wait or run at once.
 const TRIGGERS_MAX: usize = 64;

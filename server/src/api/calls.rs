@@ -8,8 +8,8 @@ use axum::middleware::from_fn;
 use axum::routing::MethodRouter;
 
 use super::{
-    catalog, docs, exercises, explore, export, feed, follow, manual, health, journal, journal_schema, matrix,
-    metrics, openapi, postgres, query, room, runs, scripts, explanation, sweep, shops,
+    catalog, docs, exercises, explanation, explore, export, feed, follow, health, journal, journal_schema,
+    manual, matrix, metrics, openapi, postgres, query, room, runs, scripts, shops, sweep,
 };
 use crate::state::AppState;
 

@@ -69,11 +69,11 @@ pub(super) const MOVE: &str =
 
 #[cfg(test)]
 mod tests {
+    use model::explanation::Explanation;
     use model::journal::event::Entry;
     use model::journal::manual::{ManualMove, Offer};
     use model::journal::wire::{Frame, RunSummary};
     use model::spec::Spec;
-    use model::explanation::Explanation;
 
     use super::*;
 

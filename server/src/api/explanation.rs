@@ -68,5 +68,9 @@ async fn show(
     query.end()?;
     let run = runs::find(&state, id).await?;
     let explanation = explanation::of(&state.lab, &run).await?.ok_or(ApiError::NotOver(run.id))?;
-    Ok(if format_name == "html" { Html(html(&explanation)).into_response() } else { Json(explanation).into_response() })
+    Ok(if format_name == "html" {
+        Html(html(&explanation)).into_response()
+    } else {
+        Json(explanation).into_response()
+    })
 }

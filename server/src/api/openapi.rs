@@ -6,6 +6,7 @@ mod spec_schema;
 use axum::Json;
 use axum::http::Method;
 use axum::routing::get;
+use model::explanation::Explanation;
 use model::journal::event::Entry;
 use model::journal::manual::{ManualMove, Offer};
 use model::journal::wire::{Followed, Frame, Problem, RunSummary};
@@ -15,7 +16,6 @@ use model::search::sweep::Sweep;
 use model::shop;
 use model::spec::Spec;
 use model::spec::catalog::Catalog;
-use model::explanation::Explanation;
 use schemars::generate::{SchemaGenerator, SchemaSettings};
 use serde_json::{Map, Value, json};
 

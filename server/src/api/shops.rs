@@ -119,9 +119,10 @@ async fn create(
     let rank = if owner == Owner::Teacher { Priority::First } else { Priority::InTurn };
     let shops = state.shops.clone();
     // In a task, so that the shop counts for its owner even if the client disconnects.
-    let starting = tokio::spawn(async move {
-        shops.start(settings, rank).await.inspect(|shop| place.confirm(shop.id()))
-    });
+    let starting =
+        tokio::spawn(
+            async move { shops.start(settings, rank).await.inspect(|shop| place.confirm(shop.id())) },
+        );
     let shop =
         starting.await.map_err(|error| ApiError::Broken(format!("a system did not start: {error}")))??;
     if takes_over {

@@ -8,7 +8,10 @@ use model::journal::verdict::Verdict;
 const ENTRIES_MAX: usize = 5_000;
 
 /// A run's entries and its verdict, or `None` if it has no verdict or is too long.
-pub(super) async fn judged_entries(lab: &LabRunner, run: &str) -> Result<Option<(Vec<Entry>, Verdict)>, Error> {
+pub(super) async fn judged_entries(
+    lab: &LabRunner,
+    run: &str,
+) -> Result<Option<(Vec<Entry>, Verdict)>, Error> {
     let entries = lab.entries(run, 0, ENTRIES_MAX).await?;
     let Some(Event::Verdict(verdict)) = entries.last().map(|entry| &entry.event) else { return Ok(None) };
     let verdict = Verdict::clone(verdict);

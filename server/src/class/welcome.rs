@@ -71,8 +71,8 @@ async fn show(
     };
     let is_asked = state.ballot.question().as_ref().is_some_and(Question::is_open);
     // A guest's order would interrupt a scene on the projector.
-    let has_shop = !activity.is_scene
-        && state.owners.teachers(&state.shops).is_some_and(|shop| shop.scene().is_none());
+    let has_shop =
+        !activity.is_scene && state.owners.teachers(&state.shops).is_some_and(|shop| shop.scene().is_none());
     let is_unlisted = nickname.is_none() && !is_new && state.room.guests().len() >= GUESTS_MAX;
     let body = view! {
         <div class="voting">{content}</div>

@@ -58,8 +58,12 @@ fn judge_file(arguments: &JudgeArguments) -> Result<Exit, Failure> {
         true => (header, verdict, interruption),
         false => single_line::all_texts(&(header, verdict, interruption))?,
     };
-    let beside =
-        RunDetails { cut: interruption.as_deref(), explanation: None, written_agrees: agrees, entries: &skipped };
+    let beside = RunDetails {
+        cut: interruption.as_deref(),
+        explanation: None,
+        written_agrees: agrees,
+        entries: &skipped,
+    };
     table::report(&header, &verdict, beside, &arguments.verdict)
 }
 

@@ -39,7 +39,10 @@ pub(super) fn specs(spec: &Spec, catalog: &Catalog, all: bool) -> Vec<Spec> {
     let strategies = catalog.strategies_of(&spec.scenario);
     let specs = strategies.map(|card| (card, Spec { strategy: card.name.clone(), ..spec.clone() }));
     let supported = specs.filter(|(card, spec)| {
-        !card.guarantees.iter().any(|cell| cell.value == GuaranteeValue::NotOnThisEngine && cell.is_about(spec))
+        !card
+            .guarantees
+            .iter()
+            .any(|cell| cell.value == GuaranteeValue::NotOnThisEngine && cell.is_about(spec))
     });
     supported.map(|(_, spec)| spec).collect()
 }

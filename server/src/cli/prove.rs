@@ -167,7 +167,8 @@ async fn judge(
     for cell in &proved {
         let word = if cell.proved { "proved" } else { "CONTRADICTED" };
         let Proof { invariant, engine, value, settings, .. } = cell;
-        let settings: String = settings.iter().map(|(setting, value)| format!("  {setting}={value}")).collect();
+        let settings: String =
+            settings.iter().map(|(setting, value)| format!("  {setting}={value}")).collect();
         let through = if spec.engine.broker == NATS { " through NATS" } else { "" };
         say(&format!(
             "  {word:<12}  {strategy}/{invariant}/{engine}{settings}  {value:?}  {} runs{through}\n",
@@ -267,7 +268,8 @@ fn merged(catalog: &Catalog, new: Vec<Proof>, old: Vec<Proof>) -> Vec<Proof> {
     let all = [new, old].concat();
     let proof_of =
         |strategy: &str, cell: &Guarantee| all.iter().find(|proof| proof.is_about(strategy, cell)).cloned();
-    let cells = catalog.strategies.iter().flat_map(|card| card.guarantees.iter().map(move |cell| (card, cell)));
+    let cells =
+        catalog.strategies.iter().flat_map(|card| card.guarantees.iter().map(move |cell| (card, cell)));
     cells.filter_map(|(card, cell)| proof_of(&card.name, cell)).collect()
 }
 

@@ -63,7 +63,8 @@ pub(super) async fn run(arguments: RunArguments) -> Result<Exit, Failure> {
         _ => None,
     });
     let explanation = model::explanation::explain(&entries, &catalog);
-    let beside = RunDetails { cut, explanation: explanation.as_ref(), written_agrees: None, entries: &entries };
+    let beside =
+        RunDetails { cut, explanation: explanation.as_ref(), written_agrees: None, entries: &entries };
     report(header, &model::checks::judge(&entries), beside, &arguments.verdict)
 }
 

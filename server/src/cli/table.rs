@@ -1,10 +1,10 @@
 //! Prints a verdict as a table or as JSON.
 
 use model::checks::money_conserved;
+use model::explanation::{Explanation, GuaranteeCheck, GuaranteeOutcome};
 use model::journal::event::{Entry, Event, Header};
 use model::journal::metrics::Metrics;
 use model::journal::verdict::{Judgement, Ruling, Verdict};
-use model::explanation::{GuaranteeCheck, GuaranteeOutcome, Explanation};
 use serde_json::json;
 use text::{counted, counted_as};
 
@@ -101,7 +101,8 @@ fn table(header: &Header, verdict: &Verdict, outcome: &str) -> String {
 }
 
 fn what_happened(explanation: &Explanation) -> String {
-    let sentences: String = explanation.why.iter().map(|sentence| format!("  - {}\n", sentence.text)).collect();
+    let sentences: String =
+        explanation.why.iter().map(|sentence| format!("  - {}\n", sentence.text)).collect();
     format!("\nWhat happened ([n] is a journal entry)\n{sentences}")
 }
 
@@ -225,6 +226,9 @@ mod tests {
         let metrics = Metrics { operations: 2, done: 1, sold_out: 1, ..Metrics::default() };
         assert_eq!(totals(&header(), &metrics), "  2 operations: 1 done, 1 sold out\n");
         let transfers = Header { invariants: vec![money_conserved::CHECK.name.into()], ..header() };
-        assert_eq!(totals(&transfers, &metrics), "  2 operations: 1 done, 1 declined for insufficient funds\n");
+        assert_eq!(
+            totals(&transfers, &metrics),
+            "  2 operations: 1 done, 1 declined for insufficient funds\n"
+        );
     }
 }

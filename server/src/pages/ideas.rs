@@ -10,10 +10,10 @@ use app::pages::recording::Recording;
 use axum::Json;
 use axum::extract::{Path, State};
 use lab_runner::LabRunner;
+use model::explanation::{GuaranteeOutcome, explain};
 use model::journal::event::{Entry, Event};
 use model::spec::catalog::{Catalog, GuaranteeValue};
 use model::spec::{Pace, Spec};
-use model::explanation::{GuaranteeOutcome, explain};
 use model::teaching::lesson_file::{Lessons, Question};
 use serde::Deserialize;
 
@@ -58,7 +58,11 @@ pub(super) async fn idea_run(
     Ok(Json(IdeaRun::clone(&recorded)))
 }
 
-async fn record(lab: LabRunner, idea: &'static Idea, question: &'static Question) -> Result<Arc<IdeaRun>, String> {
+async fn record(
+    lab: LabRunner,
+    idea: &'static Idea,
+    question: &'static Question,
+) -> Result<Arc<IdeaRun>, String> {
     let catalog = lab.catalog();
     let spec = Spec { pace: Pace::Instant, ..lab_runner::content::lessons::spec(&question.run, &catalog)? };
     let recording = if catalog.missing_engine(&spec).is_some() {
@@ -106,8 +110,8 @@ fn assumptions(spec: &Spec, catalog: &Catalog) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use model::shop::scenes::SceneSpec;
     use model::explanation::GuaranteeOutcome::{Broke, Held, HeldThisTime, NothingGuaranteed, Undecided};
+    use model::shop::scenes::SceneSpec;
 
     use super::*;
 

@@ -2,11 +2,11 @@
 
 use lab_runner::{Error, LabRunner};
 use model::checks::Judge;
+use model::explanation::{Explainer, Explanation, SUGGESTIONS_MAX};
 use model::journal::event::{Entry, Event};
 use model::journal::verdict::Verdict;
 use model::journal::wire::{RunState, RunSummary};
 use model::search::without;
-use model::explanation::{Explainer, SUGGESTIONS_MAX, Explanation};
 
 /// The number of entries that are read from the journal at once.
 const PAGE: usize = 1_000;

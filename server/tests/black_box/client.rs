@@ -89,7 +89,8 @@ impl Server {
 
     async fn open(site: Site, class: Class, postgres: Option<String>) -> Self {
         let data = Folder::new();
-        let lab = LabRunner::open(Config { data: data.0.clone(), postgres, ..Config::default() }).await.unwrap();
+        let lab =
+            LabRunner::open(Config { data: data.0.clone(), postgres, ..Config::default() }).await.unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let (address, stop) = (listener.local_addr().unwrap(), CancellationToken::new());
         let config = ServerConfig { site, class, ..ServerConfig::default() };

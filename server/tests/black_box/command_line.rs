@@ -420,7 +420,8 @@ fn prove_merges_results_into_its_file() {
             assert!(cell["engine_version"].as_str().unwrap().starts_with("SQLite") && cell["proved"] == true);
             (cell["strategy"].as_str().unwrap().to_owned(), cell["seeds"].as_u64().unwrap())
         };
-        let mut proved: Vec<(String, u64)> = guarantees["cells"].as_array().unwrap().iter().map(cell).collect();
+        let mut proved: Vec<(String, u64)> =
+            guarantees["cells"].as_array().unwrap().iter().map(cell).collect();
         proved.sort();
         proved
     };

@@ -31,7 +31,8 @@ async fn html_export_is_complete_and_scriptless() {
     for entry in entries {
         assert!(answer.body.contains(&format!("id=\"entry-{}\"", entry.seq)), "{}", entry.seq);
     }
-    let explanation: model::explanation::Explanation = server.get(&format!("/api/v1/runs/{id}/story")).await.json();
+    let explanation: model::explanation::Explanation =
+        server.get(&format!("/api/v1/runs/{id}/story")).await.json();
     // The citations in a sentence become links, so only the text between them is compared.
     let causes = explanation.why.iter().flat_map(|sentence| sentence.text.split(['[', ']']));
     let titles = explanation.guarantee.iter().map(|pledge| pledge.title.as_str());

@@ -50,7 +50,10 @@ async fn explanation_is_ready_with_the_verdict() {
         let answer = server.get(&format!("/api/v1/runs/{id}/story")).await;
         assert_eq!(answer.status, 200, "{answer:?}");
         let explanation: model::explanation::Explanation = answer.json();
-        assert!(explanation.why.iter().any(|sentence| kind.is_none_or(|kind| sentence.kind == kind)), "{explanation:#?}");
+        assert!(
+            explanation.why.iter().any(|sentence| kind.is_none_or(|kind| sentence.kind == kind)),
+            "{explanation:#?}"
+        );
         let last = entries.last().map_or(0, |entry| entry.seq);
         let cited = explanation.why.iter().flat_map(|sentence| &sentence.entries);
         assert!(cited.clone().count() > 0 && cited.clone().all(|seq| *seq <= last), "{explanation:#?}");

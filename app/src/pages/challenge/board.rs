@@ -190,9 +190,10 @@ impl Board {
         let (past, future) = self.moves.split_at(cut);
         let actor = |(column, actor): (usize, &Actor)| {
             let own = future.iter().find(|made| made.column == column && made.step.is_some());
-            let next = own
-                .and_then(|made| made.step.as_ref())
-                .map_or_else(|| manual::stand(&ActorState::Done), |step| words::next(&manual::step(step, None)));
+            let next = own.and_then(|made| made.step.as_ref()).map_or_else(
+                || manual::stand(&ActorState::Done),
+                |step| words::next(&manual::step(step, None)),
+            );
             Actor {
                 name: actor.name.clone(),
                 next,
@@ -229,7 +230,9 @@ impl Actor {
                 manual::AWAITS_ANSWER.into()
             }
             (ActorState::Resting { until_us: None }, Some(Event::Called { .. })) => manual::AWAITS.into(),
-            (ActorState::Resting { until_us: Some(_) }, Some(Event::NoAnswer(_))) => manual::TRIES_AGAIN.into(),
+            (ActorState::Resting { until_us: Some(_) }, Some(Event::NoAnswer(_))) => {
+                manual::TRIES_AGAIN.into()
+            }
             (ActorState::Asleep { is_silent: true, .. }, _) => words::IS_PAUSED.into(),
             (ActorState::Asleep { .. }, Some(Event::LeaseRefused { .. })) => words::ASKS_AGAIN.into(),
             (ActorState::Resting { until_us: Some(_) }, _) => words::IS_IDLE.into(),

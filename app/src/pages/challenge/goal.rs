@@ -17,8 +17,9 @@ use crate::words::{challenge as challenge_words, challenge_page as words};
 /// The challenge's goal, and later its result.
 #[component]
 pub fn GoalBar(game: Game) -> impl IntoView {
-    let aim =
-        game.challenge.with_value(|it| challenge_words::aim(it, &invariant_title(&it.invariant, game.catalog)));
+    let aim = game
+        .challenge
+        .with_value(|it| challenge_words::aim(it, &invariant_title(&it.invariant, game.catalog)));
     let progress = text(move || {
         if game.is_busy() && game.is_queued() {
             return words::QUEUED.to_owned();

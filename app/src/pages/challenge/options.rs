@@ -66,7 +66,8 @@ fn StrategyField(game: Game, chosen: RwSignal<Spec>) -> impl IntoView {
     };
     let idea = move || {
         let Spec { scenario, strategy, .. } = chosen.get();
-        game.catalog.with_value(|catalog| catalog.strategy(&scenario, &strategy).map(|card| card.idea.clone()))
+        game.catalog
+            .with_value(|catalog| catalog.strategy(&scenario, &strategy).map(|card| card.idea.clone()))
     };
     view! {
         <label for="game-strategy">{words::STRATEGY}</label>
@@ -120,9 +121,11 @@ fn with_strategy(given: &Spec, card: &StrategyCard, catalog: &Catalog) -> Option
 
 /// The settings on which the strategy's guarantees depend.
 fn stages(spec: &Spec, catalog: &Catalog) -> Vec<Setting> {
-    let guarantees = catalog.strategy(&spec.scenario, &spec.strategy).map_or(&[][..], |card| &card.guarantees);
+    let guarantees =
+        catalog.strategy(&spec.scenario, &spec.strategy).map_or(&[][..], |card| &card.guarantees);
     let settings = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.settings);
-    let is_stage =
-        |setting: &&Setting| guarantees.iter().any(|guarantee| guarantee.settings.contains_key(&setting.name));
+    let is_stage = |setting: &&Setting| {
+        guarantees.iter().any(|guarantee| guarantee.settings.contains_key(&setting.name))
+    };
     settings.iter().filter(is_stage).cloned().collect()
 }

@@ -9,11 +9,11 @@ use model::spec::FaultKind;
 
 use super::state::{CLOCK, ComparedRun, Comparison};
 use crate::pages::run::start_explanation;
+use crate::parts::explanation;
+use crate::parts::explanation::Reason;
 use crate::parts::icon::{Icon, Sign};
 use crate::parts::replay_bar::StepButton;
 use crate::parts::stage_view::{Legend, Painter, StageLanes};
-use crate::parts::explanation;
-use crate::parts::explanation::Reason;
 use crate::parts::switch::Switch;
 use crate::parts::verdict::VerdictLine;
 use crate::platform::reactive::{Each, attribute, flag, piece, piece_when, press, text};
@@ -145,7 +145,12 @@ pub fn RunCards(
 }
 
 #[component]
-fn Card(board: Comparison, contender: ComparedRun, catalog: CatalogHandle, painter: Painter) -> impl IntoView {
+fn Card(
+    board: Comparison,
+    contender: ComparedRun,
+    catalog: CatalogHandle,
+    painter: Painter,
+) -> impl IntoView {
     let (ComparedRun { strategy, replay }, presenting) = (contender, board.presenting);
     start_explanation(replay);
     let run = replay.run.get_untracked();

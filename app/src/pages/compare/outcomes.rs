@@ -9,8 +9,8 @@ use model::journal::verdict::{Judgement, Ruling, Verdict};
 use super::divergence::Divergences;
 use super::state::{ComparedRun, Comparison};
 use crate::parts::challenge::invariant_title;
-use crate::parts::icon::{Icon, Sign};
 use crate::parts::explanation;
+use crate::parts::icon::{Icon, Sign};
 use crate::platform::reactive::{Each, piece};
 use crate::state::CatalogHandle;
 use crate::testids;
@@ -90,8 +90,11 @@ const METRICS: usize = 17;
 fn metrics(metrics: &Metrics) -> [(&'static str, String, bool); METRICS] {
     let counted = |name, count: u64| (name, count.to_string(), count > 0);
     // Customers retry, so it is no loss if some of their requests are not carried out.
-    let done =
-        if metrics.calls > 0 { metrics.done.to_string() } else { words::done(metrics.done, metrics.operations) };
+    let done = if metrics.calls > 0 {
+        metrics.done.to_string()
+    } else {
+        words::done(metrics.done, metrics.operations)
+    };
     [
         (DONE, done, metrics.done > 0),
         counted(REPLAYED, metrics.replayed),
@@ -109,7 +112,11 @@ fn metrics(metrics: &Metrics) -> [(&'static str, String, bool); METRICS] {
         counted(WASTED, metrics.wasted),
         counted(LOCK_WAITS, metrics.waits),
         // Queueing for a single writer is not a lock wait, so it shows only in the latency.
-        (words::ANSWERED_WITHIN, words::answered_within(metrics), metrics.operations > 0 && metrics.p95_us > 0),
+        (
+            words::ANSWERED_WITHIN,
+            words::answered_within(metrics),
+            metrics.operations > 0 && metrics.p95_us > 0,
+        ),
         (FIRST_TO_LAST, duration(metrics.elapsed_us), true),
     ]
 }
@@ -132,7 +139,8 @@ fn are_alike(values: &[&str]) -> bool {
 fn rulings(judged: &[(String, Verdict)], board: Comparison, catalog: CatalogHandle) -> Vec<Line> {
     let line = |name: &str| {
         let was_luck = |strategy: &str| {
-            let is_it = |run: &&ComparedRun| run.strategy == strategy && explanation::was_luck(run.replay, name);
+            let is_it =
+                |run: &&ComparedRun| run.strategy == strategy && explanation::was_luck(run.replay, name);
             board.contenders.with(|runs| runs.iter().find(is_it).map(|run| luck(run, name)))
         };
         let ruled = judged.iter().map(|(strategy, verdict)| ruled(verdict.on(name), was_luck(strategy)));

@@ -244,15 +244,17 @@ impl Comparison {
 
     /// Returns the URL of the workbench with the same workload (tracked).
     pub fn workbench(&self) -> String {
-        let query = self.form.draft.with(|draft| self.form.catalog.with_value(|catalog| draft.query(catalog)));
+        let query =
+            self.form.draft.with(|draft| self.form.catalog.with_value(|catalog| draft.query(catalog)));
         format!("/labs/{}{}", self.form.lab(), encode(&query))
     }
 
     /// Returns the query that describes the runs: their workload, strategies and ids (tracked).
     pub(super) fn query_pairs(&self) -> Pairs {
         let mut pairs = vec![("lab".to_owned(), self.form.lab())];
-        pairs
-            .extend(self.form.draft.with(|draft| self.form.catalog.with_value(|catalog| draft.query(catalog))));
+        pairs.extend(
+            self.form.draft.with(|draft| self.form.catalog.with_value(|catalog| draft.query(catalog))),
+        );
         pairs.retain(|(key, _)| key != "strategy" && key != "pace");
         pairs.push(("strategies".to_owned(), self.chosen.get().join(",")));
         let id =

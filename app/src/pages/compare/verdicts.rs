@@ -8,8 +8,8 @@ use model::spec::catalog::{Catalog, GuaranteeValue};
 
 use super::cards::{PICTURES, was_spared};
 use super::state::{ComparedRun, Comparison};
-use crate::parts::stage_view::small_picture;
 use crate::parts::explanation;
+use crate::parts::stage_view::small_picture;
 use crate::parts::verdict::VerdictLine;
 use crate::platform::reactive::{Each, flag, piece, text};
 use crate::state::replay::Replay;

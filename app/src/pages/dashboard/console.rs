@@ -119,10 +119,8 @@ fn keep_address(shop: Shop) {
 fn sync_followers(shop: Shop) {
     let player = shop.playlist.player;
     following::publish_changes(move || {
-        let mut pairs = vec![(
-            SHOP_KEY.to_owned(),
-            shop.connection.id.get().filter(|_| shop.connection.is_owner.get())?,
-        )];
+        let mut pairs =
+            vec![(SHOP_KEY.to_owned(), shop.connection.id.get().filter(|_| shop.connection.is_owner.get())?)];
         if shop.layout.wants_sale.get() {
             pairs.push((SALE_KEY.to_owned(), "1".to_owned()));
         }

@@ -1,11 +1,11 @@
 //! Lays out one scene on a live shop: its sentence, close-up, switch and code. The style is `style/pages/scene.css`.
 
-mod manual;
 mod code;
 mod controls;
 mod delay;
 mod delivery;
 pub(super) mod list;
+mod manual;
 mod playback;
 mod prediction;
 mod premise;

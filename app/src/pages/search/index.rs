@@ -210,8 +210,13 @@ fn settings(catalog: &Catalog) -> Vec<Document> {
             if !settings.iter().any(|known| known.title == setting.label && known.names[0] == setting.name) {
                 let values: Vec<&str> = setting.words.iter().map(|word| word.title.as_str()).collect();
                 let address = lab_address(scenario, &[("detail", "all")]);
-                let found = document(&words::setting_in(&scenario.title), &setting.label, &setting.help, address);
-                settings.push(Document { names: vec![setting.name.clone()], body: values.join(" "), ..found });
+                let found =
+                    document(&words::setting_in(&scenario.title), &setting.label, &setting.help, address);
+                settings.push(Document {
+                    names: vec![setting.name.clone()],
+                    body: values.join(" "),
+                    ..found
+                });
             }
         }
     }

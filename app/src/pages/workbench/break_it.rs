@@ -24,7 +24,7 @@ pub fn ExamplePicture(workbench: Workbench) -> impl IntoView {
             catalog.strategy(&scenario, &example.strategy).map(|card| question::example(&card.title))
         });
         Some(view! {
-            <figure class="classic-picture" data-testid="classic-picture">
+            <figure class="example-picture" data-testid="classic-picture">
                 <figcaption>{caption}</figcaption>
                 {picture}
             </figure>

@@ -27,8 +27,9 @@ pub fn CrashMatrix(workbench: Workbench) -> impl IntoView {
         let is_asked = workbench.sections.with(|open| open.contains(&Section::CrashPoints))
             || before.is_some_and(|(before, is_shown)| *is_shown && *before == scenario);
         let has_panel = |card: &ScenarioCard| !card.designs.is_empty() || is_asked && card.may_crash();
-        let is_shown =
-            form.catalog.with_value(|catalog| catalog.scenario(&form.lab(), &scenario).is_some_and(has_panel));
+        let is_shown = form
+            .catalog
+            .with_value(|catalog| catalog.scenario(&form.lab(), &scenario).is_some_and(has_panel));
         (scenario, is_shown)
     });
     let search = Search::default();
@@ -61,8 +62,9 @@ fn try_all(search: Search, workbench: Workbench, tried_with: RwSignal<String>) {
     tried_with.set(words::tried_with(&workbench.form.catalog.with_value(|catalog| {
         // Do not report the form's value for a parameter that the designs set themselves.
         let offered = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.settings);
-        for setting in
-            offered.iter().filter(|setting| designs.iter().any(|design| design.settings.contains_key(&setting.name)))
+        for setting in offered
+            .iter()
+            .filter(|setting| designs.iter().any(|design| design.settings.contains_key(&setting.name)))
         {
             spec.workload.insert(setting.name.clone(), setting.default);
         }
@@ -100,9 +102,13 @@ fn designs(spec: &Spec, catalog: &Catalog) -> Vec<Design> {
         return card.designs.clone();
     }
     let own = catalog.strategy(&spec.scenario, &spec.strategy);
-    own.map(|card| Design { title: card.title.clone(), strategy: card.name.clone(), settings: BTreeMap::new() })
-        .into_iter()
-        .collect()
+    own.map(|card| Design {
+        title: card.title.clone(),
+        strategy: card.name.clone(),
+        settings: BTreeMap::new(),
+    })
+    .into_iter()
+    .collect()
 }
 
 fn picture(designs: &[Column], workbench: Workbench, tried_with: String) -> AnyView {

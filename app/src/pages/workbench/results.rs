@@ -11,7 +11,7 @@ use super::interleavings::InterleavingsPanel;
 use super::sections::Tabs;
 use super::state::Workbench;
 use super::strategy_table::StrategyTable;
-use crate::pages::run::{start_feed, start_explanation};
+use crate::pages::run::{start_explanation, start_feed};
 use crate::pages::screen::Screen;
 use crate::parts::challenge::invariant_title;
 use crate::parts::keys::RunKeys;

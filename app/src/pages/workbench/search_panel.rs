@@ -74,13 +74,14 @@ pub fn settings(spec: &Spec, catalog: &Catalog) -> Vec<String> {
             _ => {}
         }
     }
-    let set = offered.iter().filter(|setting| spec.setting(&setting.name) != setting.default).map(|setting| {
-        let value = spec.setting(&setting.name);
-        match setting.word(value) {
-            Some(word) => format!("{}: {}", setting.label, word.title),
-            None => format!("{} {value}", setting.label),
-        }
-    });
+    let set =
+        offered.iter().filter(|setting| spec.setting(&setting.name) != setting.default).map(|setting| {
+            let value = spec.setting(&setting.name);
+            match setting.word(value) {
+                Some(word) => format!("{}: {}", setting.label, word.title),
+                None => format!("{} {value}", setting.label),
+            }
+        });
     settings.extend(set);
     settings.push([SEED, &spec.seed.to_string()].join(" "));
     settings

@@ -20,8 +20,8 @@ use crate::client::runs;
 use crate::pages::lazy::once_alive;
 use crate::pages::subject::Subject;
 use crate::pages::symptoms;
-use crate::parts::predict::Guess;
 use crate::parts::explanation;
+use crate::parts::predict::Guess;
 use crate::platform::browser;
 use crate::platform::reactive::effect;
 use crate::state::address;
@@ -140,7 +140,8 @@ impl Workbench {
 
     /// Whether the form no longer has the settings of the finished run on the screen (tracked). The pace does not count.
     pub fn has_other_settings(&self) -> bool {
-        let query = |spec: &Spec| self.form.catalog.with_value(|catalog| query::pairs(&unpaced(spec), catalog));
+        let query =
+            |spec: &Spec| self.form.catalog.with_value(|catalog| query::pairs(&unpaced(spec), catalog));
         let Some(ran) = self.replay.run.with(|run| run.as_ref().map(|run| query(&run.spec))) else {
             return false;
         };

@@ -138,7 +138,8 @@ fn anomaly(title: &str) -> String {
 }
 
 fn cell(column: &Column, invariant: &str) -> Option<Guarantee> {
-    let here = |guarantee: &&Guarantee| guarantee.invariant == invariant && guarantee.engine == column.engine.name;
+    let here =
+        |guarantee: &&Guarantee| guarantee.invariant == invariant && guarantee.engine == column.engine.name;
     column.strategy.guarantees.iter().find(here).cloned()
 }
 
@@ -163,8 +164,10 @@ fn table(scenario: &str, catalog: &Catalog) -> Option<Table> {
     for engine in catalog.engines_of("store").collect::<Vec<_>>().into_iter().rev() {
         for strategy in &strategies {
             let column = Column { engine: engine.clone(), strategy: (*strategy).clone() };
-            let missing =
-                strategy.guarantees.iter().find(|guarantee| guarantee.engine == engine.name && is_missing(guarantee));
+            let missing = strategy
+                .guarantees
+                .iter()
+                .find(|guarantee| guarantee.engine == engine.name && is_missing(guarantee));
             match missing {
                 Some(guarantee) => table.missing.push((column, guarantee.premises.clone())),
                 None => table.columns.push(column),

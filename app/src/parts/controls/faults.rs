@@ -190,9 +190,7 @@ fn places(form: Form, replay: Replay, kind: &str) -> Vec<String> {
         }
         let guarantees = catalog.strategy(&scenario, &strategy).map_or(&[][..], |card| &card.guarantees);
         let examples = guarantees.iter().filter_map(|guarantee| guarantee.witness.as_ref());
-        faults.extend(
-            examples.filter(|spec| spec.scenario == scenario).flat_map(|spec| spec.faults.clone()),
-        );
+        faults.extend(examples.filter(|spec| spec.scenario == scenario).flat_map(|spec| spec.faults.clone()));
     });
     let (taken, mut places) = (chosen(form, kind), Vec::new());
     let known = faults.iter().filter(|fault| fault.name() == kind).map(InjectedFault::place);

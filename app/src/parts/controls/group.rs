@@ -52,7 +52,9 @@ impl Group {
     /// Whether the page's URL sets one of the group's parameters.
     pub fn is_in_address(self, form: Form) -> bool {
         let settings = untrack(|| form.settings());
-        settings.iter().any(|setting| Self::of(&setting.name) == self && address::initial_value(&setting.name).is_some())
+        settings
+            .iter()
+            .any(|setting| Self::of(&setting.name) == self && address::initial_value(&setting.name).is_some())
     }
 
     /// Renders the group's fields.
@@ -62,7 +64,9 @@ impl Group {
             settings.retain(|setting| Self::of(&setting.name) == self);
             settings
         });
-        piece(move || settings.get().into_iter().map(|setting| view! { <SettingField form setting /> }).each())
+        piece(move || {
+            settings.get().into_iter().map(|setting| view! { <SettingField form setting /> }).each()
+        })
     }
 }
 

@@ -1,7 +1,9 @@
 //! Renders the explanation of a run as HTML on the server.
 
 use leptos::prelude::*;
-use model::explanation::{Counted, GuaranteeCheck, GuaranteeOutcome, Sentence, SentenceKind, Explanation, Suggestion};
+use model::explanation::{
+    Counted, Explanation, GuaranteeCheck, GuaranteeOutcome, Sentence, SentenceKind, Suggestion,
+};
 
 use crate::parts::icon::{Icon, Sign};
 use crate::state::draft::START_KEY;
@@ -40,8 +42,14 @@ pub fn html(explanation: &Explanation) -> String {
             [first, given_up(&explanation.why), all_the_same(explanation)].into_iter().flatten().collect();
         let next = explanation.next.iter().filter_map(|step| Some((&step.title, step.spec.as_ref()?)));
         let next = serde_json::to_string(&next.collect::<Vec<_>>()).unwrap_or_default();
-        let mut parts =
-            vec![first, full_text(explanation).to_html(), next, luck(explanation), saves(explanation), doubt(explanation).to_owned()];
+        let mut parts = vec![
+            first,
+            full_text(explanation).to_html(),
+            next,
+            luck(explanation),
+            saves(explanation),
+            doubt(explanation).to_owned(),
+        ];
         for cause in explanation.why.iter().skip(1).filter(|sentence| sentence.kind == SentenceKind::Cause) {
             parts.extend(cause.about.iter().flat_map(|name| [name.clone().to_html(), line(&cause.text)]));
         }
@@ -153,7 +161,7 @@ fn full_text(explanation: &Explanation) -> AnyView {
     let why: Vec<AnyView> = explanation.why.iter().map(sentence_item).collect();
     let next: Vec<AnyView> = explanation.next.iter().map(next_step).collect();
     view! {
-        <div class="story-blocks">
+        <div class="explanation-blocks">
             <div>
                 <h3>{words::explanation::HAPPENED}</h3>
                 <ol class="happened">{why}</ol>

@@ -5,7 +5,7 @@ use model::journal::verdict::Judgement;
 use model::spec::catalog::Catalog;
 use model::spec::counters::{self, Counters};
 use model::spec::names::{LEDGER, ORDERS, OUTBOX, PAYMENTS, RESERVATIONS, SHIPMENTS, STEPS, VIEW, WAITS};
-use model::view::fold::{PROVIDER, FoldedRun};
+use model::view::fold::{FoldedRun, PROVIDER};
 use model::view::tables::Tables;
 
 use super::focus::Emphasis;
@@ -140,7 +140,9 @@ pub(super) fn choose<'a>(run: &Run<'a>, emphasis: Option<Emphasis>) -> Vec<Gauge
     let calls_provider =
         run.entries.iter().any(|entry| matches!(entry.event, Event::Called { to: None, .. }));
     match (emphasis, spec.scenario.as_str()) {
-        (Some(Emphasis::Backlogs), _) => (0..spec.setting("partitions") as usize).map(Gauge::Backlog).collect(),
+        (Some(Emphasis::Backlogs), _) => {
+            (0..spec.setting("partitions") as usize).map(Gauge::Backlog).collect()
+        }
         (Some(Emphasis::Contention), _) => vec![sales, Gauge::Conflicts],
         (Some(Emphasis::Reads), _) => Vec::new(),
         (Some(Emphasis::Holder), _) => vec![sales, Gauge::Holder],

@@ -81,7 +81,7 @@ pub fn backdrop(around: Memo<Surroundings>, shown: RwSignal<Shown>) -> AnyView {
             {table(Part::Shipments, SHIPMENTS)}
         </div>
         {Zone::ALL.map(|zone| heading(around, plan, zone)).each()}
-        <div class="shop-part shop-tray" style=area_style(plan, Part::InFlight)>{words::HELD}</div>
+        <div class="shop-part shop-in-flight" style=area_style(plan, Part::InFlight)>{words::HELD}</div>
     }
     .into_any()
 }

@@ -278,7 +278,8 @@ impl Player {
         if self.is_paused.get_untracked() {
             return;
         }
-        let (index, last) = self.playback.with_value(|playback| (playback.index, playback.frames.last_index()));
+        let (index, last) =
+            self.playback.with_value(|playback| (playback.index, playback.frames.last_index()));
         if index >= last {
             return change(self.has_ended, true);
         }
@@ -295,7 +296,8 @@ impl Player {
     /// Draws the current beat, and advances when its time is over.
     fn show_beat(self) {
         change(self.has_ended, false);
-        let duration_ms = self.playback.with_value(|playback| playback.frames.beat(playback.index).duration_ms);
+        let duration_ms =
+            self.playback.with_value(|playback| playback.frames.beat(playback.index).duration_ms);
         change(self.move_ms, duration_ms.clamp(MOVE_MS_MIN, MOVE_MS_MAX));
         self.draw();
         self.advance_after(duration_ms);

@@ -1,7 +1,7 @@
 //! Explains a run's marks, drawing them with the same code as the diagram.
 
 use leptos::prelude::*;
-use model::view::fold::{LaneKind, Mark, MarkKind, SpanKind, FoldedRun};
+use model::view::fold::{FoldedRun, LaneKind, Mark, MarkKind, SpanKind};
 
 use super::Painter;
 use crate::platform::reactive::{Each, piece};

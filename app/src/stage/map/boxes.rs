@@ -2,7 +2,7 @@
 
 use model::spec::names::{OUTBOX, VIEW};
 use model::view::fold::{
-    ActorActivity, LaneKind, MarkKind, OutboxRowStatus, PROVIDER, RETRY_TOPIC, SECOND_TOPIC, FoldedRun,
+    ActorActivity, FoldedRun, LaneKind, MarkKind, OutboxRowStatus, PROVIDER, RETRY_TOPIC, SECOND_TOPIC,
 };
 
 use super::Frame;

@@ -2,7 +2,7 @@
 
 use model::journal::event::OutageTarget;
 use model::spec::names::{DEAD_LETTERS, OUTBOX};
-use model::view::fold::{Lane, LaneKind, PROVIDER, FoldedRun};
+use model::view::fold::{FoldedRun, Lane, LaneKind, PROVIDER};
 
 use super::{boxes, lock_service};
 use crate::stage::picture::DiagramOptions;

@@ -1,7 +1,7 @@
 //! Draws outages, unsent messages and violations on the map.
 
 use model::journal::event::OutageTarget;
-use model::view::fold::{Mark, MarkKind, PROVIDER, FoldedRun};
+use model::view::fold::{FoldedRun, Mark, MarkKind, PROVIDER};
 
 use super::boxes::around;
 use super::{Column, Frame, GAP, STACK_BELOW_PX, grouped};

@@ -1,6 +1,6 @@
 //! Positions the map's columns side by side, or stacks them on narrow screens.
 
-use model::view::fold::{PROVIDER, FoldedRun};
+use model::view::fold::{FoldedRun, PROVIDER};
 
 use super::{Column, Frame, GAP, HEIGHTS, Layout, STACK_BELOW_PX, grouped, lock_service};
 use crate::stage::picture::DiagramOptions;

@@ -172,8 +172,8 @@ fn response_is_an_arrow_to_the_caller() {
 #[test]
 fn stale_reads_are_shown_only_without_locks() {
     let text = |entries: &[Entry]| {
-        let prefixes =
-            (1..=entries.len()).flat_map(|count| draw(&FoldedRun::of(&entries[..count]), &look(1_400.0)).shapes);
+        let prefixes = (1..=entries.len())
+            .flat_map(|count| draw(&FoldedRun::of(&entries[..count]), &look(1_400.0)).shapes);
         let words = prefixes.filter_map(|shape| match shape {
             Shape::Text { words, .. } if words.starts_with("has read") => Some(words),
             _ => None,

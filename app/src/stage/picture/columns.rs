@@ -5,7 +5,7 @@
 
 mod key;
 
-use model::view::fold::{LaneKind, MarkKind, FoldedRun};
+use model::view::fold::{FoldedRun, LaneKind, MarkKind};
 
 pub(super) use self::key::Key;
 use super::Drawing;

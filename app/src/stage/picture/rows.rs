@@ -1,7 +1,7 @@
 //! Draws each row's amount over time as a stepped band.
 
 use model::spec::names::{LEDGER, PAYMENTS, STOCK, VIEW};
-use model::view::fold::{Lane, LaneKind, Level, PROVIDER, FoldedRun};
+use model::view::fold::{FoldedRun, Lane, LaneKind, Level, PROVIDER};
 
 use super::Drawing;
 use crate::stage::lanes::LaneBounds;

@@ -324,8 +324,10 @@ fn labels_do_not_overlap_in_low_lanes() {
         let read = Event::Read { row: row(), found: Some(counter(1_000_000, "setup")), locking: false };
         entries.push(entry(seq, Some(&format!("buyer-{}", seq % 8 + 1)), read));
     }
-    let picture =
-        Picture::of(&FoldedRun::of(&entries), &DiagramOptions { room: Some(150.0), large: true, ..look(700.0) });
+    let picture = Picture::of(
+        &FoldedRun::of(&entries),
+        &DiagramOptions { room: Some(150.0), large: true, ..look(700.0) },
+    );
     let mut said: Vec<Point> = Vec::new();
     for shape in &picture.shapes {
         if let Shape::Text { at, words, large: false, .. } = shape

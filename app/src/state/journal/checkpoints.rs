@@ -82,7 +82,8 @@ mod tests {
         let (entries, mut checkpoints) = (long_run(), Checkpoints::default());
         for shown in [7_000, 6_999, 6_998, 6_499, 6_498, 4_000, 3_999, 0, 6_500, 2_001] {
             assert!(
-                *checkpoints.at(shown, &entries[..8_000], &FoldedRun::default()) == FoldedRun::of(&entries[..shown]),
+                *checkpoints.at(shown, &entries[..8_000], &FoldedRun::default())
+                    == FoldedRun::of(&entries[..shown]),
                 "{shown}"
             );
         }

@@ -37,7 +37,9 @@ pub fn column_in_shop(column: &str) -> &str {
 /// Says how an idea's run, which comes from a lab, differs from the shop of the scenes.
 pub fn premise(spec: &Spec) -> Option<String> {
     let difference = match spec.scenario.as_str() {
-        "stock" => &format!("the stock starts at {}, not 10", many(spec.setting("quantity"), "unit", "units")),
+        "stock" => {
+            &format!("the stock starts at {}, not 10", many(spec.setting("quantity"), "unit", "units"))
+        }
         "order-status" if spec.setting("deltas") == 1 => "an order has two events, which carry changes",
         "order-status" => "an order has two events, not three",
         "payments" => "the work is to charge a payment",

@@ -11,6 +11,7 @@
 mod address;
 pub mod embedded;
 pub(crate) mod group;
+pub(crate) mod in_flight;
 #[cfg(feature = "kafka")]
 mod kafka;
 pub mod ledger;
@@ -22,15 +23,14 @@ mod rabbitmq;
 pub mod shop_brokers;
 pub mod standing;
 mod topology;
-pub(crate) mod in_flight;
 
 use futures::future::BoxFuture;
 use model::journal::event::{Message, Text};
 
 use crate::backends::store::BackendError;
 use group::ConsumerGroup;
-pub use topology::{Topology, forwarder};
 use in_flight::InFlightMessages;
+pub use topology::{Topology, forwarder};
 
 /// The default ack timeout, in microseconds of run time.
 pub const LEASE_US: u64 = model::spec::settings::ACK_TIMEOUT_MS_DEFAULT * 1_000;

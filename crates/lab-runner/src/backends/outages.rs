@@ -107,7 +107,8 @@ impl Outages {
     ) -> Self {
         let stretch = spec.stretch();
         let window = |port, at: &str, lasts: &str, manner| {
-            let (from_us, for_us) = (spec.setting(at) * 1_000 * stretch, spec.setting(lasts) * 1_000 * stretch);
+            let (from_us, for_us) =
+                (spec.setting(at) * 1_000 * stretch, spec.setting(lasts) * 1_000 * stretch);
             (for_us > 0).then_some(PlannedOutage { port, manner, from_us, to_us: from_us + for_us })
         };
         let manner = OutageMode::ALL[usize::from(spec.setting(DATABASE_MANNER_SETTING) > 0)];

@@ -145,7 +145,8 @@ pub fn catalog(missing: Missing) -> Catalog {
 /// Marks a CDC strategy's guarantees as unavailable, on a server without logical decoding.
 fn without_log(mut card: StrategyCard, why: &str) -> StrategyCard {
     let mut seen: Vec<String> = Vec::new();
-    for guarantee in card.guarantees.iter_mut().filter(|guarantee| guarantee.value != GuaranteeValue::NotOnThisEngine)
+    for guarantee in
+        card.guarantees.iter_mut().filter(|guarantee| guarantee.value != GuaranteeValue::NotOnThisEngine)
     {
         guarantee.value = GuaranteeValue::NotOnThisEngine;
         why.clone_into(&mut guarantee.premises);

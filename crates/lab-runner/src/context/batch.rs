@@ -64,7 +64,9 @@ impl Batch {
 impl Tools {
     /// Whether a consumer takes a batch when several messages are waiting.
     pub(crate) fn takes_several(&self) -> bool {
-        self.spec.setting(TOGETHER_SETTING) > 1 && self.messages.network.is_partitioned() && !self.batch.acks_first
+        self.spec.setting(TOGETHER_SETTING) > 1
+            && self.messages.network.is_partitioned()
+            && !self.batch.acks_first
     }
 
     /// Acknowledges a message before it is handled, if this consumer does so. The broker will then never redeliver it.

@@ -97,7 +97,8 @@ impl Tools {
         let statement =
             Statement::Waiting { table: &BUFFER_TABLE, which, limit: READ_MAX, locking: Locking::None };
         let (answer, _) = self.step("claim", &statement, claimed).await?;
-        let (now_us, timeout_us) = (self.now_us, self.spec.setting(TIMEOUT_SETTING) * 1_000 * self.turn.stretch());
+        let (now_us, timeout_us) =
+            (self.now_us, self.spec.setting(TIMEOUT_SETTING) * 1_000 * self.turn.stretch());
         let is_overdue =
             |row: &Record| timeout_us > 0 && row.number("since_us").unsigned_abs() + timeout_us <= now_us;
         Ok(answer.records.first().map(|row| Buffered {

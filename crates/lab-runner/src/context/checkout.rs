@@ -97,7 +97,8 @@ impl Tools {
     /// Calls a service once. Returns whether the step was taken, or `None` if no response comes.
     async fn call_once(&mut self, service: Service, order: &str) -> Result<Option<bool>, Halt> {
         let (table, label, setting) = service.table_label_and_setting();
-        if self.draws(UNANSWERED_SETTING, &["unanswered", label, order, &self.operation.attempt.to_string()]) {
+        if self.draws(UNANSWERED_SETTING, &["unanswered", label, order, &self.operation.attempt.to_string()])
+        {
             self.act(label, |_| (Event::Unreachable { port: service.name().into() }, Vec::new())).await?;
             return Ok(None);
         }

@@ -124,7 +124,8 @@ impl Tools {
     pub(super) async fn pause_before(&mut self, step: &str) -> Result<(), Error> {
         let asked = self.fault_at(step, FaultKind::Pause);
         let asked_ms = asked.map(|fault| fault.for_ms);
-        let drawn = self.process.pauses < PAUSES_MAX && self.draws(PAUSE_SETTING, &["pause", &self.actor, step]);
+        let drawn =
+            self.process.pauses < PAUSES_MAX && self.draws(PAUSE_SETTING, &["pause", &self.actor, step]);
         if asked_ms.is_none() && !drawn {
             return Ok(());
         }

@@ -433,8 +433,11 @@ impl Tools {
     pub(crate) async fn forward(&mut self, delivery: &Delivery) -> Result<(), Halt> {
         self.set_operation(&delivery.message.id);
         let message = &delivery.message;
-        let key =
-            if self.spec.setting(SECOND_HOP_SETTING) == BY_STEP { message.text("status") } else { &message.key };
+        let key = if self.spec.setting(SECOND_HOP_SETTING) == BY_STEP {
+            message.text("status")
+        } else {
+            &message.key
+        };
         let Some(partition) = self.messages.network.second_partition(key) else {
             return self.ack(delivery).await;
         };

@@ -184,7 +184,8 @@ impl Tools {
 
     fn is_poisoned(&self, event: &Message) -> bool {
         let number = event.key.rsplit('-').next().and_then(|number| number.parse::<u64>().ok());
-        event.text("status") == PLACED && number.is_some_and(|number| number <= self.spec.setting(POISON_SETTING))
+        event.text("status") == PLACED
+            && number.is_some_and(|number| number <= self.spec.setting(POISON_SETTING))
     }
 
     /// Returns up to `limit` pending outbox rows, oldest first, except those behind a parked row of their key.

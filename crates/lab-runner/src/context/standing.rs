@@ -10,7 +10,8 @@ use model::spec::schedule::Schedule;
 use model::spec::{Engines, Pace, Spec};
 
 use super::{
-    ActorSetup, ActorContext, CausalOrder, Halt, LEASE_SETTING, MARK_TOGETHER_SETTING, Replies, Requests, Tools,
+    ActorContext, ActorSetup, CausalOrder, Halt, LEASE_SETTING, MARK_TOGETHER_SETTING, Replies, Requests,
+    Tools,
 };
 use crate::backends::broker::network::{FaultRates, Network};
 use crate::backends::broker::{Broker, Topology};
@@ -48,7 +49,8 @@ impl StandingSettings {
         recorder: &Recorder,
         flights: &LockWaitSampler,
     ) -> Result<Vec<ActorContext>, BackendError> {
-        let (context, quiet, mut contexts) = (self.context(names), IdleDetector::new(names.len()), Vec::new());
+        let (context, quiet, mut contexts) =
+            (self.context(names), IdleDetector::new(names.len()), Vec::new());
         for (number, name) in names.iter().enumerate().skip(first) {
             let (recorder, flights, quiet) = (recorder.clone(), flights.clone(), quiet.clone());
             let turn =
@@ -98,7 +100,8 @@ impl StandingSettings {
             lab: String::new(),
             scenario: String::new(),
             strategy: String::new(),
-            workload: [(LEASE_SETTING.to_owned(), self.lease_ms), (MARK_TOGETHER_SETTING.to_owned(), 1)].into(),
+            workload: [(LEASE_SETTING.to_owned(), self.lease_ms), (MARK_TOGETHER_SETTING.to_owned(), 1)]
+                .into(),
             retry: Retry::default(),
             faults: Vec::new(),
             engine: self.engines.clone(),

@@ -112,7 +112,10 @@ impl LabRunner {
         let free = std::iter::once(SlotRequest::of(spec)).chain(ahead).find(is_free);
         let (turn, state) =
             free.map_or((SlotRequest::of(spec), RunState::Queued), |turn| (turn, RunState::Running));
-        open.insert(id.to_owned(), ActiveRun { cancel: cancel.clone(), manual, turn, spec_bytes, waits: true });
+        open.insert(
+            id.to_owned(),
+            ActiveRun { cancel: cancel.clone(), manual, turn, spec_bytes, waits: true },
+        );
         Ok((Admitted { cancel, listener }, state))
     }
 

@@ -21,9 +21,9 @@ use crate::backends::store::RunDatabase;
 use crate::backends::store::postgres::socket_folder::remove_abandoned_socket_folders;
 use crate::backends::store::postgres::{self, Database, PostgresRunDatabase};
 use crate::backends::store::sqlite::SqliteRunDatabase;
-use crate::context::{LEASE_SETTING, kept_us};
 use crate::content::catalog::Missing;
 use crate::content::scenarios::{Actor, Role};
+use crate::context::{LEASE_SETTING, kept_us};
 use crate::strategies::{RelayResource, Strategy};
 use crate::{Config, OpenError, StartError};
 

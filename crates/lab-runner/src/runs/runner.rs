@@ -23,18 +23,18 @@ use crate::backends::provider::{self, Account};
 use crate::backends::store::{
     BackendError, ChangeCapture, Contents, Layout, LockWatch, RunDatabase, Session, Table,
 };
-use crate::context::{
-    ACKNOWLEDGED_SETTING, ActorSetup, ActorContext, CausalOrder, INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE,
-    OUTBOX_WITH_XID_TABLE, Replies, Requests, Source,
-};
 use crate::content::scenarios::order_placed::{NUMBERS_AGAIN, SLOT_LATE};
 use crate::content::scenarios::{self, Actor, Role, Scenario};
+use crate::context::{
+    ACKNOWLEDGED_SETTING, ActorContext, ActorSetup, CausalOrder, INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE,
+    OUTBOX_WITH_XID_TABLE, Replies, Requests, Source,
+};
 use crate::journal::recorder::{Draft, Recorder};
 use crate::schedule::chooser::Chooser;
-use crate::schedule::scheduler::{GONE, Plan, Scheduler};
 use crate::schedule::listener::ControlReceiver;
 use crate::schedule::live::{Crashes, Loads, LockWaitSampler, OutageClock, Work};
 use crate::schedule::quiet::IdleDetector;
+use crate::schedule::scheduler::{GONE, Plan, Scheduler};
 use crate::schedule::turn::Turn;
 use crate::strategies::{self, Play, RelayResource, Strategy};
 pub(crate) use messages::broker_settings;

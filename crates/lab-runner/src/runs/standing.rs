@@ -89,8 +89,13 @@ impl LabRunner {
             return Err(StartError::missing("engine.broker", how_to_get(&names.broker)));
         }
         let run_database = provisioner.standing_database(id, &names.store, connections).await?;
-        self.add_locks(StandingEngines { run_database, locks: None, nats, topic_server }, id, &names.locks, lease)
-            .await
+        self.add_locks(
+            StandingEngines { run_database, locks: None, nats, topic_server },
+            id,
+            &names.locks,
+            lease,
+        )
+        .await
     }
 
     /// Provides the named database and lock service for the scratch shop of a comparison, which uses no broker.

@@ -233,8 +233,11 @@ impl ControlReceiver {
     /// Returns a refusal if the client had not seen the run's latest state.
     fn outdated(&self, asked: &ManualMove) -> Option<MoveRefusal> {
         let number = self.number;
-        let (seq, is_waiting) =
-            self.offers.borrow().as_ref().map_or((0, false), |offer| (offer.seq, offer.mover == Mover::Manual));
+        let (seq, is_waiting) = self
+            .offers
+            .borrow()
+            .as_ref()
+            .map_or((0, false), |offer| (offer.seq, offer.mover == Mover::Manual));
         match (asked.expect, asked.expect_seq) {
             (Some(expect), _) if expect != number => Some(MoveRefusal::Passed { expect, number }),
             // While the run continues by itself, its journal is ahead of the offer.

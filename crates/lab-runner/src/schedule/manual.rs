@@ -13,8 +13,8 @@ use model::spec::schedule::Choice;
 use tokio::time::{Instant, timeout_at};
 
 use super::actor_state::{Actor, ActorState};
-use super::scheduler::Scheduler;
 use super::listener::MoveRefusal;
+use super::scheduler::Scheduler;
 use crate::Error;
 use crate::backends::broker::in_flight::MessageActionRefused;
 

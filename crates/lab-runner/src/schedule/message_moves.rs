@@ -65,7 +65,8 @@ impl MessageMoves {
         asked: &InFlightMove,
         now_us: u64,
     ) -> Result<Result<Event, MessageActionRefused>, Error> {
-        let Some((broker, in_flight)) = self.broker.as_ref().and_then(|broker| Some((broker, broker.in_flight()?)))
+        let Some((broker, in_flight)) =
+            self.broker.as_ref().and_then(|broker| Some((broker, broker.in_flight()?)))
         else {
             let sentence =
                 "There is no tray in this run: it lies before the consumers of scenarios with messages.";

@@ -11,8 +11,8 @@ use model::spec::schedule::Choice;
 use model::spec::{FaultKind, InjectedFault};
 
 use super::actor_state::{Actor, ActorState};
-use super::scheduler::Scheduler;
 use super::manual::WAKE;
+use super::scheduler::Scheduler;
 use crate::Error;
 
 /// The most steps that an actor takes to reach the chosen one. Some steps never come, and a poller would continue

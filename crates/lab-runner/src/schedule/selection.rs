@@ -5,9 +5,9 @@ use model::journal::manual::{NETWORK, OutageMove};
 use model::spec::schedule::{Choice, NOTHING_FOR};
 
 use super::actor_state::{Actor, ActorState};
-use super::scheduler::Scheduler;
 use super::manual::UserDecision;
 use super::replay::{Detour, Fit};
+use super::scheduler::Scheduler;
 use crate::Error;
 
 /// The most wake-ups through which one choice advances the clock.

@@ -2,7 +2,7 @@
 
 use model::spec::catalog::GuaranteeValue::NotOnThisEngine;
 
-use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, Play, SQLITE, GuaranteeCase, Strategy};
+use super::{About, EVERY_STORE, GuaranteeCase, GuaranteeDecl, POSTGRES, Play, SQLITE, Strategy};
 
 /// The setting in which a charge is a ledger row.
 const LEDGER_ROW: &[&str] = &["effect=0"];

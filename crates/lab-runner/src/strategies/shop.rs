@@ -1,7 +1,7 @@
 //! Lists the strategies for protecting the stages of an order.
 
 use super::order_placed::{EVENT_BESIDE_CHANGE, NOTHING_BESIDE, WRITES_ALONE};
-use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, Play, SQLITE, GuaranteeCase, Strategy};
+use super::{About, EVERY_STORE, GuaranteeCase, GuaranteeDecl, POSTGRES, Play, SQLITE, Strategy};
 
 /// Faults at every stage.
 const TROUBLE: &[&str] = &[

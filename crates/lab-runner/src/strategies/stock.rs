@@ -1,6 +1,6 @@
 //! Lists the strategies for a purchase.
 
-use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, Play, SQLITE, GuaranteeCase, Strategy};
+use super::{About, EVERY_STORE, GuaranteeCase, GuaranteeDecl, POSTGRES, Play, SQLITE, Strategy};
 
 registry! {
     "stock" in "stock", buy:

@@ -4,9 +4,9 @@ use model::journal::event::{BROKER_DELIVERIES, DELIVERIES_SET_ASIDE, Entry, Even
 use model::spec::Spec;
 use serde_json::{Value, json};
 
+use crate::explanations;
 use crate::harness::{nats_url, open_lab, run, run_at, seeds, spec, verdict};
 use crate::nats::{open_at, through_nats};
-use crate::explanations;
 
 /// Two consumers, and a first call that takes 600 ms.
 const SLOW_CALL: &str = "/labs/duplicates?effect=1&consumers=2&late-answer=consumer-1/call#1";

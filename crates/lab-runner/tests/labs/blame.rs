@@ -1,7 +1,7 @@
 //! Tests that an explanation blames the fault that did the harm, and never one that did not strike.
 
-use model::journal::event::Event;
 use model::explanation::SentenceKind;
+use model::journal::event::Event;
 
 use crate::citations::transcript::Transcript;
 use crate::harness::{open_lab, run_at, verdict};

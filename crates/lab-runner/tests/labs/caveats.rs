@@ -1,9 +1,9 @@
 //! Tests the caveats of runs in which every invariant holds and something still went wrong.
 
+use model::explanation::SentenceKind;
 use model::journal::event::Event;
 use model::spec::{Pace, Spec};
-use model::explanation::SentenceKind;
-use model::view::fold::{PROVIDER, FoldedRun};
+use model::view::fold::{FoldedRun, PROVIDER};
 use serde_json::{Value, json};
 
 use crate::citations::transcript::Transcript;

@@ -138,8 +138,7 @@ async fn crash_at_an_unreached_step_is_reported() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     let challenge = catalog.challenge("charged-twice").expect("it is there");
-    let crash =
-        challenges::witness(challenge, &catalog.strategies).expect("it has a counterexample").faults;
+    let crash = challenges::witness(challenge, &catalog.strategies).expect("it has a counterexample").faults;
     let nowhere = crash.iter().map(|crash| {
         let at = Selector { step: "sing".into(), ..crash.at.clone() };
         InjectedFault::new(crash.name(), at).expect("a known kind of fault")

@@ -5,9 +5,9 @@ pub(crate) mod explained;
 #[path = "citations/transcript.rs"]
 pub(crate) mod transcript;
 
+use model::explanation::SentenceKind;
 use model::journal::event::Event;
 use model::spec::Spec;
-use model::explanation::SentenceKind;
 use serde_json::{Value, json};
 
 use self::explained::Explained;
@@ -173,7 +173,10 @@ async fn undrawn_fault_is_not_a_lucky_interleaving() {
         "lab": "messages", "strategy": "partitioned", "schedule": { "kind": "seeded" }, "workload": { "wrong_key": 1 },
     })).await;
     assert!(
-        explanation.guarantee.iter().any(|pledge| pledge.outcome == model::explanation::GuaranteeOutcome::HeldThisTime),
+        explanation
+            .guarantee
+            .iter()
+            .any(|pledge| pledge.outcome == model::explanation::GuaranteeOutcome::HeldThisTime),
         "{explanation:?}"
     );
     insta::assert_snapshot!(explanations);
@@ -232,7 +235,8 @@ async fn protection_against_a_repeat_is_named() {
 async fn wrong_refusal_is_blamed_on_the_redelivery() {
     let mut explanations = Transcript::new().await;
     let workload = json!({ "buyers": 3, "quantity": 1, "pauses": 30, "rebalance": 1 });
-    let explanation = explanations.of(json!({ "strategy": "single-writer", "seed": 44, "workload": workload })).await;
+    let explanation =
+        explanations.of(json!({ "strategy": "single-writer", "seed": 44, "workload": workload })).await;
     assert!(explanation.cites_anywhere("consumer-2"), "{explanation:?}");
     insta::assert_snapshot!(explanations);
 }

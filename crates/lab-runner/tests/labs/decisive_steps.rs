@@ -128,7 +128,10 @@ async fn crash_loop_is_a_caveat() {
     explanations.check_anywhere(&seeded(&format!("{address}&mark_together=1")), "relay").await;
     // Marking each row is progress.
     let (_, explanation) = explanations.at(&seeded(address)).await;
-    assert!(explanation.why.iter().all(|sentence| !explanation.cited(sentence).contains("crash-looped")), "{explanation:?}");
+    assert!(
+        explanation.why.iter().all(|sentence| !explanation.cited(sentence).contains("crash-looped")),
+        "{explanation:?}"
+    );
     insta::assert_snapshot!(explanations);
 }
 
@@ -162,7 +165,8 @@ async fn snapshot_hides_a_later_commit() {
 async fn manual_repair_cites_the_kept_payment() {
     let mut explanations = Transcript::full().await;
     let faults = "stuck=100&lost_answers=40&retry.attempts_max=1&seed=13";
-    let (holds, explanation) = explanations.at(&format!("{CHECKOUT}&strategy=compensation-in-memory&{faults}")).await;
+    let (holds, explanation) =
+        explanations.at(&format!("{CHECKOUT}&strategy=compensation-in-memory&{faults}")).await;
     assert!(holds && explanation.cites(SentenceKind::Caveat, "[5]"), "{explanation:?}");
     assert!(verdict(&explanation.entries).needs_a_person);
     insta::assert_snapshot!(explanations);
@@ -181,7 +185,8 @@ async fn manual_repair_is_noted_beside_a_violation() {
 async fn unpaid_parcel_cites_the_refund() {
     let mut explanations = Transcript::new().await;
     let faults = "lost_answers=40&retry.attempts_max=1&seed=15";
-    let (_, explanation) = explanations.at(&format!("{CHECKOUT}&strategy=compensation-in-memory&{faults}")).await;
+    let (_, explanation) =
+        explanations.at(&format!("{CHECKOUT}&strategy=compensation-in-memory&{faults}")).await;
     assert!(explanation.has(SentenceKind::Cause), "{explanation:?}");
     insta::assert_snapshot!(explanations);
 }
@@ -212,7 +217,8 @@ async fn refused_key_cites_its_first_use() {
 async fn fix_changes_no_unused_setting() {
     let mut explanations = Transcript::full().await;
     let faults = "late_answers=40&kept_ms=100&lost_acks=40&engine.store=postgres&seed=19";
-    let (holds, explanation) = explanations.at(&format!("duplicates?strategy=inbox-select-first&{faults}")).await;
+    let (holds, explanation) =
+        explanations.at(&format!("duplicates?strategy=inbox-select-first&{faults}")).await;
     assert!(!holds && explanation.fixes().contains(&"inbox"), "{explanation:?}");
 
     insta::assert_snapshot!(explanations);
@@ -264,7 +270,10 @@ async fn dirty_read_is_no_protection() {
     let mut explanations = Transcript::new().await;
     let (_, explanation) =
         explanations.at("concurrency?scenario=anomalies&strategy=read-uncommitted&anomaly=otv&seed=11").await;
-    assert!(explanation.has(SentenceKind::Cause) && !explanation.has(SentenceKind::Protection), "{explanation:?}");
+    assert!(
+        explanation.has(SentenceKind::Cause) && !explanation.has(SentenceKind::Protection),
+        "{explanation:?}"
+    );
     insta::assert_snapshot!(explanations);
 }
 

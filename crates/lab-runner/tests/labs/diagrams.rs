@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use model::journal::event::{Entry, Event};
-use model::view::fold::{ActorActivity, OutboxRowStatus, SpanKind, FoldedRun};
+use model::view::fold::{ActorActivity, FoldedRun, OutboxRowStatus, SpanKind};
 use model::view::tables::Tables;
 
 use crate::harness::{open_lab, run_at, verdict};

@@ -9,13 +9,13 @@ mod struck;
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
+use model::explanation::{
+    Counted, Explanation, GuaranteeOutcome, SENTENCES_MAX, SUGGESTIONS_MAX, Sentence, SentenceKind, explain,
+};
 use model::journal::event::{Entry, Event};
 use model::journal::verdict::Ruling;
 use model::spec::catalog::{Catalog, GuaranteeValue};
 use model::spec::{Pace, Spec};
-use model::explanation::{
-    Counted, GuaranteeOutcome, SENTENCES_MAX, SUGGESTIONS_MAX, Sentence, SentenceKind, Explanation, explain,
-};
 use serde_json::json;
 
 use crate::harness::{STORES, open_lab, run, sample, spec, verdict};
@@ -97,9 +97,16 @@ pub(crate) fn check(place: &str, entries: &[Entry], catalog: &Catalog) -> Explan
             judgement.invariant
         );
     }
-    assert!(!explanation.why.is_empty() && explanation.why.len() <= SENTENCES_MAX, "{place}: {:#?}", explanation.why);
-    let words =
-        explanation.why.iter().flat_map(|sentence| sentence.text.split(' ')).filter(|word| !word.starts_with('['));
+    assert!(
+        !explanation.why.is_empty() && explanation.why.len() <= SENTENCES_MAX,
+        "{place}: {:#?}",
+        explanation.why
+    );
+    let words = explanation
+        .why
+        .iter()
+        .flat_map(|sentence| sentence.text.split(' '))
+        .filter(|word| !word.starts_with('['));
     assert!(words.count() <= WORDS_MAX, "{place}: too long: {:#?}", explanation.why);
     assert_eq!(explanation.guarantee.len(), verdict.judgements.len(), "{place}");
     assert!((1..=SUGGESTIONS_MAX).contains(&explanation.next.len()), "{place}: {:?}", explanation.next);
@@ -271,7 +278,11 @@ async fn crash_before_commit_is_explained() {
     }))
     .await;
     let told = sentence_citing(&explanation, &entries, Counted::Crashes);
-    assert!(told.is_some_and(|told| told.about.contains(&"money-conserved".to_owned())), "{:?}", explanation.why);
+    assert!(
+        told.is_some_and(|told| told.about.contains(&"money-conserved".to_owned())),
+        "{:?}",
+        explanation.why
+    );
 }
 
 #[tokio::test]
@@ -322,8 +333,11 @@ async fn pledge(fields: serde_json::Value, invariant: &str) -> (GuaranteeOutcome
     let (lab, _folder) = open_lab().await;
     let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
     let explanation = check(invariant, &entries, &lab.catalog());
-    let pledge =
-        explanation.guarantee.into_iter().find(|pledge| pledge.invariant == invariant).expect("it was judged");
+    let pledge = explanation
+        .guarantee
+        .into_iter()
+        .find(|pledge| pledge.invariant == invariant)
+        .expect("it was judged");
     (pledge.outcome, pledge.text)
 }
 

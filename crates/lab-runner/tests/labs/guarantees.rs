@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::explanation::{GuaranteeOutcome, SentenceKind};
 use model::journal::verdict::Ruling;
 use model::spec::catalog::{Catalog, Guarantee, GuaranteeValue, Setting, StrategyCard};
 use model::spec::{Pace, Spec};
-use model::explanation::{GuaranteeOutcome, SentenceKind};
 use serde_json::json;
 
-use crate::harness::{STORES, open_lab, run, run_all, run_at, seeds, spec, verdict};
 use crate::explanations;
+use crate::harness::{STORES, open_lab, run, run_all, run_at, seeds, spec, verdict};
 
 /// A search for a seed that shows something stops at the first one, and gives up after this many in either tier.
 const SEARCHED_SEEDS: u64 = 30;
@@ -95,7 +95,12 @@ async fn check_trials(engine: &str) {
         for cell in cells.iter().filter(|cell| is_protected(cell)) {
             let judgement = verdict(entries).on(&cell.invariant).expect("it is judged");
             let last = entries.iter().rev().nth(1);
-            assert_eq!(judgement.ruling, Ruling::Holds, "{place} {:?}: {judgement:?}\n{last:?}", cell.settings);
+            assert_eq!(
+                judgement.ruling,
+                Ruling::Holds,
+                "{place} {:?}: {judgement:?}\n{last:?}",
+                cell.settings
+            );
         }
         if seed < EXPLAINED_SEEDS {
             explanations::check(&place, entries, &catalog);
@@ -153,15 +158,21 @@ async fn guarantees_cover_all_invariants_and_stores() {
             for (store, invariant) in
                 STORES.iter().flat_map(|store| scenario.invariants.iter().map(move |i| (store, i)))
             {
-                let made =
-                    card.guarantees.iter().filter(|cell| cell.engine == *store && cell.invariant == *invariant);
+                let made = card
+                    .guarantees
+                    .iter()
+                    .filter(|cell| cell.engine == *store && cell.invariant == *invariant);
                 // Where guarantees depend on settings, exactly one set applies to each combination of values.
-                let differ = |setting: &&Setting| made.clone().any(|cell| cell.settings.contains_key(&setting.name));
+                let differ =
+                    |setting: &&Setting| made.clone().any(|cell| cell.settings.contains_key(&setting.name));
                 for combination in combinations(scenario.settings.iter().filter(differ)) {
                     let is_about = |cell: &&Guarantee| {
-                        cell.settings.iter().all(|(name, value)| combination.get(name.as_str()) == Some(value))
+                        cell.settings
+                            .iter()
+                            .all(|(name, value)| combination.get(name.as_str()) == Some(value))
                     };
-                    let about: BTreeSet<_> = made.clone().filter(is_about).map(|cell| &cell.settings).collect();
+                    let about: BTreeSet<_> =
+                        made.clone().filter(is_about).map(|cell| &cell.settings).collect();
                     assert_eq!(about.len(), 1, "{} on {store}: {invariant} with {combination:?}", card.name);
                 }
             }

@@ -352,8 +352,7 @@ async fn undone_swap_is_not_blamed_for_a_race() {
 #[tokio::test]
 async fn manual_ack_loss_survives_a_rebalance() {
     let (lab, _folder) = open_lab().await;
-    let spec =
-        manual(&lab, "sqlite", order_status("partitioned", json!({ "consumers": 2, "rebalance": 1 })));
+    let spec = manual(&lab, "sqlite", order_status("partitioned", json!({ "consumers": 2, "rebalance": 1 })));
     let mut played = ManualRun::start(&lab, spec.clone()).await;
     played.choose_each(&["publisher", "publisher"]).await;
     played.in_flight(InFlightActionKind::LoseAck, "order-1.placed", None).await.expect("made");

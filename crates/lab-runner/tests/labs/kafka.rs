@@ -4,9 +4,9 @@ use model::journal::event::{Entry, Event};
 use model::journal::verdict::Ruling;
 use serde_json::json;
 
+use crate::explanations;
 use crate::harness::{nats_url, open_lab, run, run_at, seeds, spec, verdict};
 use crate::nats::{open_at, through_nats};
-use crate::explanations;
 
 /// The versions of the events that the broker stored, in order.
 fn stored(entries: &[Entry]) -> Vec<u64> {
@@ -99,7 +99,11 @@ async fn commit_past_a_failure_suggests_a_seek() {
         let commit =
             entries.iter().find(|entry| entry.event.name() == "committed-past").expect("a commit past it");
         let sentences = if is_broken { &explanation.why[..1] } else { &explanation.why[..] };
-        assert!(sentences.iter().any(|sentence| sentence.entries.contains(&commit.seq)), "{:#?}", explanation.why);
+        assert!(
+            sentences.iter().any(|sentence| sentence.entries.contains(&commit.seq)),
+            "{:#?}",
+            explanation.why
+        );
         assert_eq!(verdict(&entries).is_broken(), is_broken);
         if is_broken {
             let fix = explanation.next[0].spec.clone().expect("a fix");

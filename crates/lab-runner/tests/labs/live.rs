@@ -4,7 +4,7 @@ use model::journal::event::{Entry, Event};
 use model::journal::verdict::Ruling;
 use model::spec::Spec;
 use model::spec::schedule::Schedule;
-use model::view::fold::{MarkKind, FoldedRun};
+use model::view::fold::{FoldedRun, MarkKind};
 use serde_json::json;
 
 use crate::harness::{STORES, open_lab, run, run_at, sample, seeds, spec, verdict};

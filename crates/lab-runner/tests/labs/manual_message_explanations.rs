@@ -1,7 +1,7 @@
 //! Tests that a manual move on a message hits the right message, lets the run end, and appears in the explanation.
 
+use model::explanation::{Explanation, GuaranteeOutcome, SentenceKind};
 use model::journal::event::Event;
-use model::explanation::{GuaranteeOutcome, SentenceKind, Explanation};
 
 use crate::citations::transcript::Transcript;
 use crate::harness::{nats_url, open_lab, run_at, verdict};

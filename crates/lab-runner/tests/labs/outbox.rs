@@ -278,7 +278,12 @@ async fn batch_settings_are_offered_only_if_used() {
         let plain = steps(&run_at(&lab, &address).await);
         for setting in ["relay_batch", "mark_together"] {
             let is_same = plain == steps(&run_at(&lab, &format!("{address}&{setting}=1")).await);
-            assert_eq!(is_same, card.unused.iter().any(|unused| unused == setting), "{}: {setting}", card.name);
+            assert_eq!(
+                is_same,
+                card.unused.iter().any(|unused| unused == setting),
+                "{}: {setting}",
+                card.name
+            );
         }
     }
 }

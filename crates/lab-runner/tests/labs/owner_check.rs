@@ -3,8 +3,8 @@
 use model::journal::event::{Entry, Event, LeaseReleased};
 use model::spec::{Pace, Spec};
 
-use crate::harness::{STORES, open_lab, run, run_at, seeds, verdict};
 use crate::explanations::{check, counterexample, spec_at, wording};
+use crate::harness::{STORES, open_lab, run, run_at, seeds, verdict};
 
 const UNCHECKED: &str = "distributed-lock-no-owner-check";
 

@@ -42,7 +42,8 @@ async fn decisive_one_of_two_pauses_is_cited() {
 async fn headline_cites_the_expired_lease() {
     let mut explanations = Transcript::new().await;
     let pauses = "pauses=25&pause=buyer-2/write#1@120,buyer-1/write#1@120,buyer-1/read#1@500";
-    let (_, explanation) = explanations.at(&format!("{LOCK}&buyers=3&quantity=4&think_ms=0&{pauses}&seed=329")).await;
+    let (_, explanation) =
+        explanations.at(&format!("{LOCK}&buyers=3&quantity=4&think_ms=0&{pauses}&seed=329")).await;
     let first = explanation.cited(&explanation.why[0]);
     assert!(first.contains("lease-granted"), "{explanation:?}");
     assert!(explanation.has(SentenceKind::Cause));
@@ -204,5 +205,8 @@ async fn fencing_is_suggested_despite_a_crash() {
     let (_, explanation) =
         explanations.at(&format!("{LOCK}&{HELD}&pause=buyer-1/write#1&crash=buyer-2/release#1")).await;
     let offer = &explanation.next[0];
-    assert!(explanation.fixes()[0] == "distributed-lock-fenced" && offer.address.contains("crash="), "{offer:?}");
+    assert!(
+        explanation.fixes()[0] == "distributed-lock-fenced" && offer.address.contains("crash="),
+        "{offer:?}"
+    );
 }

@@ -190,7 +190,8 @@ async fn rollback_undoes_the_inbox_not_the_call() {
         ("crash=consumer-1/answer#1", true),
         ("crash=consumer-1/ack#1&kept_ms=100", false),
     ] {
-        let (holds, explanation) = explanations.at(&format!("duplicates?strategy=inbox&effect=1&{fault}")).await;
+        let (holds, explanation) =
+            explanations.at(&format!("duplicates?strategy=inbox&effect=1&{fault}")).await;
         assert!(!holds);
         assert_eq!(explanation.why[0].text.contains("rollback"), is_taken_back, "{explanation:?}");
     }

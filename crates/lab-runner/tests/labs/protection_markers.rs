@@ -1,11 +1,11 @@
 //! Tests that the diagram marks a protection for each classic fix, and none for a lucky run.
 
-use model::spec::{Pace, Spec};
 use model::explanation::{Counted, Explanation};
+use model::spec::{Pace, Spec};
 use serde_json::json;
 
-use crate::harness::{open_lab, run, spec};
 use crate::explanations::check;
+use crate::harness::{open_lab, run, spec};
 
 fn signs(explanation: &Explanation) -> Vec<Counted> {
     explanation.saves().map(|saved| saved.of).collect()

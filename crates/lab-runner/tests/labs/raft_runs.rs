@@ -109,12 +109,9 @@ async fn journal_records_partitions_and_leaders() {
     let entries =
         run(&lab, raft_spec(&lab, "distributed-lock-fenced", at("cut-node", &["buyer-2/acquire#1"]))).await;
     let outages = entries.iter().filter_map(|entry| match &entry.event {
-        Event::OutageBegan(OutageBegan {
-            port,
-            manner: OutageMode::Cut,
-            manual: false,
-            simulated: true,
-        }) => Some((*port, true, entry.raw.contains_key("leader") && entry.raw.contains_key("term"))),
+        Event::OutageBegan(OutageBegan { port, manner: OutageMode::Cut, manual: false, simulated: true }) => {
+            Some((*port, true, entry.raw.contains_key("leader") && entry.raw.contains_key("term")))
+        }
         Event::OutageEnded(OutageEnded { port, manual: false }) => {
             Some((*port, false, entry.raw.contains_key("leader")))
         }
@@ -141,8 +138,7 @@ fn seeded(lab: &LabRunner, strategy: &str, seed: u64, pauses: u64, faults: &Valu
 
 /// Checks that the fenced lock holds with each seed.
 async fn check_fenced(lab: &LabRunner, pauses: u64, faults: &Value) {
-    let specs =
-        seeds(2, 10).map(|seed| (seed, seeded(lab, "distributed-lock-fenced", seed, pauses, faults)));
+    let specs = seeds(2, 10).map(|seed| (seed, seeded(lab, "distributed-lock-fenced", seed, pauses, faults)));
     run_all(lab, specs, |seed, entries| {
         assert!(verdict(entries).holds(), "seed {seed}: {:?}", verdict(entries))
     })

@@ -1,8 +1,8 @@
 //! Tests that an explanation cites the reason that was at work, and that its suggested runs fit.
 
+use model::explanation::{GuaranteeOutcome, SentenceKind};
 use model::journal::event::Event;
 use model::journal::verdict::Ruling;
-use model::explanation::{GuaranteeOutcome, SentenceKind};
 
 use crate::citations::transcript::Transcript;
 use crate::harness::{open_lab, run_at, verdict};
@@ -14,7 +14,8 @@ const RAFT: &str =
 #[tokio::test]
 async fn short_pause_loses_no_lease() {
     let mut explanations = Transcript::new().await;
-    let (holds, explanation) = explanations.at(&format!("{RAFT}&lease_ms=2000&pause=buyer-1/write#1@50")).await;
+    let (holds, explanation) =
+        explanations.at(&format!("{RAFT}&lease_ms=2000&pause=buyer-1/write#1@50")).await;
     assert!(holds && !explanation.cites(SentenceKind::Trouble, "lease-granted"), "{explanation:?}");
     insta::assert_snapshot!(explanations);
 }
@@ -59,7 +60,10 @@ async fn decisive_expired_lease_is_cited() {
     let (_, explanation) = explanations
         .at("concurrency?strategy=distributed-lock&buyers=3&quantity=3&lease_ms=20&think_ms=100&seed=1")
         .await;
-    assert!(explanation.cites(SentenceKind::Cause, "buyer-2") && explanation.cites(SentenceKind::Cause, "buyer-3"));
+    assert!(
+        explanation.cites(SentenceKind::Cause, "buyer-2")
+            && explanation.cites(SentenceKind::Cause, "buyer-3")
+    );
     assert!(explanation.cites(SentenceKind::Cause, "buyer-3, buyer-2, lease-granted"), "{explanation:?}");
     insta::assert_snapshot!(explanations);
 }
@@ -68,9 +72,14 @@ async fn decisive_expired_lease_is_cited() {
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn lock_outside_a_transaction_is_explained() {
     let mut explanations = Transcript::new().await;
-    let (_, explanation) = explanations.at("concurrency?strategy=your-own&reading=1&seed=1&engine.store=postgres").await;
+    let (_, explanation) =
+        explanations.at("concurrency?strategy=your-own&reading=1&seed=1&engine.store=postgres").await;
     assert!(explanation.has(SentenceKind::Cause), "{explanation:?}");
-    assert!(explanation.next[0].address.contains("strategy=your-own&transaction=transaction"), "{:?}", explanation.next);
+    assert!(
+        explanation.next[0].address.contains("strategy=your-own&transaction=transaction"),
+        "{:?}",
+        explanation.next
+    );
     insta::assert_snapshot!(explanations);
 }
 
@@ -95,7 +104,8 @@ async fn repeated_command_cites_its_crash() {
 #[tokio::test]
 async fn order_in_two_partitions_is_explained() {
     let mut explanations = Transcript::new().await;
-    let (_, explanation) = explanations.at("messages?strategy=partitioned&steps=5&orders=3&wrong_key=50&seed=2").await;
+    let (_, explanation) =
+        explanations.at("messages?strategy=partitioned&steps=5&orders=3&wrong_key=50&seed=2").await;
     assert!(explanation.why[0].text.contains("different partitions"), "{explanation:?}");
     insta::assert_snapshot!(explanations);
 }
@@ -105,7 +115,8 @@ async fn order_in_two_partitions_is_explained() {
 async fn harmless_outage_is_not_blamed() {
     let mut explanations = Transcript::new().await;
     let stall = "database_ms=20&database_at_ms=100&database_manner=1&engine.store=postgres";
-    let (holds, explanation) = explanations.at(&format!("duplicates?strategy=none&lost_acks=60&seed=1&{stall}")).await;
+    let (holds, explanation) =
+        explanations.at(&format!("duplicates?strategy=none&lost_acks=60&seed=1&{stall}")).await;
     assert!(!holds && !explanation.cites_anywhere("outage-began"), "{explanation:?}");
     insta::assert_snapshot!(explanations);
 }
@@ -113,8 +124,12 @@ async fn harmless_outage_is_not_blamed() {
 #[tokio::test]
 async fn short_pause_is_not_blamed_for_a_cut() {
     let mut explanations = Transcript::new().await;
-    let (_, explanation) = explanations.at(&format!("{RAFT}&pause=buyer-1/read#1@1&cut-node=buyer-1/read#1")).await;
-    assert!(explanation.cites(SentenceKind::Cause, "outage-began") && !explanation.cites_anywhere("paused"), "{explanation:?}");
+    let (_, explanation) =
+        explanations.at(&format!("{RAFT}&pause=buyer-1/read#1@1&cut-node=buyer-1/read#1")).await;
+    assert!(
+        explanation.cites(SentenceKind::Cause, "outage-began") && !explanation.cites_anywhere("paused"),
+        "{explanation:?}"
+    );
     insta::assert_snapshot!(explanations);
 }
 
@@ -164,7 +179,8 @@ async fn late_redrive_is_explained_as_a_trade_off() {
 #[tokio::test]
 async fn both_relays_of_one_row_are_named() {
     let mut explanations = Transcript::new().await;
-    let (_, explanation) = explanations.at("outbox?strategy=outbox-polling&relays=2&keeps_inbox=0&seed=1").await;
+    let (_, explanation) =
+        explanations.at("outbox?strategy=outbox-polling&relays=2&keeps_inbox=0&seed=1").await;
     assert!(explanation.has(SentenceKind::Cause), "{explanation:?}");
     insta::assert_snapshot!(explanations);
 }
@@ -221,7 +237,8 @@ async fn unconfirmed_event_can_be_overtaken() {
 async fn read_that_lost_a_delta_is_no_protection() {
     let mut explanations = Transcript::new().await;
     let faults = "steps=3&consumers=1&deltas=1&late-message=order-1/event#1";
-    let (holds, explanation) = explanations.at(&format!("messages?strategy=version-read-first&{faults}")).await;
+    let (holds, explanation) =
+        explanations.at(&format!("messages?strategy=version-read-first&{faults}")).await;
     assert!(!holds, "{explanation:?}");
     insta::assert_snapshot!(explanations);
 }
@@ -231,7 +248,10 @@ async fn relay_skipping_its_own_claim_is_explained() {
     let mut explanations = Transcript::new().await;
     let address = "outbox?strategy=outbox-competing-leases&changes=3&schedule=seeded&seed=1";
     let (holds, explanation) = explanations.at(&format!("{address}&crash=relay/publish#1")).await;
-    assert!(!holds && explanation.cites(SentenceKind::Cause, "relay claimed, relay crashed"), "{explanation:?}");
+    assert!(
+        !holds && explanation.cites(SentenceKind::Cause, "relay claimed, relay crashed"),
+        "{explanation:?}"
+    );
     let (holds, explanation) = explanations.at(&format!("{address}&poison=1")).await;
     assert!(!holds, "{explanation:?}");
     insta::assert_snapshot!(explanations);
@@ -253,8 +273,9 @@ async fn row_sent_twice_cites_the_expired_claim() {
 async fn crashed_relay_is_not_blamed_for_its_claim() {
     let mut explanations = Transcript::new().await;
     let address = "outbox?strategy=outbox-competing-leases&relays=2&keeps_inbox=0&lost_confirms=100";
-    let (holds, explanation) =
-        explanations.at(&format!("{address}&crash=relay-1/publish#1&lease_ms=40&schedule=seeded&seed=7")).await;
+    let (holds, explanation) = explanations
+        .at(&format!("{address}&crash=relay-1/publish#1&lease_ms=40&schedule=seeded&seed=7"))
+        .await;
     assert!(!holds, "{explanation:?}");
     insta::assert_snapshot!(explanations);
 }
@@ -343,16 +364,22 @@ async fn version_gate_is_credited_for_early_message() {
 #[tokio::test]
 async fn example_fault_keeps_the_provider_call() {
     let mut explanations = Transcript::new().await;
-    let (_, explanation) = explanations.at("duplicates?strategy=idempotency-key&effect=1&schedule=seeded&seed=1").await;
+    let (_, explanation) =
+        explanations.at("duplicates?strategy=idempotency-key&effect=1&schedule=seeded&seed=1").await;
     let example = explanation.next.iter().find(|step| step.address.contains("crash=consumer-1/ack"));
-    assert!(example.is_some_and(|step| step.address.contains("effect=provider-call")), "{:?}", explanation.next);
+    assert!(
+        example.is_some_and(|step| step.address.contains("effect=provider-call")),
+        "{:?}",
+        explanation.next
+    );
 }
 
 #[tokio::test]
 async fn unprotected_consumer_is_named_as_cause() {
     let mut explanations = Transcript::new().await;
-    let (_, explanation) =
-        explanations.at("duplicates?strategy=memory-cache&outsider=1&lost_acks=50&schedule=seeded&seed=26").await;
+    let (_, explanation) = explanations
+        .at("duplicates?strategy=memory-cache&outsider=1&lost_acks=50&schedule=seeded&seed=26")
+        .await;
     assert!(explanation.cites(SentenceKind::Cause, "consumer-1"), "{explanation:?}");
     insta::assert_snapshot!(explanations);
 }
@@ -360,8 +387,9 @@ async fn unprotected_consumer_is_named_as_cause() {
 #[tokio::test]
 async fn outbox_is_not_credited_for_a_later_crash() {
     let mut explanations = Transcript::new().await;
-    let (holds, explanation) =
-        explanations.at("outbox?strategy=outbox-polling&orders=2&schedule=seeded&crash=service-1/begin#2").await;
+    let (holds, explanation) = explanations
+        .at("outbox?strategy=outbox-polling&orders=2&schedule=seeded&crash=service-1/begin#2")
+        .await;
     assert!(holds, "{explanation:?}");
     insta::assert_snapshot!(explanations);
 }
@@ -370,7 +398,8 @@ async fn outbox_is_not_credited_for_a_later_crash() {
 async fn early_ack_is_no_cause_if_handled() {
     let mut explanations = Transcript::new().await;
     let skewed = "messages?strategy=newest-timestamp&clock_skew_ms=400&orders=2&deliveries_max=3";
-    let (holds, explanation) = explanations.at(&format!("{skewed}&acknowledged=1&schedule=seeded&seed=9")).await;
+    let (holds, explanation) =
+        explanations.at(&format!("{skewed}&acknowledged=1&schedule=seeded&seed=9")).await;
     assert!(!holds && !explanation.cites(SentenceKind::Cause, "acked"), "{explanation:?}");
     insta::assert_snapshot!(explanations);
 }
@@ -390,7 +419,8 @@ async fn broker_window_blames_no_unprotected_actor() {
 #[tokio::test]
 async fn cache_lost_in_a_crash_is_explained() {
     let mut explanations = Transcript::new().await;
-    let (_, explanation) = explanations.at("duplicates?strategy=memory-cache&lost_acks=50&crashes=30&seed=12").await;
+    let (_, explanation) =
+        explanations.at("duplicates?strategy=memory-cache&lost_acks=50&crashes=30&seed=12").await;
     assert!(explanation.has(SentenceKind::Trouble), "{explanation:?}");
     insta::assert_snapshot!(explanations);
 }
@@ -410,7 +440,8 @@ async fn early_ack_loss_and_its_fix_are_explained() {
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn fix_keeps_faults_that_do_not_affect_it() {
     let mut explanations = Transcript::new().await;
-    let (_, explanation) = explanations.at("concurrency?strategy=relative-update&buyers=3&pauses=30&seed=90").await;
+    let (_, explanation) =
+        explanations.at("concurrency?strategy=relative-update&buyers=3&pauses=30&seed=90").await;
     assert!(!explanation.next[0].address.contains("distributed-lock"), "{explanation:?}");
     let address = "outbox?strategy=outbox-last-id&keeps_inbox=0&orders=2&relay_killed_ms=20&engine.store=postgres&seed=49";
     let (_, explanation) = explanations.at(address).await;
@@ -420,8 +451,12 @@ async fn fix_keeps_faults_that_do_not_affect_it() {
 #[tokio::test]
 async fn unapplied_event_has_a_stated_reason() {
     let mut explanations = Transcript::full().await;
-    let (_, explanation) = explanations.at("messages?strategy=version-buffer&deliveries_max=2&numbering=2&seed=1").await;
-    assert_eq!(verdict(&explanation.entries).on("no-event-lost").map(|judged| judged.ruling), Some(Ruling::Holds));
+    let (_, explanation) =
+        explanations.at("messages?strategy=version-buffer&deliveries_max=2&numbering=2&seed=1").await;
+    assert_eq!(
+        verdict(&explanation.entries).on("no-event-lost").map(|judged| judged.ruling),
+        Some(Ruling::Holds)
+    );
     let address =
         "messages?strategy=arrival-order&lost_messages=30&failures=20&poisoned=50&crashes=20&seed=54";
     let (_, explanation) = explanations.at(address).await;

@@ -1,11 +1,11 @@
 //! Tests that a manual outage replays from its list of moves, and that an explanation says what the outage did.
 
+use model::explanation::{GuaranteeOutcome, SentenceKind};
 use model::journal::canon;
 use model::journal::choices::of_journal;
 use model::journal::event::Event;
 use model::spec::Spec;
 use model::spec::schedule::Schedule;
-use model::explanation::{GuaranteeOutcome, SentenceKind};
 
 use crate::citations::transcript::Transcript;
 use crate::harness::{open_lab, run, run_at, verdict};
@@ -25,8 +25,9 @@ async fn recorded_outage_also_tests_the_fix() {
             .await
             .0
     );
-    let (holds, explanation) =
-        explanations.at(&format!("outbox?strategy=publish-after-commit&{}", broker_outage("service-1", 8))).await;
+    let (holds, explanation) = explanations
+        .at(&format!("outbox?strategy=publish-after-commit&{}", broker_outage("service-1", 8)))
+        .await;
     assert!(!holds && explanation.next[0].address.contains("cut"), "{explanation:?}");
     let (holds, fix) = explanations.first_fix(&explanation).await;
     assert!(holds && fix.cites(SentenceKind::Protection, "unreachable"), "{fix:?}");
@@ -117,7 +118,10 @@ async fn outage_counts_in_retries_and_outbox_wait() {
 async fn dual_write_survives_by_luck() {
     let mut explanations = Transcript::full().await;
     let (holds, explanation) = explanations.at("outbox?strategy=publish-after-commit&outage_ms=50").await;
-    assert!(holds && explanation.pledge("no-event-lost").outcome == GuaranteeOutcome::HeldThisTime, "{explanation:?}");
+    assert!(
+        holds && explanation.pledge("no-event-lost").outcome == GuaranteeOutcome::HeldThisTime,
+        "{explanation:?}"
+    );
     insta::assert_snapshot!(explanations);
 }
 
@@ -137,7 +141,8 @@ async fn guarantee_names_only_a_real_outage() {
         (broker_outage("service-1", 8), GuaranteeOutcome::Broke),
         ("outage_ms=2000&outage_at_ms=5000".to_owned(), GuaranteeOutcome::HeldThisTime),
     ] {
-        let (_, explanation) = explanations.at(&format!("outbox?strategy=publish-after-commit&{given}")).await;
+        let (_, explanation) =
+            explanations.at(&format!("outbox?strategy=publish-after-commit&{given}")).await;
         assert_eq!(explanation.pledge("no-event-lost").outcome, outcome, "{explanation:?}");
     }
     insta::assert_snapshot!(explanations);

@@ -3,8 +3,8 @@
 
 use std::collections::HashSet;
 
-use model::journal::event::{Entry, Event, FenceRaised, OutageTarget, Refusal, RowRef};
 use model::explanation::Counted;
+use model::journal::event::{Entry, Event, FenceRaised, OutageTarget, Refusal, RowRef};
 use serde_json::Value;
 
 /// Whether a request is a retry.

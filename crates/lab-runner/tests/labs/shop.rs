@@ -1,8 +1,8 @@
 //! Tests which stage of the shop preserves which invariant.
 
+use model::explanation::{Counted, GuaranteeCheck, GuaranteeOutcome};
 use model::journal::event::{Entry, Event};
 use model::journal::verdict::Ruling;
-use model::explanation::{Counted, GuaranteeCheck, GuaranteeOutcome};
 use serde_json::{Value, json};
 
 use crate::harness::{STORES, open_lab, run, run_all, seeds, spec, verdict};

@@ -138,7 +138,11 @@ async fn operation_cannot_be_sold_twice() {
             Err(BackendError::Refused { refusal: Refusal::Duplicate, .. }) => {}
             other => panic!("{store}: {other:?}"),
         }
-        assert_eq!(run_database.contents(&layout()).await.expect("reads").rows[0].counter.amount, 9, "{store}");
+        assert_eq!(
+            run_database.contents(&layout()).await.expect("reads").rows[0].counter.amount,
+            9,
+            "{store}"
+        );
         run_database.tear_down().await.expect("drops");
     }
 }

@@ -2,13 +2,13 @@
 
 use futures::future::join_all;
 use lab_runner::LabRunner;
+use model::explanation::explain;
 use model::journal::verdict::{Ruling, Verdict};
 use model::spec::catalog::{Guarantee, GuaranteeValue};
 use model::spec::{Pace, Spec};
-use model::explanation::explain;
 
-use crate::harness::{open_lab, run, sample, verdict};
 use crate::explanations::spec_at;
+use crate::harness::{open_lab, run, sample, verdict};
 
 /// The runs in progress at once: most of a run is waiting for its engine.
 const AT_ONCE: usize = 6;
@@ -24,7 +24,8 @@ async fn failures(lab: &LabRunner, place: &str, witness: &Spec) -> Vec<String> {
     let entries = run(lab, Spec { pace: Pace::Instant, ..witness.clone() }).await;
     let explanation = explain(&entries, &catalog).expect("a journal with a header");
     let mut found = Vec::new();
-    let fixes: Vec<_> = explanation.next.iter().filter(|step| spec_at(&step.address, &catalog).is_some()).collect();
+    let fixes: Vec<_> =
+        explanation.next.iter().filter(|step| spec_at(&step.address, &catalog).is_some()).collect();
     for step in &fixes {
         let fix = spec_at(&step.address, &catalog).expect("it was read before");
         let fixed = run(lab, Spec { pace: Pace::Instant, ..fix }).await;

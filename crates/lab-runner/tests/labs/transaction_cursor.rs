@@ -7,8 +7,8 @@ use model::journal::verdict::Ruling;
 use model::spec::{Pace, Spec};
 use sqlx::{Connection, PgConnection};
 
-use crate::harness::{open_lab, postgres_url, run, run_at, seeds, verdict};
 use crate::explanations::{check, counterexample, spec_at, wording};
+use crate::harness::{open_lab, postgres_url, run, run_at, seeds, verdict};
 
 const STRATEGY: &str = "outbox-transaction-id";
 

@@ -11,7 +11,7 @@ use lab_runner::backends::store::sqlite::SqliteRunDatabase;
 use lab_runner::backends::store::{
     BackendError, Contents, Guard, Isolation, Layout, RunDatabase, Session, Statement, StatementResult,
 };
-use lab_runner::context::{ActorSetup, ActorContext, CausalOrder, Locking, Purchase, Replies, Requests};
+use lab_runner::context::{ActorContext, ActorSetup, CausalOrder, Locking, Purchase, Replies, Requests};
 use lab_runner::journal::recorder::{QUEUE_MAX, Recorder};
 use lab_runner::schedule::live::{Crashes, LockWaitSampler};
 use lab_runner::schedule::quiet::IdleDetector;

@@ -32,7 +32,9 @@ async fn journal(lab: &LabRunner, asked: Spec) -> Vec<String> {
 }
 
 fn is_on_sqlite(card: &StrategyCard) -> bool {
-    card.guarantees.iter().any(|cell| cell.engine == "sqlite" && cell.value != GuaranteeValue::NotOnThisEngine)
+    card.guarantees
+        .iter()
+        .any(|cell| cell.engine == "sqlite" && cell.value != GuaranteeValue::NotOnThisEngine)
 }
 
 #[tokio::test]
@@ -55,10 +57,13 @@ async fn unused_setting_changes_no_journal() {
         let asked = trial.unwrap_or_else(|| spec(&lab, "sqlite", fields));
         let without = journal(&lab, asked.clone()).await;
         for name in &card.unused {
-            let setting = scenario.settings.iter().find(|setting| setting.name == *name).expect("the knob is there");
+            let setting =
+                scenario.settings.iter().find(|setting| setting.name == *name).expect("the knob is there");
             let mut with = asked.clone();
-            with.workload
-                .insert(name.clone(), if setting.default == setting.max { setting.min } else { setting.max.min(FAR) });
+            with.workload.insert(
+                name.clone(),
+                if setting.default == setting.max { setting.min } else { setting.max.min(FAR) },
+            );
             assert_eq!(journal(&lab, with).await, without, "{} under {}", name, card.name);
             tried += 1;
         }

@@ -37,7 +37,8 @@ pub(crate) async fn eventually<T>(what: &str, mut check: impl AsyncFnMut() -> Op
 pub(crate) async fn open(url: &str) -> Result<(LabRunner, TempDir), String> {
     let (folder, is_postgres) = (folder(), url.starts_with("postgres"));
     let (postgres, nats) = (is_postgres.then(|| url.to_owned()), (!is_postgres).then(|| url.to_owned()));
-    let lab = LabRunner::open(Config { data: folder.path().to_owned(), postgres, nats, ..Config::default() }).await;
+    let lab =
+        LabRunner::open(Config { data: folder.path().to_owned(), postgres, nats, ..Config::default() }).await;
     lab.map(|lab| (lab, folder)).map_err(|error| error.to_string())
 }
 

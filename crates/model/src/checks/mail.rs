@@ -21,9 +21,9 @@ use crate::journal::event::{
     Effect, Entry, Event, Fields, Message, NoAnswer, Record, Request, RowRef, Text, Value, is_retryable,
 };
 use crate::journal::verdict::Evidence;
-use crate::spec::settings::ACKNOWLEDGED;
 use crate::spec::names::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, SOURCE, VIEW};
 use crate::spec::partitions::retry_partition;
+use crate::spec::settings::ACKNOWLEDGED;
 
 /// The lowest HTTP status that is an error.
 const REFUSED_FROM: u16 = 400;

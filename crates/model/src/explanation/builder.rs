@@ -4,7 +4,7 @@ use super::cause::{self, CauseContext};
 use super::excerpt::Excerpt;
 use super::observations::{OUTSIDER, Observations};
 use super::phrases::listed;
-use super::{Counted, SENTENCES_MAX, Sentence, SentenceKind, Explanation};
+use super::{Counted, Explanation, SENTENCES_MAX, Sentence, SentenceKind};
 use super::{caveat, guarantees, invariant_held, notes, suggestions, unresolved};
 use crate::journal::choices::Choices;
 use crate::journal::event::{Entry, Event};
@@ -119,7 +119,8 @@ impl<'a> Explainer<'a> {
     /// Returns the spec with the default of each parameter that was added after the run was stored.
     fn with_defaults(&self) -> Spec {
         let mut spec = self.spec.clone();
-        for setting in self.catalog.scenario(&spec.lab, &spec.scenario).iter().flat_map(|card| &card.settings) {
+        for setting in self.catalog.scenario(&spec.lab, &spec.scenario).iter().flat_map(|card| &card.settings)
+        {
             spec.workload.entry(setting.name.clone()).or_insert(setting.default);
         }
         spec
@@ -144,8 +145,7 @@ impl<'a> Explainer<'a> {
     fn never_injected(&self) -> Option<Sentence> {
         // The classic failure lists a fault for each strategy, so most of its faults are never reached.
         let card = self.catalog.scenario(&self.spec.lab, &self.spec.scenario);
-        let is_example =
-            |fault: &InjectedFault| card.is_some_and(|card| card.example.faults.contains(fault));
+        let is_example = |fault: &InjectedFault| card.is_some_and(|card| card.example.faults.contains(fault));
         // A crash before publishing and one before returning are the same fault, without and with an outbox.
         let is_paired = |fault: &InjectedFault| {
             self.spec.faults.iter().any(|other| {

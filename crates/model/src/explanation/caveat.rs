@@ -147,8 +147,7 @@ pub(super) fn sentences(
 /// Whether a process pause can break the strategy, by costing it a lease or a partition. A fence prevents that.
 fn breaks_on_pause(card: &StrategyCard) -> bool {
     let breaches = card.guarantees.iter().filter(|guarantee| guarantee.value == GuaranteeValue::Breaks);
-    let mut faults =
-        breaches.flat_map(|guarantee| &guarantee.witness).flat_map(|witness| &witness.faults);
+    let mut faults = breaches.flat_map(|guarantee| &guarantee.witness).flat_map(|witness| &witness.faults);
     faults.any(|fault| fault.kind == FaultKind::Pause)
 }
 

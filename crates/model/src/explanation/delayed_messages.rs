@@ -51,8 +51,12 @@ impl DelayedMessages {
                 }
                 self.recent.push_back(entry.clone());
             }
-            Event::InFlight(moved) if moved.act == InFlightActionKind::Hold => self.held(entry, &moved.message),
-            Event::InFlight(moved) if moved.act == InFlightActionKind::Drop && moved.again_at_us.is_some() => {
+            Event::InFlight(moved) if moved.act == InFlightActionKind::Hold => {
+                self.held(entry, &moved.message)
+            }
+            Event::InFlight(moved)
+                if moved.act == InFlightActionKind::Drop && moved.again_at_us.is_some() =>
+            {
                 self.held(entry, &moved.message)
             }
             // Forget a released message that nothing has waited for.

@@ -8,9 +8,9 @@ use super::Counted;
 use super::overlap::Finding;
 use super::phrases::field;
 use crate::checks::mail::is_relay;
+use crate::explanation::delivery_tracker::DeliveryTracker;
 use crate::journal::event::{Effect, Entry, Event, Message, Text};
 use crate::spec::names::{OUTBOX, PARKED, VIEW};
-use crate::explanation::delivery_tracker::DeliveryTracker;
 
 /// Tracks the order and the number of deliveries.
 #[derive(Debug, Default)]

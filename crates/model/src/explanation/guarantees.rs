@@ -11,9 +11,9 @@ use crate::checks::no_oversell;
 use crate::journal::event::{Entry, Event};
 use crate::journal::verdict::{Judgement, Ruling, Verdict};
 use crate::spec::catalog::{Catalog, Guarantee, GuaranteeValue, ScenarioCard, Setting, StrategyCard};
+use crate::spec::names::CONDITIONS_NOT_MET;
 use crate::spec::settings;
 use crate::spec::settings::ACKNOWLEDGED;
-use crate::spec::names::CONDITIONS_NOT_MET;
 use crate::spec::{FaultKind, InjectedFault, Spec};
 pub(super) use untested_conditions::{is_remedy, is_tested_with_crashes};
 
@@ -223,7 +223,8 @@ impl Circumstances<'_> {
     pub fn may_meet(&self, guarantee: &Guarantee) -> bool {
         let Some(witness) = &guarantee.witness else { return false };
         // A violation that needs dead letters to stay put does not occur with a redrive.
-        let is_left = witness.setting(settings::DELIVERIES_MAX) > 0 && witness.setting(settings::REDRIVE) == 0;
+        let is_left =
+            witness.setting(settings::DELIVERIES_MAX) > 0 && witness.setting(settings::REDRIVE) == 0;
         let is_sent_again = is_left && self.spec.setting(settings::REDRIVE) > 0;
         if is_sent_again || !self.spec.retry.gives_up_like(&witness.retry) {
             return false;

@@ -15,9 +15,9 @@ use super::observations::{OUTSIDER, Observations};
 use super::{Counted, SUGGESTIONS_MAX, Sentence, SentenceKind, Suggestion};
 use crate::journal::verdict::{Ruling, Verdict};
 use crate::spec::catalog::{Catalog, ScenarioCard, Setting};
-use crate::spec::settings;
 use crate::spec::query;
 use crate::spec::schedule::{Choice, Schedule};
+use crate::spec::settings;
 use crate::spec::{FaultKind, InjectedFault, Spec};
 
 /// The strategy that prevents deadlocks by lock ordering.
@@ -278,15 +278,20 @@ impl Suggester<'_> {
     /// Suggests the same run with an unprotected writer.
     fn outsider(&self) -> Option<Suggestion> {
         let has = self.scenario.settings.iter().any(|setting| setting.name == settings::OUTSIDER);
-        (has && self.spec.setting(settings::OUTSIDER) == 0 && !self.circumstances.is_unused(settings::OUTSIDER)).then(|| {
+        (has && self.spec.setting(settings::OUTSIDER) == 0
+            && !self.circumstances.is_unused(settings::OUTSIDER))
+        .then(|| {
             let mut spec = self.with(settings::OUTSIDER, 1);
             // It replaces one consumer, so at least one other must remain.
-            if let Some(consumers) = spec.workload.get_mut(settings::CONSUMERS).filter(|_| self.scenario.messages) {
+            if let Some(consumers) =
+                spec.workload.get_mut(settings::CONSUMERS).filter(|_| self.scenario.messages)
+            {
                 *consumers = (*consumers).max(2);
             }
             self.step(
                 "Add an unprotected writer".to_owned(),
-                "One writer bypasses the strategy. Most strategies work only if every writer follows them.".to_owned(),
+                "One writer bypasses the strategy. Most strategies work only if every writer follows them."
+                    .to_owned(),
                 &spec,
             )
         })

@@ -343,7 +343,8 @@ pub enum Event {
     /// A consumer group gave a partition to another consumer.
     Rebalanced(Rebalanced),
     /// An in-flight message was delayed, dropped, duplicated or moved in the simulated network.
-    #[serde(rename = "tray")] InFlight(InFlightAction),
+    #[serde(rename = "tray")]
+    InFlight(InFlightAction),
     /// The actor polled for a message or an outbox row, and got none.
     NothingThere,
     /// The actor could not reach a service.

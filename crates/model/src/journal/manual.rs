@@ -52,7 +52,8 @@ pub struct Offer {
     pub actors: Vec<ActorStatus>,
     /// The in-flight messages, in delivery order; only in a manual run whose broker is behind the simulated network.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[serde(rename = "tray")] pub in_flight: Option<Vec<InFlightMessage>>,
+    #[serde(rename = "tray")]
+    pub in_flight: Option<Vec<InFlightMessage>>,
     /// The services that the user may cut off; only in a live run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub may_cut: Vec<OutageTarget>,
@@ -84,7 +85,8 @@ pub struct ActiveOutage {
 #[serde(rename_all = "kebab-case")]
 pub enum Mover {
     /// The run waits for the user.
-    #[serde(rename = "hand")] Manual,
+    #[serde(rename = "hand")]
+    Manual,
     /// The scheduler moves by itself, following the seed or the recorded choices.
     Schedule,
     /// The actors run concurrently: the run is live.
@@ -200,7 +202,8 @@ pub enum MoveAction {
         actor: String,
     },
     /// An action on an in-flight message.
-    #[serde(rename = "tray")] InFlight(InFlightMove),
+    #[serde(rename = "tray")]
+    InFlight(InFlightMove),
     /// The scheduler makes one move: the next recorded choice, or else one by the seed.
     Step,
     /// Resumes the scheduler, or all actors of a live run.

@@ -14,7 +14,8 @@ pub struct Verdict {
     /// One judgement for each invariant, in the scenario's order.
     pub judgements: Vec<Judgement>,
     /// The run's metrics.
-    #[serde(rename = "price")] pub metrics: Metrics,
+    #[serde(rename = "price")]
+    pub metrics: Metrics,
     /// Whether an order is marked for manual repair. That breaks no invariant, but is not a clean result either.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub needs_a_person: bool,

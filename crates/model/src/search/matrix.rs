@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::journal::event::Entry;
 use crate::journal::verdict::Verdict;
-use crate::spec::settings;
 use crate::spec::schedule::{Choice, Schedule, is_step};
+use crate::spec::settings;
 use crate::spec::{FaultKind, InjectedFault, Selector, Spec};
 
 /// The results of a crash at each point of a run.

@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::journal::verdict::Verdict;
 use crate::spec::catalog::{ScenarioCard, Setting};
-use crate::spec::settings::OUTSIDER;
 use crate::spec::schedule::Schedule;
+use crate::spec::settings::OUTSIDER;
 use crate::spec::{Pace, Spec};
 
 /// The number of concurrent actors in each run of a sweep.

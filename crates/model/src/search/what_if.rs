@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use crate::journal::event::{Entry, Event, Message};
-use crate::spec::settings;
 pub use crate::spec::names::is_always_answered;
 use crate::spec::names::{COORDINATOR, PUBLISHER, SERVICE_CALL_STEPS};
 use crate::spec::schedule::{self, CHOICES_IN_ADDRESS_MAX, Choice, Schedule};
+use crate::spec::settings;
 use crate::spec::{EVENT, FaultKind, InjectedFault, Selector, Spec};
 
 /// The database that is reached over a network.

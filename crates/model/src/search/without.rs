@@ -1,10 +1,10 @@
 //! Compares a run with the same run without its injected fault.
 
+use crate::explanation::Suggestion;
 use crate::journal::verdict::Verdict;
 use crate::journal::wire::RunSummary;
 use crate::spec::catalog::Catalog;
 use crate::spec::{InjectedFault, Spec};
-use crate::explanation::Suggestion;
 
 /// Links to the latest of `others` that differs only by having one fault less, and says how the verdicts differ.
 /// `others` are earlier runs, the latest first.

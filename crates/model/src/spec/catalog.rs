@@ -67,21 +67,26 @@ pub struct ScenarioCard {
     /// The title.
     pub title: String,
     /// The situation, in a few sentences.
-    #[serde(rename = "story")] pub description: String,
+    #[serde(rename = "story")]
+    pub description: String,
     /// The workload's parameters.
-    #[serde(rename = "knobs")] pub settings: Vec<Setting>,
+    #[serde(rename = "knobs")]
+    pub settings: Vec<Setting>,
     /// Whether messages go through a broker here.
     #[serde(default)]
     pub messages: bool,
     /// The invariants that are judged, by name.
     pub invariants: Vec<String>,
     /// The pinned counterexample of the classic failure, which breaks every time.
-    #[serde(rename = "classic")] pub example: Spec,
+    #[serde(rename = "classic")]
+    pub example: Spec,
     /// The strategy that fixes it on the same schedule.
-    #[serde(rename = "cure")] pub fix: String,
+    #[serde(rename = "cure")]
+    pub fix: String,
     /// The kinds of fault that a spec of this scenario may list.
     #[serde(default)]
-    #[serde(rename = "hardships")] pub faults: Vec<String>,
+    #[serde(rename = "hardships")]
+    pub faults: Vec<String>,
     /// For each of these kinds, an example of a step where it can strike (`crash`: `consumer-1/ack#1`).
     #[serde(default)]
     pub strikes: BTreeMap<String, String>,
@@ -91,7 +96,8 @@ pub struct ScenarioCard {
     /// The classic failure's strategy with many concurrent actors, to be run live, with a title such as `16 buyers`.
     /// Null if a script fixes the actors.
     #[serde(default)]
-    #[serde(rename = "crowd")] pub load: Option<Design>,
+    #[serde(rename = "crowd")]
+    pub load: Option<Design>,
 }
 
 /// A strategy with the parameters that define a variant of it.
@@ -103,7 +109,8 @@ pub struct Design {
     /// The strategy.
     pub strategy: String,
     /// The parameters that differ from design to design.
-    #[serde(rename = "knobs")] pub settings: BTreeMap<String, u64>,
+    #[serde(rename = "knobs")]
+    pub settings: BTreeMap<String, u64>,
 }
 
 impl ScenarioCard {
@@ -156,7 +163,8 @@ pub struct StrategyCard {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unused: Vec<String>,
     /// Its guarantees.
-    #[serde(rename = "promises")] pub guarantees: Vec<Guarantee>,
+    #[serde(rename = "promises")]
+    pub guarantees: Vec<Guarantee>,
     /// The strategy's own source file, as it was compiled.
     pub source: String,
     /// The source file's path in the repository.
@@ -174,7 +182,8 @@ pub struct Guarantee {
     pub invariant: String,
     /// The parameter values that it applies to. Other parameters may have any value that the assumptions allow.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[serde(rename = "knobs")] pub settings: BTreeMap<String, u64>,
+    #[serde(rename = "knobs")]
+    pub settings: BTreeMap<String, u64>,
     /// The engine, by its name in a spec.
     pub engine: String,
     /// Whether the invariant holds.
@@ -302,7 +311,8 @@ impl Setting {
 impl Guarantee {
     /// Whether the guarantee applies to a spec's engine and parameters.
     pub fn is_about(&self, spec: &Spec) -> bool {
-        self.engine == spec.engine.store && self.settings.iter().all(|(name, value)| spec.setting(name) == *value)
+        self.engine == spec.engine.store
+            && self.settings.iter().all(|(name, value)| spec.setting(name) == *value)
     }
 }
 

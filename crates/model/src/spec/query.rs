@@ -36,7 +36,11 @@ pub fn pairs(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
         }
     };
     for setting in catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.settings) {
-        push(setting.name.clone(), setting.written(spec.setting(&setting.name)), setting.written(setting.default));
+        push(
+            setting.name.clone(),
+            setting.written(spec.setting(&setting.name)),
+            setting.written(setting.default),
+        );
     }
     let retry = Retry::default();
     push("retry.policy".into(), spec.retry.policy.name().into(), retry.policy.name().into());

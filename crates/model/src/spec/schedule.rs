@@ -38,7 +38,8 @@ pub enum Schedule {
     /// One actor moves at a time, chosen by the seed.
     Seeded,
     /// One actor moves at a time, as the user says, after a list of choices that may be empty.
-    #[serde(rename = "by-hand")] Manual {
+    #[serde(rename = "by-hand")]
+    Manual {
         /// The choices that are played before the user is asked, in order.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         #[cfg_attr(feature = "schema", schemars(length(max = CHOICES_MAX)))]

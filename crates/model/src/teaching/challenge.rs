@@ -9,8 +9,8 @@ use crate::journal::event::{Entry, Event};
 use crate::journal::verdict::{Ruling, Verdict};
 pub use crate::spec::catalog::challenge::{Challenge, Goal, Means};
 use crate::spec::catalog::{Catalog, Guarantee, GuaranteeValue};
-use crate::spec::settings::OUTSIDER;
 use crate::spec::schedule::Schedule;
+use crate::spec::settings::OUTSIDER;
 use crate::spec::{Pace, Spec, query};
 
 /// The result of grading a run against a challenge.
@@ -80,13 +80,10 @@ impl Challenge {
             Goal::Break => self.broken(verdict),
             Goal::Keep => self.kept(spec, verdict, catalog),
         };
-        let never_struck =
-            !struck && spec.faults.iter().any(|fault| RECORDED_FAULTS.contains(&fault.name()));
+        let never_struck = !struck && spec.faults.iter().any(|fault| RECORDED_FAULTS.contains(&fault.name()));
         match outcome {
             ChallengeResult::Held | ChallengeResult::Solved if never_struck => ChallengeResult::NotStruck,
-            ChallengeResult::Solved if !struck && self.means.fault().is_some() => {
-                ChallengeResult::NotStruck
-            }
+            ChallengeResult::Solved if !struck && self.means.fault().is_some() => ChallengeResult::NotStruck,
             outcome => outcome,
         }
     }
@@ -173,8 +170,9 @@ impl Challenge {
         let applies_here =
             |example: &&Counterexample| example.has_same_settings && !example.needs_other_faults;
         let is_near = |example: &&Counterexample| {
-            let is_weak_stage =
-                self.means == Means::Stages && !example.guarantee.settings.is_empty() && !example.needs_outsider;
+            let is_weak_stage = self.means == Means::Stages
+                && !example.guarantee.settings.is_empty()
+                && !example.needs_outsider;
             is_weak_stage || is_mistake && !(spec.faults.is_empty() && example.needs_other_faults)
         };
         let here = examples
@@ -227,7 +225,8 @@ impl<'a> Counterexample<'a> {
             return Vec::new();
         };
         // For a strategy that is assembled from options, the guarantee itself names the options that matter.
-        let is_choice = |setting: &str| card.guarantees.iter().any(|guarantee| guarantee.settings.contains_key(setting));
+        let is_choice =
+            |setting: &str| card.guarantees.iter().any(|guarantee| guarantee.settings.contains_key(setting));
         let has_kind = |kind| spec.faults.iter().any(|fault| fault.name() == kind);
         let example = |guarantee: &'a Guarantee| {
             let is_about = guarantee.value == GuaranteeValue::Breaks

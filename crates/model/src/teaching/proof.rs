@@ -48,7 +48,8 @@ pub struct Proof {
     pub invariant: String,
     /// The parameter values that the guarantee applies to.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[serde(rename = "knobs")] pub settings: BTreeMap<String, u64>,
+    #[serde(rename = "knobs")]
+    pub settings: BTreeMap<String, u64>,
     /// The engine.
     pub engine: String,
     /// The guarantee.

@@ -24,10 +24,10 @@ mod waits;
 use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
 
 use crate::journal::event::{Basis, Counter, Entry, Event, Load, RowRef, Text};
-use crate::spec::settings::ACKNOWLEDGED;
 use crate::spec::names::DEAD_LETTERS;
 use crate::spec::names::VIEW;
 pub use crate::spec::partitions::retry_partition;
+use crate::spec::settings::ACKNOWLEDGED;
 pub use activity::{ActorActivity, QueuedMessage};
 pub use calls::PROVIDER;
 pub use leases::Leases;

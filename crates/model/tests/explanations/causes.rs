@@ -18,8 +18,9 @@ fn evidence(name: &str, invariant: &str) -> Vec<u64> {
 #[track_caller]
 fn check(name: &str, invariant: &str, expected: &str) {
     let explanation = explanation(name);
-    let cause =
-        explanation.of_kind(SentenceKind::Cause).find(|cause| cause.about.iter().any(|about| about == invariant));
+    let cause = explanation
+        .of_kind(SentenceKind::Cause)
+        .find(|cause| cause.about.iter().any(|about| about == invariant));
     assert_eq!(explanation.cited(cause.expect("a cause")), expected, "{name}: {explanation:?}");
 }
 

@@ -7,8 +7,8 @@
 use std::fmt;
 use std::ops::Deref;
 
+use model::explanation::{Explanation, GuaranteeCheck, Sentence, SentenceKind};
 use model::journal::event::Entry;
-use model::explanation::{GuaranteeCheck, Sentence, SentenceKind, Explanation};
 
 /// An explanation and the journal that it explains.
 pub(crate) struct Explained {

@@ -42,7 +42,8 @@ fn fix_must_be_tested_with_redeliveries() {
     // consumers charge.
     check("handed-out-twice", &["inbox"]);
     let explanation = explanation("held-for-longer-than-the-broker-waits");
-    let check = explanation.guarantee.iter().find(|check| check.outcome != GuaranteeOutcome::Held).expect("it broke");
+    let check =
+        explanation.guarantee.iter().find(|check| check.outcome != GuaranteeOutcome::Held).expect("it broke");
     assert_eq!(check.outcome, GuaranteeOutcome::OutsideItsPremises);
     assert!(check.text.contains("payment-2"), "{}", check.text);
 }
@@ -50,7 +51,8 @@ fn fix_must_be_tested_with_redeliveries() {
 #[test]
 fn outage_is_outside_untested_guarantees() {
     let explanation = explanation("charged-twice-after-an-outage");
-    let check = explanation.guarantee.iter().find(|check| check.outcome != GuaranteeOutcome::Held).expect("it broke");
+    let check =
+        explanation.guarantee.iter().find(|check| check.outcome != GuaranteeOutcome::Held).expect("it broke");
     // This must not be reported as a bug.
     assert_eq!(check.outcome, GuaranteeOutcome::OutsideItsPremises);
 }

@@ -1,10 +1,10 @@
 //! Tests what an explanation says about the guarantees, and which runs it suggests next.
 
 use model::checks::judge;
+use model::explanation::{GuaranteeOutcome, SentenceKind};
 use model::journal::event::{Entry, Event};
 use model::spec::catalog::Catalog;
 use model::spec::query::workbench_address;
-use model::explanation::{GuaranteeOutcome, SentenceKind};
 
 use crate::explained::Explained;
 use crate::recorded;
@@ -119,7 +119,11 @@ fn fix_with_other_actors_drops_their_faults() {
     assert_eq!(explanation.fixes(), ["optimistic", "single-writer-fenced"]);
     // That strategy has no actor of that name.
     assert!(!explanation.next[0].address.contains("pause="), "{:?}", explanation.next[0]);
-    assert!(explanation.next[1].address.contains("&pause=consumer-1/write%231&"), "{:?}", explanation.next[1]);
+    assert!(
+        explanation.next[1].address.contains("&pause=consumer-1/write%231&"),
+        "{:?}",
+        explanation.next[1]
+    );
 }
 
 #[test]
@@ -150,7 +154,8 @@ fn clock_skew_gets_version_fixes() {
 #[test]
 fn missing_dead_letter_settings_are_named() {
     let explanations = ["unreadable-and-never-put-aside", "unreadable-and-never-sent-again"].map(explanation);
-    let [both_off, redrive_off] = explanations.each_ref().map(|explanation| explanation.pledge("no-event-lost"));
+    let [both_off, redrive_off] =
+        explanations.each_ref().map(|explanation| explanation.pledge("no-event-lost"));
     assert_eq!([both_off.outcome, redrive_off.outcome], [GuaranteeOutcome::OutsideItsPremises; 2]);
     assert_ne!(both_off.text, redrive_off.text);
 }
@@ -176,7 +181,8 @@ fn missing_version_gets_no_more_attempts() {
 
 #[test]
 fn slot_drop_is_named_only_if_it_is_the_cause() {
-    let explanations = ["slot-made-late-and-dropped-later", "slot-dropped-before-it-was-read"].map(explanation);
+    let explanations =
+        ["slot-made-late-and-dropped-later", "slot-dropped-before-it-was-read"].map(explanation);
     let [late, dropped] = explanations.each_ref().map(|explanation| explanation.pledge("no-event-lost"));
     assert_eq!([late.outcome, dropped.outcome], [GuaranteeOutcome::Broke; 2]);
     // These words come from the recorded catalog, so a rewording of the product leaves them alone.

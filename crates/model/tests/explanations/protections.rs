@@ -1,7 +1,7 @@
 //! Tests what an explanation credits when little or nothing broke: a protection, a crash or luck.
 
-use model::spec::catalog::{Catalog, StrategyCard};
 use model::explanation::{GuaranteeOutcome, SentenceKind};
+use model::spec::catalog::{Catalog, StrategyCard};
 
 use crate::explained::Explained;
 use crate::recorded;
@@ -83,7 +83,8 @@ fn saga_is_resumed_from_its_log() {
 #[test]
 fn handled_retry_tests_no_event_lost() {
     let explanation = explanation("failed-and-handled-again");
-    let back = explanation.why.iter().find(|sentence| sentence.entries.contains(&6)).expect("the nack is cited");
+    let back =
+        explanation.why.iter().find(|sentence| sentence.entries.contains(&6)).expect("the nack is cited");
     assert!(back.about.iter().any(|name| name == "no-event-lost"), "{explanation:?}");
     check_kinds("failed-and-handled-again", &[SentenceKind::Trouble, SentenceKind::Protection]);
 }
@@ -129,13 +130,19 @@ fn event_dropped_by_clock_skew_is_a_caveat() {
 #[test]
 fn lease_is_not_blamed_for_an_outsider() {
     let explanation = explanation("lease-of-a-victim");
-    assert!(explanation.has(SentenceKind::Cause) && !explanation.has(SentenceKind::Trouble), "{explanation:?}");
+    assert!(
+        explanation.has(SentenceKind::Cause) && !explanation.has(SentenceKind::Trouble),
+        "{explanation:?}"
+    );
 }
 
 #[test]
 fn harmless_pause_is_not_mentioned() {
     let explanation = explanation("standstill-without-a-part");
-    assert!(explanation.has(SentenceKind::Cause) && !explanation.has(SentenceKind::Trouble), "{explanation:?}");
+    assert!(
+        explanation.has(SentenceKind::Cause) && !explanation.has(SentenceKind::Trouble),
+        "{explanation:?}"
+    );
 }
 
 #[test]

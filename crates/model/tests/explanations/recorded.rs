@@ -1,10 +1,10 @@
 //! Loads the recorded runs and catalogs in `tests/excerpts`.
 
 use model::checks;
+use model::explanation::{SentenceKind, explain};
 use model::journal::event::Entry;
 use model::journal::verdict::EVIDENCE_MAX;
 use model::spec::catalog::Catalog;
-use model::explanation::{SentenceKind, explain};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use model::checks;
-use model::journal::event::{Entry, Event};
 use model::explanation::{Sentence, SentenceKind, explain};
+use model::journal::event::{Entry, Event};
 use serde::Deserialize;
 
 use crate::explained::Explained;
@@ -44,7 +44,11 @@ fn explanation(name: &str) -> Explained {
 
 #[test]
 fn wording_of_charges() {
-    insta::assert_snapshot!(recorded::all_explanations("charges.jsonl", &bare_catalog(), Explained::why_text));
+    insta::assert_snapshot!(recorded::all_explanations(
+        "charges.jsonl",
+        &bare_catalog(),
+        Explained::why_text
+    ));
 }
 
 #[test]
@@ -60,7 +64,10 @@ fn each_excerpt_gets_its_sentence() {
             sentence.entries.iter().any(|seq| cites.contains(seq))
                 && sentence.entries.iter().all(|seq| known.contains(seq))
         };
-        explanation.explanation.why.retain(|sentence| sentence.kind != SentenceKind::Untested && is_about_them(sentence));
+        explanation
+            .explanation
+            .why
+            .retain(|sentence| sentence.kind != SentenceKind::Untested && is_about_them(sentence));
         if explanation.why.is_empty() {
             continue;
         }
@@ -109,7 +116,10 @@ fn lost_update_follows_the_database_order() {
     entries.swap(first, second);
     (entries[first].seq, entries[second].seq) = (9, 11);
     let explanation = explained(entries, &bare_catalog());
-    assert!(explanation.why[0].text.contains("buyer-1 wrote 0 to sku-001 [11]. buyer-2 overwrote"), "{explanation:?}");
+    assert!(
+        explanation.why[0].text.contains("buyer-1 wrote 0 to sku-001 [11]. buyer-2 overwrote"),
+        "{explanation:?}"
+    );
     insta::assert_snapshot!(explanation.why_text());
 }
 
@@ -132,7 +142,10 @@ fn cut_journal_is_undecided() {
     let mut entries = journal("optimistic-sqlite");
     entries.truncate(10);
     let explanation = explained(entries, &bare_catalog());
-    assert!(explanation.cites(SentenceKind::Undecided, "[10]") && !explanation.has(SentenceKind::Untested), "{explanation:?}");
+    assert!(
+        explanation.cites(SentenceKind::Undecided, "[10]") && !explanation.has(SentenceKind::Untested),
+        "{explanation:?}"
+    );
     insta::assert_snapshot!(explanation.why_text());
 }
 
@@ -164,7 +177,10 @@ fn id_without_a_charge_is_no_protection() {
 #[test]
 fn id_recorded_early_skips_the_payment() {
     let explanation = explanation_of_charges("correction-charged-alone");
-    assert!(explanation.cites(SentenceKind::Cause, "[6] stored, [7] crashed, delivered, [14] stored"), "{explanation:?}");
+    assert!(
+        explanation.cites(SentenceKind::Cause, "[6] stored, [7] crashed, delivered, [14] stored"),
+        "{explanation:?}"
+    );
 }
 
 #[test]

@@ -101,7 +101,8 @@ impl<'f> Confirmation<'f> {
             let again = evaluator.judge(record).await?;
             doubts.extend(again.record.doubts().to_vec());
             if again.breaks_any(&broken) && (violation.is_proven() || violation.waited.is_some()) {
-                let waited = violation.waited.or(has_waited.then_some(evaluator.world().testbed.grace.length));
+                let waited =
+                    violation.waited.or(has_waited.then_some(evaluator.world().testbed.grace.length));
                 *seen = Finding::new(again, Violation { waited, ..violation }, seen.run);
                 return Ok(());
             } else if again.breaks_any(&broken) {

@@ -56,7 +56,8 @@ fn with_crash(record: &Record) -> Vec<(StepId, StepId)> {
 /// through its memory.
 fn within_a_process(world: &World, record: &Record) -> Vec<(StepId, StepId)> {
     let (file, cast) = (&world.file, &world.cast);
-    let has_consumer = |process: ProcessId| !cast.has_twin(process) && world.testbed.brokers.consumes(process);
+    let has_consumer =
+        |process: ProcessId| !cast.has_twin(process) && world.testbed.brokers.consumes(process);
     let mut shared = BTreeSet::new();
     for (index, service) in file.services.iter_enumerated() {
         let is_shared = service.processes < file.clients_of(index).count() || file.is_called(index);

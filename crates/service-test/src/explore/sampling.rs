@@ -117,14 +117,16 @@ impl Explorer<'_> {
         self.excuse_by_obstacle(result)?;
         let end = Instant::now() + self.options.max_time.saturating_sub(self.budget.time_used());
         let ((verdict, reasons), world) = (self.decide().into_verdict(), &mut *self.evaluator.runner.world);
-        let (was_cut_short, error) = (world.testbed.fallback.was_cut_short(), world.testbed.fallback.take_error());
+        let (was_cut_short, error) =
+            (world.testbed.fallback.was_cut_short(), world.testbed.fallback.take_error());
         let has_own_error = self.attempt.has_failing_request
             || reasons.iter().any(|doubt| matches!(doubt.reason, Reason::JobAlwaysFails { .. }));
         let is_wanted = verdict == Verdict::Undecided
             && reasons.iter().any(|doubt| may_be_settled_by_sampling(&world.testbed, doubt))
             && !has_own_error
             && !self.attempt.has_late_work();
-        if !is_wanted || !self.options.may_sample || !world.testbed.can_be_sampled() || Instant::now() >= end {
+        if !is_wanted || !self.options.may_sample || !world.testbed.can_be_sampled() || Instant::now() >= end
+        {
             let may_be_stuck = verdict != Verdict::Holds && self.suspects_blocked_queue(&reasons);
             let is_stuck = may_be_stuck && Instant::now() < end && self.look_for_blocked_queue().await?;
             return error.filter(|_| !is_stuck).map_or(Ok(()), Err);
@@ -364,7 +366,9 @@ impl Explorer<'_> {
                 continue;
             }
             let (sampled, testbed) = (self.sampled.as_ref(), &self.evaluator.world().testbed);
-            violation.excuses.extend(sampled.and_then(|sampled| sampled.missed_timer(testbed, guide, &record)));
+            violation
+                .excuses
+                .extend(sampled.and_then(|sampled| sampled.missed_timer(testbed, guide, &record)));
             if violation.is_proven() {
                 let repair = self.possible_repair(&record).await?;
                 violation.excuses.extend(

@@ -237,7 +237,8 @@ fn hidden_state(world: &World, difference: &str) -> Doubt {
 fn refuse_unusable(world: &mut World, first: &mut Record) -> Result<(), Failure> {
     world.secrets.extend(first.secrets());
     if let Some(Abort::Stall { doubt, process }) = first.abort() {
-        let error = failure_at(doubt.line, world.testbed.fleet.explain(*process, &format!("{}.", doubt.reason)));
+        let error =
+            failure_at(doubt.line, world.testbed.fleet.explain(*process, &format!("{}.", doubt.reason)));
         return Err(if doubt.reason.calls_for_sampling() {
             world.testbed.cannot_schedule(*process, error)
         } else {
@@ -250,7 +251,9 @@ fn refuse_unusable(world: &mut World, first: &mut Record) -> Result<(), Failure>
         !world.file.workers.is_empty() && (world.testbed.fleet.redis().is_some() || world.has_brokers());
     let needs_none =
         world.guard.decides && hands_over || world.file.launches().all(|launch| launch.has_no_database);
-    if !world.testbed.fleet.has_connected() && (has_got_through && !needs_none || world.testbed.fleet.was_refused()) {
+    if !world.testbed.fleet.has_connected()
+        && (has_got_through && !needs_none || world.testbed.fleet.was_refused())
+    {
         let advice = if world.testbed.fleet.was_refused() {
             ""
         } else {

@@ -41,7 +41,8 @@ pub(super) async fn repeat(
     };
     let all: Vec<_> = record.after_requests().iter().collect();
     let reads: Vec<_> = all.iter().copied().filter(only_reads).collect();
-    let if_right = Reason::AnsweredRightLater { after: testbed.grace.length, has_settle: file.settle.is_some() };
+    let if_right =
+        Reason::AnsweredRightLater { after: testbed.grace.length, has_settle: file.settle.is_some() };
     match send_and_judge(testbed, record, broken, &reads, if_right).await? {
         None if reads.len() < all.len() => {
             send_and_judge(testbed, record, broken, &all, Reason::RepairedByRepeat).await
@@ -96,7 +97,9 @@ fn expire_keys(testbed: &Testbed, record: &Record) {
 async fn send(testbed: &mut Testbed, request: &AfterRequest) -> Result<Option<Response>, Failure> {
     let pending = testbed.fleet.send(request.process, request.outgoing.clone());
     let deadline = Instant::now() + testbed.file.timeout;
-    while !testbed.wait_in_grace(waits::GRACE_LOOK, |_| pending.has_come()).await? && Instant::now() < deadline {
+    while !testbed.wait_in_grace(waits::GRACE_LOOK, |_| pending.has_come()).await?
+        && Instant::now() < deadline
+    {
         testbed.feed_consumers()?;
     }
     testbed.await_all_idle().await?;

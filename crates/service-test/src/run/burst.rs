@@ -83,7 +83,8 @@ impl Run<'_> {
                 None => state.testbed.gate().start(id),
             }
         }
-        let has_ended = |testbed: &Testbed| wave.iter().all(|id| testbed.router().stage(*id) != Stage::Running);
+        let has_ended =
+            |testbed: &Testbed| wave.iter().all(|id| testbed.router().stage(*id) != Stage::Running);
         state.testbed.wait_until(waits::WAVE, has_ended).await?;
         for id in state.router().ids_where(|line| line.stage() == Stage::Done) {
             let (lane, operation) = (lanes.lane_of(state, id), state.router().operation(id));

@@ -229,7 +229,10 @@ impl Clients {
             _ => {
                 // A missing response may mean that the process is crashing, so wait briefly for its exit.
                 let process = state.process_of(actor);
-                state.testbed.wait_until(waits::EXIT, |testbed| testbed.fleet.exit_of(process).is_some()).await?;
+                state
+                    .testbed
+                    .wait_until(waits::EXIT, |testbed| testbed.fleet.exit_of(process).is_some())
+                    .await?;
                 state.notice_exit();
             }
         }

@@ -224,8 +224,10 @@ impl Deadlines<'_, '_> {
     /// The row updates that simulate a time jump by backdating timestamps. While requests remain, setup rows
     /// in unpolled tables are left alone, so that logins do not expire.
     pub(crate) fn row_edits(&self, aging: Aging) -> Vec<Edit> {
-        let has_requests = !self.state.testbed.file.after.is_empty() || self.clients.have_more_to_do(self.state);
-        self.leases.edits(aging, |table| !has_requests || self.state.testbed.background().is_polled(table.oid))
+        let has_requests =
+            !self.state.testbed.file.after.is_empty() || self.clients.have_more_to_do(self.state);
+        self.leases
+            .edits(aging, |table| !has_requests || self.state.testbed.background().is_polled(table.oid))
     }
 
     /// The writes for a dry run of a time jump: backdate rows, renew heartbeats, free abandoned jobs.

@@ -120,7 +120,8 @@ impl Deliveries {
             let is_paid = testbed.brokers.debt(process).is_none_or(|debt| debt == Debt::Delete && !is_new);
             has_polled && is_paid && !testbed.router().has_open_transaction(actor)
         };
-        if self.open.get(&actor) > Some(&1) || state.testbed.brokers.ask(|broker| broker.may_seek(process.get()))
+        if self.open.get(&actor) > Some(&1)
+            || state.testbed.brokers.ask(|broker| broker.may_seek(process.get()))
         {
             // Also wait for the process to idle: one handler may have acknowledged another's message, and a
             // client's own thread may fetch before the handler has paused or sought.
@@ -168,7 +169,8 @@ impl Deliveries {
             state.testbed.brokers.change(|broker| broker.dismiss_fetches(process.get()));
             pause = FETCH_PAUSE_MAX.min(2 * pause);
         }
-        if !watch.has_progress(state.testbed) && state.testbed.brokers.ask(Broker::paused_backlogs).is_empty() {
+        if !watch.has_progress(state.testbed) && state.testbed.brokers.ask(Broker::paused_backlogs).is_empty()
+        {
             Delay::Silence.note(state, actor, since);
         }
         let has_commit = state.held_work(actor).iter().any(|(_, operation)| operation.key == commit_key());
@@ -258,7 +260,8 @@ pub(crate) fn check_listener(
     let inbox = Inbox::of(state, watch.actor());
     let has_sought = taken_over
         .is_some_and(|taken| inbox.messages().iter().all(|next| next.step.messages != taken.step.messages));
-    if has_acted || has_sought && state.testbed.brokers.change(|broker| broker.activate_listeners(process.get()))
+    if has_acted
+        || has_sought && state.testbed.brokers.change(|broker| broker.activate_listeners(process.get()))
     {
         state.timing.forget();
         return Err(Halt::Learned);
@@ -269,7 +272,8 @@ pub(crate) fn check_listener(
 /// Waits until the real timer of an idle Kafka consumer has tried to commit its records, or should have.
 pub(crate) async fn await_commit_timer(state: &mut RunState<'_>, actor: ActorId) -> Result<(), Halt> {
     let (process, paused) = (state.process_of(actor), HeldWork::of_others(state, |other| other != actor));
-    let has_fired = |testbed: &Testbed| !testbed.brokers.ask(|broker| broker.owes_timer_commit(process.get()));
+    let has_fired =
+        |testbed: &Testbed| !testbed.brokers.ask(|broker| broker.owes_timer_commit(process.get()));
     let since = Instant::now();
     while since.elapsed() < AUTO_COMMIT && !state.testbed.wait_until(FETCH_PAUSE_MAX, has_fired).await? {
         // Some clients commit only between two fetches.

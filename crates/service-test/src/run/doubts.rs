@@ -148,7 +148,8 @@ pub(crate) fn check_brokers(state: &mut RunState) {
     let silent = silent
         .filter(|_| state.record.has_fault())
         .map(|group| Reason::GroupWithoutCommits { group }.at(line));
-    let ignored = state.testbed.brokers.ask(Broker::has_ignored_a_commit).then(|| Reason::CommitIgnored.at(line));
+    let ignored =
+        state.testbed.brokers.ask(Broker::has_ignored_a_commit).then(|| Reason::CommitIgnored.at(line));
     state.record.add_excuses(silent.clone().or(ignored));
     state.record.add_doubts(silent);
     if state.testbed.brokers.ask(Broker::depends_on_nack_count) {
@@ -205,7 +206,8 @@ pub(crate) fn check_message_timestamps(state: &mut RunState, passed: Duration) {
 
 /// Marks any violation as inconclusive if a caller hung up, since our pausing may have caused its timeout.
 pub(crate) fn check_abandoned_calls(state: &mut RunState) {
-    for (_, line) in state.testbed.router().lines().filter(|(_, line)| !line.is_orphan && line.is_abandoned()) {
+    for (_, line) in state.testbed.router().lines().filter(|(_, line)| !line.is_orphan && line.is_abandoned())
+    {
         // In a serial run, an external call is never delayed, so an abandoned one is fire-and-forget.
         if line.call().is_some() || state.record.is_concurrent() {
             let reason = Reason::CallTimedOut { caller: state.testbed.cast.title(line.process) };

@@ -46,7 +46,8 @@ impl Run<'_> {
     /// Ends the work of every actor in the actor's process, and starts a new process.
     pub(super) async fn restart(&mut self, actor: ActorId) -> Result<(), Failure> {
         let (state, process) = (&self.state, self.state.place_of(actor));
-        let is_calling = |testbed: &Testbed, other| testbed.router().callees_of(other).any(|callee| callee == process);
+        let is_calling =
+            |testbed: &Testbed, other| testbed.router().callees_of(other).any(|callee| callee == process);
         let callers: Vec<_> = state.actors().filter(|other| is_calling(state.testbed, *other)).collect();
         let victims: Vec<_> = state.actors().filter(|other| state.process_of(*other) == process).collect();
         for caller in callers.iter().chain([&actor]).filter(|other| !victims.contains(other)) {

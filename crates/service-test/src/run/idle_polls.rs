@@ -49,9 +49,10 @@ impl Watched {
             // A consumer that never sleeps would keep a core busy while slower pollers are watched.
             Source::Queue if self.is_done(testbed.file.settle) => false,
             Source::Queue => testbed.brokers.ask(|broker| broker.has_parked_poll(self.process.get())),
-            Source::Pop => {
-                testbed.fleet.redis().is_some_and(|server| server.has_overdue_pop(self.process, waits::IDLE_POP))
-            }
+            Source::Pop => testbed
+                .fleet
+                .redis()
+                .is_some_and(|server| server.has_overdue_pop(self.process, waits::IDLE_POP)),
         }
     }
 
@@ -118,7 +119,8 @@ impl Runner<'_> {
             // The test can no longer hold, so a long watch would only delay the verdict.
             return Ok(None);
         }
-        let are_polling = |testbed: &Testbed| !testbed.cast.processes().any(|process| owes_a_poll(testbed, process));
+        let are_polling =
+            |testbed: &Testbed| !testbed.cast.processes().any(|process| owes_a_poll(testbed, process));
         self.world.testbed.wait_until(waits::NEXT_POP, are_polling).await?;
         let (mut all, settle) = (polls_to_watch(&self.world.testbed), self.world.file.settle);
         if all.is_empty() {
@@ -128,8 +130,9 @@ impl Runner<'_> {
         let is_disturbed = |testbed: &Testbed| testbed.router().surprise.is_some();
         while !all.iter().all(|watched| watched.is_done(settle)) {
             let since = Instant::now();
-            let has_news =
-                |testbed: &Testbed| is_disturbed(testbed) || all.iter().any(|watched| watched.awaits_answer(testbed));
+            let has_news = |testbed: &Testbed| {
+                is_disturbed(testbed) || all.iter().any(|watched| watched.awaits_answer(testbed))
+            };
             testbed.wait_until(waits::DISMISS_PAUSE, has_news).await?;
             testbed.exempt_from_time_limits(since.elapsed());
             if all.iter().any(|watched| watched.is_overdue(testbed)) {
@@ -182,7 +185,8 @@ impl Runner<'_> {
         if let Some(consumer) = all.iter().find(is_consumer) {
             let limit = waits::for_next_round(consumer.longest_interval);
             if !testbed.wait_until(limit, |testbed| !owes_a_poll(testbed, consumer.process)).await? {
-                let (worker, line) = (testbed.cast.title(consumer.process), testbed.cast.line_of(consumer.process));
+                let (worker, line) =
+                    (testbed.cast.title(consumer.process), testbed.cast.line_of(consumer.process));
                 self.world.abandon_run().await?;
                 return Ok(Reason::StepAfterEmptyPoll { worker, statement: surprise.text }.at(line));
             }
@@ -199,7 +203,11 @@ impl Runner<'_> {
 }
 
 /// Whether a poll of `process` stays away while its unexpected step is held, so that both are in one loop.
-async fn holds_up_a_poll(testbed: &mut Testbed, all: &[Watched], process: ProcessId) -> Result<bool, Failure> {
+async fn holds_up_a_poll(
+    testbed: &mut Testbed,
+    all: &[Watched],
+    process: ProcessId,
+) -> Result<bool, Failure> {
     let is_own_round =
         |watched: &&Watched| watched.process == process && matches!(watched.source, Source::Round(_));
     let own: Vec<_> = all.iter().filter(is_own_round).collect();
@@ -228,7 +236,10 @@ fn polls_to_watch(testbed: &Testbed) -> Vec<Watched> {
         if testbed.brokers.ask(|broker| broker.has_parked_poll(process.get())) {
             all.push(Watched::new(process, Source::Queue, None));
         }
-        if testbed.fleet.redis().is_some_and(|server| server.has_timed_pop(process) && !server.has_job_library())
+        if testbed
+            .fleet
+            .redis()
+            .is_some_and(|server| server.has_timed_pop(process) && !server.has_job_library())
         {
             all.push(Watched::new(process, Source::Pop, None));
         }

@@ -77,7 +77,9 @@ impl Runner<'_> {
         let testbed = &self.world.testbed;
         let intervals = testbed.background().metrics.known().filter(|metric| is_missing(testbed, metric));
         let Some(longest) = intervals.map(|metric| metric.interval).max() else { return Ok(None) };
-        let have_come = |testbed: &Testbed| !testbed.background().metrics.known().any(|metric| is_missing(testbed, metric));
+        let have_come = |testbed: &Testbed| {
+            !testbed.background().metrics.known().any(|metric| is_missing(testbed, metric))
+        };
         self.await_slow_timer(waits::for_metric(longest), have_come).await?;
         self.await_surprise(Instant::now() + waits::JUST_MISSED).await?;
         let testbed = &self.world.testbed;

@@ -180,8 +180,9 @@ impl Downtime {
                 Some(Reaction::Outlasts) => OUTAGE,
                 _ => next_retry,
             };
-            let is_back =
-                |testbed: &Testbed| ending.has_come(testbed) || has_lost_queues && consumes_again(testbed, self.process);
+            let is_back = |testbed: &Testbed| {
+                ending.has_come(testbed) || has_lost_queues && consumes_again(testbed, self.process)
+            };
             if !state.testbed.wait_patiently(limit, is_back).await? {
                 Reaction::FallsSilent(next_retry)
             } else if has_lost_queues || self.next_retry(state).is_some() {
@@ -241,7 +242,11 @@ impl Downtime {
                 (retries, last_retry) = (retries + 1, began.elapsed());
             } else if ending.has_come(state.testbed) {
                 break;
-            } else if !state.testbed.wait_patiently(waits::GRACE_LOOK, |testbed| ending.has_come(testbed)).await? {
+            } else if !state
+                .testbed
+                .wait_patiently(waits::GRACE_LOOK, |testbed| ending.has_come(testbed))
+                .await?
+            {
                 // Answer parked polls, which may occupy the connection that the actor needs.
                 state.testbed.gate().dismiss_polls(self.process);
             } else {
@@ -269,7 +274,10 @@ impl RetryEnd {
     fn has_come(&self, testbed: &Testbed) -> bool {
         self.watch.has_new_response()
             || testbed.fleet.exit_of(self.process).is_some()
-            || testbed.router().held(Owner::Actor(self.watch.actor())).any(|(id, _)| !self.earlier.contains(&id))
+            || testbed
+                .router()
+                .held(Owner::Actor(self.watch.actor()))
+                .any(|(id, _)| !self.earlier.contains(&id))
             || self.round.is_some_and(|round| testbed.router().parked(self.process, round).is_some())
     }
 }
@@ -342,7 +350,8 @@ impl Run<'_> {
         let work = (downtime.server != Server::Broker(Protocol::Kafka)).then_some(downtime.work);
         let mut place = hash((place_in_code(state, actor, id), work, error));
         let shape = state.router().operation(id).map(|operation| operation.shape);
-        let blocks_polling = state.is_worker(actor) && state.testbed.brokers.debt(process) == Some(Debt::Poll);
+        let blocks_polling =
+            state.is_worker(actor) && state.testbed.brokers.debt(process) == Some(Debt::Poll);
         let ends_job = |round: &RoundId| {
             !state.round(*round).races_with_itself() && state.router().parked(process, *round).is_none()
         };

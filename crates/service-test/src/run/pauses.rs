@@ -58,8 +58,10 @@ pub(crate) async fn await_resume(
     let actor = state.testbed.cast.worker_in(process.into());
     while !state.timing.pauses.has_waited_in_vain {
         state.testbed.brokers.change(|broker| broker.dismiss_fetches(process));
-        let is_surprised = state.testbed.wait_until(DISMISS_PAUSE, |testbed| testbed.router().surprise.is_some()).await?;
-        if is_surprised || state.testbed.brokers.ask(Broker::paused_backlogs) != paused || state.notice_exit() {
+        let is_surprised =
+            state.testbed.wait_until(DISMISS_PAUSE, |testbed| testbed.router().surprise.is_some()).await?;
+        if is_surprised || state.testbed.brokers.ask(Broker::paused_backlogs) != paused || state.notice_exit()
+        {
             Delay::Pause.note(state, actor, since);
             return Ok(true);
         }

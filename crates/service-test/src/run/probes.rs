@@ -87,7 +87,9 @@ impl Run<'_> {
             let (choices, offer) = self.offer().await?;
             let Some(choice) = plan.choose(&offer).map(|index| choices[index]) else { return Ok(()) };
             let process = self.state.process_of(choice.actor());
-            let is_open = |testbed: &Testbed| testbed.brokers.ask(|broker| broker.has_uncommitted_record(process.get()));
+            let is_open = |testbed: &Testbed| {
+                testbed.brokers.ask(|broker| broker.has_uncommitted_record(process.get()))
+            };
             let is_work =
                 |channel| self.state.router().operation(channel).is_some_and(|held| held.key != commit_key());
             let kind = self.state.testbed.cast.first_twin(process);

@@ -33,13 +33,17 @@ impl Runner<'_> {
 
     /// Waits until `deadline` for an operation that no move has caused.
     pub(super) async fn await_surprise(&mut self, deadline: Instant) -> Result<(), Halt> {
-        self.world.testbed.wait_until(deadline - Instant::now(), |testbed| testbed.router().surprise.is_some()).await?;
+        self.world
+            .testbed
+            .wait_until(deadline - Instant::now(), |testbed| testbed.router().surprise.is_some())
+            .await?;
         // On a busy machine, a process whose timer has fired may still be waiting for CPU time.
         self.world.testbed.await_all_idle().await?;
         if std::mem::take(&mut self.world.testbed.background_mut().has_news) {
             return Err(Halt::Learned);
         }
-        let surprise = self.world.testbed.gate().take_surprise().or_else(|| self.world.testbed.take_outdated_read());
+        let surprise =
+            self.world.testbed.gate().take_surprise().or_else(|| self.world.testbed.take_outdated_read());
         surprise.map_or(Ok(()), |surprise| Err(Halt::Surprised(surprise)))
     }
 
@@ -49,8 +53,8 @@ impl Runner<'_> {
         if let Some(surprise) = surprise.as_ref().filter(|surprise| self.metric_in(surprise).is_none()) {
             self.world.testbed.background_mut().metrics.refute_recent(surprise.process);
             let (testbed, process) = (&mut self.world.testbed, surprise.process);
-            let is_worker =
-                testbed.cast.is_declared(process) || testbed.router().rounds_of_copies(process).next().is_some();
+            let is_worker = testbed.cast.is_declared(process)
+                || testbed.router().rounds_of_copies(process).next().is_some();
             testbed.fallback.note_surprise(surprise, is_worker);
         }
         let since_new_path = self.timing.last_new_path.0.elapsed();
@@ -83,7 +87,9 @@ impl Runner<'_> {
                 self.world.keep_queued_work().await?;
                 self.timing.forget();
             }
-            if self.world.testbed.background().is_in_a_round(surprise.key) || self.learn_metric(&surprise, age) {
+            if self.world.testbed.background().is_in_a_round(surprise.key)
+                || self.learn_metric(&surprise, age)
+            {
                 return Ok(true);
             }
         }

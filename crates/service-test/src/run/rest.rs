@@ -76,7 +76,8 @@ impl Runner<'_> {
         let unseen_metric = if is_repairable { self.await_metrics().await? } else { None };
         self.world.testbed.quiesce().await?;
         let passed = self.world.testbed.gate().take_unscheduled();
-        let missed = passed.iter().find(|(_, step)| is_new_work(&self.world.testbed.background().rounds, step));
+        let missed =
+            passed.iter().find(|(_, step)| is_new_work(&self.world.testbed.background().rounds, step));
         if missed.is_none() && self.timing.rests.settled.len() < CACHED_MAX {
             self.timing.rests.settled.insert(key);
         }
@@ -111,7 +112,10 @@ impl Runner<'_> {
             let look = waits::longest_timer(testbed.file.settle).min(testbed.grace.length);
             testbed.gate().free_polls();
             // A consumer that resumes or seeks late needs the rest of the grace period to get its record.
-            testbed.wait_in_grace(look, |testbed| testbed.router().surprise.is_some() || testbed.brokers.has_delivery())
+            testbed
+                .wait_in_grace(look, |testbed| {
+                    testbed.router().surprise.is_some() || testbed.brokers.has_delivery()
+                })
                 .await?;
             self.await_surprise(Instant::now()).await?;
             if let Some(unseen_metric) = self.await_metrics().await? {

@@ -145,7 +145,9 @@ impl Guide {
     /// Whether `outline`, a statement's shortened SQL, names a table that the invariants read.
     pub(crate) fn is_about(&self, testbed: &Testbed, outline: &str) -> bool {
         let words = outline.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
-        subject::tables_named(testbed, words.map(str::to_owned)).into_iter().any(|table| self.subject.has(table))
+        subject::tables_named(testbed, words.map(str::to_owned))
+            .into_iter()
+            .any(|table| self.subject.has(table))
     }
 
     pub(crate) fn plans(&self, testbed: &Testbed) -> Vec<Plan> {

@@ -167,7 +167,8 @@ impl<'r> RunState<'r> {
 
     /// The test file line of the actor's current request, or of its command if it is a worker.
     pub(super) fn line_of(&self, actor: ActorId) -> LineNumber {
-        self.request_of(actor).map_or(self.testbed.cast.line_of(self.process_of(actor)), |request| request.line)
+        self.request_of(actor)
+            .map_or(self.testbed.cast.line_of(self.process_of(actor)), |request| request.line)
     }
 
     pub(crate) fn is_in_flight(&self, actor: ActorId) -> bool {

@@ -144,7 +144,8 @@ impl Statements {
         loop {
             let channels = self.0.iter().map(|sent| sent.channel);
             let running: Vec<_> = channels.filter(|channel| is_running(state.testbed, *channel)).collect();
-            let has_one_ended = |testbed: &Testbed| running.iter().any(|channel| !is_running(testbed, *channel));
+            let has_one_ended =
+                |testbed: &Testbed| running.iter().any(|channel| !is_running(testbed, *channel));
             if running.is_empty() {
                 return Ok(());
             } else if pause.is_zero() {
@@ -165,7 +166,8 @@ impl Statements {
             if is_deadlock || waits.len() > 1 {
                 state.record.note_contention();
             }
-            if waits.len() == running.len() && !is_deadlock && !waits_for_passing_work(state.testbed, &waits) {
+            if waits.len() == running.len() && !is_deadlock && !waits_for_passing_work(state.testbed, &waits)
+            {
                 // Reading lock waits is not atomic, so with several waiters require two equal readings.
                 if waits.len() == 1 || earlier.as_ref() == Some(&waits) {
                     for sent in &self.0 {
@@ -314,7 +316,9 @@ fn has_next(testbed: &Testbed, channel: ChannelId) -> bool {
 /// Whether a statement waits only for unscheduled work, which ends by itself.
 fn waits_for_passing_work(testbed: &Testbed, waits: &Waits) -> bool {
     let is_passing = |line: &Line| line.owner == Some(Owner::Unscheduled) && line.is_in_transaction();
-    waits.iter().any(|(_, blockers)| blockers.iter().all(|id| testbed.router().line(*id).is_some_and(is_passing)))
+    waits
+        .iter()
+        .any(|(_, blockers)| blockers.iter().all(|id| testbed.router().line(*id).is_some_and(is_passing)))
 }
 
 /// Returns the actor's concurrent Parse messages with identical SQL. These must run ahead, because ordering

@@ -75,7 +75,9 @@ impl Watch {
         is_met: impl Fn(&Testbed) -> bool,
     ) -> Result<bool, Failure> {
         let has_exited = |testbed: &Testbed| testbed.fleet.exit_of(self.process).is_some();
-        testbed.wait_until(limit, |testbed| self.has_progress(testbed) || has_exited(testbed) || is_met(testbed)).await
+        testbed
+            .wait_until(limit, |testbed| self.has_progress(testbed) || has_exited(testbed) || is_met(testbed))
+            .await
     }
 }
 
@@ -329,7 +331,9 @@ mod tests {
     fn later_work_is_a_surprise() {
         with_run("", working_after_response(500), async |run| {
             play(run, &[ANN]).await;
-            assert!(!Watch::of(&run.state, ANN).wait(run.state.testbed, Duration::from_secs(1)).await.unwrap());
+            assert!(
+                !Watch::of(&run.state, ANN).wait(run.state.testbed, Duration::from_secs(1)).await.unwrap()
+            );
             assert!(matches!(run.waiter.check_for_surprise(&mut run.state), Err(Halt::Surprised(_))));
         });
     }

@@ -93,7 +93,8 @@ impl Workers {
 
     /// Returns a move that fires a timer task. Each fires once, then again after any effect or fault.
     pub(crate) fn tick_choice(&self, state: &RunState) -> Option<Choice> {
-        let mut ticks = state.testbed.background().rounds.iter_enumerated().filter(|(_, round)| round.is_tick);
+        let mut ticks =
+            state.testbed.background().rounds.iter_enumerated().filter(|(_, round)| round.is_tick);
         let (id, round) = ticks.find(|(id, _)| !self.fresh_ticks.contains(id))?;
         let ticker = state.testbed.cast.worker_in(*round.senders.keys().next()?);
         (state.lane(ticker).jobs < TICKS_MAX)
@@ -308,7 +309,8 @@ impl Workers {
         let is_held = |testbed: &Testbed| testbed.router().is_poll_held(process, round);
         let mut is_refreshed = false;
         while since.elapsed() < limit && !state.notice_exit() {
-            let is_at_a_poll = |testbed: &Testbed| is_held(testbed) || is_at_faster_poll(testbed, process, round);
+            let is_at_a_poll =
+                |testbed: &Testbed| is_held(testbed) || is_at_faster_poll(testbed, process, round);
             state.testbed.wait_until(DISMISS_PAUSE, is_at_a_poll).await?;
             let is_held = is_held(state.testbed);
             // `now()` is fixed at BEGIN, so a poll in an already open transaction may see a stale time.
@@ -350,7 +352,8 @@ impl Workers {
         let limit = known.map_or(Duration::ZERO, |round| 2 * round.interval) + state.timeout();
         let has_ended = |testbed: &Testbed| {
             let has_polled = must_poll.is_none_or(|round| {
-                testbed.router().parked(process, round).is_some() || is_at_faster_poll(testbed, process, round)
+                testbed.router().parked(process, round).is_some()
+                    || is_at_faster_poll(testbed, process, round)
             });
             has_polled && !testbed.fleet.owes_a_pop(process) && !testbed.router().has_open_transaction(actor)
         };
@@ -555,7 +558,10 @@ fn poll_choice(state: &RunState, actor: ActorId, round: RoundId) -> Choice {
 
 /// Whether the process is waiting for the answer to a poll that `round` follows in its loop.
 fn is_at_faster_poll(testbed: &Testbed, process: ProcessId, round: RoundId) -> bool {
-    testbed.background().rounds[round].follows.iter().any(|poll| testbed.router().is_poll_held(process, *poll))
+    testbed.background().rounds[round]
+        .follows
+        .iter()
+        .any(|poll| testbed.router().is_poll_held(process, *poll))
 }
 
 /// Distrusts a violation if the worker got to the task `round` only because a poll that had work was answered with

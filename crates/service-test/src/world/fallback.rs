@@ -48,7 +48,8 @@ impl IdleClock {
             return false;
         }
         let mut running = testbed.cast.processes().filter(|process| !is_stopped(*process));
-        let is_asleep = running.all(|process| testbed.fleet.activity(process).is_none_or(|seen| seen.is_asleep));
+        let is_asleep =
+            running.all(|process| testbed.fleet.activity(process).is_none_or(|seen| seen.is_asleep));
         self.now += if is_asleep { elapsed } else { elapsed / AWAKE_DIVISOR };
         self.looked = Moment::default();
         true

@@ -371,7 +371,8 @@ mod tests {
     #[test]
     fn the_events_of_a_killed_start_are_dropped_except_for_its_calls() {
         with_world("", job_queue(0), async |world| {
-            let (origin, fleet) = (world.testbed.fleet.ports[ProcessId::FIRST].origin(), &mut world.testbed.fleet);
+            let (origin, fleet) =
+                (world.testbed.fleet.ports[ProcessId::FIRST].origin(), &mut world.testbed.fleet);
             assert!(fleet.note_event(origin, &Event::Connecting));
             fleet.kill(ProcessId::FIRST).await;
             assert!(!fleet.note_event(origin, &Event::Connecting));

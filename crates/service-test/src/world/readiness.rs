@@ -48,7 +48,11 @@ impl Readiness {
             }
             if self.is_hopeless() || self.is_late(testbed) {
                 let error = self.not_ready(testbed);
-                return Err(if connected.is_some() { testbed.cannot_schedule(process, error) } else { error });
+                return Err(if connected.is_some() {
+                    testbed.cannot_schedule(process, error)
+                } else {
+                    error
+                });
             }
             testbed.wait_until(waits::READY_LOOK, |_| false).await?;
             if looked.elapsed() > waits::START_LOOK {

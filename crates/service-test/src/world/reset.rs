@@ -104,18 +104,25 @@ impl World {
     /// Lets the requests of an aborted run finish, and restarts the processes if they do not.
     pub(crate) async fn abandon_run(&mut self) -> Result<(), Failure> {
         self.testbed.router.set_mode(Mode::Free);
-        let is_answered = |testbed: &Testbed| !testbed.fleet.has_open_request() && testbed.brokers.are_consumers_done();
+        let is_answered =
+            |testbed: &Testbed| !testbed.fleet.has_open_request() && testbed.brokers.are_consumers_done();
         let deadline = Instant::now() + waits::QUIESCE;
-        while !self.testbed.wait_until(waits::FREE_DISMISS_PAUSE, is_answered).await? && Instant::now() < deadline
+        while !self.testbed.wait_until(waits::FREE_DISMISS_PAUSE, is_answered).await?
+            && Instant::now() < deadline
         {
             for process in self.cast.processes() {
                 self.testbed.gate().dismiss_polls(process);
             }
         }
-        let is_starting = self.cast.processes().any(|process| self.testbed.router.phase(process) != Phase::Ready);
+        let is_starting =
+            self.cast.processes().any(|process| self.testbed.router.phase(process) != Phase::Ready);
         self.testbed.run_free(Duration::ZERO).await?;
         let is_fetching = self.renew_fetches().await?;
-        if !is_answered(&self.testbed) || !is_fetching || is_starting || self.testbed.fleet.first_exit().is_some() {
+        if !is_answered(&self.testbed)
+            || !is_fetching
+            || is_starting
+            || self.testbed.fleet.first_exit().is_some()
+        {
             self.testbed.restarts.request();
             return self.reset().await;
         }
@@ -128,7 +135,8 @@ impl World {
         for process in self.cast.processes() {
             if self.testbed.brokers.ask(|broker| broker.may_seek(process.get())) {
                 self.testbed.brokers.change(|broker| broker.expect_fetch(process.get()));
-                let has_fetched = |testbed: &Testbed| !testbed.brokers.ask(|broker| broker.owes_fetch(process.get()));
+                let has_fetched =
+                    |testbed: &Testbed| !testbed.brokers.ask(|broker| broker.owes_fetch(process.get()));
                 if !self.testbed.wait_until(waits::QUIESCE, has_fetched).await? {
                     return Ok(false);
                 }
@@ -150,8 +158,12 @@ impl World {
 
     /// Times out old blocking Redis pops between runs, so that no client's socket timeout fires during one.
     async fn renew_pops(&mut self) -> Result<(), Failure> {
-        let channels =
-            self.testbed.fleet.redis().map(|server| server.time_out_pops(waits::PARKED_POP)).unwrap_or_default();
+        let channels = self
+            .testbed
+            .fleet
+            .redis()
+            .map(|server| server.time_out_pops(waits::PARKED_POP))
+            .unwrap_or_default();
         let all_pop = |testbed: &Testbed| {
             let is_late = |process: ProcessId| {
                 testbed.router.phase(process) == Phase::Ready && testbed.fleet.owes_a_pop(process)
@@ -183,7 +195,8 @@ impl World {
             self.testbed.router.set_mode(Mode::Free);
             // Pretend that the process is starting, since the router lets heartbeats through in that phase.
             self.testbed.router.set_phase(process, Phase::Starting);
-            let beats = self.testbed.router.background.rounds_of(process).filter(|(_, round)| round.is_heartbeat);
+            let beats =
+                self.testbed.router.background.rounds_of(process).filter(|(_, round)| round.is_heartbeat);
             for id in
                 beats.filter_map(|(round, _)| self.testbed.router.parked(process, round)).collect::<Vec<_>>()
             {

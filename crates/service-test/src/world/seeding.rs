@@ -68,7 +68,8 @@ impl Seeder<'_> {
             let command_began = setup.command.is_some().then(SystemTime::now);
             self.run_setup(database, setup).await?;
             if let Some(key) = key.filter(|_| self.can_cache(setup)) {
-                let ports = self.testbed.fleet.driver().addresses(self.testbed.cast.setup_process()).all_ports;
+                let ports =
+                    self.testbed.fleet.driver().addresses(self.testbed.cast.setup_process()).all_ports;
                 let note =
                     self.testbed.database.store_setup(database, &key, &Traces { command_began, ports }).await;
                 self.remarks.notes.extend(note);
@@ -115,13 +116,17 @@ impl Seeder<'_> {
         };
         self.testbed.spawn_as(process, &launch)?;
         let mut next_notice = waits::SLOW_SETUP;
-        while self.testbed.fleet.exit_of(process).is_none() && self.testbed.fleet.uptime(process) < SETUP_TIMEOUT {
+        while self.testbed.fleet.exit_of(process).is_none()
+            && self.testbed.fleet.uptime(process) < SETUP_TIMEOUT
+        {
             if self.testbed.fleet.uptime(process) > next_notice {
                 self.show_slow_setup(next_notice);
                 next_notice *= 2;
             }
             self.testbed.fleet.check_connections()?;
-            self.testbed.wait_until(waits::SETUP_LOOK, |testbed| testbed.fleet.exit_of(process).is_some()).await?;
+            self.testbed
+                .wait_until(waits::SETUP_LOOK, |testbed| testbed.fleet.exit_of(process).is_some())
+                .await?;
         }
         let cause = match self.testbed.fleet.exit_of(process) {
             Some(status) if status.success() => {
@@ -249,7 +254,8 @@ fn one_for_each_database(testbed: &Testbed, processes: &[ProcessId]) -> Vec<Vec<
 pub(crate) async fn check_for_bypass(testbed: &mut Testbed) -> Result<(), Failure> {
     let (file, process) = (testbed.file.clone(), testbed.cast.setup_process());
     for (database, setup) in file.setups() {
-        let Some(command) = setup.command.as_ref().filter(|_| !testbed.fleet.slot(process).has_connected) else {
+        let Some(command) = setup.command.as_ref().filter(|_| !testbed.fleet.slot(process).has_connected)
+        else {
             continue;
         };
         if !has_tables(testbed, database).await? {
@@ -263,6 +269,7 @@ pub(crate) async fn check_for_bypass(testbed: &mut Testbed) -> Result<(), Failur
 }
 
 async fn has_tables(testbed: &mut Testbed, database: DatabaseId) -> Result<bool, Failure> {
-    let tables = testbed.database.query(database, "select 1 from pg_catalog.pg_stat_user_tables limit 1").await?;
+    let tables =
+        testbed.database.query(database, "select 1 from pg_catalog.pg_stat_user_tables limit 1").await?;
     Ok(tables.is_ok_and(|rows| !rows.is_empty()))
 }

@@ -181,7 +181,8 @@ impl World {
         let Self { testbed, options, secrets, remarks, .. } = self;
         Seeder { testbed, options, secrets, remarks }.fill_databases(is_first).await?;
         // Track the queue lengths only without setup requests, which may consume jobs on purpose.
-        let queues = self.testbed.fleet.redis().filter(|_| file.setup.requests.is_empty()).map(Server::queues);
+        let queues =
+            self.testbed.fleet.redis().filter(|_| file.setup.requests.is_empty()).map(Server::queues);
         let hidden =
             self.testbed.fleet.redis().map(|server| server.take_out(&self.hidden_queues)).unwrap_or_default();
         if !self.saves_before_start {
@@ -297,7 +298,8 @@ impl World {
         let file = self.file.clone();
         let longest = file.launches().map(|launch| launch.start_timeout).max().unwrap_or_default();
         let mut deadline = Instant::now() + longest;
-        while let Some(message) = file.messages.iter().find(|message| !self.testbed.brokers.is_consumed(message))
+        while let Some(message) =
+            file.messages.iter().find(|message| !self.testbed.brokers.is_consumed(message))
         {
             if self.has_missing_declarations().await? {
                 return Err(self.testbed.give_up(unconsumed(message, true)));

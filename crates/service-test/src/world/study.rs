@@ -192,7 +192,8 @@ impl<'r> Study<'r> {
 
     /// Builds the error for an unschedulable process from its name and `cause`. May fall back to sampling.
     fn refuse(&mut self, process: ProcessId, cause: &str) -> Failure {
-        let error = self.testbed.fleet.failure_of(process, &format!("{} {cause}", self.testbed.cast.title(process)));
+        let error =
+            self.testbed.fleet.failure_of(process, &format!("{} {cause}", self.testbed.cast.title(process)));
         self.testbed.cannot_schedule(process, error)
     }
 
@@ -207,7 +208,9 @@ impl<'r> Study<'r> {
         self.testbed.router.set_mode(Mode::Watching);
         self.testbed.restarts.note_use();
         loop {
-            open.retain(|key, until| !self.testbed.background().is_in_a_round(*key) && Instant::now() < *until);
+            open.retain(|key, until| {
+                !self.testbed.background().is_in_a_round(*key) && Instant::now() < *until
+            });
             self.check_exits()?;
             let is_quiet = open.is_empty() && task.is_none();
             if is_quiet && began.elapsed() >= self.min_duration && !self.lacks_a_poll(began)? {
@@ -276,7 +279,8 @@ impl<'r> Study<'r> {
     }
 
     fn check_exits(&mut self) -> Result<(), Failure> {
-        let Some((process, status)) = self.testbed.fleet.first_exit().filter(|_| !self.emptied.is_empty()) else {
+        let Some((process, status)) = self.testbed.fleet.first_exit().filter(|_| !self.emptied.is_empty())
+        else {
             return self.testbed.fleet.check_exits("while it was idle");
         };
         self.testbed.fallback.has_endless_jobs = true;
@@ -325,7 +329,14 @@ impl<'r> Study<'r> {
 
     fn tables_read_by(&mut self, poll: &Statement) -> Vec<Rc<TableInfo>> {
         let read = self.testbed.analysis.tables_read(poll.database, &poll.source).unwrap_or_default();
-        self.testbed.database.tables().all().iter().filter(|table| read.contains(&table.oid)).cloned().collect()
+        self.testbed
+            .database
+            .tables()
+            .all()
+            .iter()
+            .filter(|table| read.contains(&table.oid))
+            .cloned()
+            .collect()
     }
 
     /// Whether a `[[worker]]` has yet to poll, listen or subscribe. Fails after its start timeout.
@@ -341,8 +352,8 @@ impl<'r> Study<'r> {
                 if self.testbed.has_job_library() { waits::LIBRARY_STUDY } else { waits::LISTENER_STUDY };
             let has_waited = self.ready_since.elapsed() > window;
             let is_fed = self.testbed.router.listens(process) || self.testbed.brokers.consumes(process);
-            let is_off_duty =
-                self.testbed.router.standbys.contains(process) || self.testbed.postponed_copies.contains(&process);
+            let is_off_duty = self.testbed.router.standbys.contains(process)
+                || self.testbed.postponed_copies.contains(&process);
             if has_poll || is_fed && has_waited || is_off_duty {
                 continue;
             }
@@ -351,7 +362,8 @@ impl<'r> Study<'r> {
                 return Ok(true);
             }
             // A poll in Redis is never scheduled, so it does not matter whether it ever finds its queue empty.
-            let timer = self.testbed.fleet.redis().and_then(|server| self.testbed.background().timer_in(server));
+            let timer =
+                self.testbed.fleet.redis().and_then(|server| self.testbed.background().timer_in(server));
             if let Some((_, reason)) = timer.filter(|(sender, _)| *sender == process) {
                 return Err(self.testbed.give_up(reason.at(self.testbed.cast.line_of(process))));
             }
@@ -406,9 +418,11 @@ impl<'r> Study<'r> {
             let held = self.testbed.router.operation(id);
             let operation = held.filter(|operation| operation.kind != OperationKind::Preparation);
             let probe = self.testbed.router.channel(id).and_then(|channel| channel.borrow().probe());
-            self.testbed.router.followed = self.testbed.router.followed.or(operation.map(|operation| operation.key));
+            self.testbed.router.followed =
+                self.testbed.router.followed.or(operation.map(|operation| operation.key));
             self.testbed.gate().start(id);
-            if !self.testbed.wait_until(timeout, |testbed| testbed.router.stage(id) != Stage::Running).await? {
+            if !self.testbed.wait_until(timeout, |testbed| testbed.router.stage(id) != Stage::Running).await?
+            {
                 let cause = "waits inside a statement while it is idle, as in a long poll. Make it poll without waiting.";
                 return Err(self.refuse(process, cause));
             }
@@ -432,7 +446,8 @@ impl<'r> Study<'r> {
             || self.testbed.brokers.consumes(process)
             || self.testbed.router.rounds_of_copies(process).any(|(_, round)| !round.is_periodic);
         for statement in observed.statements() {
-            if let Some(doubt) = self.testbed.fleet.note_sql_error(process, statement).filter(|_| !has_other_work)
+            if let Some(doubt) =
+                self.testbed.fleet.note_sql_error(process, statement).filter(|_| !has_other_work)
             {
                 return Err(self.testbed.give_up(doubt));
             }
@@ -534,7 +549,11 @@ impl<'r> Study<'r> {
         };
         let (since, limit) = (Instant::now(), waits::for_next_round(longest));
         self.testbed.fallback.note_progress();
-        if !self.testbed.wait_until(limit, |testbed| pairs.iter().all(|pair| are_held(testbed, *pair))).await? {
+        if !self
+            .testbed
+            .wait_until(limit, |testbed| pairs.iter().all(|pair| are_held(testbed, *pair)))
+            .await?
+        {
             self.testbed.await_all_idle().await?;
         }
         self.testbed.exempt_from_time_limits(since.elapsed());
@@ -546,7 +565,8 @@ impl<'r> Study<'r> {
     }
 
     async fn learn_idle_answer(&mut self, round: RoundId) -> Result<(), Failure> {
-        let Some(process) = self.testbed.router.background.rounds[round].senders.keys().next().copied() else {
+        let Some(process) = self.testbed.router.background.rounds[round].senders.keys().next().copied()
+        else {
             return Ok(());
         };
         let first = self.testbed.trial(process, round, &[]).await?;
@@ -569,7 +589,9 @@ mod tests {
             let [round] = &world.testbed.background().rounds.raw[..] else { panic!("one round is expected") };
             assert_eq!(round.interval, Duration::from_millis(50));
             assert!(round.may_read_clock && !round.is_periodic);
-            assert!(!Study::new(&mut world.testbed, world.ready_since).watch(None, waits::TIMER).await.unwrap());
+            assert!(
+                !Study::new(&mut world.testbed, world.ready_since).watch(None, waits::TIMER).await.unwrap()
+            );
         });
     }
 }

@@ -325,7 +325,8 @@ impl Testbed {
         for (_, channel) in listeners.iter() {
             channel.borrow_mut().fetch_notifications();
         }
-        let have_answered = |testbed: &Self| listeners.iter().all(|(id, _)| testbed.router.stage(*id) != Stage::Busy);
+        let have_answered =
+            |testbed: &Self| listeners.iter().all(|(id, _)| testbed.router.stage(*id) != Stage::Busy);
         self.wait_until(waits::QUIESCE, have_answered).await.map(drop)
     }
 

@@ -10,7 +10,7 @@ use model::spec::names::{INBOX, ORDERS, OUTBOX, STOCK};
 use super::stock::StockAudit;
 use crate::schema::{LAST_VERSION, count, event_id, order_of, query, text};
 use crate::tables::unavailable;
-use crate::{Inspector, Products, Progress, ShopNetwork, ShopError, validation};
+use crate::{Inspector, Products, Progress, ShopError, ShopNetwork, validation};
 use lab_runner::backends::broker::{Broker, DeadLetter};
 use lab_runner::context::integer;
 
@@ -62,11 +62,7 @@ impl Pages<'_> {
     }
 
     /// All rows of some orders.
-    pub(crate) async fn rows_of_orders(
-        &self,
-        table: &str,
-        orders: &[u64],
-    ) -> Result<MarkedRows, ShopError> {
+    pub(crate) async fn rows_of_orders(&self, table: &str, orders: &[u64]) -> Result<MarkedRows, ShopError> {
         let selection = Selection { orders: Some(orders.to_vec()), ..Selection::default() };
         self.read(table, &selection, None, TABLE_ROWS_MAX).await
     }

@@ -20,10 +20,10 @@ use super::tally::{Tally, engine_failure};
 use crate::instance::TEAR_DOWN_MAX;
 use crate::products::REGULAR;
 use crate::schema::{count, query};
-use crate::state::{Resources, SERVICE_CONNECTIONS, Parts};
+use crate::state::{Parts, Resources, SERVICE_CONNECTIONS};
 use crate::tables::unavailable;
 use crate::{
-    Feed, Inspector, Inventory, Journal, OrderService, Registry, ShopNetwork, Switches, ShopError, Tasks,
+    Feed, Inspector, Inventory, Journal, OrderService, Registry, ShopError, ShopNetwork, Switches, Tasks,
     Tempo, Wiring,
 };
 use lab_runner::StartError;

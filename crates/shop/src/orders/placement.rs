@@ -191,8 +191,7 @@ impl<'a> Placement<'a> {
         let insert = "insert into orders (id, product, customer, request_key, status, version) \
                       values ($1, $2, $3, $4, $5, 1) returning *";
         let values = [integer(id), text(&request.product.row.key), customer, key, text(status(1))];
-        ctx
-            .run_sql("order", locking(&row, insert, values), |answer| stored(row, Effect::Inserted, answer))
+        ctx.run_sql("order", locking(&row, insert, values), |answer| stored(row, Effect::Inserted, answer))
             .await?;
         service.messaging.before_commit(ctx, id, &event(id, 1, status(1)), publishing).await?;
         ctx.commit().await.map(|()| attempt)

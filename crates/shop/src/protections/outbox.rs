@@ -57,7 +57,12 @@ impl Outbox {
     }
 
     /// Puts an event into the outbox, inside the order's transaction.
-    pub(crate) async fn write(&self, ctx: &mut ActorContext, order: u64, event: &Message) -> Result<(), Halt> {
+    pub(crate) async fn write(
+        &self,
+        ctx: &mut ActorContext,
+        order: u64,
+        event: &Message,
+    ) -> Result<(), Halt> {
         self.progress.queued(order, event.version, self.feed.now_ms());
         ctx.put_into_outbox(event).await
     }
@@ -106,7 +111,11 @@ impl Outbox {
     }
 
     /// Publishes a batch, and returns the events that the broker has confirmed.
-    async fn publish<'a>(&self, ctx: &mut ActorContext, events: &'a [Message]) -> Result<Vec<&'a Message>, Halt> {
+    async fn publish<'a>(
+        &self,
+        ctx: &mut ActorContext,
+        events: &'a [Message],
+    ) -> Result<Vec<&'a Message>, Halt> {
         // One event is enough to try a broker that is down.
         let tried = if self.network.is_down() { events.len().min(1) } else { events.len() };
         let (mut batch, mut all_confirmed) = (Batch::new(&events[..tried]), Vec::new());
@@ -125,7 +134,12 @@ impl Outbox {
     }
 
     /// Crashes the relay before it marks a batch. All its events will be published again.
-    async fn crash(&self, ctx: &mut ActorContext, struck: &Message, unmarked: &[&Message]) -> Result<(), Halt> {
+    async fn crash(
+        &self,
+        ctx: &mut ActorContext,
+        struck: &Message,
+        unmarked: &[&Message],
+    ) -> Result<(), Halt> {
         let order = order_of(&struck.key).unwrap_or(0);
         self.results.add_beside(order, unmarked.iter().filter_map(|event| order_of(&event.key)));
         ctx.work_on(struck.id.clone());

@@ -12,7 +12,7 @@ use super::buyers::{Buyers, Failure, HeldBuyer};
 use super::upkeep::Upkeep;
 use super::{Command, Races, Reply};
 use crate::products::SCARCE_UNITS;
-use crate::{Breakpoints, Feed, Journal, OrderService, Progress, Request, Switches, ShopError, Wiring};
+use crate::{Breakpoints, Feed, Journal, OrderService, Progress, Request, ShopError, Switches, Wiring};
 
 /// How often a race that waits for the user renews its locks.
 const RENEW_EVERY: Duration = Duration::from_millis(250);

@@ -9,9 +9,9 @@
 //! correctness does not need.
 
 mod afterwards;
-pub(crate) mod manual;
 mod consumer;
 mod events;
+pub(crate) mod manual;
 mod outbox;
 mod pattern;
 mod writes;

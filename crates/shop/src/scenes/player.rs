@@ -125,10 +125,7 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
     }
 
     /// Waits for a call to the shop, and shows the progress meanwhile.
-    async fn during<T>(
-        &mut self,
-        call: impl Future<Output = Result<T, ShopError>>,
-    ) -> Result<T, ShopError> {
+    async fn during<T>(&mut self, call: impl Future<Output = Result<T, ShopError>>) -> Result<T, ShopError> {
         tokio::select! {
             biased;
             outcome = call => outcome,

@@ -11,8 +11,7 @@ use super::{Strike, Turn};
 use crate::network::partition_of;
 use crate::schema::{LAST_VERSION, order_name};
 use crate::{
-    Breakpoints, Health, Journal, Mark, PARTITIONS, Point, Progress, Request, ShopNetwork, ShopError,
-    Wiring,
+    Breakpoints, Health, Journal, Mark, PARTITIONS, Point, Progress, Request, ShopError, ShopNetwork, Wiring,
 };
 
 /// How long the trigger waits for an event to be published, or to be handled.

@@ -6,7 +6,7 @@ use model::shop::Link;
 
 use super::Strike;
 use super::press::Press;
-use crate::{Health, Inspector, Results, ShopNetwork, ShopError, TargetedFault, Wiring};
+use crate::{Health, Inspector, Results, ShopError, ShopNetwork, TargetedFault, Wiring};
 
 pub(super) fn cut(link: Link, links: Links) -> Strike {
     let work = move |press| async move { links.cut(link, &press).await };

@@ -4,7 +4,7 @@ use model::shop::Ordering;
 
 use super::Strike;
 use crate::schema::LAST_VERSION;
-use crate::{ShopNetwork, ShopError, TargetedFault};
+use crate::{ShopError, ShopNetwork, TargetedFault};
 
 /// A poison message is refused while this many dead letters wait.
 const DEAD_LETTERS_MAX: u64 = 1_000;

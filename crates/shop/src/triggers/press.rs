@@ -7,7 +7,7 @@ use tokio::time::sleep;
 
 use super::check_settings;
 use crate::workers::RECONNECT_EVERY;
-use crate::{Audit, OrderService, Request, Results, Switches, ShopError, TargetedFault, Wiring};
+use crate::{Audit, OrderService, Request, Results, ShopError, Switches, TargetedFault, Wiring};
 
 /// One use of a trigger.
 pub(super) struct Press {

@@ -10,7 +10,7 @@ use super::press::Press;
 use super::{Strike, Turn, misrouted};
 use crate::reader::{Reader, select_view};
 use crate::{
-    Breakpoints, Health, Journal, Mark, Point, Progress, Request, Results, ShopNetwork, ShopError, Wiring,
+    Breakpoints, Health, Journal, Mark, Point, Progress, Request, Results, ShopError, ShopNetwork, Wiring,
 };
 
 const PLACED: u64 = 1;

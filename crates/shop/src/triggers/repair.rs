@@ -13,7 +13,7 @@ use super::{Strike, Turn, misrouted};
 use crate::reader::Reader;
 use crate::schema::{count, order_of, query};
 use crate::tables::unavailable;
-use crate::{Audit, Feed, Inspector, Messaging, Products, Progress, Results, Switches, ShopError, Wiring};
+use crate::{Audit, Feed, Inspector, Messaging, Products, Progress, Results, ShopError, Switches, Wiring};
 
 /// The most orders in one transaction, so that other writers do not wait long.
 const BATCH_MAX: usize = 100;

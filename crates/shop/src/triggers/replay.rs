@@ -14,9 +14,7 @@ use crate::reader::Reader;
 use crate::schema::{LAST_VERSION, count, event_id, order_of, query, text};
 use crate::tables::unavailable;
 use crate::validation::invalid;
-use crate::{
-    Audit, Feed, Health, Inspector, Journal, Mark, Messaging, Progress, Results, ShopError, Wiring,
-};
+use crate::{Audit, Feed, Health, Inspector, Journal, Mark, Messaging, Progress, Results, ShopError, Wiring};
 use lab_runner::backends::store::Custom;
 
 pub(crate) async fn strike(action: Action, turn: Turn, replayer: Replayer) -> Result<Strike, ShopError> {

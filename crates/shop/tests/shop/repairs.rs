@@ -281,9 +281,6 @@ async fn waiting_reads_are_limited() {
     shop.trigger(json!(CUT)).await;
     let reads = join_all((0..=READS_MAX).map(|_| shop.read_order(1, Some(1)))).await;
     assert_eq!(reads.iter().filter(|read| matches!(read, Err(ShopError::Busy(_)))).count(), 1);
-    assert_eq!(
-        reads.iter().filter(|read| matches!(read, Err(ShopError::Unavailable(_)))).count(),
-        READS_MAX
-    );
+    assert_eq!(reads.iter().filter(|read| matches!(read, Err(ShopError::Unavailable(_)))).count(), READS_MAX);
     shop.stop().await;
 }

@@ -103,8 +103,11 @@ async fn a_crash_without_outbox_loses_an_event(on: &str) {
 }
 
 async fn a_duplicate_ships_twice_without_the_inbox(on: &str) {
-    off_then_on(on, delivered_twice(json!({ "kind": "duplicate" }), |event| matches!(event, Event::InFlight(_))))
-        .await;
+    off_then_on(
+        on,
+        delivered_twice(json!({ "kind": "duplicate" }), |event| matches!(event, Event::InFlight(_))),
+    )
+    .await;
 }
 
 async fn a_relay_crash_ships_twice_without_the_inbox(on: &str) {

@@ -9,12 +9,10 @@ use model::shop::{
 use shop::{ORDERS_IN_FLIGHT_MAX, OUTBOX_DEPTH_MAX, SHOPS_MAX, UNWATCHED_MAX};
 
 use super::act_text::ACT_TEXT;
-use super::owners::{
-    GUEST_ORDERS_PER_S_MAX, GUEST_SHOPS_MAX, GUESTS_ORDERS_PER_S_MAX, PROGRAMS_SHOPS_MAX,
-};
+use super::owners::{GUEST_ORDERS_PER_S_MAX, GUEST_SHOPS_MAX, GUESTS_ORDERS_PER_S_MAX, PROGRAMS_SHOPS_MAX};
 use super::{
-    FLAG, OWNER, SHOPS, TABLE_ROWS_DEFAULT, WRONG_ONLY, act, change, create, evidence, examples, feed,
-    held, order, result, show, stop, table, trace,
+    FLAG, OWNER, SHOPS, TABLE_ROWS_DEFAULT, WRONG_ONLY, act, change, create, evidence, examples, feed, held,
+    order, result, show, stop, table, trace,
 };
 use crate::api::calls::{Call, Content, Limit, Parameter, ParameterType, SuccessResponse};
 use crate::api::feed::CLIENT_MESSAGE_BYTES_MAX;

@@ -144,9 +144,7 @@ impl Owners {
         if own.len() < max {
             return None;
         }
-        own.retain(|shop| {
-            record(shop).is_some_and(|it| it.is_standby) && shop.unwatched_for().is_some()
-        });
+        own.retain(|shop| record(shop).is_some_and(|it| it.is_standby) && shop.unwatched_for().is_some());
         own.into_iter().max_by_key(Shop::unwatched_for)
     }
 

@@ -66,10 +66,7 @@ pub(in crate::api) const READ_ORDER: Call = Call {
     handler: || get(read_order),
 };
 
-async fn check(
-    Found(shop): Found,
-    Path((_, name)): Path<(String, String)>,
-) -> Result<Json<Check>, ApiError> {
+async fn check(Found(shop): Found, Path((_, name)): Path<(String, String)>) -> Result<Json<Check>, ApiError> {
     let kind = AnomalyKind::named(&name).ok_or_else(|| {
         let names: Vec<&str> = AnomalyKind::ALL.iter().map(|kind| kind.name()).collect();
         let (id, name) = (shop.id(), clip(&name));

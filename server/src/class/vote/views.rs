@@ -74,7 +74,8 @@ fn prompt(question: &Question) -> AnyView {
 
 /// Describes the run after voting has closed, including how its strategy works.
 pub(super) fn about(spec: &Spec, catalog: &Catalog) -> AnyView {
-    let explanation = catalog.scenario(&spec.lab, &spec.scenario).map(|card| view! { <p>{card.description.clone()}</p> });
+    let explanation =
+        catalog.scenario(&spec.lab, &spec.scenario).map(|card| view! { <p>{card.description.clone()}</p> });
     let strategy = catalog.strategy(&spec.scenario, &spec.strategy).map(|card| {
         view! { <p><strong>{format!("{}.", card.title)}</strong>{format!(" {}", card.idea)}</p> }
     });
@@ -92,8 +93,7 @@ fn fact_list(spec: &Spec, catalog: &Catalog) -> AnyView {
 fn facts(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     // Omit crashes of actors that this strategy does not have, such as the relay.
     let (mut spec, actors) = (spec.clone(), lab_runner::actors(spec));
-    spec.faults
-        .retain(|fault| fault.kind != FaultKind::Crash || actors.contains(&fault.at.actor));
+    spec.faults.retain(|fault| fault.kind != FaultKind::Crash || actors.contains(&fault.at.actor));
     let mut facts = summary::facts(&spec, catalog);
     // Avoid "Buyers: 2 buyers" and the URL syntax of steps.
     for (label, value) in &mut facts {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use lab_runner::LabRunner;
+use model::explanation::Explainer;
 use model::journal::event::{Entry, Event, Value};
 use model::journal::verdict::Verdict;
 use model::shop::scenes::SceneSpec;
@@ -12,7 +13,6 @@ use model::spec::names::{
     CANCELLED, CONFIRMED, DECLINED, NOTHING, OPEN, PARCELS, PAYMENTS, RESERVATIONS, TAKEN,
 };
 use model::spec::{Pace, Spec};
-use model::explanation::Explainer;
 use model::teaching::lesson::Fact;
 use model::teaching::lesson_file::{LessonFile, Picture, Question, check_name};
 

@@ -33,8 +33,9 @@ pub(super) async fn kill(
 ) -> Result<(), Failure> {
     let has_relay = |scenario: &str| {
         let scenario = catalog.scenarios.iter().find(|card| card.name == scenario);
-        let has_setting =
-            scenario.is_some_and(|scenario| scenario.settings.iter().any(|setting| setting.name == RELAY_LIFETIME_MS));
+        let has_setting = scenario.is_some_and(|scenario| {
+            scenario.settings.iter().any(|setting| setting.name == RELAY_LIFETIME_MS)
+        });
         has_setting && !card.unused.iter().any(|setting| setting == RELAY_LIFETIME_MS)
     };
     let is_selected = |proof: &&mut Proof| {
@@ -99,9 +100,11 @@ fn under_load(catalog: &Catalog, card: &StrategyCard, engine: &str) -> Option<Sp
     let settings = &catalog.scenario(&trial.lab, &trial.scenario)?.settings;
     let load = |name: &str| LOAD.iter().find(|(setting, _)| *setting == name).map(|(_, value)| *value);
     // Keep the trial's number of competing relays.
-    let relays = |setting: &Setting| trial.workload.get(&setting.name).copied().filter(|_| setting.name == RELAYS);
-    let value =
-        |setting: &Setting| load(&setting.name).or_else(|| relays(setting)).unwrap_or(setting.default).min(setting.max);
+    let relays =
+        |setting: &Setting| trial.workload.get(&setting.name).copied().filter(|_| setting.name == RELAYS);
+    let value = |setting: &Setting| {
+        load(&setting.name).or_else(|| relays(setting)).unwrap_or(setting.default).min(setting.max)
+    };
     let workload = settings.iter().map(|setting| (setting.name.clone(), value(setting))).collect();
     Some(Spec {
         workload,

@@ -7,8 +7,8 @@ use leptos::prelude::*;
 use model::shop::PlayState;
 
 use super::NEXT_STEP_KEY;
-use super::manual::Manual;
 use super::delivery;
+use super::manual::Manual;
 use super::playback::{Pace, Playback};
 use super::route::Stop;
 use super::what_if::{self, WhatIf};

@@ -109,7 +109,9 @@ fn rows_turn_wrong_only_when_the_twin_has_arrived() {
     };
     let (last, earlier) = frames.beats.split_last().expect("a beat");
     assert_eq!((wrong(last), tone(&frames)), (2, Tone::Bad));
-    assert!(earlier.iter().all(|beat| wrong(beat) == 0 && frames.sentences[beat.sentence].tone == Tone::Plain));
+    assert!(
+        earlier.iter().all(|beat| wrong(beat) == 0 && frames.sentences[beat.sentence].tone == Tone::Plain)
+    );
 }
 
 #[test]
@@ -179,7 +181,10 @@ fn a_kept_event_stays_held_as_a_twin() {
     ]);
     let scene = scene(Action::Hold {}, steps);
     let frames = Frames::of(&scene);
-    assert_eq!((journey(&frames, 3, 0).pop(), journey(&frames, 3, 1)), (Some(Place::Applied), vec![Place::Held]));
+    assert_eq!(
+        (journey(&frames, 3, 0).pop(), journey(&frames, 3, 1)),
+        (Some(Place::Applied), vec![Place::Held])
+    );
     assert!(crate::parts::shop_stage::has_held_events(&scene.traces[0]));
 }
 
@@ -206,7 +211,10 @@ fn each_sentence_can_be_read_and_each_sprite_stays_on_the_stage() {
 fn the_tour_tells_an_outcome_only_when_it_is_drawn() {
     let frames = Frames::of(&Scene { is_brief: true, ..duplicate(applied(3, 3, Some(9))) });
     for beat in &frames.beats {
-        assert_eq!(frames.sentences[beat.sentence].tone == Tone::Bad, beat.picture.tables.shipments.len() == 2);
+        assert_eq!(
+            frames.sentences[beat.sentence].tone == Tone::Bad,
+            beat.picture.tables.shipments.len() == 2
+        );
     }
 }
 

@@ -79,7 +79,9 @@ pub fn point(plan: Plan, spot: Spot) -> (i32, i32) {
             beside(Part::Lane(lane), 0, head - 22 * nth(index, 1) - 3 * (nth(index, 4) - 1).max(0))
         }
         Spot::Delayed(lane) => beside(Part::Lane(lane), 0, lane_head - 25),
-        Spot::Held { row, column } => beside(Part::InFlight, 116 * (nth(column, 2) - 1), 17 - 26 * nth(row, 7)),
+        Spot::Held { row, column } => {
+            beside(Part::InFlight, 116 * (nth(column, 2) - 1), 17 - 26 * nth(row, 7))
+        }
         Spot::DeadLetter => (WIDTH - margin, area(Part::Lane(None)).top + 28),
         Spot::Consumer(index) => beside(Part::Consumer(index), 0, 0),
         Spot::AtInbox(index) => beside(Part::Consumer(index), 0, 13),

@@ -92,7 +92,9 @@ pub fn point(plan: Plan, spot: Spot) -> (i32, i32) {
             beside(Part::Lane(lane), lane_head - chip * nth(index, 1) - 14 * (nth(index, 6) - 1).max(0), 0)
         }
         Spot::Delayed(lane) => beside(Part::Lane(lane), lane_head, -23),
-        Spot::Held { row, column } => beside(Part::InFlight, chip * (nth(column, 2) - 1), 10 + 26 * nth(row, 7)),
+        Spot::Held { row, column } => {
+            beside(Part::InFlight, chip * (nth(column, 2) - 1), 10 + 26 * nth(row, 7))
+        }
         Spot::DeadLetter => (area(Part::Lane(None)).left + 170, 241),
         Spot::Consumer(index) => beside(Part::Consumer(index), 0, 0),
         Spot::AtInbox(index) => beside(Part::Consumer(index), 20, 0),

@@ -9,8 +9,8 @@ use model::journal::manual::{InFlightMessage, InFlightMove};
 use parking_lot::Mutex;
 
 use super::group::{Commit, ConsumerGroup};
-use super::ledger::Ledger;
 use super::in_flight::{InFlightMessages, MessageActionDone, MessageActionRefused};
+use super::ledger::Ledger;
 use super::{
     Availability, Broker, BrokerSettings, DeadLetter, Delivery, MessagePosition, PollResult, PublishError,
 };

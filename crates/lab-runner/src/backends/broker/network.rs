@@ -14,8 +14,8 @@ use model::spec::FaultKind;
 use model::spec::dice::NamedRng;
 use parking_lot::Mutex;
 
-use super::named::MessageFaults;
 use super::in_flight::InFlightMessages;
+use super::named::MessageFaults;
 use super::{
     Availability, Broker, DeadLetter, Delivery, LEASE_US, MessagePosition, PollResult, PublishError, Topology,
 };

@@ -68,9 +68,7 @@ impl TopicServer for RabbitMq {
     ) -> BoxFuture<'_, Result<Arc<dyn Topic>, BackendError>> {
         Box::pin(async move {
             let place = self.places.clone().try_acquire_owned().map_err(|_| {
-                BackendError::Lost(format!(
-                    "At most {SHOPS_MAX} systems run on RabbitMQ; delete one first."
-                ))
+                BackendError::Lost(format!("At most {SHOPS_MAX} systems run on RabbitMQ; delete one first."))
             })?;
             let topic = RabbitTopic::open(self.server.clone(), name, partitions, arrivals, place).await?;
             Ok(Arc::new(topic) as Arc<dyn Topic>)

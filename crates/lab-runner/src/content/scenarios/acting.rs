@@ -7,7 +7,7 @@ use model::journal::event::Message;
 use model::spec::Spec;
 use model::spec::catalog::Setting;
 
-use super::{Actor, Role, setting, named};
+use super::{Actor, Role, named, setting};
 use crate::Error;
 use crate::backends::broker::forwarder;
 use crate::context::{ACKNOWLEDGED_SETTING, ActorContext, Delivery, Halt, Precheck, SECOND_HOP_SETTING};
@@ -48,7 +48,8 @@ pub(super) fn ack_timeout() -> Setting {
 /// One publisher and the spec's consumers, plus a forwarder and an operator if enabled.
 pub(super) fn publisher_and_consumers(spec: &Spec) -> Vec<Actor> {
     let publisher = Actor { name: "publisher".into(), role: Role::Publisher };
-    let is_unprotected = |number: u64| spec.setting(OUTSIDER_SETTING) == 1 && number + 1 == spec.setting("consumers");
+    let is_unprotected =
+        |number: u64| spec.setting(OUTSIDER_SETTING) == 1 && number + 1 == spec.setting("consumers");
     let role = |number| match usize::try_from(number) {
         Ok(index) if is_unprotected(number) => Role::Outsider(index),
         _ => Role::Consumer(number),
@@ -86,7 +87,11 @@ pub(super) async fn consume(mut ctx: ActorContext, consumer: u64, handle: impl H
 }
 
 /// Runs a consumer that commits offsets. Its strategy decides what to do with a message that fails.
-pub(super) async fn consume_log(mut ctx: ActorContext, consumer: u64, handle: impl Handle) -> Result<(), Error> {
+pub(super) async fn consume_log(
+    mut ctx: ActorContext,
+    consumer: u64,
+    handle: impl Handle,
+) -> Result<(), Error> {
     ctx.start().await?;
     loop {
         let handled = match ctx.receive(consumer).await {
@@ -126,7 +131,11 @@ async fn handle_together(ctx: &mut ActorContext, first: Delivery, handle: &impl 
     ctx.close_batch(rest.as_slice()).await
 }
 
-async fn handle_one(ctx: &mut ActorContext, delivery: &Delivery, handle: &impl Handle) -> Result<Precheck, Halt> {
+async fn handle_one(
+    ctx: &mut ActorContext,
+    delivery: &Delivery,
+    handle: &impl Handle,
+) -> Result<Precheck, Halt> {
     let found = ctx.precheck(delivery).await?;
     if found == Precheck::Fine {
         ctx.ack_first(delivery).await?;

@@ -12,7 +12,7 @@ use model::spec::names::{ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE, RESERVATIONS
 use smol_str::format_smolstr;
 
 use super::acting::OUTSIDER_SETTING;
-use super::{About, Actor, ActorTask, Only, Role, Scenario, acting, setting, no_rows};
+use super::{About, Actor, ActorTask, Only, Role, Scenario, acting, no_rows, setting};
 use crate::Error;
 use crate::backends::store::{Column, Table};
 use crate::context::{ActorContext, Halt, SAGAS_TABLE};
@@ -69,7 +69,13 @@ fn about() -> About {
 fn settings() -> Vec<Setting> {
     let percent = |name, label, help, default| setting(name, label, help, "%", [0, 100, default]);
     vec![
-        setting("coordinators", "Coordinators", "Number of concurrent coordinators.", "coordinators", [1, 8, 1]),
+        setting(
+            "coordinators",
+            "Coordinators",
+            "Number of concurrent coordinators.",
+            "coordinators",
+            [1, 8, 1],
+        ),
         setting("orders", "Orders each", "Orders that each coordinator processes.", "orders", [1, 100, 1]),
         percent("sold_out", "Sold-out orders", "Share of orders that the warehouse cannot reserve.", 0),
         percent("declined", "Declined payments", "Share of orders whose payment is declined.", 0),
@@ -138,7 +144,12 @@ fn actors(spec: &Spec) -> Vec<Actor> {
     let auditor = (spec.setting("auditor") == 1).then_some(auditor);
     let supervisor = Actor { name: "supervisor".into(), role: Role::Supervisor };
     let supervisor = (spec.setting("supervisor") == 1).then_some(supervisor);
-    (0..spec.setting("coordinators")).map(coordinator).chain(outsider).chain(auditor).chain(supervisor).collect()
+    (0..spec.setting("coordinators"))
+        .map(coordinator)
+        .chain(outsider)
+        .chain(auditor)
+        .chain(supervisor)
+        .collect()
 }
 
 fn live(ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> ActorTask {

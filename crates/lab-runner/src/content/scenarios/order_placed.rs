@@ -100,11 +100,20 @@ fn about() -> About {
         ],
         only: &[
             Only { by: Strategy::has_relay, settings: &["relays", "poison", "relay_killed_ms"] },
-            Only { by: |strategy| strategy.about.batches || strategy.reads_log(), settings: &["relay_batch"] },
+            Only {
+                by: |strategy| strategy.about.batches || strategy.reads_log(),
+                settings: &["relay_batch"],
+            },
             Only { by: |strategy| strategy.about.batches, settings: &["mark_together"] },
             // The WAL is one sequence, so an unreadable row blocks everything after it.
-            Only { by: |strategy| strategy.has_relay() && !strategy.reads_log(), settings: &["park_row_only"] },
-            Only { by: |strategy| strategy.about.by_number, settings: &[REMOVES_SENT_SETTING, NUMBERS_AGAIN] },
+            Only {
+                by: |strategy| strategy.has_relay() && !strategy.reads_log(),
+                settings: &["park_row_only"],
+            },
+            Only {
+                by: |strategy| strategy.about.by_number,
+                settings: &[REMOVES_SENT_SETTING, NUMBERS_AGAIN],
+            },
             Only { by: Strategy::listens, settings: &[ALSO_POLLS_SETTING] },
             Only { by: Strategy::reads_log, settings: &[SLOT_LATE, SLOT_DROPPED] },
         ],
@@ -134,16 +143,15 @@ fn live(ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> ActorTa
         (Role::Relay, Play::Place { relay: Some(relay), .. }) => Box::pin(acting::run_relay(ctx, *relay)),
         (Role::Person, _) => Box::pin(repair_all(ctx)),
         (Role::Administrator, _) => Box::pin(drop_slot(ctx)),
-        _ => Box::pin(acting::consume(ctx, 0, |ctx, delivery| {
-            Box::pin(handle_at_warehouse(ctx, delivery))
-        })),
+        _ => Box::pin(acting::consume(ctx, 0, |ctx, delivery| Box::pin(handle_at_warehouse(ctx, delivery)))),
     }
 }
 
 /// Runs a service, which alternates between placing an order and changing others.
 async fn place_all(mut ctx: ActorContext, place: Place, service: u64) -> Result<(), Error> {
     ctx.start().await?;
-    let [services, orders, changes] = ["services", "orders", "changes"].map(|setting| ctx.spec().setting(setting));
+    let [services, orders, changes] =
+        ["services", "orders", "changes"].map(|setting| ctx.spec().setting(setting));
     for number in 0..orders {
         for change in 0..=changes {
             // The n-th change of an order comes from the n-th service after the one that placed it.

@@ -13,7 +13,7 @@ use super::{About, Actor, ActorTask, Only, Role, Scenario, acting, no_rows};
 use crate::Error;
 use crate::backends::broker::network::ROUTE;
 use crate::backends::store::{Column, Table};
-use crate::context::{ACKNOWLEDGED_SETTING, BUFFER_TABLE, ActorContext, STAMP, fields, integer};
+use crate::context::{ACKNOWLEDGED_SETTING, ActorContext, BUFFER_TABLE, STAMP, fields, integer};
 use crate::strategies::{Play, Strategy};
 
 /// The statuses of an order, in sequence.
@@ -114,7 +114,8 @@ async fn publish_all(mut ctx: ActorContext, strategy: &'static Strategy) -> Resu
         ctx.number_messages();
     }
     let spec = ctx.spec();
-    let (orders, steps, deltas) = (spec.setting("orders"), spec.setting("steps"), spec.setting("deltas") == 1);
+    let (orders, steps, deltas) =
+        (spec.setting("orders"), spec.setting("steps"), spec.setting("deltas") == 1);
     // Ignore parameters that the strategy does not use.
     let skew_us = if strategy.about.by_clock { spec.setting("clock_skew_ms") * 1_000 } else { 0 };
     let routed_by = if strategy.has_partitions() { spec.setting("routed_by") } else { 0 };

@@ -7,13 +7,14 @@
 use model::journal::event::{Message, Value};
 use model::spec::catalog::Setting;
 use model::spec::dice::NamedRng;
-use model::spec::settings::EFFECT;
 use model::spec::names::{LEDGER, PAYMENTS};
+use model::spec::settings::EFFECT;
 use smol_str::format_smolstr;
 
 use super::acting::OUTSIDER_SETTING;
 use super::{
-    About, Actor, ActorTask, Only, Role, Scenario, acting, database_outage, setting, named, no_rows, or_at_zero,
+    About, Actor, ActorTask, Only, Role, Scenario, acting, database_outage, named, no_rows, or_at_zero,
+    setting,
 };
 use crate::Error;
 use crate::backends::outages::{CUT_BROKER, CUT_DATABASE};
@@ -89,7 +90,8 @@ fn about() -> About {
 
 /// All parameters, in form order.
 fn settings() -> Vec<Setting> {
-    let percent = |name: &str, label: &str, help: &str, max: u64| setting(name, label, help, "%", [0, max, 0]);
+    let percent =
+        |name: &str, label: &str, help: &str, max: u64| setting(name, label, help, "%", [0, max, 0]);
     let mut settings = vec![
         named(
             EFFECT,
@@ -98,7 +100,13 @@ fn settings() -> Vec<Setting> {
             &[("ledger-row", "Ledger row"), ("provider-call", "Provider call")],
         ),
         setting("payments", "Payments", "Number of payments requested.", "payments", [1, 200, 1]),
-        setting("consumers", "Consumers", "Number of consumers that receive payments.", "consumers", [1, 8, 1]),
+        setting(
+            "consumers",
+            "Consumers",
+            "Number of consumers that receive payments.",
+            "consumers",
+            [1, 8, 1],
+        ),
         percent(
             "corrections",
             "Corrections",

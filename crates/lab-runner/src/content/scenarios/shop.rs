@@ -17,8 +17,8 @@ use super::{About, Actor, ActorTask, Only, Role, Scenario, acting, no_rows, orde
 use crate::Error;
 use crate::backends::outages::{CUT_BROKER, CUT_DATABASE};
 use crate::context::{
-    ActorContext, CustomerRequest, HANDED_ON_SETTING, Halt, INBOX_TABLE, OUTBOX_TABLE, PROGRESS_TABLE, QUEUE_SETTING,
-    RECEIPT_SETTING, REQUEST_SETTING, REQUESTS_TABLE, Recognises, Reply, SEQUENCE_SETTING,
+    ActorContext, CustomerRequest, HANDED_ON_SETTING, Halt, INBOX_TABLE, OUTBOX_TABLE, PROGRESS_TABLE,
+    QUEUE_SETTING, RECEIPT_SETTING, REQUEST_SETTING, REQUESTS_TABLE, Recognises, Reply, SEQUENCE_SETTING,
 };
 use crate::strategies::{Play, Strategy};
 
@@ -73,7 +73,13 @@ fn about() -> About {
         only: &[
             Only {
                 by: Strategy::is_chosen,
-                settings: &[REQUEST_SETTING, HANDED_ON_SETTING, QUEUE_SETTING, RECEIPT_SETTING, SEQUENCE_SETTING],
+                settings: &[
+                    REQUEST_SETTING,
+                    HANDED_ON_SETTING,
+                    QUEUE_SETTING,
+                    RECEIPT_SETTING,
+                    SEQUENCE_SETTING,
+                ],
             },
             Only { by: Strategy::has_partitions, settings: &["partitions", "rebalance"] },
             Only { by: Strategy::has_relay, settings: &["relay_batch", "relay_killed_ms"] },
@@ -88,7 +94,8 @@ fn actors(spec: &Spec) -> Vec<Actor> {
     let consumer =
         |number| Actor { name: format!("consumer-{}", number + 1).into(), role: Role::Consumer(number) };
     let relay = Actor { name: RELAY.into(), role: Role::Relay };
-    let [customers, services, consumers] = ["customers", "services", "consumers"].map(|setting| spec.setting(setting));
+    let [customers, services, consumers] =
+        ["customers", "services", "consumers"].map(|setting| spec.setting(setting));
     let writers =
         (0..customers).map(customer).chain((0..services).map(service)).chain(order_placed::outsider(spec));
     writers.chain([relay]).chain((0..consumers).map(consumer)).chain(acting::operator(spec)).collect()
@@ -114,7 +121,8 @@ fn live(ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> ActorTa
 /// Runs a customer, which places and changes each order before it places the next.
 async fn order_all(mut ctx: ActorContext, strategy: &'static Strategy, number: u64) -> Result<(), Error> {
     ctx.start().await?;
-    let [customers, orders, changes] = ["customers", "orders", "changes"].map(|setting| ctx.spec().setting(setting));
+    let [customers, orders, changes] =
+        ["customers", "orders", "changes"].map(|setting| ctx.spec().setting(setting));
     let makes_new_keys = strategy.is_chosen() && ctx.recognises() == Recognises::NewKeys;
     let customer = Customer { number, makes_new_keys };
     for order in 0..orders {

@@ -10,12 +10,12 @@ use model::spec::dice::NamedRng;
 use model::spec::names::STOCK;
 use smol_str::format_smolstr;
 
-use super::{About, Actor, ActorTask, Only, Role, SETUP, Scenario, acting, setting, named};
+use super::{About, Actor, ActorTask, Only, Role, SETUP, Scenario, acting, named, setting};
 use crate::Error;
 use crate::backends::outages::CUT_NODE;
 use crate::context::{
-    ActorContext, Command, Halt, LOCK_TIMEOUT_SETTING, NO_ROW_SETTING, OPENED_SETTING, Purchase, READING_SETTING,
-    TRANSACTION_SETTING, WRITING_SETTING,
+    ActorContext, Command, Halt, LOCK_TIMEOUT_SETTING, NO_ROW_SETTING, OPENED_SETTING, Purchase,
+    READING_SETTING, TRANSACTION_SETTING, WRITING_SETTING,
 };
 use crate::strategies::{Play, Strategy};
 
@@ -40,7 +40,8 @@ fn about() -> About {
         description: "A shop stores the stock of each product in one row. Several buyers want the same product at \
                 once. Each sale is recorded in the same transaction as its stock update, so sales and \
                 remaining stock must add up.",
-        settings: [custom_strategy_settings(), settings(), fault_settings(), single_writer_settings()].concat(),
+        settings: [custom_strategy_settings(), settings(), fault_settings(), single_writer_settings()]
+            .concat(),
         invariants: vec!["no-lost-update", "no-oversell", "no-wrong-refusal", "every-request-answered"],
         faults: &[("pause", "buyer-1/read#1"), ("crash", "buyer-1/read#1"), (CUT_NODE, "buyer-1/read#1")],
         only: &[

@@ -8,11 +8,11 @@ use model::journal::event::{Counter, CounterRow, RowRef};
 use model::spec::Spec;
 use model::spec::catalog::Setting;
 use model::spec::dice::NamedRng;
-use model::spec::settings::ORDERS;
 use model::spec::names::ACCOUNTS;
+use model::spec::settings::ORDERS;
 use smol_str::format_smolstr;
 
-use super::{About, Actor, ActorTask, Role, SETUP, Scenario, setting, named};
+use super::{About, Actor, ActorTask, Role, SETUP, Scenario, named, setting};
 use crate::Error;
 use crate::context::{ActorContext, Halt, Transfer};
 use crate::strategies::{Play, Strategy};

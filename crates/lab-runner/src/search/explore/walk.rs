@@ -60,7 +60,9 @@ impl Walk {
             let deed = actor
                 .map_or(MoveAction::Resume, |standing| MoveAction::Choose { actor: standing.actor.clone() });
             let move_id = offer.number.to_string();
-            match manual.make(ManualMove { move_id, expect: Some(offer.number), expect_seq: None, deed }).await
+            match manual
+                .make(ManualMove { move_id, expect: Some(offer.number), expect_seq: None, deed })
+                .await
             {
                 Ok(next) => offer = next,
                 Err(_) => return,

@@ -124,8 +124,7 @@ pub const ABOUT: About = About {
 pub async fn place(ctx: &mut ActorContext, event: &Message) -> Result<Outcome, Halt> {
     ctx.begin(Isolation::Standard).await?;
     let is_row_last = ctx.writes_row_last();
-    let numbered =
-        if is_row_last { ctx.number_order(event).await? } else { ctx.write_order(event).await? };
+    let numbered = if is_row_last { ctx.number_order(event).await? } else { ctx.write_order(event).await? };
     let Some(event) = numbered else { return Ok(Outcome::Refused(Reason::NotThere)) };
     while !ctx.publish(&event).await? {
         if !ctx.retry().await? {

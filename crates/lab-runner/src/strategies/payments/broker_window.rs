@@ -5,7 +5,7 @@
 //! Guarantee: a publish retry within the window causes no second charge.
 //! Limits: the window expires. It also does not cover redeliveries after a consumer crash or a lost ack.
 
-use super::{About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, GuaranteeCase};
+use super::{About, COMES_AGAIN, EVERY_STORE, GuaranteeCase, GuaranteeDecl, PROVIDER_CALL};
 use crate::context::{ActorContext, Delivery, Halt};
 
 /// The consumer crashes before the ack, so the broker redelivers.

@@ -5,7 +5,7 @@
 //! Limits: after a crash between the two statements, the ID is stored without a charge. The redelivery is
 //! then skipped as a duplicate.
 
-use super::{About, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, GuaranteeCase, TROUBLE, TROUBLE_AT_PROVIDER};
+use super::{About, EVERY_STORE, GuaranteeCase, GuaranteeDecl, PROVIDER_CALL, TROUBLE, TROUBLE_AT_PROVIDER};
 use crate::context::{ActorContext, Delivery, Halt};
 
 /// The consumer stores the ID and crashes before the charge.

@@ -7,7 +7,8 @@
 //! copies of one message can also both pass the check.
 
 use super::{
-    About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, GuaranteeCase, TROUBLE, TROUBLE_AT_PROVIDER,
+    About, COMES_AGAIN, EVERY_STORE, GuaranteeCase, GuaranteeDecl, PROVIDER_CALL, TROUBLE,
+    TROUBLE_AT_PROVIDER,
 };
 use crate::context::{ActorContext, Delivery, Halt};
 

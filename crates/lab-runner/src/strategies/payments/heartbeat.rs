@@ -6,7 +6,9 @@
 //! Limits: it does not deduplicate. A paused process sends no heartbeats, and a crash, a lost ack or a lost
 //! response still causes a second charge.
 
-use super::{About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PAUSED, PROVIDER_CALL, GuaranteeCase, senseless};
+use super::{
+    About, COMES_AGAIN, EVERY_STORE, GuaranteeCase, GuaranteeDecl, PAUSED, PROVIDER_CALL, senseless,
+};
 use crate::context::{ActorContext, Delivery, Halt};
 
 const NOT_IN_LEDGER: &str = "a consumer sends heartbeats only while it waits for the provider";
@@ -24,7 +26,10 @@ pub const ABOUT: About = About {
     costs: "A request to the broker for each heartbeat. A handler that hangs can hold its message for ever.",
     fails: "A paused process sends no heartbeats. Every other redelivery is charged again.",
     ignores: &["kept_ms"],
-    guarantees: &[senseless("no-double-charge", NOT_IN_LEDGER), senseless("no-missing-charge", NOT_IN_LEDGER)],
+    guarantees: &[
+        senseless("no-double-charge", NOT_IN_LEDGER),
+        senseless("no-missing-charge", NOT_IN_LEDGER),
+    ],
     ..About::PLAIN
 };
 

@@ -9,7 +9,7 @@
 
 use model::journal::event::{TRY_LATER, is_retryable};
 
-use super::{About, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, GuaranteeCase, TROUBLE_AND_ERRORS, senseless};
+use super::{About, EVERY_STORE, GuaranteeCase, GuaranteeDecl, PROVIDER_CALL, TROUBLE_AND_ERRORS, senseless};
 use crate::context::{ActorContext, Delivery, Halt};
 
 const NOT_IN_LEDGER: &str =
@@ -29,7 +29,10 @@ pub const ABOUT: About = About {
            response to retries.",
     costs: "The provider stores keys and responses.",
     fails: "When a retry arrives after the key has expired at the provider.",
-    guarantees: &[senseless("no-double-charge", NOT_IN_LEDGER), senseless("no-missing-charge", NOT_IN_LEDGER)],
+    guarantees: &[
+        senseless("no-double-charge", NOT_IN_LEDGER),
+        senseless("no-missing-charge", NOT_IN_LEDGER),
+    ],
     ..About::PLAIN
 };
 

@@ -6,7 +6,8 @@
 //! the caller or the attempt.
 
 use super::{
-    About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, GuaranteeCase, TROUBLE_AT_PROVIDER, senseless,
+    About, COMES_AGAIN, EVERY_STORE, GuaranteeCase, GuaranteeDecl, PROVIDER_CALL, TROUBLE_AT_PROVIDER,
+    senseless,
 };
 use crate::context::{ActorContext, Delivery, Halt, attempt_of};
 
@@ -25,7 +26,10 @@ pub const ABOUT: About = About {
     costs: "The provider stores keys that are never reused.",
     fails: "A retry has a different key, so it is charged again.",
     mistake: true,
-    guarantees: &[senseless("no-double-charge", NOT_IN_LEDGER), senseless("no-missing-charge", NOT_IN_LEDGER)],
+    guarantees: &[
+        senseless("no-double-charge", NOT_IN_LEDGER),
+        senseless("no-missing-charge", NOT_IN_LEDGER),
+    ],
     ..About::PLAIN
 };
 

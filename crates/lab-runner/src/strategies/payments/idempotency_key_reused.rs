@@ -5,7 +5,9 @@
 //! Limits: a correction has the same key and a different body. The provider rejects it with 422, and the
 //! difference is never charged. A key must identify one request, not a customer, an order or a payment.
 
-use super::{About, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, GuaranteeCase, TROUBLE_AT_PROVIDER, senseless};
+use super::{
+    About, EVERY_STORE, GuaranteeCase, GuaranteeDecl, PROVIDER_CALL, TROUBLE_AT_PROVIDER, senseless,
+};
 use crate::context::{ActorContext, Delivery, Halt};
 
 const NOT_IN_LEDGER: &str =
@@ -23,7 +25,10 @@ pub const ABOUT: About = About {
     costs: "The provider stores keys and responses.",
     fails: "A different request with the same key is rejected and never charged.",
     mistake: true,
-    guarantees: &[senseless("no-double-charge", NOT_IN_LEDGER), senseless("no-missing-charge", NOT_IN_LEDGER)],
+    guarantees: &[
+        senseless("no-double-charge", NOT_IN_LEDGER),
+        senseless("no-missing-charge", NOT_IN_LEDGER),
+    ],
     ..About::PLAIN
 };
 

@@ -7,8 +7,8 @@
 //! message whose ID has been deleted looks new again.
 
 use super::{
-    ACKNOWLEDGED_FIRST, About, COMES_AGAIN, DIES_ACKNOWLEDGED, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL,
-    GuaranteeCase, TROUBLE_AND_PAUSES, TROUBLE_AT_PROVIDER,
+    ACKNOWLEDGED_FIRST, About, COMES_AGAIN, DIES_ACKNOWLEDGED, EVERY_STORE, GuaranteeCase, GuaranteeDecl,
+    PROVIDER_CALL, TROUBLE_AND_PAUSES, TROUBLE_AT_PROVIDER,
 };
 use crate::context::{ActorContext, Delivery, Halt};
 

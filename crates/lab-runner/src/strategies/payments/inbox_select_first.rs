@@ -8,7 +8,7 @@
 //! because its snapshot is stale.
 
 use super::{
-    About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, POSTGRES, PROVIDER_CALL, SQLITE, GuaranteeCase, TROUBLE,
+    About, COMES_AGAIN, EVERY_STORE, GuaranteeCase, GuaranteeDecl, POSTGRES, PROVIDER_CALL, SQLITE, TROUBLE,
     TROUBLE_AT_PROVIDER,
 };
 use crate::context::{ActorContext, Delivery, Halt};

@@ -6,7 +6,8 @@
 //! a long outage or a second consumer is enough for a double charge.
 
 use super::{
-    About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, GuaranteeCase, TROUBLE, TROUBLE_AT_PROVIDER,
+    About, COMES_AGAIN, EVERY_STORE, GuaranteeCase, GuaranteeDecl, PROVIDER_CALL, TROUBLE,
+    TROUBLE_AT_PROVIDER,
 };
 use crate::context::{ActorContext, Delivery, Halt};
 

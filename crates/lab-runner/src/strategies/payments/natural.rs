@@ -5,7 +5,7 @@
 //! Limits: order still matters. After a correction, a late or redelivered first message restores the old
 //! amount.
 
-use super::{About, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, GuaranteeCase};
+use super::{About, EVERY_STORE, GuaranteeCase, GuaranteeDecl, PROVIDER_CALL};
 use crate::context::{ActorContext, Delivery, Halt};
 
 const NEWEST_LAST: &str = "no older amount, duplicate or late, is set after a newer one";

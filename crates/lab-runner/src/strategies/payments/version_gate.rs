@@ -9,8 +9,8 @@
 //! loses the charge. The row must be in the consumer's own database.
 
 use super::{
-    ACKNOWLEDGED_FIRST, About, COMES_AGAIN, DIES_ACKNOWLEDGED, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL,
-    GuaranteeCase, TROUBLE, senseless,
+    ACKNOWLEDGED_FIRST, About, COMES_AGAIN, DIES_ACKNOWLEDGED, EVERY_STORE, GuaranteeCase, GuaranteeDecl,
+    PROVIDER_CALL, TROUBLE, senseless,
 };
 use crate::context::{ActorContext, Delivery, Halt};
 

@@ -6,7 +6,9 @@
 //! Limits: it does not detect duplicates. A redelivery reads the version that the first delivery left, finds
 //! it unchanged, and adds again. The expected version must come from the message.
 
-use super::{About, COMES_AGAIN, EVERY_STORE, GuaranteeDecl, PROVIDER_CALL, GuaranteeCase, TROUBLE, senseless};
+use super::{
+    About, COMES_AGAIN, EVERY_STORE, GuaranteeCase, GuaranteeDecl, PROVIDER_CALL, TROUBLE, senseless,
+};
 use crate::context::{ActorContext, Delivery, Halt};
 
 const NOT_AT_PROVIDER: &str =

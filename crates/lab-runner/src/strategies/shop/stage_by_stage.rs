@@ -8,7 +8,7 @@
 use model::journal::event::{Message, Outcome, Reason};
 
 use super::{
-    About, EVENT_BESIDE_CHANGE, EVERY_STORE, GuaranteeDecl, NOTHING_BESIDE, POSTGRES, SQLITE, GuaranteeCase,
+    About, EVENT_BESIDE_CHANGE, EVERY_STORE, GuaranteeCase, GuaranteeDecl, NOTHING_BESIDE, POSTGRES, SQLITE,
     TROUBLE,
 };
 use crate::context::{ActorContext, Delivery, Halt, HandsOn, Isolation, Recognises};

@@ -8,7 +8,7 @@
 
 use model::journal::event::{Outcome, Reason};
 
-use super::{About, EVERY_STORE, GuaranteeDecl, POSTGRES, SQLITE, GuaranteeCase};
+use super::{About, EVERY_STORE, GuaranteeCase, GuaranteeDecl, POSTGRES, SQLITE};
 use crate::context::{ActorContext, Halt, Isolation, Own, Purchase, Writing, Written};
 
 /// Both buyers read before either writes. Any other steps run as they are reached.

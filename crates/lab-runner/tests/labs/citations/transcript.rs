@@ -3,14 +3,14 @@
 use std::fmt;
 
 use lab_runner::LabRunner;
+use model::explanation::SentenceKind;
 use model::journal::event::Entry;
 use model::spec::{Pace, Spec};
-use model::explanation::SentenceKind;
 use serde_json::Value;
 
 use super::explained::Explained;
-use crate::harness::{Folder, open_lab, run, run_at, spec, verdict};
 use crate::explanations::check;
+use crate::harness::{Folder, open_lab, run, run_at, spec, verdict};
 
 impl Explained {
     /// Whether one sentence, of any kind, cites all these entries.

@@ -1,7 +1,7 @@
 //! Tests runs that are easy to explain wrongly, one for each kind of mistake.
 
-use model::journal::event::Event;
 use model::explanation::{GuaranteeOutcome, SentenceKind};
+use model::journal::event::Event;
 use serde_json::{Value, json};
 
 use crate::citations::transcript::Transcript;
@@ -68,7 +68,10 @@ async fn a_deadlock_is_named_and_lock_ordering_prevents_it() {
         "schedule": recorded("teller-1/read#1 teller-2/read#1 teller-1/read#2 teller-2/read#2"),
     });
     let explanation = explanations.on("postgres", fields).await;
-    assert!(explanation.why[0].text.starts_with("Deadlock") && explanation.why[0].text.contains("40P01"), "{explanation:?}");
+    assert!(
+        explanation.why[0].text.starts_with("Deadlock") && explanation.why[0].text.contains("40P01"),
+        "{explanation:?}"
+    );
     assert_eq!(explanation.fixes()[0], "locks-on-all-read");
     let fixed = run_at(&explanations.lab, &explanation.next[0].address).await;
     assert!(verdict(&fixed).holds() && verdict(&fixed).metrics.refusals == 0);
@@ -83,7 +86,10 @@ async fn a_late_commit_that_was_sent_says_why() {
         "lab": "outbox", "strategy": "outbox-polling", "workload": { "services": 2 }, "schedule": recorded(choices),
     });
     let explanation = Transcript::new().await.on("postgres", fields).await;
-    assert!(explanation.cites(SentenceKind::Protection, "service-1 committed, relay published"), "{explanation:?}");
+    assert!(
+        explanation.cites(SentenceKind::Protection, "service-1 committed, relay published"),
+        "{explanation:?}"
+    );
     assert!(
         explanation.why[0].text.contains("by state, not by id") && !explanation.has(SentenceKind::Untested),
         "{explanation:?}"

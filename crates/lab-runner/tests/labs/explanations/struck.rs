@@ -1,9 +1,9 @@
 //! Checks, over seeded runs with many faults, that a cause cites only faults that struck its own operations.
 
 use model::checks::mail::is_relay;
+use model::explanation::{Sentence, SentenceKind};
 use model::journal::event::{Entry, Event};
 use model::spec::names::request_of;
-use model::explanation::{Sentence, SentenceKind};
 use serde_json::json;
 
 use super::check;

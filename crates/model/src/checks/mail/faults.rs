@@ -69,7 +69,10 @@ impl ObservedFault {
             is_break: matches!(event, Event::Crashed | Event::CutOff(_)),
             is_unheard: matches!(event, Event::AckLost { .. }),
             is_early_ack: matches!(event, Event::Acked { .. }),
-            is_dropped: matches!(event, Event::InFlight(InFlightAction { act: InFlightActionKind::Drop, .. })),
+            is_dropped: matches!(
+                event,
+                Event::InFlight(InFlightAction { act: InFlightActionKind::Drop, .. })
+            ),
             is_copy: matches!(event, Event::InFlight(InFlightAction { act: InFlightActionKind::Double, .. })),
         }
     }

@@ -2,12 +2,12 @@
 
 use super::steps::previous_write;
 use super::{CauseContext, repeats};
-use crate::journal::event::{Effect, Entry, Event, Fields};
-use crate::spec::names::{BUFFER, EVENT, OUTBOX, VIEW, WAITS};
 use crate::explanation::clause::{Clause, name};
 use crate::explanation::phrases::{
     actor_of, compares_stamps, fetched, field, message, number, operation, stored, wrote,
 };
+use crate::journal::event::{Effect, Entry, Event, Fields};
+use crate::spec::names::{BUFFER, EVENT, OUTBOX, VIEW, WAITS};
 
 /// Returns an entry's clause, extended with what the other steps show.
 pub(super) fn in_context(run: CauseContext<'_>, entry: &Entry, steps: &[&Entry]) -> Option<Clause> {

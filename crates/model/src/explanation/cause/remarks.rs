@@ -6,15 +6,15 @@ use crate::checks::{
     final_view_correct, joint_limit_kept, no_event_lost, order_kept_per_key, outbox_drained,
     view_never_goes_back,
 };
-use crate::journal::event::{Effect, Entry, Event, Message};
-use crate::spec::settings;
-use crate::spec::names::{
-    EVENT, INBOX, ORDERS, OUTBOX, PLACE, PROGRESS, SHIPMENTS, STAMP, STEPS, VIEW, WAITS,
-};
 use crate::explanation::phrases::{
     actor_of, compares_stamps, fetched, field, message, number, operation, read, stored, wrote,
 };
 use crate::explanation::{held_back_rows, leases};
+use crate::journal::event::{Effect, Entry, Event, Message};
+use crate::spec::names::{
+    EVENT, INBOX, ORDERS, OUTBOX, PLACE, PROGRESS, SHIPMENTS, STAMP, STEPS, VIEW, WAITS,
+};
+use crate::spec::settings;
 
 /// The most remarks on one cause.
 const REMARKS_MAX: usize = 2;

@@ -2,11 +2,11 @@
 
 use super::CauseContext;
 use crate::checks::mail::is_relay;
+use crate::explanation::clause::Clause;
+use crate::explanation::phrases::{actor_of, message, operation, stored, wrote};
 use crate::journal::event::{Effect, Entry, Event};
 use crate::journal::manual::InFlightActionKind;
 use crate::spec::names::{LEDGER, PAYMENTS, PUBLISHER, SHIPMENTS, VIEW, request_of};
-use crate::explanation::clause::Clause;
-use crate::explanation::phrases::{actor_of, message, operation, stored, wrote};
 
 /// The entries that explain a repetition.
 #[derive(Default)]

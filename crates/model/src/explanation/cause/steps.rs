@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use super::context::{in_context, is_republished};
 use super::{CauseContext, CauseStep, repeats};
 use crate::checks::mail::is_relay;
-use crate::journal::event::{Effect, Entry, Event, OutageTarget, Outcome};
-use crate::spec::names::{ORDERS, PROGRESS, PUBLISHER, VIEW, request_of};
 use crate::explanation::clause::Clause;
 use crate::explanation::leases;
 use crate::explanation::phrases::{Stored, actor_of, message, number, operation, stored, wrote};
+use crate::journal::event::{Effect, Entry, Event, OutageTarget, Outcome};
+use crate::spec::names::{ORDERS, PROGRESS, PUBLISHER, VIEW, request_of};
 
 /// Routine steps are left out until no more than this many remain.
 const LINKS_MAX: usize = 4;

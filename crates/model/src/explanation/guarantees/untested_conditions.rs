@@ -1,14 +1,14 @@
 //! Finds the conditions of a run under which a guarantee was never tested.
 
 use super::{Circumstances, describe_setting};
-use crate::journal::event::{Entry, Event, Text, UNREADABLE};
-use crate::spec::catalog::{Guarantee, Setting, StrategyCard};
-use crate::spec::settings;
-use crate::spec::{DATABASE_OUTAGE_SETTING, Spec};
 use crate::explanation::Counted;
 use crate::explanation::observations::OUTSIDER;
 use crate::explanation::phrases::listed;
 use crate::explanation::suggestions::is_protective;
+use crate::journal::event::{Entry, Event, Text, UNREADABLE};
+use crate::spec::catalog::{Guarantee, Setting, StrategyCard};
+use crate::spec::settings;
+use crate::spec::{DATABASE_OUTAGE_SETTING, Spec};
 
 /// Time parameters that are no fault: think time, timeouts, and the start of an outage that may not be enabled.
 const HARMLESS_SETTINGS: [&str; 5] =
@@ -71,8 +71,10 @@ impl<'a> Circumstances<'a> {
         };
         let mut needs: Vec<String> = own.iter().map(need).chain(missing).collect();
         needs.extend(outsider.map(|(name, _)| format!("{name} to follow the strategy")));
-        let mut untested: Vec<String> =
-            others.iter().map(|setting| describe_setting(setting, self.spec.setting(&setting.name))).collect();
+        let mut untested: Vec<String> = others
+            .iter()
+            .map(|setting| describe_setting(setting, self.spec.setting(&setting.name)))
+            .collect();
         untested.extend(self.untested_faults(guarantee));
         // With no other cause, the interleaving kept a consumer busy beyond the ack timeout.
         if own.is_empty() && untested.is_empty() {
@@ -221,8 +223,9 @@ impl<'a> Circumstances<'a> {
 
     /// Whether a parameter's value cannot make a run untested: it has no effect, or the guarantees name its values.
     fn is_free(&self, setting: &str) -> bool {
-        let names =
-            |card: &StrategyCard| card.guarantees.iter().any(|guarantee| guarantee.settings.contains_key(setting));
+        let names = |card: &StrategyCard| {
+            card.guarantees.iter().any(|guarantee| guarantee.settings.contains_key(setting))
+        };
         self.is_unused(setting) || self.card.is_some_and(names)
     }
 
@@ -249,15 +252,17 @@ impl<'a> Circumstances<'a> {
     /// A readable message that was dead-lettered when its attempts ran out, if the guarantee was never tested with
     /// one.
     pub fn untested_dead_letter(self, guarantee: &Guarantee) -> Option<(&'a Text, u64)> {
-        let left_some =
-            |trial: &Spec| trial.setting(settings::DELIVERIES_MAX) > 0 && trial.setting(settings::REDRIVE) == 0;
+        let left_some = |trial: &Spec| {
+            trial.setting(settings::DELIVERIES_MAX) > 0 && trial.setting(settings::REDRIVE) == 0
+        };
         let was_tested = guarantee.trial.as_ref().is_some_and(left_some);
         self.seen.faults.first_dead_letter().filter(|_| !was_tested && !self.has_poison())
     }
 
     /// Whether the run may have unreadable messages.
     pub fn has_poison(&self) -> bool {
-        self.spec.setting(settings::POISONED) > 0 || self.spec.faults.iter().any(|fault| fault.name() == POISON)
+        self.spec.setting(settings::POISONED) > 0
+            || self.spec.faults.iter().any(|fault| fault.name() == POISON)
     }
 
     /// The settings against unreadable messages that the guarantee was tested with and the run lacked.

@@ -1,14 +1,14 @@
 //! Describes the mechanism that protected an invariant, by its first example.
 
 use super::counted;
-use crate::journal::event::{Effect, Entry, Event, Lock};
-use crate::spec::Spec;
-use crate::spec::catalog::Catalog;
-use crate::spec::settings::NUMBERS_AGAIN;
 use crate::explanation::clause::{cited, database, name};
 use crate::explanation::observations::{Observations, Occurrences};
 use crate::explanation::phrases::{actor_of, capitalised, operation, step, stored, wrote};
 use crate::explanation::{Counted, ProtectionMarker, Sentence, SentenceKind, snapshot};
+use crate::journal::event::{Effect, Entry, Event, Lock};
+use crate::spec::Spec;
+use crate::spec::catalog::Catalog;
+use crate::spec::settings::NUMBERS_AGAIN;
 
 /// Returns the sentence on one kind of protection.
 pub(super) fn sentence(

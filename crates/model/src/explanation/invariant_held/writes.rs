@@ -1,12 +1,12 @@
 //! Describes what happened when concurrent writes overlapped.
 
 use super::protection;
-use crate::journal::event::{Basis, Event, Outcome, Reason};
-use crate::spec::Spec;
 use crate::explanation::clause::cited;
 use crate::explanation::observations::Observations;
 use crate::explanation::phrases::{actor_of, read};
 use crate::explanation::{Counted, ProtectionMarker, Sentence, SentenceKind};
+use crate::journal::event::{Basis, Event, Outcome, Reason};
+use crate::spec::Spec;
 
 /// The index of the attempted write in an overlap, after the read and the other actor's write.
 const ATTEMPT: usize = 2;

@@ -1,6 +1,9 @@
 //! Classifies an entry without regard to earlier entries.
 
 use super::CONSUMER;
+use crate::explanation::Counted;
+use crate::explanation::phrases::{actor_of, step};
+use crate::explanation::saga::CALLS;
 use crate::journal::event::{
     Effect, Entry, Event, FenceRaised, Fields, IN_PROGRESS, OutageTarget, Outcome, Reason, Refusal, RowRef,
     UNREADABLE, Value,
@@ -10,9 +13,6 @@ use crate::spec::names::{
     BUFFER, CANCELLED, DECLINED, INBOX, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE, PROGRESS,
     RESERVATIONS, TAKEN, VIEW,
 };
-use crate::explanation::Counted;
-use crate::explanation::phrases::{actor_of, step};
-use crate::explanation::saga::CALLS;
 
 /// Returns the kind of occurrence that an entry is, if any.
 pub(super) fn counted(entry: &Entry) -> Option<Counted> {

@@ -2,10 +2,10 @@
 
 use super::Suggester;
 use super::same_schedule::Similarity;
-use crate::spec::catalog::GuaranteeValue;
-use crate::spec::settings;
 use crate::explanation::Suggestion;
 use crate::explanation::guarantees::describe_setting;
+use crate::spec::catalog::GuaranteeValue;
+use crate::spec::settings;
 
 /// A number of deliveries that is enough for any temporary failure.
 const ENOUGH_DELIVERIES: u64 = 6;
@@ -14,7 +14,8 @@ impl Suggester<'_> {
     /// Suggests more attempts, if the strategy guarantees what broke and its messages ran out of attempts.
     pub(super) fn more_attempts(&self, broken: &[&str]) -> Option<Suggestion> {
         let card = self.circumstances.card?;
-        let setting = self.scenario.settings.iter().find(|setting| setting.name == settings::DELIVERIES_MAX)?;
+        let setting =
+            self.scenario.settings.iter().find(|setting| setting.name == settings::DELIVERIES_MAX)?;
         let ran_out = |invariant: &&str| {
             self.guarantees(card).any(|guarantee| {
                 guarantee.invariant == **invariant

@@ -2,11 +2,11 @@
 
 use super::Suggester;
 use crate::checks::{final_view_correct, no_double_charge, view_never_goes_back};
+use crate::explanation::Suggestion;
+use crate::explanation::guarantees::describe_setting;
 use crate::spec::names::PUBLISHER;
 use crate::spec::schedule::Schedule;
 use crate::spec::{FaultKind, Spec, settings};
-use crate::explanation::Suggestion;
-use crate::explanation::guarantees::describe_setting;
 
 /// The strategy that commits past a failed event, and the one that does not.
 const READS_ON: &str = "offsets-read-on";

@@ -4,13 +4,15 @@ use std::collections::BTreeSet;
 
 use super::same_schedule::{Similarity, cuts_a_node, has_message_moves};
 use super::{Suggester, is_concurrency};
+use crate::explanation::Suggestion;
+use crate::explanation::guarantees::{
+    Circumstances, describe_setting, is_remedy, is_tested_with_crashes, titles,
+};
 use crate::journal::manual::OutageMove;
 use crate::spec::Spec;
 use crate::spec::catalog::{Guarantee, GuaranteeValue, Setting, StrategyCard};
 use crate::spec::settings;
 use crate::spec::settings::ACKNOWLEDGED;
-use crate::explanation::Suggestion;
-use crate::explanation::guarantees::{Circumstances, describe_setting, is_remedy, is_tested_with_crashes, titles};
 
 /// Parameters that configure a protection; all others are hazards.
 const PROTECTIVE_SETTINGS: [&str; 8] = [
@@ -226,7 +228,10 @@ impl Suggester<'_> {
                 if !settings.iter().any(|(known, _)| known.name == setting.name) {
                     settings.push((
                         setting,
-                        guarantee.trial.as_ref().map_or(setting.default, |trial| trial.setting(&setting.name)),
+                        guarantee
+                            .trial
+                            .as_ref()
+                            .map_or(setting.default, |trial| trial.setting(&setting.name)),
                     ));
                 }
             }
@@ -326,7 +331,8 @@ impl Suggester<'_> {
         self.scenario.invariants.iter().all(|invariant| {
             let mut guarantees =
                 self.guarantees(card).filter(|guarantee| guarantee.invariant == *invariant).peekable();
-            let depends_on_settings = guarantees.peek().is_some_and(|guarantee| !guarantee.settings.is_empty());
+            let depends_on_settings =
+                guarantees.peek().is_some_and(|guarantee| !guarantee.settings.is_empty());
             !depends_on_settings
                 || guarantees.any(|guarantee| {
                     matches!(guarantee.value, GuaranteeValue::Holds | GuaranteeValue::Refused)

@@ -2,10 +2,10 @@
 
 use super::Suggester;
 use crate::checks::no_dirty_write;
-use crate::spec::Spec;
-use crate::spec::catalog::StrategyCard;
 use crate::explanation::Suggestion;
 use crate::explanation::guarantees::title;
+use crate::spec::Spec;
+use crate::spec::catalog::StrategyCard;
 
 impl Suggester<'_> {
     /// Suggests the weakest level that prevents the first broken invariant, which is the most specific one. The

@@ -2,14 +2,14 @@
 
 use super::fixes::is_protective;
 use super::{CONCURRENCY_SETTINGS, Suggester};
-use crate::journal::manual::{NETWORK, OutageMove};
-use crate::spec::catalog::{Setting, StrategyCard};
-use crate::spec::settings;
-use crate::spec::names::{COMMIT, RELAY, RETURN};
-use crate::spec::schedule::Schedule;
-use crate::spec::{EVENT, FaultKind, InjectedFault, Selector, Spec};
 use crate::explanation::guarantees::Circumstances;
 use crate::explanation::observations::{OUTSIDER, Observations, role};
+use crate::journal::manual::{NETWORK, OutageMove};
+use crate::spec::catalog::{Setting, StrategyCard};
+use crate::spec::names::{COMMIT, RELAY, RETURN};
+use crate::spec::schedule::Schedule;
+use crate::spec::settings;
+use crate::spec::{EVENT, FaultKind, InjectedFault, Selector, Spec};
 
 /// Parameters for random crashes and pauses. They are drawn by step name, so they would strike another strategy
 /// elsewhere.
@@ -268,8 +268,9 @@ impl Suggester<'_> {
     /// Whether a fault must be listed to recur, and its actor is still there.
     fn must_be_listed(&self, fault: &InjectedFault) -> bool {
         let actor = fault.at.actor.as_str();
-        let is_killed =
-            role(actor) == RELAY && self.spec.setting(settings::RELAY_KILLED_MS) > 0 && self.spec.is_scheduled();
+        let is_killed = role(actor) == RELAY
+            && self.spec.setting(settings::RELAY_KILLED_MS) > 0
+            && self.spec.is_scheduled();
         !is_killed && (actor != OUTSIDER || self.spec.setting(settings::OUTSIDER) > 0)
     }
 

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::Suggester;
-use crate::spec::Spec;
-use crate::spec::catalog::{Setting, StrategyCard};
 use crate::explanation::Suggestion;
 use crate::explanation::guarantees::describe_setting;
+use crate::spec::Spec;
+use crate::spec::catalog::{Setting, StrategyCard};
 
 impl Suggester<'_> {
     /// Suggests the same strategy with one of its own options changed, if it then preserves what broke.

@@ -88,7 +88,8 @@ pub struct OutageBegan {
     /// The way in which it fails.
     pub manner: OutageMode,
     /// Whether the user caused it. Otherwise the spec did, or a real broker failed by itself.
-    #[serde(rename = "by_hand")] pub manual: bool,
+    #[serde(rename = "by_hand")]
+    pub manual: bool,
     /// Whether the outage is simulated by withholding traffic; otherwise real TCP connections are cut or stalled.
     pub simulated: bool,
 }
@@ -100,7 +101,8 @@ pub struct OutageEnded {
     /// The affected service.
     pub port: OutageTarget,
     /// Whether the user ended it. Otherwise its time was over.
-    #[serde(rename = "by_hand")] pub manual: bool,
+    #[serde(rename = "by_hand")]
+    pub manual: bool,
 }
 
 /// The connection was lost before this step's response, so its outcome is unknown. The server rolls back any open

@@ -35,11 +35,7 @@ pub(super) fn errors(
     errors
 }
 
-fn of_store(
-    engine: &Engines,
-    workload: &BTreeMap<String, u64>,
-    faults: &[InjectedFault],
-) -> Vec<FieldError> {
+fn of_store(engine: &Engines, workload: &BTreeMap<String, u64>, faults: &[InjectedFault]) -> Vec<FieldError> {
     if engine.store != "sqlite" {
         return Vec::new();
     }

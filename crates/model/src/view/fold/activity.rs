@@ -1,6 +1,6 @@
 //! Reports what each actor is doing and what each partition holds at one moment.
 
-use super::{Mark, MarkKind, Span, SpanKind, FoldedRun};
+use super::{FoldedRun, Mark, MarkKind, Span, SpanKind};
 use crate::journal::event::{Entry, Event, Redriven, Text};
 use crate::spec::names::{MACHINE_DOWN_LABEL, PAUSED_LABEL};
 

@@ -1,7 +1,7 @@
 //! Draws calls, remembered ids and pruning, and counts the known charges on the provider's lane.
 
 use super::row_values::Change;
-use super::{MarkKind, FoldedRun};
+use super::{FoldedRun, MarkKind};
 use crate::journal::event::{Entry, Event, NoAnswer, Pruned, Text};
 use crate::spec::names::{LEDGER, PAYMENTS};
 

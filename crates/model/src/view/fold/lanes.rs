@@ -1,6 +1,6 @@
 //! Creates and orders the lanes of the diagram.
 
-use super::{Lane, LaneKind, SpanKind, FoldedRun};
+use super::{FoldedRun, Lane, LaneKind, SpanKind};
 
 impl FoldedRun {
     /// Returns an empty diagram with the same lanes, so that a partial replay keeps the layout.

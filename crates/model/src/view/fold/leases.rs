@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{MarkKind, Span, SpanKind, FoldedRun};
+use super::{FoldedRun, MarkKind, Span, SpanKind};
 use crate::journal::event::{Entry, Event, FenceRaised, LeaseReleased, Text};
 
 /// The SQL fragment with which an UPDATE also sets the row's fence.

@@ -1,6 +1,6 @@
 //! Tracks each row lock from the statement that takes it to the end of its transaction.
 
-use super::{Span, SpanKind, FoldedRun};
+use super::{FoldedRun, Span, SpanKind};
 use crate::journal::event::{Effect, Entry, Event, Lock};
 
 /// The spec name of the database that has a single write lock.

@@ -1,6 +1,6 @@
 //! Keeps a running count of marks by kind, so that the page need not recount them for each frame.
 
-use super::{Mark, MarkKind, FoldedRun};
+use super::{FoldedRun, Mark, MarkKind};
 
 impl FoldedRun {
     /// Returns the number of marks of a kind.

@@ -2,7 +2,7 @@
 
 use super::outbox::{ADVANCE, is_step};
 use super::row_values::Change;
-use super::{Arc, LaneKind, Mark, MarkKind, SpanKind, FoldedRun, checkouts};
+use super::{Arc, FoldedRun, LaneKind, Mark, MarkKind, SpanKind, checkouts};
 use crate::journal::event::{
     CutOff, DeadLettered, Effect, Entry, Event, Fields, InFlightAction, Marked, Rebalanced, Record, Redriven,
     RowRef, Stuck, Value,

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use super::{SpanKind, FoldedRun};
+use super::{FoldedRun, SpanKind};
 use crate::journal::event::{Effect, Entry, Event, Fields, Marked, Record, Text, Value};
 use crate::spec::names::{OUTBOX, PARKED, PLACE, SENT};
 

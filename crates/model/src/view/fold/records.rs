@@ -1,6 +1,6 @@
 //! Chooses the mark and the label for a write to a record.
 
-use super::{MarkKind, FoldedRun, checkouts};
+use super::{FoldedRun, MarkKind, checkouts};
 use crate::journal::event::{Effect, Fields, RowRef, Value};
 use crate::spec::names::{OUTBOX, SENT, VIEW};
 

@@ -1,6 +1,6 @@
 //! Tracks each row's value and its lost updates, and reverts both when a transaction rolls back.
 
-use super::{Arc, Level, MarkKind, SpanKind, FoldedRun};
+use super::{Arc, FoldedRun, Level, MarkKind, SpanKind};
 use crate::journal::event::{Counter, Entry, Event, RowRef};
 
 /// An uncommitted write to a row.

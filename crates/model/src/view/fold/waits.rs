@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{SpanKind, FoldedRun};
+use super::{FoldedRun, SpanKind};
 use crate::checks::mail::is_relay;
 use crate::journal::event::{Entry, Event, Lock, Refusal, Text};
 

@@ -203,7 +203,12 @@ impl Explorer<'_> {
         let found = self.desk.as_mut().zip(findings.confirmed());
         let counterexample = found.map(|(desk, finding)| desk.counterexample(&mut self.evaluator, finding));
         drop(updates.send(Update::Searched(Box::new(tested), counterexample.map(Box::new))).await);
-        self.evaluator.runner.world.testbed.obstacle().map_or(Ok(()), |obstacle| Err(obstacle.to_error().into()))
+        self.evaluator
+            .runner
+            .world
+            .testbed
+            .obstacle()
+            .map_or(Ok(()), |obstacle| Err(obstacle.to_error().into()))
     }
 
     /// Retries `work` until no newly discovered timer or poller interrupts it.

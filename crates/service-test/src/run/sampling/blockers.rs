@@ -303,7 +303,9 @@ impl Experiment<'_> {
     fn has_new_effect(&mut self) -> bool {
         let (known, process) =
             (self.effects.committed.len(), self.record.steps()[self.suspect.steps[0]].process);
-        for (_, body) in self.testbed.gate().take_unscheduled().iter().filter(|(sender, _)| *sender == process) {
+        for (_, body) in
+            self.testbed.gate().take_unscheduled().iter().filter(|(sender, _)| *sender == process)
+        {
             self.effects.add(body, &self.suspect.table);
         }
         self.effects.committed.len() > known

@@ -33,7 +33,11 @@ impl Subject {
     pub(super) fn of(testbed: &mut Testbed) -> Self {
         let mut subject = Self::default();
         for invariant in &testbed.file.clone().invariants {
-            subject.tables.extend(tables_in(testbed, invariant.database, &invariant.sql.text.as_str().into()));
+            subject.tables.extend(tables_in(
+                testbed,
+                invariant.database,
+                &invariant.sql.text.as_str().into(),
+            ));
         }
         subject
     }

@@ -130,8 +130,7 @@ impl Placement<'_> {
         };
         let otherwise = explanation.map(|select| query(select, [text(&row.key)]).sql);
         let update = Custom { otherwise, ..locking(&row, update, values) };
-        let answer =
-            self.ctx().await.run_sql("write", update, |answer| written(row, write, answer)).await?;
+        let answer = self.ctx().await.run_sql("write", update, |answer| written(row, write, answer)).await?;
         Ok(match write {
             _ if answer.effect != Some(Effect::Unchanged) => Attempt::Placed,
             Write::Decrement => Attempt::SoldOut,
@@ -161,9 +160,7 @@ impl Placement<'_> {
             let ctx = self.ctx().await;
             ctx.record(Event::PauseBegan { for_us: LEASE_MS * 1_000 }).await?;
             let released = stop.reach();
-            ctx
-                .pause_with_lease(async { timeout(TAKEOVER_WAIT_MAX, released).await.unwrap_or(()) })
-                .await?;
+            ctx.pause_with_lease(async { timeout(TAKEOVER_WAIT_MAX, released).await.unwrap_or(()) }).await?;
         }
         self.check_payment_under_lock().await;
         Ok(())

@@ -224,10 +224,7 @@ impl Database {
     /// connections until they stop.
     pub(crate) async fn reserve_for_shop(&self, actors: u64) -> Option<ShopConnections> {
         let of_shops = take(&self.shops, shops_share(self.connections_max), actors).await?;
-        Some(ShopConnections {
-            of_shops: Some(of_shops),
-            ..self.reserve_for_scratch_shop(actors).await?
-        })
+        Some(ShopConnections { of_shops: Some(of_shops), ..self.reserve_for_scratch_shop(actors).await? })
     }
 
     /// Reserves as a run does, so that a comparison is possible while shops have used up their share.

@@ -80,9 +80,8 @@ pub(super) async fn sweep(
             }
             continue;
         }
-        let may_be_dropped = !is_shop
-            || mark == SHOP_MARK
-            || heartbeat.is_some_and(|heartbeat| heartbeat.is_of_dead_shop());
+        let may_be_dropped =
+            !is_shop || mark == SHOP_MARK || heartbeat.is_some_and(|heartbeat| heartbeat.is_of_dead_shop());
         if !may_be_dropped || !try_lock(connection, &schema).await? {
             continue;
         }

@@ -2,9 +2,9 @@
 
 use model::spec::catalog::Setting;
 
-use crate::context::{ALSO_POLLS_SETTING, REMOVES_SENT_SETTING};
 use crate::content::scenarios::acting::OUTSIDER_SETTING;
 use crate::content::scenarios::{broker_outage, database_outage, setting};
+use crate::context::{ALSO_POLLS_SETTING, REMOVES_SENT_SETTING};
 
 /// All parameters, in form order.
 pub(super) fn all() -> Vec<Setting> {

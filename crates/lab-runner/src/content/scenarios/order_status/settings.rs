@@ -3,7 +3,7 @@
 use model::spec::catalog::Setting;
 
 use crate::content::scenarios::acting::{self, OUTSIDER_SETTING};
-use crate::content::scenarios::{setting, named, or_at_zero};
+use crate::content::scenarios::{named, or_at_zero, setting};
 
 const BUFFER_TIME_OUT: &str = "How long a buffered event waits for its predecessor before it is applied \
     anyway. 0 means no limit. The timeout is checked only when the order's next event is handled.";
@@ -30,7 +30,13 @@ fn work() -> Vec<Setting> {
             "steps",
             [2, 5, 2],
         ),
-        setting("consumers", "Consumers", "Number of consumers that receive events.", "consumers", [1, 16, 2]),
+        setting(
+            "consumers",
+            "Consumers",
+            "Number of consumers that receive events.",
+            "consumers",
+            [1, 16, 2],
+        ),
         setting(
             "partitions",
             "Partitions",

@@ -2,9 +2,9 @@
 
 use model::spec::catalog::Setting;
 
-use crate::context::{HANDED_ON_SETTING, QUEUE_SETTING, RECEIPT_SETTING, REQUEST_SETTING, SEQUENCE_SETTING};
 use crate::content::scenarios::order_placed::outsider_setting;
-use crate::content::scenarios::{broker_outage, database_outage, setting, named, or_at_zero};
+use crate::content::scenarios::{broker_outage, database_outage, named, or_at_zero, setting};
+use crate::context::{HANDED_ON_SETTING, QUEUE_SETTING, RECEIPT_SETTING, REQUEST_SETTING, SEQUENCE_SETTING};
 
 /// All parameters, in form order.
 pub(super) fn all() -> Vec<Setting> {
@@ -125,7 +125,8 @@ fn dead_letters() -> Vec<Setting> {
 }
 
 fn faults() -> Vec<Setting> {
-    let percent = |name: &str, label: &str, help: &str, max: u64| setting(name, label, help, "%", [0, max, 0]);
+    let percent =
+        |name: &str, label: &str, help: &str, max: u64| setting(name, label, help, "%", [0, max, 0]);
     vec![
         percent(
             "lost_answers",
