@@ -225,7 +225,7 @@ mod tests {
 
     #[test]
     fn document_is_complete_and_self_contained() {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/lab/tests/golden/unprotected-sqlite.jsonl");
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/model/tests/golden/unprotected-sqlite.jsonl");
         let text = std::fs::read_to_string(path).expect("the golden journal");
         let mut entries: Vec<Entry> =
             text.lines().map(|line| serde_json::from_str(line).expect("an entry")).collect();

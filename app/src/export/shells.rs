@@ -250,7 +250,7 @@ mod tests {
 
     #[test]
     fn waiting_statement_is_typed_where_it_blocks() {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/lab/tests/golden/row-lock-postgres.jsonl");
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/model/tests/golden/row-lock-postgres.jsonl");
         let text = std::fs::read_to_string(path).expect("the golden journal");
         let mut entries: Vec<Entry> =
             text.lines().map(|line| serde_json::from_str(line).expect("an entry")).collect();

@@ -117,10 +117,10 @@ fn row(merged: Vec<Guarantee>, catalog: CatalogHandle, starting: RunStarter) -> 
     let words =
         if settings.is_empty() { words::guarantee(value) } else { words::guarantee_with_settings(value) };
     let (icon, class) = match value {
-        GuaranteeValue::Holds => (Icon::Tick, "promise-value is-good"),
-        GuaranteeValue::Breaks => (Icon::Cross, "promise-value is-bad"),
-        GuaranteeValue::Refused => (Icon::Tick, "promise-value"),
-        GuaranteeValue::NotOnThisEngine => (Icon::Dash, "promise-value"),
+        GuaranteeValue::Holds => (Icon::Tick, "guarantee-value is-good"),
+        GuaranteeValue::Breaks => (Icon::Cross, "guarantee-value is-bad"),
+        GuaranteeValue::Refused => (Icon::Tick, "guarantee-value"),
+        GuaranteeValue::NotOnThisEngine => (Icon::Dash, "guarantee-value"),
     };
     let engines: Vec<AnyView> =
         merged.into_iter().map(|guarantee| database_item(guarantee, catalog, starting)).collect();
