@@ -3,16 +3,21 @@
 //! Each module imports only those that follow it here: `console`, `scene`, `sale`, `dialogs`, `banners`, `session`,
 //! `state`, `scene_link`, `setup`, `testids`.
 
-mod banners;
-mod console;
-mod dialogs;
-mod sale;
-mod scene;
-pub(crate) mod scene_link;
-mod session;
-mod setup;
-mod state;
-mod testids;
+pub mod banners;
+pub mod console;
+pub mod cost_bars;
+pub mod damage;
+pub mod dialogs;
+pub mod ideas;
+pub mod sale;
+pub mod scene;
+pub mod scene_link;
+pub mod session;
+pub mod setup;
+pub mod stage;
+pub mod state;
+pub mod testids;
+pub mod text;
 
 use leptos::prelude::*;
 
@@ -20,11 +25,10 @@ pub use self::sale::class_sale;
 pub(crate) use self::scene::list::all_scenes;
 use self::setup::PageRequest;
 use self::state::Shop;
-use super::frame::set_title;
-use crate::pages::page_data::PageData;
+use crate::frame::set_title;
 use crate::platform::reactive::effect;
-use crate::state::address;
-use crate::words::dashboard as words;
+use crate::routes::address;
+use crate::routes::page_data::PageData;
 
 /// The page's path.
 pub const PAGE: &str = "/dashboard";
@@ -36,7 +40,7 @@ pub struct TeachersShop;
 
 /// The dashboard, one of its scenes, or the customer's view of it.
 pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
-    set_title(|| crate::words::titled(words::TITLE));
+    set_title(|| crate::ui::labels::titled(text::TITLE));
     let request = PageRequest::read(&address::query());
     if let Some(name) = request.scene.clone() {
         return scene::show(&name, request, &catalog.engines);

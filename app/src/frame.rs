@@ -1,7 +1,9 @@
 //! Renders the header and footer around every page.
 
-mod header;
-mod location;
+pub mod header;
+pub mod location;
+#[cfg(feature = "ssr")]
+pub mod postgres_notice;
 
 use std::rc::Rc;
 
@@ -11,15 +13,21 @@ use self::header::SEARCH_FIELD;
 pub(crate) use self::header::Section;
 pub use self::header::{Brand, Header};
 pub use self::location::Location;
-use super::{glossary, labs, recipes};
-use crate::parts::challenge;
-use crate::parts::keys::{DIALOG, KeysDialog, listen};
+use crate::learn::challenges::links;
 use crate::platform::browser;
 use crate::platform::reactive::{fixed, press};
 #[cfg(feature = "ssr")]
 pub use crate::platform::scripts::{ClassScripts, RoomScript, ThemeScript};
-use crate::testids;
-use crate::words::frame as words;
+use crate::reference::{glossary, recipes};
+use crate::ui::keys::{DIALOG, KeysDialog, listen};
+use crate::{labs, testids};
+
+/// The link that skips the header.
+pub const SKIP: &str = "Skip to the content";
+/// The link to the API reference.
+pub(crate) const API: &str = "API";
+/// When the page's code did not load, or has crashed.
+const FALLEN: &str = "This page has stopped working. Reload it; runs on the server are not affected.";
 
 /// The id of the element that holds the page.
 pub const MAIN: &str = "main";
@@ -48,7 +56,7 @@ pub fn Frame(
     view! {
         {header}
         // The inline script shows this when the wasm has failed.
-        <p class="fallen" id=browser::WASM_FAILED role="alert" hidden data-testid=testids::FALLEN>{words::FALLEN}</p>
+        <p class="fallen" id=browser::WASM_FAILED role="alert" hidden data-testid=testids::FALLEN>{FALLEN}</p>
         {main}
         <Footer>
             <button
@@ -57,7 +65,7 @@ pub fn Frame(
                 data-testid=testids::KEYS_OPEN
                 on:click=press(move || browser::toggle_dialog(DIALOG))
             >
-                {words::KEYS}
+                "Shortcuts"
             </button>
             <button
                 type="button"
@@ -65,7 +73,7 @@ pub fn Frame(
                 data-testid=testids::THEME_TOGGLE
                 on:click=press(browser::toggle_theme)
             >
-                {words::THEME}
+                "Light or dark"
             </button>
         </Footer>
         <KeysDialog />
@@ -80,11 +88,11 @@ pub fn Footer(
     children: Option<Children>,
 ) -> impl IntoView {
     let links = [
-        (labs::PAGE, "to-labs", crate::words::search::LABS),
-        (challenge::PAGE, testids::CHALLENGES, crate::words::challenge::TITLE),
+        (labs::PAGE, "to-labs", crate::reference::search::LABS),
+        (links::PAGE, testids::CHALLENGES, crate::learn::challenges::TITLE),
         (Section::Symptoms.address(), Section::Symptoms.testid(), Section::Symptoms.title()),
-        (recipes::PAGE, "to-recipes", crate::words::recipes::TITLE),
-        (glossary::PAGE, "to-glossary", crate::words::glossary::TITLE),
+        (recipes::PAGE, "to-recipes", crate::reference::recipes::content::TITLE),
+        (glossary::PAGE, "to-glossary", crate::reference::glossary::terms::TITLE),
     ];
     let links = links.into_iter().map(|(address, testid, title)| {
         view! { <a class="button quiet-button" href=address data-testid=testid>{title}</a> }.into_any()
@@ -93,10 +101,10 @@ pub fn Footer(
     view! {
         <footer class="site-footer">
             <p class="live-only">
-                {words::FOOT}
-                <a href="/api/docs">{words::API}</a>
+                "Every run uses a real database on this server. "
+                <a href="/api/docs">{API}</a>
             </p>
-            <nav class="site-tools" aria-label=words::MORE>{tools}</nav>
+            <nav class="site-tools" aria-label="More">{tools}</nav>
         </footer>
     }
 }

@@ -1,22 +1,39 @@
 //! Renders the list of labs on the server, and a lab's card, which the home page has too.
 
+pub mod compare;
+pub mod controls;
+#[cfg(feature = "ssr")]
+pub mod export;
+pub mod panels;
+pub mod play;
+pub mod predict;
+pub mod recording;
+pub mod run;
+pub mod runs;
+pub mod state;
+pub mod summary;
+pub mod workbench;
+
 use leptos::prelude::*;
 use model::spec::catalog::{Catalog, LabCard, ScenarioCard};
 use model::spec::query::{compare_address, workbench_address};
 
-use super::frame::set_title;
-use crate::pages::page_data::{EmbeddedRun, PageData};
-use crate::parts::run_timeline::{Focus, RunPicture};
+use self::state::draft::START_KEY;
+use crate::frame::set_title;
+use crate::pictures::run_timeline::{Focus, RunPicture};
 use crate::platform::reactive::{Each, fixed};
-use crate::state::draft::START_KEY;
-use crate::words::{home, search as words};
+use crate::reference::search;
+use crate::routes::page_data::{EmbeddedRun, PageData};
+
+/// Shown until there is a run to draw.
+const NO_PICTURE: &str = "Press \u{201c}Break it\u{201d} to draw a run here.";
 
 /// The address of this page.
 pub const PAGE: &str = "/labs";
 
 /// Every lab with its scenarios.
 pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
-    set_title(|| crate::words::titled(words::LABS));
+    set_title(|| crate::ui::labels::titled(search::LABS));
     let labs = catalog.labs.iter().map(|lab| {
         let scenarios =
             scenarios_of(lab, &catalog).enumerate().map(|(index, it)| scenario(it, index == 0, &catalog));
@@ -27,8 +44,8 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
     view! {
         <div class="home">
             <div class="home-head">
-                <h1>{words::LABS}</h1>
-                <p>{words::LABS_ABOUT}</p>
+                <h1>{search::LABS}</h1>
+                <p>"Each lab replays one failure on a real database, and then the same race with a fix."</p>
             </div>
             {labs.each()}
         </div>
@@ -37,7 +54,7 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
 }
 
 /// A lab's scenarios. The first has the card's picture and its button.
-pub(super) fn scenarios_of<'a>(
+pub(crate) fn scenarios_of<'a>(
     lab: &'a LabCard,
     catalog: &'a Catalog,
 ) -> impl Iterator<Item = &'a ScenarioCard> {
@@ -45,19 +62,19 @@ pub(super) fn scenarios_of<'a>(
 }
 
 /// Renders a lab's sentence and links, beside a run of its typical failure.
-pub(super) fn card(
+pub(crate) fn card(
     lab: &LabCard,
     heading: AnyView,
     links: AnyView,
     runs: &[EmbeddedRun],
     catalog: &Catalog,
 ) -> AnyView {
-    let sentence = home::failure_of(&lab.name).unwrap_or(lab.idea.as_str()).to_owned();
+    let sentence = failure_of(&lab.name).unwrap_or(lab.idea.as_str()).to_owned();
     let picture = fixed("lab-picture", || {
         let first = scenarios_of(lab, catalog).next();
         match first.and_then(|first| runs.iter().find(|shown| shown.run.spec.scenario == first.name)) {
             Some(shown) => figure(shown, catalog),
-            None => view! { <p class="no-picture">{home::NO_PICTURE}</p> }.into_any(),
+            None => view! { <p class="no-picture">{NO_PICTURE}</p> }.into_any(),
         }
     });
     let (title, testid) = (lab.title.clone(), format!("lab-{}", lab.name));
@@ -74,9 +91,9 @@ pub(super) fn card(
 fn figure(EmbeddedRun { run, entries, .. }: &EmbeddedRun, catalog: &Catalog) -> AnyView {
     let timeline = RunPicture::of(entries, &Focus::WHOLE, Some(catalog)).view(usize::MAX);
     let source = if run.id.is_empty() {
-        home::SAMPLE.into_any()
+        "A real run on this server.".into_any()
     } else {
-        view! { <a href=format!("/runs/{}", run.id)>{home::LATEST}</a> }.into_any()
+        view! { <a href=format!("/runs/{}", run.id)>"The latest run."</a> }.into_any()
     };
     view! { <figure>{timeline}<figcaption>{source}</figcaption></figure> }.into_any()
 }
@@ -87,14 +104,26 @@ fn scenario(card: &ScenarioCard, is_first: bool, catalog: &Catalog) -> AnyView {
     let has_fix = catalog.strategy(&card.name, &card.fix).is_some_and(|fix| !fix.is_missing_on(store));
     let compare = has_fix.then(|| {
         let address = compare_address(&card.example, &[&card.example.strategy, &card.fix], catalog);
-        view! { <a href=started(address)>{words::COMPARE}</a> }
+        view! { <a href=started(address)>"Compare with the fix"</a> }
     });
     view! {
         <div class="lab-scenario small-links" data-testid="lab-scenario">
             <h3 class:visually-hidden=is_first>{card.title.clone()}</h3>
-            <a class:button=is_first class:primary=is_first href=started(workbench_address(&card.example, catalog))>{words::BREAK}</a>
+            <a class:button=is_first class:primary=is_first href=started(workbench_address(&card.example, catalog))>{search::BREAK}</a>
             {compare}
         </div>
     }
     .into_any()
+}
+
+/// The failure that a lab's picture shows, in one sentence.
+fn failure_of(lab: &str) -> Option<&'static str> {
+    Some(match lab {
+        "concurrency" => "Two buyers read the same stock, and both get the last unit.",
+        "messages" => "An old event is applied last, and overwrites the newer state.",
+        "duplicates" => "A message is delivered again, and the customer pays twice.",
+        "outbox" => "A service crashes after its commit, and the event is never sent.",
+        "whole" => "A retry and two crashes turn one purchase into two orders and two parcels.",
+        _ => return None,
+    })
 }

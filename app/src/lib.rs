@@ -17,43 +17,52 @@
 #![recursion_limit = "512"]
 
 pub mod client;
-#[cfg(feature = "ssr")]
-pub mod export;
-pub mod pages;
-pub mod parts;
+pub mod dashboard;
+pub mod frame;
+pub mod home;
+pub mod labs;
+pub mod learn;
+pub mod pictures;
 pub mod platform;
-pub mod sql;
-pub mod stage;
-pub mod state;
+pub mod playground;
+pub mod reference;
+pub mod routes;
 pub mod testids;
-pub mod words;
+pub mod ui;
 
 use leptos::prelude::*;
 #[cfg(feature = "ssr")]
 use leptos_meta::{HashedStylesheet, MetaTags, provide_meta_context};
 
-use crate::pages::frame::Frame;
-use crate::pages::lazy::{LazyPart, WHOLE, lazy};
-use crate::pages::route::{Route, Visit};
-use crate::pages::{glossary, home, labs, lost, recipes, runs, search, services, symptoms, workbench};
+use crate::dashboard::ideas;
+use crate::frame::{Frame, postgres_notice};
+use crate::home::install;
+use crate::labs::{recording, runs, workbench};
+use crate::learn::lesson::plan;
+use crate::learn::outline;
+use crate::learn::path::{self, summary};
 use crate::platform::reactive;
 #[cfg(feature = "ssr")]
 use crate::platform::{embedded, scripts};
+use crate::reference::{glossary, recipes, search, services, symptoms};
+use crate::routes::lazy::{LazyPart, WHOLE, lazy};
+use crate::routes::route::{Route, Visit};
+use crate::routes::{address, not_found};
 
 /// Renders the whole HTML document on the server. With `is_shared`, every page links to the class.
 #[cfg(feature = "ssr")]
 pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> impl IntoView {
     provide_meta_context();
-    provide_context(pages::frame::Location::At(visit.route));
+    provide_context(frame::Location::At(visit.route));
     let embedded = [
-        embedded::script::<pages::ideas::IdeaMenu>(),
-        embedded::script::<pages::outline::Outline>(),
-        embedded::script::<pages::path::LearningPath>(),
-        embedded::script::<pages::lesson::plan::LessonPage>(),
-        embedded::script::<pages::lesson::plan::Recording>(),
+        embedded::script::<ideas::IdeaMenu>(),
+        embedded::script::<outline::Outline>(),
+        embedded::script::<path::LearningPath>(),
+        embedded::script::<plan::LessonPage>(),
+        embedded::script::<plan::Recording>(),
         embedded::script::<model::shop::TourRecording>(),
     ];
-    let has_teachers_shop = use_context::<pages::dashboard::TeachersShop>().is_some();
+    let has_teachers_shop = use_context::<dashboard::TeachersShop>().is_some();
     let visit_json = visit.to_json();
     let is_static = platform::static_site::StaticSite::current().is_some();
     let class_scripts = use_context::<scripts::ClassScripts>().map(scripts::ClassScripts::render);
@@ -65,7 +74,7 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
                 <meta charset="utf-8" />
                 <meta name="viewport" content="width=device-width, initial-scale=1" />
                 <meta name="color-scheme" content="light dark" />
-                <meta name="description" content=words::home::PRODUCT />
+                <meta name="description" content=home::PRODUCT />
                 <scripts::ThemeScript />
                 <link rel="icon" href="/favicon.svg" type="image/svg+xml" />
                 <link
@@ -84,12 +93,12 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
                 {class_scripts}
                 {embedded}
                 <MetaTags />
-                {pages::recording::scripts()}
+                {recording::scripts()}
             </head>
             <body>
                 <Frame page=Some(page(visit)) />
-                <script type="application/json" id=pages::page_data::VISIT_ELEMENT nonce=leptos::nonce::use_nonce() inner_html=visit_json></script>
-                {parts::postgres_notice::empty_notice()}
+                <script type="application/json" id=routes::page_data::VISIT_ELEMENT nonce=leptos::nonce::use_nonce() inner_html=visit_json></script>
+                {postgres_notice::empty_notice()}
             </body>
         </html>
     }
@@ -97,7 +106,7 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
 
 /// Renders the content of the frame. The server and the browser must render the same.
 fn page(Visit { route, name, query, data }: Visit) -> AnyView {
-    state::address::provide(query);
+    address::provide(query);
     match route {
         Route::Home => home::show(data),
         Route::Workbench => workbench::show(data, name),
@@ -118,14 +127,12 @@ fn page(Visit { route, name, query, data }: Visit) -> AnyView {
         Route::Labs => reactive::fixed(WHOLE, || labs::show(data)),
         Route::Search => reactive::fixed(WHOLE, search::show),
         Route::Glossary => reactive::fixed(WHOLE, glossary::show),
-        Route::Summary => {
-            (lazy(LazyPart::Ending, WHOLE), reactive::fixed(WHOLE, pages::path::summary::show)).into_any()
-        }
+        Route::Summary => (lazy(LazyPart::Ending, WHOLE), reactive::fixed(WHOLE, summary::show)).into_any(),
         Route::Recipes => reactive::fixed(WHOLE, recipes::list),
         Route::Recipe => reactive::fixed(WHOLE, || recipes::show(&name)),
         Route::Symptoms => reactive::fixed(WHOLE, symptoms::show),
-        Route::Install => reactive::fixed(WHOLE, pages::install::show),
-        Route::Missing => lost::no_such_page(),
+        Route::Install => reactive::fixed(WHOLE, install::show),
+        Route::Missing => not_found::no_such_page(),
     }
 }
 
@@ -140,8 +147,8 @@ pub fn hydrate() {
     wasm_bindgen_futures::spawn_local(async {
         browser::sleep(0).await;
         leptos::mount::hydrate_body(|| view! { <Frame page=None /> }.into_any());
-        match (pages::route::read_visit().await, browser::element(pages::frame::MAIN)) {
-            (Ok(visit), Some(main)) => pages::lazy::bring_to_life(main, move || page(visit)).await,
+        match (routes::route::read_visit().await, browser::element(frame::MAIN)) {
+            (Ok(visit), Some(main)) => routes::lazy::bring_to_life(main, move || page(visit)).await,
             (visit, _) => {
                 leptos::logging::log!(
                     "what the page carries cannot be read: {:?}",

@@ -1,32 +1,36 @@
 //! Lays out the SQL playground: examples, an editor, and the interleaving that breaks a script.
 
-mod commands;
-pub(super) mod editor;
-mod gallery;
-mod link;
-pub(super) mod manual;
-pub(super) mod notes;
-pub(super) mod results;
-pub(super) mod shown;
-mod snapshots;
-mod state;
-pub(super) mod trace;
-mod wrap;
+pub mod commands;
+pub mod editor;
+pub mod example_link;
+pub mod gallery;
+pub mod labels;
+pub mod link;
+pub mod manual;
+pub mod notes;
+pub mod results;
+pub mod shown;
+pub mod snapshots;
+pub mod state;
+pub mod trace;
+pub mod wrap;
 
 use leptos::prelude::*;
 
 use self::state::Playground;
-use super::frame::set_title;
-use crate::pages::subject::{self, Page};
+use crate::frame::set_title;
+use crate::learn::subject::{self, Page};
 use crate::platform::reactive::{effect, piece, text};
-use crate::words::playground as words;
+
+const INTRODUCTION: &str = "Paste your transactions. Interleave tries their interleavings on a real database and shows one that breaks an invariant.";
+const NO_SCRIPT: &str = "The playground needs JavaScript. Without it, run `interleave check FILE.sql`.";
 
 /// The page's path.
 pub const PAGE: &str = "/sql";
 
 /// The playground. It opens with the race of its example; a user's own script runs only when a button is pressed.
 pub fn show() -> AnyView {
-    set_title(|| crate::words::titled(words::TITLE));
+    set_title(|| crate::ui::labels::titled(labels::TITLE));
     let page = Playground::new();
     effect(move || untrack(|| link::start(page)));
     let phase = text(move || match (page.is_ready.get(), page.is_busy()) {
@@ -37,11 +41,11 @@ pub fn show() -> AnyView {
     view! {
         <div class="playground" data-testid="playground" data-phase=phase>
             <header class="sql-head">
-                <h1>{words::TITLE}</h1>
-                <p>{words::INTRODUCTION}</p>
+                <h1>{labels::TITLE}</h1>
+                <p>{INTRODUCTION}</p>
                 {piece(move || subject::strip(Page::Script, page.scene()?))}
             </header>
-            <div class="sql-no-script">{notes::note("sql-no-script", words::NO_SCRIPT)}</div>
+            <div class="sql-no-script">{notes::note("sql-no-script", NO_SCRIPT)}</div>
             <div role="alert" class="sql-notice">
                 {piece(move || page.notice.get().map(|notice| notes::note("sql-notice", &notice)))}
             </div>

@@ -35,7 +35,7 @@ pub mod talk;
 mod vote;
 mod welcome;
 
-use app::pages::frame::Location;
+use app::frame::Location;
 use axum::Router;
 use axum::extract::Request;
 use axum::http::{StatusCode, header};

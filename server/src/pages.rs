@@ -12,18 +12,18 @@ pub mod samples;
 pub mod site;
 
 use any_spawner::Executor;
-use app::pages::dashboard::TeachersShop;
-use app::pages::frame::ClassScripts;
-use app::pages::ideas::IDEA_RUNS;
-use app::pages::lesson::plan::{COMPARISON, LessonPage, RECORDINGS};
-use app::pages::outline::{ExerciseLink, Outline};
-use app::pages::path::LearningPath;
-use app::pages::route::{Route, Visit};
-use app::parts::challenge::play_address;
-use app::parts::postgres_notice::PendingPostgres;
+use app::dashboard::TeachersShop;
+use app::dashboard::ideas::IDEA_RUNS;
+use app::frame::ClassScripts;
+use app::frame::postgres_notice::PendingPostgres;
+use app::labs::state::draft::CHALLENGE_KEY;
+use app::learn::challenges::links::play_address;
+use app::learn::lesson::plan::{COMPARISON, LessonPage, RECORDINGS};
+use app::learn::outline::{ExerciseLink, Outline};
+use app::learn::path::LearningPath;
 use app::platform::static_site::{INSTALL_PAGE, StaticSite};
-use app::state::address::{Pairs, value};
-use app::state::draft::CHALLENGE_KEY;
+use app::routes::address::{Pairs, value};
+use app::routes::route::{Route, Visit};
 use axum::extract::{Path, Query, Request, State};
 use axum::http::Method;
 use axum::http::request::Parts;
@@ -172,7 +172,7 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
         }
         provide_context(catalog.clone());
         provide_context(recordings.clone());
-        provide_context(app::pages::search::index::Gallery::new(gallery::documents));
+        provide_context(app::reference::search::index::Gallery::new(gallery::documents));
     };
     leptos_axum::render_app_to_stream_in_order_with_context(context, document)(request).await
 }

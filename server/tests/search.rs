@@ -2,9 +2,9 @@
 
 use std::sync::LazyLock;
 
-use app::pages::search::index::{Document, documents};
-use app::pages::search::rank::search;
-use app::words::glossary;
+use app::reference::glossary::terms as glossary;
+use app::reference::search::index::{Document, documents};
+use app::reference::search::rank::search;
 use lab_runner::content::catalog::{Missing, catalog};
 use regex::Regex;
 

@@ -3,14 +3,14 @@
 
 use std::collections::BTreeSet;
 
-use app::pages::recipes::{self, links};
-use app::pages::search::index::documents;
-use app::pages::search::rank::search;
-use app::pages::symptoms::{address, run_addresses};
-use app::state::address::Pairs;
-use app::state::draft::Draft;
-use app::words::recipes::{RECIPES, find};
-use app::words::symptoms;
+use app::labs::state::draft::Draft;
+use app::reference::recipes::content::{RECIPES, find};
+use app::reference::recipes::{self, links};
+use app::reference::search::index::documents;
+use app::reference::search::rank::search;
+use app::reference::symptoms::content as symptoms;
+use app::reference::symptoms::{address, run_addresses};
+use app::routes::address::Pairs;
 use axum::extract::Query;
 use axum::http::Uri;
 use lab_runner::content::catalog::{Missing, catalog};

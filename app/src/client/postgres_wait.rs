@@ -12,7 +12,6 @@ use web_sys::Element;
 use super::transport::{Method, call};
 use crate::platform::browser::sleep;
 use crate::testids::POSTGRES_STARTING;
-use crate::words::client as words;
 
 /// A request counts as slow after this time, and the server is then asked at this interval.
 const POLL_INTERVAL_MS: u32 = 300;
@@ -53,7 +52,9 @@ async fn watch(notice: Element) {
             break;
         }
         match postgres_state().await.as_deref() {
-            Some("starting") if !is_shown => notice.set_text_content(Some(words::POSTGRES_STARTING)),
+            Some("starting") if !is_shown => notice.set_text_content(Some(
+                "Starting PostgreSQL. This takes a few seconds, and only happens once.",
+            )),
             Some("idle" | "starting") => {}
             // The waiting request reports a failed start itself.
             Some(_) => return notice.remove(),

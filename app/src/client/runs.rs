@@ -14,7 +14,6 @@ use serde::de::DeserializeOwned;
 use super::transport::Method::{self, Delete, Get, Post, Put};
 use super::transport::{self, Failure, Response, json, send};
 use crate::platform::browser;
-use crate::words::client as words;
 
 const FOLLOW: &str = "/api/v1/follow";
 
@@ -142,7 +141,7 @@ fn successful_body(response: Option<Response>) -> Result<String, Problem> {
         return Ok(response.body);
     }
     let problem = serde_json::from_str(&response.body);
-    Err(problem.unwrap_or_else(|_| unreachable_problem(&words::status(response.status))))
+    Err(problem.unwrap_or_else(|_| unreachable_problem(&status_text(response.status))))
 }
 
 fn parse<T: DeserializeOwned>(body: &str) -> Result<T, Problem> {
@@ -152,9 +151,20 @@ fn parse<T: DeserializeOwned>(body: &str) -> Result<T, Problem> {
 fn unreachable_problem(cause: &str) -> Problem {
     Problem {
         kind: "/problems/unreachable".into(),
-        title: words::NO_ANSWER.into(),
+        title: "The server did not answer".into(),
         status: 0,
-        detail: words::no_answer(cause),
+        detail: no_answer(cause),
         faults: Vec::new(),
     }
+}
+
+/// A network error with its cause.
+fn no_answer(why: &str) -> String {
+    let why = if why.is_empty() { String::new() } else { format!(" ({why})") };
+    format!("The server did not answer{why}. Is it still running?")
+}
+
+/// An error response without a body.
+fn status_text(status: u16) -> String {
+    format!("status {status}")
 }

@@ -7,7 +7,11 @@ use serde::{Deserialize, Serialize};
 pub use self::in_browser::{Socket, open_websocket, send};
 #[cfg(not(feature = "hydrate"))]
 pub use self::on_server::{Socket, send};
-use crate::words::client as words;
+
+/// The error of the dashboard and the playground when there is no response.
+pub(crate) const UNREACHABLE: &str = "The server does not answer.";
+/// The error for a response that this page cannot parse.
+pub(crate) const OTHER_VERSION: &str = "The server runs another version than this page. Reload the page.";
 
 /// The HTTP methods that the API uses.
 #[derive(Clone, Copy)]
@@ -35,7 +39,7 @@ impl Response {
     /// Parses the body as JSON. A body of another shape comes from another version of the server.
     pub fn parse<T: DeserializeOwned>(&self) -> Result<T, Failure> {
         serde_json::from_str(&self.body)
-            .map_err(|_| Failure { status: self.status, ..Failure::new(words::OTHER_VERSION.to_owned()) })
+            .map_err(|_| Failure { status: self.status, ..Failure::new(OTHER_VERSION.to_owned()) })
     }
 }
 
@@ -91,12 +95,12 @@ pub(crate) fn post_on_leaving(path: &str, body: &str) {
 }
 
 fn successful(response: Option<Response>) -> Result<Response, Failure> {
-    let response = response.ok_or_else(|| Failure::new(words::UNREACHABLE.to_owned()))?;
+    let response = response.ok_or_else(|| Failure::new(UNREACHABLE.to_owned()))?;
     if response.is_success() {
         return Ok(response);
     }
     let status = response.status;
-    let failure = response.parse().unwrap_or_else(|_| Failure::new(words::unexpected_status(status)));
+    let failure = response.parse().unwrap_or_else(|_| Failure::new(unexpected_status(status)));
     Err(Failure { status, ..failure })
 }
 
@@ -201,6 +205,11 @@ mod on_server {
     }
 }
 
+/// The error of the dashboard and the playground for a response without a problem document.
+fn unexpected_status(status: u16) -> String {
+    format!("The server answered with status {status}.")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -219,7 +228,7 @@ mod tests {
     #[test]
     fn error_page_of_a_proxy_gives_its_status() {
         let failure = outcome(502, "<h1>Bad Gateway</h1>").expect_err("502 is a failure");
-        assert_eq!(failure.detail, words::unexpected_status(502));
+        assert_eq!(failure.detail, unexpected_status(502));
         assert!(failure.is_temporary());
     }
 
@@ -232,7 +241,7 @@ mod tests {
     fn unknown_body_means_another_version() {
         assert_eq!(outcome(201, "[1]"), Ok(vec![1]));
         let failure = outcome(200, "{}").expect_err("an object is not a list");
-        assert_eq!(failure.detail, words::OTHER_VERSION);
+        assert_eq!(failure.detail, OTHER_VERSION);
         assert!(!failure.is_temporary());
     }
 }

@@ -6,18 +6,16 @@ use model::shop::load::Throttle;
 
 use super::setup::{BUY_KEY, SHOP_KEY, Setup};
 use super::state::{Layout, LiveStatus, Measurements, Phase, Shop, ShopConnection};
-use super::{PAGE, session, testids};
+use super::{PAGE, session, testids, text};
 use crate::client::shops::TEACHER;
-use crate::parts::widgets::Button;
 use crate::platform::reactive::{piece, piece_when, text};
-use crate::words::dashboard as words;
+use crate::ui::widgets::Button;
 
 pub const QUIET: &str = "button quiet-button";
 
 /// Renders the button that enters and leaves the projector's view.
 pub fn present_button(layout: Layout) -> AnyView {
-    let label =
-        text(move || if layout.is_presenting.get() { words::STOP_PRESENTING } else { words::PRESENT });
+    let label = text(move || if layout.is_presenting.get() { "Stop presenting" } else { "Present" });
     Button::changing(testids::PRESENT, label)
         .class("button quiet-button dash-present")
         .on_press(move || layout.toggle_presenting())
@@ -26,20 +24,20 @@ pub fn present_button(layout: Layout) -> AnyView {
 /// The state of the connection, in a word or two.
 pub fn badge(connection: ShopConnection, status: LiveStatus, measurements: Measurements) -> AnyView {
     let state = Memo::new(move |_| match connection.phase.get() {
-        Phase::Starting => ("idle", words::STARTING),
-        Phase::Waiting => ("idle", words::WAITING),
-        Phase::Reconnecting => ("bad", words::RECONNECTING),
-        Phase::Gone(_) => ("bad", words::STOPPED),
-        Phase::Live if measurements.is_frozen.get() => ("idle", words::PAUSED),
+        Phase::Starting => ("idle", "Starting"),
+        Phase::Waiting => ("idle", "Waiting"),
+        Phase::Reconnecting => ("bad", "Reconnecting"),
+        Phase::Gone(_) => ("bad", "Stopped"),
+        Phase::Live if measurements.is_frozen.get() => ("idle", "Charts paused; the shop runs on"),
         Phase::Live
             if !status.cut_by_user().is_empty() || status.down.with(|down| !down.unreachable.is_empty()) =>
         {
-            ("bad", words::DEGRADED)
+            ("bad", "Outage")
         }
         Phase::Live if matches!(status.throttle.get(), Some(Throttle::Busy { .. })) => {
-            ("idle", words::triggers::LIVE_BUT_BUSY)
+            ("idle", "Live, server busy")
         }
-        Phase::Live => ("good", words::LIVE),
+        Phase::Live => ("good", "Live"),
     });
     view! {
         <span class="dash-status" role="status" data-testid=testids::STATUS data-tone=text(move || state.get().0)>
@@ -60,12 +58,12 @@ pub fn all(shop: Shop) -> AnyView {
         view! {
             <div class="dash-banner" data-tone="bad" role="alert" data-testid=testids::PROBLEM>
                 <p>{text(move || shop.connection.problem.get().unwrap_or_default())}</p>
-                {Button::new("dismiss-problem", words::DISMISS).class(QUIET).on_press(move || shop.connection.dismiss_problem())}
+                {Button::new("dismiss-problem", text::DISMISS).class(QUIET).on_press(move || shop.connection.dismiss_problem())}
             </div>
         }
     };
     view! {
-        <p class="dash-banner dash-no-script">{words::NO_SCRIPT}</p>
+        <p class="dash-banner dash-no-script">{text::NO_SCRIPT}</p>
         {gone(shop, true)}
         {piece_when(is_guest, move || guest(shop))}
         {piece_when(move || shop.connection.problem.with(Option::is_some), problem)}
@@ -80,11 +78,11 @@ pub fn gone(shop: Shop, offers_start: bool) -> AnyView {
         _ => None,
     };
     let banner = move || {
-        let start = Button::new(testids::START, words::START_AGAIN).primary();
+        let start = Button::new(testids::START, "Start a new shop with the same settings").primary();
         // The address may name an engine that this server does not have.
         let has_other_engine = move || shop.status.setup.with(|setup| setup.engine != Engines::default());
         let on_defaults = move || {
-            Button::new("system-start-default", words::START_ON_DEFAULTS).on_press(move || {
+            Button::new("system-start-default", "Use the built-in engines").on_press(move || {
                 session::start(
                     shop,
                     Setup { engine: Engines::default(), ..shop.status.setup.get_untracked() },
@@ -107,15 +105,20 @@ pub fn gone(shop: Shop, offers_start: bool) -> AnyView {
 
 fn guest(shop: Shop) -> AnyView {
     let sentence = move || {
-        if shop.connection.phase.get() == Phase::Waiting { words::NO_TEACHER } else { words::WATCHING }
+        if shop.connection.phase.get() == Phase::Waiting {
+            text::NO_TEACHER
+        } else {
+            "You are watching this shop. Only its owner can use the triggers and switches."
+        }
     };
     let start = (!shop.connection.is_follower).then(|| {
-        Button::new(testids::START, words::START_OWN).on_press(move || session::start(shop, Setup::default()))
+        Button::new(testids::START, "Start my own shop")
+            .on_press(move || session::start(shop, Setup::default()))
     });
     view! {
         <div class="dash-banner" data-testid=testids::GUEST>
             <p>{text(sentence)}</p>
-            {(!shop.connection.is_for_scenes).then(|| piece(move || view! { <a class="button primary" href=buy_address(shop.connection)>{words::sale::BUY}</a> }))}
+            {(!shop.connection.is_for_scenes).then(|| piece(move || view! { <a class="button primary" href=buy_address(shop.connection)>{text::BUY}</a> }))}
             {start}
         </div>
     }

@@ -2,13 +2,21 @@
 //!
 //! The comparison may be in progress or recorded. The style is `style/parts/cost-bars.css`.
 
+pub mod sentences;
+
 use leptos::prelude::*;
 use model::shop::Stock;
-use model::shop::comparison::{CHECK_MS, CLIENTS, Comparison, STOCKS, WORKLOADS};
+use model::shop::comparison::{
+    CHECK_MS, CLIENTS, CONTENDED, Comparison, Measurement, Reason, STOCKS, WORKLOADS,
+};
 
+use self::sentences::Statement;
+use super::text::{many, protections};
 use crate::platform::reactive::{Each, piece, text};
-use crate::words::dashboard::costs::{self as words, Statement};
-use crate::words::dashboard::flow;
+
+const WAITING: &str = "Waiting for the database, or for another comparison to end\u{2026}";
+const OVERLOADED: &str =
+    "The machine or the database was too busy for a fair comparison. Measure again when it is idle.";
 
 /// The rate of a full bar: every client spends all its time in the payment check. A fixed scale lets no bar shrink
 /// when a faster one arrives.
@@ -16,13 +24,21 @@ const FULL_PER_S: u64 = CLIENTS * 1_000 / CHECK_MS;
 
 /// Renders the bars, and below them the progress, the conclusion or the error.
 pub fn cost_bars(comparison: Signal<Comparison>) -> AnyView {
-    let heading = |products| view! { <th scope="col">{words::workload(products)}</th> };
+    let heading = |products| view! { <th scope="col">{workload(products)}</th> };
     let line = |stock| {
-        let is_database_lock = move || comparison.with(|it| words::is_database_lock(it, stock));
+        let is_database_lock = move || comparison.with(|it| sentences::is_database_lock(it, stock));
         let name =
-            text(move || if is_database_lock() { words::DATABASE_LOCK } else { flow::stock_name(stock) });
+            text(
+                move || {
+                    if is_database_lock() { "Whole-database lock" } else { protections::stock_name(stock) }
+                },
+            );
         let help =
-            text(move || if is_database_lock() { words::NO_ROW_LOCKS } else { flow::stock_help(stock) });
+            text(
+                move || {
+                    if is_database_lock() { sentences::NO_ROW_LOCKS } else { protections::stock_help(stock) }
+                },
+            );
         view! {
             <tr>
                 <th scope="row" title=help>{name}</th>
@@ -33,7 +49,7 @@ pub fn cost_bars(comparison: Signal<Comparison>) -> AnyView {
     view! {
         <div class="cost-bars" data-testid="comparison" data-finished=text(move || comparison.with(|it| it.finished.to_string()))>
             <table>
-                <thead><tr><th scope="col">{words::UNIT}</th>{WORKLOADS.map(heading).each()}</tr></thead>
+                <thead><tr><th scope="col">"Orders a second"</th>{WORKLOADS.map(heading).each()}</tr></thead>
                 <tbody>{STOCKS.map(line).each()}</tbody>
             </table>
             <div
@@ -53,7 +69,7 @@ fn bar(comparison: Signal<Comparison>, stock: Stock, products: u64) -> AnyView {
     // The rows of a failed measurement may show the failure, and not the protection.
     let row = move || comparison.with(|it| it.row(stock, products).copied().filter(|_| it.error.is_none()));
     let rate = move || row().map(|row| row.orders_per_s);
-    let details = move || row().map(|row| comparison.with(|it| words::details(it, &row)));
+    let details = move || row().map(|row| comparison.with(|it| details_text(it, &row)));
     let share = move || format!("--share:{:.3}", rate().unwrap_or(0) as f64 / FULL_PER_S as f64);
     view! {
         <td data-stock=stock.name() data-products=products.to_string()>
@@ -72,16 +88,48 @@ fn ending(comparison: &Comparison) -> AnyView {
         return view! { <p class="fault">{error.clone()}</p> }.into_any();
     }
     if comparison.rows.is_empty() {
-        return view! { <p class="quiet">{words::WAITING}</p> }.into_any();
+        return view! { <p class="quiet">{WAITING}</p> }.into_any();
     }
     if !comparison.finished {
-        let progress = words::progress(comparison.rows.len(), STOCKS.len() * WORKLOADS.len());
+        let progress = progress_text(comparison.rows.len(), STOCKS.len() * WORKLOADS.len());
         return view! { <p class="quiet">{progress}</p> }.into_any();
     }
     // Load can reverse the ranking, so such a measurement teaches nothing.
     if comparison.overloaded {
-        return view! { <p class="fault">{words::OVERLOADED}</p> }.into_any();
+        return view! { <p class="fault">{OVERLOADED}</p> }.into_any();
     }
     let statement = |Statement { claim, reason }| view! { <p><b>{claim}</b>" "{reason}</p> };
-    words::conclusion(comparison).into_iter().map(statement).each().into_any()
+    sentences::conclusion(comparison).into_iter().map(statement).each().into_any()
+}
+
+/// Says how far the measurement has come.
+fn progress_text(begun: usize, all: usize) -> String {
+    format!("Measuring {begun} of {all}\u{2026}")
+}
+
+/// The heading of a workload's bars.
+fn workload(products: u64) -> String {
+    match products {
+        CONTENDED => "Contended: all order 1 product".to_owned(),
+        _ => format!("Spread over {products} products"),
+    }
+}
+
+/// The other numbers of a row, and the reason for them in a few words.
+fn details_text(comparison: &Comparison, row: &Measurement) -> String {
+    let mut parts = vec![format!("p95 {}", many(row.p95_ms, "ms", "ms"))];
+    parts.extend((row.retries > 0).then(|| many(row.retries, "retry", "retries")));
+    parts.extend((row.refused > 0).then(|| format!("{} refused", row.refused)));
+    // The last row may still change.
+    let is_final = comparison.conclusion().is_some() || comparison.rows.last() != Some(row);
+    parts.extend(match comparison.reason(row).filter(|_| is_final) {
+        Some(Reason::NoConflicts) => Some("no conflicts".to_owned()),
+        Some(Reason::CheckOutsideLock) => Some("payment check outside the lock".to_owned()),
+        Some(Reason::ConnectionsHeld) => Some(format!("all {} connections held", comparison.connections)),
+        Some(Reason::DatabaseLocked) => Some("SQLite has no row locks".to_owned()),
+        Some(Reason::WritersBusy) => Some(format!("all {} writers busy", comparison.writers)),
+        Some(Reason::OneAtATime) => Some("one order at a time".to_owned()),
+        _ => None,
+    });
+    parts.join(" \u{b7} ")
 }

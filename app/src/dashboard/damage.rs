@@ -6,21 +6,25 @@ use leptos::prelude::*;
 use model::journal::event::Value;
 use model::shop::{ActionResult, AnomalyKind, Check, TableRow};
 
-use super::highlight;
-use super::widgets::Button;
+use super::text::{COPIED, COPY, COPY_MANUALLY, many, repairs};
 use crate::platform::clipboard;
 use crate::platform::reactive::{Each, effect, piece, text};
-use crate::words::dashboard::{COPIED, COPY, COPY_MANUALLY, afterwards as words};
+use crate::ui::highlight;
+use crate::ui::widgets::Button;
+
+const REMAINING: &str =
+    "Red rows still lack their effect. For a cancelled order, repair the stranded unit instead.";
+const NO_REPAIR: &str = "No statement repairs this";
 
 /// The most rows of a check that are shown.
 const ROWS_SHOWN: usize = 5;
 
 /// Renders a check. `run` has its rows, or the button that fetches them.
 pub fn check_panel(kind: AnomalyKind, run: AnyView) -> AnyView {
-    let [also, alert] = words::caveats(kind);
+    let [also, alert] = caveats(kind);
     view! {
         <div class="after-panel" data-testid="check" data-kind=kind.name()>
-            <p><b>{words::question(kind)}</b></p>
+            <p><b>{question(kind)}</b></p>
             <pre data-testid="check-sql">{highlight::view(kind.check().sql)}</pre>
             {run}
             <p class="quiet">{also}" "<b>{alert}</b></p>
@@ -32,15 +36,15 @@ pub fn check_panel(kind: AnomalyKind, run: AnyView) -> AnyView {
 /// Renders the first rows that a check has found.
 pub fn check_rows(Check { columns, rows, truncated, .. }: &Check) -> AnyView {
     if rows.is_empty() {
-        return note("after-good", words::NO_ROWS);
+        return note("after-good", "0 rows");
     }
     let shown = &rows[..rows.len().min(ROWS_SHOWN)];
-    table(words::row_count(rows.len(), shown.len(), *truncated), columns, shown, |_| true)
+    table(row_count(rows.len(), shown.len(), *truncated), columns, shown, |_| true)
 }
 
 /// Renders a repair. `run` has its buttons and its outcome.
 pub fn repair_panel(kind: AnomalyKind, statements: Memo<String>, run: AnyView) -> AnyView {
-    let [title, safety] = words::method(kind);
+    let [title, safety] = method(kind);
     view! {
         <div class="after-panel" data-testid="repair" data-kind=kind.name()>
             <p><b>{title}</b></p>
@@ -54,7 +58,8 @@ pub fn repair_panel(kind: AnomalyKind, statements: Memo<String>, run: AnyView) -
 
 /// Renders the reason why SQL cannot repair a kind of damage.
 pub fn no_repair(reason: &'static str) -> AnyView {
-    view! { <div class="after-panel" data-testid="repair"><p><b>{words::NO_REPAIR}</b></p><p>{reason}</p></div> }.into_any()
+    view! { <div class="after-panel" data-testid="repair"><p><b>{NO_REPAIR}</b></p><p>{reason}</p></div> }
+        .into_any()
 }
 
 /// Puts a repair's statements between the bounds of their transaction.
@@ -88,22 +93,18 @@ pub fn outcome(result: ActionResult) -> Option<AnyView> {
     if let Some(error) = &result.error {
         return Some(note("fault", error));
     }
-    let (changes, repair) = (words::changes(&result)?, result.repair?);
+    let (changes, repair) = (repairs::changes(&result)?, result.repair?);
     let (before, after) = (&repair.before, &repair.after);
-    let remaining = after
-        .rows
-        .iter()
-        .any(|row| before.rows.contains(row))
-        .then(|| note("after-warning", words::REMAINING));
+    let remaining =
+        after.rows.iter().any(|row| before.rows.contains(row)).then(|| note("after-warning", REMAINING));
     let tables = (!before.rows.is_empty()).then(|| {
-        let old = table(words::BEFORE.to_owned(), &before.columns, &before.rows, |_| true);
-        let new =
-            table(words::AFTER.to_owned(), &after.columns, &after.rows, |row| before.rows.contains(row));
+        let old = table("before".to_owned(), &before.columns, &before.rows, |_| true);
+        let new = table("after".to_owned(), &after.columns, &after.rows, |row| before.rows.contains(row));
         view! { <div class="after-pair">{old}{new}</div> }
     });
-    let skipped = (repair.skipped > 0).then(|| note("quiet", &words::skipped(repair.skipped)));
-    let warning =
-        (repair.will_return && repair.changed > 0).then(|| note("after-warning", words::WILL_RETURN));
+    let skipped = (repair.skipped > 0).then(|| note("quiet", &skipped_text(repair.skipped)));
+    let warning = (repair.will_return && repair.changed > 0)
+        .then(|| note("after-warning", "The cause is not fixed, so wrong rows will return."));
     Some(view! { {note("after-good", &changes)}{tables}{remaining}{skipped}{warning} }.into_any())
 }
 
@@ -127,4 +128,86 @@ fn table(
     let body = shown.iter().map(row).each();
     view! { <table><caption>{caption}</caption><thead><tr>{heads}</tr></thead><tbody>{body}</tbody></table> }
         .into_any()
+}
+
+/// The question that a check answers.
+const fn question(kind: AnomalyKind) -> &'static str {
+    match kind {
+        AnomalyKind::LostUpdates => "Which stock disagrees with its orders?",
+        AnomalyKind::Oversold => "Which products sold more than we had?",
+        AnomalyKind::DuplicateOrders => "Which requests placed several orders?",
+        AnomalyKind::LostEvents => "Which orders lack their last event's effect?",
+        AnomalyKind::DoubleShipments => "Which orders have several parcels?",
+        AnomalyKind::StaleViews => "Which orders have a stale view?",
+        AnomalyKind::StrandedUnits => "Which cancelled orders kept their unit?",
+        _ => "Which units were returned twice?",
+    }
+}
+
+/// Says what else a check matches or cannot see, and what to alert on.
+const fn caveats(kind: AnomalyKind) -> [&'static str; 2] {
+    match kind {
+        AnomalyKind::LostUpdates => [
+            "Orders in progress never appear here: each commits with its stock. pruned_orders counts the old orders that were deleted.",
+            "Alert on any row. A lost update raises no error.",
+        ],
+        AnomalyKind::Oversold => ["A later restock hides an oversale.", "Alert on any row."],
+        AnomalyKind::DuplicateOrders => [
+            "SQL cannot see a retry that came without a key, or with a new one.",
+            "Alert on any row, and watch the rate of client timeouts.",
+        ],
+        AnomalyKind::LostEvents => [
+            "Events on their way, dead letters and cancellations without a saga also match. A lost \u{201c}paid\u{201d} before a \u{201c}shipped\u{201d} leaves no trace.",
+            "Alert on rows that stay, and on failed publishes.",
+        ],
+        AnomalyKind::DoubleShipments => [
+            "In your tables, an order that is split into parcels would also match.",
+            "Alert on any row, and watch the rate of redeliveries.",
+        ],
+        AnomalyKind::StaleViews => [
+            "An event that is on its way, lost or a dead letter also matches.",
+            "Alert on rows that stay, and on consumer lag.",
+        ],
+        AnomalyKind::StrandedUnits => [
+            "A \u{201c}cancelled\u{201d} that is still on its way also matches.",
+            "Alert on rows that stay, and on dead letters.",
+        ],
+        _ => [
+            "The check for lost updates misses these, because both returns are booked.",
+            "Alert on any row, and watch the rate of redeliveries.",
+        ],
+    }
+}
+
+/// The title of a repair, and how the shop meets the conditions that its SQL names.
+const fn method(kind: AnomalyKind) -> [&'static str; 2] {
+    match kind {
+        AnomalyKind::LostUpdates => [
+            "Recount the stock from its orders",
+            "Safe to run twice. The shop holds back this product's orders meanwhile. A negative amount means oversold.",
+        ],
+        AnomalyKind::StaleViews => [
+            "Rebuild the view from the orders",
+            "Safe to run twice: the view takes only a higher version. The shop skips orders whose events can still arrive.",
+        ],
+        AnomalyKind::LostEvents => [
+            "Publish again, under the same ids",
+            "Safe to run twice: it queues each event once, even one that is marked as sent. The shop skips orders whose events can still arrive.",
+        ],
+        _ => [
+            "Return each unit once",
+            "Safe to run twice: it looks for the compensation under the lock. The shop holds back this product's orders meanwhile.",
+        ],
+    }
+}
+
+/// The number of a check's rows.
+fn row_count(rows: usize, shown: usize, is_truncated: bool) -> String {
+    let all = format!("{}{}", if is_truncated { "over " } else { "" }, many(rows as u64, "row", "rows"));
+    if shown < rows { format!("the first {shown} of {all}") } else { all }
+}
+
+/// Says how many orders a repair has left alone.
+fn skipped_text(orders: u64) -> String {
+    format!("Left alone: {} whose events can still arrive.", many(orders, "order", "orders"))
 }

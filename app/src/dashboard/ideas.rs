@@ -6,11 +6,13 @@ use model::spec::Spec;
 use model::spec::catalog::Catalog;
 use serde::{Deserialize, Serialize};
 
-use super::recording::Recording;
-use crate::parts::run_timeline::RunPicture;
+use super::text::many;
+use crate::labs::recording::Recording;
+use crate::labs::state::draft::{START_KEY, encode};
+use crate::pictures::run_timeline::RunPicture;
 use crate::platform::embedded::Embedded;
-use crate::state::draft::{START_KEY, encode};
-use crate::words::dashboard::what_if as words;
+
+pub(crate) const TAB: &str = "What if";
 
 /// The path below which the server has each [`IdeaRun`], under its idea's id.
 pub const IDEA_RUNS: &str = "/idea-runs";
@@ -96,10 +98,10 @@ impl IdeaRun {
         let store = catalog.engines_of("store").find(|card| card.name == spec.engine.store);
         let mut picture = recording.picture.map(RunPicture::without_idle_lanes);
         for level in picture.iter_mut().flat_map(|picture| &mut picture.levels) {
-            level.column = words::column_in_shop(&level.column).to_owned();
+            level.column = column_in_shop(&level.column).to_owned();
         }
         Self {
-            premise: words::premise(&spec),
+            premise: premise_text(&spec),
             lab_address: format!("/labs/{}{query}&{START_KEY}=1", spec.lab),
             database: store.map(|card| card.title.clone()).unwrap_or_default(),
             picture,
@@ -108,4 +110,26 @@ impl IdeaRun {
             assumptions,
         }
     }
+}
+
+/// The shop's name for a column of a lab.
+fn column_in_shop(column: &str) -> &str {
+    if column == "quantity" { "amount" } else { column }
+}
+
+/// Says how an idea's run, which comes from a lab, differs from the shop of the scenes.
+fn premise_text(spec: &Spec) -> Option<String> {
+    let difference = match spec.scenario.as_str() {
+        "stock" => {
+            &format!("the stock starts at {}, not 10", many(spec.setting("quantity"), "unit", "units"))
+        }
+        "order-status" if spec.setting("deltas") == 1 => "an order has two events, which carry changes",
+        "order-status" => "an order has two events, not three",
+        "payments" => "the work is to charge a payment",
+        "checkout" => "a coordinator calls each service, without events",
+        "order-placed" => "a warehouse ships a parcel for every event",
+        "shop" => "the retry comes while the first request still runs",
+        _ => return None,
+    };
+    Some(format!("Unlike in the scene, {difference}."))
 }

@@ -3,15 +3,20 @@
 pub(super) mod buy;
 mod simulated;
 
+use std::ops::RangeInclusive;
+
 use leptos::prelude::*;
-use model::shop::{Action, Protection, Protections, SALE_PAYMENT_CHECK_MS_DEFAULT, Sale, TICKETS};
+use model::shop::{Action, Protection, Protections, SALE_PAYMENT_CHECK_MS_DEFAULT, Sale, Stock, TICKETS};
 
 use super::state::{Layout, LiveStatus, Measurements, Shop, ShopConnection};
+use super::text::{self, CLOSE, number_in, protections};
 use super::{banners, session, testids};
-use crate::parts::widgets::Button;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, piece, piece_when, text};
-use crate::words::dashboard::{CLOSE, sale as words};
+use crate::ui::units::count;
+use crate::ui::widgets::Button;
+
+const SCAN: &str = "Scan to buy";
 
 /// The tickets on offer without a class, and the most that are proposed for one.
 const TICKETS_DEFAULT: u64 = 5;
@@ -57,14 +62,14 @@ pub fn class_fact(status: LiveStatus, attribute: &'static str) -> Memo<Option<St
 fn invitation(connection: ShopConnection, status: LiveStatus) -> AnyView {
     let (address, code) = (class_fact(status, "data-join-address"), class_fact(status, "data-join-code"));
     let caption = move || match address.get().zip(code.get()) {
-        Some((address, code)) => words::scan_or_open(&address, &code),
-        None => words::SCAN.to_owned(),
+        Some((address, code)) => scan_or_open(&address, &code),
+        None => SCAN.to_owned(),
     };
     let is_shown = move || code.with(Option::is_some) || connection.is_follower && session::is_shared();
     let figure = move || {
         view! {
             <figure class="dash-qr" data-testid="sale-qr">
-                <img src="/class/qr.svg" alt=words::QR_CODE />
+                <img src="/class/qr.svg" alt="QR code that opens the Buy page" />
                 <figcaption>{text(caption)}</figcaption>
             </figure>
         }
@@ -99,7 +104,7 @@ pub fn panel(shop: Shop) -> AnyView {
         if !is_explained.get() {
             return String::new();
         }
-        words::settings(shop.status.protections().stock, payment_check_ms())
+        settings(shop.status.protections().stock, payment_check_ms())
     };
     let state = move || match countdown(shop.status) {
         _ if shop.status.sale.with(Option::is_none) => "ready",
@@ -107,14 +112,14 @@ pub fn panel(shop: Shop) -> AnyView {
         _ => "countdown",
     };
     let explain = move || {
-        Button::new("sale-explain", words::EXPLAIN)
+        Button::new("sale-explain", "Explain")
             .class("button quiet-button dash-explain")
             .on_press(move || is_revealed.set(true))
     };
     view! {
         <section class="dash-sale panel" id=testids::SALE aria-labelledby="sale-title" data-testid=testids::SALE data-state=text(state)>
             <div class="dash-panel-head">
-                <h2 id="sale-title">{words::TITLE}</h2>
+                <h2 id="sale-title">{text::TITLE_TEXT}</h2>
                 <p class="quiet">{text(conditions)}</p>
                 {piece_when(move || !is_explained.get(), explain)}
                 {Button::new(testids::SALE_CLOSE, CLOSE).class("button quiet-button").enabled(can_close).on_press(close)}
@@ -131,21 +136,21 @@ pub fn panel(shop: Shop) -> AnyView {
 pub fn board(status: LiveStatus, measurements: Measurements, is_explained: Signal<bool>) -> AnyView {
     let seconds = Memo::new(move |_| countdown(status));
     let headline = move || match (seconds.get(), status.sale.get()) {
-        (_, None) => words::NO_SALE.to_owned(),
-        (0, Some(sale)) => words::headline(sale.sold, sale.tickets, status.tickets_left.get()),
-        (seconds, Some(sale)) => words::opens_in(sale.tickets, seconds),
+        (_, None) => "Few tickets, and everyone presses Buy at once".to_owned(),
+        (0, Some(sale)) => headline_text(sale.sold, sale.tickets, status.tickets_left.get()),
+        (seconds, Some(sale)) => opens_in(sale.tickets, seconds),
     };
     let stock = move || {
         let (sale, left) = status.sale.get().zip(status.tickets_left.get())?;
         // A restock also leaves more than expected, so the audit must agree.
         let has_lost = measurements.sample.with(|sample| sample.anomalies.lost_updates > 0);
-        (is_explained.get() && has_lost && sale.sold + left > sale.tickets).then(|| words::wrong_stock(left))
+        (is_explained.get() && has_lost && sale.sold + left > sale.tickets).then(|| wrong_stock(left))
     };
     view! {
         <div class="dash-board" class:is-oversold=flag(move || is_oversold(status))>
             <p class="dash-headline" role="status" data-testid=testids::SALE_HEADLINE>{text(headline)}</p>
             <p class="dash-stock" data-testid="sale-stock">{text(move || stock().unwrap_or_default())}</p>
-            <ol class="dash-holders" tabindex="0" aria-label=words::HOLDERS data-testid=testids::SALE_HOLDERS>
+            <ol class="dash-holders" tabindex="0" aria-label="Ticket holders" data-testid=testids::SALE_HOLDERS>
                 {piece(move || status.sale.get().map(seats).unwrap_or_default())}
             </ol>
         </div>
@@ -157,10 +162,10 @@ pub fn board(status: LiveStatus, measurements: Measurements, is_explained: Signa
 fn seats(Sale { tickets, holders, .. }: Sale) -> Vec<AnyView> {
     let seat = |index: usize| {
         let (state, name) = match holders.get(index) {
-            None => ("free", words::FREE),
+            None => ("free", "free"),
             Some(name) => (
                 if (index as u64) < tickets { "held" } else { "surplus" },
-                if name.is_empty() { words::ANONYMOUS } else { name },
+                if name.is_empty() { "anonymous" } else { name },
             ),
         };
         view! { <li data-state=state><bdi>{name.to_owned()}</bdi></li> }
@@ -184,18 +189,18 @@ fn controls(shop: Shop, is_explained: Signal<bool>) -> AnyView {
     let start = move || {
         let Some(tickets) = tickets.get_untracked().parse().ok().filter(|count| TICKETS.contains(count))
         else {
-            return shop.connection.report_problem(words::bad_tickets(&TICKETS));
+            return shop.connection.report_problem(bad_tickets(&TICKETS));
         };
         shop.layout.open_sale();
         shop.commands.act(sale_of(tickets));
     };
     let label =
-        text(move || if shop.status.sale.with(Option::is_some) { words::AGAIN } else { words::START });
+        text(move || if shop.status.sale.with(Option::is_some) { "Run again" } else { "Start countdown" });
     let is_protected = move || shop.status.is_safe(Protection::Stock);
     let other_label = text(move || match (is_protected(), is_explained.get()) {
-        (true, _) => words::START_UNPROTECTED,
-        (false, true) => words::START_PROTECTED,
-        (false, false) => words::START_FIXED,
+        (true, _) => "Run without locking",
+        (false, true) => "Run with optimistic locking",
+        (false, false) => "Run with the fix",
     });
     let switch_and_start = move || {
         shop.commands.switch(
@@ -206,7 +211,7 @@ fn controls(shop: Shop, is_explained: Signal<bool>) -> AnyView {
     };
     view! {
         <div class="dash-sale-controls">
-            <label for=testids::SALE_TICKETS>{words::TICKETS}</label>
+            <label for=testids::SALE_TICKETS>"Tickets"</label>
             <input
                 type="number"
                 id=testids::SALE_TICKETS
@@ -220,10 +225,60 @@ fn controls(shop: Shop, is_explained: Signal<bool>) -> AnyView {
             {Button::changing(testids::SALE_START, label).primary().on_press(start)}
             {Button::changing(testids::SALE_PROTECT, other_label).on_press(switch_and_start)}
             {simulated::button(shop.connection, shop.status)}
-            <a href=text(move || banners::buy_address(shop.connection)) target="_blank">{words::OPEN_BUY_PAGE}</a>
+            <a href=text(move || banners::buy_address(shop.connection)) target="_blank">"Open the Buy page"</a>
         </div>
     }
     .into_any()
+}
+
+/// The settings that decide a sale's outcome.
+fn settings(stock: Stock, payment_check_ms: u64) -> String {
+    format!(
+        "{} \u{b7} simulated payment check of {payment_check_ms} ms between read and write",
+        protections::stock_name(stock)
+    )
+}
+
+/// The countdown.
+fn opens_in(tickets: u64, seconds: u64) -> String {
+    format!("{} on sale in {seconds}", count(tickets, "ticket", "tickets"))
+}
+
+/// The state of an open sale.
+fn result(sold: u64, tickets: u64) -> String {
+    let on_sale = count(tickets, "ticket", "tickets");
+    match sold {
+        0 => format!("Buy now: {on_sale}"),
+        _ if sold < tickets => format!("{sold} of {on_sale} sold"),
+        _ if sold == tickets => format!("Sold out: {} {on_sale}", count(sold, "person holds", "people hold")),
+        _ => format!("{sold} people hold {on_sale}"),
+    }
+}
+
+/// Like [`result`], but says "Sold out" only if the stock row shows no ticket.
+fn headline_text(sold: u64, tickets: u64, left: Option<u64>) -> String {
+    if sold == tickets && left != Some(0) {
+        return format!("{sold} of {} sold", count(tickets, "ticket", "tickets"));
+    }
+    result(sold, tickets)
+}
+
+/// Shown if the stock row has missed a sale.
+fn wrong_stock(left: u64) -> String {
+    match left {
+        0 => "Updates were lost: the stock counted fewer sales than there are orders.".to_owned(),
+        left => format!("Updates were lost: the stock still shows {left} left."),
+    }
+}
+
+/// The caption of the QR code, with the way in for a laptop.
+fn scan_or_open(address: &str, code: &str) -> String {
+    format!("{SCAN}, or open {address} and enter {code}")
+}
+
+/// The error for an invalid number of tickets.
+fn bad_tickets(range: &RangeInclusive<u64>) -> String {
+    format!("The number of tickets must be {}.", number_in(range))
 }
 
 #[cfg(test)]
@@ -238,7 +293,7 @@ mod tests {
 
     #[test]
     fn sold_out_needs_an_empty_stock() {
-        assert!(words::headline(2, 2, Some(0)).starts_with("Sold out"));
-        assert!(!words::headline(2, 2, Some(1)).contains("Sold out"));
+        assert!(headline_text(2, 2, Some(0)).starts_with("Sold out"));
+        assert!(!headline_text(2, 2, Some(1)).contains("Sold out"));
     }
 }

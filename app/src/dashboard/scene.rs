@@ -35,20 +35,24 @@ use super::dialogs::steps;
 use super::scene_link::scene_address;
 use super::setup::{PageRequest, SCENE_KEY, SHOP_KEY};
 use super::state::Shop;
+use super::text::{self, scenes};
 use super::{banners, session, testids};
 use crate::client::shops::TEACHER;
-use crate::pages::frame::set_title;
-use crate::pages::path::{PATH_KEY, Track, links};
-use crate::pages::subject::{self, Page, Subject};
-use crate::parts::keys;
-use crate::parts::shop_stage::{self, Extras};
-use crate::parts::widgets::Button;
+use crate::dashboard::stage::{self, Extras};
+use crate::frame::set_title;
+use crate::labs::state::draft::{PRESENT_KEY, SUBJECT_KEY};
+use crate::learn::path::{PATH_KEY, Track, links};
+use crate::learn::subject::{self, Page, Subject};
 use crate::platform::browser;
 use crate::platform::reactive::{effect, flag, piece, piece_when, text};
-use crate::state::draft::{PRESENT_KEY, SUBJECT_KEY};
-use crate::state::{address, following};
-use crate::words::dashboard::{self as dashboard, scenes as words};
-use crate::words::titled;
+use crate::routes::{address, following};
+use crate::ui::keys;
+use crate::ui::labels::titled;
+use crate::ui::widgets::Button;
+
+const ABOUT: &str = "You are the broker. Deliver an order's events in any order, also twice, by button or with the keys 1, 2 and 3.";
+const ABOUT_TEXT: &str =
+    "Two customers buy the same product. You choose who goes next, by button or with the keys 1 and 2.";
 
 /// The key that presses the primary button, here and on the console.
 pub const NEXT_STEP_KEY: &str = "f";
@@ -58,7 +62,7 @@ const SIDE_KEY: &str = "side";
 /// Renders the scene with this name.
 pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> AnyView {
     let Some(scene) = SceneSpec::named(name).or_else(|| name.is_empty().then(SceneSpec::first)) else {
-        set_title(|| titled(words::UNKNOWN));
+        set_title(|| titled(scenes::UNKNOWN));
         return list::unknown(name);
     };
     let first = first_stop(scene, &mut request.faults);
@@ -77,8 +81,8 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
     let is_racing = Memo::new(move |_| manual.control.is_shown());
     let is_delivering = Memo::new(move |_| manual.delivery.is_shown());
     let about = move || match stop.get().scene.about {
-        _ if is_racing.get() => dashboard::race::ABOUT,
-        _ if is_delivering.get() => dashboard::delivery::ABOUT,
+        _ if is_racing.get() => ABOUT_TEXT,
+        _ if is_delivering.get() => ABOUT,
         about => about,
     };
     let prediction = prediction::banner(playback, move || is_racing.get() || is_delivering.get());
@@ -88,7 +92,7 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
     controls::listen_to_keys(playback, manual, what_if);
     let position = move || {
         let number = SceneSpec::all().take_while(|scene| scene.name != stop.get().scene.name).count() + 1;
-        words::position(number, SceneSpec::all().count())
+        scenes::position(number, SceneSpec::all().count())
     };
     view! {
         {controls::path_guide(playback)}
@@ -109,7 +113,7 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
                 {piece(move || subject::strip(Page::Scene, stop.get().scene.name))}
                 <div class="scene-tools">
                     {recorded::badge(shop.connection, shop.status, shop.measurements)}
-                    <span class="quiet">{text(move || shop.status.versions.with(dashboard::engines))}</span>
+                    <span class="quiet">{text(move || shop.status.versions.with(text::engines))}</span>
                     {postgres_button(shop, engines)}
                     {banners::present_button(shop.layout)}
                 </div>
@@ -134,7 +138,7 @@ fn postgres_button(shop: Shop, engines: &[EngineCard]) -> AnyView {
         session::start(shop, setup);
     };
     let button = move || {
-        Button::new("scene-postgres", words::USE_POSTGRES)
+        Button::new("scene-postgres", "Use PostgreSQL")
             .class("link-button live-only")
             .enabled(shop.connection.control_flag())
             .on_press(start)
@@ -146,8 +150,8 @@ fn postgres_button(shop: Shop, engines: &[EngineCard]) -> AnyView {
 fn first_stop(scene: &'static SceneSpec, faults: &mut Vec<String>) -> Stop {
     let Some(side) = address::initial_value(SIDE_KEY) else { return Stop::opening(scene) };
     side.parse().ok().and_then(|index| Stop::new(scene, index)).unwrap_or_else(|| {
-        let valid = dashboard::number_in(&(0..=scene.sides.len() as u64 - 1));
-        faults.push(dashboard::ignored(SIDE_KEY, &side, &valid));
+        let valid = text::number_in(&(0..=scene.sides.len() as u64 - 1));
+        faults.push(text::ignored(SIDE_KEY, &side, &valid));
         Stop::opening(scene)
     })
 }
@@ -168,8 +172,8 @@ fn stage(playback: Playback, manual: Manual, what_if: WhatIf) -> AnyView {
             data-testid="stage"
             data-playing=text(move || is_playing().to_string())
         >
-            {shop_stage::head(player, Some(extras))}
-            <div class="scene-picture">{shop_stage::picture_alone(player)}</div>
+            {stage::head(player, Some(extras))}
+            <div class="scene-picture">{stage::picture_alone(player)}</div>
             {piece_when(move || what_if.is_open(), move || what_if::stage::show(what_if))}
             {premise::show(playback)}
             {controls::row(playback, manual, what_if)}
@@ -183,7 +187,7 @@ fn stage(playback: Playback, manual: Manual, what_if: WhatIf) -> AnyView {
 fn failure(playback: Playback) -> AnyView {
     let error = Memo::new(move |_| playback.play.with(|play| play.error.clone()));
     let banner = |error: String| {
-        view! { <div class="dash-banner" data-tone="bad" role="alert" data-testid="scene-failure"><p>{words::no_verdict(&error)}</p></div> }
+        view! { <div class="dash-banner" data-tone="bad" role="alert" data-testid="scene-failure"><p>{no_verdict(&error)}</p></div> }
     };
     piece(move || error.get().map(banner)).into_any()
 }
@@ -251,4 +255,8 @@ fn sync_followers(playback: Playback, what_if: WhatIf) {
             look.shown.map_or(Pace::Reading, |sentence| Pace::At(sentence.try_into().unwrap_or(usize::MAX))),
         );
     });
+}
+
+fn no_verdict(reason: &str) -> String {
+    format!("No verdict. {reason}")
 }

@@ -6,10 +6,12 @@ use model::shop::{ActionResult, Protection, Traffic, Trigger};
 
 use super::PAGE;
 use super::setup::{RANDOM_FAULTS_KEY, SCENE_KEY, Setup, TRIGGER_KEY};
-use crate::pages::lessons;
-use crate::state::address::Pairs;
-use crate::state::draft::encode;
-use crate::words::dashboard::{cards, integrity};
+use super::text::integrity;
+use crate::labs::state::draft::encode;
+use crate::learn::lessons;
+use crate::routes::address::Pairs;
+
+const OUTAGE_AT_SCALE: &str = "Watch hundreds of events drain";
 
 /// The address of a scene, with further keys.
 pub fn scene_address(scene: &SceneSpec, mut pairs: Pairs) -> String {
@@ -49,5 +51,5 @@ pub(super) fn at_scale(scene: &SceneSpec, mut engines: Pairs) -> Option<AnyView>
     let outbox = (Protection::Publishing.name(), side.protections.value(Protection::Publishing));
     engines.extend([outbox, (TRIGGER_KEY, trigger.name())].map(|(key, value)| (key.into(), value.into())));
     let address = [PAGE, &encode(&engines)].concat();
-    Some(view! { <a class="live-only" href=address rel="external" data-testid="scene-at-scale">{cards::OUTAGE_AT_SCALE}</a> }.into_any())
+    Some(view! { <a class="live-only" href=address rel="external" data-testid="scene-at-scale">{OUTAGE_AT_SCALE}</a> }.into_any())
 }

@@ -9,11 +9,13 @@ use model::shop::{Action, Frame, Status};
 
 use super::setup::{PageRequest, Setup};
 use super::state::{Phase, Shop, storage};
+use super::text;
 use crate::client::shops::{self, TEACHER};
-use crate::client::transport::{Failure, Socket};
+use crate::client::transport::{Failure, OTHER_VERSION, Socket, UNREACHABLE};
 use crate::platform::browser::sleep;
-use crate::words::client::{OTHER_VERSION, UNREACHABLE};
-use crate::words::dashboard as words;
+
+const GONE: &str = "This shop no longer exists. A shop ends when its server stops, or after ten minutes without a watcher. \
+            A full server replaces it a minute after its page is closed.";
 
 /// The wait before the first attempt to reconnect; it doubles each time.
 const BACKOFF_MS: u32 = 250;
@@ -107,7 +109,7 @@ async fn find(id: &str) -> Result<Option<(Status, bool)>, Failure> {
 async fn watch(shop: Shop, id: &str) -> Result<(), Failure> {
     match find(id).await? {
         Some((status, is_owner)) => follow(shop, status, is_owner).await,
-        None => shop.connection.end(words::GONE.to_owned()),
+        None => shop.connection.end(GONE.to_owned()),
     }
     Ok(())
 }
@@ -142,7 +144,7 @@ async fn watch_teacher(shop: Shop) -> Result<(), Failure> {
         }
         sleep(POLL_INTERVAL_MS).await;
     }
-    shop.connection.end(words::NO_TEACHER.to_owned());
+    shop.connection.end(text::NO_TEACHER.to_owned());
     Ok(())
 }
 
@@ -250,7 +252,7 @@ async fn follow(shop: Shop, status: Status, is_owner: bool) {
         attempts += 1;
         match shops::find(&id).await {
             _ if !is_current() => return,
-            Err(failure) if failure.is_missing() => break words::GONE.to_owned(),
+            Err(failure) if failure.is_missing() => break GONE.to_owned(),
             Err(failure) if !failure.is_temporary() => break failure.detail,
             _ if attempts >= ATTEMPTS_MAX => break UNREACHABLE.to_owned(),
             _ => {}

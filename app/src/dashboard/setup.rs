@@ -3,14 +3,14 @@
 use std::ops::RangeInclusive;
 
 use model::shop::{
-    Engines, ORDERS_PER_S, PAYMENT_CHECK_MS, Patch, Protection, Protections, ProtectionsPatch,
-    RELAY_LIMIT_PER_S, REPLICAS, Settings, Status, Traffic,
+    Engines, ORDERS_PER_S, Ordering, PAYMENT_CHECK_MS, Patch, Protection, Protections, ProtectionsPatch,
+    RELAY_LIMIT_PER_S, REPLICAS, Settings, Status, Stock, Traffic,
 };
 
-use crate::parts::shop_stage::triggers;
-use crate::state::address::Pairs;
-use crate::state::draft::PRESENT_KEY;
-use crate::words::dashboard as words;
+use super::text;
+use crate::dashboard::stage::triggers;
+use crate::labs::state::draft::PRESENT_KEY;
+use crate::routes::address::Pairs;
 
 /// Names a trigger that is pressed once, when the page opens.
 pub const TRIGGER_KEY: &str = "trigger";
@@ -136,7 +136,7 @@ impl PageRequest {
         let mut request = Self::default();
         for (key, value) in pairs {
             if let Err(expected) = request.take(key, value) {
-                request.faults.push(words::ignored(key, value, &expected));
+                request.faults.push(text::ignored(key, value, &expected));
             }
         }
         request
@@ -145,7 +145,7 @@ impl PageRequest {
     /// Applies one pair, or returns a description of the valid values.
     fn take(&mut self, key: &str, value: &str) -> Result<(), String> {
         let number = |range: RangeInclusive<u64>| {
-            value.parse().ok().filter(|number| range.contains(number)).ok_or_else(|| words::number_in(&range))
+            value.parse().ok().filter(|number| range.contains(number)).ok_or_else(|| text::number_in(&range))
         };
         let traffic = &mut self.setup.traffic;
         match key {
@@ -161,8 +161,10 @@ impl PageRequest {
             PRESENT_KEY => self.is_presenting = true,
             // The id becomes part of a path.
             SHOP_KEY if is_id(value) => self.shop = Some(value.to_owned()),
-            SHOP_KEY => return Err(words::AN_ID.to_owned()),
-            TRIGGER_KEY if triggers::named(value).is_none() => return Err(words::A_TRIGGER.to_owned()),
+            SHOP_KEY => return Err("the id of a shop".to_owned()),
+            TRIGGER_KEY if triggers::named(value).is_none() => {
+                return Err("the name of a trigger, such as duplicate or cut-broker".to_owned());
+            }
             port if PORTS.contains(&port) => {
                 self.setup.set_engine(port, value.to_owned());
                 self.has_engine = true;
@@ -170,7 +172,7 @@ impl PageRequest {
             _ => {
                 let Some(protection) = Protection::named(key) else { return Ok(()) };
                 let patch =
-                    ProtectionsPatch::of(protection, value).ok_or_else(|| words::valid_values(protection))?;
+                    ProtectionsPatch::of(protection, value).ok_or_else(|| valid_values(protection))?;
                 self.setup.protections = self.setup.protections.with(patch);
                 self.has_settings = true;
             }
@@ -183,6 +185,16 @@ impl PageRequest {
 
 fn is_id(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+}
+
+/// Describes the valid values of a protection.
+fn valid_values(protection: Protection) -> String {
+    let names: Vec<&str> = match protection {
+        Protection::Stock => Stock::ALL.iter().map(|stock| stock.name()).collect(),
+        Protection::Ordering => Ordering::ALL.iter().map(|ordering| ordering.name()).collect(),
+        _ => vec![Protections::OFF.value(protection), Protections::ON.value(protection)],
+    };
+    format!("one of {}", names.join(", "))
 }
 
 #[cfg(test)]

@@ -5,23 +5,24 @@
 //! `flow` shows all orders of a live shop instead. Only the last four modules below need a browser.
 //! The style is in `style/parts/shop-*.css`.
 
-mod backdrop;
-mod close_up;
-mod frames;
-mod layout;
-mod moments;
-mod overview;
-mod picture;
-mod scene;
-mod script;
-mod sprite;
-mod surroundings;
-pub mod triggers;
-
+pub mod backdrop;
+pub mod close_up;
 pub mod flow;
-mod head;
-mod layer;
-mod player;
+pub mod frames;
+pub mod head;
+pub mod labels;
+pub mod layer;
+pub mod layout;
+pub mod moments;
+pub mod overview;
+pub mod picture;
+pub mod player;
+pub mod scene;
+pub mod script;
+pub mod sentences;
+pub mod sprite;
+pub mod surroundings;
+pub mod triggers;
 
 use std::sync::Arc;
 

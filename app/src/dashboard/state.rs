@@ -34,7 +34,7 @@ pub use self::screen::{Dialogs, Layout};
 pub use self::status::LiveStatus;
 pub use self::tour::TourProgress;
 use super::setup::PageRequest;
-use crate::parts::shop_stage::flow::Flow;
+use crate::dashboard::stage::flow::Flow;
 use crate::platform::reactive::effect;
 
 /// All parts of the page's state. A component takes only the parts that it needs.

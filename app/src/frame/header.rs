@@ -3,11 +3,15 @@
 use leptos::prelude::*;
 
 use super::Location;
-use crate::pages::route::{Route, SERVICES};
-use crate::pages::{dashboard, lessons, playground, recipes, search, symptoms};
+use crate::dashboard::{self, text};
+use crate::learn::{lesson, lessons};
 use crate::platform::static_site::StaticSite;
-use crate::testids;
-use crate::words::{self, frame as text};
+use crate::playground::{self, labels as playground_labels};
+use crate::reference::recipes::{self, content};
+use crate::reference::{search, symptoms};
+use crate::routes::route::{Route, SERVICES};
+use crate::ui::labels;
+use crate::{frame, testids};
 
 /// The id of the search field.
 pub(super) const SEARCH_FIELD: &str = "site-search";
@@ -51,10 +55,10 @@ impl Section {
 
     pub(crate) fn title(self) -> &'static str {
         match self {
-            Self::Dashboard => words::dashboard::TITLE,
-            Self::Learn => words::lesson::TITLE,
-            Self::Check => text::SQL,
-            Self::Symptoms => text::SYMPTOMS,
+            Self::Dashboard => text::TITLE,
+            Self::Learn => lesson::TITLE,
+            Self::Check => "Your code",
+            Self::Symptoms => "Symptoms",
         }
     }
 
@@ -80,13 +84,13 @@ impl Section {
     fn tabs(self) -> &'static [(Route, &'static str, &'static str)] {
         match self {
             Self::Symptoms => &[
-                (Route::Symptoms, symptoms::PAGE, words::symptoms::SHORT),
-                (Route::Recipes, recipes::PAGE, words::recipes::TITLE),
+                (Route::Symptoms, symptoms::PAGE, "Symptoms"),
+                (Route::Recipes, recipes::PAGE, content::TITLE),
             ],
             Self::Check => &[
-                (Route::Playground, playground::PAGE, words::playground::TITLE),
-                (Route::Services, SERVICES, words::services::TAB),
-                (Route::Recipes, recipes::PAGE, words::recipes::TITLE),
+                (Route::Playground, playground::PAGE, playground_labels::TITLE),
+                (Route::Services, SERVICES, "Your own service"),
+                (Route::Recipes, recipes::PAGE, content::TITLE),
             ],
             Self::Dashboard | Self::Learn => &[],
         }
@@ -105,8 +109,8 @@ pub fn Header(
     let tabs = location.route().map(|page| view! { <Tabs page /> }.into_any());
     view! {
         <header class="site-header">
-            <a class="skip-link" href="#main">{text::SKIP}</a>
-            {crate::pages::install::notice()}
+            <a class="skip-link" href="#main">{frame::SKIP}</a>
+            {crate::home::install::notice()}
             <div class="site-bar">
                 <Brand href="/" tabindex />
                 {links}
@@ -130,7 +134,7 @@ pub fn Brand(
                 <path class="brand-a" d="M4 10h8c6 0 6 12 12 12h4"></path>
                 <path class="brand-b" d="M4 22h8c6 0 6-12 12-12h4"></path>
             </svg>
-            <span class="brand-name">{words::NAME}</span>
+            <span class="brand-name">{labels::NAME}</span>
         </a>
     }
 }
@@ -139,8 +143,8 @@ pub fn Brand(
 fn Navigation(location: Location) -> impl IntoView {
     // The slash key needs the wasm, which only the app's pages load.
     let (current, placeholder) = match location.route() {
-        Some(page) => (Section::of(page), words::search::PLACEHOLDER),
-        None => (None, words::search::TITLE),
+        Some(page) => (Section::of(page), "Search (/)"),
+        None => (None, search::TITLE),
     };
     let links = Section::IN_HEADER.map(|section| {
         let mark = (current == Some(section)).then_some("true");
@@ -148,9 +152,9 @@ fn Navigation(location: Location) -> impl IntoView {
     });
     let class_mark = (location == Location::Class).then_some("true");
     view! {
-        <nav class="site-nav" aria-label=text::NAVIGATION>
+        <nav class="site-nav" aria-label="Main">
             {links.into_iter().collect_view()}
-            <a class="to-class" href="/class" aria-current=class_mark>{text::CLASS}</a>
+            <a class="to-class" href="/class" aria-current=class_mark>"Class"</a>
         </nav>
         {StaticSite::current().is_none().then(|| search_field(placeholder))}
     }
@@ -164,7 +168,7 @@ fn search_field(placeholder: &'static str) -> impl IntoView {
                 type="search"
                 id=SEARCH_FIELD
                 name=search::QUERY_KEY
-                aria-label=words::search::TITLE
+                aria-label=search::TITLE
                 placeholder=placeholder
                 data-testid="search-field"
             />

@@ -1,6 +1,6 @@
 //! Names the position of a document in the site.
 
-use crate::pages::route::Route;
+use crate::routes::route::Route;
 
 /// The position of a document in the site.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

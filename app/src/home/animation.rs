@@ -2,9 +2,13 @@
 
 use leptos::prelude::*;
 
-use crate::pages::dashboard::scene_link::random_faults_address;
+use super::install;
+use crate::dashboard::scene_link::random_faults_address;
 use crate::platform::static_site::StaticSite;
-use crate::words::{home as words, static_site};
+
+const ANIMATION_SHOWS: &str = "Orders and events move through an outbox, a broker and four consumers. \
+    When the inbox is switched off, duplicates get through and orders ship twice.";
+const ANIMATION_IS_RECORDED: &str = "This is a recording. The live shop needs Interleave on your machine.";
 
 /// The animation and its last frame, from the folder `public`.
 const ANIMATION: &str = "/flow.gif";
@@ -16,12 +20,12 @@ pub(super) fn show() -> Option<AnyView> {
     let (animation, still) = (format!("{base}{ANIMATION}"), format!("{base}{STILL}"));
     let recording = view! {
         <details class="home-animation panel" open data-testid="home-animation">
-            <summary>{words::ANIMATION}</summary>
+            <summary>"The live dashboard under random faults"</summary>
             <picture>
                 <source media="(prefers-reduced-motion: reduce)" srcset=still />
-                <img loading="lazy" src=animation alt=words::ANIMATION_SHOWS />
+                <img loading="lazy" src=animation alt=ANIMATION_SHOWS />
             </picture>
-            <p class="quiet">{words::ANIMATION_IS_RECORDED}" "<a href=random_faults_address()>{static_site::TITLE}</a></p>
+            <p class="quiet">{ANIMATION_IS_RECORDED}" "<a href=random_faults_address()>{install::TITLE}</a></p>
         </details>
     };
     Some(recording.into_any())

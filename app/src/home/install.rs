@@ -2,36 +2,48 @@
 
 use leptos::prelude::*;
 
-use super::frame::set_title;
-use super::lessons;
-use super::recipes::with_code;
+use crate::frame::set_title;
+use crate::learn::lessons;
 use crate::platform::static_site::{INSTALL_PAGE, StaticSite};
-use crate::words::static_site as words;
+use crate::reference::recipes::with_code;
+
+/// The link in the notice, and the title of the page.
+pub(crate) const TITLE: &str = "Run it yourself";
+const ABOUT: &str = "The live shop, the labs, the challenges, the exercises and the tests of your own code run real \
+    transactions. They need Interleave on your machine.";
+const WITH_DOCKER: &str = "Build and start it with Docker:";
+const DOCKER_COMMAND: &str = "docker compose up";
+const WITH_RUST: &str = "Or with Rust:";
+const OPEN: &str = "Open the link that it prints.";
+/// Precedes the path of the link that led here.
+const WANTED: &str = "Your link leads to this path on that server:";
+/// A button of the home page and of this page.
+pub(crate) const TO_LESSONS: &str = "Open the lessons";
 
 /// Renders the line above the header; nothing on a server.
-pub(super) fn notice() -> Option<AnyView> {
-    let text = words::notice(&StaticSite::current()?.databases);
-    Some(view! { <p class="static-notice" data-testid="static-notice">{text}<a href=INSTALL_PAGE>{words::TITLE}</a></p> }.into_any())
+pub(crate) fn notice() -> Option<AnyView> {
+    let text = notice_text(&StaticSite::current()?.databases);
+    Some(view! { <p class="static-notice" data-testid="static-notice">{text}<a href=INSTALL_PAGE>{TITLE}</a></p> }.into_any())
 }
 
 /// Renders the page to which all links lead that need a server.
 pub fn show() -> AnyView {
-    set_title(|| crate::words::titled(words::TITLE));
+    set_title(|| crate::ui::labels::titled(TITLE));
     let repository = StaticSite::current().and_then(|site| site.repository);
-    let clone = repository.as_deref().map(|address| command(&words::clone_command(address)));
-    let source = repository.map(|address| view! { <a class="button" href=address>{words::REPOSITORY}</a> });
+    let clone = repository.as_deref().map(|address| command(&clone_command(address)));
+    let source = repository.map(|address| view! { <a class="button" href=address>"Source and manual"</a> });
     view! {
         <article class="reference install" data-testid="install">
-            <h1>{words::TITLE}</h1>
-            <p>{words::ABOUT}</p>
+            <h1>{TITLE}</h1>
+            <p>{ABOUT}</p>
             <ol class="panel">
-                <li>{words::GET_SOURCE}{clone}</li>
-                <li>{words::WITH_DOCKER}{command(words::DOCKER_COMMAND)}{words::WITH_RUST}{command(words::RUST_COMMAND)}</li>
+                <li>"Get Interleave's source, and open a terminal in its folder."{clone}</li>
+                <li>{WITH_DOCKER}{command(DOCKER_COMMAND)}{WITH_RUST}{command("./dev")}</li>
                 // `static-site.js` fills in the path.
-                <li>{words::OPEN}<div id="wanted-page" hidden>{words::WANTED}{command("")}</div></li>
+                <li>{OPEN}<div id="wanted-page" hidden>{WANTED}{command("")}</div></li>
             </ol>
-            <p>{with_code(words::INSTALLED)}</p>
-            <p class="reference-links"><a class="button primary" href=lessons::PAGE>{words::TO_LESSONS}</a>{source}</p>
+            <p>{with_code("If `interleave` is already installed, run `interleave serve --open`.")}</p>
+            <p class="reference-links"><a class="button primary" href=lessons::PAGE>{TO_LESSONS}</a>{source}</p>
         </article>
     }
     .into_any()
@@ -39,4 +51,13 @@ pub fn show() -> AnyView {
 
 fn command(text: &str) -> AnyView {
     view! { <pre class="command"><code>{text.to_owned()}</code></pre> }.into_any()
+}
+
+/// The notice on every page.
+fn notice_text(databases: &[String]) -> String {
+    format!("This site plays recordings of real runs on {}. ", databases.join(" and "))
+}
+
+fn clone_command(repository: &str) -> String {
+    format!("git clone {repository} interleave\ncd interleave")
 }

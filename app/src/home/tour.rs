@@ -6,12 +6,19 @@ use leptos::prelude::*;
 use model::shop::scenes::TOUR;
 use model::shop::{Protections, TourRecording, TourStop};
 
-use crate::pages::dashboard::scene_link::scene_address;
-use crate::parts::shop_stage::{self, Player, Scene, Surroundings};
+use crate::dashboard::scene_link::scene_address;
+use crate::dashboard::stage::{self, Player, Scene, Surroundings, sentences};
+use crate::dashboard::text::scenes::{TO_FIRST, TOUR_ENDED, position};
 use crate::platform::embedded::{self, Embedded};
 use crate::platform::reactive::{Each, attribute, effect, piece_when, press};
-use crate::words::dashboard::scenes::{TO_FIRST, TOUR_ENDED, position};
-use crate::words::dashboard::stage as words;
+
+/// The title of each of the tour's four faults, and what to look for.
+const CHAPTERS: [(&str, &str); 4] = [
+    ("Conflict", "With optimistic locking, the second write bounces off and retries."),
+    ("Outage", "With the outbox on, events pile up in it and then drain."),
+    ("Duplicate", "With the inbox on, the dashed copy is thrown out."),
+    ("Late event", "With the version check on, an older event is stopped."),
+];
 
 /// The scene whose last picture the server renders: the conflict and its retry.
 const STILL: usize = 1;
@@ -83,10 +90,10 @@ pub(crate) fn show() -> AnyView {
         }
     };
     view! {
-        <section class="panel" aria-label=words::TOUR data-testid="tour">
-            {shop_stage::stage(player, around, None)}
+        <section class="panel" aria-label=sentences::TOUR data-testid="tour">
+            {stage::stage(player, around, None)}
             {piece_when(move || current.get() > 0 && is_last() && player.has_ended(), ending)}
-            <ol class="home-chapters">{words::CHAPTERS.into_iter().enumerate().map(chapter).each()}</ol>
+            <ol class="home-chapters">{CHAPTERS.into_iter().enumerate().map(chapter).each()}</ol>
         </section>
     }
     .into_any()
@@ -107,25 +114,25 @@ fn key(chapter: usize) -> AnyView {
     let part = |class: &'static str, text: &'static str| view! { <span class=class>{text}</span> }.into_any();
     let parts = match chapter {
         0 => vec![
-            part("shop-mark is-bad", words::CONFLICT),
-            part("shop-note is-retry has-sign", words::RETRY),
-            part("shop-mark is-good", words::COMMITS),
+            part("shop-mark is-bad", sentences::CONFLICT),
+            part("shop-note is-retry has-sign", sentences::RETRY),
+            part("shop-mark is-good", sentences::COMMITS),
         ],
         2 => vec![
-            part("shop-chip is-copy is-thrown hue-1", words::status(3)),
+            part("shop-chip is-copy is-thrown hue-1", sentences::status(3)),
             part("home-key-gate", ""),
-            part("shop-mark is-good", words::DROPPED),
+            part("shop-mark is-good", sentences::DROPPED),
         ],
         3 => vec![
-            part("shop-chip hue-1", words::status(2)),
+            part("shop-chip hue-1", sentences::status(2)),
             part("home-key-gate", ""),
-            part("shop-mark is-good", words::IGNORED),
+            part("shop-mark is-good", sentences::IGNORED),
         ],
         _ => vec![
             part("home-key-tank is-full", ""),
             part("home-key-tank is-half", ""),
             part("home-key-tank", ""),
-            part("shop-note", words::DRAINS),
+            part("shop-note", "outbox drains"),
         ],
     };
     parts.into_any()

@@ -10,7 +10,7 @@ mod verdicts;
 use std::rc::Rc;
 
 use leptos::prelude::*;
-use model::spec::{FaultKind, InjectedFault};
+use model::spec::{FaultKind, FieldError, InjectedFault};
 use web_sys::KeyboardEvent;
 
 pub use self::state::address_of;
@@ -19,22 +19,28 @@ use self::cards::{ClockBar, RunCards};
 use self::outcomes::Outcomes;
 use self::state::Comparison;
 use self::sweep::SweepPanel;
-use super::frame::set_title;
-use super::lost::Lost;
+use super::controls::not_on;
+use super::summary;
 use super::workbench::OtherFaults;
-use crate::pages::page_data::{COMPARED_MAX, PageData};
-use crate::parts::controls::{SeedField, StoreField};
-use crate::parts::keys;
+use crate::frame::set_title;
+use crate::labs::controls::{SeedField, StoreField};
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::draft::{Draft, PRESENT_KEY, START_KEY};
+use crate::labs::state::form::Form;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, effect, flag, piece, text};
-use crate::state::CatalogHandle;
-use crate::state::address::{self, listed, value};
-use crate::state::draft::{Draft, PRESENT_KEY, START_KEY};
-use crate::state::following;
-use crate::state::form::Form;
+use crate::routes::address::{self, listed, value};
+use crate::routes::following;
+use crate::routes::not_found::Lost;
+use crate::routes::page_data::{COMPARED_MAX, PageData};
 use crate::testids;
-use crate::words::controls::not_on;
-use crate::words::{DATABASE, PACE, SEED, STRATEGY, compare as words, summary};
+use crate::ui::keys;
+use crate::ui::labels::{DATABASE, NAME, PACE, SEED, STRATEGY};
+
+/// The introduction.
+const ABOUT: &str = "Real runs with the same data, seed and faults. Only the strategy differs.";
+/// The error if no strategy is chosen.
+pub(crate) const CHOOSE_ONE: &str = "Not started. Choose at least one strategy.";
 
 /// The fields of this form. Other errors in the address are shown above them.
 const FIELDS: [&str; 2] = ["seed", "engine.store"];
@@ -52,8 +58,8 @@ pub fn show(data: PageData) -> AnyView {
         pairs.push(("schedule".to_owned(), "seeded".to_owned()));
     }
     if !data.catalog.scenarios.iter().any(|card| card.lab == lab) {
-        let sentence = data.problem.unwrap_or_else(|| words::no_lab(&lab));
-        return view! { <Lost title=crate::words::NO_SUCH_LAB sentence status=404 /> }.into_any();
+        let sentence = data.problem.unwrap_or_else(|| no_lab(&lab));
+        return view! { <Lost title=crate::ui::labels::NO_SUCH_LAB sentence status=404 /> }.into_any();
     }
     // A form that is submitted before hydration repeats the key for each checkbox.
     let strategies: Vec<String> = pairs.chunks(1).flat_map(|pair| listed(pair, STRATEGIES_KEY)).collect();
@@ -70,7 +76,7 @@ pub fn show(data: PageData) -> AnyView {
     errors.extend(catalog.with_value(|catalog| {
         let scenario = draft.get("scenario", catalog);
         let unknown = strategies.iter().filter(|name| catalog.strategy(&scenario, name).is_none());
-        unknown.map(|name| words::no_strategy(name)).collect::<Vec<_>>()
+        unknown.map(|name| no_strategy(name)).collect::<Vec<_>>()
     }));
     let form = Form::new(catalog, draft, errors);
     let board = Comparison::new(form, &strategies, data.shown);
@@ -132,7 +138,7 @@ fn CompareBody(board: Comparison, catalog: CatalogHandle) -> impl IntoView {
         let lab = board.form.lab();
         catalog.with_value(|catalog| catalog.lab(&lab).map(|card| card.title.clone()).unwrap_or_default())
     };
-    set_title(|| words::titled(&title));
+    set_title(|| titled(&title));
     view! {
         <div
             class="compare"
@@ -141,15 +147,15 @@ fn CompareBody(board: Comparison, catalog: CatalogHandle) -> impl IntoView {
             data-run-state=text(move || board.state())
         >
             <div class="page-head">
-                <h1>{title}{words::SIDE_BY_SIDE}</h1>
-                <p><strong data-testid=testids::COMPARED_IN>{text(move || scenario(board, catalog))}</strong>{words::ABOUT}</p>
+                <h1>{title}", side by side"</h1>
+                <p><strong data-testid=testids::COMPARED_IN>{text(move || scenario(board, catalog))}</strong>{ABOUT}</p>
             </div>
             <ClockBar board />
             {verdicts::rows(board)}
             <Outcomes board catalog />
             <form
                 class="panel compare-form"
-                aria-label=words::FORM
+                aria-label="What to compare"
                 novalidate
                 on:submit=move |event| {
                     event.prevent_default();
@@ -176,7 +182,7 @@ fn CompareBody(board: Comparison, catalog: CatalogHandle) -> impl IntoView {
 fn scenario(board: Comparison, catalog: CatalogHandle) -> String {
     let (lab, name) = (board.form.lab(), board.form.value("scenario"));
     catalog.with_value(|catalog| {
-        catalog.scenario(&lab, &name).map(|card| words::scenario(&card.title)).unwrap_or_default()
+        catalog.scenario(&lab, &name).map(|card| scenario_text(&card.title)).unwrap_or_default()
     })
 }
 
@@ -222,10 +228,10 @@ fn SharedSettings(board: Comparison, catalog: CatalogHandle) -> impl IntoView {
     });
     view! {
         <details class="compare-asked">
-            <summary>{words::SAME_FOR_ALL}</summary>
+            <summary>"Shared settings: scenario, workload, schedule"</summary>
             {facts}
             <a class="button" href=attribute(move || Some(board.workbench()))>
-                {words::CHANGE_WORKLOAD}
+                "Change the workload in the workbench"
             </a>
         </details>
     }
@@ -249,7 +255,7 @@ fn Strategies(board: Comparison, catalog: CatalogHandle) -> impl IntoView {
     });
     view! {
         <fieldset class="compare-strategies">
-            <legend>{words::STRATEGIES_AT_MOST}{COMPARED_MAX}</legend>
+            <legend>"Strategies, at most "{COMPARED_MAX}</legend>
             <div class="choices">{boxes}</div>
         </fieldset>
     }
@@ -285,7 +291,7 @@ fn StrategyBox(board: Comparison, name: String, title: String, is_missing: bool)
 
 #[component]
 fn CompareRun(board: Comparison) -> impl IntoView {
-    let label = move || if board.is_busy() { crate::words::RUNNING } else { words::RUN_ALL };
+    let label = move || if board.is_busy() { crate::ui::labels::RUNNING } else { "Run all with this seed" };
     view! {
         <button
             class="button primary run-button"
@@ -298,7 +304,38 @@ fn CompareRun(board: Comparison) -> impl IntoView {
             {piece(move || board.problem.get())}
         </div>
         <noscript>
-            <p class="quiet">{crate::words::NO_SCRIPT}</p>
+            <p class="quiet">{crate::ui::labels::NO_SCRIPT}</p>
         </noscript>
     }
+}
+
+/// The error for an unknown lab.
+fn no_lab(lab: &str) -> String {
+    format!("There is no lab \"{lab}\" here.")
+}
+
+/// The error for a strategy that the scenario does not have.
+fn no_strategy(name: &str) -> FieldError {
+    let message = format!("There is no strategy \"{name}\" here; choose among those below.");
+    FieldError { field: "strategies".into(), message }
+}
+
+/// The page's title, for its tab.
+fn titled(lab: &str) -> String {
+    format!("{lab}, side by side \u{b7} {NAME}")
+}
+
+/// The scenario of all runs, below the heading.
+fn scenario_text(title: &str) -> String {
+    format!("{title}. ")
+}
+
+/// An accessible name that includes the strategy.
+pub(crate) fn named(what: &str, strategy: &str) -> String {
+    format!("{what}: {strategy}")
+}
+
+/// The name of a line whose runs violated an invariant.
+pub(crate) fn broke(strategy: &str) -> String {
+    format!("{strategy} (broke)")
 }

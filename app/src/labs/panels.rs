@@ -1,41 +1,59 @@
 //! Lays out a run's panels for both the workbench and the run's own page.
 
-mod key_sql;
-mod live_metrics;
+pub mod connection;
+pub mod crash_points;
+pub mod diagram;
+pub mod entries;
+pub mod explanation;
+pub mod fault_links;
+pub mod guarantees;
+pub mod in_flight;
+pub mod inspector;
+pub mod key_sql;
+pub mod live_metrics;
+pub mod load_sliders;
+pub mod manual;
+pub mod metrics;
+pub mod outages;
+pub mod outbox;
+pub mod replay_bar;
+pub mod source;
+pub mod tables;
+pub mod verdict;
+pub mod wait_graph;
 
 use leptos::prelude::*;
 use model::journal::wire::RunState;
 use model::spec::catalog::StrategyCard;
 use model::view::fold::FoldedRun;
 
+use self::connection::ConnectionState;
+use self::diagram::StageView;
+use self::entries::EntriesPanel;
+use self::explanation::ExplanationPanel;
+use self::guarantees::Guarantees;
+use self::inspector::Inspector;
 use self::key_sql::KeySql;
 use self::live_metrics::LiveMetrics;
-use super::crash_points::CrashPoints;
-use super::fault_links::FaultLinks;
-use super::recipes;
-use crate::parts::connection::ConnectionState;
-use crate::parts::entries::EntriesPanel;
-use crate::parts::example_link;
-use crate::parts::explanation::ExplanationPanel;
-use crate::parts::guarantees::Guarantees;
-use crate::parts::inspector::Inspector;
-use crate::parts::manual_panel::ManualPanel;
-use crate::parts::metrics::MetricsPanel;
-use crate::parts::outage_panel::OutagePanel;
-use crate::parts::outbox::OutboxPanel;
-use crate::parts::replay_bar::ReplayBar;
-use crate::parts::source::SourceFile;
-use crate::parts::stage_view::StageView;
-use crate::parts::tables::TablesPanel;
-use crate::parts::verdict::VerdictPanel;
-use crate::parts::wait_graph::WaitGraph;
+use self::manual::ManualPanel;
+use self::metrics::MetricsPanel;
+use self::outages::OutagePanel;
+use self::outbox::OutboxPanel;
+use self::replay_bar::ReplayBar;
+use self::source::SourceFile;
+use self::tables::TablesPanel;
+use self::verdict::VerdictPanel;
+use self::wait_graph::WaitGraph;
+use super::panels::crash_points::CrashPoints;
+use super::panels::fault_links::FaultLinks;
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::manual::ManualMode;
+use crate::labs::state::replay::{Replay, Restart};
 use crate::platform::browser;
 use crate::platform::reactive::{Each, Live, effect, piece, piece_when, soon};
-use crate::state::CatalogHandle;
-use crate::state::following;
-use crate::state::manual::ManualMode;
-use crate::state::replay::{Replay, Restart};
-use crate::words::strategy as words;
+use crate::playground::example_link;
+use crate::reference::recipes;
+use crate::routes::following;
 
 /// The diagram, verdict, metrics, explanation, entries, inspector and strategy: the contents of an element of the class
 /// `screen`.
@@ -150,7 +168,7 @@ fn AboutStrategy(catalog: CatalogHandle, names: Signal<(String, String)>) -> imp
     });
     view! {
         <section class="strategy panel" id="about" aria-labelledby="strategy-title">
-            <h2 id="strategy-title">{words::TITLE}</h2>
+            <h2 id="strategy-title">"About this strategy"</h2>
             {facts}
         </section>
     }
@@ -159,9 +177,9 @@ fn AboutStrategy(catalog: CatalogHandle, names: Signal<(String, String)>) -> imp
 #[component]
 fn StrategyFacts(card: StrategyCard, scenario: String, catalog: CatalogHandle) -> impl IntoView {
     let facts = [
-        (words::IDEA, card.idea.clone()),
-        (words::COSTS, card.costs.clone()),
-        (words::FAILS, card.fails.clone()),
+        ("How it works", card.idea.clone()),
+        ("Cost", card.costs.clone()),
+        ("How it can still fail", card.fails.clone()),
     ];
     let facts = facts.into_iter().filter(|(_, text)| !text.is_empty()).map(|(label, text)| {
         view! {
@@ -174,8 +192,8 @@ fn StrategyFacts(card: StrategyCard, scenario: String, catalog: CatalogHandle) -
     let recipe = recipes::links::of_strategy(&scenario, &card.name).map(|name| {
         view! {
             <div>
-                <dt>{crate::words::recipes::IN_YOUR_SERVICE}</dt>
-                <dd><a href=recipes::address(name) data-testid="strategy-recipe">{crate::words::recipes::TAKE_HOME}</a></dd>
+                <dt>"In your own service"</dt>
+                <dd><a href=recipes::address(name) data-testid="strategy-recipe">{crate::reference::recipes::content::TAKE_HOME}</a></dd>
             </div>
         }
     });

@@ -5,9 +5,9 @@ use leptos::task::spawn_local;
 use model::spec::Spec;
 
 use crate::client::runs;
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::draft::{RUN_KEY, encode};
 use crate::platform::browser;
-use crate::state::CatalogHandle;
-use crate::state::draft::{RUN_KEY, encode};
 
 /// The state of starting a run, shared by the links that report errors in one place.
 #[derive(Clone, Copy, Default)]

@@ -4,13 +4,18 @@ use leptos::prelude::*;
 use model::journal::event::Entry;
 use model::journal::verdict::{Evidence, Ruling, Verdict};
 
-use super::explanation;
+use super::panels::explanation;
+use crate::labs::state::replay::Replay;
+use crate::pictures::diagram::picture::decisive;
 use crate::platform::browser;
 use crate::platform::reactive::{effect, piece, press, text};
-use crate::stage::picture::decisive;
-use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::predict as words;
+
+/// The question while a finished run is on the screen.
+const NEXT_QUESTION: &str = "What will happen in the next run?";
+/// Follows that result if the strategy has a counterexample.
+pub(crate) const KNOWN_TO_BREAK: &str =
+    " Do not rely on it: this strategy is known to break, and the explanation says when.";
 
 /// The user's prediction of a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -26,9 +31,9 @@ pub enum Guess {
 impl Guess {
     /// All guesses, each with its name and its button's label.
     pub const ALL: [(Self, &'static str, &'static str); 3] = [
-        (Self::Holds, "it-holds", words::HOLDS),
-        (Self::Breaks, "it-breaks", words::BREAKS),
-        (Self::Unknown, "don-t-know", words::UNKNOWN),
+        (Self::Holds, "it-holds", "It holds"),
+        (Self::Breaks, "it-breaks", "It breaks"),
+        (Self::Unknown, "don-t-know", "Don't know"),
     ];
 }
 
@@ -57,8 +62,8 @@ pub fn Predict(
         .into_any()
     });
     view! {
-        <div class="predict" role="group" aria-label=words::BUTTONS>
-            <span>{text(move || if replay.is_over() { words::NEXT_QUESTION } else { words::QUESTION })}</span>
+        <div class="predict" role="group" aria-label="Predict the result before you run.">
+            <span>{text(move || if replay.is_over() { NEXT_QUESTION } else { "What will happen?" })}</span>
             {Vec::from(buttons)}
         </div>
     }
@@ -84,7 +89,7 @@ pub fn Answer(
         let link = settles.map(|Evidence { seq, sentence }| {
             view! {
                 <button type="button" class="link-button" on:click=press(move || replay.select(seq))>
-                    {words::settles(seq, &sentence)}
+                    {settles_text(seq, &sentence)}
                 </button>
             }
         });
@@ -118,18 +123,53 @@ fn answer(guess: Guess, verdict: &Verdict, entries: &[Entry]) -> (String, Option
         judgement.evidence.iter().rfind(|piece| action.is_none_or(|seq| piece.seq == seq)).cloned()
     });
     let happened = match (broken, verdict.holds()) {
-        (Some(judgement), _) => words::it_broke(&judgement.found),
-        (None, true) => words::IT_HELD.to_owned(),
-        (None, false) => words::CANNOT_DECIDE.to_owned(),
+        (Some(judgement), _) => it_broke(&judgement.found),
+        (None, true) => "every invariant held in this run.".to_owned(),
+        (None, false) => "the journal is not enough to decide.".to_owned(),
     };
     let words = match (guess, broken.is_some(), verdict.holds()) {
-        (Guess::Unknown, ..) => words::did_not_know(&happened),
-        (Guess::Holds, false, true) | (Guess::Breaks, true, _) => words::was_right(&happened),
-        (_, false, false) => words::undecided(&happened),
-        (Guess::Holds, ..) => words::said_holds(&happened),
-        (Guess::Breaks, ..) => words::said_breaks(&happened),
+        (Guess::Unknown, ..) => did_not_know(&happened),
+        (Guess::Holds, false, true) | (Guess::Breaks, true, _) => was_right(&happened),
+        (_, false, false) => undecided(&happened),
+        (Guess::Holds, ..) => said_holds(&happened),
+        (Guess::Breaks, ..) => said_breaks(&happened),
     };
     (words, settles)
+}
+
+/// The result if an invariant broke; follows a colon.
+fn it_broke(found: &str) -> String {
+    format!("it broke: {found}.")
+}
+
+/// The feedback without a prediction.
+fn did_not_know(happened: &str) -> String {
+    format!("Result: {happened}")
+}
+
+/// The feedback on a correct prediction.
+fn was_right(happened: &str) -> String {
+    format!("You were right: {happened}")
+}
+
+/// The feedback on a prediction that cannot be checked.
+fn undecided(happened: &str) -> String {
+    format!("Undecided: {happened}")
+}
+
+/// The feedback on a wrong prediction that it holds.
+fn said_holds(happened: &str) -> String {
+    format!("You said that it holds, but {happened}")
+}
+
+/// The feedback on a wrong prediction that it breaks.
+fn said_breaks(happened: &str) -> String {
+    format!("You said that it breaks, but {happened}")
+}
+
+/// The entry that decides the result.
+fn settles_text(seq: u64, sentence: &str) -> String {
+    format!("Entry {seq} decides it: {sentence}")
 }
 
 #[cfg(test)]

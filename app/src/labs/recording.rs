@@ -11,9 +11,11 @@ use model::teaching::lesson_file::Question;
 use serde::{Deserialize, Serialize};
 
 use crate::client::transport::{self, Failure, Method};
-use crate::parts::run_timeline::{Focus, RunPicture, verdict_of};
-use crate::stage::picture::decisive;
-use crate::words::run_timeline::{Run, asked};
+use crate::pictures::diagram::picture::decisive;
+use crate::pictures::run_timeline::labels::{Run, asked};
+use crate::pictures::run_timeline::{Focus, RunPicture, verdict_of};
+
+pub(crate) const RETRY: &str = "Try again";
 
 /// The most pictures in which the rest of a run is played without scripts.
 const FRAMES_MAX: usize = 6;
@@ -150,4 +152,8 @@ pub(crate) fn scripts() -> Vec<AnyView> {
             .into_any()
     };
     use_context::<Recordings>().unwrap_or_default().0.into_iter().map(script).collect()
+}
+
+pub(crate) fn failed(reason: &str) -> String {
+    format!("This run could not be recorded. {reason}")
 }

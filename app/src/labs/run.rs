@@ -7,24 +7,26 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 use model::journal::event::{Entry, Event};
 
-use super::frame::set_title;
-use super::lost::{Lost, unreadable};
+use super::panels::{Screen, run_state};
 use super::runs::PAGE;
-use super::screen::{Screen, run_state};
+use super::summary;
 use crate::client::runs;
-use crate::pages::page_data::{EmbeddedRun, PageData};
-use crate::parts::keys::RunKeys;
-use crate::parts::play::RunStarter;
+use crate::frame::set_title;
+use crate::labs::play::RunStarter;
+use crate::labs::state::draft::{PRESENT_KEY, encode};
+use crate::labs::state::manual::ManualMode;
+use crate::labs::state::replay::{Connection, Replay};
+use crate::labs::state::{CatalogHandle, feed};
 use crate::platform::reactive::{Each, attribute, effect, flag, piece, piece_when, press, text};
-use crate::state::CatalogHandle;
-use crate::state::address;
-use crate::state::draft::{PRESENT_KEY, encode};
-use crate::state::feed;
-use crate::state::following;
-use crate::state::manual::ManualMode;
-use crate::state::replay::{Connection, Replay};
+use crate::routes::not_found::{Lost, unreadable};
+use crate::routes::page_data::{EmbeddedRun, PageData};
+use crate::routes::{address, following};
 use crate::testids;
-use crate::words::{run as words, summary, units};
+use crate::ui::keys::RunKeys;
+use crate::ui::units;
+
+/// Precedes the time at which the run was requested.
+const ASKED_AT: &str = "Started at ";
 
 /// The delay before a failed request for the explanation is retried. It doubles each time.
 const EXPLANATION_RETRY_DELAY: Duration = Duration::from_millis(500);
@@ -40,8 +42,8 @@ pub fn show(data: PageData) -> AnyView {
             following::follow_presenter(|_| ());
             view! {
             <Lost
-                title=words::NO_RUN
-                sentence=words::NO_RUN_WHY
+                title="No such run"
+                sentence="There is no run at this address. It may have been deleted, or it belongs to another server."
                 status=404
             />
             }
@@ -87,13 +89,13 @@ fn RunBody(shown: EmbeddedRun, catalog: CatalogHandle) -> impl IntoView {
             </div>
         }
     });
-    set_title(|| crate::words::titled(&title));
+    set_title(|| crate::ui::labels::titled(&title));
     view! {
         <div class="run-page" class:following=is_following class:presenting=flag(move || presenting.get()) class:is-choosing=flag(move || manual.chooses()) data-run-state=text(move || run_state(replay)) data-hand=attribute(move || manual.turn())>
             <RunKeys manual presenting on_run=None />
             <div class="page-head">
                 <h1>{title.clone()}</h1>
-                <p class="quiet">{words::ASKED_AT}<time>{created}</time>", "{text(move || replay.state.get().map(summary::state).unwrap_or_default())}"."</p>
+                <p class="quiet">{ASKED_AT}<time>{created}</time>", "{text(move || replay.state.get().map(summary::state).unwrap_or_default())}"."</p>
             </div>
             <div class="screen">
             <Screen manual take_over on_anew=None catalog names=Signal::stored(names) presenting>
@@ -103,16 +105,16 @@ fn RunBody(shown: EmbeddedRun, catalog: CatalogHandle) -> impl IntoView {
                         data-testid=testids::OPEN_WORKBENCH
                         href=format!("/labs/{}{query}", spec.lab)
                     >
-                        {words::WORKBENCH}
+                        "Open these settings in the lab"
                     </a>
                     <Pin replay />
-                    <a class="button" href=PAGE>{crate::words::runs::TITLE}</a>
+                    <a class="button" href=PAGE>{super::runs::TITLE}</a>
                     <Exports replay />
                 </p>
             </Screen>
             </div>
             <section class="panel spec-words" aria-labelledby="spec-title">
-                <h2 id="spec-title">{crate::words::ASKED}</h2>
+                <h2 id="spec-title">{crate::ui::labels::ASKED}</h2>
                 <dl class="facts">{facts.each()}</dl>
             </section>
         </div>
@@ -132,10 +134,10 @@ fn Exports(replay: Replay) -> impl IntoView {
                 |entry: &Entry| matches!(&entry.event, Event::Header(header) if header.engines.is_empty());
             let has_no_steps = replay.with_entries(|entries| entries.first().is_some_and(never_began));
             let href = address(shell);
-            let steps = || view! { <a class="button" data-testid=testids::EXPORT_STEPS href=href>{words::steps(shell)}</a> };
+            let steps = || view! { <a class="button" data-testid=testids::EXPORT_STEPS href=href>{steps_text(shell)}</a> };
             Some(view! {
                 <a class="button" data-testid=testids::EXPORT href=address("html")>
-                    {words::SAVE}
+                    "Save as HTML"
                 </a>
                 {(!has_no_steps).then(steps)}
             })
@@ -165,11 +167,11 @@ fn Pin(replay: Replay) -> impl IntoView {
             type="button"
             class="button"
             data-testid=testids::PIN
-            title=words::PIN_HELP
+            title="A pinned run is kept when older runs are deleted"
             aria-pressed=text(move || if pinned.get() { "true" } else { "false" })
             on:click=toggle
         >
-            {text(move || if pinned.get() { words::PINNED } else { words::PIN })}
+            {text(move || if pinned.get() { "Pinned: not deleted with older runs" } else { "Pin this run" })}
         </button>
         <span class="fault" role="alert">{piece(move || problem.get())}</span>
     }
@@ -233,4 +235,9 @@ pub fn start_feed(replay: Replay) {
             feed::follow(replay, id);
         }
     });
+}
+
+/// Downloads the run as a script for a database shell.
+fn steps_text(shell: &str) -> String {
+    format!("Reproduce in {shell}")
 }

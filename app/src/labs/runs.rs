@@ -5,12 +5,19 @@ use model::journal::verdict::Verdict;
 use model::journal::wire::{RunState, RunSummary};
 use model::spec::catalog::Catalog;
 
-use super::frame::set_title;
-use super::lost::unreadable;
-use crate::pages::page_data::{EmbeddedRun, PageData};
+use super::summary;
+use crate::frame::set_title;
 use crate::platform::reactive::Each;
+use crate::routes::not_found::unreadable;
+use crate::routes::page_data::{EmbeddedRun, PageData};
 use crate::testids;
-use crate::words::{runs as words, summary, units};
+use crate::ui::units;
+
+/// The page's title, and the link to it.
+pub(crate) const TITLE: &str = "Runs";
+/// The introduction.
+const ABOUT: &str = "The latest runs on this server, pinned runs first. Each has its own page that \
+    you can share and step through. Pin a run to keep it when older runs are deleted.";
 
 /// The path of this page. A run's path adds its id.
 pub const PAGE: &str = "/runs";
@@ -19,17 +26,17 @@ const FACTS: usize = 3;
 
 /// Renders the list, or the reason why it could not be read.
 pub fn show(PageData { catalog, shown, problem }: PageData) -> AnyView {
-    set_title(|| crate::words::titled(words::TITLE));
+    set_title(|| crate::ui::labels::titled(TITLE));
     if let Some(sentence) = problem {
         return unreadable(sentence);
     }
-    let none = shown.is_empty().then(|| view! { <p class="panel">{words::NONE}</p> });
+    let none = shown.is_empty().then(|| view! { <p class="panel">"Nothing has been run yet."</p> });
     let items = shown.iter().map(|EmbeddedRun { run, .. }| item(run, &catalog)).each();
     view! {
         <div class="challenges">
             <div class="home-head">
-                <h1>{words::TITLE}</h1>
-                <p>{words::ABOUT}</p>
+                <h1>{TITLE}</h1>
+                <p>{ABOUT}</p>
             </div>
             {none}
             <ol class="runs" data-testid=testids::RUNS>{items}</ol>
@@ -47,7 +54,7 @@ fn item(run: &RunSummary, catalog: &Catalog) -> AnyView {
         Some(verdict) => summary::verdict(verdict, catalog),
         None => summary::state(run.state).to_owned(),
     };
-    let pinned = run.pinned.then(|| view! { <strong>{words::PINNED}</strong> });
+    let pinned = run.pinned.then(|| view! { <strong>"Pinned"</strong> });
     view! {
         <li class="panel">
             <a href=format!("{PAGE}/{}", run.id)>{facts.join(": ")}</a>

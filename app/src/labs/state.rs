@@ -1,13 +1,10 @@
 //! Holds the state behind the pages: the form, the address, and the run that is replayed or stepped manually.
 
-pub mod address;
 pub mod draft;
-pub(crate) mod explanation;
-pub(crate) mod feed;
-pub mod following;
+pub mod explanation;
+pub mod feed;
 pub mod form;
 pub mod journal;
-pub(crate) mod lessons;
 pub mod manual;
 pub mod replay;
 

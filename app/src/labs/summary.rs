@@ -9,8 +9,8 @@ use model::spec::schedule::Schedule;
 use model::view::fold::{FoldedRun, LaneKind, MarkKind};
 
 use super::controls;
-use super::units::count;
-use super::{BROKER, DATABASE, LOCK_SERVICE, ORDER, PACE, RETRIES, SCENARIO, SEED, STRATEGY};
+use crate::ui::labels::{BROKER, DATABASE, LOCK_SERVICE, ORDER, PACE, RETRIES, SCENARIO, SEED, STRATEGY};
+use crate::ui::units::count;
 
 /// The number of parameters that describe the size of a run.
 const SIZE_SETTINGS: usize = 4;
@@ -21,7 +21,7 @@ pub fn size(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     let counts = |setting: &&Setting| spec.setting(&setting.name) > 0 && !setting.unit.is_empty();
     let size: Vec<&str> =
         settings.iter().filter(counts).take(SIZE_SETTINGS).map(|setting| setting.label.as_str()).collect();
-    let mut lines = self::spec(spec, catalog);
+    let mut lines = spec(spec, catalog);
     lines.retain(|(label, _)| size.contains(&label.as_str()));
     lines
 }
@@ -33,10 +33,10 @@ pub fn facts(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     for setting in settings {
         plain.workload.insert(setting.name.clone(), setting.default);
     }
-    let (plain, size) = (self::spec(&plain, catalog), size(spec, catalog));
+    let (plain, size) = (spec(&plain, catalog), size(spec, catalog));
     // A scenario's only parameter is always listed.
     let is_all = |label: &str| matches!(settings, [only] if only.label == label);
-    let mut facts = self::spec(spec, catalog);
+    let mut facts = spec(spec, catalog);
     facts
         .retain(|line| line.0 == DATABASE || is_all(&line.0) || size.contains(line) || !plain.contains(line));
     facts
@@ -199,38 +199,7 @@ pub fn verdict(verdict: &Verdict, catalog: &Catalog) -> String {
 pub fn breaches(verdict: &Verdict, catalog: &Catalog) -> String {
     let broken = verdict.judgements.iter().filter(|judgement| judgement.ruling == Ruling::Broken);
     let words = broken.filter_map(|judgement| Some(catalog.invariant(&judgement.invariant)?.breach.as_str()));
-    super::capital(words.collect::<Vec<_>>().join(", "))
-}
-
-/// The failures that break no invariant, such as `11 of 16 buyers gave up`.
-fn unjudged(verdict: &Verdict, spec: &Spec) -> Option<String> {
-    let metrics = &verdict.metrics;
-    let (failed, all) = (metrics.gave_up, metrics.operations);
-    // An operation that crashed has no outcome.
-    let outcomes =
-        [metrics.done, metrics.replayed, metrics.sold_out].into_iter().fold(failed, u64::saturating_add);
-    let bound = if outcomes < all { "at least " } else { "" };
-    let (one, many, fate) = match spec.scenario.as_str() {
-        "stock" if all == spec.setting("buyers") => ("buyer", "buyers", "gave up"),
-        "stock" => ("purchase", "purchases", "failed"),
-        "transfer" => ("transfer", "transfers", "failed"),
-        "checkout" => ("order", "orders", "failed"),
-        // A dual write can end with an error although its transaction has committed.
-        _ => ("operation", "operations", "ended with an error"),
-    };
-    let failures = (failed > 0).then(|| format!("{bound}{failed} of {} {fate}", count(all, one, many)));
-    let repair = verdict.needs_a_person.then(|| "manual repair is needed".to_owned());
-    let all = Vec::from_iter(failures.into_iter().chain(repair));
-    (!all.is_empty()).then(|| all.join(", and "))
-}
-
-/// Adds the failures that break no invariant to the summary of a verdict.
-pub(crate) fn headline(summary: String, verdict: &Verdict, spec: &Spec) -> String {
-    match unjudged(verdict, spec) {
-        Some(failures) if verdict.holds() => format!("{summary}, but {failures}"),
-        Some(failures) => format!("{summary}; {failures}"),
-        None => summary,
-    }
+    crate::ui::labels::capital(words.collect::<Vec<_>>().join(", "))
 }
 
 /// A run's state.

@@ -3,25 +3,26 @@
 use leptos::prelude::*;
 use model::journal::verdict::Verdict;
 
+use self::origin::Origin;
+use self::settings::SettingsSwitch;
 use super::compare;
-use super::frame::set_title;
-use super::lost::Lost;
-use super::screen::run_state;
-use crate::pages::lazy::{LazyPart, WHOLE, lazy};
-use crate::pages::page_data::{EmbeddedRun, PageData};
-use crate::parts::controls::Controls;
-use crate::parts::predict::Predict;
-use crate::platform::browser;
-use crate::platform::reactive::{Each, attribute, flag, piece, piece_when, press, text};
-use crate::state::CatalogHandle;
-use crate::state::address::{self, Pairs};
-use crate::state::draft::{
+use super::panels::run_state;
+use crate::frame::set_title;
+use crate::labs::controls::Controls;
+use crate::labs::predict::Predict;
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::draft::{
     ALL_DETAIL, DETAIL_KEY, Draft, PRESENT_KEY, RUN_KEY, SECTION_KEY, START_KEY, SUBJECT_KEY,
 };
-use crate::state::form::Form;
-use crate::state::replay::{PICKED, Replay};
+use crate::labs::state::form::Form;
+use crate::labs::state::replay::{PICKED, Replay};
+use crate::platform::browser;
+use crate::platform::reactive::{Each, attribute, flag, piece, piece_when, press, text};
+use crate::routes::address::{self, Pairs};
+use crate::routes::lazy::{LazyPart, WHOLE, lazy};
+use crate::routes::not_found::Lost;
+use crate::routes::page_data::{EmbeddedRun, PageData};
 use crate::testids;
-use crate::words::workbench as words;
 
 mod break_it;
 mod crash_matrix;
@@ -34,16 +35,20 @@ mod settings;
 mod state;
 mod strategy_table;
 
-use self::origin::Origin;
 pub use self::results::{played, tables};
-use self::settings::SettingsSwitch;
 pub use self::state::Workbench;
+
+/// The error for an unknown run.
+const RUN_GONE: &str =
+    "The run in this link is not on this server. Press Run to start a new one with these settings.";
+/// Stops the run.
+pub(crate) const STOP: &str = "Stop";
 
 /// Renders a lab's workbench, or an error page.
 pub fn show(data: PageData, lab: String) -> AnyView {
     if !data.catalog.scenarios.iter().any(|card| card.lab == lab) {
-        let sentence = data.problem.unwrap_or_else(|| words::NO_LAB.to_owned());
-        return view! { <Lost title=crate::words::NO_SUCH_LAB sentence status=404 /> }.into_any();
+        let sentence = data.problem.unwrap_or_else(|| "There is no such lab here.".to_owned());
+        return view! { <Lost title=crate::ui::labels::NO_SUCH_LAB sentence status=404 /> }.into_any();
     }
     let pairs = address::query();
     let catalog = StoredValue::new(data.catalog);
@@ -79,7 +84,7 @@ fn WorkbenchBody(
     // Read here, and not by the first field that needs it, which runs in the longest task of hydration.
     form.spec.with_untracked(|_| ());
     let workbench = Workbench::new(form, replay);
-    workbench.problem.set(is_gone.then(|| words::RUN_GONE.to_owned()));
+    workbench.problem.set(is_gone.then(|| RUN_GONE.to_owned()));
     workbench.keep_address(presenting);
     workbench.comes_to_life();
     let tables = lazy(LazyPart::Tables(Box::new(workbench), is_open), WHOLE);
@@ -89,7 +94,7 @@ fn WorkbenchBody(
     // Needed if Run is pressed before hydration.
     let detail =
         workbench.opens_all.then(|| view! { <input type="hidden" name=DETAIL_KEY value=ALL_DETAIL /> });
-    set_title(|| crate::words::titled(&title));
+    set_title(|| crate::ui::labels::titled(&title));
     view! {
         <div
             class="workbench"
@@ -112,7 +117,7 @@ fn WorkbenchBody(
                 method="get"
                 // Our own errors at the fields say more than the browser's.
                 novalidate
-                aria-label=words::FORM
+                aria-label="What to run"
                 on:submit=move |event| {
                     event.prevent_default();
                     workbench.run();
@@ -142,7 +147,7 @@ fn Head(workbench: Workbench, title: String) -> impl IntoView {
             <h1>{title}</h1>
             {origin::strip(workbench)}
             <Origin workbench />
-            <a class="button" data-testid=testids::COMPARE href=comparison>{words::SIDE_BY_SIDE}</a>
+            <a class="button" data-testid=testids::COMPARE href=comparison>"Compare strategies"</a>
         </div>
     }
 }
@@ -166,7 +171,7 @@ pub fn OtherFaults(
 ) -> impl IntoView {
     let has = move |key: &str| if fields.is_empty() { form.shows(key) } else { fields.contains(&key) };
     let items = piece(move || {
-        let faults = form.faults().into_iter().filter(|fault| !has(crate::state::draft::key_of(fault)));
+        let faults = form.faults().into_iter().filter(|fault| !has(crate::labs::state::draft::key_of(fault)));
         faults
             .map(|fault| view! { <p class="fault" data-testid=format!("fault-{}", fault.field)>{fault.message}</p> })
             .each()
@@ -181,7 +186,7 @@ fn NextButton(workbench: Workbench, class: &'static str, testid: &'static str) -
         let (title, spec) = workbench.next().filter(|_| !workbench.is_busy())?;
         let is_fix =
             workbench.replay.verdict.with(|verdict| verdict.as_ref().is_some_and(Verdict::is_broken));
-        let label = if is_fix { words::APPLY_FIX } else { words::NEXT };
+        let label = if is_fix { "Apply the fix: " } else { "Next: " };
         let start = press(move || {
             browser::move_keyboard_focus(PICKED);
             workbench.start(spec.clone());
@@ -198,7 +203,7 @@ fn NextButton(workbench: Workbench, class: &'static str, testid: &'static str) -
 #[component]
 fn RunBar(workbench: Workbench) -> impl IntoView {
     let is_busy = move || workbench.is_busy();
-    let label = move || if is_busy() { crate::words::RUNNING } else { words::RUN };
+    let label = move || if is_busy() { crate::ui::labels::RUNNING } else { "Run" };
     let stop = move || {
         browser::move_keyboard_focus(PICKED);
         workbench.stop();
@@ -219,7 +224,7 @@ fn RunBar(workbench: Workbench) -> impl IntoView {
             {piece_when(is_busy, move || {
                 view! {
                 <button type="button" class="button stop-button" data-testid=testids::STOP on:click=press(stop)>
-                    {words::STOP}
+                    {STOP}
                 </button>
                 }
             })}
@@ -227,7 +232,7 @@ fn RunBar(workbench: Workbench) -> impl IntoView {
                 {piece(move || workbench.problem.get())}
             </div>
             <noscript>
-                <p class="quiet">{crate::words::NO_SCRIPT}</p>
+                <p class="quiet">{crate::ui::labels::NO_SCRIPT}</p>
             </noscript>
         </div>
     }

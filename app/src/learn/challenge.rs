@@ -19,14 +19,16 @@ use self::panes::{AllSteps, CommittedRows, Race};
 use self::plan::Plan;
 use self::state::Game;
 use self::stepper::Stepper;
-use super::frame::set_title;
-use super::lost::{Lost, unreadable};
 use super::path::{Kind, links};
-use crate::pages::page_data::PageData;
-use crate::parts::challenge::PAGE;
-use crate::state::CatalogHandle;
+use crate::frame::set_title;
+use crate::labs::state::CatalogHandle;
+use crate::learn::challenges::links::PAGE;
+use crate::routes::not_found::{Lost, unreadable};
+use crate::routes::page_data::PageData;
 use crate::testids;
-use crate::words::{challenge as challenge_words, challenge_page as words};
+
+pub(crate) const CRASH: &str = "Crash";
+pub(crate) const PAUSE: &str = "Pause";
 
 /// Renders the challenge with this name, or an error page.
 pub fn show(PageData { catalog, problem, .. }: PageData, name: &str) -> AnyView {
@@ -34,8 +36,7 @@ pub fn show(PageData { catalog, problem, .. }: PageData, name: &str) -> AnyView 
     match (index, problem) {
         (Some(index), None) => view! { <Body index catalog=StoredValue::new(catalog) /> }.into_any(),
         (None, None) => {
-            view! { <Lost title=words::UNKNOWN sentence=challenge_words::unknown(name) status=404 /> }
-                .into_any()
+            view! { <Lost title="No such challenge" sentence=unknown(name) status=404 /> }.into_any()
         }
         (_, Some(sentence)) => unreadable(sentence),
     }
@@ -44,12 +45,12 @@ pub fn show(PageData { catalog, problem, .. }: PageData, name: &str) -> AnyView 
 #[component]
 fn Body(index: usize, catalog: CatalogHandle) -> impl IntoView {
     let challenge = catalog.with_value(|catalog| catalog.challenges[index].clone());
-    set_title(|| crate::words::titled(&challenge.title));
+    set_title(|| crate::ui::labels::titled(&challenge.title));
     let game = Game::new(challenge.clone(), catalog);
     Effect::new(move || untrack(|| game.open()));
     game.follow_runs();
     let name = challenge.name.clone();
-    let place = words::place(index + 1, catalog.with_value(|catalog| catalog.challenges.len()));
+    let place = place_text(index + 1, catalog.with_value(|catalog| catalog.challenges.len()));
     let options = (challenge.goal == Goal::Keep).then(|| view! { <Options game /> });
     view! {
         // The classroom's script reads these attributes.
@@ -90,9 +91,19 @@ fn Task(challenge: Challenge) -> impl IntoView {
             <h1 id="game-title">{title}</h1>
             <p>{setting}</p>
             <details data-testid="game-hint">
-                <summary>{challenge_words::HINT}</summary>
+                <summary>"Hint"</summary>
                 <p>{hint}</p>
             </details>
         </section>
     }
+}
+
+/// The error for an unknown challenge.
+fn unknown(name: &str) -> String {
+    format!("There is no challenge named \u{201c}{name}\u{201d}.")
+}
+
+/// A challenge's position.
+fn place_text(number: usize, all: usize) -> String {
+    format!("Challenge {number} of {all}")
 }

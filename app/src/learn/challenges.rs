@@ -1,26 +1,38 @@
 //! Lists the challenges by lab and marks those solved in this browser.
 
+pub mod links;
+
 use leptos::prelude::*;
 use model::spec::catalog::LabCard;
-use model::teaching::challenge::Challenge;
+use model::teaching::challenge::{Challenge, Goal};
 
-use super::frame::set_title;
-use super::lost::unreadable;
-use crate::pages::page_data::PageData;
-use crate::parts::challenge::{invariant_title, play_address};
-use crate::parts::icon::{Icon, Sign};
+use self::links::{invariant_title, play_address};
+use crate::frame::set_title;
+use crate::labs::state::CatalogHandle;
 use crate::platform::browser::{self, StoredList};
 use crate::platform::reactive::{Each, effect, flag, piece_when, press, text};
-use crate::state::CatalogHandle;
+use crate::routes::not_found::unreadable;
+use crate::routes::page_data::PageData;
 use crate::testids;
-use crate::words::{challenge as words, challenge_page as page_words};
+use crate::ui::icon::{Icon, Sign};
+
+/// The page's title.
+pub(crate) const TITLE: &str = "Challenges";
+/// The introduction.
+const ABOUT: &str = "Short tasks in teaching order. In some you cause a bug, in others you \
+    prevent one. Every step runs on a real database, and your solution is checked against the run's journal. \
+    Your progress is stored in this browser.";
+/// Marks a solved challenge.
+pub(crate) const IS_SOLVED: &str = "Solved";
+/// Clears the stored progress.
+const FORGET: &str = "Reset my progress";
 
 /// The names of the solved challenges.
 type Solved = RwSignal<Vec<String>>;
 
 /// Renders the list, or the reason why it could not be read.
 pub fn show(PageData { catalog, problem, .. }: PageData) -> AnyView {
-    set_title(|| crate::words::titled(words::TITLE));
+    set_title(|| crate::ui::labels::titled(TITLE));
     match problem {
         Some(sentence) => unreadable(sentence),
         None => view! { <Challenges catalog=StoredValue::new(catalog) /> }.into_any(),
@@ -48,14 +60,14 @@ fn Challenges(catalog: CatalogHandle) -> impl IntoView {
     view! {
         <div class="challenges">
             <div class="home-head">
-                <h1>{words::TITLE}</h1>
-                <p>{words::ABOUT}</p>
+                <h1>{TITLE}</h1>
+                <p>{ABOUT}</p>
                 <p class="challenges-done">
-                    <strong data-testid=testids::CHALLENGES_SOLVED>{text(move || words::solved_of(done(), all))}</strong>
+                    <strong data-testid=testids::CHALLENGES_SOLVED>{text(move || solved_of(done(), all))}</strong>
                     {piece_when(
                         move || done() != 0,
                         move || view! {
-                            <button type="button" class="link-button" on:click=press(forget)>{words::FORGET}</button>
+                            <button type="button" class="link-button" on:click=press(forget)>{FORGET}</button>
                         },
                     )}
                 </p>
@@ -88,14 +100,14 @@ fn LabChallenges(lab: LabCard, solved: Solved, catalog: CatalogHandle) -> impl I
 fn Card(challenge: Challenge, number: usize, solved: Solved, catalog: CatalogHandle) -> impl IntoView {
     let name = challenge.name.clone();
     let is_solved = Memo::new(move |_| solved.with(|solved| solved.contains(&name)));
-    let aim = words::aim(&challenge, &invariant_title(&challenge.invariant, catalog));
+    let aim = aim_text(&challenge, &invariant_title(&challenge.invariant, catalog));
     let mark = piece_when(
         move || is_solved.get(),
         move || {
             view! {
                 <span class="challenge-mark">
                     <Sign icon=Icon::Tick />
-                    {words::IS_SOLVED}
+                    {IS_SOLVED}
                 </span>
             }
         },
@@ -111,10 +123,23 @@ fn Card(challenge: Challenge, number: usize, solved: Solved, catalog: CatalogHan
             <p class="challenge-aim"><strong>{aim}</strong></p>
             <div class="challenge-links">
                 <a class="button primary" href=play_address(&challenge.name) data-testid=format!("play-{}", challenge.name)>
-                    {text(move || if is_solved.get() { page_words::PLAY_AGAIN } else { page_words::PLAY })}
+                    {text(move || if is_solved.get() { "Play again" } else { "Play" })}
                     <span class="visually-hidden">": " {challenge.title.clone()}</span>
                 </a>
             </div>
         </article>
+    }
+}
+
+/// The number of solved challenges.
+fn solved_of(solved: usize, all: usize) -> String {
+    format!("{solved} of {all} solved")
+}
+
+/// The goal, given the invariant's title.
+pub fn aim_text(challenge: &Challenge, invariant: &str) -> String {
+    match challenge.goal {
+        Goal::Break => format!("Break the invariant \u{201c}{invariant}\u{201d}."),
+        Goal::Keep => format!("Make \u{201c}{invariant}\u{201d} hold, and every other invariant too."),
     }
 }

@@ -13,25 +13,30 @@ use self::breaking::Breaking;
 use self::fixing::Fixing;
 use self::given::Given;
 use self::state::Exercise;
-use super::frame::set_title;
-use super::lost::Lost;
 use super::outline::{self, ExerciseLink};
 use super::path::{Kind, Track, links};
-use super::playground::notes;
-use super::route::EXERCISES;
-use crate::pages::subject::{self, Page};
-use crate::parts::widgets::Button;
+use crate::frame::set_title;
+use crate::learn::subject::{self, Page};
 use crate::platform::browser::{self, StoredList};
-use crate::words::exercises as words;
+use crate::playground::notes;
+use crate::routes::not_found::Lost;
+use crate::routes::route::EXERCISES;
+use crate::ui::widgets::Button;
+
+const TITLE: &str = "Exercises";
+const INTRODUCTION: &str = "Break a real SQL handler by ordering its statements. Then write the fix, which is checked against the races.";
+pub(crate) const SOLVED: &str = "Solved";
+pub(crate) const TRY_AGAIN: &str = "Try again";
+const DONE: &str = " \u{2713}";
 
 /// Renders all exercises, with this browser's progress.
 pub(crate) fn list() -> AnyView {
-    set_title(|| crate::words::titled(words::TITLE));
+    set_title(|| crate::ui::labels::titled(TITLE));
     let (exercises, stored) = (outline::exercises(), RwSignal::new(Vec::new()));
     Effect::new(move || stored.set(browser::load_list(StoredList::Solved)));
     let keys: Vec<String> = exercises.iter().map(|exercise| outline::solved_key(&exercise.name)).collect();
     let progress = move || {
-        words::progress(
+        progress_text(
             stored.with(|stored| keys.iter().filter(|key| stored.contains(key)).count()),
             keys.len(),
         )
@@ -45,7 +50,7 @@ pub(crate) fn list() -> AnyView {
                 <p>{exercise.summary}</p>
                 <p class="quiet">
                     <span>{exercise.database}</span>
-                    <Show when=is_solved><b>{words::SOLVED}{words::DONE}</b></Show>
+                    <Show when=is_solved><b>{SOLVED}{DONE}</b></Show>
                 </p>
             </li>
         }
@@ -54,10 +59,10 @@ pub(crate) fn list() -> AnyView {
     view! {
         <div class="playground exercises" data-testid="exercises">
             <header class="sql-head">
-                <h1>{words::TITLE}</h1>
+                <h1>{TITLE}</h1>
                 <p data-testid="exercises-progress">{progress}</p>
             </header>
-            <p>{words::INTRODUCTION}</p>
+            <p>{INTRODUCTION}</p>
             <ol class="exercise-cards">{cards}</ol>
         </div>
     }
@@ -68,24 +73,24 @@ pub(crate) fn list() -> AnyView {
 pub(crate) fn show(name: &str) -> AnyView {
     let all = outline::exercises();
     let Some(index) = all.iter().position(|exercise| exercise.name == name) else {
-        return view! { <Lost title=words::UNKNOWN sentence=words::unknown(name) status=404 /> }.into_any();
+        return view! { <Lost title="No such exercise" sentence=unknown(name) status=404 /> }.into_any();
     };
     let ExerciseLink { title, summary, .. } = all[index].clone();
-    set_title(|| crate::words::titled(&title));
+    set_title(|| crate::ui::labels::titled(&title));
     let page = Exercise::new(name);
     Effect::new(move || untrack(|| page.open()));
-    let place = words::place(index + 1, all.len());
+    let place = place_text(index + 1, all.len());
     let place =
         (Track::current() == Track::Full).then(|| view! { <a class="path-aside" href=EXERCISES>{place}</a> });
     let trail = links::trail(Kind::Exercise, name);
     let body = move || match (page.about.get(), page.load_failure.get()) {
         (Some(about), _) => view! { <Body page about /> }.into_any(),
         (None, Some(failure)) => {
-            let retry = Button::new("exercise-reload", words::TRY_AGAIN).on_press(move || page.open());
+            let retry = Button::new("exercise-reload", TRY_AGAIN).on_press(move || page.open());
             view! { <div class="sql-row" role="alert">{notes::note("exercise-failure", &failure.detail)}{retry}</div> }
                 .into_any()
         }
-        (None, None) => view! { <p class="quiet exercise-loading">{words::LOADING}</p> }.into_any(),
+        (None, None) => view! { <p class="quiet exercise-loading">"Loading\u{2026}"</p> }.into_any(),
     };
     view! {
         <div
@@ -101,7 +106,7 @@ pub(crate) fn show(name: &str) -> AnyView {
                 {subject::strip(Page::Exercise, name)}
                 <p class="exercise-summary">{summary}</p>
             </header>
-            <div class="sql-no-script">{notes::note("sql-no-script", words::NO_SCRIPT)}</div>
+            <div class="sql-no-script">{notes::note("sql-no-script", "Exercises need JavaScript.")}</div>
             {body}
         </div>
     }
@@ -123,7 +128,7 @@ fn Body(page: Exercise, about: About) -> impl IntoView {
                 on:click=move |_| page.save(|saved| saved.is_fixing = fixes)
             >
                 {label}
-                {move || is_done.get().then_some(words::DONE)}
+                {move || is_done.get().then_some(DONE)}
             </button>
         }
     };
@@ -132,8 +137,8 @@ fn Body(page: Exercise, about: About) -> impl IntoView {
         page.unavailable.get().map(|reason| {
             view! {
                 <p class="sql-note" data-testid="exercise-unavailable">
-                    {words::NEEDS_POSTGRES}" "{notes::with_code(&reason)}" "
-                    <a href=EXERCISES>{words::SQLITE_INSTEAD}</a>
+                    "This exercise runs on PostgreSQL."" "{notes::with_code(&reason)}" "
+                    <a href=EXERCISES>"Choose an exercise on SQLite"</a>
                 </p>
             }
         })
@@ -148,11 +153,25 @@ fn Body(page: Exercise, about: About) -> impl IntoView {
     view! {
         <p class="exercise-task" data-testid="exercise-task">{task}</p>
         {unavailable}
-        <div class="exercise-tabs" role="group" aria-label=words::PARTS>
-            {tab("exercise-tab-break", words::BREAK, false, has_broken)}
-            {tab(fixing::TAB, words::FIX, true, page.is_solved.into())}
+        <div class="exercise-tabs" role="group" aria-label="Parts of the exercise">
+            {tab("exercise-tab-break", "1. Break it", false, has_broken)}
+            {tab(fixing::TAB, "2. Fix it", true, page.is_solved.into())}
         </div>
         {part}
         <Given about />
     }
+}
+
+/// The link back to the list.
+fn place_text(number: usize, all: usize) -> String {
+    format!("Exercise {number} of {all}")
+}
+
+fn unknown(name: &str) -> String {
+    let name: String = name.chars().take(60).collect();
+    format!("This server has no exercise \u{201c}{name}\u{201d}.")
+}
+
+fn progress_text(solved: usize, all: usize) -> String {
+    format!("{solved} of {all} solved")
 }

@@ -3,7 +3,7 @@
 mod comparison;
 mod opening;
 pub mod plan;
-pub(super) mod prose;
+pub(crate) mod prose;
 mod quiz;
 mod scene;
 
@@ -17,22 +17,35 @@ use model::teaching::lesson::Lesson;
 use self::plan::LessonPage;
 pub use self::quiz::answer_order;
 use self::scene::Scene;
-use super::frame::set_title;
 use super::lessons::PAGE;
-use super::lost::{Lost, unreadable};
-use super::path::{Kind, links};
-use super::recipes;
-use crate::pages::page_data::PageData;
-use crate::pages::subject::{self, Page};
-use crate::parts::{challenge, keys};
+use super::path::{Kind, content, links};
+use crate::frame::set_title;
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::draft::PRESENT_KEY;
+use crate::learn::challenges::links as challenges_links;
+use crate::learn::lessons::provided::served_lessons;
+use crate::learn::subject::{self, Page};
 use crate::platform::embedded;
 use crate::platform::reactive::{Each, flag};
-use crate::state::CatalogHandle;
-use crate::state::address;
-use crate::state::draft::PRESENT_KEY;
-use crate::state::lessons::served_lessons;
+use crate::reference::recipes;
+use crate::routes::address;
+use crate::routes::not_found::{Lost, unreadable};
+use crate::routes::page_data::PageData;
 use crate::testids;
-use crate::words::{lesson as words, path as path_words};
+use crate::ui::keys;
+
+/// The page's title.
+pub(crate) const TITLE: &str = "Learn";
+/// The heading of a teacher's own exercises.
+pub(crate) const MORE_EXERCISES: &str = "More exercises";
+/// The explanation for an unknown lesson.
+const NO_LESSON_WHY: &str = "There is no lesson with this name. See the list of all lessons.";
+/// The note at the end of a lesson.
+const HOW: &str = "The statements of each question run on the real database that it names. The \
+    interleaving and the faults are fixed, so every run has the same result. Time is virtual, the broker is a \
+    small embedded log, and lost responses and outages are simulated.";
+const DEEPER_ABOUT: &str =
+    "These questions are optional. They add more cases, and look closer at the ones above.";
 
 /// Renders the lesson with this name, or an error page.
 pub fn show(PageData { catalog, problem, .. }: PageData, name: &str) -> AnyView {
@@ -43,7 +56,7 @@ pub fn show(PageData { catalog, problem, .. }: PageData, name: &str) -> AnyView 
             view! { <Body index plan catalog=StoredValue::new(catalog) /> }.into_any()
         }
         (None, None) => {
-            view! { <Lost title=words::NO_LESSON sentence=words::NO_LESSON_WHY status=404 /> }.into_any()
+            view! { <Lost title="No such lesson" sentence=NO_LESSON_WHY status=404 /> }.into_any()
         }
         (_, Some(sentence)) => unreadable(sentence),
     }
@@ -72,7 +85,7 @@ fn Body(index: usize, plan: LessonPage, catalog: CatalogHandle) -> impl IntoView
     let notes = plan.notes.iter().map(|(id, title, text)| note(id, title, text)).each();
     let scene = plan.scene.as_deref().and_then(SceneSpec::opening);
     let opening = scene.map(|scene| opening::show(name, scene, plan.endings.clone(), catalog));
-    set_title(|| crate::words::titled(&lesson.title));
+    set_title(|| crate::ui::labels::titled(&lesson.title));
     view! {
         <article class="lesson" class:presenting=flag(move || presenting.get())>
             <div class="lesson-start">
@@ -85,13 +98,13 @@ fn Body(index: usize, plan: LessonPage, catalog: CatalogHandle) -> impl IntoView
             </div>
             {main}
             {(lesson.name == comparison::LESSON).then(comparison::show)}
-            <nav class="lesson-onward" aria-label=words::ONWARD>
+            <nav class="lesson-onward" aria-label="Next steps">
                 {links::next(Kind::Lesson, &lesson.name)}
                 <ul class="small-links">{other_links}</ul>
             </nav>
             {notes}
             {deeper}
-            <p class="path-aside">{words::HOW}</p>
+            <p class="path-aside">{HOW}</p>
         </article>
     }
 }
@@ -108,7 +121,7 @@ fn note(id: &str, title: &str, text: &[String]) -> AnyView {
 
 fn deeper(questions: Vec<AnyView>) -> Option<AnyView> {
     let heading = view! {
-        <div class="lesson-deeper"><h2>{path_words::DEEPER}</h2><p class="quiet">{path_words::DEEPER_ABOUT}</p></div>
+        <div class="lesson-deeper"><h2>"Go deeper"</h2><p class="quiet">{DEEPER_ABOUT}</p></div>
     };
     (!questions.is_empty()).then(|| (heading, questions).into_any())
 }
@@ -120,25 +133,25 @@ fn other_links(index: usize, lesson: &Lesson, recipe: Option<&str>, catalog: Cat
     };
     let next = catalog.with_value(|catalog| catalog.lessons.get(index + 1).cloned());
     let next = next.map(|next| {
-        link(testids::LESSON_NEXT, format!("{PAGE}/{}", next.name), path_words::skip_to(&next.title))
+        link(testids::LESSON_NEXT, format!("{PAGE}/{}", next.name), content::skip_to(&next.title))
     });
     let challenge = catalog.with_value(|catalog| catalog.challenge(&lesson.challenge).cloned());
     let challenge = challenge.map(|challenge| {
         link(
             testids::LESSON_CHALLENGE,
-            challenge::play_address(&challenge.name),
-            words::challenge(&challenge.title),
+            challenges_links::play_address(&challenge.name),
+            challenge_text(&challenge.title),
         )
     });
     let lab = catalog.with_value(|catalog| lab_title(catalog, &lesson.lab));
     let in_subject = |page, address| subject::from_lesson(&lesson.name, page, address);
     let lab =
-        link(testids::LESSON_LAB, in_subject(Page::Lab, format!("/labs/{}", lesson.lab)), words::lab(&lab));
+        link(testids::LESSON_LAB, in_subject(Page::Lab, format!("/labs/{}", lesson.lab)), lab_text(&lab));
     let recipe = recipe.map(|name| {
         link(
             "lesson-recipe",
             in_subject(Page::Recipe, recipes::address(name)),
-            crate::words::recipes::TAKE_HOME.to_owned(),
+            crate::reference::recipes::content::TAKE_HOME.to_owned(),
         )
     });
     recipe.into_iter().chain([lab]).chain(challenge).chain(next).collect()
@@ -147,4 +160,19 @@ fn other_links(index: usize, lesson: &Lesson, recipe: Option<&str>, catalog: Cat
 fn lab_title(catalog: &Catalog, name: &str) -> String {
     let card = catalog.labs.iter().find(|card| card.name == name);
     card.map_or_else(|| name.to_owned(), |card| card.title.clone())
+}
+
+/// The number of finished steps of the path.
+pub(crate) fn finished_of(done: usize, all: usize) -> String {
+    format!("{done} of {all} done")
+}
+
+/// The link to the related challenge.
+fn challenge_text(title: &str) -> String {
+    format!("Do it yourself: {title}")
+}
+
+/// The link to the lab.
+fn lab_text(title: &str) -> String {
+    format!("Open the lab: {title}")
 }

@@ -1,28 +1,46 @@
 //! Renders the learning path: the topics by lab, each with its lesson, challenges and exercises, and this browser's progress.
 
-mod essentials;
+pub mod essentials;
+pub mod provided;
 
 use leptos::prelude::*;
 use model::shop::incidents::INCIDENTS;
 use model::spec::catalog::LabCard;
 use model::teaching::lesson::Lesson;
 
-use super::frame::set_title;
-use super::lost::unreadable;
+use self::provided::served_lessons;
 use super::outline::Outline;
+use super::path::content::{self, summary as content_summary};
 use super::path::progress::Progress;
 use super::path::{Kind, LearningPath, Step, Track, summary};
-use super::route::EXERCISES;
-use super::{dashboard, glossary, labs, runs};
-use crate::pages::page_data::PageData;
-use crate::parts::challenge;
-use crate::parts::icon::{Icon, Sign};
+use super::{challenges, lesson};
+use crate::frame::set_title;
+use crate::labs::state::CatalogHandle;
+use crate::labs::{self, runs};
+use crate::learn::challenges::links;
 use crate::platform::embedded;
 use crate::platform::static_site::StaticSite;
-use crate::state::CatalogHandle;
-use crate::state::lessons::served_lessons;
-use crate::testids;
-use crate::words::{challenge as challenge_words, frame, home, lesson as words, path as path_words};
+use crate::reference::glossary;
+use crate::routes::not_found::unreadable;
+use crate::routes::page_data::PageData;
+use crate::routes::route::EXERCISES;
+use crate::ui::icon::{Icon, Sign};
+use crate::{dashboard, home, testids};
+
+/// The introduction.
+const ABOUT: &str = "Each topic builds on the last. In its lesson you play a scene, and predict \
+    real runs. In its challenges you cause the bug, or prevent it. In its exercises you write the fix. \
+    You can skip any page, and extras do not count.";
+/// Marks a lesson whose main questions are answered.
+const IS_DONE: &str = "Done";
+/// Clears the stored progress.
+const FORGET: &str = "Reset my progress";
+const TO_SUMMARY: &str = "See the summary";
+const INCIDENTS_ABOUT: &str =
+    "Nothing names the bug. Read the ticket, find the cause in the rows, and deploy a fix.";
+/// The introduction of the list of lessons.
+const ABOUT_LESSONS: &str = "Each lesson builds on the last. You play a scene, and predict real runs. Your progress \
+    stays in this browser.";
 
 /// The path of this page. A lesson's path adds its name.
 pub const PAGE: &str = "/lessons";
@@ -50,7 +68,7 @@ impl Topic {
 
 /// Renders the path, or the reason why it could not be read.
 pub fn show(PageData { catalog, problem, .. }: PageData) -> AnyView {
-    set_title(|| crate::words::titled(words::TITLE));
+    set_title(|| crate::ui::labels::titled(lesson::TITLE));
     match problem {
         Some(sentence) => unreadable(sentence),
         None => view! { <Topics catalog=StoredValue::new(catalog) /> }.into_any(),
@@ -79,7 +97,7 @@ fn Topics(catalog: CatalogHandle) -> impl IntoView {
     let own = (!own.is_empty()).then(|| {
         view! {
             <section class="path panel" aria-labelledby="more-exercises">
-                <h2 id="more-exercises">{words::MORE_EXERCISES}</h2>
+                <h2 id="more-exercises">{lesson::MORE_EXERCISES}</h2>
                 <Practice tasks=own progress />
             </section>
         }
@@ -90,39 +108,38 @@ fn Topics(catalog: CatalogHandle) -> impl IntoView {
     });
     let labs = labs.collect_view();
     let lists = [
-        (labs::PAGE, crate::words::search::LABS),
-        (challenge::PAGE, challenge_words::TITLE),
-        (EXERCISES, frame::EXERCISES),
-        (runs::PAGE, crate::words::runs::TITLE),
-        (glossary::PAGE, crate::words::glossary::TITLE),
+        (labs::PAGE, crate::reference::search::LABS),
+        (links::PAGE, challenges::TITLE),
+        (EXERCISES, "Exercises"),
+        (runs::PAGE, crate::labs::runs::TITLE),
+        (glossary::PAGE, crate::reference::glossary::terms::TITLE),
     ];
     let lists =
         lists.into_iter().map(|(address, title)| view! { <a href=address>{title}</a> }).collect_view();
-    let about =
-        if StaticSite::current().is_some() { crate::words::static_site::ABOUT_LESSONS } else { words::ABOUT };
+    let about = if StaticSite::current().is_some() { ABOUT_LESSONS } else { ABOUT };
     view! {
         <div class="challenges">
             <div class="home-head">
-                <h1>{words::TITLE}</h1>
+                <h1>{lesson::TITLE}</h1>
             </div>
             {essentials::offer(&short, progress)}
-            <div class="path-scenes"><h2>{crate::words::dashboard::scenes::LIST}</h2>{dashboard::all_scenes()}</div>
+            <div class="path-scenes"><h2>{crate::dashboard::text::scenes::LIST}</h2>{dashboard::all_scenes()}</div>
             <div class="home-head">
-                <h2>{path_words::FULL}{duration}</h2>
+                <h2>{content::FULL}{duration}</h2>
                 <p>{about}</p>
                 <Summary path progress />
             </div>
             {labs}
             {own}
             {ending}
-            <p class="reference-links" data-testid="path-lists">{frame::LISTS}{lists}</p>
+            <p class="reference-links" data-testid="path-lists">"As lists: "{lists}</p>
         </div>
     }
     .into_any()
 }
 
 fn duration(path: &LearningPath) -> AnyView {
-    let text = path_words::duration(path.minutes());
+    let text = duration_text(path.minutes());
     view! { " "<span class="path-duration">{text}</span> }.into_any()
 }
 
@@ -135,7 +152,7 @@ fn ending(path: &LearningPath, progress: Progress) -> AnyView {
         let (title, about) = (incident.title, incident.about);
         view! {
             <li>
-                <h3><a href=address data-testid=testid>{title}</a><Tick when=is_solved label=challenge_words::IS_SOLVED /></h3>
+                <h3><a href=address data-testid=testid>{title}</a><Tick when=is_solved label=challenges::IS_SOLVED /></h3>
                 <p>{about}</p>
             </li>
         }
@@ -146,15 +163,15 @@ fn ending(path: &LearningPath, progress: Progress) -> AnyView {
     view! {
         <section class="path panel" aria-labelledby="path-incidents">
             <div class="path-head">
-                <h2 id="path-incidents">{path_words::INCIDENTS}</h2>
-                <p class="quiet">{path_words::INCIDENTS_ABOUT}</p>
+                <h2 id="path-incidents">"Incidents"</h2>
+                <p class="quiet">{INCIDENTS_ABOUT}</p>
             </div>
             <ol class="path-incidents">{incidents}</ol>
         </section>
         <section class="path panel" aria-labelledby="path-end">
             <div class="path-head">
-                <h2 id="path-end">{path_words::summary::TITLE}</h2>
-                <a class="button" href=summary>{path_words::TO_SUMMARY}</a>
+                <h2 id="path-end">{content_summary::TITLE}</h2>
+                <a class="button" href=summary>{TO_SUMMARY}</a>
             </div>
         </section>
     }
@@ -180,21 +197,21 @@ fn Summary(path: LearningPath, progress: Progress) -> impl IntoView {
     };
     let label = move || {
         if !path.with_value(|path| progress.has_begun(path)) {
-            return words::BEGIN;
+            return "Start";
         }
-        path.with_value(|path| progress.open_step(path).map_or(path_words::TO_SUMMARY, |_| words::CONTINUE))
+        path.with_value(|path| progress.open_step(path).map_or(TO_SUMMARY, |_| "Continue"))
     };
     let lessons = (track == Track::Full).then(|| {
-        view! { <span class="quiet live-only" data-testid=testids::LESSONS_DONE>{move || words::done_of(done(), all)}</span> }
+        view! { <span class="quiet live-only" data-testid=testids::LESSONS_DONE>{move || done_of(done(), all)}</span> }
     });
     view! {
         <p class="challenges-done">
             <a class="button primary" href=next data-testid="path-next">{label}</a>
             <progress class="path-progress" aria-hidden="true" max=total value=move || finished.get()></progress>
-            <strong data-testid="path-done">{move || words::finished_of(finished.get(), total)}</strong>
+            <strong data-testid="path-done">{move || lesson::finished_of(finished.get(), total)}</strong>
             {lessons}
             <Show when=move || !progress.is_empty()>
-                <button type="button" class="link-button" on:click=move |_| progress.reset()>{words::FORGET}</button>
+                <button type="button" class="link-button" on:click=move |_| progress.reset()>{FORGET}</button>
             </Show>
         </p>
     }
@@ -231,7 +248,7 @@ fn TopicRow(topic: Topic, progress: Progress) -> impl IntoView {
             <div>
                 <h3>
                     <a href=href data-testid=testid>{title}</a>
-                    <Tick when=is_done label=words::IS_DONE />
+                    <Tick when=is_done label=IS_DONE />
                 </h3>
                 <p>{aim}</p>
             </div>
@@ -246,8 +263,8 @@ fn Practice(tasks: Vec<Step>, progress: Progress) -> impl IntoView {
     let (extra, main): (Vec<Step>, Vec<Step>) = tasks.into_iter().partition(|step| step.is_extra);
     view! {
         <div class="topic-practice">
-            <Tasks label=words::THEN tasks=main progress />
-            <div class="topic-extra"><Tasks label=words::EXTRA tasks=extra progress /></div>
+            <Tasks label="Then:" tasks=main progress />
+            <div class="topic-extra"><Tasks label="Extra:" tasks=extra progress /></div>
         </div>
     }
 }
@@ -257,10 +274,10 @@ fn Practice(tasks: Vec<Step>, progress: Progress) -> impl IntoView {
 fn Tasks(label: &'static str, tasks: Vec<Step>, progress: Progress) -> impl IntoView {
     let links = tasks.into_iter().map(|step| {
         let (prefix, done) = match step.kind {
-            Kind::Challenge => ("challenge", challenge_words::IS_SOLVED),
-            Kind::Exercise => ("exercise", challenge_words::IS_SOLVED),
-            Kind::Incident => ("incident", challenge_words::IS_SOLVED),
-            Kind::Lesson | Kind::Scene => ("scene", words::IS_DONE),
+            Kind::Challenge => ("challenge", challenges::IS_SOLVED),
+            Kind::Exercise => ("exercise", challenges::IS_SOLVED),
+            Kind::Incident => ("incident", challenges::IS_SOLVED),
+            Kind::Lesson | Kind::Scene => ("scene", IS_DONE),
         };
         let (testid, title, address) =
             (format!("{prefix}-{}", step.name), step.title.clone(), step.address());
@@ -287,5 +304,19 @@ fn Tick(when: Signal<bool>, label: &'static str) -> impl IntoView {
                 {label}
             </span>
         </Show>
+    }
+}
+
+/// The number of finished lessons, after the count of everything.
+fn done_of(done: usize, all: usize) -> String {
+    format!("{done} of {all} lessons")
+}
+
+/// An estimated time, rounded to ten minutes or to whole hours.
+fn duration_text(minutes: usize) -> String {
+    match minutes {
+        0..55 => format!("about {} minutes", (minutes + 5) / 10 * 10),
+        55..90 => "about 1 hour".to_owned(),
+        _ => format!("about {} hours", (minutes + 30) / 60),
     }
 }

@@ -3,8 +3,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::route::EXERCISES;
 use crate::platform::embedded::{self, Embedded};
+use crate::routes::route::EXERCISES;
 
 /// An exercise, as a list shows it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,11 +2,12 @@
 //!
 //! A topic's other steps are extra. From each of them, Next leads back onto the path.
 
-pub(crate) mod ending;
-pub(crate) mod links;
-pub(crate) mod progress;
+pub mod content;
+pub mod ending;
+pub mod links;
+pub mod progress;
 pub mod summary;
-mod track;
+pub mod track;
 
 use model::shop::incidents::{self, INCIDENTS};
 use model::shop::scenes::SceneSpec;
@@ -15,12 +16,12 @@ use model::teaching::lesson_file::{Lessons, Next, NextKind};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::track::Track;
+use super::lessons;
 use super::outline::{ExerciseLink, Outline};
-use super::route::EXERCISES;
-use super::{dashboard, lessons};
-use crate::parts::challenge::play_address;
+use crate::dashboard;
+use crate::learn::challenges::links::play_address;
 use crate::platform::embedded::Embedded;
-use crate::words::lesson::exercise_title;
+use crate::routes::route::EXERCISES;
 
 /// Names the track in an address. A scene is a step of the path only with this key.
 pub(crate) const PATH_KEY: &str = "path";
@@ -194,6 +195,11 @@ impl LearningPath {
         let onward = std::iter::successors(visited, |step| self.after(step));
         onward.chain(&self.steps).find(|step| !step.is_extra && !is_done(step))
     }
+}
+
+/// An exercise's title, with its database unless that is the built-in one.
+fn exercise_title(title: &str, database: &str) -> String {
+    if database == "SQLite" { title.to_owned() } else { format!("{title} ({database})") }
 }
 
 #[cfg(test)]

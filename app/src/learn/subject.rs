@@ -2,16 +2,20 @@
 //!
 //! A page that several subjects share belongs to the first of them, unless its address names another.
 
+pub mod list;
+
 use leptos::prelude::*;
 use model::shop::scenes::SceneSpec;
 
-use super::route::EXERCISES;
-use super::{dashboard, labs, lessons, recipes};
+use self::list::SUBJECTS;
+pub(crate) use self::list::Subject;
+use super::lessons;
+use crate::labs::state::draft::SUBJECT_KEY;
 use crate::platform::reactive::Each;
-use crate::state::address;
-use crate::state::draft::SUBJECT_KEY;
-pub(crate) use crate::words::subjects::Subject;
-use crate::words::subjects::{self as words, SUBJECTS};
+use crate::reference::recipes;
+use crate::routes::address;
+use crate::routes::route::EXERCISES;
+use crate::{dashboard, labs};
 
 /// The kinds of page that have a strip.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,12 +31,12 @@ pub(crate) enum Page {
 
 /// The strip's entries, in their order.
 const ENTRIES: [(Page, &str); 6] = [
-    (Page::Scene, words::SCENE),
-    (Page::Script, words::SCRIPT),
-    (Page::Lesson, words::LESSON),
-    (Page::Exercise, words::EXERCISE),
-    (Page::Recipe, words::RECIPE),
-    (Page::Lab, words::LAB),
+    (Page::Scene, list::SCENE),
+    (Page::Script, list::SCRIPT),
+    (Page::Lesson, list::LESSON),
+    (Page::Exercise, list::EXERCISE),
+    (Page::Recipe, list::RECIPE),
+    (Page::Lab, list::LAB),
 ];
 
 impl Subject {
@@ -104,7 +108,7 @@ impl Subject {
         };
         let (entries, name, title) = (ENTRIES.into_iter().filter_map(entry).each(), self.name, self.title);
         view! {
-            <nav class="subject-links" aria-label=words::pages_about(title) data-testid="subject-links" data-subject=name>
+            <nav class="subject-links" aria-label=list::pages_about(title) data-testid="subject-links" data-subject=name>
                 <b>{title}</b>
                 {entries}
             </nav>

@@ -4,6 +4,7 @@
 //! server, for readers without JavaScript, and [`paint`] renders the same shapes on the canvas.
 
 pub mod axis;
+pub mod labels;
 pub mod lanes;
 pub mod map;
 pub mod marks;

@@ -3,9 +3,10 @@
 //! `chips` chooses and joins the steps, `gauges` reads the values, and a [`Focus`] says what a question needs. The
 //! labels are in `words::run_timeline`, and the style is in `style/parts/run-picture.css`.
 
-mod chips;
-mod focus;
-mod gauges;
+pub mod chips;
+pub mod focus;
+pub mod gauges;
+pub mod labels;
 #[cfg(test)]
 mod tests;
 
@@ -16,11 +17,11 @@ use model::spec::catalog::Catalog;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::focus::{Emphasis, Focus};
+use self::labels::Run;
 use super::step_view::Line;
 use super::timeline::{Action, Asked, Level, Moment, Playback, Timeline, TimelineView};
+use crate::labs::state::CatalogHandle;
 use crate::platform::reactive::piece;
-use crate::state::CatalogHandle;
-use crate::words::run_timeline::Run;
 
 /// A run as it is drawn. The server computes this once for a recording.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

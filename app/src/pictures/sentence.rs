@@ -21,7 +21,7 @@ use model::view::fold::{FoldedRun, MarkKind};
 use self::answer::answered;
 use self::fields::describe;
 use self::lease::lease_action;
-use super::units::{count, duration};
+use crate::ui::units::{count, duration};
 
 /// The prefixes of operation names, each with the prefix of its actor's name.
 const OPERATIONS: [(&str, &str); 3] =
@@ -84,7 +84,7 @@ pub fn of(entry: &Entry) -> String {
         Event::Verdict(verdict) if verdict.holds() => "The verdict: every invariant holds.".into(),
         Event::Verdict(verdict) if verdict.is_broken() => "The verdict: not every invariant holds.".into(),
         Event::Verdict(_) => "The verdict: the journal is not enough to decide.".into(),
-        Event::LoadSet(load) => super::load::set(load),
+        Event::LoadSet(load) => super::load_labels::set(load),
         Event::Interrupted { reason } => format!("The run was interrupted: {reason}"),
         Event::Deadlocked { actors } => {
             format!("Deadlock: {} wait for each other.", actors.join(" and "))
@@ -94,7 +94,7 @@ pub fn of(entry: &Entry) -> String {
 }
 
 /// Describes an actor's action; follows the actor's name.
-pub(super) fn deed(entry: &Entry) -> String {
+pub(crate) fn deed(entry: &Entry) -> String {
     match &entry.event {
         Event::OperationBegan { row, to: None, .. } if row.table == ORDERS => {
             format!("starts {}.", row.key)
@@ -227,10 +227,10 @@ fn message_action(entry: &Entry) -> String {
             format!("loses its connection to the {} before the response arrives.", cut.port.name())
         }
         Event::Reconnected(to) => format!("reconnects to the {}.", to.port.name()),
-        Event::InFlight(moved) => super::manual::in_flight(moved),
+        Event::InFlight(moved) => super::step_labels::in_flight(moved),
         Event::NothingThere => "polls and finds nothing.".into(),
         Event::Unreachable { port } => format!("cannot reach the {port}."),
-        Event::Claimed { rows, leased } => super::outbox::given(rows, *leased),
+        Event::Claimed { rows, leased } => crate::labs::panels::outbox::given(rows, *leased),
         Event::Marked(Marked { state, rows }) => {
             format!("marks {} as {state}, in one statement.", count(rows.len() as u64, "row", "rows"))
         }

@@ -5,12 +5,7 @@ use model::journal::manual::{ActorState, InFlightActionKind};
 use model::spec::FaultKind;
 use model::view::fold::Wait;
 
-use super::units::duration;
-
-/// The heading in manual mode.
-pub const TITLE: &str = "Which actor goes next?";
-/// The heading while a run is paused.
-pub const PAUSED: &str = "Paused before the next step";
+use crate::ui::units::duration;
 
 /// The note for a manual run that began by replaying steps.
 pub fn replayed(moves: usize) -> String {
@@ -45,42 +40,6 @@ pub fn aim(here: &[(String, String)], elsewhere: &[(String, String)]) -> String 
     }
 }
 
-/// Follows the goal if a lock service grants the leases and no fault affects their holders.
-pub const LIVES_ON: &str = " A holder that you do not choose keeps its lease, because its client still sends \
-    heartbeats. To make the lease expire, inject a pause before one of its steps in the settings.";
-/// The error if the run cannot be restarted yet.
-pub const NOT_HEARD: &str =
-    "The last steps have not reached this page yet. Try again when they are in the diagram.";
-/// Shown while a step takes long.
-pub const AWAITED: &str =
-    "The step is running. A lock service can take a full lease period to notice missing heartbeats.";
-
-/// The result of a manual run. `broken` has the titles of the violated invariants.
-pub fn reached(broken: &[String]) -> String {
-    match broken {
-        [] => "Every invariant held. Go back to any step and try another interleaving.".to_owned(),
-        broken => format!("You did it: you broke \u{201c}{}\u{201d}.", broken.join("\u{201d} and \u{201c}")),
-    }
-}
-
-/// The accessible name of the scheduler's buttons.
-pub const TOOLS: &str = "Scheduler controls";
-/// In manual mode: lets the scheduler choose one step.
-pub const SEED_ONCE: &str = "Random step";
-/// In manual mode: lets the scheduler choose all remaining steps.
-pub const SEED_GOES_ON: &str = "Finish randomly";
-/// In a paused run: takes one step.
-pub const ONE_STEP: &str = "One step";
-/// In a paused run: resumes.
-pub const GO_ON: &str = "Resume";
-/// Undoes the last step.
-pub const STEP_BACK: &str = "Step back";
-/// The tooltip of the button that undoes a step.
-pub const STEP_BACK_HELP: &str = "Repeats the run on a fresh database, without the last step";
-/// Makes the actor that is chosen next crash before its step.
-pub const KILL: &str = "Crash an actor";
-/// The state of an actor that cannot crash.
-pub const AT_NO_STEP: &str = "has no next step, so it cannot crash now";
 /// The state of a caller; choosing it lets the call time out.
 pub const AWAITS_ANSWER: &str = "waits for a response; press to time out";
 /// The state of a caller whose timeout has not started.

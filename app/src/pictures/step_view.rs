@@ -18,6 +18,8 @@ pub use self::rows::{Cell, Grid, Rows};
 pub(crate) use self::trace::outcome;
 pub use self::trace::{Kind, Line, State, Trace};
 
+use crate::ui::units::count;
+
 /// The steps of one run.
 #[component]
 pub fn StepView(
@@ -60,4 +62,15 @@ pub fn StepView(
         </div>
     }
     .into_any()
+}
+
+/// Names the broken invariants. A name states what should be true, so it must not stand alone.
+pub fn expected(names: &[String]) -> String {
+    let names: Vec<String> = names.iter().map(|name| format!("\u{201c}{name}\u{201d}")).collect();
+    format!("This should be true, and is not: {}.", names.join(", "))
+}
+
+/// Stands for folded steps.
+pub(crate) fn folded(steps: usize) -> String {
+    format!("\u{2026} {}", count(steps as u64, "more step", "more steps"))
 }

@@ -4,13 +4,14 @@
 //! actors. Its steps are radio buttons, so a step can be selected in a page without scripts.
 //! Its style is `style/parts/timeline.css`.
 
-mod chips;
-mod layout;
-mod levels;
-mod statements;
+pub mod chips;
+pub mod labels;
+pub mod layout;
+pub mod levels;
+pub mod statements;
 #[cfg(test)]
 mod tests;
-mod view;
+pub mod view;
 
 use serde::{Deserialize, Serialize};
 

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
+use super::labels::DATABASES;
 use super::shown::Shown;
 use super::state::{Outcome, Playground, Search, Submitted};
 use super::{link, results};
 use crate::client::scripts::{self, Progress};
 use crate::client::transport::Failure;
 use crate::platform::browser;
-use crate::words::playground::DATABASES;
 
 /// The time between two requests for a check's progress.
 const POLL_MS: u32 = 250;

@@ -8,12 +8,43 @@ use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, HtmlTextAreaElement, KeyboardEvent};
 
 use super::state::{Playground, database_of};
-use super::{commands, link, notes, wrap};
-use crate::parts::highlight;
-use crate::parts::widgets::{Button, option};
+use super::{commands, labels, link, notes, wrap};
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, effect, flag, piece, text};
-use crate::words::playground as words;
+use crate::ui::highlight;
+use crate::ui::widgets::{Button, option};
+
+const SCRIPT: &str = "Script";
+const DATABASE: &str = "Database";
+const COPY_LINK: &str = "Copy link";
+const LINK_IN_ADDRESS: &str =
+    "Copy the link from the address bar. It contains the script, and opening it runs nothing.";
+/// Offers to add sections to pasted SQL.
+const PLAIN: &str = "This SQL has no sections. A script needs a setup and at least one session.";
+/// The parts of a script, and what each means.
+const FORMAT_PARTS: [(&str, &str); 9] = [
+    ("-- @database postgres", "sqlite (the default), postgres or mysql. The selector overrides it."),
+    ("-- @setup", "The tables and rows before every interleaving. A pasted schema works."),
+    (
+        "-- @session NAME x2 retry 3",
+        "One connection, or copies of it. Retries follow a deadlock or a serialization failure.",
+    ),
+    (
+        "-- @invariant NAME",
+        "A query that must return true at the end. Without one, the final rows must match a serial order.",
+    ),
+    ("select \u{2026} \\gset", "Stores the row's columns as variables."),
+    (":name", "A variable. :client_id and :ROW_COUNT are built in."),
+    (
+        "\\if \u{2026} \\else \u{2026} \\endif",
+        "Branches on variables. \\if :ERROR catches the error of the line before.",
+    ),
+    ("\\retry", "Rolls back and starts the session again."),
+    (
+        "setup { \u{2026} }",
+        "A spec of PostgreSQL's isolationtester also works. Its permutations are ignored.",
+    ),
+];
 
 /// The id of the element that shows an error of the script.
 pub const ERROR: &str = "sql-error";
@@ -30,29 +61,28 @@ pub fn panel(page: Playground) -> AnyView {
         copied.set(None);
     });
     let hint = text(move || match copied.get() {
-        Some(true) => words::LINK_COPIED,
-        Some(false) => words::LINK_IN_ADDRESS,
+        Some(true) => "Link copied. It contains the script, and opening it runs nothing.",
+        Some(false) => LINK_IN_ADDRESS,
         None => "",
     });
     let copy = move || link::copy(page, move |is_copied| copied.set(Some(is_copied)));
     let missing = Memo::new(move |_| page.why_unavailable(&page.database()));
-    let parts =
-        words::FORMAT_PARTS.map(|(part, meaning)| view! { <dt><code>{part}</code></dt><dd>{meaning}</dd> });
+    let parts = FORMAT_PARTS.map(|(part, meaning)| view! { <dt><code>{part}</code></dt><dd>{meaning}</dd> });
     let parts = parts.each();
     view! {
-        <section class="panel sql-script" aria-label=words::SCRIPT>
+        <section class="panel sql-script" aria-label=SCRIPT>
             {toolbar(page)}
             <div role="status">{piece(move || missing.get().map(|reason| notes::note("sql-missing", &reason)))}</div>
             <div role="status">{offer_sections(page)}</div>
             {field(page)}
             <div id=ERROR>{error(page)}</div>
             <div class="sql-row sql-foot">
-                <p class="quiet sql-keys">{words::EDITOR_HINT}</p>
-                {Button::new("sql-copy", words::COPY_LINK).with_id().enabled(flag(move || page.is_ready.get())).on_press(copy)}
+                <p class="quiet sql-keys">"Ctrl+Enter finds a race."</p>
+                {Button::new("sql-copy", COPY_LINK).with_id().enabled(flag(move || page.is_ready.get())).on_press(copy)}
             </div>
             <p class="quiet" role="status" data-testid="sql-copied">{hint}</p>
             <details class="sql-format">
-                <summary>{words::FORMAT}</summary>
+                <summary>"Script format"</summary>
                 <dl>{parts}</dl>
             </details>
         </section>
@@ -71,25 +101,25 @@ fn toolbar(page: Playground) -> AnyView {
     let options = piece(move || {
         let current = current.get();
         let option = |(name, _): (&str, &str)| {
-            let label = words::database_option(name, page.why_unavailable(name).is_none());
+            let label = labels::database_option(name, page.why_unavailable(name).is_none());
             option(name.to_owned(), label, name == current)
         };
-        words::DATABASES.map(option).each()
+        labels::DATABASES.map(option).each()
     });
     let find = move || commands::find(page, false);
-    let find = Button::new("sql-find", words::FIND).primary().with_id().enabled(is_free()).on_press(find);
-    let manual = Button::new("sql-manual", words::MANUAL)
+    let find = Button::new("sql-find", "Find a race").primary().with_id().enabled(is_free()).on_press(find);
+    let manual = Button::new("sql-manual", "Step manually")
         .with_id()
         .enabled(is_free())
         .on_press(move || commands::start_manually(page));
-    let compare = Button::new("sql-compare", words::COMPARE)
+    let compare = Button::new("sql-compare", "Compare databases")
         .with_id()
         .enabled(is_free())
         .on_press(move || commands::find(page, true));
     view! {
         <div class="sql-row sql-toolbar">
             {find}
-            <select data-testid="sql-database" aria-label=words::DATABASE on:change=move |event| choose(event_target_value(&event))>
+            <select data-testid="sql-database" aria-label=DATABASE on:change=move |event| choose(event_target_value(&event))>
                 {options}
             </select>
             {manual}
@@ -102,8 +132,8 @@ fn toolbar(page: Playground) -> AnyView {
 
 fn progress(page: Playground) -> AnyView {
     let state = text(move || match page.search.get() {
-        Some(search) if search.is_cancelled => words::CANCELLING.to_owned(),
-        Some(search) => words::progress(&search.database, search.progress.runs, search.progress.pending),
+        Some(search) if search.is_cancelled => "Cancelling\u{2026}".to_owned(),
+        Some(search) => progress_text(&search.database, search.progress.runs, search.progress.pending),
         None => String::new(),
     });
     let cancel = move || {
@@ -112,9 +142,9 @@ fn progress(page: Playground) -> AnyView {
     };
     view! {
         <div class="sql-row sql-progress" hidden=flag(move || page.search.with(Option::is_none))>
-            <progress aria-label=words::SEARCHING></progress>
+            <progress aria-label=labels::SEARCHING></progress>
             <p data-testid="sql-progress">{state}</p>
-            {Button::new("sql-cancel", words::CANCEL).with_id().on_press(cancel)}
+            {Button::new("sql-cancel", "Cancel").with_id().on_press(cancel)}
         </div>
     }
     .into_any()
@@ -143,7 +173,7 @@ fn field(page: Playground) -> AnyView {
         }
     };
     let is_ready = page.is_ready.into();
-    sheet(Sheet { id: FIELD, label: words::SCRIPT, text: page.text, marked, is_ready }, edit, submit)
+    sheet(Sheet { id: FIELD, label: SCRIPT, text: page.text, marked, is_ready }, edit, submit)
 }
 
 /// What a text area for SQL shows. A page has one at most.
@@ -204,7 +234,7 @@ fn error(page: Playground) -> AnyView {
     piece(move || {
         page.script_error().map(|failure| {
             let (line, column) = (failure.line.unwrap_or(1), failure.column.unwrap_or(1));
-            let go = Button::new("sql-go-to-error", words::GO_TO_ERROR)
+            let go = Button::new("sql-go-to-error", labels::GO_TO_ERROR)
                 .with_id()
                 .on_press(move || go_to(FIELD, line, column));
             view! { <div class="sql-row sql-error"><p data-testid=ERROR>{failure.detail}</p>{go}</div> }
@@ -223,8 +253,8 @@ fn offer_sections(page: Playground) -> AnyView {
         browser::move_keyboard_focus("sql-find");
     };
     let offer = move || {
-        let button = Button::new("sql-wrap", words::WRAP).with_id().on_press(add);
-        view! { <div class="sql-row sql-note sql-offer"><p>{words::PLAIN}</p>{button}</div> }
+        let button = Button::new("sql-wrap", "Add sections").with_id().on_press(add);
+        view! { <div class="sql-row sql-note sql-offer"><p>{PLAIN}</p>{button}</div> }
     };
     piece(move || is_plain.get().then(offer)).into_any()
 }
@@ -270,4 +300,16 @@ fn scroll_to_mark() -> Option<()> {
         frame.set_scroll_top(top - frame.client_height() / 2);
     }
     Some(())
+}
+
+/// How far a search is.
+fn progress_text(name: &str, runs: u64, pending: u64) -> String {
+    match runs {
+        0 => format!("Starting on {}\u{2026}", labels::database(name)),
+        _ => format!(
+            "{}: {} ran, at least {pending} to go",
+            labels::database(name),
+            labels::interleavings(runs)
+        ),
+    }
 }

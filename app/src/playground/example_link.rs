@@ -10,5 +10,5 @@ pub fn linked(text: &str) -> AnyView {
     let Some((before, address)) = text.find(EXAMPLE).map(|at| text.split_at(at)) else {
         return text.to_owned().into_any();
     };
-    view! { {before.to_owned()}<a href=address.to_owned()>{crate::words::strategy::EXAMPLE}</a> }.into_any()
+    view! { {before.to_owned()}<a href=address.to_owned()>"the example in the SQL playground"</a> }.into_any()
 }

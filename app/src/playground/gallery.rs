@@ -2,12 +2,14 @@
 
 use leptos::prelude::*;
 
-use super::link;
 use super::state::Playground;
+use super::{labels, link};
 use crate::client::scripts::{Example, Problem};
-use crate::parts::widgets::option;
 use crate::platform::reactive::{Each, piece, press, text};
-use crate::words::playground as words;
+use crate::ui::widgets::option;
+
+const OWN_SCRIPT_HINT: &str =
+    "Choose an example to see a well-known race, a fix that still breaks, and a fix that holds.";
 
 pub fn gallery(page: Playground) -> AnyView {
     let current = Memo::new(move |_| {
@@ -24,7 +26,7 @@ pub fn gallery(page: Playground) -> AnyView {
     };
     let description = text(move || match current.get() {
         Some(problem) => problem.description,
-        None if page.is_ready.get() => words::OWN_SCRIPT_HINT.to_owned(),
+        None if page.is_ready.get() => OWN_SCRIPT_HINT.to_owned(),
         None => String::new(),
     });
     let cards = piece(move || {
@@ -32,9 +34,9 @@ pub fn gallery(page: Playground) -> AnyView {
         examples.into_iter().map(|example| card(page, example)).each()
     });
     view! {
-        <section class="sql-gallery" aria-label=words::EXAMPLES>
+        <section class="sql-gallery" aria-label="Examples">
             <div class="sql-problem">
-                <label for="sql-problem">{words::EXAMPLE}</label>
+                <label for="sql-problem">"Example"</label>
                 <select id="sql-problem" data-testid="sql-problem" on:change=move |event| choose(event_target_value(&event))>
                     {piece(move || options(page, current.get().map(|problem| problem.name)))}
                 </select>
@@ -53,20 +55,20 @@ fn options(page: Playground, current: Option<String>) -> Vec<AnyView> {
         option(problem.name.clone(), problem.title.clone(), current.as_ref() == Some(&problem.name))
     };
     let group = |(name, _): (&str, &str)| {
-        let label = words::database_option(name, page.why_unavailable(name).is_none());
+        let label = labels::database_option(name, page.why_unavailable(name).is_none());
         let is_on_it =
             |problem: &&Problem| problem.examples.first().is_some_and(|first| first.database == name);
         let options = problems.iter().filter(is_on_it).map(entry).each();
         view! { <optgroup label=label>{options}</optgroup> }.into_any()
     };
-    let own = current.is_none().then(|| option(String::new(), words::OWN_SCRIPT.to_owned(), true));
-    own.into_iter().chain(words::DATABASES.map(group)).collect()
+    let own = current.is_none().then(|| option(String::new(), "Your own script".to_owned(), true));
+    own.into_iter().chain(labels::DATABASES.map(group)).collect()
 }
 
 fn card(page: Playground, example: Example) -> AnyView {
     let Example { name, title, description, role, text: script, .. } = example.clone();
     let pressed = text(move || if page.text.with(|text| *text == script) { "true" } else { "false" });
-    let role_title = words::role(&role);
+    let role_title = role_text(&role);
     view! {
         <button
             type="button"
@@ -82,4 +84,13 @@ fn card(page: Playground, example: Example) -> AnyView {
         </button>
     }
     .into_any()
+}
+
+/// What an example shows of its problem.
+fn role_text(role: &str) -> &'static str {
+    match role {
+        "bug" => "The bug",
+        "wrong-fix" => "A fix that still breaks",
+        _ => "A fix that holds",
+    }
 }

@@ -8,11 +8,12 @@ use leptos::task::spawn_local;
 use wasm_bindgen::JsValue;
 
 use super::state::Playground;
-use super::{PAGE, commands, editor};
+use super::{PAGE, commands, editor, labels};
 use crate::client::scripts::{self, Example};
-use crate::platform::browser;
-use crate::platform::clipboard;
-use crate::words::playground as words;
+use crate::platform::{browser, clipboard};
+
+const DAMAGED_LINK: &str =
+    "The script in this link is damaged; the link may have been cut off. This is the first example instead.";
 
 const EXAMPLE_KEY: &str = "example";
 const SCRIPT_KEY: &str = "script";
@@ -26,7 +27,7 @@ pub fn start(page: Playground) {
     });
     spawn_local(async move {
         let problems = scripts::problems().await;
-        let notice = problems.as_ref().err().map(|failure| words::no_examples(&failure.detail));
+        let notice = problems.as_ref().err().map(|failure| no_examples(&failure.detail));
         page.problems.set(problems.unwrap_or_default());
         open_address(page);
         if notice.is_some() {
@@ -97,7 +98,7 @@ fn open_address(page: Playground) {
     let (query, fragment) = (location.search().unwrap_or_default(), location.hash().unwrap_or_default());
     let database = |pairs: &str| {
         let name = value(pairs, DATABASE_KEY)?;
-        words::DATABASES.iter().any(|(known, _)| *known == name).then(|| name.to_owned())
+        labels::DATABASES.iter().any(|(known, _)| *known == name).then(|| name.to_owned())
     };
     let linked = value(&fragment, SCRIPT_KEY).map(js_sys::decode_uri_component);
     if let Some(Ok(text)) = &linked {
@@ -111,8 +112,8 @@ fn open_address(page: Playground) {
         (all().find(|example| Some(example.name.as_str()) == name).cloned(), all().next().cloned())
     });
     let notice = match linked {
-        Some(_) => Some(words::DAMAGED_LINK.to_owned()),
-        None => name.filter(|_| named.is_none()).map(words::no_such_example),
+        Some(_) => Some(DAMAGED_LINK.to_owned()),
+        None => name.filter(|_| named.is_none()).map(no_such_example),
     };
     if let Some(example) = named.or(first) {
         load(page, example.text.clone(), database(&query), Some(example));
@@ -135,4 +136,15 @@ fn load(page: Playground, text: String, database: Option<String>, example: Optio
 /// The undecoded value of a key in a query or a fragment.
 fn value<'a>(pairs: &'a str, key: &str) -> Option<&'a str> {
     pairs.trim_start_matches(['?', '#']).split('&').find_map(|pair| pair.strip_prefix(key)?.strip_prefix('='))
+}
+
+/// When the address names an unknown example.
+fn no_such_example(name: &str) -> String {
+    let name: String = name.chars().take(60).collect();
+    format!("There is no example \u{201c}{name}\u{201d}. This is the first example instead.")
+}
+
+/// When the gallery cannot be fetched.
+fn no_examples(why: &str) -> String {
+    format!("The examples could not be loaded. {why}")
 }

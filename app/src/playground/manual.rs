@@ -6,23 +6,28 @@ use leptos::prelude::*;
 use super::results::{self, Banner};
 use super::shown::Shown;
 use super::state::Playground;
-use super::{commands, trace};
-use crate::parts::step_view::Trace;
-use crate::parts::widgets::Button;
+use super::{commands, labels, trace};
+use crate::pictures::step_view::Trace;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, flag, piece, text};
-use crate::words::playground as words;
+use crate::ui::widgets::Button;
 
 /// The latest step, or the verdict on this one interleaving.
 pub fn banner(played: &Shown) -> Banner {
     let (kind, title, sentence) = match played.verdict {
-        Some(Verdict::Broken) => ("broken", words::MANUAL_BROKEN, results::violation(played)),
-        Some(Verdict::Holds) => ("holds", words::MANUAL_HOLDS, words::MANUAL_HOLDS_NOTE.to_owned()),
-        Some(Verdict::Undecided) => ("undecided", words::UNDECIDED, words::MANUAL_UNDECIDED_NOTE.to_owned()),
-        None if played.interleaving.steps.is_empty() => {
-            ("manual", words::CHOOSE, words::MANUAL_START.to_owned())
+        Some(Verdict::Broken) => ("broken", labels::MANUAL_BROKEN, results::violation(played)),
+        Some(Verdict::Holds) => (
+            "holds",
+            labels::MANUAL_HOLDS,
+            "Another order may still break. Find a race searches the others.".to_owned(),
+        ),
+        Some(Verdict::Undecided) => {
+            ("undecided", labels::UNDECIDED, "Not all serial orders could be compared.".to_owned())
         }
-        None => ("manual", words::CHOOSE, trace::summary(played, played.interleaving.steps.len())),
+        None if played.interleaving.steps.is_empty() => {
+            ("manual", labels::CHOOSE, "Each press runs one statement of that session.".to_owned())
+        }
+        None => ("manual", labels::CHOOSE, trace::summary(played, played.interleaving.steps.len())),
     };
     Banner {
         value: played.wrong_value(),
@@ -43,15 +48,16 @@ pub fn panel(page: Playground) -> AnyView {
         browser::move_keyboard_focus(results::PANEL);
     };
     let back = (page.outcomes.with(Vec::len) > 0).then(|| {
-        Button::new("sql-back", words::BACK_TO_RESULT)
+        Button::new("sql-back", labels::BACK_TO_RESULT)
             .with_id()
             .enabled(flag(move || !page.is_busy()))
             .on_press(leave)
     });
-    let undo = Button::new("sql-undo", words::UNDO).with_id().enabled(can_undo.clone()).on_press(move || {
-        replay(page, |choices| _ = choices.pop());
-    });
-    let restart = Button::new("sql-restart", words::RESTART)
+    let undo =
+        Button::new("sql-undo", labels::UNDO).with_id().enabled(can_undo.clone()).on_press(move || {
+            replay(page, |choices| _ = choices.pop());
+        });
+    let restart = Button::new("sql-restart", labels::RESTART)
         .with_id()
         .enabled(can_undo)
         .on_press(move || replay(page, Vec::clear));
@@ -63,7 +69,7 @@ pub fn panel(page: Playground) -> AnyView {
         Some(trace::steps(page, lines, program, played.rows()))
     });
     view! {
-        <div class="sql-row sql-sessions" role="group" aria-label=words::CHOOSE>{sessions}</div>
+        <div class="sql-row sql-sessions" role="group" aria-label=labels::CHOOSE>{sessions}</div>
         <div class="sql-row sql-trace-head">
             <div class="sql-row">{undo}{restart}{back}</div>
             {trace::view_switch(page)}
@@ -80,7 +86,7 @@ fn session(page: Playground, index: usize, name: String) -> AnyView {
         let is_waiting = |played: &Shown| {
             played.interleaving.steps.iter().any(|step| step.session == name && !step.finished)
         };
-        words::session_button(&name, can_move(), page.manual.get().is_some_and(|played| is_waiting(&played)))
+        labels::session_button(&name, can_move(), page.manual.get().is_some_and(|played| is_waiting(&played)))
     });
     let step = move || replay(page, |choices| choices.push(index));
     Button::changing(&testid, label)

@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 
-pub use crate::parts::step_view::with_code;
+pub use crate::pictures::step_view::with_code;
 
 /// A sentence that needs attention.
 pub fn note(testid: &'static str, sentence: &str) -> AnyView {

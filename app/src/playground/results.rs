@@ -8,13 +8,18 @@ use leptos::prelude::*;
 use super::shown::Shown;
 use super::snapshots::Snapshots;
 use super::state::{Outcome, Playground};
-use super::{commands, manual, notes, trace};
+use super::{commands, labels, manual, notes, trace};
 use crate::client::transport::Failure;
-use crate::parts::step_view::Headline;
-use crate::parts::widgets::Button;
+use crate::pictures::step_view::{self, Headline};
 use crate::platform::browser;
 use crate::platform::reactive::{Each, flag, piece, piece_when, press, text};
-use crate::words::{playground as words, step_view};
+use crate::ui::widgets::Button;
+
+const RESULT: &str = "Result";
+const NOTHING_YET: &str =
+    "Press Find a race to search the interleavings, or Step manually to choose the order yourself.";
+const STALE: &str = "The script or the database has changed since this result.";
+const HOLDS_WITH_ERROR: &str = "Holds, but a session can fail";
 
 /// The id of the panel.
 pub const PANEL: &str = "sql-result";
@@ -45,8 +50,8 @@ pub fn panel(page: Playground) -> AnyView {
             (Some(failure), _, _) => of_failure(&failure),
             (_, Some(played), _) => manual::banner(&played),
             (_, _, Some(Ok(report))) => of_report(&report),
-            _ if is_searching.get() => Banner::new("none", words::SEARCHING, Vec::new()),
-            _ => Banner::new("none", words::RESULT, vec![words::NOTHING_YET.to_owned()]),
+            _ if is_searching.get() => Banner::new("none", labels::SEARCHING, Vec::new()),
+            _ => Banner::new("none", RESULT, vec![NOTHING_YET.to_owned()]),
         };
         show_banner(banner)
     });
@@ -59,8 +64,8 @@ pub fn panel(page: Playground) -> AnyView {
     });
     let is_comparing = move || page.outcomes.with(Vec::len) > 1 && !is_manual.get();
     view! {
-        <section class="panel sql-result" id=PANEL tabindex="-1" aria-label=words::RESULT>
-            {piece_when(move || page.is_stale(), || notes::note("sql-stale", words::STALE))}
+        <section class="panel sql-result" id=PANEL tabindex="-1" aria-label=RESULT>
+            {piece_when(move || page.is_stale(), || notes::note("sql-stale", STALE))}
             {piece_when(is_comparing, move || comparison(page))}
             <div role="status">{status}</div>
             {body}
@@ -84,14 +89,14 @@ pub fn show_banner(Banner { kind, title, value, sentences, cause }: Banner) -> A
 
 /// A script that holds but can fail with an error is no plain success.
 fn tone(title: &str) -> Option<&'static str> {
-    (title == words::HOLDS_WITH_ERROR).then_some("warning")
+    (title == HOLDS_WITH_ERROR).then_some("warning")
 }
 
 pub fn of_failure(failure: &Failure) -> Banner {
     let (kind, title) = if failure.line.is_some() {
-        ("bad-script", words::SCRIPT_ERROR)
+        ("bad-script", "Error in the script")
     } else {
-        ("error", words::NO_RESULT)
+        ("error", labels::NO_RESULT)
     };
     Banner::new(kind, title, vec![failure.detail.clone()])
 }
@@ -99,21 +104,19 @@ pub fn of_failure(failure: &Failure) -> Banner {
 pub fn of_report(shown: &Shown) -> Banner {
     let Some(report) = &shown.search else { return manual::banner(shown) };
     let Report { runs, server, broken_runs, verdict, .. } = report;
-    let error = report.error_example.as_ref().map(|example| words::can_fail(&example.headline()));
+    let error = report.error_example.as_ref().map(|example| can_fail(&example.headline()));
     let (kind, title, summary) = match (verdict, &report.unfinished) {
-        (Verdict::Broken, _) => ("broken", words::BROKEN, words::broken(*broken_runs, *runs, server)),
-        (Verdict::Holds, _) if error.is_some() => {
-            ("holds", words::HOLDS_WITH_ERROR, words::holds(*runs, server))
-        }
-        (Verdict::Holds, _) => ("holds", words::HOLDS, words::holds(*runs, server)),
+        (Verdict::Broken, _) => ("broken", "Race found", broken(*broken_runs, *runs, server)),
+        (Verdict::Holds, _) if error.is_some() => ("holds", HOLDS_WITH_ERROR, holds(*runs, server)),
+        (Verdict::Holds, _) => ("holds", labels::HOLDS, holds(*runs, server)),
         (_, Some(unfinished)) => {
-            ("undecided", words::UNDECIDED, words::undecided(*runs, server, &unfinished.reason))
+            ("undecided", labels::UNDECIDED, undecided(*runs, server, &unfinished.reason))
         }
-        (_, None) => ("undecided", words::UNDECIDED, words::in_doubt(*runs, server)),
+        (_, None) => ("undecided", labels::UNDECIDED, in_doubt(*runs, server)),
     };
     let violation = (*verdict == Verdict::Broken).then(|| violation(shown));
     let coverage = report.unfinished.as_ref().and_then(|unfinished| unfinished.coverage());
-    let doubts = report.doubts.iter().map(|doubt| words::doubt(doubt.line, &doubt.message));
+    let doubts = report.doubts.iter().map(|doubt| labels::doubt(doubt.line, &doubt.message));
     let verdict = violation.into_iter().chain(error).chain([summary]).chain(report.assuming());
     let sentences = verdict.chain(coverage).chain(doubts).collect();
     Banner {
@@ -126,8 +129,10 @@ pub fn of_report(shown: &Shown) -> Banner {
 /// What a broken interleaving violates.
 pub fn violation(shown: &Shown) -> String {
     match shown.broken_invariants.first().map(String::as_str) {
-        Some(SERIAL_INVARIANT) => words::SERIAL_BROKEN.to_owned(),
-        Some(ERROR_INVARIANT) => words::ERROR_BROKEN.to_owned(),
+        Some(SERIAL_INVARIANT) => {
+            "No serial order of the committed transactions gives these final rows.".to_owned()
+        }
+        Some(ERROR_INVARIANT) => labels::ERROR_BROKEN.to_owned(),
         _ => step_view::expected(&shown.broken_invariants),
     }
 }
@@ -138,11 +143,11 @@ fn comparison(page: Playground) -> AnyView {
         let (Banner { kind, title, .. }, detail) = match &result {
             Ok(report) => {
                 let describe =
-                    |report: &Report| format!("{}, {}", report.server, words::interleavings(report.runs));
+                    |report: &Report| format!("{}, {}", report.server, labels::interleavings(report.runs));
                 (of_report(report), report.search.as_ref().map(describe).unwrap_or_default())
             }
             Err(_) if page.why_unavailable(&database).is_some() => {
-                (Banner::new("none", words::NOT_AVAILABLE, Vec::new()), String::new())
+                (Banner::new("none", "Not available", Vec::new()), String::new())
             }
             Err(failure) => (of_failure(failure), String::new()),
         };
@@ -151,7 +156,7 @@ fn comparison(page: Playground) -> AnyView {
             page.cursor.set(None);
             page.manual_failure.set(None);
         });
-        let name = words::database(&database).to_owned();
+        let name = labels::database(&database).to_owned();
         view! {
             <button
                 type="button"
@@ -170,14 +175,17 @@ fn comparison(page: Playground) -> AnyView {
         .into_any()
     };
     let cards = piece(move || page.outcomes.get().into_iter().enumerate().map(card).each());
-    view! { <div class="sql-cards sql-comparison" role="group" aria-label=words::BY_DATABASE>{cards}</div> }
+    view! { <div class="sql-cards sql-comparison" role="group" aria-label="Result by database">{cards}</div> }
         .into_any()
 }
 
 fn details(page: Playground, report: Arc<Shown>) -> AnyView {
     let coverage = report.search.as_ref().map(coverage).into_any();
-    let title =
-        if report.interleaving.ending.is_some() { words::COUNTEREXAMPLE } else { words::ERROR_EXAMPLE };
+    let title = if report.interleaving.ending.is_some() {
+        "Shortest counterexample found"
+    } else {
+        "An interleaving with this error"
+    };
     let count = report.interleaving.steps.len();
     if count == 0 {
         return coverage;
@@ -221,28 +229,22 @@ fn stepper(page: Playground, report: &Arc<Shown>) -> AnyView {
     let summary =
         text(move || page.cursor.get().map(|step| trace::summary(&described, step)).unwrap_or_default());
     let buttons = vec![
-        Button::new("sql-first", words::FIRST)
-            .with_id()
-            .enabled(has_previous.clone())
-            .on_press(move || go(1)),
-        Button::new("sql-previous", words::PREVIOUS)
+        Button::new("sql-first", "First").with_id().enabled(has_previous.clone()).on_press(move || go(1)),
+        Button::new("sql-previous", "Previous")
             .with_id()
             .enabled(has_previous)
             .on_press(move || go(shown() - 1)),
-        Button::new("sql-next", words::NEXT)
-            .with_id()
-            .enabled(has_next.clone())
-            .on_press(move || go(shown() + 1)),
-        Button::new("sql-last", words::LAST).with_id().enabled(has_next).on_press(move || go(count)),
+        Button::new("sql-next", "Next").with_id().enabled(has_next.clone()).on_press(move || go(shown() + 1)),
+        Button::new("sql-last", "Last").with_id().enabled(has_next).on_press(move || go(count)),
     ];
-    let take_over = Button::new("sql-take-over", words::TAKE_OVER)
+    let take_over = Button::new("sql-take-over", "Step manually from here")
         .with_id()
         .enabled(flag(move || !page.is_busy()))
         .on_press(take_over);
     view! {
         <div class="sql-row sql-stepper">
             {buttons}
-            <p class="quiet" data-testid="sql-position">{text(move || words::position(shown(), count))}</p>
+            <p class="quiet" data-testid="sql-position">{text(move || position(shown(), count))}</p>
             {take_over}
             <p class="visually-hidden" role="status">{summary}</p>
         </div>
@@ -259,9 +261,50 @@ fn coverage(report: &Report) -> AnyView {
     let errors = report.errors.iter();
     let errors =
         errors.map(|error| format!("{} \u{d7} {}: {}", error.count, error.code, error.message)).collect();
-    let ignored = (!report.ignored_columns.is_empty()).then(|| words::ignored(&report.ignored_columns));
+    let ignored = (!report.ignored_columns.is_empty()).then(|| ignored_text(&report.ignored_columns));
     let notes = ignored.into_iter().chain(report.notes.iter().cloned()).collect();
     let lists: Vec<AnyView> =
-        list(words::ERRORS, errors).into_iter().chain(list(words::COVERAGE, notes)).collect();
+        list(labels::ERRORS, errors).into_iter().chain(list(labels::COVERAGE, notes)).collect();
     view! { <div class="sql-block" data-testid="sql-coverage">{lists}</div> }.into_any()
+}
+
+/// How often a search met a violation.
+fn broken(broken_runs: u64, runs: u64, server: &str) -> String {
+    format!("{broken_runs} of the {} that ran on {server} broke.", labels::interleavings(runs))
+}
+
+/// A complete search without a violation.
+fn holds(runs: u64, server: &str) -> String {
+    format!("No violation in {} on {server}. The search is complete.", labels::interleavings(runs))
+}
+
+/// An incomplete search without a violation.
+fn undecided(runs: u64, server: &str, reason: &str) -> String {
+    format!(
+        "No violation in {} on {server}. The result is incomplete, because {reason}.",
+        labels::interleavings(runs)
+    )
+}
+
+/// A search without a violation whose runs cannot be trusted.
+fn in_doubt(runs: u64, server: &str) -> String {
+    format!(
+        "No violation in {} on {server}, but that does not prove that the script holds.",
+        labels::interleavings(runs)
+    )
+}
+
+/// An uncaught error that only concurrency causes.
+fn can_fail(headline: &str) -> String {
+    format!("Session {}.", headline.trim_end_matches('.'))
+}
+
+/// The columns that the comparison with serial orders ignores.
+fn ignored_text(columns: &[String]) -> String {
+    format!("Left out, because sequences, clocks or random values fill them: {}.", columns.join(", "))
+}
+
+/// The position in a counterexample.
+fn position(step: usize, steps: usize) -> String {
+    format!("Step {step} of {steps}")
 }

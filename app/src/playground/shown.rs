@@ -3,8 +3,7 @@
 use check_report::exercise::CRASH;
 use check_report::{Cause, Explanation, Interleaving, Played, Report, Table, Verdict};
 
-use crate::parts::step_view::{self, Rows, Trace};
-use crate::words::playground as words;
+use crate::pictures::step_view::{self, Rows, Trace};
 
 pub struct Shown {
     pub database: String,
@@ -44,7 +43,7 @@ impl Shown {
             self.sessions.iter().filter(|name| self.needs_column(name)).cloned().collect();
         let mut trace = Trace::of(&columns, steps, self.cause());
         for line in trace.lines.iter_mut().filter(|line| line.lane.is_none()) {
-            line.tag = line.step.map(|index| words::in_session(&steps[index].session));
+            line.tag = line.step.map(|index| in_session(&steps[index].session));
         }
         trace
     }
@@ -111,4 +110,9 @@ impl From<Report> for Shown {
             next_lines: Vec::new(),
         }
     }
+}
+
+/// The tag of a step whose session has no column.
+fn in_session(name: &str) -> String {
+    format!("session {name}")
 }

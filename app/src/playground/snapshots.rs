@@ -10,7 +10,7 @@ use leptos::task::spawn_local;
 use super::shown::Shown;
 use super::state::Playground;
 use crate::client::scripts;
-use crate::parts::step_view::Rows;
+use crate::pictures::step_view::Rows;
 use crate::platform::reactive::effect;
 
 /// By number of steps: the committed rows. They are empty if the server could not tell.

@@ -7,7 +7,7 @@ use leptos::prelude::*;
 use super::shown::Shown;
 use crate::client::scripts::{Database, Example, Problem, Progress};
 use crate::client::transport::Failure;
-use crate::pages::subject::scene_of_script;
+use crate::learn::subject::scene_of_script;
 
 /// The page's signals.
 #[derive(Clone, Copy)]

@@ -4,18 +4,21 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
+use super::labels;
 use super::shown::Shown;
 use super::state::{Playground, is_spec};
-use crate::parts::step_view::{self, Layout, Program, Rows, StepView, Trace};
-use crate::parts::switch::Switch;
+use crate::pictures::step_view::{self, Layout, Program, Rows, StepView, Trace};
 use crate::platform::reactive::Live;
-use crate::words::playground as words;
+use crate::ui::switch::Switch;
+
+/// The two views of an interleaving.
+const VIEWS: [&str; 2] = ["Lanes", "Transcript"];
 
 pub fn view_switch(page: Playground) -> AnyView {
     let chosen: Live<usize> = Arc::new(move || usize::from(!page.shows_lanes.get()));
     let turn = Callback::new(move |side: usize| page.shows_lanes.set(side == 0));
-    let sides: &'static [&'static str] = &words::VIEWS;
-    view! { <Switch testid="sql-view" name=words::VIEW sides=sides chosen=chosen turn=turn /> }.into_any()
+    let sides: &'static [&'static str] = &VIEWS;
+    view! { <Switch testid="sql-view" name="View" sides=sides chosen=chosen turn=turn /> }.into_any()
 }
 
 /// The step view, in the layout that the user has chosen (tracked).
@@ -25,7 +28,7 @@ pub fn steps(page: Playground, trace: Trace, program: Option<Program>, rows: Opt
     } else {
         (Layout::Transcript, "sql-transcript")
     };
-    view! { <StepView trace label=words::STEPS testid program rows layout /> }.into_any()
+    view! { <StepView trace label=labels::STEPS testid program rows layout /> }.into_any()
 }
 
 /// The sessions of a script, without its setup and its invariants. A spec is shown whole.
@@ -52,5 +55,5 @@ pub fn summary(report: &Shown, number: usize) -> String {
     let Some(step) = number.checked_sub(1).and_then(|index| report.interleaving.steps.get(index)) else {
         return String::new();
     };
-    words::step_summary(number, &step.session, &step.sql, &step_view::outcome(step, false).1.join("; "))
+    labels::step_summary(number, &step.session, &step.sql, &step_view::outcome(step, false).1.join("; "))
 }

@@ -1,7 +1,9 @@
 //! Puts plain pasted SQL into the sections of a script. The user sees the result and can move the markers.
 
-use crate::parts::highlight::token;
-use crate::words::playground as words;
+use crate::ui::highlight::token;
+
+const SESSION_MARKER: &str = "-- @session client x2";
+const SESSION_HINT: &str = "-- Write the statements of one request here. Two clients run them at once.";
 
 /// The first words of statements that define tables.
 const SCHEMA_WORDS: [&str; 6] = ["create", "alter", "drop", "comment", "grant", "pragma"];
@@ -29,8 +31,9 @@ pub fn wrapped(text: &str) -> String {
     let (head, text) = text.split_at(if has_database { line_end(text, 0) } else { 0 });
     let (setup, session) = text.split_at(setup_end(text));
     let or = |part: &str, hint: &str| if part.trim().is_empty() { hint } else { part.trim() }.to_owned();
-    let (setup, session) = (or(setup, words::SETUP_HINT), or(session, words::SESSION_HINT));
-    let (start, middle) = (words::SETUP_MARKER, words::SESSION_MARKER);
+    let (setup, session) =
+        (or(setup, "-- Create your tables and their first rows here."), or(session, SESSION_HINT));
+    let (start, middle) = ("-- @setup", SESSION_MARKER);
     [head, start, "\n", &setup, "\n\n", middle, "\n", &session, "\n"].concat()
 }
 
@@ -94,7 +97,7 @@ mod tests {
 
     fn session(text: &str) -> String {
         assert!(is_plain(text) && !is_plain(&wrapped(text)), "{text}");
-        wrapped(text).split_once(words::SESSION_MARKER).expect("a session").1.trim().to_owned()
+        wrapped(text).split_once(SESSION_MARKER).expect("a session").1.trim().to_owned()
     }
 
     #[test]
@@ -114,7 +117,7 @@ mod tests {
     #[test]
     fn last_insert_is_the_session() {
         assert_eq!(session("create table t (n int); insert into t values ($1)"), "insert into t values ($1)");
-        assert_eq!(session("create table t (n int);"), words::SESSION_HINT);
+        assert_eq!(session("create table t (n int);"), SESSION_HINT);
     }
 
     #[test]

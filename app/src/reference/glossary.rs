@@ -1,23 +1,25 @@
 //! Renders the glossary on the server.
 
+pub mod terms;
+
 use leptos::prelude::*;
 use model::shop::scenes::SceneSpec;
 use model::spec::catalog::Catalog;
 
-use super::dashboard::scene_link::scene_address;
-use super::frame::set_title;
-use super::lessons;
+use self::terms::Term;
 use super::search::whole_catalog;
+use crate::dashboard::scene_link::scene_address;
+use crate::frame::set_title;
+use crate::learn::lessons;
 use crate::platform::reactive::Each;
-use crate::words::glossary::{self as words, Term};
 
 /// The address of this page.
 pub const PAGE: &str = "/glossary";
 
 /// Every term, by section.
 pub fn show() -> AnyView {
-    set_title(|| crate::words::titled(words::TITLE));
-    let (catalog, sections) = (whole_catalog(), words::SECTIONS_OF_TERMS.into_iter().enumerate());
+    set_title(|| crate::ui::labels::titled(terms::TITLE));
+    let (catalog, sections) = (whole_catalog(), terms::SECTIONS_OF_TERMS.into_iter().enumerate());
     let links = sections
         .clone()
         .map(|(number, (heading, _))| view! { <a href=format!("#section-{number}")>{heading}</a> });
@@ -32,10 +34,10 @@ pub fn show() -> AnyView {
     view! {
         <div class="reference">
             <div class="home-head">
-                <h1>{words::TITLE}</h1>
-                <p>{words::ABOUT}</p>
+                <h1>{terms::TITLE}</h1>
+                <p>{terms::ABOUT}</p>
             </div>
-            <nav class="reference-links" aria-label=words::SECTIONS>{links.each()}</nav>
+            <nav class="reference-links" aria-label="Sections">{links.each()}</nav>
             {sections.each()}
         </div>
     }
@@ -44,14 +46,14 @@ pub fn show() -> AnyView {
 
 fn entry(term: &Term, catalog: Option<&Catalog>) -> AnyView {
     let also = (!term.also.is_empty())
-        .then(|| view! { <dd class="quiet">{words::ALSO} {term.also.join(" \u{b7} ")}</dd> });
+        .then(|| view! { <dd class="quiet">"Also: " {term.also.join(" \u{b7} ")}</dd> });
     let lesson = catalog.and_then(|catalog| catalog.lessons.iter().find(|lesson| lesson.name == term.lesson));
     let lesson = lesson.map(|lesson| {
         let (address, title) = (format!("{}/{}", lessons::PAGE, lesson.name), lesson.title.clone());
-        view! { <dd class="quiet">{words::LESSON} <a href=address>{title}</a></dd> }
+        view! { <dd class="quiet">"Lesson: " <a href=address>{title}</a></dd> }
     });
     let scene = term.scene().and_then(SceneSpec::named).map(|scene| {
-        view! { <dd class="quiet">{words::SCENE} <a href=scene_address(scene, Vec::new())>{scene.title}</a></dd> }
+        view! { <dd class="quiet">"Scene: " <a href=scene_address(scene, Vec::new())>{scene.title}</a></dd> }
     });
     view! {
         <div id=term.anchor() data-testid="glossary-term">

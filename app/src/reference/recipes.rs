@@ -1,22 +1,50 @@
 //! Renders the list of recipes and each recipe on the server.
 
-mod highlight;
+pub mod content;
+pub mod highlight;
 pub mod links;
 
 use leptos::prelude::*;
 use model::shop::scenes::SceneSpec;
 use model::spec::catalog::Catalog;
 
+use self::content::{Ports, Recipe};
 use self::highlight::{Language, highlighted};
-use super::dashboard::scene_link::scene_address;
-use super::frame::set_title;
-use super::lost::Lost;
 use super::search::whole_catalog;
-use super::{lessons, symptoms};
-use crate::parts::example_link::EXAMPLE;
+use super::symptoms::{self, content as symptoms_content};
+use crate::dashboard::scene_link::scene_address;
+use crate::frame::set_title;
+use crate::learn::lessons;
 use crate::platform::reactive::Each;
-use crate::words::recipes::{self as words, Ports, Recipe};
-use crate::words::symptoms as symptom_words;
+use crate::playground::example_link::EXAMPLE;
+use crate::routes::not_found::Lost;
+
+/// Says how the code is tested.
+const TESTED: &str = "Our tests run these handlers on PostgreSQL at three isolation levels, with concurrent requests, \
+    duplicates and a killed process. Each test fails when its protection is removed.";
+/// The heading of the pitfalls.
+const PITFALLS: &str = "Pitfalls";
+/// The heading of the statements for pruning and alerts.
+const IN_PRODUCTION: &str = "Run it in production";
+/// The heading of the schema and the statements.
+const SQL: &str = "Schema and SQL";
+/// The note below the Python heading.
+const AUTOCOMMIT: &str = "Connect with `autocommit=True`. Otherwise an earlier statement opens a transaction, and \
+    `conn.transaction()` then only sets a savepoint and commits nothing. Do not catch a statement's error inside \
+    that block: its commit would roll back without an error. A handler keeps its connection while it calls another \
+    service, so give slow handlers a pool of their own.";
+/// The note below the Java heading.
+const JAVA_NOTE: &str = "For Java 17 or newer. Create `new Handler(new Database(dataSource))` once, and \
+    share it. In Spring, call it outside `@Transactional`: a connection from `dataSource.getConnection()` does not \
+    join that transaction.";
+/// The note below the Go heading.
+const GO_NOTE: &str = "Needs at least Go 1.25, as pgx 5.13 does. Inside `pgx.BeginFunc`, use `tx`: a \
+    statement on `pool` takes another connection, and commits on its own. An error of `Query` is returned again when \
+    its rows are read. Pass JSON as a string: in its modes for PgBouncer, pgx cannot encode a map or a struct.";
+/// The button's text where the browser offers no clipboard.
+const SELECTED: &str = "Selected; copy it with your browser";
+/// The explanation for an unknown recipe.
+const NO_RECIPE_WHY: &str = "This address names no recipe. The list of recipes is at /recipes.";
 
 /// The address of the list.
 pub const PAGE: &str = "/recipes";
@@ -30,11 +58,11 @@ const DATABASE: &str = include_str!("../../recipes/Database.java");
 const WORST_PITFALLS: usize = 3;
 /// The anchor and the title of each language's section.
 const SECTIONS: [(&str, &str); 5] = [
-    ("sql", words::SQL),
-    ("typescript", words::TYPESCRIPT),
-    ("python", words::PYTHON),
-    ("java", words::JAVA),
-    ("go", words::GO),
+    ("sql", SQL),
+    ("typescript", "TypeScript (pg)"),
+    ("python", "Python (psycopg 3)"),
+    ("java", "Java (JDBC)"),
+    ("go", "Go (pgx 5)"),
 ];
 
 /// The address of one recipe.
@@ -43,7 +71,7 @@ pub fn address(name: &str) -> String {
 }
 
 /// A text whose code stands between backticks.
-pub(super) fn with_code(text: &str) -> Vec<AnyView> {
+pub(crate) fn with_code(text: &str) -> Vec<AnyView> {
     let piece = |(index, piece): (usize, &str)| match index % 2 {
         0 => piece.to_owned().into_any(),
         _ => view! { <code>{piece.to_owned()}</code> }.into_any(),
@@ -58,8 +86,8 @@ fn items(texts: &[&str]) -> Vec<AnyView> {
 
 /// All recipes.
 pub fn list() -> AnyView {
-    set_title(|| crate::words::titled(words::TITLE));
-    let cards = words::RECIPES.iter().map(|recipe| {
+    set_title(|| crate::ui::labels::titled(content::TITLE));
+    let cards = content::RECIPES.iter().map(|recipe| {
         view! {
             <li>
                 <article class="challenge-card recipe-card panel">
@@ -75,12 +103,12 @@ pub fn list() -> AnyView {
     view! {
         <div class="challenges">
             <div class="home-head">
-                <h1>{words::TITLE}</h1>
-                <p>{words::ABOUT}</p>
-                <p>{words::UNSURE}<a href=symptoms::PAGE>{symptom_words::TITLE}</a></p>
+                <h1>{content::TITLE}</h1>
+                <p>{content::ABOUT}</p>
+                <p>"Not sure which one you need? "<a href=symptoms::PAGE>{symptoms_content::TITLE}</a></p>
             </div>
             <ul class="challenge-cards">{cards.each()}</ul>
-            <p class="quiet">{words::TESTED}</p>
+            <p class="quiet">{TESTED}</p>
         </div>
     }
     .into_any()
@@ -88,11 +116,11 @@ pub fn list() -> AnyView {
 
 /// The recipe with this name, or a page that says that there is none.
 pub fn show(name: &str) -> AnyView {
-    let Some(recipe) = words::find(name) else {
-        return view! { <Lost title=words::NO_RECIPE sentence=words::NO_RECIPE_WHY status=404 /> }.into_any();
+    let Some(recipe) = content::find(name) else {
+        return view! { <Lost title="No such recipe" sentence=NO_RECIPE_WHY status=404 /> }.into_any();
     };
-    set_title(|| crate::words::titled(&words::named(recipe.title)));
-    let related = symptom_words::of_recipe(recipe.name).into_iter();
+    set_title(|| crate::ui::labels::titled(&content::named(recipe.title)));
+    let related = symptoms_content::of_recipe(recipe.name).into_iter();
     let related = related.map(|(name, title)| view! { <li><a href=symptoms::anchor(name)>{title}</a></li> });
     let try_links = whole_catalog().map(|catalog| ways_to_try(recipe, &catalog));
     let jumps = SECTIONS.map(
@@ -102,38 +130,38 @@ pub fn show(name: &str) -> AnyView {
         view! { <section aria-labelledby=id data-language=id><h2 id=id>{title}</h2>{files}</section> }
     });
     let production = operations(recipe.name).map(|file| {
-        view! { <div class="recipe-production"><h2 id="production">{words::IN_PRODUCTION}</h2>{file}</div> }
+        view! { <div class="recipe-production"><h2 id="production">{IN_PRODUCTION}</h2>{file}</div> }
     });
     let production_link = production
         .is_some()
-        .then(|| view! { <p class="quiet"><a href="#production">{words::IN_PRODUCTION}</a></p> });
+        .then(|| view! { <p class="quiet"><a href="#production">{IN_PRODUCTION}</a></p> });
     view! {
         <article class="recipe">
             <header>
-                <p class="quiet"><a href=PAGE>{words::ALL}</a></p>
+                <p class="quiet"><a href=PAGE>"All recipes"</a></p>
                 <h1>{recipe.title}</h1>
                 {links::strip(recipe.name)}
                 <p>{recipe.summary}" "{recipe.when}</p>
                 {production_link}
             </header>
             <div class="recipe-notes">
-                <h2>{words::STEPS}</h2>
+                <h2>"How it works"</h2>
                 <ol>{items(recipe.steps)}</ol>
-                <h2>{words::PITFALLS}</h2>
+                <h2>{PITFALLS}</h2>
                 {pitfalls(recipe)}
-                <h2>{words::LEVELS}</h2>
+                <h2>"Isolation levels"</h2>
                 {levels(recipe)}
-                <h2>{words::TRY}</h2>
+                <h2>"Try it"</h2>
                 <ul class="recipe-links">{try_links}</ul>
-                <h2>{words::SYMPTOMS}</h2>
+                <h2>"Related symptoms"</h2>
                 <ul class="recipe-links">{related.each()}</ul>
             </div>
             <div class="recipe-code">
                 // `copy.js` turns these links into tabs.
-                <div class="recipe-tabs" role="group" aria-label=words::SECTIONS>{jumps.each()}</div>
+                <div class="recipe-tabs" role="group" aria-label="Languages">{jumps.each()}</div>
                 {code.each()}
                 // `copy.js` keeps the last element below the languages.
-                <div>{production}<p class="quiet">{words::TESTED}</p></div>
+                <div>{production}<p class="quiet">{TESTED}</p></div>
             </div>
         </article>
     }
@@ -145,7 +173,7 @@ fn pitfalls(recipe: &Recipe) -> AnyView {
     view! {
         <div class="recipe-pitfalls" data-testid="recipe-pitfalls">
             <ul class="recipe-worst">{items(worst)}</ul>
-            <h3>{words::MORE_PITFALLS}</h3>
+            <h3>"More pitfalls"</h3>
             <ul>{items(others)}</ul>
         </div>
     }
@@ -153,30 +181,30 @@ fn pitfalls(recipe: &Recipe) -> AnyView {
 }
 
 fn levels(recipe: &Recipe) -> AnyView {
-    let rows = words::LEVEL_RESULTS.map(|(level, result)| view! { <dt>{level}</dt><dd>{result}</dd> });
-    let own = words::OWN_LEVELS.into_iter().find(|(name, _)| *name == recipe.name);
+    let rows = content::LEVEL_RESULTS.map(|(level, result)| view! { <dt>{level}</dt><dd>{result}</dd> });
+    let own = content::OWN_LEVELS.into_iter().find(|(name, _)| *name == recipe.name);
     let note = own.map(|(_, note)| view! { <p class="quiet">{note}</p> });
     view! { <dl class="recipe-levels" data-testid="recipe-levels">{rows.each()}</dl>{note} }.into_any()
 }
 
 /// A recipe as a part of a page that has no server behind it, folded. None if there is no recipe with this name.
 pub fn folded(name: &str) -> Option<AnyView> {
-    let recipe = words::find(name)?;
+    let recipe = content::find(name)?;
     let code = SECTIONS.into_iter().zip(files(recipe)).map(|((_, title), files)| {
-        let is_open = title == words::SQL;
+        let is_open = title == SQL;
         view! { <details open=is_open><summary>{title}</summary>{files}</details> }
     });
-    let production = operations(name)
-        .map(|file| view! { <details><summary>{words::IN_PRODUCTION}</summary>{file}</details> });
+    let production =
+        operations(name).map(|file| view! { <details><summary>{IN_PRODUCTION}</summary>{file}</details> });
     let view = view! {
         <details class="recipe-folded" data-testid="test-recipe" data-recipe=recipe.name>
-            <summary>{words::SHOW}</summary>
+            <summary>"Show the recipe"</summary>
             <div>
                 <div class="recipe-notes">
                     <h3>{recipe.title}</h3>
                     <p>{recipe.summary}</p>
                     <ol>{items(recipe.steps)}</ol>
-                    <h3>{words::PITFALLS}</h3>
+                    <h3>{PITFALLS}</h3>
                     <ul>{items(recipe.pitfalls)}</ul>
                 </div>
                 <div class="recipe-code">{code.each()}{production}</div>
@@ -193,20 +221,24 @@ fn ways_to_try(recipe: &Recipe, catalog: &Catalog) -> Vec<AnyView> {
     };
     let mut views = Vec::new();
     if let Some(scene) = SceneSpec::all().find(|scene| scene.recipe == Some(recipe.name)) {
-        views.push(link("recipe-scene", scene_address(scene, Vec::new()), words::scene(scene.title)));
+        views.push(link("recipe-scene", scene_address(scene, Vec::new()), content::scene(scene.title)));
     }
-    if let Some(symptom) = symptom_words::all().find(|symptom| symptom.name == recipe.symptom) {
+    if let Some(symptom) = symptoms_content::all().find(|symptom| symptom.name == recipe.symptom) {
         let [failing, fixed] = symptoms::run_addresses(symptom, catalog);
-        views.push(link("recipe-bug", failing, words::LAB_BUG.to_owned()));
-        views.push(link("recipe-fix", fixed, words::LAB_FIX.to_owned()));
+        views.push(link("recipe-bug", failing, "The bug in the lab".to_owned()));
+        views.push(link("recipe-fix", fixed, "The fix in the lab".to_owned()));
     }
-    views.push(link("recipe-example", format!("{EXAMPLE}{}", recipe.example), words::PLAYGROUND.to_owned()));
+    views.push(link(
+        "recipe-example",
+        format!("{EXAMPLE}{}", recipe.example),
+        "The pattern in the SQL playground".to_owned(),
+    ));
     let taught = catalog
         .lessons
         .iter()
         .filter(|lesson| links::in_lesson(&lesson.name).as_deref() == Some(recipe.name));
     views.extend(taught.map(|lesson| {
-        link("recipe-lesson", format!("{}/{}", lessons::PAGE, lesson.name), words::lesson(&lesson.title))
+        link("recipe-lesson", format!("{}/{}", lessons::PAGE, lesson.name), content::lesson(&lesson.title))
     }));
     views
 }
@@ -224,32 +256,29 @@ fn files(&Recipe { name, files, .. }: &Recipe) -> Vec<Vec<AnyView>> {
         own("schema.sql", files.schema, Language::Sql),
         own("queries.sql", files.queries, Language::Sql),
     ];
-    let mut sections = vec![
-        sql,
-        typescript,
-        vec![note(words::AUTOCOMMIT), own("handler.py", files.python, Language::Python)],
-    ];
+    let mut sections =
+        vec![sql, typescript, vec![note(AUTOCOMMIT), own("handler.py", files.python, Language::Python)]];
     if let Some(ports) = Ports::of(name) {
         sections.push(vec![
-            note(words::JAVA_NOTE),
+            note(JAVA_NOTE),
             own("Handler.java", ports.java, Language::Java),
             spring_traps(ports.spring_traps),
             file("Database.java".to_owned(), DATABASE, Language::Java),
         ]);
-        sections.push(vec![note(words::GO_NOTE), own("handler.go", ports.go, Language::Go)]);
+        sections.push(vec![note(GO_NOTE), own("handler.go", ports.go, Language::Go)]);
     }
     sections
 }
 
 fn operations(recipe: &str) -> Option<AnyView> {
-    let (path, text) = (format!("{recipe}/operations.sql"), words::operations_of(recipe)?);
+    let (path, text) = (format!("{recipe}/operations.sql"), content::operations_of(recipe)?);
     Some(file_with_testid("recipe-operations", path, text, Language::Sql))
 }
 
 fn spring_traps(traps: &'static [&'static str]) -> AnyView {
     view! {
         <div class="recipe-notes" data-testid="recipe-spring">
-            <h3>{with_code(words::SPRING_TRAPS)}</h3>
+            <h3>{with_code("If you use Spring's `@Transactional` instead")}</h3>
             <ul>{items(traps)}</ul>
         </div>
     }
@@ -262,13 +291,13 @@ fn file(path: String, text: &'static str, language: Language) -> AnyView {
 }
 
 fn file_with_testid(testid: &'static str, path: String, text: &'static str, language: Language) -> AnyView {
-    let (label, name) = (words::copy(&path), path.clone());
+    let (label, name) = (content::copy(&path), path.clone());
     view! {
         <div class="recipe-file" data-testid=testid data-path=path.clone()>
             <div class="recipe-file-head">
                 <h3><code>{name}</code></h3>
-                <span class="quiet" role="status" data-copied=words::COPIED data-selected=words::SELECTED></span>
-                <button type="button" class="button" aria-label=label data-copy="">{words::COPY}</button>
+                <span class="quiet" role="status" data-copied="Copied" data-selected=SELECTED></span>
+                <button type="button" class="button" aria-label=label data-copy="">{content::COPY}</button>
             </div>
             <pre tabindex="0" role="group" aria-label=path.clone()><code>{highlighted(text, language)}</code></pre>
         </div>

@@ -2,9 +2,10 @@
 
 pub mod index;
 pub mod rank;
-mod related;
-mod scores;
-mod terms;
+pub mod related;
+pub mod scores;
+pub mod terms;
+pub mod vocabulary;
 
 use std::sync::Arc;
 
@@ -13,9 +14,32 @@ use model::spec::catalog::Catalog;
 use model::spec::query::encode;
 
 use self::index::{Document, Gallery};
-use super::frame::set_title;
+use super::glossary::terms as glossary_terms;
+use crate::frame::set_title;
 use crate::platform::reactive::Each;
-use crate::words::{glossary, search as words};
+
+/// The page's title, the field's label and the button.
+pub(crate) const TITLE: &str = "Search";
+/// The label of the field on the search page.
+const FIELD: &str = "Describe what you saw, or paste an error message";
+/// Queries that show what can be found.
+const EXAMPLES: [&str; 7] = [
+    "charged twice",
+    "optimistic locking",
+    "DLQ",
+    "deadlock detected",
+    "visibility timeout",
+    "Redlock",
+    "upsert",
+];
+/// The kind of a glossary hit.
+pub(crate) const TERM: &str = "Glossary";
+/// The kind of a lesson hit.
+pub(crate) const LESSON: &str = "Lesson";
+/// The title of the list of labs.
+pub(crate) const LABS: &str = "Labs";
+/// Opens a scenario and runs its classic failure.
+pub(crate) const BREAK: &str = "Break it";
 
 /// The address of this page.
 pub const PAGE: &str = "/search";
@@ -29,14 +53,14 @@ const RESULTS_MAX: usize = 30;
 const RESULT: &str = "search-result";
 
 /// The whole catalog, which the server provides to pages that the browser does not hydrate.
-pub(super) fn whole_catalog() -> Option<Arc<Catalog>> {
+pub(crate) fn whole_catalog() -> Option<Arc<Catalog>> {
     use_context()
 }
 
 /// The page for the query in the address.
 pub fn show() -> AnyView {
-    set_title(|| crate::words::titled(words::TITLE));
-    let query: String = crate::state::address::initial_value(QUERY_KEY)
+    set_title(|| crate::ui::labels::titled(TITLE));
+    let query: String = crate::routes::address::initial_value(QUERY_KEY)
         .unwrap_or_default()
         .trim()
         .chars()
@@ -46,14 +70,14 @@ pub fn show() -> AnyView {
     documents.extend(use_context::<Gallery>().into_iter().flat_map(|Gallery(examples)| examples()));
     documents.extend(index::exercises());
     let found = rank::search(documents, &query);
-    let count = (!query.is_empty()).then(|| words::found(found.len().min(RESULTS_MAX), found.len(), &query));
+    let count = (!query.is_empty()).then(|| found_text(found.len().min(RESULTS_MAX), found.len(), &query));
     let examples = found.is_empty().then(examples);
     view! {
         <div class="reference">
-            <h1>{words::TITLE}</h1>
+            <h1>{TITLE}</h1>
             <form class="search-form" action=PAGE method="get">
-                <input type="search" name=QUERY_KEY value=query maxlength=QUERY_CHARS_MAX aria-label=words::FIELD placeholder=words::FIELD />
-                <button class="button" type="submit">{words::TITLE}</button>
+                <input type="search" name=QUERY_KEY value=query maxlength=QUERY_CHARS_MAX aria-label=FIELD placeholder=FIELD />
+                <button class="button" type="submit">{TITLE}</button>
             </form>
             // `search.js` replaces this element while the query is typed.
             <div class="search-found">
@@ -67,12 +91,12 @@ pub fn show() -> AnyView {
 }
 
 fn examples() -> AnyView {
-    let links = words::EXAMPLES.into_iter().map(|example| {
+    let links = EXAMPLES.into_iter().map(|example| {
         let query = encode(&[(QUERY_KEY.to_owned(), example.to_owned())]);
         view! { <a href=format!("{PAGE}{query}")>{example}</a> }
     });
     view! {
-        <p class="reference-links">{words::TRY} {links.each()} <a href=super::glossary::PAGE>{glossary::TITLE}</a></p>
+        <p class="reference-links">"Try: " {links.each()} <a href=super::glossary::PAGE>{glossary_terms::TITLE}</a></p>
     }
     .into_any()
 }
@@ -104,4 +128,19 @@ fn result(document: Document) -> AnyView {
         </li>
     }
     .into_any()
+}
+
+/// The link from a hit to its symptom.
+pub(crate) fn symptom(title: &str) -> String {
+    format!("{}: {title}", super::symptoms::content::KIND)
+}
+
+/// The line above the results.
+fn found_text(shown: usize, all: usize, query: &str) -> String {
+    match all {
+        0 => format!("Nothing matches \u{201c}{query}\u{201d}."),
+        1 => format!("1 result for \u{201c}{query}\u{201d}"),
+        _ if shown < all => format!("The best {shown} of {all} results for \u{201c}{query}\u{201d}"),
+        _ => format!("{all} results for \u{201c}{query}\u{201d}"),
+    }
 }

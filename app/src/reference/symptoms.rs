@@ -1,20 +1,31 @@
 //! Renders the symptoms on the server, each with links to its run, its fix and its recipe.
 
+pub mod content;
+
 use leptos::prelude::*;
 use model::spec::catalog::Catalog;
 use model::spec::query::encode;
 
-use super::dashboard::scene_link::scene_address;
-use super::frame::set_title;
+use self::content::{SqlSymptom, Symptom};
 use super::recipes::{self, with_code};
-use super::route::EXERCISES;
 use super::search::whole_catalog;
-use crate::parts::example_link::EXAMPLE;
+use crate::dashboard::scene_link::scene_address;
+use crate::frame::set_title;
+use crate::labs::state::draft::{START_KEY, SYMPTOM_KEY};
 use crate::platform::reactive::Each;
 use crate::platform::static_site::StaticSite;
-use crate::state::address::{Pairs, value};
-use crate::state::draft::{START_KEY, SYMPTOM_KEY};
-use crate::words::symptoms::{self as words, SqlSymptom, Symptom};
+use crate::playground::example_link::EXAMPLE;
+use crate::routes::address::{Pairs, value};
+use crate::routes::route::EXERCISES;
+
+/// Precedes the cause.
+const CAUSE: &str = "Likely cause: ";
+/// Precedes the fix.
+const FIX: &str = "Fix: ";
+/// Opens the scene that shows the failure and its fix.
+const WATCH: &str = "Watch the scene";
+/// The heading of the database errors.
+const ERRORS_HEADING: &str = "The database reports an error";
 
 /// The address of this page.
 pub const PAGE: &str = "/symptoms";
@@ -41,8 +52,8 @@ pub(crate) type Names = (&'static str, &'static str);
 const NAMES: [Names; count()] = {
     let mut names = [("", ""); count()];
     let (mut group, mut index, mut copied) = (0, 0, 0);
-    while group < words::GROUPS.len() {
-        let symptoms = words::GROUPS[group].1;
+    while group < content::GROUPS.len() {
+        let symptoms = content::GROUPS[group].1;
         names[copied] = (symptoms[index].name, symptoms[index].recipe);
         copied += 1;
         (group, index) = if index + 1 < symptoms.len() { (group, index + 1) } else { (group + 1, 0) };
@@ -52,8 +63,8 @@ const NAMES: [Names; count()] = {
 
 const fn count() -> usize {
     let (mut group, mut count) = (0, 0);
-    while group < words::GROUPS.len() {
-        count += words::GROUPS[group].1.len();
+    while group < content::GROUPS.len() {
+        count += content::GROUPS[group].1.len();
         group += 1;
     }
     count
@@ -90,14 +101,14 @@ fn pairs(queries: &[&str]) -> Pairs {
 
 /// Every symptom, by group.
 pub fn show() -> AnyView {
-    set_title(|| crate::words::titled(words::TITLE));
-    let (catalog, groups) = (whole_catalog(), words::GROUPS.iter().enumerate());
+    set_title(|| crate::ui::labels::titled(content::TITLE));
+    let (catalog, groups) = (whole_catalog(), content::GROUPS.iter().enumerate());
     let links = groups
         .clone()
         .map(|(number, (heading, _))| view! { <a href=format!("#group-{number}")>{*heading}</a> });
     let groups = groups.map(|(number, (heading, symptoms))| {
         let cards = symptoms.iter().filter_map(|symptom| Some(card(symptom, catalog.as_deref()?)));
-        let cards = cards.chain(words::without_lab_under(heading).map(sql_card));
+        let cards = cards.chain(content::without_lab_under(heading).map(sql_card));
         view! {
             <section aria-labelledby=format!("group-{number}")>
                 <h2 id=format!("group-{number}")>{*heading}</h2>
@@ -108,17 +119,17 @@ pub fn show() -> AnyView {
     view! {
         <div class="challenges">
             <div class="home-head">
-                <h1>{words::TITLE}</h1>
-                <p>{words::ABOUT}</p>
-                <nav class="reference-links" aria-label=words::GROUP_LINKS>
+                <h1>{content::TITLE}</h1>
+                <p>{content::ABOUT}</p>
+                <nav class="reference-links" aria-label="Groups of symptoms">
                     {links.each()}
-                    <a href="#errors">{words::ERRORS_HEADING}</a>
+                    <a href="#errors">{ERRORS_HEADING}</a>
                 </nav>
             </div>
             {groups.each()}
             <section aria-labelledby="errors">
-                <h2 id="errors">{words::ERRORS_HEADING}</h2>
-                <ul class="challenge-cards">{words::ERRORS.iter().map(sql_card).each()}</ul>
+                <h2 id="errors">{ERRORS_HEADING}</h2>
+                <ul class="challenge-cards">{content::ERRORS.iter().map(sql_card).each()}</ul>
             </section>
         </div>
     }
@@ -132,16 +143,16 @@ fn link(card: &str, class: &'static str, testid: &'static str, href: String, tex
 }
 
 fn recipe_link(card: &str, recipe: &str) -> Option<AnyView> {
-    let recipe = crate::words::recipes::find(recipe)?;
-    let text = crate::words::recipes::named(recipe.title);
+    let recipe = super::recipes::content::find(recipe)?;
+    let text = super::recipes::content::named(recipe.title);
     Some(link(card, "", "symptom-recipe", recipes::address(recipe.name), &text))
 }
 
 /// Renders a card's links. `runs` need a server, so a static site leaves them out where it has a scene.
 fn links(card: &str, runs: Vec<AnyView>, recipe: &str) -> AnyView {
-    let scene = words::scene_of(card).map(|scene| {
+    let scene = content::scene_of(card).map(|scene| {
         let (href, heading) = (scene_address(scene, Vec::new()), format!("{card}-title"));
-        view! { <a class="button primary" href=href aria-describedby=heading data-testid="symptom-scene">{words::WATCH}</a> }
+        view! { <a class="button primary" href=href aria-describedby=heading data-testid="symptom-scene">{WATCH}</a> }
     });
     let runs = (scene.is_none() || StaticSite::current().is_none()).then_some(runs);
     view! { <p class="reference-links">{scene}{runs}{recipe_link(card, recipe)}</p> }.into_any()
@@ -152,8 +163,14 @@ fn sql_card(symptom: &SqlSymptom) -> AnyView {
         let class = if index < BUTTONS_MAX { "button" } else { "" };
         link(symptom.name, class, "symptom-example", format!("{EXAMPLE}{example}"), text)
     });
-    let exercise = words::exercise_of(symptom.name).map(|exercise| {
-        link(symptom.name, "button", "symptom-exercise", format!("{EXERCISES}/{exercise}"), words::EXERCISE)
+    let exercise = content::exercise_of(symptom.name).map(|exercise| {
+        link(
+            symptom.name,
+            "button",
+            "symptom-exercise",
+            format!("{EXERCISES}/{exercise}"),
+            "Break it and fix it",
+        )
     });
     let links = links(symptom.name, examples.chain(exercise).collect(), symptom.recipe);
     let SqlSymptom { name, title, source, cause, fix, .. } = *symptom;
@@ -166,8 +183,8 @@ fn sql_card(symptom: &SqlSymptom) -> AnyView {
                 <h3 id=format!("{name}-title")>{title}</h3>
                 <div>
                     {is_error.then(|| view! { <p class="quiet">{source}</p> })}
-                    <p><b>{words::CAUSE}</b>{with_code(cause)}</p>
-                    <p><b>{words::FIX}</b>{with_code(fix)}</p>
+                    <p><b>{CAUSE}</b>{with_code(cause)}</p>
+                    <p><b>{FIX}</b>{with_code(fix)}</p>
                 </div>
                 {links}
             </article>
@@ -179,17 +196,17 @@ fn sql_card(symptom: &SqlSymptom) -> AnyView {
 fn card(symptom: &Symptom, catalog: &Catalog) -> AnyView {
     let heading = format!("{}-title", symptom.name);
     let [failing, fixed] = run_addresses(symptom, catalog);
-    let failing = link(symptom.name, "button", "symptom-run", failing, words::REPRODUCE);
-    let fixed = link(symptom.name, "button", "symptom-fix", fixed, words::RUN_FIX);
-    let example = words::EXAMPLES.iter().find(|(name, _)| *name == symptom.name).map(|(name, example)| {
-        link(name, "", "symptom-example", format!("{EXAMPLE}{example}"), words::IN_SQL)
+    let failing = link(symptom.name, "button", "symptom-run", failing, "Reproduce it");
+    let fixed = link(symptom.name, "button", "symptom-fix", fixed, "Run the fix");
+    let example = content::EXAMPLES.iter().find(|(name, _)| *name == symptom.name).map(|(name, example)| {
+        link(name, "", "symptom-example", format!("{EXAMPLE}{example}"), "A similar race in SQL")
     });
     let links = links(symptom.name, [failing, fixed].into_iter().chain(example).collect(), symptom.recipe);
     let store = value(&pairs(&[symptom.run, symptom.fixed_by]), "engine.store");
     let missing =
         catalog.engines_of("store").find(|engine| !engine.available && Some(&engine.name) == store.as_ref());
     let missing = missing.map(|engine| {
-        let note = with_code(&words::needs(&engine.title, &engine.remedy));
+        let note = with_code(&content::needs(&engine.title, &engine.remedy));
         view! { <p class="quiet live-only" data-testid="symptom-needs">{note}</p> }
     });
     view! {
@@ -197,9 +214,9 @@ fn card(symptom: &Symptom, catalog: &Catalog) -> AnyView {
             <article class="challenge-card symptom panel" id=symptom.name data-testid="symptom">
                 <h3 id=heading>{symptom.title}</h3>
                 <div>
-                    <p><b>{words::CAUSE}</b>{with_code(symptom.cause)}</p>
-                    <p><b>{words::FIX}</b>{with_code(symptom.fix)}</p>
-                    {super::incidents::look_alikes(symptom.name)}
+                    <p><b>{CAUSE}</b>{with_code(symptom.cause)}</p>
+                    <p><b>{FIX}</b>{with_code(symptom.fix)}</p>
+                    {crate::learn::incidents::look_alikes(symptom.name)}
                     {missing}
                 </div>
                 {links}

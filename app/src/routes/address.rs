@@ -6,10 +6,12 @@ use std::time::Duration;
 use leptos::prelude::*;
 use model::journal::wire::{View, ViewState};
 
+use crate::labs::state::draft::{
+    ALL_DETAIL, DETAIL_KEY, PICKED_KEY, PICTURE_KEY, PRESENT_KEY, SHOWN_KEY, encode,
+};
 use crate::platform::browser;
 use crate::platform::reactive::effect;
 use crate::platform::static_site::StaticSite;
-use crate::state::draft::{ALL_DETAIL, DETAIL_KEY, PICKED_KEY, PICTURE_KEY, PRESENT_KEY, SHOWN_KEY, encode};
 
 /// The key-value pairs of a query, not percent-encoded.
 pub type Pairs = Vec<(String, String)>;

@@ -8,10 +8,10 @@ use leptos::task::spawn_local;
 use model::journal::wire::{Followed, Problem, ViewState};
 
 use crate::client::runs;
+use crate::labs::state::draft::encode;
 use crate::platform::browser;
 use crate::platform::reactive::effect;
-use crate::state::address;
-use crate::state::draft::encode;
+use crate::routes::address;
 
 /// The query key that marks a follower screen.
 const FOLLOW_KEY: &str = "follow";

@@ -8,12 +8,11 @@
 
 use leptos::prelude::*;
 
-use crate::pages::page_data::PageData;
-use crate::pages::workbench::Workbench;
-use crate::pages::{
-    challenge, challenges, compare, dashboard, exercises, home, incidents, lesson, lessons, playground, run,
-    workbench,
-};
+use crate::labs::workbench::{self, Workbench};
+use crate::labs::{compare, run};
+use crate::learn::{challenge, challenges, exercises, incidents, lesson, lessons};
+use crate::routes::page_data::PageData;
+use crate::{dashboard, home, playground};
 
 /// A part of a page whose code is loaded lazily.
 pub enum LazyPart {
@@ -71,8 +70,8 @@ fn show(part: LazyPart) -> AnyView {
         LazyPart::Incidents => incidents::list(None),
         LazyPart::Incident(name) => incidents::show(&name),
         LazyPart::Tour => home::tour::show(),
-        LazyPart::Resume => super::path::links::resume(),
-        LazyPart::Ending => super::path::ending::show(),
+        LazyPart::Resume => crate::learn::path::links::resume(),
+        LazyPart::Ending => crate::learn::path::ending::show(),
         LazyPart::Dashboard(data) => dashboard::show(data),
         LazyPart::Playground => playground::show(),
     }

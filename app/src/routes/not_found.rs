@@ -2,9 +2,11 @@
 
 use leptos::prelude::*;
 
-use super::frame::set_title;
+use crate::frame::set_title;
 use crate::platform::static_site::StaticSite;
-use crate::words::{lost as words, static_site};
+
+/// The explanation for an unknown address.
+const NO_PAGE_WHY: &str = "There is no page at this address. Check that the link was copied in full.";
 
 /// An error page that says what is missing and links to the home page.
 #[component]
@@ -18,11 +20,11 @@ pub fn Lost(
     status: u16,
 ) -> impl IntoView {
     set_status(status);
-    set_title(|| crate::words::titled(title));
-    let home = StaticSite::current().map_or(words::ALL_LABS, |_| static_site::TO_HOME);
+    set_title(|| crate::ui::labels::titled(title));
+    let home = StaticSite::current().map_or("All labs", |_| "All scenes");
     view! {
         <section class="lost">
-            <svg viewBox="0 0 320 90" role="img" aria-label=words::PICTURE>
+            <svg viewBox="0 0 320 90" role="img" aria-label="Two lanes; one of them breaks off.">
                 <path class="lost-lane" d="M10 25H310M10 65H150"></path>
                 <path class="lost-cut" d="M168 55l20 20M188 55l-20 20"></path>
             </svg>
@@ -37,16 +39,16 @@ pub fn Lost(
 
 /// Renders the error page for data that could not be read.
 pub fn unreadable(sentence: String) -> AnyView {
-    view! { <Lost title=crate::words::run::UNREADABLE sentence status=500 /> }.into_any()
+    view! { <Lost title="The run could not be read" sentence status=500 /> }.into_any()
 }
 
 /// The page for addresses that no route knows.
 pub fn no_such_page() -> AnyView {
-    view! { <Lost title=words::NO_PAGE sentence=words::NO_PAGE_WHY status=404 /> }.into_any()
+    view! { <Lost title="No such page" sentence=NO_PAGE_WHY status=404 /> }.into_any()
 }
 
 /// Sets the response's HTTP status. Does nothing in the browser.
-pub(super) fn set_status(status: u16) {
+pub(crate) fn set_status(status: u16) {
     #[cfg(feature = "ssr")]
     if let Some(options) = use_context::<leptos_axum::ResponseOptions>()
         && let Ok(status) = status.try_into()

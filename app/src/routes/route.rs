@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::page_data::PageData;
-use crate::state::address::Pairs;
+use crate::routes::address::Pairs;
 
 /// The path of the list of exercises. An exercise's path adds its name.
 pub const EXERCISES: &str = "/exercises";

@@ -2,15 +2,36 @@
 
 use std::rc::Rc;
 
+use crate::labs::state::manual::ManualMode;
+use crate::platform::browser::{self, StoredList};
 use crate::platform::reactive::{Each, effect, flag};
+use crate::testids;
 use leptos::ev::{click, keydown};
 use leptos::prelude::*;
 use web_sys::KeyboardEvent;
 
-use crate::platform::browser::{self, StoredList};
-use crate::state::manual::ManualMode;
-use crate::testids;
-use crate::words::keys as words;
+/// Each key and its action.
+const KEYS: [(&str, &str); 16] = [
+    ("Enter or r", "Start a run (workbench)"),
+    ("1 to 9", "Choose the next actor (manual mode)"),
+    ("Space", "Play or pause"),
+    ("Left, Right", "Previous or next entry; on the dashboard, sentence"),
+    ("Shift and Left, Right", "Previous or next entry of the same actor"),
+    ("Home, End", "First or last entry"),
+    ("v", "Next conflict or violation"),
+    ("m", "Switch the view: lanes, map, code"),
+    ("p", "Presentation: large type, diagram and verdict only"),
+    ("n, b", "Next or previous stop of a talk; after a vote, n shows the result"),
+    ("Escape", "Leave the presentation, clear the selection"),
+    ("1 to 7", "Press a trigger (dashboard)"),
+    (
+        "k, s, c, o, r, i, v",
+        "Switch idempotency key, stock protection, compensation, outbox, partition by key, inbox, version check (dashboard)",
+    ),
+    ("f", "Fix and repeat (dashboard)"),
+    ("/", "Search"),
+    ("?", "This list"),
+];
 
 /// The dialog's id in the page.
 pub const DIALOG: &str = "keys";
@@ -136,7 +157,7 @@ pub fn KeysDialog() -> impl IntoView {
         let off = if letters.get_untracked() { Vec::new() } else { vec![LETTERS.to_owned()] };
         browser::save_list(StoredList::KeysOff, &off);
     };
-    let rows = words::KEYS.map(|(key, does)| {
+    let rows = KEYS.map(|(key, does)| {
         view! {
             <div>
                 <dt><kbd>{key}</kbd></dt>
@@ -146,7 +167,7 @@ pub fn KeysDialog() -> impl IntoView {
     });
     view! {
         <dialog id=DIALOG class="keys-dialog" aria-labelledby="keys-title" data-testid=testids::KEYS_DIALOG>
-            <h2 id="keys-title">{words::TITLE}</h2>
+            <h2 id="keys-title">"Keyboard shortcuts"</h2>
             <dl>{rows.each()}</dl>
             <label class="letter-keys">
                 <input
@@ -156,10 +177,10 @@ pub fn KeysDialog() -> impl IntoView {
                     prop:checked=flag(move || letters.get())
                     on:change=switch
                 />
-                {words::LETTERS}
+                "Enable letter, digit and ? shortcuts"
             </label>
             <form method="dialog">
-                <button class="button">{words::CLOSE}</button>
+                <button class="button">"Close"</button>
             </form>
         </dialog>
     }

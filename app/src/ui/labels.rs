@@ -4,67 +4,6 @@
 //! text, so a translation would be a second folder with the same names. Texts about labs, strategies and checks come from
 //! the catalog, the journal and the verdict.
 
-pub mod challenge;
-pub(crate) mod challenge_page;
-pub mod client;
-pub mod code;
-pub mod compare;
-pub mod connection;
-pub mod controls;
-pub mod crash_points;
-pub mod dashboard;
-pub mod document;
-pub mod entries;
-pub(crate) mod exercises;
-pub mod explanation;
-pub mod explore;
-pub mod frame;
-pub mod glance;
-pub mod glossary;
-pub mod guarantees;
-pub mod home;
-pub mod in_flight;
-pub(crate) mod incidents;
-pub mod inspector;
-pub mod keys;
-pub mod lesson;
-pub mod load;
-pub mod lost;
-pub mod manual;
-pub mod matrix;
-pub mod metrics;
-pub(crate) mod opening;
-pub mod outages;
-pub mod outbox;
-pub(crate) mod path;
-pub mod playground;
-pub mod predict;
-pub(crate) mod question;
-pub mod recipes;
-pub mod replay_bar;
-pub mod run;
-pub(crate) mod run_timeline;
-pub mod runs;
-pub mod search;
-pub mod sentence;
-pub(crate) mod services;
-pub mod shells;
-pub mod stage;
-pub(crate) mod static_site;
-pub mod step_view;
-pub mod strategy;
-pub(crate) mod subjects;
-pub mod summary;
-pub mod symptoms;
-pub mod tables;
-pub mod timeline;
-pub mod transcript;
-pub mod units;
-pub mod verdict;
-pub mod waits;
-pub mod what_if;
-pub mod workbench;
-
 use model::journal::verdict::Ruling;
 
 /// The product.
@@ -103,11 +42,6 @@ pub const PAUSE: &str = "Pause";
 pub const EARLIER: &str = "Earlier";
 /// Shows the next page of a list.
 pub const LATER: &str = "Later";
-
-/// An entry by its number.
-pub fn entry(seq: u64) -> String {
-    format!("Entry {seq}")
-}
 
 /// A reference to an entry within a sentence.
 pub fn cited(seq: u64) -> String {

@@ -4,7 +4,7 @@
 
 use leptos::prelude::*;
 
-use crate::parts::icon::{Icon, Sign};
+use crate::ui::icon::{Icon, Sign};
 
 /// What became of the data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

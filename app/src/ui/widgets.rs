@@ -5,9 +5,9 @@ use std::sync::Arc;
 use leptos::prelude::*;
 use web_sys::HtmlDialogElement;
 
+use crate::dashboard::text;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, Live, Press, attribute, flag, piece, press, text};
-use crate::words::dashboard as words;
 
 /// A button. While it is disabled it keeps the focus and does nothing.
 pub struct Button {
@@ -136,7 +136,7 @@ pub fn dialog(id: &'static str, title: Live<String>, body: AnyView) -> AnyView {
             <div class="dash-dialog-content">
                 <form method="dialog" class="dash-dialog-head">
                     <h2 id=title_id.clone()>{title}</h2>
-                    <button class="button">{words::CLOSE}</button>
+                    <button class="button">{text::CLOSE}</button>
                 </form>
                 {body}
             </div>

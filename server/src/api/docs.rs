@@ -1,6 +1,6 @@
 //! `GET /api/docs`: renders the API reference from the same declarations as the OpenAPI document.
 
-use app::pages::frame::Location;
+use app::frame::Location;
 use axum::extract::Path;
 use axum::http::{Method, StatusCode};
 use axum::response::{Html, Redirect};

@@ -1,6 +1,6 @@
 //! `GET /runs/{id}/story`: returns the explanation of a finished run.
 
-use app::parts::explanation::render::html;
+use app::labs::panels::explanation::render::html;
 use axum::Json;
 use axum::extract::State;
 use axum::http::Method;

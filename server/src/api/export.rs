@@ -1,7 +1,7 @@
 //! `GET /runs/{id}/export`: exports a finished run as a file.
 
-use app::export::document::{self, document};
-use app::export::shells::{self, Shell, script};
+use app::labs::export::document::{self, document};
+use app::labs::export::shells::{self, Shell, script};
 use axum::Extension;
 use axum::extract::State;
 use axum::http::{HeaderMap, Method, StatusCode, header};

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use app::parts::predict::Guess;
+use app::labs::predict::Guess;
 use model::journal::wire::View;
 use model::spec::Spec;
 use parking_lot::Mutex;

@@ -1,7 +1,7 @@
 //! Renders the teacher's page that invites the audience to Buy: the address, the join code and their QR code.
 //! Also starts a flash sale from the teacher's desk.
 
-use app::pages::dashboard::class_sale;
+use app::dashboard::class_sale;
 use axum::Router;
 use axum::extract::{RawQuery, State};
 use axum::http::{HeaderMap, StatusCode, header};

@@ -1,7 +1,7 @@
 //! Finds the spec that a link to one of our pages would run, and checks that this server can run it.
 
-use app::pages::recording::question_key;
-use app::state::draft::Draft;
+use app::labs::recording::question_key;
+use app::labs::state::draft::Draft;
 use axum::extract::Query;
 use axum::http::Uri;
 use model::shop::incidents::{self, CASE_KEY, Incident, SEED_KEY, Seed};

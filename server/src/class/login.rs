@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use app::pages::frame::Location;
+use app::frame::Location;
 use axum::extract::rejection::FormRejection;
 use axum::extract::{Form, Query, Request, State};
 use axum::http::{HeaderMap, StatusCode, Uri, header};

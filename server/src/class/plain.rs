@@ -2,8 +2,8 @@
 //!
 //! Their style and scripts are inline, because a client that has not joined cannot load files.
 
-use app::pages::frame::{ClassScripts, Footer, Header, Location, MAIN, RoomScript, ThemeScript};
-pub(super) use app::parts::step_view::with_code;
+use app::frame::{ClassScripts, Footer, Header, Location, MAIN, RoomScript, ThemeScript};
+pub(super) use app::pictures::step_view::with_code;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::response::Html;
@@ -74,7 +74,7 @@ impl Layout {
     fn document(&self, title: &str, poll_s: Option<u32>, body: String) -> Html<String> {
         let poll = poll_s.map(|seconds| self.live_script(seconds));
         let (location, is_shared, nonce) = (self.location, self.is_shared, self.nonce.to_string());
-        let (tab_title, title) = (app::words::titled(title), title.to_owned());
+        let (tab_title, title) = (app::ui::labels::titled(title), title.to_owned());
         let footer = (location != Location::Join).then(|| view! { <Footer /> }.into_any());
         let is_in_room = is_shared && location != Location::Join;
         let html = Owner::new().with(|| {

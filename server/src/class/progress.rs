@@ -1,7 +1,7 @@
 //! Assigns a task, takes the guests' reports, and shows the counts or one attempt on the projector.
 
-use app::parts::step_view::{Grid, Headline, Program, Rows, StepView, Trace, with_code};
-use app::words::playground::FINAL_ROWS;
+use app::pictures::step_view::{Grid, Headline, Program, Rows, StepView, Trace, with_code};
+use app::playground::labels::FINAL_ROWS;
 use axum::Router;
 use axum::extract::{Form, Path, RawQuery, State};
 use axum::http::{HeaderMap, StatusCode};
@@ -222,7 +222,7 @@ fn task_view(state: &AppState, activity: &Activity) -> AnyView {
         view! { <p class="question">"Read the ticket on your screen. Find its cause in the tables, and deploy one fix."</p> }
     });
     let aim = challenge.and_then(|it| {
-        let aim = app::words::challenge::aim(it, &catalog.invariant(&it.invariant)?.title);
+        let aim = app::learn::challenges::aim_text(it, &catalog.invariant(&it.invariant)?.title);
         Some(view! { <p class="question">{aim}</p> })
     });
     let starter = exercise.map(|it| view! { <pre>{it.about.starter.trim_end().to_owned()}</pre> });

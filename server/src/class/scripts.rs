@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use app::pages::frame::ClassScripts;
+use app::frame::ClassScripts;
 use axum::extract::{Request, State};
 use axum::http::HeaderMap;
 use serde_json::json;

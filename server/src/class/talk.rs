@@ -7,7 +7,7 @@ mod saved;
 
 use std::sync::atomic::Ordering;
 
-use app::state::draft::PRESENTED;
+use app::labs::state::draft::PRESENTED;
 use axum::Router;
 use axum::extract::{Path, RawQuery, State};
 use axum::http::header::REFERER;
@@ -147,7 +147,7 @@ fn is_page(link: &str, catalog: &Catalog) -> bool {
     }
     match path.trim_start_matches('/').trim_end_matches('/').split_once('/') {
         Some(("lessons", name)) => catalog.lessons.iter().any(|lesson| lesson.name == name),
-        Some(("recipes", name)) => app::words::recipes::find(name).is_some(),
+        Some(("recipes", name)) => app::reference::recipes::content::find(name).is_some(),
         Some((folder, _)) => {
             ["labs", "exercises", "incidents", "runs", "api", "room", "talk"].contains(&folder)
         }

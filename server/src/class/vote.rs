@@ -6,7 +6,7 @@ mod wording;
 
 use std::time::Duration;
 
-use app::state::draft::{PICTURE_KEY, PRESENTED};
+use app::labs::state::draft::{PICTURE_KEY, PRESENTED};
 use axum::Router;
 use axum::extract::{Form, RawQuery, State};
 use axum::http::HeaderMap;

@@ -322,8 +322,10 @@ fn names(block: &Block) -> Result<Vec<String>, ScriptError> {
 }
 
 fn recipe(block: &Block) -> Result<String, ScriptError> {
-    let (name, known) =
-        (block.argument()?.to_lowercase(), app::words::recipes::RECIPES.iter().map(|recipe| recipe.name));
+    let (name, known) = (
+        block.argument()?.to_lowercase(),
+        app::reference::recipes::content::RECIPES.iter().map(|recipe| recipe.name),
+    );
     let known: Vec<&str> = known.collect();
     if known.contains(&name.as_str()) {
         return Ok(name);

@@ -1,11 +1,16 @@
 //! Lists the pages of a static site, and describes each to search engines and to the previews of shared links.
 
+use app::reference::glossary::terms;
+use app::reference::recipes::content;
+use app::reference::symptoms::content as symptoms_content;
 use std::sync::LazyLock;
 
-use app::pages::path::summary;
-use app::pages::{dashboard, glossary, lessons, recipes, symptoms};
+use app::dashboard;
+use app::learn::lessons;
+use app::learn::path::summary;
 use app::platform::static_site::{INSTALL_PAGE, StaticSite};
-use app::words;
+use app::reference::{glossary, recipes, symptoms};
+use app::ui::labels as words;
 use model::shop::incidents::{self, INCIDENTS};
 use model::shop::scenes::SceneSpec;
 use model::spec::catalog::Catalog;
@@ -48,9 +53,9 @@ pub(super) fn pages(catalog: &Catalog) -> Vec<Page> {
         Page::of_scene(dashboard::PAGE, SceneSpec::first(), SCENES),
         Page::new(lessons::PAGE, LESSONS),
         Page::new(summary::PAGE, SUMMARY),
-        Page::new(recipes::PAGE, words::recipes::ABOUT),
-        Page::new(symptoms::PAGE, words::symptoms::ABOUT),
-        Page::new(glossary::PAGE, words::glossary::ABOUT),
+        Page::new(recipes::PAGE, content::ABOUT),
+        Page::new(symptoms::PAGE, symptoms_content::ABOUT),
+        Page::new(glossary::PAGE, terms::ABOUT),
         Page::new(incidents::PAGE, TICKETS),
         Page::new(INSTALL_PAGE, INSTALL),
     ];
@@ -65,9 +70,7 @@ pub(super) fn pages(catalog: &Catalog) -> Vec<Page> {
             .map(|lesson| Page::new(&format!("{}/{}", lessons::PAGE, lesson.name), &lesson.aim)),
     );
     pages.extend(
-        words::recipes::RECIPES
-            .iter()
-            .map(|recipe| Page::new(&recipes::address(recipe.name), recipe.summary)),
+        content::RECIPES.iter().map(|recipe| Page::new(&recipes::address(recipe.name), recipe.summary)),
     );
     pages
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use app::pages::lesson::plan::{COMPARISON, RECORDINGS};
+use app::learn::lesson::plan::{COMPARISON, RECORDINGS};
 use app::platform::static_site::StaticSite;
 use axum::Router;
 use axum::http::StatusCode;

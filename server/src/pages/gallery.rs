@@ -1,6 +1,6 @@
 //! Describes the playground's examples for search. The `app` crate cannot import them.
 
-use app::pages::search::index::{self, Document};
+use app::reference::search::index::{self, Document};
 use sql_check::examples::{self, Role};
 
 /// Returns a document for each example.

@@ -5,8 +5,8 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
-use app::pages::ideas::{IDEA_RUNS, Idea, IdeaMenu, IdeaRun, Label};
-use app::pages::recording::Recording;
+use app::dashboard::ideas::{IDEA_RUNS, Idea, IdeaMenu, IdeaRun, Label};
+use app::labs::recording::Recording;
 use axum::Json;
 use axum::extract::{Path, State};
 use lab_runner::LabRunner;

@@ -5,7 +5,7 @@ mod query;
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 
-use app::state::address::{Pairs, value};
+use app::routes::address::{Pairs, value};
 use axum::extract::{Path, Query, State};
 use axum::http::HeaderMap;
 use axum::routing::{get, post};

@@ -4,8 +4,8 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use app::pages::lesson::plan::{RECORDINGS, Recording};
-use app::pages::route::Route;
+use app::learn::lesson::plan::{RECORDINGS, Recording};
+use app::routes::route::Route;
 use axum::Json;
 use axum::extract::{Path, State};
 use futures::future::join_all;

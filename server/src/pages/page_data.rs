@@ -1,10 +1,10 @@
 //! Gathers the data that a page is rendered with.
 
-use app::pages::page_data::{COMPARED_MAX, EmbeddedRun, PageData};
-use app::pages::route::Route;
-use app::parts::explanation::render::html;
-use app::state::address::{listed, value};
-use app::state::draft::RUN_KEY;
+use app::labs::panels::explanation::render::html;
+use app::labs::state::draft::RUN_KEY;
+use app::routes::address::{listed, value};
+use app::routes::page_data::{COMPARED_MAX, EmbeddedRun, PageData};
+use app::routes::route::Route;
 use lab_runner::{Error, LabRunner};
 use model::journal::event::{Entry, Event};
 use model::journal::wire::{RunState, RunSummary};

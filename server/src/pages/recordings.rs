@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use app::pages::recording::{Recording, Recordings, question_key};
-use app::pages::route::Route;
+use app::labs::recording::{Recording, Recordings, question_key};
+use app::routes::route::Route;
 use axum::Json;
 use axum::extract::{Path, State};
 use futures::future::{BoxFuture, FutureExt, Shared};

@@ -27,7 +27,7 @@ const REHEARSAL_MAX: Duration = Duration::from_secs(20);
 pub struct Samples {
     /// The runs that questions and labs open on.
     pub(super) recorder: super::recordings::Recorder,
-    pub(super) ideas: super::recordings::Recorder<app::pages::ideas::IdeaRun>,
+    pub(super) ideas: super::recordings::Recorder<app::dashboard::ideas::IdeaRun>,
     /// By scenario.
     journals: Mutex<HashMap<String, Vec<Entry>>>,
     tour: OnceCell<TourRecording>,

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use app::state::draft::PAGE_KEYS;
-use app::words::dashboard::integrity;
+use app::dashboard::text::integrity;
+use app::labs::state::draft::PAGE_KEYS;
 use model::shop::scenes::SceneSpec;
 use model::shop::{Protection, Protections, Stock, Trigger};
 use model::teaching::lesson_file::{Lessons, parse};

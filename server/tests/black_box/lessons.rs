@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use app::pages::lesson::plan::{COMPARISON, RECORDINGS};
+use app::learn::lesson::plan::{COMPARISON, RECORDINGS};
 use futures::future::join_all;
 use model::shop::comparison::{Comparison, STOCKS, WORKLOADS};
 use model::shop::scenes::SceneSpec;

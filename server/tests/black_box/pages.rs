@@ -1,6 +1,6 @@
 //! Tests the headers and static files of pages.
 
-use app::state::draft::Draft;
+use app::labs::state::draft::Draft;
 use model::journal::event::Event;
 use model::journal::verdict::Ruling;
 use model::spec::catalog::Catalog;

@@ -395,7 +395,7 @@ async fn lessons_runs_survive_their_addresses() {
         for part in &lesson.parts {
             let uri = workbench_address(&part.spec, &catalog).parse().unwrap();
             let axum::extract::Query(pairs) = axum::extract::Query::try_from_uri(&uri).unwrap();
-            let (draft, _) = app::state::draft::Draft::read(&part.spec.lab, pairs, &catalog);
+            let (draft, _) = app::labs::state::draft::Draft::read(&part.spec.lab, pairs, &catalog);
             let mut specs = [draft.spec(&catalog).unwrap(), part.spec.clone()];
             // An address groups the faults by kind.
             for spec in &mut specs {

@@ -7,16 +7,16 @@ mod list;
 
 use leptos::prelude::*;
 use model::shop::scenes::SceneSpec;
-use model::shop::{Metric, Protection};
+use model::shop::{Metric, Protection, Stock};
 
 use self::list::{CARDS, ConsoleCard, Figure};
 use super::{manual, metrics, race, switches, triggers};
-use crate::pages::dashboard::scene::race::RaceControl;
-use crate::pages::dashboard::scene_link::scene_address;
-use crate::pages::dashboard::state::{LiveStatus, Measurements, Shop};
-use crate::parts::shop_stage::triggers::{Concern, Group};
+use crate::dashboard::scene::race::RaceControl;
+use crate::dashboard::scene_link::scene_address;
+use crate::dashboard::stage::triggers::{Concern, Group};
+use crate::dashboard::state::{LiveStatus, Measurements, Shop};
+use crate::dashboard::text::{cards, number, protections};
 use crate::platform::reactive::{Each, attribute, flag, press, text};
-use crate::words::dashboard::{cards as words, number};
 
 /// The metrics whose tiles are in no card.
 pub fn other_metrics() -> impl Iterator<Item = Metric> {
@@ -36,7 +36,7 @@ pub fn summary(shop: Shop) -> AnyView {
         let figure = reading(status, measurements, &card.figures[0]);
         let reading = Memo::new(move |_| match measurements.damage.get().count(card.anomalies) {
             0 => figure.get(),
-            count => (count, words::anomalies(count)),
+            count => (count, anomalies(count)),
         });
         view! {
             <p class:is-damaged=flag(move || measurements.damage.get().count(card.anomalies) > 0)>
@@ -70,9 +70,9 @@ fn show(shop: Shop, control: RaceControl, card: &'static ConsoleCard) -> AnyView
         <section class="console-card" class:is-damaged=flag(move || count() > 0) aria-label=card.title data-testid=format!("card-{}", card.name)>
             <div class="panel">
                 <header>
-                    <h2><a href=attribute(chapter) title=words::TO_SCENES>{card.title}</a></h2>
+                    <h2><a href=attribute(chapter) title="Open the scenes that explain this">{card.title}</a></h2>
                     <p class="console-damage" data-testid=format!("damage-{}", card.name) data-count=text(move || count().to_string())>
-                        {text(move || words::damage(&measurements.damage.get().open, card.anomalies).join(", "))}
+                        {text(move || cards::damage(&measurements.damage.get().open, card.anomalies).join(", "))}
                     </p>
                 </header>
                 {graph::show(connection, status, measurements, results, card)}
@@ -104,7 +104,7 @@ fn figure(status: LiveStatus, measurements: Measurements, figure: &'static Figur
     }
     let reading = reading(status, measurements, figure);
     view! {
-        <p class="console-figure" hidden=flag(move || reading.get() == (0, words::BUFFERED))>
+        <p class="console-figure" hidden=flag(move || reading.get() == (0, cards::BUFFERED))>
             <b>{text(move || number(reading.get().0 as f64))}</b>" "{text(move || reading.get().1)}
         </p>
     }
@@ -119,14 +119,14 @@ fn tile(measurements: Measurements, metric: Metric) -> AnyView {
         <button
             type="button"
             class="console-figure"
-            title=words::TO_CHART
+            title="Show in the large chart below"
             data-testid=format!("tile-{}", metric.name())
             aria-pressed=text(move || (measurements.metric.get() == metric).to_string())
             on:click=press(move || measurements.pick(metric))
         >
             <b data-testid=format!("tile-{}-value", metric.name())>{text(move || reading.get().0)}</b>
             " "
-            <span>{words::unit(metric)}</span>
+            <span>{unit(metric)}</span>
             {age}
         </button>
     }
@@ -140,7 +140,38 @@ fn warning(status: LiveStatus, measurements: Measurements, card: &'static Consol
         let now_ms = measurements.sample.with(|sample| sample.at_ms);
         let since_ms = measurements.notices.with(|notices| notices.switched_ms(protection));
         let duration_ms = since_ms.map(|ms| now_ms.saturating_sub(ms));
-        Some(words::unprotected(protection, status.protections().stock, duration_ms))
+        Some(unprotected(protection, status.protections().stock, duration_ms))
     };
     view! { <p class="console-warning">{text(move || sentence().unwrap_or_default())}</p> }.into_any()
+}
+
+/// The words after a card's number.
+const fn unit(metric: Metric) -> &'static str {
+    match metric {
+        Metric::Conflicts => "conflicts/s",
+        Metric::Retries => "retries/s",
+        Metric::Outbox => cards::UNSENT,
+        Metric::Stale => cards::LATE_IGNORED,
+        Metric::Duplicates => cards::DROPPED,
+        _ => metric.name(),
+    }
+}
+
+/// The word below a number of anomalies.
+const fn anomalies(count: u64) -> &'static str {
+    if count == 1 { "anomaly" } else { "anomalies" }
+}
+
+/// Says that a protection is off or unsafe, and for how long if that is known.
+fn unprotected(protection: Protection, stock: Stock, duration_ms: Option<u64>) -> String {
+    let state = match (protection, stock) {
+        (Protection::Stock, Stock::None) => protections::stock_name(stock).to_owned(),
+        (Protection::Stock, _) => return format!("{}: unsafe", protections::stock_name(stock)),
+        _ => format!("{} off", protections::switch_name(protection)),
+    };
+    match duration_ms.map(|ms| ms / 1_000) {
+        None => state,
+        Some(seconds @ ..120) => format!("{state} for {seconds} s"),
+        Some(seconds) => format!("{state} for {} min", seconds / 60),
+    }
 }

@@ -5,13 +5,16 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use super::curve::{self, Lines, Plot};
-use super::metrics::view_of;
-use crate::pages::dashboard::state::Measurements;
-use crate::pages::dashboard::state::history::KEPT_MS;
-use crate::pages::dashboard::testids;
-use crate::parts::switch::Switch;
+use super::metrics::{self, view_of};
+use crate::dashboard::state::Measurements;
+use crate::dashboard::state::history::KEPT_MS;
+use crate::dashboard::testids;
+use crate::dashboard::text::number;
 use crate::platform::reactive::{Each, text};
-use crate::words::dashboard::{metrics as words, number};
+use crate::ui::switch::Switch;
+
+/// The spans of the chart.
+const SPANS: [&str; 2] = ["1 min", "5 min"];
 
 /// The time spans that can be chosen.
 const SPANS_MS: [u64; 2] = [60_000, KEPT_MS];
@@ -40,7 +43,7 @@ pub fn panel(measurements: Measurements) -> AnyView {
     let levels = [1.0, 0.5, 0.0]
         .map(|share| view! { <span>{text(move || number(plot.with(|plot| plot.top) * share))}</span> });
     let times = [4, 3, 2, 1, 0]
-        .map(|quarters| view! { <span>{text(move || words::ago(span_ms() * quarters / 4))}</span> });
+        .map(|quarters| view! { <span>{text(move || metrics::ago(span_ms() * quarters / 4))}</span> });
     view! {
         <section class="dash-chart panel" aria-labelledby="chart-title" data-testid=testids::CHART>
             <div class="dash-panel-head">
@@ -51,13 +54,13 @@ pub fn panel(measurements: Measurements) -> AnyView {
                 </p>
                 <Switch
                     testid=testids::CHART_SPAN
-                    name=words::SPAN
-                    sides=&words::SPANS
+                    name="Time span"
+                    sides=&SPANS
                     chosen=Arc::new(move || span.get())
                     turn=Callback::new(move |chosen| span.set(chosen))
                 />
             </div>
-            <div class="dash-graph" role="img" aria-label=text(move || words::summary(names().chart, plot.with(|plot| plot.peak)))>
+            <div class="dash-graph" role="img" aria-label=text(move || metrics::summary(names().chart, plot.with(|plot| plot.peak)))>
                 <div class="dash-levels">{levels.each()}</div>
                 {curve::show(plot, markers)}
                 <div class="dash-times">{times.each()}</div>

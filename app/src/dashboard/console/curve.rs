@@ -5,9 +5,9 @@ use std::fmt::Write;
 use leptos::prelude::*;
 use model::shop::{NoticeKind, RANDOM_RESTORE};
 
-use crate::pages::dashboard::state::Measurements;
-use crate::pages::dashboard::state::history::Series;
-use crate::pages::dashboard::state::notices::Marker;
+use crate::dashboard::state::Measurements;
+use crate::dashboard::state::history::Series;
+use crate::dashboard::state::notices::Marker;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, piece, text};
 

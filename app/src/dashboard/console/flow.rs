@@ -7,17 +7,22 @@ use model::shop::{FlowRow, RowFilter, Trace};
 use super::{switches, verdict};
 use crate::client::shops;
 use crate::client::transport::Failure;
-use crate::pages::dashboard::dialogs::{rows, why};
-use crate::pages::dashboard::state::{Dialogs, Measurements, Phase, Playlist, Shop, ShopConnection};
-use crate::pages::dashboard::testids;
-use crate::parts::shop_stage::flow::{self, Followed, Host};
-use crate::parts::shop_stage::{Subject, Surroundings, Verdict, Zone};
-use crate::parts::system_flow::Trouble;
-use crate::parts::widgets::Button;
+use crate::dashboard::dialogs::{rows, why};
+use crate::dashboard::stage::flow::{self, Followed, Host};
+use crate::dashboard::stage::{Subject, Surroundings, Verdict, Zone, sentences};
+use crate::dashboard::state::{Dialogs, Measurements, Phase, Playlist, Shop, ShopConnection};
+use crate::dashboard::testids;
+use crate::dashboard::text::protections::{EARLIER_ROWS, IS_DRAINING};
+use crate::pictures::system_flow::Trouble;
 use crate::platform::browser;
 use crate::platform::reactive::{effect, flag, text};
-use crate::words::dashboard::flow::{EARLIER_ROWS, IS_DRAINING};
-use crate::words::dashboard::{live_flow as words, stage};
+use crate::ui::widgets::Button;
+
+const EVERY_MARK: &str = "Every mark is a real order (\u{25cf}) or event (\u{25a0}), up to 4 s behind the cards. A dash is only passing through. Press a mark to follow it.";
+const OLD_ROWS: &str =
+    "The red rows are from before the fix. A protection does not repair data: press a row to see what does.";
+const FROZEN: &str =
+    "The page is frozen, and the shop runs on. Press a mark to follow its order, or Space to go on.";
 
 /// The page asks this often for the later steps of a followed order, which may still have been on its way.
 const STEPS_POLL_MS: u32 = 1_500;
@@ -66,7 +71,7 @@ pub fn follow(connection: ShopConnection, playlist: Playlist, Followed { order, 
             _ if !untrack(|| playlist.shows_flow()) => return,
             Ok(traces) => playlist.follow(traces, protections),
             Err(failure) if failure.is_missing() => {
-                return connection.report_problem(stage::NO_STEPS.to_owned());
+                return connection.report_problem(sentences::NO_STEPS.to_owned());
             }
             Err(failure) => return connection.report_problem(failure.detail),
         }
@@ -115,14 +120,16 @@ pub fn head(shop: Shop) -> AnyView {
     let is_still = RwSignal::new(false);
     effect(move || is_still.set(browser::prefers_less_motion()));
     let news = Memo::new(move |_| match connection.phase.get() {
-        Phase::Reconnecting => Some(words::DISCONNECTED),
-        Phase::Starting => Some(words::CONNECTING),
-        Phase::Waiting | Phase::Gone(_) => Some(words::STOPPED),
-        Phase::Live if shop.measurements.is_frozen.get() => Some(words::FROZEN),
-        Phase::Live if playlist.player.is_paused() => Some(words::PAUSED),
-        Phase::Live => {
-            flow.with_shown(|around| around.outage.or(is_draining(around).then_some(words::DRAINS)))
+        Phase::Reconnecting => Some("The connection is lost, so the marks have stopped."),
+        Phase::Starting => Some("The flow begins when the shop runs."),
+        Phase::Waiting | Phase::Gone(_) => Some("The shop is not running, so no marks move."),
+        Phase::Live if shop.measurements.is_frozen.get() => Some(FROZEN),
+        Phase::Live if playlist.player.is_paused() => {
+            Some("The picture is paused, and the shop runs on. Press a mark to follow its order.")
         }
+        Phase::Live => flow.with_shown(|around| {
+            around.outage.or(is_draining(around).then_some("The relay drains the outbox into the broker."))
+        }),
     });
     let has_only_old_rows = move || {
         flow.with_shown(|around| {
@@ -132,14 +139,18 @@ pub fn head(shop: Shop) -> AnyView {
     let sentence = move || match news.get() {
         Some(news) => news,
         None if verdict.with(Option::is_some) => "",
-        None if has_only_old_rows() => words::OLD_ROWS,
-        None if shop.status.setup.with(|setup| setup.traffic.orders_per_s == 0) => words::NO_TRAFFIC,
-        None if is_still.get() => words::NO_MOTION,
-        None => words::EVERY_MARK,
+        None if has_only_old_rows() => OLD_ROWS,
+        None if shop.status.setup.with(|setup| setup.traffic.orders_per_s == 0) => {
+            "The shop has no background orders. Press a trigger, or start the tour."
+        }
+        None if is_still.get() => {
+            "The levels, rows and labels come from real orders, up to 4 s behind the cards."
+        }
+        None => EVERY_MARK,
     };
     let tone =
         move || verdict.get().map_or("plain", |verdict| if verdict.is_broken { "bad" } else { "good" });
-    let follow_fault = Button::new(testids::FLOW_FOLLOW, words::FOLLOW_FAULT)
+    let follow_fault = Button::new(testids::FLOW_FOLLOW, "Follow a fault")
         .with_id()
         .enabled(flag(move || flow.newest_fault().is_some()))
         .on_press(move || {
@@ -154,11 +165,16 @@ pub fn head(shop: Shop) -> AnyView {
                 " "
                 <span data-testid="stage-caption">{text(sentence)}</span>
                 " "
-                <em>{text(move || words::one_in(flow.one_in()))}</em>
+                <em>{text(move || one_in(flow.one_in()))}</em>
             </p>
             {follow_fault}
             {verdict::stage_button(shop)}
         </div>
     }
     .into_any()
+}
+
+/// Says how many orders are drawn; empty if all are.
+fn one_in(orders: u64) -> String {
+    if orders > 1 { format!("1 in {orders} drawn, faults first") } else { String::new() }
 }

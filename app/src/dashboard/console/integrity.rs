@@ -3,16 +3,23 @@
 use std::sync::Arc;
 
 use leptos::prelude::*;
-use model::shop::{AnomalyKind, DEAD_LETTERS, Finding, Notice, NoticeKind, RowFilter};
+use model::shop::{Anomalies, AnomalyKind, DEAD_LETTERS, Finding, Notice, NoticeKind, RowFilter};
 
-use crate::pages::dashboard::dialogs::rows::open as open_rows;
-use crate::pages::dashboard::dialogs::why;
-use crate::pages::dashboard::state::{Dialogs, Measurements, Phase, Shop, ShopConnection};
-use crate::pages::dashboard::testids;
-use crate::parts::icon::{Icon, Sign};
+use crate::dashboard::dialogs::rows::open as open_rows;
+use crate::dashboard::dialogs::why;
+use crate::dashboard::state::{Dialogs, Measurements, Phase, Shop, ShopConnection};
+use crate::dashboard::testids;
+use crate::dashboard::text::integrity::{self, WHY, anomaly_count, problems};
+use crate::dashboard::text::{cards, many};
 use crate::platform::browser;
 use crate::platform::reactive::{Each, Piece, Row, flag, piece_when, press, rows, text};
-use crate::words::dashboard::{cards, integrity as words};
+use crate::ui::icon::{Icon, Sign};
+
+const PROBLEMS: &str = "Wrong rows, newest first";
+const ACTIVITY: &str = "Activity, newest first";
+/// Stands in for the list of activity while that is empty.
+const NO_ACTIVITY: &str =
+    "Each wrong row will be listed here with its SQL, and so will each fault that a protection stops.";
 
 /// Renders the open damage for the page's head. A press explains the newest finding.
 pub fn verdict(connection: ShopConnection, measurements: Measurements, dialogs: Dialogs) -> AnyView {
@@ -29,10 +36,10 @@ pub fn verdict(connection: ShopConnection, measurements: Measurements, dialogs: 
         None => browser::scroll_soon(testids::INTEGRITY, false),
     };
     let state = Memo::new(move |_| match open() {
-        open if open.total() > 0 => ("bad", cards::ask_why(&open)),
-        _ if dead_letters() > 0 => ("idle", cards::awaits_redrive(dead_letters())),
-        _ if connection.phase.get() == Phase::Live => ("good", cards::AUDIT_CLEAN.to_owned()),
-        _ => ("idle", cards::AUDIT_UNKNOWN.to_owned()),
+        open if open.total() > 0 => ("bad", ask_why(&open)),
+        _ if dead_letters() > 0 => ("idle", awaits_redrive(dead_letters())),
+        _ if connection.phase.get() == Phase::Live => ("good", "Audit: no wrong rows".to_owned()),
+        _ => ("idle", "Audit: no data".to_owned()),
     });
     view! {
         <button type="button" class="dash-audit-verdict" data-testid=testids::AUDIT_VERDICT data-tone=text(move || state.get().0) on:click=press(explain)>
@@ -60,9 +67,11 @@ pub fn panel(shop: Shop) -> AnyView {
     let is_clean = move || audit.with(|audit| audit.new.total() == 0);
     let summary = move || {
         let orders = shop.measurements.sample.with(|sample| sample.counters.orders);
-        audit.with(|audit| words::since_fix(audit, orders, shop.status.protections(), shop.status.replicas()))
+        audit.with(|audit| {
+            integrity::since_fix(audit, orders, shop.status.protections(), shop.status.replicas())
+        })
     };
-    let closed = text(move || damage.with(|damage| cards::closed(&damage.repaired, &damage.harmless)));
+    let closed = text(move || damage.with(|damage| closed_text(&damage.repaired, &damage.harmless)));
     let is_pointed_at = RwSignal::new(false);
     let findings = held(is_pointed_at, move || audit.with(|audit| audit.findings.clone()));
     let activity = held(is_pointed_at, move || {
@@ -79,9 +88,9 @@ pub fn panel(shop: Shop) -> AnyView {
             data-testid=testids::INTEGRITY
         >
             <div class="dash-panel-head">
-                <h2 id="integrity-title">{words::TITLE}</h2>
+                <h2 id="integrity-title">"Data integrity"</h2>
                 <span class="dash-status" data-tone=text(move || if is_clean() { "good" } else { "bad" })>
-                    {text(move || audit.with(words::status))}
+                    {text(move || audit.with(integrity::status))}
                 </span>
             </div>
             <p class="dash-audit quiet" data-testid=testids::AUDIT>{text(summary)}</p>
@@ -92,11 +101,11 @@ pub fn panel(shop: Shop) -> AnyView {
                 on:pointerenter=move |_| is_pointed_at.set(true)
                 on:pointerleave=move |_| is_pointed_at.set(false)
             >
-                <ul class="dash-notices dash-problems" aria-label=words::PROBLEMS data-testid=testids::PROBLEMS>
+                <ul class="dash-notices dash-problems" aria-label=PROBLEMS data-testid=testids::PROBLEMS>
                     {list(findings, move |it: &Finding| key(it.id, it.is_new), move |it| problem(shop.dialogs, it))}
                 </ul>
-                {piece_when(move || activity.with(Vec::is_empty), || view! { <p class="quiet">{words::NO_ACTIVITY}</p> })}
-                <ul class="dash-notices dash-activity" tabindex="0" aria-label=words::ACTIVITY data-testid=testids::ACTIVITY>
+                {piece_when(move || activity.with(Vec::is_empty), || view! { <p class="quiet">{NO_ACTIVITY}</p> })}
+                <ul class="dash-notices dash-activity" tabindex="0" aria-label=ACTIVITY data-testid=testids::ACTIVITY>
                     {list(activity, move |it: &Notice| key(it.id, false), notice)}
                 </ul>
             </div>
@@ -136,7 +145,7 @@ fn problem(dialogs: Dialogs, Finding { id, kind, text, is_new, .. }: Finding) ->
     view! {
         <li data-kind=NoticeKind::Anomaly.name() data-name=kind.name() class:is-earlier=!is_new>
             <Sign icon=Icon::Cross />
-            <span id=sentence_id.clone()>{(!is_new).then_some(words::EARLIER)}{text}</span>
+            <span id=sentence_id.clone()>{(!is_new).then_some("Before the fix: ")}{text}</span>
             <button
                 type="button"
                 class="button"
@@ -144,7 +153,7 @@ fn problem(dialogs: Dialogs, Finding { id, kind, text, is_new, .. }: Finding) ->
                 aria-describedby=sentence_id.clone()
                 on:click=press(move || why::open(dialogs, id))
             >
-                {words::WHY}
+                {integrity::WHY}
             </button>
         </li>
     }
@@ -163,8 +172,41 @@ fn notice(Notice { at_ms, kind, name, text, .. }: Notice) -> AnyView {
         <li data-kind=kind.name() data-name=name>
             <Sign icon />
             <span>{text}</span>
-            <span class="dash-time">{words::clock(at_ms)}</span>
+            <span class="dash-time">{integrity::clock(at_ms)}</span>
         </li>
     }
     .into_any()
+}
+
+/// The audit's verdict while there is open damage.
+fn ask_why(open: &Anomalies) -> String {
+    match cards::damage(open, AnomalyKind::ALL).as_slice() {
+        [only] => format!("{only} \u{b7} {WHY}"),
+        _ => format!("{} \u{b7} {WHY}", problems(open.total())),
+    }
+}
+
+/// The audit's verdict while it cannot judge the orders of dead letters.
+fn awaits_redrive(letters: u64) -> String {
+    format!("Audit: {}", many(letters, "dead letter waits", "dead letters wait"))
+}
+
+/// Lists the anomalies that have no wrong row now; empty if there are none.
+fn closed_text(repaired: &Anomalies, harmless: &Anomalies) -> String {
+    let harmless_count = |kind: AnomalyKind, count: u64| match kind {
+        AnomalyKind::LostEvents => format!("{} in orders that are now correct", anomaly_count(kind, count)),
+        _ => format!("{} with no wrong row left", anomaly_count(kind, count)),
+    };
+    let sentences = [
+        list_text("Repaired", repaired, anomaly_count),
+        list_text("Not counted above", harmless, harmless_count),
+    ];
+    sentences.into_iter().flatten().collect::<Vec<_>>().join(" ")
+}
+
+/// A sentence with each kind that has any anomalies.
+fn list_text(heading: &str, totals: &Anomalies, describe: fn(AnomalyKind, u64) -> String) -> Option<String> {
+    let kinds = AnomalyKind::ALL.iter().filter(|kind| totals.of(**kind) > 0);
+    let counts: Vec<String> = kinds.map(|kind| describe(*kind, totals.of(*kind))).collect();
+    (!counts.is_empty()).then(|| format!("{heading}: {}.", counts.join(", ")))
 }

@@ -5,7 +5,7 @@ use leptos::task::spawn_local;
 use model::shop::TraceFrame;
 
 use crate::client::shops;
-use crate::pages::dashboard::state::{Phase, Playlist, Results, ShopConnection, storage};
+use crate::dashboard::state::{Phase, Playlist, Results, ShopConnection, storage};
 use crate::platform::reactive::effect;
 
 /// A shop, the number of its trigger, and the orders that were drawn.

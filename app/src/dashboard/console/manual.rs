@@ -10,14 +10,18 @@ use web_sys::{HtmlElement, KeyboardEvent, MouseEvent, PointerEvent};
 
 use super::offer;
 use super::stage::{STAGE, reveal_stage};
-use crate::pages::dashboard::dialogs::steps;
-use crate::pages::dashboard::state::{Commands, Playlist, Shop};
-use crate::pages::dashboard::testids;
-use crate::parts::shop_stage::LAYER;
-use crate::parts::widgets::Button;
+use crate::dashboard::dialogs::steps;
+use crate::dashboard::stage::{LAYER, sentences};
+use crate::dashboard::state::{Commands, Playlist, Shop};
+use crate::dashboard::testids;
 use crate::platform::browser;
 use crate::platform::reactive::{flag, piece_when};
-use crate::words::dashboard::stage as words;
+use crate::ui::widgets::Button;
+
+const HOLD_HELP: &str =
+    "Places an order and stops its three events, so that you can deliver them in any order, or twice.";
+const STANDS_FOR: &str =
+    "A partition never reorders its log. Your delivery stands for a retry, a redrive or a second consumer.";
 
 /// A held chip whose delivery has not been asked for.
 const WAITING: &str = "[data-place=held]:not([data-sent])";
@@ -40,7 +44,7 @@ struct Drag {
 
 /// Renders the button that holds an order's events.
 pub fn button(commands: Commands) -> AnyView {
-    let button = Button::new(testids::HOLD, words::HOLD).with_id().enabled(commands.allowed_flag());
+    let button = Button::new(testids::HOLD, sentences::HOLD).with_id().enabled(commands.allowed_flag());
     let hold = move || {
         commands.act(Action::Hold {});
         reveal_stage();
@@ -52,7 +56,7 @@ pub fn button(commands: Commands) -> AnyView {
         }
     };
     view! {
-        <span class="dash-action" title=words::HOLD_HELP>
+        <span class="dash-action" title=HOLD_HELP>
             {button.on_press(hold)}
         </span>
     }
@@ -152,13 +156,13 @@ fn controls(commands: Commands, keeps: RwSignal<bool>) -> AnyView {
                     prop:checked=flag(move || keeps.get())
                     on:change=move |event| keeps.set(event_target_checked(&event))
                 />
-                {words::KEEP}
+                "Deliver a copy, and keep the event"
             </label>
-            {Button::new(testids::HOLD_RELEASE, words::RELEASE).enabled(commands.allowed_flag()).on_press(move || {
+            {Button::new(testids::HOLD_RELEASE, sentences::RELEASE).enabled(commands.allowed_flag()).on_press(move || {
                 commands.act(Action::Release {});
                 browser::move_keyboard_focus(testids::HOLD);
             })}
-            <p class="quiet">{words::STANDS_FOR}</p>
+            <p class="quiet">{STANDS_FOR}</p>
         </div>
     }
     .into_any()

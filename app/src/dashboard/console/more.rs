@@ -1,15 +1,15 @@
 //! Shows the controls that have no room on the first screen, each group below its card.
 
 use leptos::prelude::*;
-use model::shop::{BUFFER, COMPENSATIONS, DEAD_LETTERS};
+use model::shop::{BUFFER, COMPENSATIONS, DEAD_LETTERS, KAFKA};
 
 use super::{switches, triggers};
-use crate::pages::dashboard::dialogs::rows;
-use crate::pages::dashboard::state::{LiveStatus, Measurements, Shop};
-use crate::parts::shop_stage::triggers::{Concern, Group};
-use crate::parts::widgets::Button;
+use crate::dashboard::dialogs::rows;
+use crate::dashboard::stage::sentences;
+use crate::dashboard::stage::triggers::{Concern, Group};
+use crate::dashboard::state::{LiveStatus, Measurements, Shop};
 use crate::platform::reactive::{Each, flag, text};
-use crate::words::dashboard::{brokers, cards, flow as words, stage};
+use crate::ui::widgets::Button;
 
 /// The tables that have a button.
 const TABLES: [&str; 9] =
@@ -26,30 +26,30 @@ pub fn panel(shop: Shop) -> AnyView {
             .on_press(move || rows::open_at_problems(shop.measurements, shop.dialogs, table))
     };
     view! {
-        <section class="dash-more panel" aria-label=cards::MORE>
+        <section class="dash-more panel" aria-label="More faults and protections">
             <div class="dash-group">
-                <h2>{cards::MORE_WRITES}</h2>
+                <h2>"Locks and sagas"</h2>
                 {buttons(Concern::Writes)}
                 {switches::replicas(status, commands)}
             </div>
             <div class="dash-group">
-                <h2>{cards::MORE_OUTBOX}</h2>
+                <h2>"Traffic and the relay"</h2>
                 {triggers::traffic(status, commands)}
                 {switches::relay_limit(status, measurements, commands)}
             </div>
             <div class="dash-group">
-                <h2>{cards::MORE_ORDERING}</h2>
+                <h2>"Partitions and gaps"</h2>
                 {buttons(Concern::Ordering)}
                 {switches::buffer(status, measurements, commands)}
-                <p class="quiet">{cards::BEHIND_BROKER}</p>
+                <p class="quiet">"Partitions keep order, but a retry can still arrive late."</p>
             </div>
             <div class="dash-group">
-                <h2>{cards::MORE_SHOP}</h2>
+                <h2>"Other faults, and all switches"</h2>
                 {triggers::menu(status, measurements, commands)}
                 {switches::all(status, commands)}
             </div>
-            <div class="dash-tables" role="group" aria-label=words::TABLES>
-                <b>{stage::TABLES}</b>
+            <div class="dash-tables" role="group" aria-label="Tables: press one to see its newest rows">
+                <b>{sentences::TABLES}</b>
                 {TABLES.map(table).each()}
             </div>
             {broker_name(status, measurements)}
@@ -63,10 +63,15 @@ fn broker_name(status: LiveStatus, measurements: Measurements) -> AnyView {
     let name = Memo::new(move |_| measurements.broker.with(|broker| broker.name.clone()));
     view! {
         <p class="dash-broker quiet" hidden=flag(move || name.with(Option::is_none))>
-            {text(move || brokers::name_label(&status.broker_name()))}
+            {text(move || name_label(&status.broker_name()))}
             " "
             <code data-testid="broker-name">{text(move || name.get().unwrap_or_default())}</code>
         </p>
     }
     .into_any()
+}
+
+/// What the broker's own tools call the shop's things. The name follows.
+fn name_label(broker: &str) -> &'static str {
+    if broker == KAFKA { "Kafka topic and consumer group:" } else { "RabbitMQ exchange and queues:" }
 }

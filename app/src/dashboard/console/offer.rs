@@ -4,15 +4,14 @@ use leptos::prelude::*;
 use model::shop::{Action, PARTITIONS_MAX, Patch};
 
 use super::triggers;
-use crate::pages::dashboard::dialogs::settings;
-use crate::pages::dashboard::state::offer::{Offer, Remedy};
-use crate::pages::dashboard::state::{Commands, Measurements};
-use crate::pages::dashboard::testids;
-use crate::parts::shop_stage;
-use crate::parts::widgets::{self, Button};
+use crate::dashboard::dialogs::settings;
+use crate::dashboard::state::offer::{Offer, Remedy};
+use crate::dashboard::state::{Commands, Measurements};
+use crate::dashboard::text::DISMISS;
+use crate::dashboard::{stage, testids};
 use crate::platform::browser;
 use crate::platform::reactive::piece;
-use crate::words::dashboard::{DISMISS, triggers as words};
+use crate::ui::widgets::{self, Button};
 
 fn remedy(
     measurements: Measurements,
@@ -78,9 +77,9 @@ pub fn banner(measurements: Measurements, commands: Commands) -> AnyView {
     let banner = move |Offer { trigger, remedy, .. }| {
         let (sentence, label) = match trigger.description().requirement.filter(|_| remedy != Remedy::Reset) {
             Some(required) => {
-                (words::need(shop_stage::triggers::of(&trigger).label, required.summary), required.offer)
+                (need_text(stage::triggers::of(&trigger).label, required.summary), required.offer)
             }
-            None => (words::no_more_partitions(), words::RESET_AND_ADD),
+            None => (no_more_partitions(), "Reset the shop and add one"),
         };
         view! {
             <div class="dash-banner dash-offer" role="alert" data-testid=testids::OFFER>
@@ -91,4 +90,16 @@ pub fn banner(measurements: Measurements, commands: Commands) -> AnyView {
         }
     };
     piece(move || commands.offer.get().map(banner)).into_any()
+}
+
+/// Says why no partition can be added.
+fn no_more_partitions() -> String {
+    format!(
+        "The shop has its {PARTITIONS_MAX} partitions. A reset removes the added ones, and empties the tables."
+    )
+}
+
+/// Says which setting a trigger needs.
+fn need_text(trigger: &str, setting: &str) -> String {
+    format!("{trigger} needs {setting}.")
 }

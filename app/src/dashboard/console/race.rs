@@ -4,22 +4,24 @@ use leptos::prelude::*;
 use model::shop::Stock;
 
 use super::stage::reveal_stage;
-use crate::pages::dashboard::scene::race::{Host, RaceControl, stage};
-use crate::pages::dashboard::testids;
-use crate::parts::widgets::Button;
+use crate::dashboard::scene::race::{Host, RaceControl, stage};
+use crate::dashboard::testids;
+use crate::dashboard::text::race;
 use crate::platform::browser;
-use crate::words::dashboard::race as words;
+use crate::ui::widgets::Button;
+
+const HOLD_HELP: &str = "Two buyers order one product, and you choose who takes the next step.";
 
 /// Renders the dashboard's button that starts a race.
 pub fn button(control: RaceControl) -> AnyView {
-    let button = Button::new(testids::HOLD_WRITES, words::HOLD)
+    let button = Button::new(testids::HOLD_WRITES, race::HOLD)
         .with_id()
         .enabled(control.shop.connection.control_flag());
     let start = move || {
         control.start();
         reveal_stage();
     };
-    view! { <span class="dash-action" title=words::HOLD_HELP>{button.on_press(start)}</span> }.into_any()
+    view! { <span class="dash-action" title=HOLD_HELP>{button.on_press(start)}</span> }.into_any()
 }
 
 /// Renders the race on the full dashboard.

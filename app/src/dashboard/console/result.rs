@@ -3,18 +3,23 @@
 mod excerpt;
 
 use leptos::prelude::*;
-use model::shop::ActionResult;
+use model::shop::{Action, ActionResult, Ordering, Protection, Stock};
 
 use super::verdict;
-use crate::pages::dashboard::dialogs::why;
-use crate::pages::dashboard::state::pair::{Pair, guards, is_fixed};
-use crate::pages::dashboard::state::{Dialogs, Shop};
-use crate::pages::dashboard::{scene_link, testids};
-use crate::parts::result_side::{self, ResultSide};
-use crate::parts::shop_stage::triggers;
-use crate::parts::widgets::Button;
-use crate::words::dashboard::integrity::WHY;
-use crate::words::dashboard::result::{self as words, Outcome};
+use crate::dashboard::dialogs::why;
+use crate::dashboard::stage::triggers;
+use crate::dashboard::state::pair::{Pair, guards, is_fixed};
+use crate::dashboard::state::{Dialogs, Shop};
+use crate::dashboard::text::integrity::WHY;
+use crate::dashboard::text::protections;
+use crate::dashboard::text::verdicts::{self, Outcome};
+use crate::dashboard::{scene_link, testids};
+use crate::ui::result_side::{self, ResultSide};
+use crate::ui::widgets::Button;
+
+const TITLE: &str = "Result";
+const AWAITING: &str = "What a trigger does to an order appears here, with its real rows.";
+const KEYS: &str = "On the keyboard: i switches the inbox, 3 presses Duplicate, and f fixes and repeats.";
 
 /// Renders the result card.
 #[component]
@@ -38,7 +43,7 @@ pub fn ResultCard(
             data-settled=move || of_latest(|latest| (!latest.is_open()).to_string())
         >
             <div class="dash-panel-head">
-                <h2 id="result-title">{move || of_latest(triggers::title).unwrap_or_else(|| words::TITLE.to_owned())}</h2>
+                <h2 id="result-title">{move || of_latest(triggers::title).unwrap_or_else(|| TITLE.to_owned())}</h2>
                 {move || lesson.get().map(scene_link::lesson_link)}
                 {verdict::next_button(shop, move || !shop.playlist.shows_trigger())}
             </div>
@@ -48,7 +53,7 @@ pub fn ResultCard(
 }
 
 fn invitation() -> AnyView {
-    view! { <p class="quiet">{words::AWAITING}" "<span class="dash-keys">{words::KEYS}</span></p> }.into_any()
+    view! { <p class="quiet">{AWAITING}" "<span class="dash-keys">{KEYS}</span></p> }.into_any()
 }
 
 fn sides(dialogs: Dialogs, pair: &Pair) -> AnyView {
@@ -70,8 +75,8 @@ const fn side_id(is_fixed: bool) -> &'static str {
 fn untried(result: &ActionResult, is_fixed: bool) -> AnyView {
     view! {
         <div class="dash-side" data-testid=side_id(is_fixed) data-outcome="untried">
-            <h3>{words::side(result, guards(result), is_fixed)}</h3>
-            <p class="quiet">{words::UNTRIED}</p>
+            <h3>{side_text(result, guards(result), is_fixed)}</h3>
+            <p class="quiet">"Not tried yet."</p>
         </div>
     }
     .into_any()
@@ -89,12 +94,41 @@ fn side(dialogs: Dialogs, result: &ActionResult, is_latest: bool) -> AnyView {
     let button = result.evidence.first().copied().map(why);
     let switched = guards.iter().find(|guard| result.switched.contains(guard));
     let evidence = view! {
-        {switched.map(|guard| view! { <p class="quiet">{words::switched(*guard)}</p> })}
+        {switched.map(|guard| view! { <p class="quiet">{switched_text(*guard)}</p> })}
         {excerpt::excerpt(dialogs, result)}
     };
-    let title = words::side(result, guards, is_fixed);
+    let title = side_text(result, guards, is_fixed);
     view! {
         <ResultSide testid=side_id(is_fixed) title outcome is_latest verdict=verdict.into_any() button evidence=evidence.into_any() />
     }
     .into_any()
+}
+
+/// The heading of one side of the card.
+fn side_text(result: &ActionResult, guards: &[Protection], is_fixed: bool) -> String {
+    let ActionResult { trigger, protections, replicas, .. } = result;
+    let state = |guard: &Protection| match guard {
+        Protection::Ordering if protections.ordering == Ordering::Buffer => {
+            format!("{} on", protections::BUFFER)
+        }
+        Protection::Stock if protections.stock == Stock::Mutex => {
+            format!("{}, {}", protections::stock_name(Stock::Mutex), protections::replicas(*replicas))
+        }
+        Protection::Stock => protections::stock_name(protections.stock).to_owned(),
+        _ => {
+            format!("{} {}", protections::switch_name(*guard), verdicts::position(protections.is_on(*guard)))
+        }
+    };
+    match trigger {
+        Action::Poison {} | Action::Redrive {} => {
+            if is_fixed { "After the redrive" } else { "Before the redrive" }.to_owned()
+        }
+        _ if guards.is_empty() => TITLE.to_owned(),
+        _ => guards.iter().map(state).collect::<Vec<_>>().join(" \u{b7} "),
+    }
+}
+
+/// Warns that a result mixes both positions of a switch.
+fn switched_text(protection: Protection) -> String {
+    format!("{} was switched while this ran.", protections::switch_name(protection))
 }

@@ -4,17 +4,21 @@ use leptos::prelude::*;
 use model::shop::{Link, Process};
 
 use super::{flow, manual, race, verdict};
-use crate::pages::dashboard::dialogs::steps;
-use crate::pages::dashboard::scene::race::RaceControl;
-use crate::pages::dashboard::state::history::History;
-use crate::pages::dashboard::state::{LiveStatus, Measurements, Playlist, Shop};
-use crate::pages::dashboard::testids;
-use crate::parts::shop_stage::{self, Extras, Subject, Surroundings, TOOL, Zone};
-use crate::parts::system_flow::Trouble;
-use crate::parts::widgets::Button;
+use crate::dashboard::dialogs::steps;
+use crate::dashboard::scene::race::RaceControl;
+use crate::dashboard::stage::{self, Extras, Subject, Surroundings, TOOL, Zone, sentences};
+use crate::dashboard::state::history::History;
+use crate::dashboard::state::{LiveStatus, Measurements, Playlist, Shop};
+use crate::dashboard::testids;
+use crate::dashboard::text::protections;
+use crate::pictures::system_flow::Trouble;
 use crate::platform::browser;
 use crate::platform::reactive::{effect, flag, piece, piece_when, text};
-use crate::words::dashboard::{cards, flow as words, live_flow, stage};
+use crate::ui::widgets::Button;
+
+const OUTRUN: &str =
+    "Orders make events faster than the relay publishes them. Raise its limit or lower the traffic.";
+const DRAINING: &str = "The relay is catching up.";
 
 /// The id of the element around the stage.
 pub const STAGE: &str = "dashboard-stage";
@@ -37,20 +41,21 @@ pub fn diagram(shop: Shop, control: RaceControl) -> AnyView {
         traffic.random_faults && traffic.orders_per_s == 0 && !shop.tour.is_running.get()
     };
     let start_traffic = move || {
-        Button::new(testids::TRAFFIC_START, cards::START_TRAFFIC)
+        Button::new(testids::TRAFFIC_START, "Start the traffic")
             .class("link-button")
             .enabled(shop.commands.allowed_flag())
             .on_press(move || shop.commands.set_traffic(|traffic| traffic.automatic = Some(true)))
     };
     let note = Memo::new(move |_| match note(shop.status, shop.measurements, shop.playlist) {
-        note if note.is_empty() && lacks_traffic() => cards::NEEDS_TRAFFIC.to_owned(),
+        note if note.is_empty() && lacks_traffic() => {
+            "Random faults affect background orders, so they need some traffic.".to_owned()
+        }
         note => note,
     });
     // The flow's own sentence tells of an outage when the picture reaches it.
     let is_told = flag(move || {
         let outage = shop.measurements.around.with(|around| around.outage);
-        shop.playlist.shows_flow()
-            && note.with(|note| note == words::DRAINING || Some(note.as_str()) == outage)
+        shop.playlist.shows_flow() && note.with(|note| note == DRAINING || Some(note.as_str()) == outage)
     });
     let head_or_scene = piece(move || {
         let shows_flow = shop.playlist.shows_flow();
@@ -59,11 +64,11 @@ pub fn diagram(shop: Shop, control: RaceControl) -> AnyView {
     let stage = view! {
         {piece_when(move || control.is_shown(), move || race::on_dashboard(control))}
         <div hidden=flag(move || control.is_shown() && !shop.playlist.has_held.get())>
-            {shop_stage::frame(player, (head_or_scene, flow::picture(shop)).into_any())}
+            {stage::frame(player, (head_or_scene, flow::picture(shop)).into_any())}
         </div>
     };
     view! {
-        <section class="dash-shop panel" aria-label=words::TITLE>
+        <section class="dash-shop panel" aria-label="Order flow">
             {manual::around(shop, stage.into_any())}
             <div class="dash-note">
                 <p role="status" class:visually-hidden=is_told data-testid=testids::FLOW_NOTE>{text(move || note.get())}</p>
@@ -77,7 +82,7 @@ pub fn diagram(shop: Shop, control: RaceControl) -> AnyView {
 fn scene(shop: Shop) -> AnyView {
     let Shop { playlist, measurements, status, .. } = shop;
     let back = move || {
-        Button::new(testids::FLOW_BACK, live_flow::BACK)
+        Button::new(testids::FLOW_BACK, "Back to the flow")
             .class(TOOL)
             .with_id()
             .on_press(move || flow::come_back(playlist, measurements))
@@ -88,8 +93,7 @@ fn scene(shop: Shop) -> AnyView {
         tools: (tools(shop), piece_when(move || !playlist.has_held.get(), back)).into_any(),
     };
     let around = Memo::new(move |_| surroundings(status, measurements, playlist));
-    (shop_stage::head(playlist.player, Some(extras)), shop_stage::scene_picture(playlist.player, around))
-        .into_any()
+    (stage::head(playlist.player, Some(extras)), stage::scene_picture(playlist.player, around)).into_any()
 }
 
 /// Renders Replay and "Steps and SQL". In the flow, they fall back on the order that has its number in the picture.
@@ -116,8 +120,8 @@ pub fn tools(shop: Shop) -> AnyView {
         }
     };
     view! {
-        {Button::new(testids::REPLAY, stage::REPLAY).class(TOOL).on_press(replay)}
-        {Button::new(testids::STEPS, stage::STEPS).class(TOOL).enabled(flag(move || order.get().is_some())).on_press(show_steps)}
+        {Button::new(testids::REPLAY, "Replay").class(TOOL).on_press(replay)}
+        {Button::new(testids::STEPS, sentences::STEPS).class(TOOL).enabled(flag(move || order.get().is_some())).on_press(show_steps)}
     }
     .into_any()
 }
@@ -127,19 +131,19 @@ pub fn tools(shop: Shop) -> AnyView {
 fn note(status: LiveStatus, measurements: Measurements, playlist: Playlist) -> String {
     let down = status.down.get();
     if let Some((engine, error)) = down.unreachable.first_key_value() {
-        return words::unreachable(engine, error);
+        return unreachable(engine, error);
     }
     let note = if down.cut.contains(&Link::Database) {
-        words::DATABASE_CUT
+        "The database is cut off, so orders fail. Restore it under More."
     } else if status.cut_by_user().contains(&Link::Broker) {
         measurements.around.with(|around| around.outage).unwrap_or_default()
     } else if measurements.with_history(|history, now_ms| history.is_relay_outrun(now_ms)) {
-        words::OUTRUN
+        OUTRUN
     } else if !status.has_random_faults() && measurements.with_history(History::is_draining) {
-        words::DRAINING
+        DRAINING
     } else if playlist.has_held.get() && playlist.player.with_shown(|shown| shown.subject != Subject::Manual)
     {
-        stage::STILL_HELD
+        "Events are still held. They come back after this scene."
     } else {
         ""
     };
@@ -158,11 +162,11 @@ fn surroundings(status: LiveStatus, measurements: Measurements, playlist: Playli
         around.is_broker_cut =
             playlist.player.with_scene(|scene| scene.meets_cut(shown.seq, around.is_broker_cut));
         around.troubles[Zone::Broker as usize] =
-            around.is_broker_cut.then_some(Trouble::Down(words::UNREACHABLE));
+            around.is_broker_cut.then_some(Trouble::Down(protections::UNREACHABLE));
     }
     // The drawn events leave the outbox later than the real ones.
     let unsent = around.outbox_depth.max(shown.unsent as u64);
-    around.figures[Zone::Outbox as usize] = stage::figure(unsent as f64, words::UNSENT);
+    around.figures[Zone::Outbox as usize] = sentences::figure(unsent as f64, protections::UNSENT);
     // The badge must not give away how the scene ends.
     around.troubles[Zone::Results as usize]
         .take_if(|trouble| matches!(trouble, Trouble::Down(_)) && playlist.is_unfinished());
@@ -172,7 +176,12 @@ fn surroundings(status: LiveStatus, measurements: Measurements, playlist: Playli
             Process::Relay => Zone::Relay,
             Process::Consumer => Zone::Consumers,
         };
-        around.troubles[zone as usize] = Some(Trouble::Down(words::CRASHED));
+        around.troubles[zone as usize] = Some(Trouble::Down("Crashed"));
     }
     around
+}
+
+/// The note for an engine that is down although no trigger cut it.
+fn unreachable(engine: &str, error: &str) -> String {
+    format!("The {} does not answer: {error}", if engine == "locks" { "lock service" } else { engine })
 }

@@ -2,13 +2,18 @@
 
 use leptos::prelude::*;
 use model::shop::load::BUFFER_DEPTH_MAX;
-use model::shop::{Ordering, Protection, Protections, ProtectionsPatch, REPLICAS, Stock};
+use model::shop::{Ordering, Protection, Protections, ProtectionsPatch, REPLICAS, Sample, Stock};
 
-use crate::pages::dashboard::state::{Commands, LiveStatus, Measurements};
-use crate::pages::dashboard::testids;
-use crate::parts::widgets::{Button, Choice, choice};
+use crate::dashboard::state::{Commands, LiveStatus, Measurements};
+use crate::dashboard::testids;
+use crate::dashboard::text::{number, protections, with_key};
 use crate::platform::reactive::{Live, attribute, flag, press, text};
-use crate::words::dashboard::{cards, flow as words, with_key};
+use crate::ui::units::count;
+use crate::ui::widgets::{Button, Choice, choice};
+
+const RANDOM_FAULTS_HELP: &str = "Gives background orders simulated contention, duplicates, reorderings, lost responses and short broker outages.";
+/// Describes what the buffer does.
+const BUFFER_HELP: &str = "An early event waits in a table for the versions before it, so the view skips none. While 1,000 events wait, further ones skip their gaps.";
 
 /// The relay's speed limits that can be chosen, in events a second. The empty one is automatic, and 0 is no limit.
 const RELAY_LIMITS: [&str; 6] = ["", "30", "100", "300", "1000", "0"];
@@ -46,9 +51,9 @@ pub fn all(status: LiveStatus, commands: Commands) -> AnyView {
     let count = move || Protection::ALL.iter().filter(|protection| status.is_safe(**protection)).count();
     view! {
         <div class="dash-all">
-            <span class="quiet">{text(move || words::protections_on(count()))}</span>
-            {button(testids::ALL_ON, words::ALL_ON).on_press(all_on)}
-            {button(testids::ALL_OFF, words::ALL_OFF).on_press(move || commands.set_protections(Protections::OFF.into()))}
+            <span class="quiet">{text(move || protections_on(count()))}</span>
+            {button(testids::ALL_ON, "All on").on_press(all_on)}
+            {button(testids::ALL_OFF, "All off").on_press(move || commands.set_protections(Protections::OFF.into()))}
         </div>
     }
     .into_any()
@@ -65,9 +70,9 @@ fn with_effect(
     control: AnyView,
 ) -> AnyView {
     let caption = text(move || {
-        measurements.sample.with(|sample| {
-            words::switch_effect(protection, status.protections(), sample, status.is_on_sqlite())
-        })
+        measurements
+            .sample
+            .with(|sample| switch_effect(protection, status.protections(), sample, status.is_on_sqlite()))
     });
     captioned(control, caption, text(move || if status.is_safe(protection) { "on" } else { "off" }))
 }
@@ -120,8 +125,8 @@ pub fn switch(
     }
     let toggle = Toggle {
         testid: testid(protection),
-        label: words::switch_name(protection),
-        help: words::switch_help(protection),
+        label: protections::switch_name(protection),
+        help: protections::switch_help(protection),
         key: Some(key(protection)),
         is_on: flag(move || status.is_on(protection)),
     };
@@ -137,8 +142,8 @@ pub fn switch(
 pub fn random_faults(status: LiveStatus, commands: Commands) -> AnyView {
     let toggle = Toggle {
         testid: testids::RANDOM_FAULTS.to_owned(),
-        label: cards::RANDOM_FAULTS,
-        help: cards::RANDOM_FAULTS_HELP,
+        label: "Random faults",
+        help: RANDOM_FAULTS_HELP,
         key: None,
         is_on: flag(move || status.has_random_faults()),
     };
@@ -161,16 +166,16 @@ pub fn buffer(status: LiveStatus, measurements: Measurements, commands: Commands
     };
     let toggle = Toggle {
         testid: testids::BUFFER.to_owned(),
-        label: words::BUFFER,
-        help: words::BUFFER_HELP,
+        label: protections::BUFFER,
+        help: BUFFER_HELP,
         key: None,
         is_on: flag(is_on),
     };
     let caption = text(move || {
         if measurements.sample.with(|sample| sample.gauges.buffer_depth >= BUFFER_DEPTH_MAX) {
-            return words::BUFFER_FULL.to_owned();
+            return "Full: gaps are skipped".to_owned();
         }
-        words::buffer_effect(is_on(), measurements.sample.with(|sample| sample.counters.events_buffered))
+        buffer_effect(is_on(), measurements.sample.with(|sample| sample.counters.events_buffered))
     });
     captioned(toggle.on_flip(commands, flip), caption, text(move || if is_on() { "on" } else { "optional" }))
 }
@@ -178,40 +183,110 @@ pub fn buffer(status: LiveStatus, measurements: Measurements, commands: Commands
 fn stock(status: LiveStatus, measurements: Measurements, commands: Commands) -> AnyView {
     let choices = Stock::ALL
         .iter()
-        .map(|stock| Choice { value: stock.name().into(), label: words::stock_name(*stock).into() });
+        .map(|stock| Choice { value: stock.name().into(), label: protections::stock_name(*stock).into() });
     let choose = Callback::new(move |name: String| {
         commands.set_protections(ProtectionsPatch::of(Protection::Stock, &name).unwrap_or_default());
     });
     let current = text(move || status.protections().stock.name());
-    let (testid, label) = (testid(Protection::Stock), words::switch_name(Protection::Stock));
+    let (testid, label) = (testid(Protection::Stock), protections::switch_name(Protection::Stock));
     let select =
         choice(commands.allowed_flag(), (&testid, label), choices.collect(), str::to_owned, current, choose);
     with_effect(status, measurements, Protection::Stock, select)
 }
 
 pub fn replicas(status: LiveStatus, commands: Commands) -> AnyView {
-    let choices = REPLICAS.map(|count| Choice { value: count.to_string(), label: words::replicas(count) });
+    let choices =
+        REPLICAS.map(|count| Choice { value: count.to_string(), label: protections::replicas(count) });
     let choose = Callback::new(move |count: String| {
         commands.set_traffic(|traffic| traffic.replicas = count.parse().ok())
     });
     let (names, current) =
-        ((testids::REPLICAS, words::REPLICAS), text(move || status.replicas().to_string()));
+        ((testids::REPLICAS, protections::REPLICAS), text(move || status.replicas().to_string()));
     let select = choice(commands.allowed_flag(), names, choices.collect(), str::to_owned, current, choose);
     view! { <div class="dash-control" data-state="plain">{select}</div> }.into_any()
 }
 
 /// Renders the select for the relay's speed limit.
 pub fn relay_limit(status: LiveStatus, measurements: Measurements, commands: Commands) -> AnyView {
-    let choices = RELAY_LIMITS.map(|value| Choice { value: value.into(), label: words::relay_limit(value) });
+    let choices = RELAY_LIMITS.map(|value| Choice { value: value.into(), label: relay_limit_text(value) });
     let limit = move || status.setup.with(|setup| setup.traffic.relay_limit_per_s);
     let current = text(move || limit().map(|limit| limit.to_string()).unwrap_or_default());
     let choose = Callback::new(move |value: String| {
         commands.set_traffic(|traffic| traffic.relay_limit_per_s = Some(value.parse().ok()));
     });
-    let names = (testids::RELAY_LIMIT, words::RELAY_LIMIT);
-    let select = choice(commands.allowed_flag(), names, choices.into(), words::relay_limit, current, choose);
-    let caption = text(move || {
-        words::limit_in_force(measurements.sample.with(|sample| sample.gauges.relay_limit_per_s))
-    });
+    let names = (testids::RELAY_LIMIT, "Relay speed limit");
+    let select = choice(commands.allowed_flag(), names, choices.into(), relay_limit_text, current, choose);
+    let caption =
+        text(move || limit_in_force(measurements.sample.with(|sample| sample.gauges.relay_limit_per_s)));
     captioned(select, caption, text(|| "plain"))
+}
+
+/// The number of protections that are on.
+fn protections_on(on: usize) -> String {
+    format!("{on} of {} protections on", Protection::ALL.len())
+}
+
+/// The line below the buffer's switch.
+fn buffer_effect(is_on: bool, buffered: u64) -> String {
+    if is_on { count(buffered, "event buffered", "events buffered") } else { "Gaps are skipped".to_owned() }
+}
+
+/// The line below a switch: what it has done so far, or what happens without it.
+fn switch_effect(protection: Protection, all: Protections, sample: &Sample, is_sqlite: bool) -> String {
+    let counters = &sample.counters;
+    let fixed = match (protection, all.is_on(protection)) {
+        (Protection::Stock, false) => "Updates can be lost",
+        (Protection::Stock, true) => match all.stock {
+            Stock::RowLock if is_sqlite => "Locks the whole database",
+            Stock::RowLock | Stock::DistributedLock => {
+                return count(counters.lock_waits, "lock wait", "lock waits");
+            }
+            Stock::AtomicUpdate => "One conditional UPDATE",
+            Stock::Mutex => "Guards one replica only",
+            Stock::UnfencedLock => "A late holder still writes",
+            Stock::SingleWriter => "Orders queue by product",
+            Stock::None | Stock::Optimistic => {
+                return count(counters.conflicts, "conflict caught", "conflicts caught");
+            }
+        },
+        (Protection::Requests, false) => "A retry orders again",
+        (Protection::Requests, true) => {
+            return count(counters.requests_replayed, "response replayed", "responses replayed");
+        }
+        (Protection::Publishing, false) => "Events can be lost",
+        (Protection::Publishing, true) => "Commits with the order",
+        (Protection::Routing, false) => "One shared queue",
+        (Protection::Routing, true) => "One consumer per order",
+        (Protection::Dedup, false) => "A duplicate ships again",
+        (Protection::Dedup, true) => {
+            return count(counters.duplicates_dropped, "duplicate dropped", "duplicates dropped");
+        }
+        (Protection::Ordering, false) => "Last write wins",
+        (Protection::Ordering, true) if all.ordering == Ordering::Buffer => "Only the next version",
+        (Protection::Ordering, true) => {
+            return count(counters.stale_events_ignored, "late event ignored", "late events ignored");
+        }
+        (Protection::Compensation, false) => "Units stay taken",
+        (Protection::Compensation, true) => {
+            return count(counters.compensations, "unit returned", "units returned");
+        }
+    };
+    fixed.to_owned()
+}
+
+/// The label of a speed limit in the select. The value is empty for the automatic limit, and 0 for none.
+fn relay_limit_text(value: &str) -> String {
+    match value {
+        "" => "Speed limit: auto".to_owned(),
+        "0" => "No speed limit".to_owned(),
+        limit => format!("Limit: {limit}/s"),
+    }
+}
+
+/// Describes the current speed limit.
+fn limit_in_force(per_s: u64) -> String {
+    match per_s {
+        0 => "As fast as it can".to_owned(),
+        _ => format!("At most {} events/s", number(per_s as f64)),
+    }
 }

@@ -5,14 +5,29 @@ use model::shop::scenes::TIPS;
 use model::shop::{Action, Link, Protection};
 
 use super::stage;
-use crate::pages::dashboard::state::{Phase, Shop, storage};
-use crate::pages::dashboard::testids;
-use crate::parts::widgets::Button;
+use crate::dashboard::state::{Phase, Shop, storage};
+use crate::dashboard::testids;
 use crate::platform::browser;
 use crate::platform::reactive::{effect, piece_when, text};
-use crate::words::dashboard::triggers as words;
+use crate::ui::widgets::Button;
 
-const _: () = assert!(TIPS.len() == words::TIPS.len());
+/// Each suggestion, before and after it was tried.
+const TIPS_TEXT: [(&str, &str); 3] = [
+    (
+        "Ship an order twice: switch the inbox off and deliver an event twice.",
+        "Watch the copy pass. The button on the stage then switches the inbox on and repeats the trigger.",
+    ),
+    (
+        "Lose an update: switch the stock protection off and send a burst of concurrent orders.",
+        "Press Why? to see the SQL. Then fix it and repeat from the stage.",
+    ),
+    (
+        "Survive an outage: switch all protections on and cut the broker.",
+        "Orders go on, and their events wait in the outbox. End the outage and watch it drain.",
+    ),
+];
+
+const _: () = assert!(TIPS.len() == TIPS_TEXT.len());
 
 /// A tip's trigger, and the one protection that it switches off.
 fn experiment(index: usize) -> Option<(&'static Action, Option<Protection>)> {
@@ -68,14 +83,12 @@ pub fn tips(shop: Shop) -> AnyView {
         is_tried.set(true);
     };
     let sentence = move || {
-        words::TIPS
-            .get(done.get())
-            .map_or("", |(before, after)| if is_tried.get() { *after } else { *before })
+        TIPS_TEXT.get(done.get()).map_or("", |(before, after)| if is_tried.get() { *after } else { *before })
     };
     let label = move || match is_tried.get() {
-        false => words::TRY,
-        true if done.get() + 1 < TIPS.len() => words::NEXT,
-        true => words::DONE,
+        false => "Try it",
+        true if done.get() + 1 < TIPS.len() => "Next tip",
+        true => "Done",
     };
     let is_shown = move || {
         let has_shop = shop.connection.phase.get() == Phase::Starting || shop.connection.can_control();
@@ -88,14 +101,19 @@ pub fn tips(shop: Shop) -> AnyView {
     };
     let banner = move || {
         view! {
-            <aside class="dash-banner dash-tip" aria-label=words::SUGGESTION data-testid=testids::TIP>
-                <p aria-live="polite"><b>{text(move || words::tip_number(done.get() + 1))}</b>" "{text(sentence)}</p>
+            <aside class="dash-banner dash-tip" aria-label="Suggestion" data-testid=testids::TIP>
+                <p aria-live="polite"><b>{text(move || tip_number(done.get() + 1))}</b>" "{text(sentence)}</p>
                 {Button::changing(testids::TIP_ACTION, text(label)).enabled(shop.connection.control_flag()).on_press(proceed)}
-                {Button::new(testids::TIP_DISMISS, crate::words::dashboard::DISMISS)
+                {Button::new(testids::TIP_DISMISS, crate::dashboard::text::DISMISS)
                     .class("button quiet-button")
                     .on_press(move || go_to(TIPS.len()))}
             </aside>
         }
     };
     piece_when(is_shown, banner).into_any()
+}
+
+/// The position of a suggestion, counted from 1.
+fn tip_number(number: usize) -> String {
+    format!("{number} of {}", TIPS_TEXT.len())
 }

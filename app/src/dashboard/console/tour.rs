@@ -7,13 +7,17 @@ use leptos::prelude::*;
 use model::shop::scenes::TOUR;
 use wasm_bindgen::JsCast;
 
-use crate::pages::dashboard::scene_link::scene_address;
-use crate::pages::dashboard::state::{Commands, LiveStatus, Phase, Shop, TourProgress};
-use crate::pages::dashboard::testids;
-use crate::parts::widgets::Button;
+use crate::dashboard::scene_link::scene_address;
+use crate::dashboard::stage::sentences;
+use crate::dashboard::state::{Commands, LiveStatus, Phase, Shop, TourProgress};
+use crate::dashboard::testids;
+use crate::dashboard::text::{DISMISS, scenes};
 use crate::platform::reactive::{effect, flag, piece, piece_when, text};
-use crate::state::address;
-use crate::words::dashboard::{DISMISS, scenes, stage as words};
+use crate::routes::address;
+use crate::ui::widgets::Button;
+
+const TOUR_HELP: &str =
+    "Plays four faults in under two minutes, each without its protection and then with it.";
 
 /// Starts the tour when the page opens.
 const KEY: &str = "tour";
@@ -43,7 +47,7 @@ pub fn prepare(shop: Shop, address_has_settings: bool) {
 
 /// Renders the tour's button.
 pub fn button(shop: Shop) -> AnyView {
-    let label = text(move || if shop.tour.is_running.get() { words::END_TOUR } else { words::TOUR });
+    let label = text(move || if shop.tour.is_running.get() { "End tour" } else { sentences::TOUR });
     let button = Button::changing(testids::TOUR, label)
         .class("button quiet-button")
         .enabled(shop.connection.control_flag());
@@ -56,7 +60,7 @@ pub fn button(shop: Shop) -> AnyView {
     };
     view! {
         {piece(progress)}
-        <span class="dash-tour" class:is-running=flag(move || shop.tour.is_running.get()) title=words::TOUR_HELP>
+        <span class="dash-tour" class:is-running=flag(move || shop.tour.is_running.get()) title=TOUR_HELP>
             {button.on_press(move || if shop.tour.is_running.get_untracked() { shop.commands.end_tour() } else { runner::start(shop) })}
         </span>
     }

@@ -2,19 +2,23 @@
 
 use leptos::prelude::*;
 use model::shop::Action;
+use model::shop::load::Throttle;
 use wasm_bindgen::JsCast;
 
 use super::offer::send_or_offer;
 use super::stage;
-use crate::pages::dashboard::setup::TRIGGER_KEY;
-use crate::pages::dashboard::state::{Commands, LiveStatus, Measurements, Phase, ShopConnection};
-use crate::pages::dashboard::testids;
-use crate::parts::shop_stage::triggers::{self, Group, TriggerButton, all_buttons};
-use crate::parts::widgets::Button;
+use crate::dashboard::setup::TRIGGER_KEY;
+use crate::dashboard::stage::triggers::{self, Group, TriggerButton, all_buttons};
+use crate::dashboard::state::{Commands, LiveStatus, Measurements, Phase, ShopConnection};
+use crate::dashboard::testids;
+use crate::dashboard::text::{number, with_key};
 use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, press, text};
-use crate::state::address;
-use crate::words::dashboard::{triggers as words, with_key};
+use crate::routes::address;
+use crate::ui::widgets::Button;
+
+/// Describes the slider.
+const TRAFFIC_HELP: &str = "Background orders. A busy server lowers the default rate, so that presses stay fast. A rate that you set is kept.";
 
 /// The slider's positions, in orders a second.
 const RATES: [u64; 12] = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000];
@@ -53,7 +57,7 @@ pub fn menu(status: LiveStatus, measurements: Measurements, commands: Commands) 
     close_menu_on_outside_press();
     view! {
         <details class="dash-menu" id=MENU>
-            <summary class="button" id=testids::MORE data-testid=testids::MORE>{words::MORE}</summary>
+            <summary class="button" id=testids::MORE data-testid=testids::MORE>"More"</summary>
             <ul>{items.each()}</ul>
         </details>
     }
@@ -143,10 +147,10 @@ pub fn traffic(status: LiveStatus, commands: Commands) -> AnyView {
     let rate = |event: &web_sys::Event| RATES.get(event_target_value(event).parse::<usize>().ok()?).copied();
     let is_dragged = move || shown.get() != status.setup.with(|setup| setup.traffic.orders_per_s);
     let throttle = move || status.throttle.get().filter(|_| !is_dragged());
-    let label = move || throttle().map_or_else(|| words::rate(shown.get()), words::throttled_rate);
+    let label = move || throttle().map_or_else(|| rate_text(shown.get()), throttled_rate);
     view! {
-        <div class="dash-traffic" title=words::TRAFFIC_HELP>
-            <label for=testids::TRAFFIC>{words::TRAFFIC}</label>
+        <div class="dash-traffic" title=TRAFFIC_HELP>
+            <label for=testids::TRAFFIC>"Traffic"</label>
             <input
                 type="range"
                 id=testids::TRAFFIC
@@ -162,7 +166,7 @@ pub fn traffic(status: LiveStatus, commands: Commands) -> AnyView {
             />
             <span data-testid="traffic-rate">
                 <span aria-hidden="true">{text(label)}</span>
-                <small>{text(move || throttle().map(words::throttle_cause).unwrap_or_default())}</small>
+                <small>{text(move || throttle().map(throttle_cause).unwrap_or_default())}</small>
             </span>
         </div>
     }
@@ -180,4 +184,24 @@ pub fn press_named_trigger(connection: ShopConnection, measurements: Measurement
             untrack(|| send_or_offer(measurements, commands, trigger));
         }
     });
+}
+
+/// The slider's value.
+fn rate_text(orders_per_s: u64) -> String {
+    format!("{} orders/s", number(orders_per_s as f64))
+}
+
+/// The rate in force while the server has lowered it.
+fn throttled_rate(throttle: Throttle) -> String {
+    let tenths = throttle.orders_per_min() / 6;
+    if (1..100).contains(&tenths) {
+        format!("{}.{} orders/s", tenths / 10, tenths % 10)
+    } else {
+        rate_text(tenths / 10)
+    }
+}
+
+/// The reason for a lowered rate.
+fn throttle_cause(throttle: Throttle) -> &'static str {
+    if throttle == Throttle::Unwatched { "page was hidden" } else { "server is busy" }
 }

@@ -1,19 +1,19 @@
 //! Puts a trigger's verdict on the stage, with the one button that leads on from it.
 
 use leptos::prelude::*;
-use model::shop::{Action, Patch, Protections, ProtectionsPatch, Stock};
+use model::shop::{Action, Patch, Protection, Protections, ProtectionsPatch, Stock};
 
 use super::offer::{send_or_offer, switch_and_send};
 use super::stage::reveal_stage;
-use crate::pages::dashboard::state::pair::{FollowUp, Pair};
-use crate::pages::dashboard::state::{Commands, LiveStatus, Measurements, Playlist, Results, Shop};
-use crate::pages::dashboard::testids;
-use crate::parts::shop_stage::{Subject, Verdict, triggers};
-use crate::parts::widgets::Button;
+use crate::dashboard::stage::{Subject, Verdict, triggers};
+use crate::dashboard::state::pair::{FollowUp, Pair};
+use crate::dashboard::state::{Commands, LiveStatus, Measurements, Playlist, Results, Shop};
+use crate::dashboard::testids;
+use crate::dashboard::text::protections;
+use crate::dashboard::text::verdicts::{self, Outcome};
 use crate::platform::browser;
 use crate::platform::reactive::{piece_when, text};
-use crate::words::dashboard::cards;
-use crate::words::dashboard::result::{self as words, Outcome};
+use crate::ui::widgets::Button;
 
 /// The verdict on the scene that the stage shows, once that has been played and judged (tracked).
 pub fn of_scene(results: Results, playlist: Playlist) -> Option<Verdict> {
@@ -70,7 +70,7 @@ pub fn next_button(shop: Shop, is_here: impl Fn() -> bool + Send + Sync + 'stati
 }
 
 fn start_random_faults(commands: Commands) -> AnyView {
-    let button = Button::new(testids::RANDOM_FAULTS_START, cards::START_RANDOM_FAULTS).primary();
+    let button = Button::new(testids::RANDOM_FAULTS_START, "Start random faults").primary();
     button.enabled(commands.allowed_flag()).on_press(move || {
         let has_traffic = commands.expected_setup().traffic.orders_per_s > 0;
         commands.set_traffic(|traffic| {
@@ -83,13 +83,13 @@ fn start_random_faults(commands: Commands) -> AnyView {
 
 fn label(status: LiveStatus, pair: &Pair) -> String {
     match pair.next_step() {
-        FollowUp::Send(trigger) => words::send(&trigger).to_owned(),
-        FollowUp::ShowCost(trigger) => words::show_cost(triggers::of(&trigger).label),
-        FollowUp::Choose(stock) => words::choose_and_repeat(stock),
-        FollowUp::AddReplica => words::SECOND_REPLICA.to_owned(),
+        FollowUp::Send(trigger) => verdicts::send(&trigger).to_owned(),
+        FollowUp::ShowCost(trigger) => show_cost(triggers::of(&trigger).label),
+        FollowUp::Choose(stock) => choose_and_repeat(stock),
+        FollowUp::AddReplica => "Add a second replica and repeat".to_owned(),
         FollowUp::Switch(protections, is_on) => {
             let is_switched = protections.iter().all(|it| status.is_on(*it) == is_on);
-            words::switch_and_repeat(&protections, is_on, is_switched)
+            switch_and_repeat(&protections, is_on, is_switched)
         }
     }
 }
@@ -119,4 +119,34 @@ pub fn take_step(measurements: Measurements, results: Results, commands: Command
     }
     patch.protections = all.into();
     switch_and_send(measurements, commands, vec![patch], pair.latest.trigger);
+}
+
+/// The button that moves switches, unless the user has done so, and repeats the trigger.
+fn switch_and_repeat(protections: &[Protection], is_on: bool, is_switched: bool) -> String {
+    let names = match protections {
+        [one] => protections::switch_name(*one).to_owned(),
+        [_, _] => "both protections".to_owned(),
+        all => format!("{} protections", all.len()),
+    };
+    let position = verdicts::position(is_on);
+    if is_switched {
+        format!("Repeat with {names} {position}")
+    } else {
+        format!("Switch {names} {position} and repeat")
+    }
+}
+
+/// The button that chooses another protection of the stock, and repeats the trigger.
+fn choose_and_repeat(stock: Stock) -> String {
+    match stock {
+        Stock::DistributedLock | Stock::UnfencedLock => {
+            format!("Switch fencing {} and repeat", verdicts::position(stock == Stock::DistributedLock))
+        }
+        _ => format!("Use {} and repeat", protections::stock_name(stock).to_lowercase()),
+    }
+}
+
+/// The button that sends the trigger which shows a protection's cost.
+fn show_cost(trigger: &str) -> String {
+    format!("See its cost: {trigger}")
 }

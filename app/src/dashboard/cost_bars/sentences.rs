@@ -3,21 +3,13 @@
 use model::shop::Stock;
 use model::shop::comparison::{CHECK_MS, CLIENTS, CONTENDED, Comparison, Measurement, Pace, Reason, SPREAD};
 
-use super::{flow, many, texts};
+use crate::dashboard::text::{many, protections};
 
-texts! {
-    TITLE = "Compare locks";
-    QUESTION = "When is optimistic locking faster than a lock?";
-    AGAIN = "Measure again";
-    ON_POSTGRES = "Measure on PostgreSQL";
-    WAITING = "Waiting for the database, or for another comparison to end\u{2026}";
-    DATABASE_LOCK = "Whole-database lock";
-    NO_ROW_LOCKS = "SQLite has no row locks, so its lock stops the orders for all products. PostgreSQL locks one row.";
-    LEASE_TABLE = "a lease table";
-    UNIT = "Orders a second";
-    OVERLOADED = "The machine or the database was too busy for a fair comparison. Measure again when it is idle.";
-    TOO_SLOW = "The comparison did not end in time.";
-}
+pub(crate) const QUESTION: &str = "When is optimistic locking faster than a lock?";
+pub(crate) const AGAIN: &str = "Measure again";
+pub(crate) const NO_ROW_LOCKS: &str =
+    "SQLite has no row locks, so its lock stops the orders for all products. PostgreSQL locks one row.";
+pub(crate) const TOO_SLOW: &str = "The comparison did not end in time.";
 
 /// One statement of a conclusion.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -44,38 +36,6 @@ pub fn is_database_lock(comparison: &Comparison, stock: Stock) -> bool {
     stock == Stock::RowLock && comparison.store == "sqlite"
 }
 
-/// Says how far the measurement has come.
-pub fn progress(begun: usize, all: usize) -> String {
-    format!("Measuring {begun} of {all}\u{2026}")
-}
-
-/// The heading of a workload's bars.
-pub fn workload(products: u64) -> String {
-    match products {
-        CONTENDED => "Contended: all order 1 product".to_owned(),
-        _ => format!("Spread over {products} products"),
-    }
-}
-
-/// The other numbers of a row, and the reason for them in a few words.
-pub fn details(comparison: &Comparison, row: &Measurement) -> String {
-    let mut parts = vec![format!("p95 {}", many(row.p95_ms, "ms", "ms"))];
-    parts.extend((row.retries > 0).then(|| many(row.retries, "retry", "retries")));
-    parts.extend((row.refused > 0).then(|| format!("{} refused", row.refused)));
-    // The last row may still change.
-    let is_final = comparison.conclusion().is_some() || comparison.rows.last() != Some(row);
-    parts.extend(match comparison.reason(row).filter(|_| is_final) {
-        Some(Reason::NoConflicts) => Some("no conflicts".to_owned()),
-        Some(Reason::CheckOutsideLock) => Some("payment check outside the lock".to_owned()),
-        Some(Reason::ConnectionsHeld) => Some(format!("all {} connections held", comparison.connections)),
-        Some(Reason::DatabaseLocked) => Some("SQLite has no row locks".to_owned()),
-        Some(Reason::WritersBusy) => Some(format!("all {} writers busy", comparison.writers)),
-        Some(Reason::OneAtATime) => Some("one order at a time".to_owned()),
-        _ => None,
-    });
-    parts.join(" \u{b7} ")
-}
-
 /// The conclusion of a comparison; empty until that has finished without an error.
 pub fn conclusion(comparison: &Comparison) -> Vec<Statement> {
     let Some(conclusion) = comparison.conclusion() else { return Vec::new() };
@@ -94,7 +54,7 @@ fn against_row_lock(comparison: &Comparison, stock: Stock, products: u64, pace: 
     let (row, lock) = (comparison.row(stock, products)?, comparison.row(Stock::RowLock, products)?);
     let name = match stock {
         Stock::AtomicUpdate => "the atomic update".to_owned(),
-        _ => flow::stock_name(stock).to_lowercase(),
+        _ => protections::stock_name(stock).to_lowercase(),
     };
     let rival = if is_database_lock(comparison, lock.stock) { "a whole-database lock" } else { "a row lock" };
     let relation = match pace {

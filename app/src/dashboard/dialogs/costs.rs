@@ -7,14 +7,13 @@ use model::spec::catalog::EngineCard;
 
 use crate::client::shops;
 use crate::client::transport::Failure;
-use crate::pages::dashboard::state::{LiveStatus, ShopConnection};
-use crate::pages::dashboard::testids;
-use crate::parts::cost_bars::cost_bars;
-use crate::parts::shop_stage::change;
-use crate::parts::widgets::{self, Button};
+use crate::dashboard::cost_bars::{cost_bars, sentences};
+use crate::dashboard::stage::change;
+use crate::dashboard::state::{LiveStatus, ShopConnection};
+use crate::dashboard::testids;
 use crate::platform::browser::sleep;
 use crate::platform::reactive::{flag, piece_when, text};
-use crate::words::dashboard::costs as words;
+use crate::ui::widgets::{self, Button};
 
 const POLL_EVERY_MS: u32 = 250;
 /// The page gives up after this many polls: about five minutes.
@@ -52,7 +51,7 @@ impl Costs {
 
     /// Renders the button that opens the dialog. It also measures, unless this shop has a comparison to show.
     pub fn button(self) -> AnyView {
-        Button::new(testids::COMPARE, words::TITLE).enabled(self.connection.control_flag()).on_press(
+        Button::new(testids::COMPARE, "Compare locks").enabled(self.connection.control_flag()).on_press(
             move || {
                 let has_failed = self.comparison.with_untracked(|it| it.error.is_some());
                 if has_failed || self.shop.get_value() != self.connection.id.get_untracked() {
@@ -68,26 +67,27 @@ impl Costs {
         let Self { connection, status, comparison, .. } = self;
         let can_repeat = move || flag(move || connection.can_control() && comparison.with(|it| it.finished));
         let method =
-            move || status.versions.with(|names| comparison.with(|it| words::method(it, &names.locks)));
+            move || status.versions.with(|names| comparison.with(|it| sentences::method(it, &names.locks)));
         let offers_postgres =
             move || self.has_postgres && status.is_on_sqlite() && !self.wants_postgres.get();
         let on_postgres = move || {
-            Button::new("compare-on-postgres", words::ON_POSTGRES).primary().enabled(can_repeat()).on_press(
-                move || {
+            Button::new("compare-on-postgres", "Measure on PostgreSQL")
+                .primary()
+                .enabled(can_repeat())
+                .on_press(move || {
                     self.wants_postgres.set(true);
                     self.measure();
-                },
-            )
+                })
         };
         let body = view! {
             {cost_bars(comparison.into())}
             <div class="dash-method">
                 <p class="quiet">{text(method)}</p>
                 {piece_when(offers_postgres, on_postgres)}
-                {Button::new(testids::COMPARE_AGAIN, words::AGAIN).enabled(can_repeat()).on_press(move || self.measure())}
+                {Button::new(testids::COMPARE_AGAIN, sentences::AGAIN).enabled(can_repeat()).on_press(move || self.measure())}
             </div>
         };
-        widgets::dialog(testids::COMPARE_DIALOG, text(|| words::QUESTION), body.into_any())
+        widgets::dialog(testids::COMPARE_DIALOG, text(|| sentences::QUESTION), body.into_any())
     }
 
     fn measure(self) {
@@ -140,6 +140,6 @@ impl Costs {
                 return Ok(());
             }
         }
-        Err(Failure::new(words::TOO_SLOW.to_owned()))
+        Err(Failure::new(sentences::TOO_SLOW.to_owned()))
     }
 }

@@ -10,12 +10,15 @@ use model::spec::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 use super::steps;
 use crate::client::shops;
 use crate::client::transport::Failure;
-use crate::pages::dashboard::state::{Commands, Dialogs, LiveStatus, Measurements, Shop};
-use crate::pages::dashboard::testids;
-use crate::parts::damage::cell;
-use crate::parts::widgets::{self, Button};
+use crate::dashboard::damage::cell;
+use crate::dashboard::state::{Commands, Dialogs, LiveStatus, Measurements, Shop};
+use crate::dashboard::testids;
+use crate::dashboard::text::{self, integrity, scenes, verdicts};
 use crate::platform::reactive::{Each, effect, flag, piece, press, text};
-use crate::words::dashboard as words;
+use crate::ui::widgets::{self, Button};
+
+const ABOUT_DEAD_LETTERS: &str =
+    "These events failed in every delivery. They wait in the server's memory for a redrive.";
 
 const ROWS_SHOWN: usize = 25;
 
@@ -64,29 +67,30 @@ pub fn dialog(shop: Shop) -> AnyView {
         let choose = press(move || shop.dialogs.choose_table(table));
         view! { <button type="button" class="dash-table" aria-pressed=pressed on:click=choose>{table}</button> }
     };
-    let rows =
-        piece(move || match loaded.get().filter(|(table, _)| Some(*table) == shop.dialogs.table.get()) {
-            None => view! { <p class="quiet">{words::LOADING}</p> }.into_any(),
+    let rows = piece(move || {
+        match loaded.get().filter(|(table, _)| Some(*table) == shop.dialogs.table.get()) {
+            None => view! { <p class="quiet">{text::LOADING}</p> }.into_any(),
             Some((_, Err(failure))) => {
                 view! { <p class="fault" role="alert">{failure.detail}</p> }.into_any()
             }
             Some((_, Ok(rows))) if rows.page.rows.is_empty() => {
                 let is_filtered = shop.dialogs.filter.with(|filter| *filter != RowFilter::default());
-                view! { <p class="quiet">{if is_filtered { words::NO_MATCH } else { words::NO_ROWS }}</p> }
+                view! { <p class="quiet">{if is_filtered { "No row matches the filter." } else { "The table is empty." }}</p> }
                     .into_any()
             }
             Some((name, Ok(rows))) => table_with_links(name, &rows, Some(shop)),
-        });
+        }
+    });
     let body = view! {
         <div class="dash-tables">
             {TABLES.iter().map(tab).each()}
-            {Button::new(testids::REFRESH, words::REFRESH).on_press(move || shop.dialogs.reload_rows())}
+            {Button::new(testids::REFRESH, "Refresh").on_press(move || shop.dialogs.reload_rows())}
         </div>
         {filters(shop.dialogs)}
         <Show when=move || shop.dialogs.table.get() == Some(DEAD_LETTERS)>{redrive(shop.status, shop.measurements, shop.commands)}</Show>
-        <div class="dash-scroll dash-rows" tabindex="0" role="group" aria-label=words::ROWS>{rows}</div>
+        <div class="dash-scroll dash-rows" tabindex="0" role="group" aria-label="Rows">{rows}</div>
     };
-    let title = text(move || words::newest_rows(shop.dialogs.table.get().unwrap_or_default()));
+    let title = text(move || newest_rows(shop.dialogs.table.get().unwrap_or_default()));
     widgets::dialog(testids::ROWS_DIALOG, title, body.into_any())
 }
 
@@ -101,7 +105,7 @@ fn filters(dialogs: Dialogs) -> AnyView {
     view! {
         <div class="dash-filters">
             <label>
-                {words::FILTER_ORDER}
+                "Order"
                 <input
                     type="number"
                     min="1"
@@ -111,7 +115,7 @@ fn filters(dialogs: Dialogs) -> AnyView {
                 />
             </label>
             <label>
-                {words::FILTER_PRODUCT}
+                "Product"
                 <input
                     type="text"
                     autocapitalize="none"
@@ -129,7 +133,7 @@ fn filters(dialogs: Dialogs) -> AnyView {
                     prop:checked=flag(move || filter.get().is_wrong)
                     on:change=move |event| dialogs.show_only_wrong_rows(event_target_checked(&event))
                 />
-                {words::FILTER_WRONG}
+                "Only wrong rows"
             </label>
         </div>
     }
@@ -138,16 +142,16 @@ fn filters(dialogs: Dialogs) -> AnyView {
 
 fn redrive(status: LiveStatus, measurements: Measurements, commands: Commands) -> AnyView {
     let has_letters = move || measurements.sample.with(|sample| sample.gauges.dead_letters > 0);
-    let button = Button::new(testids::ROWS_REDRIVE, words::result::send(&Action::Redrive {}))
+    let button = Button::new(testids::ROWS_REDRIVE, verdicts::send(&Action::Redrive {}))
         .primary()
         .enabled(flag(move || commands.are_allowed() && has_letters()))
         .on_press(move || {
             commands.act(Action::Redrive {});
             widgets::close(testids::ROWS_DIALOG);
         });
-    let about = move || match words::brokers::is_external(&status.broker_name()) {
-        true => words::brokers::ABOUT_DEAD_LETTERS,
-        false => words::ABOUT_DEAD_LETTERS,
+    let about = move || match text::is_external(&status.broker_name()) {
+        true => "These events failed in every delivery. They wait in the broker for a redrive.",
+        false => ABOUT_DEAD_LETTERS,
     };
     view! { <div class="dash-fix"><p>{text(about)}</p>{button}</div> }.into_any()
 }
@@ -168,14 +172,14 @@ fn table_with_links(name: &'static str, marked: &MarkedRows, shop: Option<Shop>)
         {
             Some((shop, order)) => {
                 let open = press(move || steps::open(shop.dialogs, order));
-                view! { <button type="button" class="link-button" title=words::scenes::all_steps(order) on:click=open>{value}</button> }.into_any()
+                view! { <button type="button" class="link-button" title=scenes::all_steps(order) on:click=open>{value}</button> }.into_any()
             }
             None => value.into_any(),
         };
         view! {
             <tr data-wrong=kind.map(|kind| kind.name())>
                 {columns.iter().enumerate().map(|(index, column)| view! { <td>{content(index, cell(row.get(column)))}</td> }).each()}
-                {has_marks.then(|| view! { <td>{kind.map(words::integrity::anomaly_label)}</td> })}
+                {has_marks.then(|| view! { <td>{kind.map(integrity::anomaly_label)}</td> })}
             </tr>
         }
     };
@@ -185,11 +189,16 @@ fn table_with_links(name: &'static str, marked: &MarkedRows, shop: Option<Shop>)
             <thead>
                 <tr>
                     {columns.iter().map(|column| view! { <th scope="col">{column.clone()}</th> }).each()}
-                    {has_marks.then(|| view! { <th scope="col">{words::AUDIT_COLUMN}</th> })}
+                    {has_marks.then(|| view! { <th scope="col">"Audit"</th> })}
                 </tr>
             </thead>
             <tbody>{marked.page.rows.iter().enumerate().map(row).each()}</tbody>
         </table>
     }
     .into_any()
+}
+
+/// The title over a table's rows.
+fn newest_rows(table: &str) -> String {
+    format!("Newest rows of {table}")
 }

@@ -5,13 +5,39 @@ use model::shop::{KAFKA, RABBITMQ, SHOP_BROKER_PORT};
 use model::spec::catalog::EngineCard;
 
 use crate::client::shops;
-use crate::pages::dashboard::setup::PORTS;
-use crate::pages::dashboard::state::{Shop, ShopConnection};
-use crate::pages::dashboard::{session, testids};
-use crate::parts::widgets::{self, Button, Choice, choice};
+use crate::dashboard::setup::PORTS;
+use crate::dashboard::state::{Shop, ShopConnection};
+use crate::dashboard::{session, testids, text};
 use crate::platform::clipboard;
 use crate::platform::reactive::{Each, effect, flag, piece, text};
-use crate::words::dashboard::{self as words, brokers};
+use crate::ui::widgets::{self, Button, Choice, choice};
+
+const PAYMENT_CHECK: &str = "Payment check (simulated)";
+const PAYMENT_CHECK_HELP: &str =
+    "A wait between reading the stock and writing it. A longer one makes more orders overlap.";
+const SIMULATED_TITLE: &str = "What is simulated?";
+const REAL: &str = "Every transaction runs on the database, and anomalies come from an audit of its tables. These parts are simulated:";
+/// The labels of the database, the broker and the lock service.
+const PORTS_TEXT: [&str; 3] =
+    [crate::ui::labels::DATABASE, crate::ui::labels::BROKER, crate::ui::labels::LOCK_SERVICE];
+/// The list of what is simulated.
+const SIMULATED: [&str; 6] = [
+    "Customers, and the payment check, which only waits.",
+    "Duplicates and reordering. They are injected in the network behind the broker, so partitioning does not prevent them.",
+    "A lost response and a broker outage. The network drops the messages; the broker keeps running.",
+    "Crashes. The service, the relay and the consumers are tasks in the server, which lose their work in progress and restart.",
+    "A slow consumer, a poison message, and held events, which wait in the server's memory.",
+    "The relay's speed limit, which makes a backlog drain slowly enough to watch.",
+];
+const OWN_CRASHES: &str = "Crashes of the service and the relay. They are tasks in the server, which lose their work in progress and restart.";
+const CAUSES: &str =
+    "The causes of faults: a lost response, a consumer's stall or crash, and an event that cannot be read.";
+const HELD: &str = "Held events. They are acknowledged, and wait in the server's memory.";
+const ON_EVERY_BROKER: [&str; 3] = [
+    "Replicas and writers. They run in the server and share its connections: a replica has its own mutexes, and a writer its own queue.",
+    "A declined payment, and the pause of a lock's holder. Its lease or session really expires.",
+    "The backlog behind which an event waits while a partition is added. The partition is real.",
+];
 
 pub const DIALOG: &str = "settings-dialog";
 /// The durations of the payment check that can be chosen, in milliseconds.
@@ -19,31 +45,31 @@ const PAYMENT_CHECKS: [&str; 5] = ["0", "5", "20", "100", "500"];
 
 /// Renders the dialog of settings.
 pub fn dialog(shop: Shop, engines: Vec<EngineCard>) -> AnyView {
-    let ports = PORTS.into_iter().zip(words::PORTS).map(|(port, label)| engine(shop, &engines, port, label));
+    let ports = PORTS.into_iter().zip(PORTS_TEXT).map(|(port, label)| engine(shop, &engines, port, label));
     let choices =
-        PAYMENT_CHECKS.map(|value| Choice { value: value.into(), label: words::milliseconds(value) });
+        PAYMENT_CHECKS.map(|value| Choice { value: value.into(), label: text::milliseconds(value) });
     let current = text(move || shop.status.setup.with(|setup| setup.traffic.payment_check_ms.to_string()));
     let choose = Callback::new(move |value: String| {
         shop.commands.set_traffic(|traffic| traffic.payment_check_ms = value.parse().ok());
     });
-    let names = (testids::PAYMENT_CHECK, words::PAYMENT_CHECK);
+    let names = (testids::PAYMENT_CHECK, PAYMENT_CHECK);
     let broker = Memo::new(move |_| shop.status.broker_name());
     let body = view! {
         <div class="dash-fields">
             {ports.each()}
             <div class="field">
-                <label for=testids::PAYMENT_CHECK>{words::PAYMENT_CHECK}</label>
-                {choice(shop.connection.control_flag(), names, choices.into(), words::milliseconds, current, choose)}
-                <p class="help">{words::PAYMENT_CHECK_HELP}</p>
+                <label for=testids::PAYMENT_CHECK>{PAYMENT_CHECK}</label>
+                {choice(shop.connection.control_flag(), names, choices.into(), text::milliseconds, current, choose)}
+                <p class="help">{PAYMENT_CHECK_HELP}</p>
             </div>
         </div>
-        <p class="quiet">{words::ENGINE_HELP}</p>
+        <p class="quiet">"Another engine starts a new shop with empty tables and the same settings."</p>
         <p class="fault">{text(move || shop.connection.problem.get().unwrap_or_default())}</p>
-        <h3>{words::SIMULATED_TITLE}</h3>
-        <p>{words::REAL}</p>
+        <h3>{SIMULATED_TITLE}</h3>
+        <p>{REAL}</p>
         {piece(move || broker.with(|broker| simulated_and_real(broker)))}
     };
-    widgets::dialog(DIALOG, text(|| words::SETTINGS), body.into_any())
+    widgets::dialog(DIALOG, text(|| text::SETTINGS), body.into_any())
 }
 
 fn simulated_and_real(broker: &str) -> AnyView {
@@ -51,9 +77,9 @@ fn simulated_and_real(broker: &str) -> AnyView {
         view! { <ul class="dash-list">{lines.iter().map(|line| view! { <li>{*line}</li> }).each()}</ul> }
             .into_any()
     };
-    let real = brokers::real(broker);
-    let real = (!real.is_empty()).then(|| view! { <h3>{brokers::REAL_TITLE}</h3>{list(real)} });
-    view! { {list(&brokers::simulated(broker))}{real} }.into_any()
+    let real = real_text(broker);
+    let real = (!real.is_empty()).then(|| view! { <h3>"What the broker really does"</h3>{list(real)} });
+    view! { {list(&simulated(broker))}{real} }.into_any()
 }
 
 fn engine(shop: Shop, engines: &[EngineCard], port: &'static str, label: &'static str) -> AnyView {
@@ -63,7 +89,7 @@ fn engine(shop: Shop, engines: &[EngineCard], port: &'static str, label: &'stati
         .filter(|card| card.port == port && is_supported(card) || is_broker && card.port == SHOP_BROKER_PORT)
         .partition(|card| card.available);
     let is_unlisted = |name: &&str| is_broker && here.iter().all(|card| card.name != *name);
-    let unlisted = [KAFKA, RABBITMQ].into_iter().filter(is_unlisted).map(brokers::missing);
+    let unlisted = [KAFKA, RABBITMQ].into_iter().filter(is_unlisted).map(missing_text);
     let remedies: Vec<String> = missing.iter().map(|card| card.remedy.clone()).chain(unlisted).collect();
     let choices =
         here.iter().map(|card| Choice { value: card.name.clone(), label: card.title.clone() }).collect();
@@ -91,31 +117,85 @@ fn is_supported(card: &EngineCard) -> bool {
 
 /// Renders the command that places an order from a terminal, and a link to the list of what is simulated.
 pub fn footer(connection: ShopConnection) -> AnyView {
-    let (command, label) = (RwSignal::new(String::new()), RwSignal::new(words::COPY));
+    let (command, label) = (RwSignal::new(String::new()), RwSignal::new(text::COPY));
     effect(move || {
         let Some(id) = connection.id.get() else { return };
         let origin = window().location().origin().unwrap_or_default();
-        command.set(words::curl(&[origin, shops::path(&id, "/orders")].concat(), session::is_shared()));
-        label.set(words::COPY);
+        command.set(curl(&[origin, shops::path(&id, "/orders")].concat(), session::is_shared()));
+        label.set(text::COPY);
     });
     let copy = move || {
         clipboard::copy(&command.get_untracked(), move |is_copied| {
-            label.set(if is_copied { words::COPIED } else { words::COPY_MANUALLY });
+            label.set(if is_copied { text::COPIED } else { text::COPY_MANUALLY });
         });
     };
     view! {
         <div class="dash-foot">
-            <span>{words::CURL}</span>
+            <span>"Place an order:"</span>
             <code data-testid=testids::CURL>{text(move || command.get())}</code>
             {Button::changing(testids::COPY, text(move || label.get()))
                 .class("link-button")
                 .enabled(flag(move || connection.is_running()))
                 .on_press(copy)}
             <span class="dash-foot-links">
-                {Button::new("simulated", words::SIMULATED_TITLE).class("link-button").on_press(|| widgets::open(DIALOG))}
-                <a href="/api/docs">{crate::words::frame::API}</a>
+                {Button::new("simulated", SIMULATED_TITLE).class("link-button").on_press(|| widgets::open(DIALOG))}
+                <a href="/api/docs">{crate::frame::API}</a>
             </span>
         </div>
     }
     .into_any()
+}
+
+/// The command that places an order. A shared server also wants its join code.
+fn curl(url: &str, is_shared: bool) -> String {
+    let code = if is_shared { " -H 'interleave-join: JOIN-CODE'" } else { "" };
+    format!("curl {url}{code} -H 'Content-Type: application/json' -d '{{}}'")
+}
+
+/// The list of what is simulated on this broker.
+fn simulated(broker: &str) -> Vec<&'static str> {
+    let [customers, .., relay_limit] = SIMULATED;
+    let reordering = "Reordering. A partition keeps its order, so one event is committed and then delayed in the server's memory.";
+    let takeover = "A rebalance. The shop itself hands the partition to the next consumer when the ack timeout has passed.";
+    let mut lines = match broker {
+        KAFKA => vec![customers, CAUSES, OWN_CRASHES, reordering, HELD, relay_limit],
+        RABBITMQ => vec![customers, CAUSES, OWN_CRASHES, HELD, relay_limit],
+        _ => [&SIMULATED[..], &[takeover]].concat(),
+    };
+    lines.extend(ON_EVERY_BROKER);
+    lines
+}
+
+/// The list of what this broker does itself.
+fn real_text(broker: &str) -> &'static [&'static str] {
+    match broker {
+        KAFKA => &[
+            "A consumer group assigns the partitions, and the lag is the end offset less the committed one.",
+            "A crashed consumer goes without leaving or committing. Kafka reassigns its partition when its session ends.",
+            "A consumer that stalls past max.poll.interval.ms loses its partition, and its commit is refused.",
+            "Add partition creates one in the topic, and the group rebalances. The shop maps keys to partitions.",
+            "A duplicate is a seek back, and dead letters go to a topic of their own.",
+            "In a cut, the producer and the consumers disconnect. Kafka keeps running.",
+        ],
+        RABBITMQ => &[
+            "Four quorum queues with one consumer each, or one that all share, and publisher confirms.",
+            "When a consumer crashes or stalls, the shop drops its connection, and RabbitMQ requeues its messages. In a stall, the shop subscribes the next consumer.",
+            "Add partition declares one more queue. The shop maps keys to queues.",
+            "A duplicate and a reordering are a nack with requeue.",
+            "A message that is returned three times goes through the dead-letter exchange, also if crashes caused that.",
+            "In a cut, the publisher and the consumers disconnect. RabbitMQ keeps running.",
+        ],
+        _ => &[],
+    }
+}
+
+/// How to get a broker that the server was not given.
+fn missing_text(broker: &str) -> String {
+    let flags = format!("--engine {broker}=ADDRESS or --engine {broker}=temporary");
+    if broker == KAFKA {
+        // The builds of `./dev` and `cargo run` have no client for Kafka, and refuse these flags.
+        format!("For Apache Kafka, run ./dev full, or start a release archive's program with {flags}.")
+    } else {
+        format!("For RabbitMQ, start the program with {flags}.")
+    }
 }

@@ -5,6 +5,7 @@ mod evidence;
 
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::journal::event::{Entry, Event};
 use model::shop::{
     AnomalyKind, COMPENSATIONS, Evidence, MarkedRows, Protection, Protections, RowFilter, WrongRow,
 };
@@ -13,17 +14,18 @@ use model::spec::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 use super::rows;
 use crate::client::shops;
 use crate::client::transport::Failure;
-use crate::pages::dashboard::state::{
-    Commands, Dialogs, LiveStatus, Measurements, Results, Shop, ShopConnection,
-};
-use crate::pages::dashboard::testids;
-use crate::pages::lessons::PAGE as LESSONS;
-use crate::parts::widgets::{self, Button};
+use crate::dashboard::state::{Commands, Dialogs, LiveStatus, Measurements, Results, Shop, ShopConnection};
+use crate::dashboard::testids;
+use crate::dashboard::text::{LOADING, integrity};
+use crate::learn::lessons::PAGE as LESSONS;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, piece, text};
-use crate::words::dashboard::afterwards::FIND_AND_REPAIR;
-use crate::words::dashboard::why::ROW_IS_NEWER;
-use crate::words::dashboard::{LOADING, integrity as words};
+use crate::ui::widgets::{self, Button};
+
+const FIND_AND_REPAIR: &str = "Find it with SQL, and repair it";
+const INBOX_ALTERNATIVE: &str = "An alternative, used in the labs: ship only when the event has the newest version. The version check then drops duplicates too.";
+const ROW_IS_NEWER: &str =
+    "This is the row as it is now. The title has its numbers at the time of the anomaly.";
 
 /// The most rows of one order in one table.
 const ROWS_MAX: usize = 8;
@@ -57,7 +59,7 @@ pub fn dialog(shop: Shop) -> AnyView {
     let title = text(move || {
         loaded.with(|loaded| match loaded {
             Some(Ok((evidence, _))) => evidence.text.clone(),
-            _ => words::WHY.to_owned(),
+            _ => integrity::WHY.to_owned(),
         })
     });
     let body = piece(move || match loaded.get() {
@@ -112,15 +114,15 @@ fn explanation(
         .class("link-button")
         .on_press(|| browser::focus(REPAIR_ID));
     let fixes = protections.into_iter().map(|protection| fix(shop.status, shop.commands, protection));
-    let alternative = (kind == AnomalyKind::DoubleShipments)
-        .then(|| view! { <p class="quiet">{words::INBOX_ALTERNATIVE}</p> });
+    let alternative =
+        (kind == AnomalyKind::DoubleShipments).then(|| view! { <p class="quiet">{INBOX_ALTERNATIVE}</p> });
     let evidence = if entries.is_empty() {
-        view! { <p class="quiet">{words::NO_ENTRIES}</p> }.into_any()
+        view! { <p class="quiet">"The journal entries of this order are no longer in memory."</p> }.into_any()
     } else {
         evidence::show(kind, &entries)
     };
     view! {
-        <p>{words::anomaly_cause(kind)}" "{shortcut}</p>
+        <p>{integrity::anomaly_cause(kind)}" "{shortcut}</p>
         <div class="dash-why-rows">{tables.each()}</div>
         {(kind.protection() == Protection::Stock).then(|| view! { <p class="quiet">{ROW_IS_NEWER}</p> })}
         {fixes.each()}
@@ -155,12 +157,12 @@ fn fix(status: LiveStatus, commands: Commands, protection: Protection) -> AnyVie
     let mut lessons =
         Vec::from_iter([Protections::OFF, fixed].into_iter().filter_map(|all| protection.lesson(all)));
     lessons.dedup();
-    let link = |name: &&str| view! { <a href=format!("{LESSONS}/{name}")>{words::lesson(name)}</a> };
+    let link = |name: &&str| view! { <a href=format!("{LESSONS}/{name}")>{integrity::lesson(name)}</a> };
     let label = text(move || {
         if status.is_safe(protection) {
-            words::ALREADY_ON.to_owned()
+            "It is on now".to_owned()
         } else {
-            words::fix_label(protection, fixed.stock)
+            integrity::fix_label(protection, fixed.stock)
         }
     });
     let button = Button::changing(&format!("{}-{}", testids::FIX, protection.name()), label)
@@ -172,9 +174,17 @@ fn fix(status: LiveStatus, commands: Commands, protection: Protection) -> AnyVie
         });
     view! {
         <div class="dash-fix">
-            <p><b>{words::missing(protection)}</b>" "{words::prevention(protection, fixed.stock)}" "{lessons.iter().map(link).each()}</p>
+            <p><b>{integrity::missing(protection)}</b>" "{integrity::prevention(protection, fixed.stock)}" "{lessons.iter().map(link).each()}</p>
             {button}
         </div>
     }
     .into_any()
+}
+
+pub(crate) fn sentence(entry: &Entry) -> String {
+    // The labs' sentence calls the write uncommitted, but here its chip may include the commit.
+    if let (Some(actor), Event::Wrote { row, now, .. }) = (&entry.actor, &entry.event) {
+        return format!("{actor} sets the stock of {} to {}.", row.key, now.amount);
+    }
+    integrity::step(entry).unwrap_or_else(|| crate::pictures::sentence::of(entry))
 }

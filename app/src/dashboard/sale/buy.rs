@@ -2,15 +2,17 @@
 
 use leptos::prelude::*;
 use leptos::task::spawn_local;
-use model::shop::{CUSTOMER_CHARS_MAX, OrderRequest};
+use model::shop::{CUSTOMER_CHARS_MAX, OrderPlaced, OrderRequest};
 
 use crate::client::shops;
-use crate::pages::dashboard::setup::SHOP_KEY;
-use crate::pages::dashboard::state::{LiveStatus, Phase, Shop, ShopConnection, storage};
-use crate::pages::dashboard::{PAGE, banners, sale, session, testids};
-use crate::parts::widgets::Button;
+use crate::dashboard::setup::SHOP_KEY;
+use crate::dashboard::state::{LiveStatus, Phase, Shop, ShopConnection, storage};
+use crate::dashboard::text::{self, NO_SCRIPT, NO_TEACHER};
+use crate::dashboard::{PAGE, banners, sale, session, testids};
 use crate::platform::reactive::{flag, piece_when, text};
-use crate::words::dashboard::{NO_SCRIPT, NO_TEACHER, sale as words};
+use crate::ui::widgets::Button;
+
+const SHOP: &str = "Shop";
 
 /// Renders the customer's view.
 pub fn page(shop: Shop) -> AnyView {
@@ -19,16 +21,22 @@ pub fn page(shop: Shop) -> AnyView {
         None if session::is_shared() => banners::teacher_address(),
         None => PAGE.to_owned(),
     };
-    let intro = move || if shop.connection.phase.get() == Phase::Waiting { NO_TEACHER } else { words::INTRO };
+    let intro = move || {
+        if shop.connection.phase.get() == Phase::Waiting {
+            NO_TEACHER
+        } else {
+            "Each press places a real order."
+        }
+    };
     view! {
         <div class="dash-customer" data-testid=testids::DASHBOARD data-phase=text(move || shop.connection.phase.with(Phase::name))>
-            <div class="dash-head"><h1>{words::SHOP}</h1>{banners::badge(shop.connection, shop.status, shop.measurements)}</div>
+            <div class="dash-head"><h1>{SHOP}</h1>{banners::badge(shop.connection, shop.status, shop.measurements)}</div>
             <p class="dash-banner dash-no-script">{NO_SCRIPT}</p>
             {banners::gone(shop, false)}
             <p class="quiet">{text(intro)}</p>
             {form(shop.connection, shop.status)}
             {piece_when(move || shop.status.sale.with(Option::is_some), move || sale::board(shop.status, shop.measurements, false.into()))}
-            <a href=text(dashboard)>{words::WATCH}</a>
+            <a href=text(dashboard)>"Watch the dashboard"</a>
         </div>
     }
     .into_any()
@@ -61,7 +69,7 @@ pub fn form(connection: ShopConnection, status: LiveStatus) -> AnyView {
         is_busy.set(true);
         spawn_local(async move {
             let (is_placed, sentence) = match shops::order(&id, &order).await {
-                Ok(placed) => (true, words::placed(&placed, ticket.is_some())),
+                Ok(placed) => (true, placed_text(&placed, ticket.is_some())),
                 Err(failure) => (false, failure.detail),
             };
             last.try_set(Some(Receipt { ticket, is_placed, sentence }));
@@ -71,10 +79,10 @@ pub fn form(connection: ShopConnection, status: LiveStatus) -> AnyView {
     let announced = sale::class_fact(status, "data-awaits-sale");
     let awaits_sale = move || announced.with(Option::is_some) && status.sale.with(Option::is_none);
     let label = text(move || match sale::countdown(status) {
-        _ if is_busy.get() => words::BUYING.to_owned(),
-        _ if has_ticket() => words::BOUGHT.to_owned(),
-        _ if awaits_sale() => words::NOT_YET.to_owned(),
-        0 => words::BUY.to_owned(),
+        _ if is_busy.get() => "Paying\u{2026}".to_owned(),
+        _ if has_ticket() => "Bought".to_owned(),
+        _ if awaits_sale() => "Not open yet".to_owned(),
+        0 => text::BUY.to_owned(),
         seconds => seconds.to_string(),
     });
     let is_open = move || connection.is_running() && !awaits_sale() && sale::countdown(status) == 0;
@@ -82,7 +90,7 @@ pub fn form(connection: ShopConnection, status: LiveStatus) -> AnyView {
     let tone = move || if receipt().is_some_and(|receipt| receipt.is_placed) { "good" } else { "bad" };
     view! {
         <div class="dash-buy">
-            <label for=testids::NICKNAME>{words::NICKNAME}</label>
+            <label for=testids::NICKNAME>"Nickname"</label>
             <input
                 type="text"
                 id=testids::NICKNAME
@@ -100,4 +108,13 @@ pub fn form(connection: ShopConnection, status: LiveStatus) -> AnyView {
         </div>
     }
     .into_any()
+}
+
+/// The receipt.
+fn placed_text(order: &OrderPlaced, is_ticket: bool) -> String {
+    if is_ticket {
+        format!("You got a ticket: order {}.", order.id)
+    } else {
+        format!("Order {} placed: {}.", order.id, order.product)
+    }
 }

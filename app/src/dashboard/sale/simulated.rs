@@ -6,10 +6,9 @@ use model::shop::OrderRequest;
 
 use super::countdown;
 use crate::client::shops;
-use crate::pages::dashboard::state::{LiveStatus, ShopConnection};
-use crate::parts::widgets::Button;
+use crate::dashboard::state::{LiveStatus, ShopConnection};
 use crate::platform::reactive::{flag, text};
-use crate::words::dashboard::sale as words;
+use crate::ui::widgets::Button;
 
 /// More buyers than a sale has tickets by default.
 const BUYERS: u64 = 8;
@@ -25,7 +24,7 @@ pub fn button(connection: ShopConnection, status: LiveStatus) -> AnyView {
         let (Some(id), Some((product, _))) = (connection.id.get_untracked(), untrack(sale)) else { return };
         joined_sale.set(untrack(sale));
         for number in 1..=BUYERS {
-            let customer = Some(words::simulated_buyer(number));
+            let customer = Some(simulated_buyer(number));
             let (id, order) = (id.clone(), OrderRequest { product: Some(product.clone()), customer });
             spawn_local(async move {
                 if let Err(failure) = shops::order(&id, &order).await
@@ -36,7 +35,16 @@ pub fn button(connection: ShopConnection, status: LiveStatus) -> AnyView {
             });
         }
     };
-    Button::changing("sale-simulate", text(|| words::add_buyers(BUYERS)))
+    Button::changing("sale-simulate", text(|| add_buyers(BUYERS)))
         .enabled(flag(move || sale().is_some() && countdown(status) == 0 && joined_sale.get() != sale()))
         .on_press(buy)
+}
+
+fn add_buyers(buyers: u64) -> String {
+    format!("Add {buyers} simulated buyers")
+}
+
+/// The name under which a simulated buyer orders.
+fn simulated_buyer(number: u64) -> String {
+    format!("Simulated {number}")
 }

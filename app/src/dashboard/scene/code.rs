@@ -6,15 +6,20 @@ use model::shop::{CodeLine, Listing, PlayState};
 use super::playback::Playback;
 use super::tabs::{self, Tab};
 use super::what_if::{self, WhatIf};
-use crate::pages::dashboard::dialogs::steps;
-use crate::pages::dashboard::scene_link::at_scale;
-use crate::pages::dashboard::testids;
-use crate::pages::subject::{Page, Subject};
-use crate::parts::example_link::EXAMPLE;
-use crate::parts::highlight;
-use crate::parts::widgets::Button;
+use crate::dashboard::dialogs::steps;
+use crate::dashboard::scene_link::at_scale;
+use crate::dashboard::testids;
+use crate::dashboard::text::scenes;
+use crate::learn::subject::{Page, Subject};
 use crate::platform::reactive::{Each, attribute, flag, piece, piece_when, press, text};
-use crate::words::dashboard::scenes as words;
+use crate::playground::example_link::EXAMPLE;
+use crate::ui::highlight;
+use crate::ui::widgets::Button;
+
+const CODE_BEFORE: &str = "Play the scene. The SQL that really ran appears here, with the lines that fix it.";
+const WHOLE_STATEMENT: &str = "Show the whole statement";
+const MISSED: &str =
+    "This play did not end as the scene intends, perhaps because the machine is busy. Play it again.";
 
 /// Stands for the parts of a statement that a listing leaves out.
 const HIDDEN: &str = "\u{2026}";
@@ -24,14 +29,14 @@ const BRANCH_WORDS: [&str; 5] = ["if", "else", "while", "for", "always"];
 /// Renders the panel.
 pub fn panel(playback: Playback, what_if: WhatIf) -> AnyView {
     let idea_links = move || {
-        view! { <p class="scene-further">{piece(move || twin_link(playback, words::EDIT_SCENE))}{what_if::list::links(what_if)}</p> }
+        view! { <p class="scene-further">{piece(move || twin_link(playback, scenes::EDIT_SCENE))}{what_if::list::links(what_if)}</p> }
     };
     let shows_other_sql = Memo::new(move |_| matches!(what_if.tab(), Tab::Find | Tab::Repair));
     let scene_links = move || {
-        piece(move || links(playback, if shows_other_sql.get() { words::EDIT_SCENE } else { words::EDIT }))
+        piece(move || links(playback, if shows_other_sql.get() { scenes::EDIT_SCENE } else { scenes::EDIT }))
     };
     view! {
-        <section class="scene-code" aria-label=words::CODE data-testid=testids::SCENE_CODE>
+        <section class="scene-code" aria-label=scenes::CODE data-testid=testids::SCENE_CODE>
             {tabs::show(playback, what_if, statements)}
             {piece_when(move || what_if.is_open(), idea_links)}
             {piece_when(move || !what_if.is_open(), scene_links)}
@@ -46,11 +51,11 @@ fn statements(playback: Playback) -> AnyView {
         Ok(code) => untrack(|| listing(playback, code)),
         Err(state) => {
             let note = match state {
-                PlayState::Ready => words::CODE_BEFORE,
-                PlayState::Playing => words::CODE_PENDING,
-                PlayState::Ended | PlayState::Failed => words::NO_CODE,
+                PlayState::Ready => CODE_BEFORE,
+                PlayState::Playing => "The statements are running\u{2026}",
+                PlayState::Ended | PlayState::Failed => "This play has no statements to show.",
             };
-            view! { <h2 class="visually-hidden">{words::CODE}</h2><p class="scene-waiting">{note}</p> }
+            view! { <h2 class="visually-hidden">{scenes::CODE}</h2><p class="scene-waiting">{note}</p> }
                 .into_any()
         }
     });
@@ -95,9 +100,9 @@ fn line(line: CodeLine, reached: Memo<Option<u64>>) -> AnyView {
             let is_whole = RwSignal::new(false);
             // A press anywhere on the line counts. The button is there for the keyboard.
             view! {
-                <code class="scene-short" title=words::WHOLE_STATEMENT on:click=press(move || is_whole.update(|is_whole| *is_whole = !*is_whole))>
+                <code class="scene-short" title=WHOLE_STATEMENT on:click=press(move || is_whole.update(|is_whole| *is_whole = !*is_whole))>
                     {highlight::view(before)}
-                    <button type="button" aria-label=words::WHOLE_STATEMENT aria-expanded=text(move || is_whole.get().to_string())>{HIDDEN}</button>
+                    <button type="button" aria-label=WHOLE_STATEMENT aria-expanded=text(move || is_whole.get().to_string())>{HIDDEN}</button>
                     {highlight::view(after)}
                     {remark}
                 </code>
@@ -118,8 +123,8 @@ fn line(line: CodeLine, reached: Memo<Option<u64>>) -> AnyView {
             class:is-ahead=flag(move || reached.get() < Some(seq))
             aria-current=attribute(move || (reached.get() == Some(seq)).then_some("step"))
         >
-            {is_added.then(|| view! { <span class="visually-hidden">{words::ADDED}</span> })}
-            {is_skipped.then(|| view! { <span class="visually-hidden">{words::SKIPPED}</span> })}
+            {is_added.then(|| view! { <span class="visually-hidden">"Added: "</span> })}
+            {is_skipped.then(|| view! { <span class="visually-hidden">"Not run: "</span> })}
             {content}
             {result.map(|result| view! { <samp class:is-wrong=is_wrong>{result}</samp> })}
         </li>
@@ -142,9 +147,9 @@ fn branch(line: &str) -> Option<AnyView> {
 fn explanation(playback: Playback) -> Option<AnyView> {
     let (verdict, side) = (playback.verdict()?, playback.stop.get().side());
     if verdict.is_broken != side.breaks() {
-        return Some(view! { <p class="fault">{words::MISSED}</p> }.into_any());
+        return Some(view! { <p class="fault">{MISSED}</p> }.into_any());
     }
-    let cost = side.cost.map(|cost| view! { <p class="scene-cost">{words::cost(cost)}</p> });
+    let cost = side.cost.map(|cost| view! { <p class="scene-cost">{cost_text(cost)}</p> });
     Some(view! { <p class="scene-reason">{side.reason}</p>{cost} }.into_any())
 }
 
@@ -164,21 +169,26 @@ fn twin_link(playback: Playback, label: &'static str) -> Option<AnyView> {
 pub fn links(playback: Playback, edit: &'static str) -> AnyView {
     let scene = move || playback.stop.get().scene;
     let address = move |page| Subject::of(Page::Scene, scene().name)?.address(page);
-    let recipe = |address: String| view! { <a href=address data-testid="scene-recipe">{words::RECIPE}</a> };
+    let recipe =
+        |address: String| view! { <a href=address data-testid="scene-recipe">"Recipe in 4 languages"</a> };
     let order = Memo::new(move |_| playback.play.with(|play| Some(play.code.as_ref()?.order_id)));
     let all_steps = move |order| {
-        Button::changing(testids::STEPS, text(move || words::all_steps(order)))
+        Button::changing(testids::STEPS, text(move || scenes::all_steps(order)))
             .class("link-button live-only")
             .on_press(move || steps::open(playback.shop.dialogs, order))
     };
     view! {
         <p class="scene-further">
             {piece(move || twin_link(playback, edit))}
-            <a href=attribute(move || address(Page::Lesson)) data-testid="result-lesson">{words::LESSON}</a>
+            <a href=attribute(move || address(Page::Lesson)) data-testid="result-lesson">{scenes::LESSON}</a>
             {piece(move || address(Page::Recipe).map(recipe))}
             {piece(move || at_scale(scene(), playback.shop.status.setup.get().engine_pairs()))}
             {piece(move || order.get().map(all_steps))}
         </p>
     }
     .into_any()
+}
+
+fn cost_text(cost: &str) -> String {
+    format!("Cost: {cost}")
 }

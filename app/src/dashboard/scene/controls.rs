@@ -6,22 +6,21 @@ use std::sync::Arc;
 use leptos::prelude::*;
 use model::shop::PlayState;
 
-use super::NEXT_STEP_KEY;
-use super::delivery;
 use super::manual::Manual;
 use super::playback::{Pace, Playback};
 use super::route::Stop;
 use super::what_if::{self, WhatIf};
-use crate::pages::dashboard::testids;
-use crate::pages::path::links;
-use crate::pages::route::SERVICES;
-use crate::parts::shop_stage::TOOL;
-use crate::parts::widgets::Button;
-use crate::parts::{keys, switch};
+use super::{NEXT_STEP_KEY, delivery};
+use crate::dashboard::stage::{TOOL, head};
+use crate::dashboard::testids;
+use crate::dashboard::text::scenes;
+use crate::learn::lesson::opening::SWITCH;
+use crate::learn::path::links;
 use crate::platform::browser;
 use crate::platform::reactive::{flag, piece, text};
-use crate::words::dashboard::{scenes as words, stepping};
-use crate::words::opening::SWITCH;
+use crate::routes::route::SERVICES;
+use crate::ui::widgets::Button;
+use crate::ui::{keys, switch};
 
 /// The step that the primary button takes.
 enum PrimaryStep {
@@ -82,15 +81,15 @@ pub fn primary_button(playback: Playback) -> AnyView {
         let stop = playback.stop.get();
         match next_step(playback, is_on_path) {
             PrimaryStep::Play => stop.scene.button.to_owned(),
-            PrimaryStep::Retry => words::TRY_AGAIN.to_owned(),
-            PrimaryStep::Skip => words::SKIP.to_owned(),
+            PrimaryStep::Retry => "Try again".to_owned(),
+            PrimaryStep::Skip => scenes::SKIP.to_owned(),
             PrimaryStep::Proceed(next) if next.scene != stop.scene => playback.finish_label(next.scene),
             PrimaryStep::Proceed(next) if stop.side().breaks() && !next.side().breaks() => {
-                words::fix_with(next.side().label)
+                fix_with(next.side().label)
             }
-            PrimaryStep::Proceed(next) => words::compare_with(next.side().label),
+            PrimaryStep::Proceed(next) => compare_with(next.side().label),
             PrimaryStep::Leave { label, .. } => label,
-            PrimaryStep::Finish => words::FINISH.to_owned(),
+            PrimaryStep::Finish => "Next: test your own code".to_owned(),
         }
     });
     let button = Button::changing(testids::RESULT_NEXT, label).with_id().primary();
@@ -108,7 +107,7 @@ pub fn row(playback: Playback, manual: Manual, what_if: WhatIf) -> AnyView {
         switch::of_labels(testids::SCENE_SWITCH, SWITCH, &labels, Arc::new(move || stop.get().index), turn)
     });
     let position = text(move || match playback.state() {
-        PlayState::Ended => words::position(player.sentence() + 1, player.sentence_count()),
+        PlayState::Ended => scenes::position(player.sentence() + 1, player.sentence_count()),
         _ => String::new(),
     });
     view! {
@@ -120,11 +119,11 @@ pub fn row(playback: Playback, manual: Manual, what_if: WhatIf) -> AnyView {
                 {manual.offer()}
                 {what_if::list::projector_button(what_if)}
             </fieldset>
-            <p class="quiet">{words::SIMULATED}</p>
+            <p class="quiet">{scenes::SIMULATED}</p>
             <div class="scene-clicker">
-                {Button::new("scene-back", stepping::BACK).class(TOOL).on_press(move || playback.backward())}
+                {Button::new("scene-back", head::BACK).class(TOOL).on_press(move || playback.backward())}
                 <span>{position}</span>
-                {Button::new("scene-forward", stepping::NEXT).class(TOOL).on_press(move || playback.forward())}
+                {Button::new("scene-forward", head::NEXT).class(TOOL).on_press(move || playback.forward())}
             </div>
         </div>
     }
@@ -172,4 +171,12 @@ pub fn listen_to_keys(playback: Playback, manual: Manual, what_if: WhatIf) {
         }
         true
     }));
+}
+
+fn fix_with(side: &str) -> String {
+    format!("Fix it: {side}")
+}
+
+fn compare_with(side: &str) -> String {
+    format!("Compare: {side}")
 }

@@ -7,7 +7,9 @@ use model::shop::PlayState;
 use super::playback::Playback;
 use crate::platform::browser::sleep;
 use crate::platform::reactive::{effect, piece_when};
-use crate::words::dashboard::triggers::SCENE_DELAYED;
+
+/// Explains why a scene is delayed.
+const SCENE_DELAYED: &str = "The server or an engine is busy, so this scene is slow. It goes on by itself.";
 
 /// On an idle server, a play's first step comes well within this time.
 const LATE_AFTER_MS: u32 = 2_500;

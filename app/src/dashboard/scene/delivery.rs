@@ -2,9 +2,10 @@
 //!
 //! The style is `style/pages/delivery.css`.
 
-mod control;
-mod picture;
-mod record;
+pub mod control;
+pub mod picture;
+pub mod record;
+pub mod sentences;
 
 use leptos::prelude::*;
 
@@ -12,14 +13,20 @@ pub use self::control::{DELIVER_KEY, DeliveryControl};
 use self::record::{Ending, Record, VERSIONS};
 use super::code;
 use super::route::Stop;
-use crate::pages::dashboard::testids;
-use crate::parts::switch;
-use crate::parts::timeline::TimelineView;
-use crate::parts::widgets::Button;
+use crate::dashboard::stage::sentences::status;
+use crate::dashboard::testids;
+use crate::dashboard::text::{race, scenes};
+use crate::learn::lesson::opening::SWITCH;
+use crate::pictures::timeline::TimelineView;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, flag, piece, piece_when, text};
-use crate::words::dashboard::{delivery as words, race, scenes};
-use crate::words::opening::SWITCH;
+use crate::ui::switch;
+use crate::ui::widgets::Button;
+
+const SIMULATED: &str = "Real events and transactions. Your presses stand for retries and redeliveries.";
+const FULL: &str = "The timeline is full. Start again for more deliveries.";
+const WENT_BACK: &str =
+    "That was luck: the view went back on the way, and the newest event happened to come last.";
 
 const FIRST_BUTTON: &str = "deliver-1";
 
@@ -34,7 +41,9 @@ enum FollowUp {
 /// Renders the button that starts a delivery by hand, in the scenes that have one.
 pub fn offer(control: DeliveryControl) -> AnyView {
     let button = move || {
-        Button::new("deliver-start", words::OFFER).class("button live-only").on_press(move || control.start())
+        Button::new("deliver-start", "Deliver it yourself")
+            .class("button live-only")
+            .on_press(move || control.start())
     };
     piece_when(move || control.is_offered(), button).into_any()
 }
@@ -42,7 +51,7 @@ pub fn offer(control: DeliveryControl) -> AnyView {
 /// Renders the delivery.
 pub fn stage(control: DeliveryControl) -> AnyView {
     let event = move |version: u8| {
-        let label = text(move || words::button(version, control.read(Record::order).contains(&version)));
+        let label = text(move || button_text(version, control.read(Record::order).contains(&version)));
         Button::changing(&format!("deliver-{version}"), label)
             .with_id()
             .enabled(flag(move || control.can_deliver()))
@@ -60,14 +69,14 @@ pub fn stage(control: DeliveryControl) -> AnyView {
         <div
             class="scene-stage delivery panel"
             role="group"
-            aria-label=words::TITLE
+            aria-label="Delivery by hand"
             data-testid="deliver"
             data-steps=text(move || control.read(Record::order).len().to_string())
         >
             {head(control)}
-            <div class="delivery-events" role="group" aria-label=words::EVENTS>
+            <div class="delivery-events" role="group" aria-label="Held events">
                 {VERSIONS.into_iter().map(event).each()}
-                <p class="quiet">{text(move || if control.is_full() { words::FULL } else { words::SIMULATED })}</p>
+                <p class="quiet">{text(move || if control.is_full() { FULL } else { SIMULATED })}</p>
             </div>
             <div class="delivery-picture run-picture">
                 {piece(move || timeline.get().map(|timeline| view! { <TimelineView timeline /> }))}
@@ -94,13 +103,13 @@ fn head(control: DeliveryControl) -> AnyView {
         _ => "plain",
     };
     let verdict = move |ending: Ending| {
-        let sentence = words::verdict(ending.view, ending.shipments);
+        let sentence = verdict_text(ending.view, ending.shipments);
         view! { <b data-testid="deliver-verdict" data-broken=ending.is_broken().to_string()>{sentence}</b> }
     };
     let label = move || match follow_up(control) {
-        Some(FollowUp::Repeat(fix)) => words::repeat_with(fix.side().label),
+        Some(FollowUp::Repeat(fix)) => repeat_with(fix.side().label),
         Some(FollowUp::Open(next)) => control.playback.finish_label(next.scene),
-        _ => words::ANOTHER_ORDER.to_owned(),
+        _ => "Try another sequence".to_owned(),
     };
     let button = move || {
         Button::changing("deliver-next", text(label))
@@ -123,21 +132,31 @@ fn head(control: DeliveryControl) -> AnyView {
 
 fn caption(control: DeliveryControl) -> String {
     let side = control.playback.stop.get().side();
-    let hint = if control.is_about_copies() { words::TRY_TWICE } else { words::TRY_SWAP };
+    let hint = if control.is_about_copies() {
+        "Try \u{201c}shipped\u{201d} twice."
+    } else {
+        "Try \u{201c}shipped\u{201d} before \u{201c}paid\u{201d}."
+    };
     let (skipped, went_back) = (control.read(Record::skipped), control.read(Record::went_back));
     match control.ending() {
-        _ if control.is_released() => words::RELEASED.to_owned(),
-        None if !control.read(Record::is_filled) => words::PLACING.to_owned(),
-        None => control.read(|record| record.steps().last().map(words::sentence)).unwrap_or_else(|| {
-            if control.is_repeating() { words::REPEATING.to_owned() } else { words::opening(hint) }
+        _ if control.is_released() => "The hold has ended, and all three events were released.".to_owned(),
+        None if !control.read(Record::is_filled) => {
+            "An order is being placed, paid and shipped\u{2026}".to_owned()
+        }
+        None => control.read(|record| record.steps().last().map(sentences::sentence)).unwrap_or_else(|| {
+            if control.is_repeating() {
+                "A new order's events now come in the same sequence.".to_owned()
+            } else {
+                opening(hint)
+            }
         }),
         Some(ending) if ending.is_broken() || control.is_fixed() && control.has_met_fault() => {
             side.reason.to_owned()
         }
-        Some(_) if went_back => words::WENT_BACK.to_owned(),
-        Some(_) if !skipped.is_empty() && !control.is_about_copies() => words::never_applied(&skipped),
-        Some(_) if control.read(Record::order) == VERSIONS => words::harmless(hint),
-        Some(_) => words::otherwise_protected(control.is_about_copies(), hint),
+        Some(_) if went_back => WENT_BACK.to_owned(),
+        Some(_) if !skipped.is_empty() && !control.is_about_copies() => never_applied(&skipped),
+        Some(_) if control.read(Record::order) == VERSIONS => harmless(hint),
+        Some(_) => otherwise_protected(control.is_about_copies(), hint),
     }
 }
 
@@ -174,10 +193,53 @@ fn controls(control: DeliveryControl) -> AnyView {
             <fieldset disabled=flag(move || !playback.shop.connection.can_control())>
                 {Button::new("deliver-again", race::AGAIN).on_press(move || control.start())}
                 {switch::of_labels(testids::SCENE_SWITCH, SWITCH, &labels, chosen, turn)}
-                {Button::new("deliver-leave", words::CLOSE).on_press(move || playback.open(scene))}
+                {Button::new("deliver-leave", "Back to the scene").on_press(move || playback.open(scene))}
             </fieldset>
             {code::links(playback, scenes::EDIT_SCENE)}
         </div>
     }
     .into_any()
+}
+
+fn button_text(version: u8, was_delivered: bool) -> String {
+    format!("{} {}", if was_delivered { "Redeliver" } else { "Deliver" }, sentences::event(version))
+}
+
+fn opening(hint: &str) -> String {
+    format!("Three events wait for you. Deliver them all. {hint}")
+}
+
+fn harmless(hint: &str) -> String {
+    format!("This sequence does no harm, even without the fix. {hint}")
+}
+
+/// Credits the protection that both sides of a scene have, against the fault that the scene is not about.
+fn otherwise_protected(is_about_copies: bool, hint: &str) -> String {
+    let reason = if is_about_copies {
+        "This consumer also checks versions, so an old event cannot set its view back."
+    } else {
+        "This consumer also has an inbox, which dropped each copy."
+    };
+    format!("{reason} {hint}")
+}
+
+fn never_applied(versions: &[u8]) -> String {
+    let events = Vec::from_iter(versions.iter().copied().map(sentences::quoted)).join(" and ");
+    format!(
+        "The consumer skipped {events}. That is right for whole states, but would lose a change such as \u{201c}add 5\u{201d}."
+    )
+}
+
+fn repeat_with(side: &str) -> String {
+    format!("Repeat with: {side}")
+}
+
+/// The order's rows: the version of its view, and the number of its shipments.
+fn verdict_text(view: u8, shipments: usize) -> String {
+    match (view, shipments) {
+        (3, 1) => "The view says shipped, and the order shipped once.".to_owned(),
+        (_, 1) => format!("The order is shipped, but its view says {}.", status(view)),
+        (_, 2) => "The order shipped twice.".to_owned(),
+        _ => format!("The order shipped {shipments} times."),
+    }
 }

@@ -5,14 +5,17 @@ use model::shop::scenes::{CHAPTERS, Chapter, SceneSpec};
 use web_sys::MouseEvent;
 
 use super::playback::Playback;
-use crate::pages::dashboard::scene_link::scene_address;
-use crate::pages::dashboard::state::LiveStatus;
-use crate::pages::dashboard::{PAGE, testids};
+use crate::dashboard::scene_link::scene_address;
+use crate::dashboard::state::LiveStatus;
+use crate::dashboard::text::scenes;
+use crate::dashboard::{PAGE, testids};
+use crate::labs::state::draft::encode;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, flag, press, text};
 use crate::platform::static_site::{INSTALL_PAGE, StaticSite};
-use crate::state::draft::encode;
-use crate::words::dashboard::scenes as words;
+
+const ALL_CONTROLS: &str = "All controls and metrics";
+const NEAREST: &str = "The nearest name is";
 
 /// Only this much of an unknown name is compared and shown.
 const NAME_CHARS_MAX: usize = 40;
@@ -38,16 +41,16 @@ pub fn menu(playback: Playback) -> AnyView {
     let page = StaticSite::current().map_or_else(|| PAGE.to_owned(), |_| format!("{INSTALL_PAGE}?{PAGE}"));
     let dashboard = text(move || [page.as_str(), &encode(&shop.status.setup.get().engine_pairs())].concat());
     view! {
-        <nav class="scene-list" class:is-open=flag(move || is_open.get()) aria-label=words::LIST data-testid=testids::SCENE_LIST>
+        <nav class="scene-list" class:is-open=flag(move || is_open.get()) aria-label=scenes::LIST data-testid=testids::SCENE_LIST>
             <button
                 type="button"
                 class="button scene-menu"
                 aria-expanded=text(move || is_open.get().to_string())
                 on:click=press(move || is_open.update(|is_open| *is_open = !*is_open))
             >
-                {words::LIST}
+                {scenes::LIST}
             </button>
-            <div class="scene-chapters">{chapters(&link)}<a class="scene-all" href=dashboard>{words::ALL_CONTROLS}</a></div>
+            <div class="scene-chapters">{chapters(&link)}<a class="scene-all" href=dashboard>{ALL_CONTROLS}</a></div>
         </nav>
     }
     .into_any()
@@ -60,9 +63,9 @@ pub fn invitation(status: LiveStatus) -> AnyView {
         view! { <a href=text(move || on_engines_of(status, chapter.scenes[0])) title=titles.join("\n")>{chapter.title}</a> }
     };
     view! {
-        <nav class="dash-scenes" aria-label=words::LIST data-testid=testids::SCENE_LIST>
-            <b>{words::LIST}</b>
-            <span>{words::INVITATION}</span>
+        <nav class="dash-scenes" aria-label=scenes::LIST data-testid=testids::SCENE_LIST>
+            <b>{scenes::LIST}</b>
+            <span>"One idea at a time:"</span>
             {CHAPTERS.iter().map(link).each()}
         </nav>
     }
@@ -75,9 +78,9 @@ pub fn unknown(name: &str) -> AnyView {
     let nearest = nearest(&name);
     view! {
         <div class="scene-unknown">
-            <h1>{words::UNKNOWN}</h1>
+            <h1>{scenes::UNKNOWN}</h1>
             <p data-testid=testids::PROBLEM>
-                {words::not_a_scene(&name)}" "{words::NEAREST}" "<a href=scene_address(nearest, Vec::new())>{nearest.name}</a>"."
+                {not_a_scene(&name)}" "{NEAREST}" "<a href=scene_address(nearest, Vec::new())>{nearest.name}</a>"."
             </p>
             {all_scenes()}
         </div>
@@ -90,7 +93,7 @@ pub fn all_scenes() -> AnyView {
     let link = |scene: &'static SceneSpec| {
         view! { <a href=scene_address(scene, Vec::new())>{scene.title}</a> }.into_any()
     };
-    view! { <nav class="scene-chapters panel" aria-label=words::LIST data-testid=testids::SCENE_LIST>{chapters(&link)}</nav> }.into_any()
+    view! { <nav class="scene-chapters panel" aria-label=scenes::LIST data-testid=testids::SCENE_LIST>{chapters(&link)}</nav> }.into_any()
 }
 
 /// The scene whose name, title or side is most like a name.
@@ -116,6 +119,10 @@ fn chapters(link: &dyn Fn(&'static SceneSpec) -> AnyView) -> Vec<AnyView> {
         view! { <div><b>{chapter.title}</b><ul aria-label=chapter.title>{links.each()}</ul></div> }
     };
     CHAPTERS.iter().map(chapter).each()
+}
+
+fn not_a_scene(name: &str) -> String {
+    format!("No scene is called \u{201c}{name}\u{201d}.")
 }
 
 #[cfg(test)]

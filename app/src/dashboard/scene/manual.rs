@@ -9,13 +9,13 @@ use super::delivery::{self, DeliveryControl};
 use super::playback::{Playback, UNCONFIRMED};
 use super::race::{self, Host, RaceControl};
 use super::route::Stop;
-use crate::pages::dashboard::testids;
-use crate::parts::widgets::Button;
+use crate::dashboard::testids;
+use crate::dashboard::text::race as text_race;
+use crate::dashboard::text::scenes::EDIT;
 use crate::platform::browser;
 use crate::platform::reactive::{effect, piece_when};
-use crate::state::address;
-use crate::words::dashboard::race as words;
-use crate::words::dashboard::scenes::EDIT;
+use crate::routes::address;
+use crate::ui::widgets::Button;
 
 /// Opens a scene as a race by hand.
 pub const RACE_KEY: &str = "race";
@@ -83,8 +83,9 @@ impl Manual {
             playback.open(stop.scene);
             self.wanted.set(Some(stop));
         };
-        let button =
-            move || Button::new(testids::HOLD_WRITES, words::OFFER).class("button live-only").on_press(start);
+        let button = move || {
+            Button::new(testids::HOLD_WRITES, "Race it yourself").class("button live-only").on_press(start)
+        };
         let race = piece_when(move || can_be_raced(playback.stop.get().scene), button);
         view! { {race}{delivery::offer(self.delivery)} }.into_any()
     }
@@ -122,7 +123,7 @@ impl Manual {
         untrack(|| match self.fixed_side().next() {
             _ if self.control.read(Race::is_running) => self.control.step_in_turn(),
             _ if self.control.read(race::is_broken) => self.control.start_with(self.fix()),
-            Some(next) if !self.control.read(words::can_break) => self.playback.finish(next.scene),
+            Some(next) if !self.control.read(text_race::can_break) => self.playback.finish(next.scene),
             _ => self.control.start(),
         });
     }

@@ -9,13 +9,12 @@ use model::shop::{PlayState, ScenePlay, SceneRequest};
 use super::requests::Requests;
 use super::route::Stop;
 use super::talk;
-use crate::pages::dashboard::state::{Phase, Shop};
-use crate::pages::path::{links, progress};
-use crate::parts::shop_stage::{Player, Scene, Verdict, triggers};
+use crate::dashboard::stage::{Player, Scene, Verdict, triggers};
+use crate::dashboard::state::{Phase, Shop};
+use crate::dashboard::text::verdicts::Outcome;
+use crate::learn::path::{links, progress};
 use crate::platform::browser;
 use crate::platform::reactive::effect;
-use crate::words::dashboard::result::Outcome;
-use crate::words::dashboard::scenes;
 
 /// The number of a play that the shop has not confirmed yet.
 pub const UNCONFIRMED: u64 = 0;
@@ -121,9 +120,9 @@ impl Playback {
     /// The label of a button that calls [`Self::finish`].
     pub fn finish_label(self, next: &SceneSpec) -> String {
         if talk::is_on() {
-            return scenes::NEXT_STOP.to_owned();
+            return "Next stop".to_owned();
         }
-        self.next_on_path().map_or_else(|| scenes::next(next.title), |(_, label)| label)
+        self.next_on_path().map_or_else(|| next_text(next.title), |(_, label)| label)
     }
 
     /// Leaves a scene whose fix has been shown: for a talk's next stop, along the learning path, or else for the next scene.
@@ -215,4 +214,8 @@ impl Playback {
             self.player.go_to(sentence);
         }
     }
+}
+
+fn next_text(title: &str) -> String {
+    format!("Next: {title}")
 }

@@ -5,10 +5,10 @@ use model::shop::PlayState;
 
 use super::playback::{Pace, Playback};
 use super::route::Stop;
-use crate::pages::path::Track;
-use crate::parts::widgets::Button;
+use crate::learn::path::Track;
+use crate::learn::path::content::predictions::{self, PREDICTIONS, Prediction};
 use crate::platform::reactive::{Each, piece};
-use crate::words::path::predictions::{self as words, PREDICTIONS, Prediction};
+use crate::ui::widgets::Button;
 
 /// Renders the question above the side on which the scene opens, unless the learner steps that side manually.
 pub fn banner(playback: Playback, is_manual: impl Fn() -> bool + Send + Sync + 'static) -> AnyView {
@@ -42,11 +42,11 @@ fn question(playback: Playback, prediction: &'static Prediction) -> AnyView {
     let feedback = piece(move || {
         let (chosen, right) = (chosen.get()?, is_shown.get().then_some(prediction.right));
         let is_right = right.map(|right| (right == chosen).to_string());
-        Some(view! { <b data-right=is_right>{words::feedback(chosen, right)}</b> })
+        Some(view! { <b data-right=is_right>{predictions::feedback(chosen, right)}</b> })
     });
     view! {
         <div class="scene-prediction" data-testid="scene-prediction">
-            <p><b>{words::PREDICT}</b>{prediction.question}</p>
+            <p><b>"Predict: "</b>{prediction.question}</p>
             {answers}
             <span role="status">{feedback}</span>
         </div>

@@ -10,13 +10,17 @@ use model::shop::{REPLICAS, Race, Stock};
 
 pub use self::control::RaceControl;
 use super::code::listing_at;
-use crate::pages::dashboard::scene_link::scene_address;
-use crate::pages::dashboard::testids;
-use crate::parts::shop_stage::race_picture;
-use crate::parts::widgets::{Button, Choice, choice};
+use crate::dashboard::scene_link::scene_address;
+use crate::dashboard::stage::race_picture;
+use crate::dashboard::testids;
+use crate::dashboard::text::{protections, race, scenes};
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, flag, piece, text};
-use crate::words::dashboard::{flow, race as words, scenes};
+use crate::ui::widgets::{Button, Choice, choice};
+
+const CLOSE: &str = "Leave the race";
+const SEE_FENCING: &str = "See a lock that expires";
+const CODE_BEFORE: &str = "Each step shows its statements here.";
 
 const FIRST_BUTTON: &str = "race-step-1";
 
@@ -37,12 +41,12 @@ pub struct Host {
 /// Renders the race.
 pub fn stage(control: RaceControl, Host { fix, leave, next, links }: Host) -> AnyView {
     let buyer = move |number: u64| {
-        let label = text(move || control.read(|race| words::button(race, number)));
+        let label = text(move || control.read(|race| race::button(race, number)));
         let button = Button::changing(&format!("race-step-{number}"), label).with_id().primary();
         let state =
             attribute(move || control.read(|race| race.buyer(number)).map(|buyer| buyer.state.name()));
         view! {
-            <div role="group" aria-label=words::lane(number, 1) data-testid=format!("race-buyer-{number}") data-state=state>
+            <div role="group" aria-label=race::lane(number, 1) data-testid=format!("race-buyer-{number}") data-state=state>
                 {button.enabled(flag(move || control.can_step(number))).on_press(move || control.step(number))}
             </div>
         }
@@ -55,7 +59,7 @@ pub fn stage(control: RaceControl, Host { fix, leave, next, links }: Host) -> An
         <div
             class="scene-stage race panel"
             role="group"
-            aria-label=words::TITLE
+            aria-label="Race by hand"
             data-testid="race"
             data-steps=text(move || control.read(|race| race.steps.len()).to_string())
         >
@@ -67,7 +71,7 @@ pub fn stage(control: RaceControl, Host { fix, leave, next, links }: Host) -> An
             {controls(control, leave)}
             <section class="scene-code" aria-label=scenes::CODE data-testid=testids::SCENE_CODE>
                 {piece(move || code(control))}
-                <p class="race-note quiet">{text(move || control.read(words::note))}</p>
+                <p class="race-note quiet">{text(move || control.read(race::note))}</p>
                 <p class="race-note quiet">{scenes::SIMULATED}</p>
                 {links}
             </section>
@@ -84,12 +88,12 @@ pub fn is_broken(race: &Race) -> bool {
 fn head(control: RaceControl, fix: Signal<Stock>, next: Option<NextScene>) -> AnyView {
     let tone = |race: &Race| match race.lost_updates {
         _ if is_broken(race) => "bad",
-        Some(0) if race.interruption.is_none() && !words::can_break(race) => "good",
+        Some(0) if race.interruption.is_none() && !race::can_break(race) => "good",
         _ => "plain",
     };
-    let verdict = Memo::new(move |_| control.read(words::verdict));
+    let verdict = Memo::new(move |_| control.read(race::verdict));
     let steps = piece(move || {
-        let steps: Vec<String> = control.read(|race| race.events.iter().map(words::step).collect());
+        let steps: Vec<String> = control.read(|race| race.events.iter().map(race::step).collect());
         steps.into_iter().map(|step| view! { <li>{step}</li> }).each()
     });
     view! {
@@ -97,10 +101,10 @@ fn head(control: RaceControl, fix: Signal<Stock>, next: Option<NextScene>) -> An
             <p class="shop-sentence" class:has-verdict=flag(move || verdict.with(Option::is_some)) aria-live="polite" aria-atomic="true">
                 <b data-testid="race-verdict">{text(move || verdict.get().unwrap_or_default())}</b>
                 " "
-                <span class="shop-caption" data-testid="race-caption">{text(move || control.read(words::caption))}</span>
+                <span class="shop-caption" data-testid="race-caption">{text(move || control.read(race::caption))}</span>
             </p>
             {piece(move || control.race.get().filter(|race| !race.is_running()).map(|race| next_button(control, &race, fix.get(), next)))}
-            <ol class="race-steps" aria-label=words::STEPS>{steps}</ol>
+            <ol class="race-steps" aria-label="Steps so far">{steps}</ol>
         </div>
     }
     .into_any()
@@ -111,16 +115,15 @@ fn next_button(control: RaceControl, race: &Race, fix: Stock, next: Option<NextS
     let has_passed_unfenced = race.stock == Stock::UnfencedLock && race.interruption.is_none();
     if let Some(fencing) = SceneSpec::named("fencing").filter(|_| has_passed_unfenced) {
         let address = scene_address(fencing, control.shop.status.setup.get_untracked().engine_pairs());
-        return view! { <a class="button primary" href=address rel="external" data-testid="race-next">{words::SEE_FENCING}</a> }.into_any();
+        return view! { <a class="button primary" href=address rel="external" data-testid="race-next">{SEE_FENCING}</a> }.into_any();
     }
-    let has_worked = race.interruption.is_none() && !words::can_break(race) && words::have_met(race);
+    let has_worked = race.interruption.is_none() && !race::can_break(race) && race::have_met(race);
     if let Some((label, open)) = next.filter(|_| has_worked) {
         let button = Button::changing("race-next", text(move || label.get_value())).primary();
         return button.enabled(control.shop.connection.control_flag()).on_press(move || open.run(()));
     }
     let is_broken = is_broken(race);
-    let label =
-        text(move || if is_broken { words::repeat_with(fix) } else { words::ANOTHER_ORDER.to_owned() });
+    let label = text(move || if is_broken { race::repeat_with(fix) } else { "Race again".to_owned() });
     Button::changing("race-next", label).primary().enabled(control.shop.connection.control_flag()).on_press(
         move || {
             browser::move_keyboard_focus(FIRST_BUTTON);
@@ -134,11 +137,11 @@ fn controls(control: RaceControl, leave: Callback<()>) -> AnyView {
     let is_running = flag(move || shop.connection.can_control() && control.read(Race::is_running));
     view! {
         <div class="race-controls">
-            {Button::new("race-again", words::AGAIN).enabled(shop.connection.control_flag()).on_press(move || control.start())}
-            {Button::new("race-finish", words::FINISH).enabled(is_running).on_press(move || control.finish())}
+            {Button::new("race-again", race::AGAIN).enabled(shop.connection.control_flag()).on_press(move || control.start())}
+            {Button::new("race-finish", "Let both finish").enabled(is_running).on_press(move || control.finish())}
             // The full dashboard has these switches below the race.
             {shop.connection.is_for_scenes.then(|| switches(control))}
-            {Button::new("race-leave", words::CLOSE).class("link-button").enabled(shop.connection.control_flag()).on_press(move || leave.run(()))}
+            {Button::new("race-leave", CLOSE).class("link-button").enabled(shop.connection.control_flag()).on_press(move || leave.run(()))}
         </div>
     }
     .into_any()
@@ -148,10 +151,10 @@ fn switches(control: RaceControl) -> AnyView {
     let shop = control.shop;
     let stocks = Stock::ALL
         .iter()
-        .map(|stock| Choice { value: stock.name().into(), label: flow::stock_name(*stock).into() });
+        .map(|stock| Choice { value: stock.name().into(), label: protections::stock_name(*stock).into() });
     let stock = choice(
         shop.connection.control_flag(),
-        ("protection-stock", flow::switch_name(model::shop::Protection::Stock)),
+        ("protection-stock", protections::switch_name(model::shop::Protection::Stock)),
         stocks.collect(),
         str::to_owned,
         text(move || shop.status.protections().stock.name()),
@@ -161,8 +164,8 @@ fn switches(control: RaceControl) -> AnyView {
     );
     let replicas = choice(
         shop.connection.control_flag(),
-        (testids::REPLICAS, flow::REPLICAS),
-        REPLICAS.map(|count| Choice { value: count.to_string(), label: words::servers(count) }).collect(),
+        (testids::REPLICAS, protections::REPLICAS),
+        REPLICAS.map(|count| Choice { value: count.to_string(), label: race::servers(count) }).collect(),
         str::to_owned,
         text(move || shop.status.replicas().to_string()),
         Callback::new(move |count: String| {
@@ -176,7 +179,7 @@ fn switches(control: RaceControl) -> AnyView {
 
 fn code(control: RaceControl) -> AnyView {
     let Some(listing) = control.read(|race| race.code.clone()) else {
-        return view! { <h2>{scenes::CODE}</h2><p class="scene-waiting">{words::CODE_BEFORE}</p> }.into_any();
+        return view! { <h2>{scenes::CODE}</h2><p class="scene-waiting">{CODE_BEFORE}</p> }.into_any();
     };
     let latest = listing.lines.iter().map(|line| line.seq).max();
     listing_at(listing, Memo::new(move |_| latest))

@@ -5,12 +5,11 @@ use model::shop::{PlayState, ScenePlay, SceneRequest};
 
 use crate::client::shops;
 use crate::client::transport::{self, Failure, Method};
-use crate::pages::dashboard::setup::PageRequest;
-use crate::pages::dashboard::state::{LiveStatus, Measurements, Shop, ShopConnection};
-use crate::pages::dashboard::{banners, session, testids};
+use crate::dashboard::setup::PageRequest;
+use crate::dashboard::state::{LiveStatus, Measurements, Shop, ShopConnection};
+use crate::dashboard::{banners, session, testids};
 use crate::platform::reactive::effect;
 use crate::platform::static_site::StaticSite;
-use crate::words::static_site as words;
 
 /// Connects the page to its source once it runs in a browser, which enables its buttons.
 pub fn connect(shop: Shop, request: PageRequest) {
@@ -28,7 +27,7 @@ pub fn badge(connection: ShopConnection, status: LiveStatus, measurements: Measu
     if StaticSite::current().is_none() {
         return banners::badge(connection, status, measurements);
     }
-    view! { <span class="dash-status" data-testid=testids::STATUS data-tone="idle">{words::RECORDED}</span> }
+    view! { <span class="dash-status" data-testid=testids::STATUS data-tone="idle">"Recorded"</span> }
         .into_any()
 }
 
@@ -42,5 +41,8 @@ pub async fn play(shop: &str, request: &SceneRequest) -> Result<ScenePlay, Failu
         return Ok(ScenePlay::new(1, &request.scene, side, PlayState::Ready));
     }
     let file = transport::call(Method::Get, &StaticSite::play_path(&request.scene, side), None).await;
-    file.map_err(|_| Failure::new(words::NOT_LOADED.to_owned()))?.parse()
+    file.map_err(|_| {
+        Failure::new("The recording could not be loaded. Check your connection, and try again.".to_owned())
+    })?
+    .parse()
 }

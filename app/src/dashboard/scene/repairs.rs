@@ -4,9 +4,9 @@ use leptos::prelude::*;
 use model::shop::{ActionResult, PlayState};
 
 use super::playback::{Pace, Playback};
-use crate::parts::shop_stage::{Verdict, triggers};
+use crate::dashboard::stage::{Verdict, triggers};
+use crate::dashboard::text::verdicts::Outcome;
 use crate::platform::reactive::effect;
-use crate::words::dashboard::result::Outcome;
 
 /// Adds each repair to the film, and returns the verdict on the last picture: that of the play, or of its latest repair.
 pub fn follow(playback: Playback) -> Memo<Option<Verdict>> {

@@ -5,7 +5,7 @@ use leptos::task::spawn_local;
 use model::shop::{PlayState, ScenePlay, SceneRequest};
 
 use super::recorded;
-use crate::pages::dashboard::state::{Results, ShopConnection};
+use crate::dashboard::state::{Results, ShopConnection};
 use crate::platform::reactive::effect;
 
 /// The requests of one page. Copies share them.

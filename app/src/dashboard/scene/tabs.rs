@@ -6,11 +6,13 @@ use model::shop::{AnomalyKind, PlayState};
 
 use super::playback::Playback;
 use super::what_if::{self, WhatIf};
-use crate::pages::dashboard::dialogs::why::afterwards;
+use crate::dashboard::dialogs::why::afterwards;
+use crate::dashboard::ideas::TAB as WHAT_IF;
+use crate::dashboard::text::{repairs, scenes};
 use crate::platform::reactive::{Each, piece, press, text};
-use crate::state::address;
-use crate::words::dashboard::what_if::TAB as WHAT_IF;
-use crate::words::dashboard::{afterwards as words, scenes};
+use crate::routes::address;
+
+const TABS: &str = "Code, ideas, check or repair";
 
 /// Names the tab on which the page opens.
 pub const TAB_KEY: &str = "tab";
@@ -47,8 +49,8 @@ impl Tab {
         match self {
             Self::Code => scenes::CODE,
             Self::WhatIf => WHAT_IF,
-            Self::Find => words::FIND,
-            Self::Repair => words::REPAIR,
+            Self::Find => repairs::FIND,
+            Self::Repair => repairs::REPAIR,
         }
     }
 }
@@ -75,7 +77,7 @@ pub fn show(playback: Playback, what_if: WhatIf, code: fn(Playback) -> AnyView) 
         let offered: Vec<Tab> = Tab::ALL.into_iter().filter(is_offered).collect();
         (offered.len() > 1 && !is_presenting.get()).then(|| {
             let buttons = offered.into_iter().map(button).each();
-            view! { <div class="switch" role="group" aria-label=words::TABS data-testid="scene-tab">{buttons}</div> }
+            view! { <div class="switch" role="group" aria-label=TABS data-testid="scene-tab">{buttons}</div> }
         })
     });
     let play = Memo::new(move |_| playback.play.with(|play| (play.number, play.state)));
@@ -111,11 +113,11 @@ fn damage(playback: Playback, is_check: bool, has_ended: bool) -> AnyView {
     let chosen = RwSignal::new(*first);
     let option = |&kind: &AnomalyKind| {
         let pressed = text(move || (chosen.get() == kind).to_string());
-        view! { <button type="button" aria-pressed=pressed on:click=press(move || chosen.set(kind))>{words::kind_name(kind)}</button> }
+        view! { <button type="button" aria-pressed=pressed on:click=press(move || chosen.set(kind))>{kind_name(kind)}</button> }
     };
     let options = (kinds.len() > 1).then(|| {
         let options = kinds.iter().map(option).each();
-        view! { <div class="after-kinds" role="group" aria-label=words::KINDS>{options}</div> }
+        view! { <div class="after-kinds" role="group" aria-label="Kind of wrong rows">{options}</div> }
     });
     let panel = piece(move || {
         let kind = chosen.get();
@@ -128,4 +130,9 @@ fn damage(playback: Playback, is_check: bool, has_ended: bool) -> AnyView {
         })
     });
     view! { {options}{panel} }.into_any()
+}
+
+/// The name of a kind on a switch.
+fn kind_name(kind: AnomalyKind) -> String {
+    kind.name().replace('_', " ")
 }

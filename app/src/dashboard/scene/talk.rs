@@ -2,7 +2,7 @@
 
 use leptos::prelude::window;
 
-use crate::pages::dashboard::session;
+use crate::dashboard::session;
 
 /// Whether the page is shown as a stop of a talk.
 pub fn is_on() -> bool {

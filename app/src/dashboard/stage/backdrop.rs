@@ -1,15 +1,20 @@
 //! Draws the fixed parts of the stage: the service, the outbox, the lanes, the consumers, the gates and the tables.
 
 use leptos::prelude::*;
-use model::shop::{Protection, Protections};
+use model::shop::{Lane, Protection, Protections};
 use model::spec::names::{SHIPMENTS, VIEW};
 
 use super::layout::{CONSUMERS, Focus, OUTBOX_SLOTS, Part, Plan, Point, SIZE, Zone};
 use super::player::Shown;
+use super::sentences;
 use super::surroundings::Surroundings;
-use crate::parts::system_flow::Trouble;
+use crate::dashboard::text::{self, number};
+use crate::pictures::system_flow::Trouble;
 use crate::platform::reactive::{Each, Live, attribute, flag, piece, text};
-use crate::words::dashboard::{brokers, flow, stage as words};
+
+/// The partitions are dealt out in turn to this many consumers.
+const CONSUMERS_TEXT: u8 = 4;
+const HELD: &str = "Held: drag to a consumer, or press";
 
 /// The most marks in a lane.
 const LAG_MARKS_MAX: u64 = 24;
@@ -17,13 +22,13 @@ const LAG_MARKS_MAX: u64 = 24;
 /// The end of a zone's test id, and its title.
 pub const fn names(zone: Zone) -> (&'static str, &'static str) {
     match zone {
-        Zone::Customers => ("customers", flow::CUSTOMERS),
-        Zone::Service => ("service", flow::SERVICE),
-        Zone::Outbox => ("outbox", flow::OUTBOX),
-        Zone::Relay => ("relay", words::RELAY),
-        Zone::Broker => ("broker", flow::BROKER),
-        Zone::Consumers => ("consumers", flow::CONSUMERS),
-        Zone::Results => ("results", words::TABLES),
+        Zone::Customers => ("customers", "Customers"),
+        Zone::Service => ("service", "Order service"),
+        Zone::Outbox => ("outbox", "Outbox"),
+        Zone::Relay => ("relay", sentences::RELAY),
+        Zone::Broker => ("broker", "Broker"),
+        Zone::Consumers => ("consumers", "Consumers"),
+        Zone::Results => ("results", sentences::TABLES),
     }
 }
 
@@ -50,7 +55,7 @@ pub fn backdrop(around: Memo<Surroundings>, shown: RwSignal<Shown>) -> AnyView {
             let is_behind = around.is_broker_cut || around.troubles[Zone::Outbox as usize].is_some();
             if is_behind && drawn > 0 { around.outbox_depth } else { 0 }
         });
-        words::more(backlog.max(drawn) - drawn.min(OUTBOX_SLOTS as u64))
+        sentences::more(backlog.max(drawn) - drawn.min(OUTBOX_SLOTS as u64))
     };
     let level =
         move || around.with(|around| format!("--fill:{}", around.outbox_depth * 100 / around.outbox_scale));
@@ -62,32 +67,32 @@ pub fn backdrop(around: Memo<Surroundings>, shown: RwSignal<Shown>) -> AnyView {
         }
     };
     let table = |part, name: &'static str| view! { <div class="shop-part shop-table" style=area_style(plan, part)>{name}</div> };
-    let consumer = |lane| view! { <div class="shop-part shop-consumer" style=area_style(plan, Part::Consumer(lane))>{brokers::consumer(lane)}</div> };
+    let consumer = |lane| view! { <div class="shop-part shop-consumer" style=area_style(plan, Part::Consumer(lane))>{text::consumer(lane)}</div> };
     view! {
         <div class="shop-backdrop" aria-hidden="true">
             {piece(move || wires(plan.get(), has_outbox.get(), partitions.get()))}
             <div class="shop-part shop-service" style=area_style(plan, Part::Service)></div>
             <div class="shop-part shop-tank" class:is-unused=flag(move || !is_on(Protection::Publishing)) style=area_style(plan, Part::Tank)>
                 <i style=text(level)></i>
-                <span>{words::NO_OUTBOX}</span>
+                <span>"no outbox"</span>
                 <b>{text(undrawn)}</b>
             </div>
             {piece(move || lanes(around, plan, partitions.get()))}
-            <div class="shop-part shop-cut" style=area_style(plan, Part::Zone(Zone::Broker))><span>{words::CUT}</span></div>
+            <div class="shop-part shop-cut" style=area_style(plan, Part::Zone(Zone::Broker))><span>{sentences::CUT}</span></div>
             {(0..CONSUMERS).map(consumer).each()}
             {gate(Part::InboxGate, Protection::Dedup, inbox_gate)}
-            {gate(Part::VersionGate, Protection::Ordering, words::version_gate)}
+            {gate(Part::VersionGate, Protection::Ordering, sentences::version_gate)}
             {table(Part::Views, VIEW)}
             {table(Part::Shipments, SHIPMENTS)}
         </div>
         {Zone::ALL.map(|zone| heading(around, plan, zone)).each()}
-        <div class="shop-part shop-in-flight" style=area_style(plan, Part::InFlight)>{words::HELD}</div>
+        <div class="shop-part shop-in-flight" style=area_style(plan, Part::InFlight)>{HELD}</div>
     }
     .into_any()
 }
 
 fn inbox_gate(protections: Protections) -> &'static str {
-    if protections.is_on(Protection::Dedup) { words::INBOX_GATE } else { words::NO_INBOX }
+    if protections.is_on(Protection::Dedup) { sentences::INBOX_GATE } else { sentences::NO_INBOX }
 }
 
 fn heading(around: Memo<Surroundings>, plan: Memo<Plan>, zone: Zone) -> AnyView {
@@ -129,7 +134,7 @@ fn lanes(around: Memo<Surroundings>, plan: Memo<Plan>, partitions: Option<u8>) -
 
 /// One partition, or the shared queue.
 fn lane(around: Memo<Surroundings>, plan: Memo<Plan>, partition: Option<u8>) -> AnyView {
-    let is_moving = flag(move || around.with(|around| brokers::handover(&around.lane(partition)).is_some()));
+    let is_moving = flag(move || around.with(|around| handover(&around.lane(partition)).is_some()));
     view! {
         <div class="shop-part shop-lane" class:is-moving=is_moving style=area_style(plan, Part::Lane(partition)) data-testid="lane">
             {lane_texts(around, partition)}
@@ -143,12 +148,12 @@ fn lane(around: Memo<Surroundings>, plan: Memo<Plan>, partition: Option<u8>) -> 
 pub fn lane_texts(around: Memo<Surroundings>, partition: Option<u8>) -> AnyView {
     let own = Memo::new(move |_| around.with(|around| around.lane(partition)));
     let label = move || match partition {
-        Some(number) => brokers::lane(number, own.with(|own| own.ready.is_some())),
-        None => words::SHARED_QUEUE.to_owned(),
+        Some(number) => lane_text(number, own.with(|own| own.ready.is_some())),
+        None => sentences::SHARED_QUEUE.to_owned(),
     };
     view! {
-        <span>{text(label)}" "<small>{text(move || own.with(brokers::figures))}</small></span>
-        <em>{text(move || own.with(brokers::handover).unwrap_or_default())}</em>
+        <span>{text(label)}" "<small>{text(move || own.with(figures))}</small></span>
+        <em>{text(move || own.with(handover).unwrap_or_default())}</em>
     }
     .into_any()
 }
@@ -165,4 +170,34 @@ fn wires(plan: Plan, has_outbox: bool, partitions: Option<u8>) -> AnyView {
     };
     [drawing("shop-wires is-wide", SIZE.wide, wide), drawing("shop-wires is-narrow", SIZE.narrow, narrow)]
         .into_any()
+}
+
+/// A lane's numbers in the broker's own terms.
+fn figures(lane: &Lane) -> String {
+    let shown = |count: u64| number(count as f64);
+    match (lane.committed_offset.zip(lane.end_offset), lane.ready.zip(lane.unacknowledged)) {
+        (Some((committed, end)), _) => format!("committed {} of {}", shown(committed), shown(end)),
+        (_, Some((ready, unacked))) => format!("{} ready, {} unacked", shown(ready), shown(unacked)),
+        _ => String::new(),
+    }
+}
+
+/// Says who has a partition, unless that is its usual consumer.
+fn handover(lane: &Lane) -> Option<String> {
+    let seconds = lane.reassigned_in_ms.map(|ms| ms.div_ceil(1_000));
+    Some(match (lane.partition?, lane.owner, seconds) {
+        (_, None, None | Some(0)) => "no owner".to_owned(),
+        (_, None, Some(seconds)) => format!("no owner: moves in {seconds} s"),
+        (_, Some(_), Some(0)) => "stalled: rebalancing".to_owned(),
+        (_, Some(_), Some(seconds)) => format!("stalled: moves in {seconds} s"),
+        (partition, Some(owner), None) if owner != partition % CONSUMERS_TEXT => {
+            format!("moved to {}", text::consumer(owner))
+        }
+        _ => return None,
+    })
+}
+
+/// The label of a lane.
+fn lane_text(partition: u8, is_queue: bool) -> String {
+    if is_queue { format!("queue {partition}") } else { super::sentences::partition(partition.into()) }
 }

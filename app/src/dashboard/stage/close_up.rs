@@ -24,11 +24,12 @@ use model::shop::StepKind;
 
 use self::grid::Cell;
 use self::shapes::Sheet;
+use super::labels;
 use super::layout::Zone;
 use super::picture::{Picture, Request};
 use super::scene::{OrderStep, Scene};
 use super::script::Draw;
-use crate::words::dashboard::stage::{self as words, Tone, labels};
+use super::sentences::{self, Tone};
 
 /// One kind of close-up.
 #[derive(Debug)]
@@ -57,10 +58,10 @@ fn sales(sheet: &mut Sheet, cell: Cell, scene: &Scene, picture: &Picture) {
     if let Some(amount) = picture.repaired.stock {
         return sheet.repaired_stock(cell, &stock.product, amount, &labels::sold(stock.first_amount, sold));
     }
-    let damage = stock.has_lost_update.then_some(words::LOST_UPDATE);
+    let damage = stock.has_lost_update.then_some(sentences::LOST_UPDATE);
     sheet.stock(cell, Some(stock), &labels::sold(stock.first_amount, sold), damage);
     if let Some(total) = total.filter(|total| total.refused > 0 && damage.is_none()) {
-        sheet.note(cell.below(), Tone::Plain, &labels::refused(total.refused));
+        sheet.note(cell.below(), Tone::Plain, &refused(total.refused));
     }
 }
 
@@ -76,4 +77,9 @@ fn updates_lost_by(scene: &Scene, request: &Request) -> i64 {
 
 const fn tone_of_write(loses_update: bool) -> Tone {
     if loses_update { Tone::Bad } else { Tone::Good }
+}
+
+/// The requests that placed no order.
+fn refused(count: usize) -> String {
+    format!("{count} refused")
 }

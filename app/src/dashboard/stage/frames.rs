@@ -9,7 +9,7 @@ use super::moments;
 use super::picture::{LAST_VERSION, Picture, Place, Request};
 use super::scene::{OrderStep, Scene};
 use super::script::{Cue, Subject};
-use crate::words::dashboard::stage::{Caption, Tone, events};
+use super::sentences::{Caption, Tone};
 
 /// All plain beats of a scene together take at most this long, in milliseconds.
 const PLAIN_TOTAL_MS_MAX: u32 = 4_000;
@@ -271,7 +271,7 @@ impl Builder<'_> {
         let damaged = self.picture.clone();
         self.picture.repair(&self.scene.findings.repaired);
         if self.picture != damaged && self.scene.sprites(&self.picture) != self.scene.sprites(&damaged) {
-            self.say(events::repaired());
+            self.say(repaired());
         }
     }
 
@@ -292,13 +292,26 @@ impl Builder<'_> {
             |request: &Request| self.picture.has(request.order, LAST_VERSION, |place| place == Place::Outbox);
         let is_held_up = self.scene.is_broker_cut && self.picture.requests.iter().any(is_unsent);
         if is_held_up && self.tone() == Tone::Plain {
-            self.say(events::held_up());
+            self.say(held_up());
         }
         if let Some(damage) = findings.damage.as_ref().filter(|_| self.tone() != Tone::Bad) {
-            self.say(events::audited(damage));
+            self.say(audited(damage));
         }
     }
 }
 
 #[cfg(test)]
 mod tests;
+
+fn held_up() -> Caption {
+    Tone::Plain.says("Waiting for the broker", "The events wait in the outbox until you restore the broker.")
+}
+
+fn audited(damage: &str) -> Caption {
+    Tone::Bad.says("The audit", format!("{damage}."))
+}
+
+fn repaired() -> Caption {
+    Tone::Good
+        .says("After the repair", "The table is shown after the repair. The arrows show how it went wrong.")
+}

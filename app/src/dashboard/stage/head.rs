@@ -4,12 +4,15 @@
 
 use leptos::prelude::*;
 
+use super::sentences::Tone;
 use super::{Player, TOOL};
-use crate::parts::widgets::Button;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, effect, flag, piece, press, text};
-use crate::words::dashboard::stage::{self as words, Tone};
-use crate::words::dashboard::stepping;
+use crate::ui::widgets::Button;
+
+const SENTENCES_TEXT: &str = "The scene so far";
+pub(crate) const BACK: &str = "Back";
+pub(crate) const NEXT: &str = "Next";
 
 /// The id of the list of sentences.
 const SENTENCES: &str = "stage-sentences";
@@ -64,7 +67,7 @@ pub fn head(player: Player, extras: Option<Extras>) -> AnyView {
             {has_steps.then(|| sentences(player))}
             <div class="shop-tools">
                 <span class="quiet">
-                    <span>{words::SLOWED}</span>
+                    <span>"real steps, slowed down"</span>
                     <span>{text(move || shown.with(|shown| shown.count.clone().unwrap_or_default()))}</span>
                 </span>
                 {if has_steps { step_buttons(player) } else { pause_button(player) }}
@@ -76,7 +79,7 @@ pub fn head(player: Player, extras: Option<Extras>) -> AnyView {
 }
 
 fn pause_button(player: Player) -> AnyView {
-    let label = text(move || if player.is_paused.get() { words::PLAY } else { words::PAUSE });
+    let label = text(move || if player.is_paused.get() { "Play" } else { "Pause" });
     Button::changing("stage-pause", label)
         .class(TOOL)
         .on_press(move || player.pause(!player.is_paused.get_untracked()))
@@ -87,8 +90,8 @@ pub fn step_buttons(player: Player) -> AnyView {
     let (has_earlier, has_later) =
         (flag(move || player.sentence.get() > 0), flag(move || !player.has_ended.get()));
     view! {
-        {Button::new("stage-back", stepping::BACK).class(TOOL).enabled(has_earlier).on_press(move || player.back())}
-        {Button::new("stage-next", stepping::NEXT).class(TOOL).enabled(has_later).on_press(move || player.next())}
+        {Button::new("stage-back", BACK).class(TOOL).enabled(has_earlier).on_press(move || player.back())}
+        {Button::new("stage-next", NEXT).class(TOOL).enabled(has_later).on_press(move || player.next())}
         {pause_button(player)}
     }
     .into_any()
@@ -113,7 +116,8 @@ fn sentences(player: Player) -> AnyView {
         });
         items.each()
     });
-    view! { <ol class="shop-told" id=SENTENCES data-testid=SENTENCES aria-label=stepping::SENTENCES>{items}</ol> }.into_any()
+    view! { <ol class="shop-told" id=SENTENCES data-testid=SENTENCES aria-label=SENTENCES_TEXT>{items}</ol> }
+        .into_any()
 }
 
 /// Scrolls a long list sideways to its current sentence, and leaves the page where it is.

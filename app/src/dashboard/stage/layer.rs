@@ -5,7 +5,6 @@ use web_sys::Element;
 
 use super::sprite::Sprite;
 use crate::platform::reactive::{Each, Live, effect};
-use crate::words::dashboard::stage as words;
 
 /// The id of the element that holds the sprites.
 pub const LAYER: &str = "shop-sprites";
@@ -25,7 +24,7 @@ fn attributes(sprite: &Sprite) -> [(&'static str, Option<String>); 10] {
         ("aria-hidden", held.is_none().then(|| "true".to_owned())),
         ("role", held.map(|_| "button".to_owned())),
         ("tabindex", held.map(|_| "0".to_owned())),
-        ("aria-label", held.map(|held| words::deliver(&held.text))),
+        ("aria-label", held.map(|held| deliver(&held.text))),
     ]
 }
 
@@ -100,4 +99,9 @@ fn update(element: &Element, sprite: &Sprite) {
             None => element.remove_attribute(name),
         };
     }
+}
+
+/// The name of a held chip for screen readers.
+fn deliver(chip: &str) -> String {
+    format!("Deliver {chip}")
 }

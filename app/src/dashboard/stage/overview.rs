@@ -11,8 +11,8 @@ pub use self::requests::STOCK_LINES;
 use super::layout::{Plan, Spot, TABLE_ROWS};
 use super::picture::{Crash, Picture, Tables};
 use super::scene::Scene;
+use super::sentences::{self, EventName, Tone};
 use super::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, EventName, Tone};
 
 pub fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     let plan = scene.plan(picture);
@@ -25,7 +25,7 @@ pub fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
             Process::Relay => events::above(plan.point(Spot::Relay)),
             Process::Consumer => events::above(plan.point(Spot::Consumer(consumer))),
         };
-        sprites.push(Sprite::mark(Tone::Bad, words::CRASH, at));
+        sprites.push(Sprite::mark(Tone::Bad, "crash", at));
     }
     sprites
 }
@@ -47,7 +47,8 @@ fn rows(scene: &Scene, plan: Plan, tables: &Tables) -> Vec<Sprite> {
     for (index, shipment) in tables.shipments.iter().take(TABLE_ROWS).enumerate() {
         let count = tables.shipments_of(shipment.order);
         let nth = tables.shipments[index..].iter().filter(|other| other.order == shipment.order).count();
-        let (key, text) = (format!("shipment-{}", shipment.id), words::shipment(shipment.order, nth, count));
+        let (key, text) =
+            (format!("shipment-{}", shipment.id), sentences::shipment(shipment.order, nth, count));
         sprites.push(row(key, shipment.order, &text, Spot::Shipment(index), count > 1));
     }
     sprites

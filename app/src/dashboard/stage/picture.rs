@@ -10,7 +10,7 @@ pub use self::repaired::Repaired;
 pub use self::request::{Lease, Request};
 use self::tables::{Shipment, ViewRow};
 pub use self::tables::{StockLine, Tables};
-use crate::words::dashboard::stage::EventName;
+use super::sentences::EventName;
 
 /// The version whose event ships the order.
 pub const LAST_VERSION: u8 = 3;

@@ -3,15 +3,16 @@
 use std::time::Duration;
 
 use leptos::prelude::*;
-use model::shop::{Process, Protections};
+use model::shop::{Process, Protection, Protections};
 
 use super::frames::{Frames, reading_ms};
 use super::layout::Plan;
 use super::picture::{Place, Tables};
 use super::scene::Scene;
 use super::script::Subject;
+use super::sentences::{self, Caption};
 use super::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, Caption};
+use crate::dashboard::text::{number, protections};
 
 /// A chip's move takes at least and at most this long, in milliseconds.
 const MOVE_MS_MIN: u32 = 180;
@@ -118,15 +119,15 @@ fn shown(Playback { scene, frames, index, .. }: &Playback) -> Shown {
         caption: frames.caption(*index).clone(),
         guard: scene.script.guard.map(|guard| {
             if scene.findings.switched.contains(&guard) {
-                return (words::switched(guard), false);
+                return (switched(guard), false);
             }
             (
-                words::protection(guard, scene.protections, scene.replicas),
+                sentences::protection(guard, scene.protections, scene.replicas),
                 scene.protections.is_safe(guard, scene.replicas),
             )
         }),
         count: (drawn > 0 && scene.order_count() > drawn as u64)
-            .then(|| words::drawn(drawn, scene.order_count())),
+            .then(|| drawn_text(drawn, scene.order_count())),
         protections: scene.protections,
         is_switched: !scene.findings.switched.is_empty(),
         crashed: beat.picture.crashed.map(|crash| crash.process),
@@ -325,4 +326,14 @@ impl Player {
         change(self.sentences, self.playback.with_value(Playback::sentences));
         change(self.sentence, self.playback.with_value(Playback::sentence));
     }
+}
+
+/// The same for one that was switched in mid-scene.
+fn switched(protection: Protection) -> String {
+    format!("{} was switched", protections::switch_name(protection))
+}
+
+/// Says how many of a trigger's orders are on the stage.
+fn drawn_text(drawn: usize, all: u64) -> String {
+    format!("{drawn} of {} orders drawn", number(all as f64))
 }

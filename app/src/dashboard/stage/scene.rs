@@ -10,12 +10,11 @@ use model::shop::{
 use model::spec::names::STOCK;
 
 use super::layout::{CONSUMERS, Focus, Plan};
-use super::overview;
 use super::picture::{LAST_VERSION, Picture, Repaired, Request, StockLine, Tables};
 use super::script::{Script, Shot, Subject};
+use super::sentences::{Caption, Tone};
 use super::sprite::Sprite;
-use super::triggers;
-use crate::words::dashboard::stage::openings;
+use super::{overview, triggers};
 
 /// What the tables and the audit say about all orders of a trigger, drawn or not.
 #[derive(Debug, Clone, Default)]
@@ -143,7 +142,7 @@ impl Scene {
                 // Until the last press, damage is not the side's outcome.
                 scene.findings.damage.take_if(|_| results.len() < side.presses.len() || !result.settled);
             }
-            None => scene.script.opening = openings::unplayed(spec.button),
+            None => scene.script.opening = unplayed(spec.button),
         }
         scene
     }
@@ -343,4 +342,8 @@ pub fn has_held_events(trace: &Trace) -> bool {
 
 fn has_unsent_events(trace: &Trace) -> bool {
     count(trace, |step| step.in_outbox) > count(trace, |step| step.kind == StepKind::Published)
+}
+
+fn unplayed(button: &str) -> Caption {
+    Tone::Plain.says("Ready", format!("Press \u{201c}{button}\u{201d}."))
 }

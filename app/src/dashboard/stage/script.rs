@@ -9,8 +9,8 @@ use super::close_up::CloseUp;
 use super::layout::REQUEST_LINES;
 use super::picture::{Picture, Place};
 use super::scene::Scene;
+use super::sentences::{Caption, EventName};
 use super::sprite::Sprite;
-use crate::words::dashboard::stage::{Caption, EventName};
 
 /// The kinds of scene that the player or a page treats in a way of their own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,84 +1,52 @@
 //! Holds the texts of the stage: its labels, and the sentence for each moment of a scene.
 
-pub mod events;
-pub mod labels;
-pub mod openings;
-pub mod premises;
-pub mod requests;
-
 use std::fmt;
 
-use model::shop::{Ordering, Process, Protection, Protections, StepKind, Stock, TraceStep};
+use model::shop::{Ordering, Protection, Protections, Stock, TraceStep};
 
-use super::{flow, number, texts};
+use crate::dashboard::text::{number, protections};
 
-texts! {
-    SLOWED = "real steps, slowed down";
-    PAUSE = "Pause";
-    PLAY = "Play";
-    REPLAY = "Replay";
-    STEPS = "Steps and SQL";
-    TOUR = "Tour";
-    END_TOUR = "End tour";
-    TOUR_HELP = "Plays four faults in under two minutes, each without its protection and then with it.";
+pub(crate) const EMPTY: &str = "empty";
+pub(crate) const NEXT_ORDER: &str = "next order";
+pub(crate) const WILL_CRASH: &str = "will crash";
+pub(crate) const EVENT: &str = "its event";
 
-    TABLES = "Tables";
-    RELAY = "relay";
-    SHARED_QUEUE = "one shared queue";
-    INBOX_GATE = "inbox";
-    VERSION_GATE = "version check";
-    NO_INBOX = "no inbox";
-    NO_VERSION_GATE = "no version check";
-    NO_OUTBOX = "no outbox";
-    CUT = "cut off";
+pub(crate) const STEPS: &str = "Steps and SQL";
+pub(crate) const TOUR: &str = "Tour";
 
-    COMMITS = "commits";
-    RETRY = "retry";
-    DRAINS = "outbox drains";
-    CONFLICT = "conflict";
-    OVERWRITES = "overwrites";
-    WAITS = "waits";
-    WAITS_FOR_LOCK = "waits for lock";
-    SOLD_OUT = "sold out";
-    FAILED = "failed";
-    RESPONSE_LOST = "response lost";
-    SAME_KEY = "same key";
-    REPLAYED = "replayed";
-    SECOND_ORDER = "second order";
-    LOST = "lost";
-    CRASH = "crash";
-    DELAYED = "delayed";
-    COPY = "duplicate";
-    STALLS = "stalls";
-    UNREADABLE = "unreadable";
-    DEAD_LETTER = "dead letter";
-    DROPPED = "dropped";
-    IGNORED = "late: ignored";
-    REPEAT_IGNORED = "ignored";
-    LOST_UPDATE = "update lost";
+pub(crate) const TABLES: &str = "Tables";
+pub(crate) const RELAY: &str = "relay";
+pub(crate) const SHARED_QUEUE: &str = "one shared queue";
+pub(crate) const INBOX_GATE: &str = "inbox";
+pub(crate) const VERSION_GATE: &str = "version check";
+pub(crate) const NO_INBOX: &str = "no inbox";
+pub(crate) const NO_VERSION_GATE: &str = "no version check";
+pub(crate) const CUT: &str = "cut off";
 
-    BUFFER = "buffer";
-    BUFFER_GATE = "next version only";
-    PAUSED = "paused";
-    DECLINED = "declined";
+pub(crate) const COMMITS: &str = "commits";
+pub(crate) const RETRY: &str = "retry";
+pub(crate) const CONFLICT: &str = "conflict";
+pub(crate) const OVERWRITES: &str = "overwrites";
+pub(crate) const WAITS: &str = "waits";
+pub(crate) const WAITS_FOR_LOCK: &str = "waits for lock";
+pub(crate) const SOLD_OUT: &str = "sold out";
+pub(crate) const FAILED: &str = "failed";
+pub(crate) const RESPONSE_LOST: &str = "response lost";
+pub(crate) const LOST: &str = "lost";
+pub(crate) const DELAYED: &str = "delayed";
+pub(crate) const STALLS: &str = "stalls";
+pub(crate) const DROPPED: &str = "dropped";
+pub(crate) const IGNORED: &str = "late: ignored";
+pub(crate) const LOST_UPDATE: &str = "update lost";
 
-    HOLD = "Hold messages";
-    HOLD_HELP = "Places an order and stops its three events, so that you can deliver them in any order, or twice.";
-    HELD = "Held: drag to a consumer, or press";
-    KEEP = "Deliver a copy, and keep the event";
-    RELEASE = "Release all";
-    STANDS_FOR = "A partition never reorders its log. Your delivery stands for a retry, a redrive or a second consumer.";
-    STILL_HELD = "Events are still held. They come back after this scene.";
-    NO_STEPS = "The steps of this order are no longer kept.";
-}
+pub(crate) const BUFFER: &str = "buffer";
+pub(crate) const BUFFER_GATE: &str = "next version only";
+pub(crate) const PAUSED: &str = "paused";
+pub(crate) const DECLINED: &str = "declined";
 
-/// The title of each of the tour's four faults, and what to look for.
-pub const CHAPTERS: [(&str, &str); 4] = [
-    ("Conflict", "With optimistic locking, the second write bounces off and retries."),
-    ("Outage", "With the outbox on, events pile up in it and then drain."),
-    ("Duplicate", "With the inbox on, the dashed copy is thrown out."),
-    ("Late event", "With the version check on, an older event is stopped."),
-];
+pub(crate) const HOLD: &str = "Hold messages";
+pub(crate) const RELEASE: &str = "Release all";
+pub(crate) const NO_STEPS: &str = "The steps of this order are no longer kept.";
 
 /// An order's status at a version.
 pub const fn status(version: u8) -> &'static str {
@@ -175,19 +143,18 @@ impl fmt::Display for EventName {
 pub fn protection(protection: Protection, all: Protections, replicas: u64) -> String {
     match protection {
         Protection::Stock if all.stock == Stock::Mutex => {
-            format!("Mutex, {}", super::many(replicas, "replica", "replicas"))
+            format!("Mutex, {}", crate::dashboard::text::many(replicas, "replica", "replicas"))
         }
-        Protection::Stock => flow::stock_name(all.stock).to_owned(),
+        Protection::Stock => protections::stock_name(all.stock).to_owned(),
         Protection::Ordering if all.ordering == Ordering::Buffer => "Buffer on".to_owned(),
         _ => {
-            format!("{} {}", flow::switch_name(protection), if all.is_on(protection) { "on" } else { "off" })
+            format!(
+                "{} {}",
+                protections::switch_name(protection),
+                if all.is_on(protection) { "on" } else { "off" }
+            )
         }
     }
-}
-
-/// The same for one that was switched in mid-scene.
-pub fn switched(protection: Protection) -> String {
-    format!("{} was switched", flow::switch_name(protection))
 }
 
 /// The name of the gate before the view.
@@ -199,29 +166,14 @@ pub const fn version_gate(protections: Protections) -> &'static str {
     }
 }
 
-/// Says how many of a trigger's orders are on the stage.
-pub fn drawn(drawn: usize, all: u64) -> String {
-    format!("{drawn} of {} orders drawn", number(all as f64))
-}
-
 /// An order's number on a chip.
 pub fn number_of(order: u64) -> String {
     format!("#{order}")
 }
 
-/// The name of a held chip for screen readers.
-pub fn deliver(chip: &str) -> String {
-    format!("Deliver {chip}")
-}
-
 /// Stands for the chips that have no room; empty if there are none.
 pub fn more(count: u64) -> String {
     if count == 0 { String::new() } else { format!("+{} more", number(count as f64)) }
-}
-
-/// One of several stock rows.
-pub fn stock_line(product: &str, amount: i64) -> String {
-    format!("{product}: {}", left(amount))
 }
 
 /// The title of a replica; `index` counts from 0.
@@ -237,26 +189,6 @@ pub fn writer(index: u8) -> String {
 /// The gap before an event in the buffer.
 pub fn missing(version: u8) -> String {
     format!("v{version} is missing")
-}
-
-/// A version that has reached the view.
-pub fn version_applied(version: u8, has_waited: bool) -> String {
-    if has_waited { format!("v{version} waited, applied") } else { format!("v{version} applied") }
-}
-
-/// The stock version that a request has read.
-pub fn read(version: i64) -> String {
-    format!("read v{version}")
-}
-
-/// The same for a request that has waited for a lock.
-pub fn waited(version: i64) -> String {
-    format!("waited, v{version}")
-}
-
-/// The wait before a retry.
-pub fn retry(wait_ms: u32) -> String {
-    format!("retry after {wait_ms} ms")
 }
 
 /// The same where there is little room.
@@ -294,86 +226,20 @@ pub fn figure(value: f64, unit: &str) -> String {
     format!("{} {unit}", number(value))
 }
 
-/// The customers' figure.
-pub fn per_second(requests: f64) -> String {
-    format!("{}/s", number(requests))
-}
-
-/// The order service's figure.
-pub fn orders(count: u64) -> String {
-    super::many(count, "order", "orders")
-}
-
-/// The broker's figure.
-pub fn lag(lag: u64) -> String {
-    figure(lag as f64, flow::WAITING)
-}
-
 /// The title of an order's steps.
 pub fn order(order: u64) -> String {
     format!("Order {order}")
 }
 
-/// One line in the list of an order's steps.
-pub fn step(step: &TraceStep) -> String {
-    let event = EventName::of(0, step).quoted();
-    let (partition, consumer) = (step.partition.unwrap_or(0), step.consumer.unwrap_or(0) + 1);
-    match step.kind {
-        StepKind::Requested => {
-            format!("A request for {} arrives.", step.product.as_deref().unwrap_or_default())
-        }
-        StepKind::Waited => "It waits for the lock on the stock.".to_owned(),
-        StepKind::Read => step
-            .stock
-            .map(|row| format!("It reads the stock: {}, {}.", left(row.amount), version(row.version)))
-            .unwrap_or_default(),
-        StepKind::Conflict => "Conflict: its write changes no row.".to_owned(),
-        StepKind::Locked => match step.token {
-            Some(token) => format!("It gets the lock, with token {token}."),
-            None => format!("It gets the mutex of {}.", replica(step.replica.unwrap_or(0))),
-        },
-        StepKind::Paused => "It pauses.".to_owned(),
-        StepKind::Resumed => format!("It goes on after {} ms.", step.wait_ms.unwrap_or(0)),
-        StepKind::Queued => format!("It joins the queue of {}.", writer(step.writer.unwrap_or(0))),
-        StepKind::Declined => "Its payment is declined.".to_owned(),
-        StepKind::Compensated => format!("Consumer {consumer} applies {event}, and returns the unit."),
-        StepKind::PartitionAdded => {
-            format!("Partition {partition} is added, and the order's key moves to it.")
-        }
-        StepKind::ReplayBegan => "The order's events are replayed.".to_owned(),
-        StepKind::Applied if step.consumer.is_none() => format!("The replay writes {event} into the view."),
-        StepKind::ViewAwaited => "A read finds no row in the view, and waits.".to_owned(),
-        StepKind::ViewMissed => "A read finds no row in the view.".to_owned(),
-        StepKind::ViewFound => format!("The read finds the order after {} ms.", step.wait_ms.unwrap_or(0)),
-        StepKind::ViewTimedOut => format!("The read gives up after {} ms.", step.wait_ms.unwrap_or(0)),
-        StepKind::Buffered => format!("{event} comes early, and goes into the buffer."),
-        StepKind::Retry => format!("It retries after {} ms.", step.wait_ms.unwrap_or(0)),
-        StepKind::Committed if step.in_outbox => {
-            format!("The order commits as {event}, with its outbox row.")
-        }
-        StepKind::Committed => format!("The order commits as {event}."),
-        StepKind::SoldOut => "It is refused: sold out.".to_owned(),
-        StepKind::Failed => "It fails.".to_owned(),
-        StepKind::ResponseLost => "The response is lost.".to_owned(),
-        StepKind::Replayed => {
-            format!("It gets the stored response of order {}.", step.other_order.unwrap_or(0))
-        }
-        StepKind::Published => format!("{event} is published to partition {partition}."),
-        StepKind::PublishFailed => format!("{event} does not reach the broker."),
-        StepKind::Crashed => {
-            format!("The {} crashes while it has {event}.", step.process.map_or("", Process::name))
-        }
-        StepKind::Delayed => format!("{event} is delayed."),
-        StepKind::Duplicated => format!("{event} is duplicated."),
-        StepKind::Held => format!("{event} is held."),
-        StepKind::Delivered => format!("Consumer {consumer} receives {event}."),
-        StepKind::Stalled => format!("Consumer {consumer} has stalled."),
-        StepKind::Applied => format!("Consumer {consumer} applies {event}."),
-        StepKind::DuplicateDropped => format!("The inbox drops {event}."),
-        StepKind::LateIgnored | StepKind::RepeatIgnored => {
-            format!("The version check keeps {event} out of the view.")
-        }
-        StepKind::Rejected => format!("Consumer {consumer} cannot read {event}."),
-        StepKind::DeadLettered => format!("{event} becomes a dead letter."),
-    }
+pub(crate) fn stalls(event: EventName) -> Caption {
+    Tone::Plain.says("A consumer stalls", format!("A consumer receives {event}, and stalls."))
+}
+
+/// The event with this version, of an order that has no number yet.
+pub(crate) fn event_text(version: u8) -> String {
+    super::labels::commit(EventName::new(0, version))
+}
+
+pub(crate) fn failed(order: u64) -> Caption {
+    Tone::Plain.says("The order fails", format!("Order {order} fails, and is not placed."))
 }

@@ -2,7 +2,7 @@
 
 use super::layout::{Area, Both, Point};
 use super::picture::{EventChip, Place, StockLine};
-use crate::words::dashboard::stage::{self as words, Tone};
+use super::sentences::{self, Tone};
 
 /// The style sheet has this many colours for orders.
 const HUES: u64 = 6;
@@ -82,7 +82,7 @@ impl Sprite {
 
     /// The chip of an order's request.
     pub fn request(order: u64, place: &'static str, at: Both<Point>) -> Self {
-        let sprite = Self::new("shop-chip is-request", &words::number_of(order), at).of_order(order);
+        let sprite = Self::new("shop-chip is-request", &sentences::number_of(order), at).of_order(order);
         Self { key: format!("request-{order}"), chip: Some(Chip { place, version: None }), ..sprite }
     }
 
@@ -128,14 +128,14 @@ impl Sprite {
 
 /// Draws a stock row around a point. `detail` stands beside the amount.
 pub fn stock_card(stock: Option<&StockLine>, detail: &str, at: Both<Point>) -> Vec<Sprite> {
-    let damage = stock.filter(|stock| stock.has_lost_update).map(|_| words::LOST_UPDATE);
+    let damage = stock.filter(|stock| stock.has_lost_update).map(|_| sentences::LOST_UPDATE);
     let part = |name: &str, text: &str| {
         Sprite::new(&format!("shop-stock-{name}"), text, at).with_class("is-wrong", damage.is_some())
     };
-    let title = words::stock(stock.map_or("", |stock| &stock.product));
+    let title = sentences::stock(stock.map_or("", |stock| &stock.product));
     let mut sprites = vec![part("row", ""), part("title", &title)];
     if let Some(stock) = stock {
-        sprites.extend([part("amount", &words::left(stock.row.amount)), part("version", detail)]);
+        sprites.extend([part("amount", &sentences::left(stock.row.amount)), part("version", detail)]);
     }
     sprites.extend(damage.map(|damage| part("damage", damage)));
     sprites

@@ -5,8 +5,9 @@ use model::shop::{Lane, Protection, Protections};
 use super::layout::{CONSUMERS, Zone};
 use super::player::Shown;
 use super::script::Subject;
-use crate::parts::system_flow::Trouble;
-use crate::words::dashboard::{flow, stage as words};
+use super::sentences;
+use crate::dashboard::text::protections;
+use crate::pictures::system_flow::Trouble;
 
 /// The events that fill the outbox's smallest scale. A random cut of the default traffic stays below it.
 const OUTBOX_SCALE_MIN: u64 = 250;
@@ -42,11 +43,12 @@ impl Surroundings {
         let mut around = Self::quiet(shown.protections);
         around.is_broker_cut = shown.subject == Subject::Outage;
         around.troubles[Zone::Broker as usize] =
-            around.is_broker_cut.then_some(Trouble::Down(flow::UNREACHABLE));
+            around.is_broker_cut.then_some(Trouble::Down(protections::UNREACHABLE));
         if matches!(shown.subject, Subject::Outage | Subject::Recovery)
             && shown.protections.is_on(Protection::Publishing)
         {
-            around.figures[Zone::Outbox as usize] = words::figure(shown.unsent as f64, flow::UNSENT);
+            around.figures[Zone::Outbox as usize] =
+                sentences::figure(shown.unsent as f64, protections::UNSENT);
         }
         around
     }

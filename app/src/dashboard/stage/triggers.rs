@@ -19,11 +19,12 @@ mod replay;
 mod slow_consumer;
 mod upkeep;
 
-use model::shop::{Action, ActionResult, Protection, Trigger};
+use model::shop::{Action, ActionResult, AnomalyKind, Protection, Trigger};
 
 use super::script::{Script, Subject};
-use crate::words::dashboard::result::{self, Outcome};
-use crate::words::dashboard::stage::openings;
+use super::sentences::{Caption, Tone};
+use crate::dashboard::text::many;
+use crate::dashboard::text::verdicts::{self, Outcome};
 
 /// The registry. The compiler checks that it has every trigger, in their order.
 pub static ALL: [TriggerView; Trigger::ALL.len()] = [
@@ -144,13 +145,13 @@ pub fn title(result: &ActionResult) -> String {
 
 /// The fate of a trigger's orders, in a few words.
 pub fn headline(result: &ActionResult) -> (Outcome, String) {
-    result::headline(result, of(&result.trigger).success)
+    verdicts::headline(result, of(&result.trigger).success)
 }
 
 /// The [`headline`], followed by what the protections did.
 pub fn verdict(result: &ActionResult) -> (Outcome, String) {
     let (outcome, sentence) = headline(result);
-    let parts: Vec<String> = std::iter::once(sentence).chain(result::counted(result)).collect();
+    let parts: Vec<String> = std::iter::once(sentence).chain(counted(result)).collect();
     (outcome, parts.join("; "))
 }
 
@@ -169,16 +170,47 @@ pub fn script_of_side(presses: &[Action]) -> Script {
 
 /// The script of the empty stage.
 pub fn idle() -> Script {
-    Script { subject: Subject::Background, ..Script::new(openings::idle()) }
+    Script { subject: Subject::Background, ..Script::new(idle_text()) }
 }
 
 /// The script of an order that the user follows out of the flow.
 pub fn background(order: u64) -> Script {
     Script {
-        opening: openings::background(order),
+        opening: background_text(order),
         tell: |cue| {
             burst::tell_contention(cue).or_else(|| lose_response::tell(cue)).or_else(|| reorder::tell(cue))
         },
         ..idle()
     }
+}
+
+/// Counts the work of the protections for these orders, and the orders that failed.
+fn counted(result: &ActionResult) -> impl Iterator<Item = String> {
+    let counters = result.counters;
+    let is_race = result.trigger.description().anomalies.contains(&AnomalyKind::Oversold);
+    let refused =
+        if is_race { ("order refused", "orders refused") } else { ("order failed", "orders failed") };
+    let counts = [
+        (counters.refused, refused),
+        (if is_race { counters.conflicts } else { 0 }, ("conflict caught", "conflicts caught")),
+        (counters.requests_replayed, ("response replayed", "responses replayed")),
+        (counters.duplicates_dropped, ("duplicate dropped", "duplicates dropped")),
+        (counters.stale_events_ignored, ("late event ignored", "late events ignored")),
+        (counters.writes_fenced, ("write fenced", "writes fenced")),
+        (counters.events_buffered, ("early event buffered", "early events buffered")),
+    ];
+    // While one order is on its way, the counts would only flicker.
+    let is_shown = (result.settled || result.ongoing) && result.error.is_none();
+    counts
+        .into_iter()
+        .filter(move |(total, _)| is_shown && *total > 0)
+        .map(|(total, (one, all))| many(total, one, all))
+}
+
+fn idle_text() -> Caption {
+    Tone::Plain.says("Ready", "Press a trigger, or start the tour.")
+}
+
+fn background_text(order: u64) -> Caption {
+    Tone::Plain.says("An order", format!("Order {order} arrives. The stage follows it through the shop."))
 }

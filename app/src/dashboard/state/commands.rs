@@ -10,10 +10,9 @@ use super::offer::Offer;
 use super::tour::{Tour, chosen_rate};
 use super::{LiveStatus, Measurements, ReadOnly, Results, ShopConnection, TourProgress, storage};
 use crate::client::shops;
-use crate::pages::dashboard::setup::Setup;
+use crate::dashboard::setup::Setup;
 use crate::platform::browser::sleep;
 use crate::platform::reactive::Live;
-use crate::words::dashboard as words;
 
 /// The most commands that wait for their turn.
 const QUEUED_MAX: usize = 32;
@@ -153,7 +152,9 @@ impl Commands {
     pub fn enqueue(self, command: Command) {
         let queued = self.queue.with_value(|queue| queue.len());
         if queued >= QUEUED_MAX {
-            return self.connection.report_problem(words::TOO_MANY_COMMANDS.to_owned());
+            return self.connection.report_problem(
+                "Too many presses are waiting for the server. Try again in a moment.".to_owned(),
+            );
         }
         self.queue.update_value(|queue| queue.push_back(command));
         if queued == 0 {

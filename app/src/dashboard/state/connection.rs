@@ -3,9 +3,9 @@
 use leptos::prelude::*;
 
 use super::ReadOnly;
-use crate::pages::dashboard::setup::{BUY_KEY, PageRequest};
+use crate::dashboard::setup::{BUY_KEY, PageRequest};
 use crate::platform::reactive::{Live, flag};
-use crate::state::{address, following};
+use crate::routes::{address, following};
 
 /// The state of the page's connection to its shop.
 #[derive(Debug, Clone, PartialEq, Eq)]

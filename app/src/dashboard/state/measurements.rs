@@ -7,8 +7,8 @@ use super::damage::Damage;
 use super::history::{History, Series};
 use super::notices::{Notices, is_random_outage};
 use super::{ReadOnly, surroundings};
-use crate::parts::shop_stage::Surroundings;
-use crate::state::following;
+use crate::dashboard::stage::Surroundings;
+use crate::routes::following;
 
 /// Screen readers hear of the audit's findings at most this often.
 const ANNOUNCE_MS: u64 = 10_000;

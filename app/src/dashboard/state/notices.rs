@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use model::shop::{Notice, NoticeKind, Protection, RANDOM_CUT, RANDOM_RESTORE};
 
-use crate::words::dashboard as words;
+use crate::dashboard::stage::sentences;
 
 const ACTIVITY_MAX: usize = 40;
 const MARKERS_MAX: usize = 100;
@@ -32,7 +32,7 @@ impl Marker {
         let merges = can_merge && self.at_ms.abs_diff(other.at_ms) < MERGE_MS;
         if merges {
             self.merged += 1;
-            self.label = words::merged_markers(self.kind, self.merged);
+            self.label = merged_markers(self.kind, self.merged);
         }
         merges
     }
@@ -69,7 +69,7 @@ impl Notices {
             name: String::new(),
             at_ms,
             kind: NoticeKind::Trigger,
-            label: words::stage::TOUR.to_owned(),
+            label: sentences::TOUR.to_owned(),
             merged: 1,
         });
         self.markers.truncate(MARKERS_MAX);
@@ -111,12 +111,26 @@ impl Notices {
             NoticeKind::Prevented | NoticeKind::Fault => return,
         };
         let marker =
-            Marker { id, name: notice.name.clone(), at_ms, kind, label: words::marker(notice), merged: 1 };
+            Marker { id, name: notice.name.clone(), at_ms, kind, label: marker_text(notice), merged: 1 };
         if kind != NoticeKind::Anomaly || !markers.front_mut().is_some_and(|last| last.absorb(&marker)) {
             markers.push_front(marker);
             markers.truncate(MARKERS_MAX);
         }
     }
+}
+
+/// The label of a marker on the chart.
+fn marker_text(notice: &Notice) -> String {
+    match notice.kind {
+        // For instance "Inbox off", or "Stock protection on: row lock".
+        NoticeKind::Switch => notice.text.split(':').next().unwrap_or_default().to_owned(),
+        _ => crate::ui::labels::capital(notice.name.replace(['-', '_'], " ")),
+    }
+}
+
+/// The label of a marker that stands for several notices.
+fn merged_markers(kind: NoticeKind, count: u64) -> String {
+    format!("{count} {}", if kind == NoticeKind::Switch { "switches" } else { "anomalies" })
 }
 
 #[cfg(test)]

@@ -4,8 +4,8 @@ use leptos::prelude::*;
 use model::shop::{Action, ActionResult, Link, Protections, Sample, Status, Trace, TraceFrame, Trigger};
 
 use super::{LiveStatus, ReadOnly, Results, TourProgress};
-use crate::parts::shop_stage::{Player, Scene, Subject, change, has_held_events};
-use crate::words::dashboard::stage::openings;
+use crate::dashboard::stage::sentences::{Caption, Tone};
+use crate::dashboard::stage::{Player, Scene, Subject, change, has_held_events};
 
 /// A trigger's last picture and its verdict stay this long before the flow returns, in milliseconds.
 const LINGER_MS: u64 = 30_000;
@@ -326,7 +326,7 @@ impl Playlist {
         let scene = player.with_scene(Scene::clone);
         if scene.subject() == Subject::Manual && self.has_held.get_untracked() {
             let mut next = Scene { protections, ..scene.clone() };
-            next.script.opening = openings::switched();
+            next.script.opening = switched();
             next.resume(scene.traces);
             self.show_scene(next);
         } else if !self.awaits_result() {
@@ -381,4 +381,8 @@ impl Playlist {
             self.return_to_flow();
         }
     }
+}
+
+fn switched() -> Caption {
+    Tone::Plain.says("Switch set", "The switch is set. Deliver the next event.")
 }

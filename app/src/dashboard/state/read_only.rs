@@ -4,7 +4,7 @@ use std::panic::Location;
 
 use leptos::prelude::*;
 
-use crate::parts::shop_stage::change;
+use crate::dashboard::stage::change;
 
 /// A signal that any view can read, and only the `state` module can write.
 pub struct ReadOnly<T>(RwSignal<T>);

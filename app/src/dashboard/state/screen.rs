@@ -3,7 +3,7 @@
 use model::shop::RowFilter;
 
 use super::ReadOnly;
-use crate::pages::dashboard::setup::PageRequest;
+use crate::dashboard::setup::PageRequest;
 
 /// The choices that rearrange the page. Copies share them.
 #[derive(Clone, Copy)]

@@ -5,7 +5,7 @@ use model::shop::load::Throttle;
 use model::shop::{Down, EngineNames, KAFKA, Link, Protection, Protections, Sale, Status};
 
 use super::ReadOnly;
-use crate::pages::dashboard::setup::{PageRequest, Setup};
+use crate::dashboard::setup::{PageRequest, Setup};
 
 /// The shop's latest status, without its numbers. Copies share it.
 #[derive(Clone, Copy)]

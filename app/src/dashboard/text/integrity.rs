@@ -5,20 +5,10 @@ use model::shop::{AnomalyKind, AuditSummary, COMPENSATIONS, Protection, Protecti
 use model::spec::names::{ORDERS, SHIPMENTS, VIEW};
 
 use super::cards::open_count;
-use super::{flow, many, number, texts};
+use super::{many, number, protections};
 
-texts! {
-    TITLE = "Data integrity";
-    AUDIT = "A continuous audit of the tables looks for lost, duplicated and stale data.";
-    PROBLEMS = "Wrong rows, newest first";
-    ACTIVITY = "Activity, newest first";
-    EARLIER = "Before the fix: ";
-    WHY = "Why?";
-    ALREADY_ON = "It is on now";
-    STEPS = "All steps, with the SQL that ran";
-    NO_ENTRIES = "The journal entries of this order are no longer in memory.";
-    INBOX_ALTERNATIVE = "An alternative, used in the labs: ship only when the event has the newest version. The version check then drops duplicates too.";
-}
+pub(crate) const AUDIT: &str = "A continuous audit of the tables looks for lost, duplicated and stale data.";
+pub(crate) const WHY: &str = "Why?";
 
 /// The audit's verdict. It counts anomalies, since one row of the stock can have many.
 pub fn problems(total: u64) -> String {
@@ -53,7 +43,7 @@ pub(crate) fn since_fix(
     if !own.is_empty() {
         let counts: Vec<String> = own.iter().map(|kind| open_count(*kind, audit.new.of(*kind))).collect();
         let switched = match fixes.as_slice() {
-            [one] => format!("{} was", flow::switch_name(*one)),
+            [one] => format!("{} was", protections::switch_name(*one)),
             all => format!("{} protections were", all.len()),
         };
         let orders = many(orders.saturating_sub(fix.orders_before), "order", "orders");
@@ -64,10 +54,10 @@ pub(crate) fn since_fix(
         sentences.push(match kind.protection() {
             // A mutex or an unfenced lock may have been on, and so may a compensation whose event was lost.
             Protection::Stock => {
-                format!("With {} off or unsafe: {count}.", flow::switch_name(Protection::Stock))
+                format!("With {} off or unsafe: {count}.", protections::switch_name(Protection::Stock))
             }
             Protection::Compensation => format!("Not compensated: {count}."),
-            other => format!("With {} off: {count}.", flow::switch_name(other)),
+            other => format!("With {} off: {count}.", protections::switch_name(other)),
         });
     }
     let earlier = many(audit.earlier.total(), "earlier anomaly stays", "earlier anomalies stay");
@@ -128,10 +118,6 @@ pub(crate) fn anomaly_count(kind: AnomalyKind, total: u64) -> String {
     }
 }
 
-/// Stands in for the list of activity while that is empty.
-pub(crate) const NO_ACTIVITY: &str =
-    "Each wrong row will be listed here with its SQL, and so will each fault that a protection stops.";
-
 /// Minutes and seconds since the shop started.
 pub fn clock(ms: u64) -> String {
     format!("{}:{:02}", ms / 60_000, ms / 1_000 % 60)
@@ -184,16 +170,16 @@ pub(crate) const fn anomaly_label(kind: AnomalyKind) -> &'static str {
 pub(crate) fn missing(protection: Protection) -> String {
     match protection {
         Protection::Stock => "The stock had no safe protection.".to_owned(),
-        _ => format!("{} was off.", flow::switch_name(protection)),
+        _ => format!("{} was off.", protections::switch_name(protection)),
     }
 }
 
 /// Explains what the protection would have done. `stock` is the proposed protection of the stock.
 pub(crate) fn prevention(protection: Protection, stock: Stock) -> String {
-    let about = flow::switch_help(protection);
+    let about = protections::switch_help(protection);
     let (first, rest) = about.split_at_checked(1).unwrap_or_default();
     match protection {
-        Protection::Stock => flow::stock_help(stock).to_owned(),
+        Protection::Stock => protections::stock_help(stock).to_owned(),
         _ => format!("With it, {}{rest}", first.to_lowercase()),
     }
 }
@@ -202,8 +188,8 @@ pub(crate) fn prevention(protection: Protection, stock: Stock) -> String {
 pub(crate) fn fix_label(protection: Protection, stock: Stock) -> String {
     let name = match (protection, stock) {
         (Protection::Stock, Stock::DistributedLock) => "fencing",
-        (Protection::Stock, _) => flow::stock_name(stock),
-        _ => flow::switch_name(protection),
+        (Protection::Stock, _) => protections::stock_name(stock),
+        _ => protections::switch_name(protection),
     };
     format!("Switch on {}", name.to_lowercase())
 }
@@ -246,7 +232,7 @@ mod tests {
         let sentences: Vec<&str> = text.split(". ").collect();
         assert!(sentences[0].contains("Inbox") && sentences[0].contains("0 double shipments"), "{text}");
         assert!(
-            sentences[1].contains(flow::switch_name(Protection::Stock)) && sentences[1].contains("22"),
+            sentences[1].contains(protections::switch_name(Protection::Stock)) && sentences[1].contains("22"),
             "{text}"
         );
     }

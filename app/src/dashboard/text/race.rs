@@ -2,25 +2,11 @@
 
 use model::shop::{BuyerState, BuyerStep, Race, RaceEvent, StepKind, Stock, StockRow};
 
-use super::flow::stock_name;
-use super::stage::labels;
-use super::texts;
+use super::protections::stock_name;
+use crate::dashboard::stage::labels;
 
-texts! {
-    HOLD = "Hold writes";
-    HOLD_HELP = "Two buyers order one product, and you choose who takes the next step.";
-    OFFER = "Race it yourself";
-    TITLE = "Race by hand";
-    ABOUT = "Two customers buy the same product. You choose who goes next, by button or with the keys 1 and 2.";
-    STEPS = "Steps so far";
-    AGAIN = "Start again";
-    FINISH = "Let both finish";
-    CLOSE = "Leave the race";
-    ANOTHER_ORDER = "Race again";
-    SEE_FENCING = "See a lock that expires";
-    NO_ROW = "conflict: 0\u{a0}rows";
-    CODE_BEFORE = "Each step shows its statements here.";
-}
+pub(crate) const HOLD: &str = "Hold writes";
+pub(crate) const AGAIN: &str = "Start again";
 
 /// The stock rows that the buyers have committed, oldest first.
 pub fn commits(race: &Race) -> Vec<StockRow> {
@@ -60,11 +46,6 @@ pub const fn gate(stock: Stock) -> Option<&'static str> {
         Stock::RowLock | Stock::DistributedLock | Stock::UnfencedLock => Some(labels::LOCK),
         Stock::None | Stock::Optimistic | Stock::AtomicUpdate => None,
     }
-}
-
-/// The version of the stock row.
-pub fn version(version: i64) -> String {
-    format!("version {version}")
 }
 
 /// The label of a buyer's button.

@@ -1,23 +1,10 @@
 //! Holds the texts of the dashboard's result card. A verdict states only what the result's totals and rows show.
 
 use model::journal::event::Value;
-use model::shop::{
-    Action, ActionResult, AnomalyKind, BUFFER, DEAD_LETTERS, Link, Ordering, Protection, Stock,
-};
+use model::shop::{Action, ActionResult, AnomalyKind, BUFFER, DEAD_LETTERS, Link, Protection};
 use model::spec::names::{ORDERS, SHIPMENTS, VIEW};
 
-use super::{flow, integrity, many, number, texts};
-
-texts! {
-    TITLE = "Result";
-    AWAITING = "What a trigger does to an order appears here, with its real rows.";
-    KEYS = "On the keyboard: i switches the inbox, 3 presses Duplicate, and f fixes and repeats.";
-    UNTRIED = "Not tried yet.";
-    NO_ROW = "no row";
-    WRONG = "wrong";
-    SLOWEST = "The slowest response for each product:";
-    SECOND_REPLICA = "Add a second replica and repeat";
-}
+use super::{integrity, many, number};
 
 fn is_hold(result: &ActionResult) -> bool {
     result.trigger == (Action::Hold {})
@@ -46,31 +33,6 @@ const fn position(is_on: bool) -> &'static str {
     if is_on { "on" } else { "off" }
 }
 
-/// The heading of one side of the card.
-pub fn side(result: &ActionResult, guards: &[Protection], is_fixed: bool) -> String {
-    let ActionResult { trigger, protections, replicas, .. } = result;
-    let state = |guard: &Protection| match guard {
-        Protection::Ordering if protections.ordering == Ordering::Buffer => format!("{} on", flow::BUFFER),
-        Protection::Stock if protections.stock == Stock::Mutex => {
-            format!("{}, {}", flow::stock_name(Stock::Mutex), flow::replicas(*replicas))
-        }
-        Protection::Stock => flow::stock_name(protections.stock).to_owned(),
-        _ => format!("{} {}", flow::switch_name(*guard), position(protections.is_on(*guard))),
-    };
-    match trigger {
-        Action::Poison {} | Action::Redrive {} => {
-            if is_fixed { "After the redrive" } else { "Before the redrive" }.to_owned()
-        }
-        _ if guards.is_empty() => TITLE.to_owned(),
-        _ => guards.iter().map(state).collect::<Vec<_>>().join(" \u{b7} "),
-    }
-}
-
-/// Warns that a result mixes both positions of a switch.
-pub fn switched(protection: Protection) -> String {
-    format!("{} was switched while this ran.", flow::switch_name(protection))
-}
-
 /// The button that sends a trigger from the card.
 pub const fn send(trigger: &Action) -> &'static str {
     match trigger {
@@ -80,46 +42,6 @@ pub const fn send(trigger: &Action) -> &'static str {
         Action::Poison {} => "Poison another event",
         _ => "Repeat",
     }
-}
-
-/// The button that moves switches, unless the user has done so, and repeats the trigger.
-pub fn switch_and_repeat(protections: &[Protection], is_on: bool, is_switched: bool) -> String {
-    let names = match protections {
-        [one] => flow::switch_name(*one).to_owned(),
-        [_, _] => "both protections".to_owned(),
-        all => format!("{} protections", all.len()),
-    };
-    let position = position(is_on);
-    if is_switched {
-        format!("Repeat with {names} {position}")
-    } else {
-        format!("Switch {names} {position} and repeat")
-    }
-}
-
-/// The button that chooses another protection of the stock, and repeats the trigger.
-pub fn choose_and_repeat(stock: Stock) -> String {
-    match stock {
-        Stock::DistributedLock | Stock::UnfencedLock => {
-            format!("Switch fencing {} and repeat", position(stock == Stock::DistributedLock))
-        }
-        _ => format!("Use {} and repeat", flow::stock_name(stock).to_lowercase()),
-    }
-}
-
-/// The button that sends the trigger which shows a protection's cost.
-pub fn show_cost(trigger: &str) -> String {
-    format!("See its cost: {trigger}")
-}
-
-/// A single writer's label; `index` counts from 0.
-pub fn writer(index: u8) -> String {
-    format!("writer {}", u32::from(index) + 1)
-}
-
-/// The note below a sample of rows.
-pub fn more_rows(rows: u64) -> String {
-    format!("and {}", many(rows, "more row", "more rows"))
 }
 
 /// The fate of a trigger's orders, in a few words. `success` is the trigger's own sentence for a good ending.
@@ -234,29 +156,6 @@ fn no_harm(result: &ActionResult) -> String {
         Some(id) if result.rows_of(SHIPMENTS).len() == 1 => format!("Order {id} shipped once"),
         _ => format!("No wrong rows in {}", all_orders(result)),
     }
-}
-
-/// Counts the work of the protections for these orders, and the orders that failed.
-pub fn counted(result: &ActionResult) -> impl Iterator<Item = String> {
-    let counters = result.counters;
-    let is_race = result.trigger.description().anomalies.contains(&AnomalyKind::Oversold);
-    let refused =
-        if is_race { ("order refused", "orders refused") } else { ("order failed", "orders failed") };
-    let counts = [
-        (counters.refused, refused),
-        (if is_race { counters.conflicts } else { 0 }, ("conflict caught", "conflicts caught")),
-        (counters.requests_replayed, ("response replayed", "responses replayed")),
-        (counters.duplicates_dropped, ("duplicate dropped", "duplicates dropped")),
-        (counters.stale_events_ignored, ("late event ignored", "late events ignored")),
-        (counters.writes_fenced, ("write fenced", "writes fenced")),
-        (counters.events_buffered, ("early event buffered", "early events buffered")),
-    ];
-    // While one order is on its way, the counts would only flicker.
-    let is_shown = (result.settled || result.ongoing) && result.error.is_none();
-    counts
-        .into_iter()
-        .filter(move |(total, _)| is_shown && *total > 0)
-        .map(|(total, (one, all))| many(total, one, all))
 }
 
 #[cfg(test)]

@@ -8,21 +8,35 @@ use model::journal::wire::RunSummary;
 use model::spec::FaultKind;
 
 use super::state::{CLOCK, ComparedRun, Comparison};
-use crate::pages::run::start_explanation;
-use crate::parts::explanation;
-use crate::parts::explanation::Reason;
-use crate::parts::icon::{Icon, Sign};
-use crate::parts::replay_bar::StepButton;
-use crate::parts::stage_view::{Legend, Painter, StageLanes};
-use crate::parts::switch::Switch;
-use crate::parts::verdict::VerdictLine;
+use crate::labs::compare;
+use crate::labs::panels::diagram::{Legend, Painter, StageLanes};
+use crate::labs::panels::explanation::{self, Reason};
+use crate::labs::panels::replay_bar::StepButton;
+use crate::labs::panels::verdict::VerdictLine;
+use crate::labs::run::start_explanation;
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::replay::Replay;
+use crate::pictures::diagram::axis::Axis;
+use crate::pictures::diagram::labels::{LEAVE, PRESENT};
 use crate::platform::reactive::{Each, attribute, flag, piece, piece_when, press, text};
-use crate::stage::axis::Axis;
-use crate::state::CatalogHandle;
-use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::compare as words;
-use crate::words::stage::{LEAVE, PRESENT};
+use crate::ui::icon::{Icon, Sign};
+use crate::ui::switch::Switch;
+use crate::ui::units::duration;
+
+/// Shown below a run in which the injected crash did not happen.
+const SPARED: &str = "No crash here: no actor reached the step with the crash.";
+/// Shown before the first comparison.
+const EMPTY: &str =
+    "Choose strategies and press \u{201c}Run all with this seed\u{201d}. Each strategy gets a diagram here.";
+/// The link to a run's page.
+const OWN_PAGE: &str = "Open this run";
+/// Shown if the form has changed since the runs.
+const OLD_RUNS: &str = "These runs used earlier settings. Run again to apply the current ones.";
+/// One scale for all runs, or one for each.
+const SCALES: [&str; 2] = ["One scale", "Fit each"];
+/// The clock's step buttons.
+const STEPS: [&str; 2] = ["Step back", "Step forward"];
 
 /// The id of the container of the diagrams.
 pub(super) const PICTURES: &str = "pictures";
@@ -36,7 +50,7 @@ pub fn ClockBar(
     /// The page's state.
     board: Comparison,
 ) -> impl IntoView {
-    let label = move || if board.playing.get() { crate::words::PAUSE } else { words::PLAY_ALL };
+    let label = move || if board.playing.get() { crate::ui::labels::PAUSE } else { "Play all" };
     let icon = piece(move || {
         let icon = if board.playing.get() { Icon::Pause } else { Icon::Play };
         view! { <Sign icon=icon /> }
@@ -49,9 +63,9 @@ pub fn ClockBar(
             class="replay-bar clock-bar"
             class:is-empty=flag(move || board.contenders.with(Vec::is_empty))
             role="group"
-            aria-label=words::CLOCK
+            aria-label="One clock for all runs"
         >
-            <StepButton label=words::STEPS[0] icon=Icon::Back testid=testids::CLOCK_BACK act=press(move || board.step(false)) />
+            <StepButton label=STEPS[0] icon=Icon::Back testid=testids::CLOCK_BACK act=press(move || board.step(false)) />
             <button
                 type="button"
                 class="button icon-button"
@@ -62,7 +76,7 @@ pub fn ClockBar(
             >
                 {icon}
             </button>
-            <StepButton label=words::STEPS[1] icon=Icon::Forward testid=testids::CLOCK_ON act=press(move || board.step(true)) />
+            <StepButton label=STEPS[1] icon=Icon::Forward testid=testids::CLOCK_ON act=press(move || board.step(true)) />
             <input
                 type="range"
                 class="scrubber"
@@ -71,12 +85,12 @@ pub fn ClockBar(
                 max=attribute(move || Some(end()))
                 prop:max=text(end)
                 prop:value=text(move || at_us().to_string())
-                aria-label=words::MOMENT
-                aria-valuetext=text(move || words::clock(at_us(), board.end_us()))
+                aria-label="Run time"
+                aria-valuetext=text(move || clock(at_us(), board.end_us()))
                 data-testid=testids::CLOCK
                 on:input=move |event| board.set_clock(event_target_value(&event).parse().unwrap_or_default())
             />
-            <span class="replay-place">{text(move || words::clock(at_us(), board.end_us()))}</span>
+            <span class="replay-place">{text(move || clock(at_us(), board.end_us()))}</span>
             // The button keeps its space while it is hidden, or the scrubber would change length under the pointer.
             <button
                 type="button"
@@ -84,12 +98,12 @@ pub fn ClockBar(
                 class:is-needless=flag(move || board.clock.get().is_none())
                 on:click=press(move || board.set_clock(board.end_us()))
             >
-                {words::SHOW_END}
+                "Show the end"
             </button>
             <Switch
                 testid=testids::SCALE
-                name=words::SCALE
-                sides=&words::SCALES
+                name="Scale"
+                sides=&SCALES
                 chosen=Arc::new(move || usize::from(board.fits_each.get()))
                 turn=Callback::new(move |side| board.fits_each.set(side == 1))
             />
@@ -116,7 +130,7 @@ pub fn RunCards(
     let cards = piece(move || {
         let contenders = board.contenders.get();
         if contenders.is_empty() {
-            return view! { <p class="stage-empty panel">{words::EMPTY}</p> }.into_any();
+            return view! { <p class="stage-empty panel">{EMPTY}</p> }.into_any();
         }
         let painters = Painter::default();
         let painter = || if board.fits_each.get() { Painter::default() } else { painters.another() };
@@ -138,7 +152,7 @@ pub fn RunCards(
     };
     view! {
         <div aria-live="off">
-            {piece_when(are_outdated, || view! { <p class="fault" data-testid=testids::OLD_RUNS>{words::OLD_RUNS}</p> })}
+            {piece_when(are_outdated, || view! { <p class="fault" data-testid=testids::OLD_RUNS>{OLD_RUNS}</p> })}
             {cards}
         </div>
     }
@@ -175,18 +189,17 @@ fn Card(
             return String::new();
         };
         let store = header.engines.get("store").map_or("", String::as_str);
-        words::extent(store, elapsed_us, replay.axis_now() == Axis::Entries)
+        extent_text(store, elapsed_us, replay.axis_now() == Axis::Entries)
     });
     // Otherwise its verdict would suggest that the strategy survived the crash.
-    let no_crash_note =
-        piece(move || was_spared(replay).then(|| view! { <strong>{words::SPARED}</strong>" " }));
+    let no_crash_note = piece(move || was_spared(replay).then(|| view! { <strong>{SPARED}</strong>" " }));
     let name = strategy.clone();
     let is_beside = flag(move || board.beside.with(|beside| *beside == name));
     view! {
         <section class="contender stage panel" class:is-marked=is_beside aria-label=title.clone() data-testid=format!("contender-{strategy}")>
             <div class="stage-head">
                 <h2>{title.clone()}</h2>
-                <a href=href aria-label=words::named(words::OWN_PAGE, &title)>{words::OWN_PAGE}</a>
+                <a href=href aria-label=compare::named(OWN_PAGE, &title)>{OWN_PAGE}</a>
             </div>
             <div>
                 <VerdictLine replay catalog />
@@ -212,4 +225,15 @@ pub(super) fn was_spared(replay: Replay) -> bool {
     };
     replay.count.track();
     replay.run.with(|run| run.as_ref().is_some_and(is_asked)) && replay.with_entries(is_spared)
+}
+
+/// The clock's position.
+fn clock(at_us: u64, end_us: u64) -> String {
+    format!("{} of {}", duration(at_us), duration(end_us))
+}
+
+/// The note below a diagram: the database, the duration, and what the axis measures.
+fn extent_text(store: &str, elapsed_us: u64, is_by_entry: bool) -> String {
+    let width = if is_by_entry { " The diagram\u{2019}s axis counts entries, not time." } else { "" };
+    format!("On {store}, {} in total.{width}", duration(elapsed_us))
 }

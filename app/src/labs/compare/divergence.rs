@@ -7,9 +7,17 @@ use model::view::tables::is_rolled_back;
 
 use super::cards::PICTURES;
 use super::state::ComparedRun;
+use crate::labs::compare;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, press};
-use crate::words::compare as words;
+
+/// Explains a divergence.
+const DIVERGENCES_ABOUT: &str = "The first action in which two runs differ. Until then, both wrote the same rows \
+    and returned the same responses, possibly to different actors.";
+/// Highlights the two diverging entries.
+const MARK_IT: &str = "Mark it in the diagrams";
+/// Follows a write that both runs make, but only one commits.
+const FATES: [&str; 2] = [" It will be committed.", " It will be rolled back."];
 
 /// For each run but the first: its first action that differs from the first run, beside that run's action.
 #[component]
@@ -24,12 +32,12 @@ pub fn Divergences(
         let divergence = |(title, other): &(String, ComparedRun)| {
             let Divergence { first_seq, other_seq, kept } = divergence(one, other)?;
             let described = |run: &ComparedRun, seq: Option<u64>| {
-                seq.and_then(|seq| run.replay.entry(seq)).map_or_else(|| words::NOTHING_MORE.to_owned(), |entry| run.replay.said(&entry))
+                seq.and_then(|seq| run.replay.entry(seq)).map_or_else(|| "nothing more.".to_owned(), |entry| run.replay.said(&entry))
             };
             let mut sides = [(first, described(one, first_seq)), (title, described(other, other_seq))];
             if let Some(is_first_kept) = kept {
-                sides[0].1 += words::FATES[usize::from(!is_first_kept)];
-                sides[1].1 += words::FATES[usize::from(is_first_kept)];
+                sides[0].1 += FATES[usize::from(!is_first_kept)];
+                sides[1].1 += FATES[usize::from(is_first_kept)];
             }
             let sides = sides.map(|(title, described)| view! { <dt>{title.clone()}</dt><dd>{described}</dd> }).each();
             let strategy = other.strategy.clone();
@@ -42,14 +50,14 @@ pub fn Divergences(
                 other.selected.set(other_seq.or(Some(other.last_seq())));
                 browser::scroll_soon(PICTURES, true);
             });
-            Some(view! { <li><dl>{sides}</dl><button type="button" class="link-button" aria-label=words::named(words::MARK_IT, title) on:click=mark>{words::MARK_IT}</button></li> })
+            Some(view! { <li><dl>{sides}</dl><button type="button" class="link-button" aria-label=compare::named(MARK_IT, title) on:click=mark>{MARK_IT}</button></li> })
         };
         others.iter().filter_map(divergence).each()
     });
     described.filter(|described| !described.is_empty()).map(|described| {
         view! {
-            <h3 class="partings-title">{words::DIVERGENCES}</h3>
-            <p class="quiet">{words::DIVERGENCES_ABOUT}</p>
+            <h3 class="partings-title">"Where the runs diverge"</h3>
+            <p class="quiet">{DIVERGENCES_ABOUT}</p>
             <ul class="partings">{described}</ul>
         }
     })

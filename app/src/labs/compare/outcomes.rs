@@ -8,20 +8,24 @@ use model::journal::verdict::{Judgement, Ruling, Verdict};
 
 use super::divergence::Divergences;
 use super::state::{ComparedRun, Comparison};
-use crate::parts::challenge::invariant_title;
-use crate::parts::explanation;
-use crate::parts::icon::{Icon, Sign};
-use crate::platform::reactive::{Each, piece};
-use crate::state::CatalogHandle;
-use crate::testids;
-use crate::words::metrics::{
+use crate::labs::compare;
+use crate::labs::panels::explanation;
+use crate::labs::panels::metrics::labels::{
     CALLS, DELIVERIES, DONE, GAVE_UP, OUTBOX_WAIT, PARTITION_PEAK, REDELIVERIES, REFUSALS, REPLAYED, SAMPLED,
-    SOLD_OUT, messages, outbox_wait,
+    SOLD_OUT, messages,
 };
-use crate::words::units::duration;
-use crate::words::{
-    CONFLICTS, CRASHES, FIRST_TO_LAST, LOCK_WAITS, RETRIES, WASTED, compare as words, ruling,
-};
+use crate::labs::state::CatalogHandle;
+use crate::learn::challenges::links::invariant_title;
+use crate::platform::reactive::{Each, piece};
+use crate::testids;
+use crate::ui::icon::{Icon, Sign};
+use crate::ui::labels::{CONFLICTS, CRASHES, FIRST_TO_LAST, LOCK_WAITS, RETRIES, WASTED, ruling};
+use crate::ui::units::duration;
+
+/// The note below the metrics.
+const METRICS_TEXT: &str = "Scheduled runs use virtual time, which compares the strategies but does not \
+    measure the database. The interleaving is the same only while the steps are the same: waits and retries add \
+    steps.";
 
 /// The tables of verdicts and metrics, once the clock has reached the end.
 #[component]
@@ -64,18 +68,18 @@ pub fn Outcomes(
             let titles: Vec<String> = judged.iter().map(|(strategy, _)| title(strategy)).collect();
             // Label broken runs, so that their throughput does not look like a merit.
             let measured = |(strategy, verdict): &(String, Verdict)| {
-                if verdict.is_broken() { words::broke(&title(strategy)) } else { title(strategy) }
+                if verdict.is_broken() { compare::broke(&title(strategy)) } else { title(strategy) }
             };
             let measured: Vec<String> = judged.iter().map(measured).collect();
             view! {
                 <section class="panel outcomes" aria-labelledby="outcomes-title">
-                    <h2 id="outcomes-title">{words::RESULTS}</h2>
+                    <h2 id="outcomes-title">"Results"</h2>
                     <div class="outcome-tables" data-testid=testids::OUTCOMES>
-                        {table(words::VERDICTS, &titles, rulings(&judged, board, catalog))}
-                        {table(words::ALL_METRICS, &measured, metric_rows(&judged))}
+                        {table("Verdict", &titles, rulings(&judged, board, catalog))}
+                        {table("Metrics", &measured, metric_rows(&judged))}
                     </div>
                     <Divergences runs beside=board.beside />
-                    <p class="quiet">{if is_live { SAMPLED } else { words::METRICS }}</p>
+                    <p class="quiet">{if is_live { SAMPLED } else { METRICS_TEXT }}</p>
                 </section>
             }
         })
@@ -93,7 +97,7 @@ fn metrics(metrics: &Metrics) -> [(&'static str, String, bool); METRICS] {
     let done = if metrics.calls > 0 {
         metrics.done.to_string()
     } else {
-        words::done(metrics.done, metrics.operations)
+        done_text(metrics.done, metrics.operations)
     };
     [
         (DONE, done, metrics.done > 0),
@@ -112,11 +116,7 @@ fn metrics(metrics: &Metrics) -> [(&'static str, String, bool); METRICS] {
         counted(WASTED, metrics.wasted),
         counted(LOCK_WAITS, metrics.waits),
         // Queueing for a single writer is not a lock wait, so it shows only in the latency.
-        (
-            words::ANSWERED_WITHIN,
-            words::answered_within(metrics),
-            metrics.operations > 0 && metrics.p95_us > 0,
-        ),
+        ("p95 latency", answered_within(metrics), metrics.operations > 0 && metrics.p95_us > 0),
         (FIRST_TO_LAST, duration(metrics.elapsed_us), true),
     ]
 }
@@ -161,14 +161,18 @@ fn rulings(judged: &[(String, Verdict)], board: Comparison, catalog: CatalogHand
 
 /// The label for an invariant that held but has a counterexample. The explanation says whether it held by chance.
 fn luck(run: &ComparedRun, invariant: &str) -> &'static str {
-    if explanation::takes_more(run.replay, invariant) { words::TAKES_MORE } else { words::HELD_THIS_TIME }
+    if explanation::takes_more(run.replay, invariant) {
+        "held; the fault that breaks it was absent"
+    } else {
+        "held this time"
+    }
 }
 
 /// Returns a ruling's icon and label. A tick would make a strategy without an outbox look as if it had drained one.
 fn ruled(judgement: Option<&Judgement>, luck: Option<&'static str>) -> (Icon, &'static str) {
-    let Some(judgement) = judgement else { return (Icon::Dash, words::NOT_JUDGED) };
+    let Some(judgement) = judgement else { return (Icon::Dash, "not checked") };
     match judgement.ruling {
-        Ruling::Holds if judgement.found == NO_ROW => (Icon::Dash, words::NOTHING_TO_JUDGE),
+        Ruling::Holds if judgement.found == NO_ROW => (Icon::Dash, "no rows"),
         Ruling::Holds => luck.map_or((Icon::Tick, ruling(judgement.ruling)), |words| (Icon::Question, words)),
         Ruling::Broken => (Icon::Cross, ruling(judgement.ruling)),
         Ruling::Undecided => (Icon::Question, ruling(judgement.ruling)),
@@ -211,4 +215,20 @@ fn table(name: &'static str, titles: &[String], lines: Vec<Line>) -> AnyView {
         </div>
     }
     .into_any()
+}
+
+/// Completed operations out of all.
+fn done_text(done: u64, all: u64) -> String {
+    format!("{done} of {all}")
+}
+
+/// The p95 latency, or a dash if no operation returned.
+fn answered_within(metrics: &Metrics) -> String {
+    let is_answered = metrics.operations_per_second > 0.0 || metrics.p99_us > 0;
+    if is_answered { duration(metrics.p95_us) } else { "\u{2013}".to_owned() }
+}
+
+/// The longest wait of an outbox row, or a dash if the outbox was never used.
+fn outbox_wait(metrics: &Metrics) -> String {
+    if metrics.outbox_peak == 0 { "\u{2013}".to_owned() } else { duration(metrics.outbox_wait_us) }
 }

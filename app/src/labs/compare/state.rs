@@ -11,16 +11,17 @@ use model::spec::catalog::Catalog;
 use model::spec::{Pace, Spec};
 
 use crate::client::runs;
-use crate::pages::page_data::{COMPARED_MAX, EmbeddedRun};
-use crate::pages::run::start_feed;
+use crate::labs::compare;
+use crate::labs::run::start_feed;
+use crate::labs::state::draft::{START_KEY, encode};
+use crate::labs::state::feed;
+use crate::labs::state::form::Form;
+use crate::labs::state::replay::Replay;
 use crate::platform::browser;
 use crate::platform::reactive::effect;
-use crate::state::address::{self, Pairs};
-use crate::state::draft::{START_KEY, encode};
-use crate::state::feed;
-use crate::state::form::Form;
-use crate::state::replay::Replay;
-use crate::words;
+use crate::routes::address::{self, Pairs};
+use crate::routes::page_data::{COMPARED_MAX, EmbeddedRun};
+use crate::ui::labels;
 
 /// The id of the clock, above the runs.
 pub const CLOCK: &str = "clock";
@@ -88,7 +89,7 @@ impl Comparison {
             presenting: RwSignal::new(false),
             fits_each: RwSignal::new(false),
             beside: RwSignal::default(),
-            problem: RwSignal::new((missing > 0).then(|| words::compare::gone(missing))),
+            problem: RwSignal::new((missing > 0).then(|| gone(missing))),
             is_starting: RwSignal::new(false),
             timer_generation: StoredValue::new(0),
             address: StoredValue::new(String::new()),
@@ -144,10 +145,10 @@ impl Comparison {
         let specs = untrack(|| self.specs());
         match specs {
             Ok(specs) if specs.is_empty() => {
-                self.problem.set(Some(words::compare::CHOOSE_ONE.to_owned()));
+                self.problem.set(Some(compare::CHOOSE_ONE.to_owned()));
             }
             Ok(specs) => self.start(specs),
-            Err(sentence) => self.problem.set(Some(words::not_started(&sentence))),
+            Err(sentence) => self.problem.set(Some(labels::not_started(&sentence))),
         }
     }
 
@@ -188,8 +189,12 @@ impl Comparison {
                     Err(refused) => {
                         let is_of_workload = refused.detail.contains("workload.");
                         let why = [spec.strategy, refused.detail].join(": ")
-                            + if is_of_workload { words::compare::WORKLOAD_ELSEWHERE } else { "" };
-                        board.problem.set(Some(words::not_started(&why)));
+                            + if is_of_workload {
+                                " Change the workload under \u{201c}Shared settings\u{201d}."
+                            } else {
+                                ""
+                            };
+                        board.problem.set(Some(labels::not_started(&why)));
                         for (_, run) in started {
                             // It may have ended already.
                             let _ = runs::cancel(&run.id).await;
@@ -318,4 +323,9 @@ fn chosen(catalog: &Catalog, (scenario, store): (&str, &str), strategies: &[Stri
     }
     chosen.truncate(COMPARED_MAX);
     chosen
+}
+
+/// The error for runs in the address that the server does not have.
+fn gone(missing: usize) -> String {
+    format!("This server does not have {missing} of the runs in the address. Run them again.")
 }

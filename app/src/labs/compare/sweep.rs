@@ -8,13 +8,23 @@ use model::spec::Spec;
 
 use super::state::Comparison;
 use crate::client::runs;
+use crate::labs::compare;
+use crate::labs::state::CatalogHandle;
+use crate::pictures::diagram::plot::{Line, plot};
+use crate::pictures::diagram::svg::PictureSvg;
 use crate::platform::browser;
 use crate::platform::reactive::{effect, piece, piece_when, press, text};
-use crate::stage::plot::{Line, plot};
-use crate::stage::svg::PictureSvg;
-use crate::state::CatalogHandle;
 use crate::testids;
-use crate::words::compare as words;
+
+/// Explains the plot.
+const SWEEP_ABOUT: &str = "Runs each strategy live with 1, 2, 4, 8 and 16 concurrent workers. A flat line \
+    means that more workers add no throughput. A dashed line violated an invariant. A solid line proves nothing: \
+    there is enough stock here, so nothing can be oversold.";
+/// The method and its limits.
+const SWEEP_WORTH: &str = "The workload is fixed: six purchases per worker, or 100 events shared by the \
+    consumers, with no unprotected writer and no injected faults. Short runs report the median of three. Times \
+    are wall-clock times on this machine under its current load, so use them to compare, not as a benchmark. \
+    Throughput counts completed operations only; latency includes those that gave up.";
 
 /// The measured points of each strategy, with its title.
 type Measured = Vec<(String, Vec<SweepPoint>)>;
@@ -67,7 +77,7 @@ pub fn SweepPanel(
             return;
         }
         match untrack(|| board.specs()) {
-            Ok(specs) if specs.is_empty() => problem.set(Some(words::CHOOSE_ONE.to_owned())),
+            Ok(specs) if specs.is_empty() => problem.set(Some(compare::CHOOSE_ONE.to_owned())),
             Ok(specs) => {
                 measured_specs.set_value(specs);
                 spawn_local(measure_all(measured_specs, catalog, measured, progress, problem));
@@ -81,8 +91,8 @@ pub fn SweepPanel(
             let picture = piece(move || plots(&measured.get(), &label.get().unwrap_or_default()));
             view! {
                 <section class="panel sweep" aria-labelledby="sweep-title">
-                    <h2 id="sweep-title">{words::SWEEP}</h2>
-                    <p class="quiet">{words::SWEEP_ABOUT}</p>
+                    <h2 id="sweep-title">"Throughput against contention"</h2>
+                    <p class="quiet">{SWEEP_ABOUT}</p>
                     <button
                         type="button"
                         class="button"
@@ -90,14 +100,14 @@ pub fn SweepPanel(
                         aria-disabled=text(move || if progress.with(Option::is_some) { "true" } else { "false" })
                         on:click=press(measure)
                     >
-                        {words::MEASURE}
+                        "Measure"
                     </button>
                     <span class="quiet" role="status">{text(move || progress.get().map(|title| format!(" {title}")).unwrap_or_default())}</span>
                     <p class="fault" role="alert">{piece(move || problem.get())}</p>
                     <div class="sweep-plots">{picture}</div>
                     <details>
-                        <summary>{words::SWEEP_HOW}</summary>
-                        <p class="quiet">{words::SWEEP_WORTH}</p>
+                        <summary>"How it is measured"</summary>
+                        <p class="quiet">{SWEEP_WORTH}</p>
                     </details>
                 </section>
             }
@@ -117,7 +127,7 @@ async fn measure_all(
     measured.set(Measured::new());
     for (number, spec) in (1..).zip(&specs) {
         let title = title(catalog, spec);
-        progress.set(Some(words::measuring(&title, number, specs.len())));
+        progress.set(Some(measuring(&title, number, specs.len())));
         match runs::sweep(spec).await {
             _ if measured_specs.with_value(Vec::is_empty) => break,
             Ok(sweep) => measured.update(|measured| measured.push((title, sweep.points))),
@@ -138,8 +148,8 @@ fn title(catalog: CatalogHandle, spec: &Spec) -> String {
 fn plots(measured: &Measured, label: &str) -> Vec<AnyView> {
     let figure = |testid: &'static str, up: &str, lines: Vec<Line>| {
         (!lines.is_empty()).then(|| {
-            let picture = plot(browser::width(), &VALUES, &lines, &words::sweep_along(label), up);
-            let label = words::plotted(up, &plot_description(&lines));
+            let picture = plot(browser::width(), &VALUES, &lines, &sweep_along(label), up);
+            let label = plotted(up, &plot_description(&lines));
             view! { <figure data-testid=testid><PictureSvg picture label /></figure> }.into_any()
         })
     };
@@ -148,14 +158,14 @@ fn plots(measured: &Measured, label: &str) -> Vec<AnyView> {
     let mut gave_up = lines(measured, |point| point.gave_up as f64);
     gave_up.retain(|line| line.heights.iter().any(|height| *height > 0.0));
     let figures = [
-        figure(testids::SWEEP_PLOT, words::SWEEP_UP, lines(measured, |point| point.per_second)),
+        figure(testids::SWEEP_PLOT, "completed per second", lines(measured, |point| point.per_second)),
         figure(
             testids::SWEEP_LATENCY,
-            words::SWEEP_LATENCY,
+            "p95 latency (ms)",
             lines(measured, |point| point.p95_us.div_ceil(1_000) as f64),
         ),
-        figure(testids::SWEEP_BREACHES, words::SWEEP_BREACHES, breaches),
-        figure(testids::SWEEP_GAVE_UP, words::SWEEP_GAVE_UP, gave_up),
+        figure(testids::SWEEP_BREACHES, "invariant violations", breaches),
+        figure(testids::SWEEP_GAVE_UP, "purchases that gave up despite enough stock", gave_up),
     ];
     figures.into_iter().flatten().collect()
 }
@@ -164,7 +174,7 @@ fn lines(measured: &Measured, height: fn(&SweepPoint) -> f64) -> Vec<Line> {
     let line = |(place, (title, points)): (usize, &(String, Vec<SweepPoint>))| {
         let held = points.iter().all(|point| point.holds);
         Line {
-            name: if held { title.clone() } else { words::broke(title) },
+            name: if held { title.clone() } else { compare::broke(title) },
             heights: points.iter().map(height).collect(),
             dashed: !held,
             place,
@@ -180,4 +190,19 @@ fn plot_description(lines: &[Line]) -> String {
         format!("{}: {}", line.name, heights.join(", "))
     };
     lines.iter().map(line).collect::<Vec<_>>().join("; ")
+}
+
+/// The progress of the measurement.
+fn measuring(strategy: &str, number: usize, all: usize) -> String {
+    format!("Measuring {number} of {all}: {strategy}")
+}
+
+/// The text alternative of a plot.
+fn plotted(up: &str, lines: &str) -> String {
+    format!("{up}: {lines}")
+}
+
+/// The x axis; `who` names the workers.
+fn sweep_along(who: &str) -> String {
+    format!("{who} at the same time")
 }

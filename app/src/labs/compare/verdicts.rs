@@ -8,12 +8,13 @@ use model::spec::catalog::{Catalog, GuaranteeValue};
 
 use super::cards::{PICTURES, was_spared};
 use super::state::{ComparedRun, Comparison};
-use crate::parts::explanation;
-use crate::parts::stage_view::small_picture;
-use crate::parts::verdict::VerdictLine;
+use crate::labs::panels::diagram::small_picture;
+use crate::labs::panels::explanation;
+use crate::labs::panels::verdict::VerdictLine;
+use crate::labs::state::replay::Replay;
 use crate::platform::reactive::{Each, flag, piece, text};
-use crate::state::replay::Replay;
-use crate::words::compare as words;
+
+const TO_LANES: &str = "Too many steps for labels: see the lanes below";
 
 /// Renders the rows. Before the first run, they name the chosen strategies.
 pub fn rows(board: Comparison) -> AnyView {
@@ -37,7 +38,8 @@ fn describe(board: Comparison, scenario: &str, strategy: &str) -> (String, Strin
 
 fn unplayed(board: Comparison, strategy: &str) -> AnyView {
     let (title, idea) = describe(board, &board.form.value("scenario"), strategy);
-    let status = move || if board.is_busy() { crate::words::RUNNING } else { words::NOT_RUN };
+    let status =
+        move || if board.is_busy() { crate::ui::labels::RUNNING } else { "Press Run for its verdict." };
     view! { <div class="compared-run is-unplayed panel"><div><b>{title}</b><p class="quiet">{text(status)}</p></div><p>{idea}</p></div> }
         .into_any()
 }
@@ -83,9 +85,9 @@ fn caveat(board: Comparison, replay: Replay) -> String {
     };
     let holds = replay.verdict.get().is_some_and(|verdict| verdict.holds());
     if holds && board.form.catalog.with_value(|catalog| relies_on_sqlite(&run.spec, catalog)) {
-        words::ONLY_ON_SQLITE.to_owned()
+        "Only on SQLite: it can break on PostgreSQL.".to_owned()
     } else if was_spared(replay) {
-        words::NOT_CRASHED.to_owned()
+        "Never reached the crash.".to_owned()
     } else {
         explanation::doubt(replay).filter(|_| holds).unwrap_or_default()
     }
@@ -107,6 +109,11 @@ fn findings(replay: Replay) -> AnyView {
     let Some(verdict) = replay.verdict.get() else { return ().into_any() };
     let broken = verdict.judgements.iter().find(|judgement| judgement.ruling == Ruling::Broken);
     let judgement = broken.or(verdict.judgements.first()).filter(|_| replay.position.get().is_none());
-    let found = judgement.map(|judgement| words::found(&judgement.found));
-    view! { <p>{found}</p><a href=format!("#{PICTURES}")>{words::TO_LANES}</a> }.into_any()
+    let found = judgement.map(|judgement| found_text(&judgement.found));
+    view! { <p>{found}</p><a href=format!("#{PICTURES}")>{TO_LANES}</a> }.into_any()
+}
+
+/// The finding of an invariant, as a sentence.
+fn found_text(finding: &str) -> String {
+    format!("Found: {finding}.")
 }

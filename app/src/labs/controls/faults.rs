@@ -4,15 +4,89 @@ use leptos::prelude::*;
 use model::search::what_if::faults_at;
 use model::spec::InjectedFault;
 
+use super::Field;
 use super::field::TextField;
 use super::group::{collapsible, open_if};
+use crate::labs::controls;
+use crate::labs::state::form::Form;
+use crate::labs::state::replay::Replay;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, flag, piece, piece_when, press, text};
-use crate::state::address;
-use crate::state::form::Form;
-use crate::state::replay::Replay;
+use crate::routes::address;
 use crate::testids;
-use crate::words::controls as words;
+
+/// The field for crashes.
+const CRASH: Field = [
+    "Crash before a step",
+    "One per line, such as {at}. The process crashes before this step. With @3000 its \
+    machine is unreachable for 3 s, and PostgreSQL keeps its locks until it notices.",
+];
+/// The field for process pauses.
+const PROCESS_PAUSE: Field = [
+    "Pause before a step",
+    "One per line, such as {at}. The process pauses before this step for two lease periods.",
+];
+/// The field for lost responses.
+const LOST_ANSWER: Field = [
+    "Lose a response",
+    "One per line, such as {at}. The request succeeds, but its response is lost. The \
+    response to a commit can be lost only on PostgreSQL.",
+];
+/// The field for late responses.
+const LATE_ANSWER: Field = [
+    "Delay a response",
+    "One per line, such as {at}. The provider takes 600 ms, longer than the default ack timeout.",
+];
+/// The field for lost publisher confirms.
+const LOST_CONFIRM: Field = [
+    "Lose a publisher confirm",
+    "One per line, such as {at}. The broker stores the message, but the publisher gets no confirm.",
+];
+/// The field for failed sends.
+const FAILED_SEND: Field = [
+    "Fail a send",
+    "One per line, such as {at}. The message does not reach the broker, and the publisher retries it.",
+];
+/// The field for poison messages.
+const POISON: Field = [
+    "Poison a message",
+    "One per line: a publishing step, such as {at}, or a message, such as \
+    order-1/event#2. The consumer cannot parse the message.",
+];
+/// The field for delayed messages.
+const LATE_MESSAGE: Field = [
+    "Delay a message",
+    "One per line. The simulated network delays the message by 60 ms, or by the given time, as in {at}@200.",
+];
+/// The field for duplicated messages.
+const DOUBLE_MESSAGE: Field =
+    ["Duplicate a message", "One per line, such as {at}. The network delivers the message twice."];
+/// The field for dropped deliveries.
+const LOST_MESSAGE: Field = [
+    "Drop a delivery",
+    "One per line, such as {at}. The first delivery is lost, and the broker redelivers after the ack timeout.",
+];
+/// The field for dropped acks.
+const LOST_ACK: Field = ["Drop an ack", "One per line, such as {at}. The first ack of this message is lost."];
+/// The field for database outages.
+const CUT_DATABASE: Field = [
+    "Disconnect the database",
+    "One per line, such as {at}. Before this step, the real TCP connections to \
+    PostgreSQL are cut for 60 ms. Not available on SQLite, which runs in this process.",
+];
+/// The field for broker outages.
+const CUT_BROKER: Field = [
+    "Disconnect the broker",
+    "One per line, such as {at}. From this step on, the simulated network drops all traffic for 60 ms.",
+];
+/// The field for network partitions of the lock service.
+const CUT_NODE: Field = [
+    "Isolate a Raft node",
+    "One per line, such as {at}. Before this step, the actor's node is partitioned \
+    from the other two for three lease periods. The links are simulated.",
+];
+/// The list of places for a fault.
+const FAULT_PLACE: Field = ["At step or message", "After a run, this lists every step that the run took."];
 
 /// The most injection points that are offered.
 const PLACES_MAX: usize = 60;
@@ -20,23 +94,23 @@ const PLACES_MAX: usize = 60;
 const ENTRIES_MAX: usize = 400;
 
 /// A kind of fault: its key in the query, the test id of its text field, and that field's texts.
-type Kind = (&'static str, &'static str, words::Field);
+type Kind = (&'static str, &'static str, controls::Field);
 
 const KINDS: [Kind; 14] = [
-    ("crash", testids::CRASH, words::CRASH),
-    ("pause", testids::PAUSE, words::PROCESS_PAUSE),
-    ("lost-answer", testids::LOST_ANSWER, words::LOST_ANSWER),
-    ("late-answer", testids::LATE_ANSWER, words::LATE_ANSWER),
-    ("lost-confirm", testids::LOST_CONFIRM, words::LOST_CONFIRM),
-    ("failed-send", testids::FAILED_SEND, words::FAILED_SEND),
-    ("poison", testids::POISON, words::POISON),
-    ("late-message", testids::MESSAGES[0], words::LATE_MESSAGE),
-    ("double-message", testids::MESSAGES[1], words::DOUBLE_MESSAGE),
-    ("lost-message", testids::MESSAGES[2], words::LOST_MESSAGE),
-    ("lost-ack", testids::MESSAGES[3], words::LOST_ACK),
-    ("cut-database", testids::CUT_DATABASE, words::CUT_DATABASE),
-    ("cut-broker", testids::CUT_BROKER, words::CUT_BROKER),
-    ("cut-node", testids::CUT_NODE, words::CUT_NODE),
+    ("crash", testids::CRASH, CRASH),
+    ("pause", testids::PAUSE, PROCESS_PAUSE),
+    ("lost-answer", testids::LOST_ANSWER, LOST_ANSWER),
+    ("late-answer", testids::LATE_ANSWER, LATE_ANSWER),
+    ("lost-confirm", testids::LOST_CONFIRM, LOST_CONFIRM),
+    ("failed-send", testids::FAILED_SEND, FAILED_SEND),
+    ("poison", testids::POISON, POISON),
+    ("late-message", testids::MESSAGES[0], LATE_MESSAGE),
+    ("double-message", testids::MESSAGES[1], DOUBLE_MESSAGE),
+    ("lost-message", testids::MESSAGES[2], LOST_MESSAGE),
+    ("lost-ack", testids::MESSAGES[3], LOST_ACK),
+    ("cut-database", testids::CUT_DATABASE, CUT_DATABASE),
+    ("cut-broker", testids::CUT_BROKER, CUT_BROKER),
+    ("cut-node", testids::CUT_NODE, CUT_NODE),
 ];
 
 /// The fields for injected faults. Renders nothing in a scenario that allows none.
@@ -48,7 +122,7 @@ pub fn FaultFields(form: Form, replay: Replay) -> impl IntoView {
         piece_when(
             move || form.may_meet(kind),
             move || {
-                let help = Signal::derive(move || words::strikes(help, &form.strikes_at(kind)));
+                let help = Signal::derive(move || strikes(help, &form.strikes_at(kind)));
                 view! { <TextField form key=kind testid label help /> }
             },
         )
@@ -66,13 +140,13 @@ pub fn FaultFields(form: Form, replay: Replay) -> impl IntoView {
                     aria-expanded=text(move || is_typed.get().to_string())
                     on:click=press(move || is_typed.update(|is_typed| *is_typed = !*is_typed))
                 >
-                    {words::AS_TEXT}
+                    "Edit as text"
                 </button>
                 <div class="typed-faults" class:is-closed=flag(move || !is_typed.get())>
                     {KINDS.into_iter().map(field).each()}
                 </div>
             };
-            collapsible("faults", words::INJECTED_FAULTS, is_open, fields.into_any())
+            collapsible("faults", "Injected faults", is_open, fields.into_any())
         },
     )
 }
@@ -86,14 +160,14 @@ fn chosen(form: Form, kind: &str) -> Vec<String> {
 #[component]
 fn ChosenFaults(form: Form) -> impl IntoView {
     let item = move |kind: &'static str, label: &str, place: String| {
-        let fault = words::fault(label, &place);
+        let fault = fault_text(label, &place);
         let remove = press(move || {
             let mut places = untrack(|| chosen(form, kind));
             places.retain(|other| *other != place);
             browser::move_keyboard_focus(testids::PICK_FAULT);
             form.set(kind, &places.join(","));
         });
-        let name = words::remove(&fault);
+        let name = remove_text(&fault);
         view! {
             <li>
                 <span>{fault}</span>
@@ -145,11 +219,11 @@ fn Picker(form: Form, replay: Replay) -> impl IntoView {
     });
     view! {
         <div class="field fault-picker">
-            <label for=testids::PICK_FAULT>{words::FAULT_KIND}</label>
+            <label for=testids::PICK_FAULT>"Fault to inject"</label>
             <select id=testids::PICK_FAULT data-testid=testids::PICK_FAULT on:change=move |event| picked.set(event_target_value(&event))>
                 {kind_options}
             </select>
-            <label for=testids::PICK_PLACE>{words::FAULT_PLACE[0]}</label>
+            <label for=testids::PICK_PLACE>{FAULT_PLACE[0]}</label>
             <select
                 id=testids::PICK_PLACE
                 data-testid=testids::PICK_PLACE
@@ -158,7 +232,7 @@ fn Picker(form: Form, replay: Replay) -> impl IntoView {
             >
                 {place_options}
             </select>
-            <p class="help">{words::FAULT_PLACE[1]}</p>
+            <p class="help">{FAULT_PLACE[1]}</p>
             <button
                 type="button"
                 class="button"
@@ -166,7 +240,7 @@ fn Picker(form: Form, replay: Replay) -> impl IntoView {
                 aria-disabled=text(move || available.with(Vec::is_empty).to_string())
                 on:click=add
             >
-                {words::ADD_FAULT}
+                "Add fault"
             </button>
         </div>
     }
@@ -200,4 +274,19 @@ fn places(form: Form, replay: Replay, kind: &str) -> Vec<String> {
         }
     }
     places
+}
+
+/// A fault's help text, with an example from the chosen scenario.
+fn strikes(help: &str, at: &str) -> String {
+    help.replace("{at}", at)
+}
+
+/// A fault in the form.
+fn fault_text(kind: &str, place: &str) -> String {
+    format!("{kind}: {place}")
+}
+
+/// The accessible name of the button that removes a fault.
+fn remove_text(fault: &str) -> String {
+    format!("Remove \u{201c}{fault}\u{201d}")
 }

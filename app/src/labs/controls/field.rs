@@ -2,8 +2,8 @@
 
 use leptos::prelude::*;
 
+use crate::labs::state::form::Form;
 use crate::platform::reactive::{Each, flag, piece, text};
-use crate::state::form::Form;
 
 /// One option of a select.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -3,9 +3,9 @@
 use leptos::prelude::*;
 
 use super::number::SettingField;
+use crate::labs::state::form::Form;
 use crate::platform::reactive::{Each, Piece, flag, piece, press, text};
-use crate::state::address;
-use crate::state::form::Form;
+use crate::routes::address;
 use crate::testids;
 
 /// The group of the form in which a parameter's field appears.

@@ -5,9 +5,8 @@ use leptos::prelude::*;
 use model::spec::catalog::Setting;
 
 use super::field::{LabelledField, SelectField, SelectOption, described_by};
+use crate::labs::state::form::Form;
 use crate::platform::reactive::{attribute, effect, text};
-use crate::state::form::Form;
-use crate::words::controls as words;
 
 /// The field for one parameter of the scenario.
 #[component]
@@ -93,12 +92,12 @@ fn Number(
                 max=max.to_string()
                 value=value.get_untracked()
                 prop:value=text(move || value.get())
-                aria-label=words::slider(&label)
+                aria-label=slider_text(&label)
                 on:input=set
             />
         }
     });
-    let help = words::range(&help, range, &unit);
+    let help = range_text(&help, range, &unit);
     let unit = (!unit.is_empty()).then(|| view! { <span class="unit">{unit}</span> });
     view! {
         <LabelledField form key=key.clone() label help=help>
@@ -123,4 +122,14 @@ fn Number(
             </div>
         </LabelledField>
     }
+}
+
+/// The accessible name of the slider beside a number.
+fn slider_text(label: &str) -> String {
+    format!("{label}, slider")
+}
+
+/// A number's help text, with its range.
+fn range_text(help: &str, (min, max): (u64, u64), unit: &str) -> String {
+    format!("{help} {min} to {max}{}{unit}.", if unit.is_empty() { "" } else { " " })
 }

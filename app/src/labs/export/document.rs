@@ -1,6 +1,17 @@
 //! Exports a run as one printable HTML document that needs no server, script or network.
 
+use crate::labs::panels::diagram::LegendItems;
+use crate::labs::panels::explanation::render::{headline, pieces};
+use crate::labs::panels::verdict;
+use crate::labs::summary;
+use crate::pictures::diagram::axis::Axis;
+use crate::pictures::diagram::labels as diagram_labels;
+use crate::pictures::diagram::picture::{DiagramOptions, Picture, View, Violation};
+use crate::pictures::diagram::svg::PictureSvg;
+use crate::pictures::sentence;
+use crate::pictures::sql::filled;
 use crate::platform::reactive::Each;
+use crate::ui::{labels, units};
 use leptos::prelude::*;
 use model::explanation::Explanation;
 use model::journal::event::Entry;
@@ -8,14 +19,6 @@ use model::journal::verdict::{Judgement, Ruling, Verdict};
 use model::journal::wire::RunSummary;
 use model::spec::catalog::Catalog;
 use model::view::fold::FoldedRun;
-
-use crate::parts::explanation::render::{headline, pieces};
-use crate::parts::stage_view::LegendItems;
-use crate::sql::filled;
-use crate::stage::axis::Axis;
-use crate::stage::picture::{DiagramOptions, Picture, View, Violation};
-use crate::stage::svg::PictureSvg;
-use crate::words::{self, document as own, sentence, stage, summary, units};
 
 /// The most entries that are listed.
 pub const ENTRIES_MAX: usize = 5_000;
@@ -27,10 +30,10 @@ const PICTURE_WIDTHS: [f64; 2] = [1_040.0, 1_800.0];
 const PICTURE_NARROW: f64 = 360.0;
 /// The document's whole style sheet.
 const STYLE: &str = concat!(
-    include_str!("../../../style/tokens.css"),
-    include_str!("../../../style/inks.css"),
-    include_str!("../../../style/parts/picture.css"),
-    include_str!("../../../style/export.css"),
+    include_str!("../../../../style/tokens.css"),
+    include_str!("../../../../style/inks.css"),
+    include_str!("../../../../style/parts/picture.css"),
+    include_str!("../../../../style/export.css"),
 );
 /// The content security policy: the document fetches nothing and runs no script, wherever it is opened.
 const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'";
@@ -60,16 +63,16 @@ fn page(
     let outcome = run
         .verdict
         .as_ref()
-        .map(|verdict| view! { <h2>{own::VERDICT}{summary::verdict(verdict, catalog)}</h2> });
+        .map(|verdict| view! { <h2>"Verdict: "{summary::verdict(verdict, catalog)}</h2> });
     let first = explanation
         .and_then(|explanation| headline(&explanation.why))
         .map(|first| view! { <p class="lead">{with_links(&first.text, entries.len())}</p> });
     let left_out = usize::try_from(run.entries).unwrap_or(usize::MAX).saturating_sub(entries.len());
     let is_cut = left_out > 0;
-    let left_out = is_cut.then(|| own::left_out(entries.len(), left_out));
+    let left_out = is_cut.then(|| left_out_text(entries.len(), left_out));
     let folded = FoldedRun::of(entries);
     let items = entries.iter().map(|entry| entry_item(entry, &folded)).each();
-    let time = if run.spec.is_scheduled() { stage::TIME_VIRTUAL } else { stage::TIME_REAL };
+    let time = if run.spec.is_scheduled() { diagram_labels::TIME_VIRTUAL } else { diagram_labels::TIME_REAL };
     let is_wide = entries.len() > SHORT_RUN_ENTRIES_MAX;
     view! {
         <html lang="en">
@@ -78,7 +81,7 @@ fn page(
                 <meta http-equiv="Content-Security-Policy" content=POLICY />
                 <meta name="viewport" content="width=device-width, initial-scale=1" />
                 <meta name="color-scheme" content="light dark" />
-                <title>{words::titled(&title)}</title>
+                <title>{labels::titled(&title)}</title>
                 <style inner_html=STYLE></style>
             </head>
             <body>
@@ -87,16 +90,16 @@ fn page(
                     {outcome}
                     {first}
                     {diagrams(run, entries, &folded, explanation, catalog)}
-                    <p class="quiet">{time}{is_cut.then(|| own::picture_cut(entries.len(), run.entries))}</p>
+                    <p class="quiet">{time}{is_cut.then(|| picture_cut(entries.len(), run.entries))}</p>
                 </section>
                 {explanation.map(|explanation| explanation_view(explanation, entries.len()))}
                 {verdict}
-                <h2>{words::ASKED}</h2>
+                <h2>{labels::ASKED}</h2>
                 <dl class="facts">{facts}</dl>
                 <p class="quiet">
-                    {own::run(&run.id, &units::moment(run.created_ms), summary::state(run.state))}
+                    {run_text(&run.id, &units::moment(run.created_ms), summary::state(run.state))}
                 </p>
-                <h2>{own::HAPPENED}</h2>
+                <h2>"What happened"</h2>
                 <p class="quiet">{left_out}</p>
                 <ol class="entries">{items}</ol>
             </body>
@@ -134,7 +137,7 @@ fn diagrams(
     view! {
         <figure class="for-wide"><PictureSvg picture label=label.clone() /></figure>
         <figure class="for-narrow"><PictureSvg picture=narrow label /></figure>
-        <ul class="legend" aria-label=stage::LEGEND>{signs}</ul>
+        <ul class="legend" aria-label=diagram_labels::LEGEND>{signs}</ul>
     }
     .into_any()
 }
@@ -142,7 +145,7 @@ fn diagrams(
 fn judgement_list(verdict: &Verdict, catalog: &Catalog) -> AnyView {
     let items = verdict.judgements.iter().map(|judgement| judgement_item(judgement, catalog)).each();
     view! {
-        <h2>{own::INVARIANTS}</h2>
+        <h2>"Invariants"</h2>
         <ul class="judgements">{items}</ul>
     }
     .into_any()
@@ -152,9 +155,9 @@ fn judgement_list(verdict: &Verdict, catalog: &Catalog) -> AnyView {
 fn with_links(text: &str, listed: usize) -> AnyView {
     let cited = |seq: u64| match usize::try_from(seq) {
         Ok(place) if place <= listed => {
-            view! { <a href=format!("#entry-{seq}")>{own::cited(seq)}</a> }.into_any()
+            view! { <a href=format!("#entry-{seq}")>{cited_text(seq)}</a> }.into_any()
         }
-        _ => own::cited(seq).into_any(),
+        _ => cited_text(seq).into_any(),
     };
     pieces(text).map(|part| part.map_or_else(|text| text.to_owned().into_any(), cited)).each().into_any()
 }
@@ -168,10 +171,10 @@ fn explanation_view(explanation: &Explanation, listed: usize) -> AnyView {
     });
     let guarantee = guarantee.each();
     view! {
-        <h2>{words::EXPLANATION}</h2>
-        <p class="quiet">{own::CITED}</p>
+        <h2>{labels::EXPLANATION}</h2>
+        <p class="quiet">"The numbers refer to journal entries."</p>
         <ol>{why}</ol>
-        <h3>{words::GUARANTEED}</h3>
+        <h3>{labels::GUARANTEED}</h3>
         <ul>{guarantee}</ul>
     }
     .into_any()
@@ -188,15 +191,15 @@ fn judgement_item(judgement: &Judgement, catalog: &Catalog) -> AnyView {
     };
     let evidence = judgement.evidence.iter().map(|evidence| {
         let link = format!("#entry-{}", evidence.seq);
-        view! { <li><a href=link>{words::cited(evidence.seq)}</a>" "{evidence.sentence.clone()}</li> }
+        view! { <li><a href=link>{labels::cited(evidence.seq)}</a>" "{evidence.sentence.clone()}</li> }
     });
     let evidence = evidence.each();
-    let times = (judgement.count > 1).then(|| words::verdict::times(judgement.count));
+    let times = (judgement.count > 1).then(|| verdict::times_text(judgement.count));
     view! {
         <li class=class>
-            <h3>{title}": "{words::ruling(judgement.ruling)}{times}</h3>
+            <h3>{title}": "{labels::ruling(judgement.ruling)}{times}</h3>
             <p class="quiet">{rule}</p>
-            <p>{own::found(&judgement.expected, &judgement.found)}</p>
+            <p>{found(&judgement.expected, &judgement.found)}</p>
             <ol class="evidence">{evidence}</ol>
         </li>
     }
@@ -219,13 +222,39 @@ fn entry_item(entry: &Entry, stage: &FoldedRun) -> AnyView {
     .into_any()
 }
 
+/// The run's id, start time and state.
+fn run_text(id: &str, created: &str, state: &str) -> String {
+    format!("Run {id}, started at {created}, {state}.")
+}
+
+/// An invariant's expected and actual values.
+fn found(expected: &str, found: &str) -> String {
+    format!("Expected: {expected}. Found: {found}.")
+}
+
+/// A reference to an entry.
+fn cited_text(seq: u64) -> String {
+    format!("(#{seq})")
+}
+
+/// The note for a journal that is too long to include.
+fn left_out_text(held: usize, left_out: usize) -> String {
+    format!("This document has the first {held} entries; {left_out} more are only in the journal.")
+}
+
+/// The note below the diagram of such a journal.
+fn picture_cut(held: usize, all: u64) -> String {
+    format!(" The diagram shows the first {held} of {all} entries; the verdict covers all.")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn document_is_complete_and_self_contained() {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/model/tests/golden/unprotected-sqlite.jsonl");
+        let path =
+            concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/model/tests/golden/unprotected-sqlite.jsonl");
         let text = std::fs::read_to_string(path).expect("the golden journal");
         let mut entries: Vec<Entry> =
             text.lines().map(|line| serde_json::from_str(line).expect("an entry")).collect();

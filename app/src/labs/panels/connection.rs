@@ -7,15 +7,19 @@ use model::journal::wire::RunState;
 use model::spec::catalog::Catalog;
 
 use super::explanation::Headline;
-use super::verdict::headline;
+use super::verdict::{self, headline};
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::replay::{Connection, Replay};
+use crate::labs::summary;
 use crate::platform::browser;
 use crate::platform::reactive::{Live, effect, piece, piece_when, press, text};
-use crate::state::CatalogHandle;
-use crate::state::following;
-use crate::state::replay::{Connection, Replay};
+use crate::routes::following;
 use crate::testids;
-use crate::words::workbench::EARLIER_RUN;
-use crate::words::{connection as words, summary};
+
+/// The banner if the page cannot parse the server's messages.
+const OTHER_VERSION: &str = "This page and the server have different versions. Reload the page; if that does not help, restart the server.";
+/// Stands above a run's result once the form has other settings.
+const EARLIER_RUN: &str = "This is the result of the earlier settings. Press Run to try the new ones.";
 
 /// The connection's state.
 #[component]
@@ -42,29 +46,33 @@ pub fn ConnectionState(
     let is_following = following::is_follower();
     let status = text(move || match replay.connection.get() {
         Connection::Idle => String::new(),
-        Connection::Connecting => words::CONNECTING.to_owned(),
-        Connection::Live if replay.is_over() => words::RECEIVING.to_owned(),
+        Connection::Connecting => "Connecting".to_owned(),
+        Connection::Live if replay.is_over() => "Receiving".to_owned(),
         Connection::Live => progress_text(replay, is_following).to_owned(),
         Connection::Lost => {
             // Update with each entry, because the text says where the feed will resume.
             replay.count.track();
-            words::lost(replay.last_seq())
+            lost(replay.last_seq())
         }
-        Connection::GivenUp => words::GIVEN_UP.to_owned(),
-        Connection::OtherVersion => words::OTHER_VERSION.to_owned(),
-        Connection::Forgotten => words::FORGOTTEN.to_owned(),
+        Connection::GivenUp => {
+            "Connection lost. Reload the page to try again; no entries are lost.".to_owned()
+        }
+        Connection::OtherVersion => OTHER_VERSION.to_owned(),
+        Connection::Forgotten => {
+            "The run was deleted from the server. Only the entries shown here remain.".to_owned()
+        }
         Connection::Over if replay.state.get() == Some(RunState::Interrupted) => match replay.part() {
-            Some(_) => words::CUT_LATER.to_owned(),
-            None => words::cut(&replay.cut()),
+            Some(_) => "Interrupted: the last entries give the reason.".to_owned(),
+            None => cut(&replay.cut()),
         },
         // Repeat the verdict, because its own panel is out of view on a phone.
         Connection::Over => replay.verdict.with(|verdict| match verdict {
-            Some(verdict) => words::judged(&headline(
+            Some(verdict) => judged_text(&headline(
                 replay,
                 verdict,
                 catalog.with_value(|catalog| summary::verdict(verdict, catalog)),
             )),
-            None => words::OVER.to_owned(),
+            None => "All entries are loaded.".to_owned(),
         }),
     });
     let judged = move || judged(replay);
@@ -88,13 +96,13 @@ pub fn ConnectionState(
         let more = replay.has_room().then(|| {
             view! {
                 <button type="button" class="button" data-testid=testids::MORE_ENTRIES on:click=press(move || replay.want_more())>
-                    {words::MORE}
+                    "Load more"
                 </button>
             }
         });
         Some(view! {
             <div class="connection-row">
-                <p class="connection" data-testid=testids::PART>{words::part(held, all)}</p>
+                <p class="connection" data-testid=testids::PART>{part_text(held, all)}</p>
                 {more}
             </div>
         })
@@ -148,7 +156,7 @@ fn ShowNext(replay: Replay, catalog: CatalogHandle) -> impl IntoView {
         let judgement = (index < all).then(|| broken.swap_remove(index))?;
         let what =
             catalog.with_value(|catalog| Some(catalog.invariant(&judgement.invariant)?.breach.clone()));
-        let words = crate::words::verdict::show_me(what.filter(|_| all > 1), index > 0);
+        let words = show_me(what.filter(|_| all > 1), index > 0);
         let show = press(move || {
             replay.show_me(judgement.evidence.clone());
             browser::scroll_to_stage();
@@ -163,21 +171,50 @@ fn ShowNext(replay: Replay, catalog: CatalogHandle) -> impl IntoView {
 /// Returns the status text of a run in progress.
 fn progress_text(replay: Replay, is_following: bool) -> &'static str {
     if replay.state.get() == Some(RunState::Queued) && replay.count.get() == 0 {
-        return words::WAITS;
+        return "Queued";
     }
     let is_stopped = |offer: &Offer| offer.paused || offer.mover == Mover::Manual && !offer.may_choose;
     let is_paused = replay.offer.with(|offer| offer.as_ref().is_some_and(is_stopped));
     match is_paused {
         // The fault buttons of a live run need the space beside it.
-        true if replay.is_live() => words::PAUSED_BRIEFLY,
-        true => words::PAUSED,
+        true if replay.is_live() => "Paused",
+        true => "Paused: every actor waits before its next step, and the clock is stopped",
         false if replay.offer.with(|offer| offer.as_ref().is_some_and(|offer| offer.may_choose)) => {
             if is_following {
-                words::PRESENTER_MOVES
+                "Waiting for the presenter"
             } else {
-                words::YOUR_MOVE
+                "Choose the next step"
             }
         }
-        false => words::LIVE,
+        false => "Running",
     }
+}
+
+/// The banner while the page reconnects.
+fn lost(last_seq: u64) -> String {
+    format!("Connection lost. Reconnecting from entry {}. No entries are lost.", last_seq + 1)
+}
+
+/// The status of an interrupted run.
+fn cut(reason: &str) -> String {
+    // The reason is an entry too, so it is missing if entries could not be written.
+    let unkept = "its entries could not be saved; the server\u{2019}s disk may be full";
+    let reason = if reason.is_empty() { unkept } else { reason.trim_end_matches('.') };
+    format!("Interrupted: {reason}. All earlier entries are shown.")
+}
+
+/// Shown if only the start of a run is loaded.
+fn part_text(held: usize, all: u64) -> String {
+    format!("The first {held} of {all} entries are loaded. The verdict covers all of them.")
+}
+
+/// The status of a run that has a verdict.
+fn judged_text(verdict: &str) -> String {
+    format!("{verdict}.")
+}
+
+/// The label of [`SHOW_ME`] if there are several violations; it names the one that it shows.
+fn show_me(what: Option<String>, is_next: bool) -> String {
+    let show = if is_next { "Show next" } else { verdict::SHOW_ME };
+    what.map_or_else(|| verdict::SHOW_ME.to_owned(), |what| format!("{show}: {what}"))
 }

@@ -10,12 +10,11 @@ use model::spec::catalog::ScenarioCard;
 use model::spec::schedule::Schedule;
 use model::spec::{FaultKind, InjectedFault, Spec};
 
-use crate::parts::play::{Play, RunStarter};
+use crate::labs::play::{Play, RunStarter};
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::replay::Replay;
 use crate::platform::reactive::{Each, piece};
-use crate::state::CatalogHandle;
-use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::crash_points as words;
 
 /// The most crash points that are listed; the command line tries more.
 const SHOWN_MAX: usize = 40;
@@ -46,8 +45,8 @@ pub fn CrashPoints(
         });
         view! {
             <details class="crash-points panel" data-testid=testids::CRASH_POINTS>
-                <summary><h2>{words::TITLE}</h2></summary>
-                <p class="quiet">{words::ABOUT}</p>
+                <summary><h2>"Crash points of this run"</h2></summary>
+                <p class="quiet">"Select a step to repeat the run with a crash before that step."</p>
                 <p class="fault" role="alert">{piece(move || starting.problem.get())}</p>
                 <ol>{links.each()}</ol>
             </details>

@@ -26,19 +26,37 @@ use self::overview::Overview;
 pub(crate) use self::overview::small_picture;
 pub use self::screen_reader::Spoken;
 use self::screen_reader::SpokenLog;
-use super::switch::Switch;
+use super::verdict::QUEUED;
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::manual::ManualMode;
+use crate::labs::state::replay::Replay;
+use crate::labs::summary;
+use crate::pictures::diagram::axis::{Axis, SPACED_MAX, Zoom};
+use crate::pictures::diagram::labels;
+use crate::pictures::diagram::picture::{DiagramOptions, Picture, View};
+use crate::pictures::diagram::svg::still;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, Live, effect, flag, piece_when, press, soon, text};
-use crate::stage::axis::{Axis, SPACED_MAX, Zoom};
-use crate::stage::picture::{DiagramOptions, Picture, View};
-use crate::stage::svg::still;
-use crate::state::CatalogHandle;
-use crate::state::following;
-use crate::state::manual::ManualMode;
-use crate::state::replay::Replay;
+use crate::routes::following;
 use crate::testids;
-use crate::words::verdict::QUEUED;
-use crate::words::{stage as words, summary};
+use crate::ui::switch::Switch;
+
+/// The accessible name of the diagram.
+const LANES: &str = "Lanes of the run";
+/// Shown instead of the diagram without scripts.
+const TOO_LONG: &str = "This run is too long for a static diagram; its entries are listed below.";
+/// The accessible name of the choice of axis.
+const AXIS: &str = "Axis";
+/// The two axes.
+const AXES: [&str; 2] = ["By entry", "By time"];
+/// Zooms out.
+const ZOOM_OUT: &str = "Zoom out";
+/// The note below such a run.
+const SHARED: &str = "The consumers share partition 0 as one queue: the next message goes to the first \
+    consumer that asks. In a Kafka consumer group, a partition has one consumer.";
+/// The note below a run with tables on both sides of the broker.
+const ONE_DATABASE: &str = "The tables of both services are in one database, but no transaction spans them. \
+    On SQLite they share its write lock.";
 
 /// The most entries for which a run is drawn as SVG for readers without JavaScript.
 const SVG_ENTRIES_MAX: usize = 60;
@@ -94,15 +112,15 @@ pub fn StageView(
                     data-testid=testids::PRESENT
                     on:click=press(move || presenting.update(|presenting| *presenting = !*presenting))
                 >
-                    {text(move || if presenting.get() { words::LEAVE } else { words::PRESENT })}
+                    {text(move || if presenting.get() { labels::LEAVE } else { labels::PRESENT })}
                 </button>
             </div>
             {piece_when(is_empty, move || {
                 let message = move || match (replay.run.with(Option::is_some), replay.state.get()) {
-                    (false, _) => words::EMPTY,
+                    (false, _) => labels::EMPTY,
                     (true, Some(RunState::Queued)) => QUEUED,
-                    (true, Some(RunState::Interrupted)) => words::NO_ENTRIES,
-                    (true, _) => words::BEGINS,
+                    (true, Some(RunState::Interrupted)) => "This run has no entries.",
+                    (true, _) => "The run begins.",
                 };
                 let invitation = invitation.as_ref().map(ViewFn::run);
                 view! { <div class="stage-empty">{invitation}<p>{text(message)}</p></div> }
@@ -116,7 +134,7 @@ pub fn StageView(
                 class:is-empty=flag(is_empty)
                 tabindex="0"
                 role="group"
-                aria-label=words::LANES
+                aria-label=LANES
             >
                 <LivePicture replay catalog presenting painter hover view=drawn label=text(description) scripted />
                 {piece_when(move || !scripted.get(), move || view! { <StaticDiagram replay catalog /> })}
@@ -139,7 +157,7 @@ fn title(replay: Replay, catalog: CatalogHandle) -> String {
             catalog.strategy(&spec.scenario, &spec.strategy).map(|card| card.title.clone())
         })
     };
-    spec.and_then(card).unwrap_or_else(|| words::TITLE.to_owned())
+    spec.and_then(card).unwrap_or_else(|| "Diagram".to_owned())
 }
 
 /// The notes below the diagram: the visible range, the kind of time, and a summary.
@@ -150,17 +168,20 @@ fn Notes(replay: Replay, catalog: CatalogHandle, painter: Painter) -> impl IntoV
     let remarks = move || {
         let has = |table: &str| replay.with_stage(|stage| stage.lane(table).is_some()).unwrap_or_default();
         let remarks = [
-            (has_axis() && has_sampled_waits(replay), words::WAITS_SAMPLED),
-            (has_axis() && has_uneven_clock(replay), words::CLOCK),
-            (has("partition 0") && replay.shares_queue(catalog), words::SHARED),
-            (has(SHIPMENTS), words::ONE_DATABASE),
+            (has_axis() && has_sampled_waits(replay), "Lock waits are sampled, so short ones are not drawn."),
+            (
+                has_axis() && has_uneven_clock(replay),
+                "Each entry needs some width, so the time grid is not evenly spaced.",
+            ),
+            (has("partition 0") && replay.shares_queue(catalog), SHARED),
+            (has(SHIPMENTS), ONE_DATABASE),
         ];
         let message = remarks.into_iter().filter(|(applies, _)| *applies);
         message.fold(" ".to_owned(), |all, (_, remark)| all + remark + " ")
     };
     view! {
         <p class="stage-notes quiet">
-            {text(move || if has_axis() && replay.is_over() { words::part(painter.part.get()) } else { String::new() })}
+            {text(move || if has_axis() && replay.is_over() { part(painter.part.get()) } else { String::new() })}
             " "
             <span data-testid=testids::STAGE_TIME>{text(move || time_words(replay))}</span>
             {text(remarks)}
@@ -193,7 +214,7 @@ pub fn StageLanes(
     watch(canvas, painter, replay, catalog, presenting, None);
     let description = move || replay.with_stage(summary::stage).unwrap_or_default();
     view! {
-        <div class="stage-scroll" tabindex="0" role="group" aria-label=words::LANES>
+        <div class="stage-scroll" tabindex="0" role="group" aria-label=LANES>
             <canvas
                 node_ref=canvas
                 role="img"
@@ -213,8 +234,8 @@ fn time_words(replay: Replay) -> &'static str {
     let scheduled = replay.run.with(|run| run.as_ref().map(|run| run.spec.is_scheduled()));
     match scheduled {
         None => "",
-        Some(true) => words::TIME_VIRTUAL,
-        Some(false) => words::TIME_REAL,
+        Some(true) => labels::TIME_VIRTUAL,
+        Some(false) => labels::TIME_REAL,
     }
 }
 
@@ -247,7 +268,7 @@ fn StageTools(replay: Replay, painter: Painter) -> impl IntoView {
                 aria-pressed=text(move || if replay.view.get() == view { "true" } else { "false" })
                 on:click=press(move || replay.view.set(view))
             >
-                {words::picture(view)}
+                {picture(view)}
             </button>
         }
     };
@@ -257,22 +278,22 @@ fn StageTools(replay: Replay, painter: Painter) -> impl IntoView {
         replay.zoom.set(Zoom::Part(from, to));
     };
     // Zooming out is disabled once the whole run is visible.
-    let is_whole = move || words::part(painter.part.get()).is_empty();
+    let is_whole = move || part(painter.part.get()).is_empty();
     view! {
         <div class="stage-tools" class:has-no-axis=flag(has_no_axis)>
-            <div class="switch views" role="group" aria-label=words::PICTURE data-testid=testids::VIEW>
+            <div class="switch views" role="group" aria-label="View" data-testid=testids::VIEW>
                 {View::DRAWN.into_iter().map(view_button).each()}
             </div>
-            <Switch testid=testids::AXIS name=words::AXIS sides=&words::AXES chosen=chosen(move || usize::from(!by_entry())) turn=axis />
+            <Switch testid=testids::AXIS name=AXIS sides=&AXES chosen=chosen(move || usize::from(!by_entry())) turn=axis />
             <div class="switch zooms">
-                <button type="button" class="button" aria-label=words::ZOOM_OUT prop:disabled=flag(is_whole) on:click=press(move || zoom(1.0 / ZOOM_STEP))>
+                <button type="button" class="button" aria-label=ZOOM_OUT prop:disabled=flag(is_whole) on:click=press(move || zoom(1.0 / ZOOM_STEP))>
                     "\u{2212}"
                 </button>
-                <button type="button" class="button" aria-label=words::ZOOM_IN on:click=press(move || zoom(ZOOM_STEP))>
+                <button type="button" class="button" aria-label="Zoom in" on:click=press(move || zoom(ZOOM_STEP))>
                     "+"
                 </button>
                 <button type="button" class="button" on:click=press(move || replay.zoom.set(Zoom::Whole))>
-                    {words::FIT}
+                    "Fit"
                 </button>
             </div>
         </div>
@@ -289,7 +310,7 @@ fn chosen(read: impl Fn() -> usize + Send + Sync + 'static) -> Live<usize> {
 fn StaticDiagram(replay: Replay, catalog: CatalogHandle) -> impl IntoView {
     let count = replay.count.get_untracked();
     if count > SVG_ENTRIES_MAX {
-        return view! { <p class="quiet">{words::TOO_LONG}</p> }.into_any();
+        return view! { <p class="quiet">{TOO_LONG}</p> }.into_any();
     }
     let draw = move || {
         let look = DiagramOptions::still(SVG_WIDTH, Axis::Entries, replay.breaches(catalog));
@@ -297,4 +318,23 @@ fn StaticDiagram(replay: Replay, catalog: CatalogHandle) -> impl IntoView {
         replay.with_stage_at(count, drawn).unwrap_or_else(|| drawn(&FoldedRun::default()))
     };
     still("still", draw)
+}
+
+/// The text on a view's button.
+fn picture(view: model::journal::wire::View) -> &'static str {
+    match view {
+        model::journal::wire::View::Map => "Map",
+        model::journal::wire::View::Code => "Code",
+        _ => "Lanes",
+    }
+}
+
+/// The note below a zoomed diagram; `from` and `to` are fractions of the run.
+fn part((from, to): (f64, f64)) -> String {
+    let share = ((to - from) * 100.0).round() as u64;
+    if share >= 100 {
+        return String::new();
+    }
+    let less = if share == 0 { "less than " } else { "" };
+    format!("In view: {less}{} % of the run. Drag the diagram, or press Fit.", share.max(1))
 }

@@ -1,6 +1,6 @@
 //! Shows the journal's entries as a virtual list that renders only the visible rows.
 
-pub(super) mod filter;
+pub(crate) mod filter;
 pub mod rows;
 
 use std::sync::Arc;
@@ -11,11 +11,11 @@ use web_sys::KeyboardEvent;
 
 use self::filter::{Filter, FilterFields};
 use self::rows::{Listed, ROWS_MAX, rows_shown};
+use crate::labs::state::replay::Replay;
 use crate::platform::browser;
 use crate::platform::reactive::{self, Row, attribute, effect, piece_when, press, text};
-use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::{entries as words, units::duration};
+use crate::ui::units::duration;
 
 /// The id of the panel's title.
 const TITLE: &str = "entries-title";
@@ -76,7 +76,7 @@ pub fn EntriesPanel(
     let active = attribute(move || picked().and(replay.selected.get()).map(row_id));
     view! {
         <section class="entries panel" aria-labelledby=TITLE>
-            <h2 id=TITLE>{words::TITLE}</h2>
+            <h2 id=TITLE>"Entries"</h2>
             {piece_when(move || replay.count.get() > 0, move || view! { <FilterFields filter replay /> })}
             <Pager range page listed shown />
             <div
@@ -171,7 +171,7 @@ fn Pager(
         (move || listed.with(Listed::count), move || listed.with(|listed| matches!(listed, Listed::All(_))));
     let window = move || {
         let range = range.get();
-        words::window(range.start + 1, range.end, count(), (!is_all()).then(|| shown.get()))
+        window_text(range.start + 1, range.end, count(), (!is_all()).then(|| shown.get()))
     };
     let turn = move |by: isize| {
         let start = range.get_untracked().start.saturating_add_signed(by * ROWS_MAX as isize);
@@ -195,9 +195,9 @@ fn Pager(
         move || {
             view! {
                 <div class="pager">
-                    {button(crate::words::EARLIER, -1)}
+                    {button(crate::ui::labels::EARLIER, -1)}
                     <span data-testid=testids::ENTRIES_LISTED>{text(window)}</span>
-                    {button(crate::words::LATER, 1)}
+                    {button(crate::ui::labels::LATER, 1)}
                 </div>
             }
         },
@@ -206,4 +206,13 @@ fn Pager(
 
 fn row_id(seq: u64) -> String {
     format!("row-{seq}")
+}
+
+/// The visible range of a long list. A filtered list was searched up to the entry `searched`.
+fn window_text(first: usize, last: usize, all: usize, searched: Option<usize>) -> String {
+    match (searched, all) {
+        (None, _) => format!("Entries {first} to {last} of {all}"),
+        (Some(seq), 0) => format!("No match up to entry {seq}"),
+        (Some(seq), _) => format!("{first} to {last} of {all} up to entry {seq}"),
+    }
 }

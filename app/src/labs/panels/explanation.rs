@@ -9,12 +9,15 @@ use model::spec::Spec;
 use web_sys::wasm_bindgen::JsCast;
 use web_sys::{Element, MouseEvent};
 
+use crate::labs::state::explanation::{BREAK, SEQ, part};
+use crate::labs::state::replay::{PICKED, Replay};
 use crate::platform::browser;
 use crate::platform::reactive::{Press, flag, text};
-use crate::state::explanation::{BREAK, SEQ, part};
-use crate::state::replay::{PICKED, Replay};
 use crate::testids;
-use crate::words;
+use crate::ui::labels;
+
+/// Shown until the run has ended.
+const EMPTY: &str = "When the run ends, this explains why it passed or failed, and what to try next.";
 
 /// The explanation's panel. It is in the page from the start, so that screen readers announce its content.
 #[component]
@@ -23,15 +26,15 @@ pub fn ExplanationPanel(
     replay: Replay,
 ) -> impl IntoView {
     let waiting = move || match replay.state.get() {
-        Some(RunState::Finished | RunState::Interrupted) => words::explanation::COMES,
-        _ => words::explanation::EMPTY,
+        Some(RunState::Finished | RunState::Interrupted) => "Loading the explanation.",
+        _ => EMPTY,
     };
     // The server escaped the text in this HTML.
     let body =
         text(move || part(replay, 1).unwrap_or_else(|| format!("<p class=\"quiet\">{}</p>", waiting())));
     view! {
         <section class="explanation panel" aria-labelledby="story-title">
-            <h2 id="story-title">{words::EXPLANATION}</h2>
+            <h2 id="story-title">{labels::EXPLANATION}</h2>
             <div data-testid=testids::EXPLANATION on:click=select_cited_entry(replay) inner_html=body></div>
         </section>
     }

@@ -8,13 +8,19 @@ use model::spec::schedule::{Choice, Schedule};
 use model::spec::settings::RELAY_KILLED_MS;
 use model::spec::{FaultKind, InjectedFault, Spec};
 
-use crate::parts::play::{Play, RunStarter};
+use super::replay_bar::TOO_MANY_MOVES;
+use crate::labs::play::{Play, RunStarter};
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::replay::Replay;
 use crate::platform::reactive::{Each, piece};
-use crate::state::CatalogHandle;
-use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::replay_bar::TOO_MANY_MOVES;
-use crate::words::what_if as words;
+
+/// The note for a live run.
+const NOT_THE_SAME: &str = "The interleaving of a live run is repeated as closely as possible. Timed events, \
+    such as outages, may hit other steps.";
+/// The note if the same process has other injected faults.
+const MAY_SHIFT: &str =
+    "A restarted process repeats some steps, so its other injected faults may hit a different step.";
 
 /// A link for each fault that can be injected there; nothing until the run has ended.
 #[component]
@@ -30,12 +36,12 @@ pub fn FaultLinks(
         let links = variants.into_iter().map(|(fault, spec)| {
             view! {
                 <Play spec catalog starting class="" testid=testid(&fault)>
-                    {words::had(&fault)}
+                    {had(&fault)}
                 </Play>
             }
         });
         let caveat = caveat.map(|words| view! { <span class="quiet">{words}</span> });
-        Some(view! { <p class="what-if"><strong>{words::WHAT_IF}</strong>{links.each()}{caveat}</p> })
+        Some(view! { <p class="what-if"><strong>"What if"</strong>{links.each()}{caveat}</p> })
     });
     view! {
         {links}
@@ -69,11 +75,8 @@ fn variants(replay: Replay, catalog: CatalogHandle) -> Option<(Vec<Variant>, Opt
     let (again, choices) = replay.with_entries(|entries| replay_up_to(spec, entries, entry.seq));
     let run = |fault: InjectedFault| Some((fault.clone(), what_if::with(&again, fault, choices.clone())?));
     let variants: Vec<Variant> = faults.into_iter().filter_map(run).collect();
-    let caveats = [
-        (variants.is_empty(), TOO_MANY_MOVES),
-        (replay.is_live(), words::NOT_THE_SAME),
-        (may_shift, words::MAY_SHIFT),
-    ];
+    let caveats =
+        [(variants.is_empty(), TOO_MANY_MOVES), (replay.is_live(), NOT_THE_SAME), (may_shift, MAY_SHIFT)];
     Some((variants, caveats.into_iter().find_map(|(is_due, words)| is_due.then_some(words))))
 }
 
@@ -93,4 +96,25 @@ fn replay_up_to(spec: Spec, entries: &[Entry], seq: u64) -> (Spec, Vec<Choice>) 
         *every_ms = 0;
     }
     (spec, choices)
+}
+
+/// The text of the link that injects this fault.
+fn had(fault: &InjectedFault) -> &'static str {
+    match fault.kind {
+        FaultKind::Crash if fault.for_ms.is_some() => {
+            "its machine were unreachable for 3 s after its last step"
+        }
+        FaultKind::Crash => "the process crashed before this step",
+        FaultKind::Pause => "the process paused before this step",
+        FaultKind::LostAnswer => "the response were lost",
+        FaultKind::LateAnswer => "the response were late",
+        FaultKind::LostConfirm => "the confirm were lost",
+        FaultKind::FailedSend => "the send failed",
+        FaultKind::Poison => "it were a poison message",
+        FaultKind::LateMessage => "it were delayed",
+        FaultKind::DoubleMessage => "it were duplicated",
+        FaultKind::LostMessage => "it were dropped once",
+        FaultKind::LostAck => "its ack were lost",
+        FaultKind::CutDatabase | FaultKind::CutBroker | FaultKind::CutNode => "the connection were cut",
+    }
 }

@@ -3,12 +3,20 @@
 use leptos::prelude::*;
 use model::spec::catalog::{Guarantee, GuaranteeValue, StrategyCard};
 
-use super::icon::{Icon, Sign};
-use crate::parts::play::{Play, RunStarter};
+use crate::labs::play::{Play, RunStarter};
+use crate::labs::state::CatalogHandle;
 use crate::platform::reactive::{Each, flag, piece, press, text};
-use crate::state::{CatalogHandle, address};
+use crate::routes::address;
 use crate::testids;
-use crate::words::guarantees as words;
+use crate::ui::icon::{Icon, Sign};
+
+/// The table's caption.
+const CAPTION: &str = "The guarantees of this strategy, by invariant and database";
+/// The note below the table.
+const FOR_GRANTED: &str = "Every guarantee also assumes that there is no unprotected writer, and that no \
+    message is acknowledged before it is processed.";
+/// The columns.
+const COLUMNS: [&str; 3] = ["Invariant", "Guarantee", "Conditions"];
 
 /// The guarantees of a strategy in one scenario.
 #[component]
@@ -23,7 +31,7 @@ pub fn Guarantees(
     let guarantees: Vec<Guarantee> =
         card.guarantees.into_iter().filter(|guarantee| guarantee.scenario == scenario).collect();
     if guarantees.is_empty() {
-        return view! { <p class="quiet">{words::EMPTY}</p> }.into_any();
+        return view! { <p class="quiet">"This strategy has no guarantees here."</p> }.into_any();
     }
     // One group for each combination of parameters that the guarantees depend on, in catalog order.
     let mut groups: Vec<Vec<Guarantee>> = Vec::new();
@@ -34,14 +42,14 @@ pub fn Guarantees(
         }
     }
     let starting = RunStarter::default();
-    let heads = words::COLUMNS.map(|column| view! { <th scope="col">{column}</th> });
+    let heads = COLUMNS.map(|column| view! { <th scope="col">{column}</th> });
     let bodies = groups.into_iter().map(|guarantees| {
         let title = title(&guarantees[0], &scenario, catalog);
         let mut rows: Vec<AnyView> = Vec::new();
         if let Some(title) = title {
             let head = view! {
                 <tr class="guarantees-about">
-                    <th scope="rowgroup" colspan=words::COLUMNS.len().to_string()>{title}</th>
+                    <th scope="rowgroup" colspan=COLUMNS.len().to_string()>{title}</th>
                 </tr>
             };
             rows.push(head.into_any());
@@ -53,16 +61,16 @@ pub fn Guarantees(
     view! {
         <div class:hides-tests=flag(move || !shows_tests.get()) data-testid=testids::GUARANTEES>
             <p class="fault" role="alert">{piece(move || starting.problem.get())}</p>
-            <div class="table-scroll" tabindex="0" role="group" aria-label=words::TABLE>
+            <div class="table-scroll" tabindex="0" role="group" aria-label="Guarantees">
                 <table class="guarantees">
-                    <caption class="visually-hidden">{words::CAPTION}</caption>
+                    <caption class="visually-hidden">{CAPTION}</caption>
                     <thead>
                         <tr>{heads}</tr>
                     </thead>
                     {bodies.each()}
                 </table>
             </div>
-            <p class="quiet">{words::FOR_GRANTED}</p>
+            <p class="quiet">{FOR_GRANTED}</p>
             <button
                 type="button"
                 class="link-button on-request"
@@ -70,7 +78,7 @@ pub fn Guarantees(
                 aria-expanded=text(move || shows_tests.get().to_string())
                 on:click=press(move || shows_tests.update(|shows| *shows = !*shows))
             >
-                {words::HOW_TESTED}
+                "How these were tested"
             </button>
         </div>
     }
@@ -114,8 +122,7 @@ fn row(merged: Vec<Guarantee>, catalog: CatalogHandle, starting: RunStarter) -> 
     let title = catalog.with_value(|catalog| {
         catalog.invariant(&invariant).map_or_else(|| invariant.clone(), |card| card.title.clone())
     });
-    let words =
-        if settings.is_empty() { words::guarantee(value) } else { words::guarantee_with_settings(value) };
+    let words = if settings.is_empty() { guarantee_text(value) } else { guarantee_with_settings(value) };
     let (icon, class) = match value {
         GuaranteeValue::Holds => (Icon::Tick, "guarantee-value is-good"),
         GuaranteeValue::Breaks => (Icon::Cross, "guarantee-value is-bad"),
@@ -145,7 +152,7 @@ fn database_item(guarantee: Guarantee, catalog: CatalogHandle, starting: RunStar
         let card = catalog.engines.iter().find(|card| card.name == guarantee.engine);
         card.map_or_else(|| guarantee.engine.clone(), |card| card.title.clone())
     });
-    let see = if guarantee.value == GuaranteeValue::Breaks { words::SEE_IT_BREAK } else { words::SEE_IT };
+    let see = if guarantee.value == GuaranteeValue::Breaks { "See it break" } else { "See it" };
     let testid = format!("see-{}-{}", guarantee.invariant, guarantee.engine);
     // The test record already names the database and its version.
     let on = if guarantee.proof.is_empty() { engine.clone() } else { guarantee.proof };
@@ -164,4 +171,22 @@ fn database_item(guarantee: Guarantee, catalog: CatalogHandle, starting: RunStar
         </li>
     }
     .into_any()
+}
+
+/// The label of a guarantee.
+fn guarantee_text(value: GuaranteeValue) -> &'static str {
+    match value {
+        GuaranteeValue::Holds => "holds",
+        GuaranteeValue::Breaks => "breaks",
+        GuaranteeValue::Refused => "refused by the engine",
+        GuaranteeValue::NotOnThisEngine => "not on this engine",
+    }
+}
+
+/// The label of a guarantee that depends on parameters.
+fn guarantee_with_settings(value: GuaranteeValue) -> &'static str {
+    match value {
+        GuaranteeValue::NotOnThisEngine => "does not apply",
+        other => guarantee_text(other),
+    }
 }

@@ -7,12 +7,22 @@ use model::journal::manual::{
 use wasm_bindgen::JsCast;
 use web_sys::{Element, PointerEvent};
 
+use crate::labs::state::manual::ManualMode;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, piece, piece_when, press, text};
-use crate::state::manual::ManualMode;
 use crate::testids;
-use crate::words::in_flight as words;
-use crate::words::{EARLIER, LATER};
+use crate::ui::labels::{EARLIER, LATER};
+use crate::ui::units::duration;
+
+/// The introduction.
+const ABOUT: &str = "These messages are in the simulated network; the next consumer receives the \
+    first one. Reorder with Earlier and Later, or drag. Hold keeps a message here. Duplicate delivers it twice. \
+    After Drop or Drop ack, the broker redelivers it after the ack timeout, if attempts are left.";
+/// Shown if all actors are idle and there are dead letters.
+const LETTERS_ALONE: &str =
+    "All actors are idle. Redrive a dead letter, which also repairs a poison message, or finish the run.";
+/// Shown if all actors are idle and messages are held.
+const HELD_ALONE: &str = "All actors are waiting for the held messages. Release one.";
 
 /// The attribute that holds a card's name.
 const CARD: &str = "data-card";
@@ -67,11 +77,11 @@ fn Cards(manual: ManualMode, cards: Memo<Option<Vec<InFlightMessage>>>) -> impl 
     let drop = move |event: PointerEvent| drop_card(manual, cards, &event);
     view! {
         <section class="in-flight panel" aria-labelledby="tray-title" data-testid=testids::IN_FLIGHT inert=attribute(move || manual.is_replaced().then_some(""))>
-            <h2 id="tray-title">{words::TITLE}</h2>
-            <p class="quiet">{words::ABOUT}</p>
-            {piece_when(is_empty, || view! { <p class="quiet">{words::EMPTY}</p> })}
-            {piece_when(move || is_stuck() && any_held(), || view! { <p class="aim">{words::HELD_ALONE}</p> })}
-            {piece_when(move || is_stuck() && !any_moves(), || view! { <p class="aim">{words::LETTERS_ALONE}</p> })}
+            <h2 id="tray-title">"In-flight messages"</h2>
+            <p class="quiet">{ABOUT}</p>
+            {piece_when(is_empty, || view! { <p class="quiet">"No messages are in flight."</p> })}
+            {piece_when(move || is_stuck() && any_held(), || view! { <p class="aim">{HELD_ALONE}</p> })}
+            {piece_when(move || is_stuck() && !any_moves(), || view! { <p class="aim">{LETTERS_ALONE}</p> })}
             <ol
                 aria-labelledby="tray-title"
                 on:click:capture=browser::ignore_double_click
@@ -111,7 +121,7 @@ fn OneCard(manual: ManualMode, card: InFlightMessage, place: usize, names: Vec<S
                 type="button"
                 class="button"
                 id=id.clone()
-                aria-label=words::button(word, &name)
+                aria-label=button_text(word, &name)
                 aria-disabled=if is_enabled { "false" } else { "true" }
                 data-testid=id
                 on:click=make
@@ -121,27 +131,26 @@ fn OneCard(manual: ManualMode, card: InFlightMessage, place: usize, names: Vec<S
         }
         .into_any()
     };
-    let lose_ack =
-        || button(("lose-its-ack", words::LOSE_ACK), InFlightActionKind::LoseAck, !loses_ack, None);
+    let lose_ack = || button(("lose-its-ack", "Drop ack"), InFlightActionKind::LoseAck, !loses_ack, None);
     let is_last = place + 1 == names.len();
     let buttons = if matches!(at, InFlightPosition::InHand { .. }) {
         vec![lose_ack()]
     } else if matches!(at, InFlightPosition::Dead { .. }) {
-        vec![button(("redrive", words::REDRIVE), InFlightActionKind::Redrive, true, None)]
+        vec![button(("redrive", "Redrive"), InFlightActionKind::Redrive, true, None)]
     } else {
         let earlier = place.checked_sub(1).and_then(|before| names.get(before).cloned());
         let is_held = at == InFlightPosition::Held;
         let (word, act) = if is_held {
-            (("release", words::RELEASE), InFlightActionKind::Release)
+            (("release", "Release"), InFlightActionKind::Release)
         } else {
-            (("hold", words::HOLD), InFlightActionKind::Hold)
+            (("hold", "Hold"), InFlightActionKind::Hold)
         };
         vec![
             button(("earlier", EARLIER), InFlightActionKind::Put, place > 0, earlier),
             button(("later", LATER), InFlightActionKind::Put, !is_last, names.get(place + 2).cloned()),
             button(word, act, true, None),
-            button(("double", words::DOUBLE), InFlightActionKind::Double, true, None),
-            button(("drop", words::DROP), InFlightActionKind::Drop, true, None),
+            button(("double", "Duplicate"), InFlightActionKind::Double, true, None),
+            button(("drop", "Drop"), InFlightActionKind::Drop, true, None),
             lose_ack(),
         ]
     };
@@ -153,7 +162,7 @@ fn OneCard(manual: ManualMode, card: InFlightMessage, place: usize, names: Vec<S
     view! {
         <span class="grip" aria-hidden="true">"\u{2630}"</span>
         <span class="who">{name.clone()}</span>
-        <span class="what">{words::card(&at, partition, loses_ack)}</span>
+        <span class="what">{card_text(&at, partition, loses_ack)}</span>
         <span class="deeds" role="group" aria-label=name.clone()>{buttons}</span>
         // On a phone the manual panel, which announces this error, is a screen away.
         <p class="fault" aria-hidden="true">{text(refusal)}</p>
@@ -227,4 +236,25 @@ fn dragged_card() -> Option<Element> {
 fn end_drag(card: &Element) {
     let _ = card.class_list().remove_1(DRAGGED);
     mark_target(card, None);
+}
+
+/// The state of an in-flight message.
+fn card_text(at: &InFlightPosition, partition: Option<u64>, loses_ack: bool) -> String {
+    let mut words = match at {
+        InFlightPosition::Ready => "ready".to_owned(),
+        InFlightPosition::Held => "held".to_owned(),
+        InFlightPosition::Late { until_us } => format!("due at {}", duration(*until_us)),
+        InFlightPosition::Behind { card } => format!("in the broker, behind {card}"),
+        InFlightPosition::InHand { by } => format!("delivered to {by}, not acknowledged"),
+        InFlightPosition::Dead { reason } => format!("dead letter: {reason}"),
+    };
+    if let Some(partition) = partition {
+        words = format!("partition {partition}: {words}");
+    }
+    if loses_ack { words + "; its ack will be lost" } else { words }
+}
+
+/// The accessible name of a message's button.
+fn button_text(word: &str, card: &str) -> String {
+    format!("{word}: {card}")
 }

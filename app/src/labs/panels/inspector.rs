@@ -4,10 +4,15 @@ use leptos::prelude::*;
 use model::journal::event::{Entry, Event, Request, RowRef};
 use model::view::tables::is_rolled_back;
 
+use crate::labs::state::replay::Replay;
 use crate::platform::reactive::{Each, piece, press};
-use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::{inspector as words, units::duration};
+use crate::ui::units::duration;
+
+/// Shown while nothing is selected.
+const EMPTY: &str = "Select a mark in the diagram or an entry in the list to see its details and SQL.";
+/// Precedes the write that the entry overwrote, and the write that overwrote the entry.
+const REPLACED: [&str; 2] = ["Overwrote ", "Overwritten by "];
 
 /// The id of the panel's title.
 pub const INSPECTOR: &str = "inspector-title";
@@ -19,12 +24,12 @@ pub fn Inspector(
     replay: Replay,
 ) -> impl IntoView {
     let body = piece(move || match replay.picked() {
-        None => view! { <p class="quiet">{words::EMPTY}</p> }.into_any(),
+        None => view! { <p class="quiet">{EMPTY}</p> }.into_any(),
         Some(entry) => view! { <EntryDetails entry replay /> }.into_any(),
     });
     view! {
         <section class="inspector panel" aria-labelledby=INSPECTOR data-testid=testids::INSPECTOR>
-            <h2 id=INSPECTOR>{words::TITLE}</h2>
+            <h2 id=INSPECTOR>"Inspector"</h2>
             {body}
         </section>
     }
@@ -42,7 +47,7 @@ fn EntryDetails(entry: Entry, replay: Replay) -> impl IntoView {
     });
     let causes = (!entry.causes.is_empty()).then(|| {
         let links = entry.causes.iter().map(|&seq| view! { <JumpLink seq replay /> }).each();
-        view! { <p class="causes">{words::FOLLOWS}{links}</p> }
+        view! { <p class="causes">"Caused by "{links}</p> }
     });
     let effects: Vec<u64> = replay.with_entries(|entries| {
         let later = entries.iter().filter(|other| other.causes.contains(&entry.seq));
@@ -50,15 +55,15 @@ fn EntryDetails(entry: Entry, replay: Replay) -> impl IntoView {
     });
     let effects = (!effects.is_empty()).then(|| {
         let links = effects.iter().map(|&seq| view! { <JumpLink seq replay /> }).each();
-        view! { <p class="causes">{words::LED_TO}{links}</p> }
+        view! { <p class="causes">"Led to "{links}</p> }
     });
     let replaced = replay.with_entries(|entries| replaced(&entry, entries));
-    let replaced = words::REPLACED
+    let replaced = REPLACED
         .into_iter()
         .zip(replaced)
         .map(|(words, seq)| seq.map(|seq| view! { <p class="causes">{words}<JumpLink seq replay /></p> }));
     let along = entry.actor.as_deref().map(|actor| {
-        let directions = [(words::earlier_by(actor), false), (words::later_by(actor), true)];
+        let directions = [(earlier_by(actor), false), (later_by(actor), true)];
         let directions = directions.map(|(words, forwards)| {
             view! {
                 <button type="button" class="link-button" on:click=press(move || replay.step_along(forwards))>
@@ -76,14 +81,14 @@ fn EntryDetails(entry: Entry, replay: Replay) -> impl IntoView {
     let raw = (!raw.is_empty()).then(|| {
         view! {
             <details class="raw">
-                <summary>{words::RAW}</summary>
+                <summary>"Values that vary between runs"</summary>
                 <ul>{raw}</ul>
             </details>
         }
     });
     view! {
         <h3 class="entry-title">
-            {words::ENTRY}{entry.seq}" "
+            "Entry "{entry.seq}" "
             <code>{entry.event.name()}</code>
         </h3>
         <p>{untrack(|| replay.said(&entry))}</p>
@@ -127,15 +132,15 @@ fn wrote(entry: &Entry) -> Option<(&RowRef, &str)> {
 
 fn facts(entry: &Entry) -> Vec<(&'static str, String)> {
     let optional = [
-        (words::ACTOR, entry.actor.as_deref().map(str::to_owned)),
-        (words::STEP, entry.step.as_deref().map(str::to_owned)),
-        (words::OPERATION, entry.operation.as_deref().map(str::to_owned)),
-        (words::ATTEMPT, entry.attempt.map(|attempt| attempt.to_string())),
-        (words::BEGAN_AT, entry.began_us.map(duration)),
+        ("Actor", entry.actor.as_deref().map(str::to_owned)),
+        ("Step", entry.step.as_deref().map(str::to_owned)),
+        ("Operation", entry.operation.as_deref().map(str::to_owned)),
+        ("Attempt", entry.attempt.map(|attempt| attempt.to_string())),
+        ("Started at", entry.began_us.map(duration)),
     ];
     let known = optional.into_iter().filter_map(|(label, value)| Some((label, value?)));
     known
-        .chain([(words::ENDED_AT, duration(entry.at_us)), (words::REAL_TIME, duration(entry.wall_us))])
+        .chain([("Ended at (run time)", duration(entry.at_us)), ("Wall-clock time", duration(entry.wall_us))])
         .collect()
 }
 
@@ -153,7 +158,7 @@ pub fn sent(entry: &Entry, replay: Replay) -> AnyView {
         replay.count.track();
         let answer = replay.with_entries(|entries| entries.iter().find(is_answer).cloned());
         let answer = answer.filter(|answer| answer.step == entry.step && !answer.sql.is_empty());
-        let words = words::unanswered(answer.as_ref().map(|answer| answer.seq));
+        let words = unanswered(answer.as_ref().map(|answer| answer.seq));
         return view! { {answer.map(|answer| statements(&answer))} <p class="quiet">{words}</p> }.into_any();
     }
     if let Event::Called { request, .. } | Event::ServiceRead { request, .. } = &entry.event {
@@ -161,7 +166,7 @@ pub fn sent(entry: &Entry, replay: Replay) -> AnyView {
         return view! { <ol class="sql"><li><pre><code>{request}</code></pre></li></ol> }.into_any();
     }
     if entry.sql.is_empty() {
-        return view! { <p class="quiet">{words::NO_SQL}</p> }.into_any();
+        return view! { <p class="quiet">"No SQL ran in this step."</p> }.into_any();
     }
     statements(entry)
 }
@@ -171,7 +176,7 @@ fn statements(entry: &Entry) -> AnyView {
         let values = statement.values.iter().enumerate();
         let values: Vec<_> = values.map(|(i, value)| format!("{}: {value}", i + 1)).collect();
         let values = (!values.is_empty())
-            .then(|| view! { <p class="values">{words::VALUES}<code>{values.join(", ")}</code></p> });
+            .then(|| view! { <p class="values">"Values "<code>{values.join(", ")}</code></p> });
         view! {
             <li>
                 <pre>
@@ -196,7 +201,23 @@ fn as_text(request: &Request) -> String {
 fn JumpLink(seq: u64, replay: Replay) -> impl IntoView {
     view! {
         <button type="button" class="link-button jump" on:click=press(move || replay.select(seq))>
-            {words::LINK}{seq}
+            "entry "{seq}
         </button>
     }
+}
+
+/// Selects the actor's previous entry.
+fn earlier_by(actor: &str) -> String {
+    format!("Previous by {actor}")
+}
+
+/// Selects the actor's next entry.
+fn later_by(actor: &str) -> String {
+    format!("Next by {actor}")
+}
+
+/// The note for a blocked statement, with the entry of its result if there is one.
+fn unanswered(answer: Option<u64>) -> String {
+    let when = answer.map(|seq| format!("; its result is entry {seq}")).unwrap_or_default();
+    format!("The statement was sent and is blocked{when}.")
 }

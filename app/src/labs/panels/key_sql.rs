@@ -1,16 +1,24 @@
 //! Shows the few statements that decided a run, or the latest ones while it plays.
 
 use leptos::prelude::*;
-use model::journal::event::Entry;
+use model::journal::event::{Entry, Event};
 use model::journal::verdict::Ruling;
 
-use crate::parts::highlight;
+use crate::labs::state::explanation::cited_in_headline;
+use crate::labs::state::replay::Replay;
+use crate::pictures::sentence;
+use crate::pictures::sql::{Weight, essential};
 use crate::platform::reactive::{Each, piece, text};
-use crate::sql::{Weight, essential};
-use crate::state::explanation::cited_in_headline;
-use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::transcript as words;
+use crate::ui::highlight;
+
+/// The heading of the statements that decided a run.
+const KEY: &str = "The SQL that mattered";
+/// The heading of the latest statements while a run plays.
+const LATEST: &str = "Latest SQL";
+/// The tooltip of both headings.
+const WITHOUT_BOOKKEEPING: &str =
+    "Without the columns and statements that only the checks use. Select a step to see all of its SQL.";
 
 /// The panel lists at most this many steps.
 const ROWS_MAX: usize = 4;
@@ -84,7 +92,7 @@ pub fn KeySql(replay: Replay) -> impl IntoView {
     let row = |Row { actors, step }: Row| view! { <li><b>{actors.join(", ")}</b> " " {step.show()}</li> };
     view! {
         <section class="key-sql panel" aria-labelledby="key-sql-title" data-testid=testids::KEY_SQL>
-            <h2 id="key-sql-title" title=words::WITHOUT_BOOKKEEPING>{text(move || if is_at_end() { words::KEY } else { words::LATEST })}</h2>
+            <h2 id="key-sql-title" title=WITHOUT_BOOKKEEPING>{text(move || if is_at_end() { KEY } else { LATEST })}</h2>
             <ol>{piece(move || listed.get().into_iter().map(row).each())}</ol>
         </section>
     }
@@ -132,7 +140,25 @@ fn rows<'a>(entries: impl DoubleEndedIterator<Item = &'a Entry>) -> Vec<Row> {
 /// An entry's SQL, or its fault.
 fn step(entry: &Entry) -> Option<Step> {
     if entry.sql.is_empty() {
-        return words::fault(entry).map(Step::Fault);
+        return fault(entry).map(Step::Fault);
     }
     Some(essential(&entry.sql)).filter(|statements| !statements.is_empty()).map(Step::Sql)
+}
+
+/// Describes a fault in a few words, without its actor. Returns `None` for any other entry.
+fn fault(entry: &Entry) -> Option<String> {
+    Some(match &entry.event {
+        Event::Crashed => {
+            let step = entry.step.as_deref().and_then(|step| step.split('#').next()).unwrap_or_default();
+            format!("crashes before {step}")
+        }
+        Event::AckLost { .. } => "its ack is lost".into(),
+        Event::ConfirmLost { .. } => "the publisher confirm is lost".into(),
+        Event::SendFailed { .. } => "the send fails".into(),
+        Event::Skipped { .. } => "fails, and reads on".into(),
+        Event::CommittedPast { .. } => sentence::deed(entry).trim_end_matches('.').to_owned(),
+        Event::NoAnswer(call) if call.answered => "its response is lost".into(),
+        Event::NoAnswer(_) => "gets no response".into(),
+        _ => return None,
+    })
 }

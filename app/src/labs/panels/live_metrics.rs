@@ -7,11 +7,12 @@ use model::journal::event::{Entry, Event};
 use model::spec::names::OUTBOX;
 use model::view::fold::FoldedRun;
 
-use crate::parts::tile::Tile;
+use super::metrics::labels;
+use crate::labs::state::replay::Replay;
 use crate::platform::reactive::{Each, Live, piece_when, text};
-use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::{CONFLICTS, LOCK_WAITS, RETRIES, metrics as words};
+use crate::ui::labels::{CONFLICTS, LOCK_WAITS, RETRIES};
+use crate::ui::tile::Tile;
 
 /// The number of points in a sparkline.
 const POINTS: u64 = 40;
@@ -32,7 +33,7 @@ struct Counter {
 const COUNTERS: [Counter; 6] = [
     Counter {
         name: "operations",
-        label: words::OPERATIONS,
+        label: labels::OPERATIONS,
         has_messages: None,
         counts: |event| matches!(event, Event::OperationEnded { .. }),
     },
@@ -56,13 +57,13 @@ const COUNTERS: [Counter; 6] = [
     },
     Counter {
         name: "published",
-        label: words::PUBLISHED,
+        label: labels::PUBLISHED,
         has_messages: Some(true),
         counts: |event| matches!(event, Event::Published { .. }),
     },
     Counter {
         name: "deliveries",
-        label: words::DELIVERIES,
+        label: labels::DELIVERIES,
         has_messages: Some(true),
         counts: |event| matches!(event, Event::Delivered { .. }),
     },
@@ -135,11 +136,11 @@ fn Tiles(replay: Replay) -> impl IntoView {
                 let (_, end_us) = now.get();
                 untrack(|| replay.with_stage(|stage| backlog(stage, end_us))).unwrap_or_default()
             });
-            tile("outbox", words::BACKLOG, reading)
+            tile("outbox", "Outbox backlog", reading)
         },
     );
     view! {
-        <div class="tiles live-metrics" role="group" aria-label=words::LIVE data-testid=testids::LIVE_METRICS>
+        <div class="tiles live-metrics" role="group" aria-label="Live metrics" data-testid=testids::LIVE_METRICS>
             {outbox}
             {counters.each()}
         </div>
@@ -166,7 +167,7 @@ fn counted(times: &[u64], end_us: u64) -> Reading {
         |at_us: u64| (until(at_us) - until(at_us.saturating_sub(window_us))) as f64 * 1e6 / window_us as f64;
     Reading {
         value: until(end_us).to_string(),
-        detail: words::per_second(rate(end_us)),
+        detail: per_second(rate(end_us)),
         series: moments(end_us).map(rate).collect(),
     }
 }
@@ -178,9 +179,19 @@ fn backlog(stage: &FoldedRun, end_us: u64) -> Reading {
     let depth = |at_us: u64| until(at_us).last().map_or(0, |level| level.amount);
     Reading {
         value: depth(end_us).to_string(),
-        detail: words::peak(until(end_us).iter().map(|level| level.amount).max().unwrap_or_default()),
+        detail: peak(until(end_us).iter().map(|level| level.amount).max().unwrap_or_default()),
         series: moments(end_us).map(|at_us| depth(at_us) as f64).collect(),
     }
+}
+
+/// The current rate on a tile.
+fn per_second(rate: f64) -> String {
+    if rate < 10.0 { format!("{rate:.1}/s") } else { format!("{rate:.0}/s") }
+}
+
+/// The highest backlog so far, on its tile.
+fn peak(rows: i64) -> String {
+    format!("peak {rows}")
 }
 
 #[cfg(test)]

@@ -4,9 +4,13 @@ use leptos::prelude::*;
 use model::journal::event::{Load, Text};
 use model::journal::manual::{LOAD_FULL, LOAD_MIN, MoveAction};
 
+use crate::labs::state::manual::ManualMode;
+use crate::pictures::load_labels;
 use crate::platform::reactive::{Each, effect, piece, text};
-use crate::state::manual::ManualMode;
-use crate::words::load as words;
+
+/// The tooltip of the sliders.
+const ABOUT: &str =
+    "The share of time that the actors work. They are idle between two operations or messages.";
 
 /// The step of a slider, in per cent.
 const STEP: u64 = 10;
@@ -30,10 +34,10 @@ pub fn LoadSliders(
         (!kinds.is_empty()).then(|| {
             let sliders = kinds.into_iter().map(|(actors, count)| slider(manual, actors, count)).each();
             view! {
-                <div class="loads" role="group" aria-labelledby="loads-title" title=words::ABOUT>
-                    <h2 id="loads-title">{words::TITLE}</h2>
+                <div class="loads" role="group" aria-labelledby="loads-title" title=ABOUT>
+                    <h2 id="loads-title">"Load"</h2>
                     {sliders}
-                    <p class="quiet">{words::ABOUT}</p>
+                    <p class="quiet">{ABOUT}</p>
                 </div>
             }
         })
@@ -41,7 +45,7 @@ pub fn LoadSliders(
 }
 
 fn slider(manual: ManualMode, actors: Text, count: u64) -> AnyView {
-    let (name, testid) = (words::who(&actors, count), format!("load-{actors}"));
+    let (name, testid) = (load_labels::who(&actors, count), format!("load-{actors}"));
     let actors = StoredValue::new(actors);
     // The slider's position, and whether it was released there. Only then is the action sent, once no other is in flight.
     let held: RwSignal<Option<(u64, bool)>> = RwSignal::new(None);
@@ -78,7 +82,7 @@ fn slider(manual: ManualMode, actors: Text, count: u64) -> AnyView {
                 on:input=move |event| hold(event_target_value(&event), false)
                 on:change=move |event| hold(event_target_value(&event), true)
             />
-            <span class="load-share" aria-hidden="true">{text(move || words::share(percent()))}</span>
+            <span class="load-share" aria-hidden="true">{text(move || load_labels::share(percent()))}</span>
         </label>
     }
     .into_any()

@@ -8,16 +8,23 @@ use model::spec::settings;
 use model::spec::{FaultKind, InjectedFault, LEASE_TABLE, Spec};
 use model::view::fold::MarkKind;
 
-use super::icon::{Icon, Sign};
 use super::in_flight::InFlight;
 use super::wait_graph::WaitGraph;
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::manual::ManualMode;
+use crate::labs::state::replay::{Replay, Restart};
+use crate::pictures::step_labels;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, effect, flag, piece, press, text};
-use crate::state::CatalogHandle;
-use crate::state::manual::ManualMode;
-use crate::state::replay::{Replay, Restart};
 use crate::testids;
-use crate::words::manual as words;
+use crate::ui::icon::{Icon, Sign};
+
+/// Follows the goal if a lock service grants the leases and no fault affects their holders.
+const LIVES_ON: &str = " A holder that you do not choose keeps its lease, because its client still sends \
+    heartbeats. To make the lease expire, inject a pause before one of its steps in the settings.";
+/// Shown while a step takes long.
+const AWAITED: &str =
+    "The step is running. A lock service can take a full lease period to notice missing heartbeats.";
 
 /// The most invariants that the goal names.
 const BREACHES_MAX: usize = 2;
@@ -64,13 +71,13 @@ fn Panel(manual: ManualMode, on_anew: Option<Callback<Restart>>, catalog: Catalo
     let replayed = manual.replay.run.with_untracked(|run| {
         let spec = &run.as_ref()?.spec;
         let moves = spec.schedule.choices().len();
-        (spec.schedule.is_manual() && moves > 0).then(|| words::replayed(moves))
+        (spec.schedule.is_manual() && moves > 0).then(|| step_labels::replayed(moves))
     });
     let aim = manual.replay.run.with_untracked(|run| {
         let spec = run.as_ref().map(|run| &run.spec).filter(|spec| spec.schedule.is_manual())?;
         Some(catalog.with_value(|catalog| {
-            words::aim(&breaches(spec, catalog, true), &breaches(spec, catalog, false))
-                + if leases_never_expire(spec, catalog) { words::LIVES_ON } else { "" }
+            step_labels::aim(&breaches(spec, catalog, true), &breaches(spec, catalog, false))
+                + if leases_never_expire(spec, catalog) { LIVES_ON } else { "" }
         }))
     });
     let may_take_long = |run: &RunSummary| catalog.with_value(|catalog| has_lock_service(&run.spec, catalog));
@@ -108,8 +115,8 @@ fn Panel(manual: ManualMode, on_anew: Option<Callback<Restart>>, catalog: Catalo
             <div class="manual-body">
                 <div class="manual-actors">
                     <ol class:is-moving=flag(move || manual.is_moving.get() || manual.is_replaced())>{list}</ol>
-                    {awaited.then(|| view! { <p class="awaited">{words::AWAITED}</p> })}
-                    <div class="manual-tools" role="group" aria-label=words::TOOLS>
+                    {awaited.then(|| view! { <p class="awaited">{AWAITED}</p> })}
+                    <div class="manual-tools" role="group" aria-label="Scheduler controls">
                         <PausedTools manual on_anew may_kill=may_kill.is_some() />
                     </div>
                     <p class="fault" role="alert" data-testid=testids::MANUAL_PROBLEM>{piece(move || manual.problem.get())}</p>
@@ -187,7 +194,7 @@ fn has_lock_service(spec: &Spec, catalog: &Catalog) -> bool {
 }
 
 fn title(offer: &Offer) -> String {
-    let words = if offer.may_choose { words::TITLE } else { words::PAUSED };
+    let words = if offer.may_choose { "Which actor goes next?" } else { "Paused before the next step" };
     words.to_owned()
 }
 
@@ -221,8 +228,9 @@ fn ActorChoice(
     };
     // The entries say why an actor sleeps, and they arrive shortly after the offer.
     let actor_name = actor.clone();
-    let trouble =
-        trouble(manual.replay, &actor, &stand, crash_point.is_some()).map(words::trouble).unwrap_or_default();
+    let trouble = trouble(manual.replay, &actor, &stand, crash_point.is_some())
+        .map(step_labels::trouble)
+        .unwrap_or_default();
     let status = text(move || {
         let offer_text = manual.replay.with_stage_at(manual.replay.count.get(), |stage| {
             (
@@ -233,21 +241,21 @@ fn ActorChoice(
         let (waits, last_mark) = offer_text.unwrap_or_default();
         match (&stand, waits) {
             (ActorState::Asleep { .. } | ActorState::Resting { .. }, _) if kills.is_some() => {
-                words::AT_NO_STEP.to_owned()
+                "has no next step, so it cannot crash now".to_owned()
             }
             (ActorState::Asleep { until_us, is_silent: false }, Some(wait)) => {
-                words::asks_again(&wait, *until_us)
+                step_labels::asks_again(&wait, *until_us)
             }
             (ActorState::Resting { until_us: Some(_) }, _) if last_mark == Some(MarkKind::Call) => {
-                words::AWAITS_ANSWER.to_owned()
+                step_labels::AWAITS_ANSWER.to_owned()
             }
             (ActorState::Resting { until_us: None }, _) if last_mark == Some(MarkKind::Call) => {
-                words::AWAITS.to_owned()
+                step_labels::AWAITS.to_owned()
             }
             (ActorState::Resting { until_us: Some(_) }, _) if is_unanswered(&actor_name, last_mark) => {
-                words::TRIES_AGAIN.to_owned()
+                step_labels::TRIES_AGAIN.to_owned()
             }
-            _ => words::stand(&stand) + &trouble,
+            _ => step_labels::stand(&stand) + &trouble,
         }
     });
     let digit =
@@ -323,7 +331,7 @@ fn spare(manual: ManualMode, standing: &ActorStatus, restart: Callback<Restart>)
         manual.pressed.set_value(Some(choice.clone()));
         restart.run(Restart::WithoutCrash(place.clone()));
     });
-    let label = words::spare(actor);
+    let label = step_labels::spare(actor);
     Some(view! { <button type="button" class="button spare" data-testid=testids::MANUAL_SPARE on:click=act>{label}</button> }.into_any())
 }
 
@@ -331,8 +339,7 @@ fn spare(manual: ManualMode, standing: &ActorStatus, restart: Callback<Restart>)
 fn PausedTools(manual: ManualMode, on_anew: Option<Callback<Restart>>, may_kill: bool) -> impl IntoView {
     let may_choose =
         manual.replay.offer.with_untracked(|offer| offer.as_ref().is_some_and(|offer| offer.may_choose));
-    let (step, resume) =
-        if may_choose { (words::SEED_ONCE, words::SEED_GOES_ON) } else { (words::ONE_STEP, words::GO_ON) };
+    let (step, resume) = if may_choose { ("Random step", "Finish randomly") } else { ("One step", "Resume") };
     let back = on_anew.filter(|_| may_choose).map(|restart| {
         let is_first = attribute(move || {
             manual.replay.count.track();
@@ -350,13 +357,13 @@ fn PausedTools(manual: ManualMode, on_anew: Option<Callback<Restart>>, may_kill:
                 type="button"
                 class="button"
                 id=testids::MANUAL_BACK
-                title=words::STEP_BACK_HELP
+                title="Repeats the run on a fresh database, without the last step"
                 aria-disabled=is_first
                 data-testid=testids::MANUAL_BACK
                 on:click=step_back
             >
                 <Sign icon=Icon::Back />
-                {words::STEP_BACK}
+                "Step back"
             </button>
         }
     });
@@ -370,7 +377,7 @@ fn PausedTools(manual: ManualMode, on_anew: Option<Callback<Restart>>, may_kill:
                 data-testid=testids::MANUAL_CRASH
                 on:click=press(move || kills.update(|kills| *kills = !*kills))
             >
-                {words::KILL}
+                "Crash an actor"
             </button>
         }
     });

@@ -5,11 +5,16 @@ use model::journal::event::{Entry, Event, OutageMode, OutageTarget, Text};
 use model::journal::manual::MoveAction;
 
 use super::load_sliders::LoadSliders;
+use crate::labs::state::manual::ManualMode;
+use crate::pictures::outage_labels;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, piece, press, text};
-use crate::state::manual::ManualMode;
 use crate::testids;
-use crate::words::outages as words;
+
+/// The note below the buttons.
+const ABOUT: &str = "An actor crashes before its next step and restarts from stored state. An outage \
+    affects only this run and lasts at most a minute, not counting pauses. Connections to PostgreSQL are really \
+    cut; the networks of the broker and the lock service are simulated.";
 
 /// The panel of faults for a live run in progress.
 #[component]
@@ -36,12 +41,12 @@ pub fn OutagePanel(
             data-mover="everybody"
         >
             <LoadSliders manual />
-            <div class="manual-tools" role="group" aria-label=words::BUTTONS title=words::ABOUT>
-                <h2 id="outages-title">{words::TITLE}</h2>
+            <div class="manual-tools" role="group" aria-label="Faults for this run" title=ABOUT>
+                <h2 id="outages-title">"Inject a fault"</h2>
                 {buttons}
                 {crashes}
             </div>
-            <p class="quiet">{words::ABOUT}</p>
+            <p class="quiet">{ABOUT}</p>
             <p class="fault" role="alert">{piece(move || manual.problem.get())}</p>
         </section>
     }
@@ -67,7 +72,7 @@ fn crash_button(manual: ManualMode, actor: Text) -> AnyView {
             pending_from.set(Some(replay.count.get_untracked()));
         }
     });
-    let label = text(move || actor.with_value(|actor| words::crash(actor, pending_from.get().is_some())));
+    let label = text(move || actor.with_value(|actor| crash_text(actor, pending_from.get().is_some())));
     view! { <button type="button" class="button" data-testid=testid on:click=crash>{label}</button> }
         .into_any()
 }
@@ -83,7 +88,9 @@ fn OutageButtons(manual: ManualMode, port: OutageTarget) -> impl IntoView {
     let inject = move |manner| manual.make(MoveAction::Inject { port, manner });
     let label =
         text(
-            move || if is_down() { words::lift(&words::port(port)) } else { words::cut(&words::port(port)) },
+            move || {
+                if is_down() { lift(&outage_labels::port(port)) } else { cut(&outage_labels::port(port)) }
+            },
         );
     let testid = text(move || format!("{}-{}", if is_down() { "lift" } else { "cut" }, port.name()));
     let switch = press(move || {
@@ -99,7 +106,7 @@ fn OutageButtons(manual: ManualMode, port: OutageTarget) -> impl IntoView {
                 inject(OutageMode::Stall);
             }
         });
-        let (label, testid) = (words::stall(&words::port(port)), format!("stall-{}", port.name()));
+        let (label, testid) = (stall_text(&outage_labels::port(port)), format!("stall-{}", port.name()));
         let is_disabled = text(move || if is_down() { "true" } else { "false" });
         view! { <button type="button" class="button" data-testid=testid aria-disabled=is_disabled on:click=stall>{label}</button> }
     });
@@ -107,4 +114,24 @@ fn OutageButtons(manual: ManualMode, port: OutageTarget) -> impl IntoView {
         <button type="button" class="button" id=id data-testid=testid on:click=switch>{label}</button>
         {stall}
     }
+}
+
+/// The button that crashes an actor, before and after it is pressed.
+fn crash_text(actor: &str, is_doomed: bool) -> String {
+    if is_doomed { format!("{actor} will crash") } else { format!("Crash {actor}") }
+}
+
+/// The button that ends an outage. It is as short as the one that starts it, so that other buttons do not move.
+fn lift(port: &str) -> String {
+    format!("Heal {port}")
+}
+
+/// The button that cuts the connections.
+fn cut(port: &str) -> String {
+    format!("Cut {port}")
+}
+
+/// The button that blocks all traffic on the connections.
+fn stall_text(port: &str) -> String {
+    format!("Stall {port}")
 }

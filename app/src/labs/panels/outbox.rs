@@ -1,13 +1,14 @@
 //! Shows the outbox's rows and the status of each.
 
 use leptos::prelude::*;
+use model::journal::event::Record;
 use model::view::fold::{FoldedRun, Outbox, OutboxRow, OutboxRowStatus};
 
-use super::icon::{Icon, Sign};
+use crate::labs::state::replay::Replay;
 use crate::platform::reactive::{piece, piece_when, text};
-use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::outbox as words;
+use crate::ui::icon::{Icon, Sign};
+use crate::ui::units::{count, duration};
 
 /// The most rows that are shown. Beyond that, sent rows are left out first, and then the newest.
 const ROWS_MAX: usize = 24;
@@ -25,7 +26,7 @@ pub fn OutboxPanel(
         let rows = piece(move || replay.with_stage_at(replay.moment(), |stage| rows(&stage.outbox)));
         view! {
             <section class="outbox panel" aria-labelledby="outbox-title" data-testid=testids::OUTBOX>
-                <h2 id="outbox-title">{text(move || replay.titled(words::TITLE))}</h2>
+                <h2 id="outbox-title">{text(move || replay.titled("Outbox"))}</h2>
                 <p class="outbox-summary" data-testid=testids::OUTBOX_SUMMARY>{summary}</p>
                 {rows}
             </section>
@@ -38,7 +39,7 @@ fn summary_line(stage: &FoldedRun) -> String {
     let outbox = &stage.outbox;
     let all = outbox.ever();
     let oldest_us = outbox.oldest_since_us().map(|since_us| stage.end_us.saturating_sub(since_us));
-    words::summary(outbox.depth(), oldest_us, all) + &words::slot(outbox.kept_bytes)
+    summary_text(outbox.depth(), oldest_us, all) + &slot(outbox.kept_bytes)
 }
 
 fn rows(outbox: &Outbox) -> AnyView {
@@ -54,8 +55,8 @@ fn rows(outbox: &Outbox) -> AnyView {
     });
     let shown: Vec<_> = kept.take(ROWS_MAX).map(|row| line(row, outbox)).collect();
     let later = all.len() - hidden_sent - shown.len();
-    let before = (hidden_sent > 0).then(|| view! { <p class="quiet">{words::before(hidden_sent)}</p> });
-    let after = (later > 0).then(|| view! { <p class="quiet">{words::after(later)}</p> });
+    let before = (hidden_sent > 0).then(|| view! { <p class="quiet">{before_text(hidden_sent)}</p> });
+    let after = (later > 0).then(|| view! { <p class="quiet">{after_text(later)}</p> });
     view! {
         {before}
         <ol class="outbox-rows">{shown}</ol>
@@ -81,9 +82,67 @@ fn line(row: &OutboxRow, outbox: &Outbox) -> AnyView {
             <span class="outbox-event">{row.id.to_string()}</span>
             <span class="outbox-state">
                 <Sign icon />
-                {words::standing(standing) + &locker.map(|by| words::and_locked(by)).unwrap_or_default()}
+                {standing_text(standing) + &locker.map(|by| and_locked(by)).unwrap_or_default()}
             </span>
         </li>
     }
     .into_any()
+}
+
+/// The number of unsent rows and the age of the oldest.
+fn summary_text(depth: usize, oldest_us: Option<u64>, all: usize) -> String {
+    match oldest_us {
+        None => format!("All rows are published: {all} of {all}."),
+        Some(oldest_us) => format!(
+            "{} to be sent, the oldest for {}. Published: {} of {all}.",
+            count(depth as u64, "row waits", "rows wait"),
+            duration(oldest_us),
+            all.saturating_sub(depth)
+        ),
+    }
+}
+
+/// The disk space that the relay's replication slot retains, if it has one.
+fn slot(kept_bytes: Option<u64>) -> String {
+    kept_bytes.map_or_else(String::new, |kept| {
+        format!(" The relay's replication slot retains {kept} bytes of WAL. If the relay stops reading, the WAL grows until the disk is full.")
+    })
+}
+
+/// The number of hidden rows before the list.
+fn before_text(rows: usize) -> String {
+    format!("{} before these.", count(rows as u64, "sent row", "sent rows"))
+}
+
+/// The number of hidden rows after the list.
+fn after_text(rows: usize) -> String {
+    format!("{} after these.", count(rows as u64, "row", "rows"))
+}
+
+/// The rows that a relay fetched or claimed; follows the relay's name.
+pub(crate) fn given(rows: &[Record], is_claim: bool) -> String {
+    let keys: Vec<&str> = rows.iter().map(|row| row.row.key.as_str()).collect();
+    let (many, keys) = (count(rows.len() as u64, "row", "rows"), keys.join(", "));
+    match rows.first().filter(|_| is_claim).map(|row| row.number("until_us").unsigned_abs()) {
+        Some(until_us) => format!("claims {many} until run time {}: {keys}.", duration(until_us)),
+        None => format!("finds {many} waiting: {keys}."),
+    }
+}
+
+/// A row's status.
+fn standing_text(standing: &OutboxRowStatus) -> String {
+    match standing {
+        OutboxRowStatus::Waits => "waits".to_owned(),
+        OutboxRowStatus::Claimed(by) => format!("claimed by {by}"),
+        OutboxRowStatus::Locked(by) => format!("locked by {by}"),
+        OutboxRowStatus::Parked => "parked: cannot be read".to_owned(),
+        OutboxRowStatus::Held(front) => format!("held behind {front}"),
+        OutboxRowStatus::Unmarked => "sent, not marked".to_owned(),
+        OutboxRowStatus::Sent => "sent".to_owned(),
+    }
+}
+
+/// Follows the status of a sent row that other relays skip.
+fn and_locked(by: &str) -> String {
+    format!("; locked by {by}")
 }

@@ -5,11 +5,20 @@ use model::journal::manual::MoveAction;
 use model::journal::wire::RunSummary;
 use model::spec::Pace;
 
-use super::icon::{Icon, Sign};
+use crate::labs::state::manual::ManualMode;
 use crate::platform::reactive::{Each, Live, Press, attribute, flag, piece, piece_when, press, text};
-use crate::state::manual::ManualMode;
 use crate::testids;
-use crate::words::replay_bar as words;
+use crate::ui::icon::{Icon, Sign};
+
+/// Starts or resumes the replay.
+pub(crate) const PLAY: &str = "Play";
+/// Shows one entry fewer.
+pub(crate) const BACK: &str = "Previous entry";
+/// Shows one entry more.
+pub(crate) const ON: &str = "Next entry";
+/// The error if the steps so far do not fit into an address.
+pub(crate) const TOO_MANY_MOVES: &str =
+    "There are too many steps before this point to fit into an address. Go to an earlier point.";
 
 /// The playback controls below the diagram.
 #[component]
@@ -28,16 +37,16 @@ pub fn ReplayBar(
     // In manual mode, a play button could be mistaken for a choice.
     let is_asked = Memo::new(move |_| manual.is_asked());
     let play = move || match (moves_on.get(), is_asked.get()) {
-        (true, _) => (crate::words::PAUSE, Icon::Pause),
-        (false, true) => (words::AGAIN, Icon::Again),
-        (false, false) => (words::PLAY, Icon::Play),
+        (true, _) => (crate::ui::labels::PAUSE, Icon::Pause),
+        (false, true) => ("Watch it again", Icon::Again),
+        (false, false) => (PLAY, Icon::Play),
     };
     let play_label = move || play().0;
     let play_icon = piece(move || view! { <Sign icon=play().1 /> });
     let scrub = move |event| replay.go_to(event_target_value(&event).parse().unwrap_or_default());
     let place = text(move || match (replay.moment(), replay.count.get()) {
-        (shown, all) if shown == all && !replay.is_over() => words::so_far(all),
-        (shown, all) => words::place(shown, all),
+        (shown, all) if shown == all && !replay.is_over() => so_far(all),
+        (shown, all) => place_text(shown, all),
     });
     let last = move || Some(replay.count.get().to_string());
     // The user can switch to manual mode from an earlier entry, even during the run. A run that was just requested advances
@@ -53,9 +62,9 @@ pub fn ReplayBar(
             class:is-empty=flag(move || replay.count.get() == 0 && !manual.is_replaced())
             class:is-proof=flag(move || !replay.lit.with(Vec::is_empty))
             role="group"
-            aria-label=words::TITLE
+            aria-label="Replay"
         >
-            <StepButton label=words::BACK icon=Icon::Back testid=testids::STEP_BACK act=press(move || replay.step(-1)) />
+            <StepButton label=BACK icon=Icon::Back testid=testids::STEP_BACK act=press(move || replay.step(-1)) />
             <button
                 type="button"
                 class="button icon-button"
@@ -66,8 +75,8 @@ pub fn ReplayBar(
             >
                 {play_icon}
             </button>
-            <StepButton label=words::ON icon=Icon::Forward testid=testids::STEP_FORWARD act=press(move || manual.step_on()) />
-            <div class="track" title=words::MARKS>
+            <StepButton label=ON icon=Icon::Forward testid=testids::STEP_FORWARD act=press(move || manual.step_on()) />
+            <div class="track" title="Bars: faults. Lines: conflicts. Triangles: evidence of a violation.">
                 <div
                     class="timeline"
                     aria-hidden="true"
@@ -83,13 +92,13 @@ pub fn ReplayBar(
                     max=attribute(last)
                     prop:max=text(move || replay.count.get().to_string())
                     prop:value=text(move || replay.moment().to_string())
-                    aria-label=words::SHOWN
+                    aria-label="Entries shown"
                     data-testid=testids::SCRUBBER
                     on:input=scrub
                 />
             </div>
             <StepButton
-                label=words::NEXT_TROUBLE
+                label="Next conflict or violation"
                 icon=Icon::Skip
                 testid=testids::NEXT_TROUBLE
                 act=press(move || replay.next_trouble())
@@ -106,7 +115,7 @@ pub fn ReplayBar(
 fn TakeOver(manual: ManualMode, take_over: Callback<()>) -> impl IntoView {
     let title = text(move || {
         let run = manual.replay.run;
-        words::take_over(run.with(|run| run.as_ref().is_some_and(|run| !run.spec.is_scheduled())))
+        take_over_text(run.with(|run| run.as_ref().is_some_and(|run| !run.spec.is_scheduled())))
     });
     view! {
         <button
@@ -116,7 +125,7 @@ fn TakeOver(manual: ManualMode, take_over: Callback<()>) -> impl IntoView {
             data-testid=testids::TAKE_OVER
             on:click=press(move || take_over.run(()))
         >
-            {words::TAKE_OVER}
+            "Step manually from here"
         </button>
         // While a run waits for the user, its own panel shows the error.
         <p class="fault" role="alert">{piece(move || manual.problem.get().filter(|_| manual.replay.is_over() || manual.goes_on() && !manual.may_break()))}</p>
@@ -136,9 +145,9 @@ fn Paces(manual: ManualMode) -> impl IntoView {
         let is_on =
             move || manual.replay.offer.with(|offer| offer.as_ref().is_some_and(|offer| offer.pace == pace));
         let words = match pace {
-            Pace::Watch => words::SLOW,
-            Pace::Brisk => words::BRISK,
-            Pace::Instant => words::INSTANT,
+            Pace::Watch => "Slow",
+            Pace::Brisk => "Fast",
+            Pace::Instant => "Instant",
         };
         view! {
             <button
@@ -153,7 +162,7 @@ fn Paces(manual: ManualMode) -> impl IntoView {
         }
     });
     view! {
-        <div class="manual-tools paces" role="group" aria-label=words::PACES data-testid=testids::PACES>
+        <div class="manual-tools paces" role="group" aria-label="Speed" data-testid=testids::PACES>
             {paces.each()}
         </div>
         <p class="fault" role="alert">{piece(move || manual.problem.get().filter(|_| !manual.may_break()))}</p>
@@ -187,5 +196,24 @@ pub fn StepButton(
         >
             <Sign icon=icon />
         </button>
+    }
+}
+
+/// The number of entries shown.
+fn place_text(shown: usize, all: usize) -> String {
+    format!("{shown} of {all} entries")
+}
+
+/// The number of entries while more arrive.
+fn so_far(all: usize) -> String {
+    format!("{all} entries so far")
+}
+
+/// The tooltip of the button that starts a manual run.
+fn take_over_text(is_live: bool) -> &'static str {
+    if is_live {
+        "Starts a new run on a fresh database, repeats the steps so far as closely as a live run allows, and lets you choose the next ones"
+    } else {
+        "Starts a new run on a fresh database, replays the steps so far, and lets you choose the next ones"
     }
 }

@@ -1,10 +1,8 @@
 //! Shows the source file of the strategy that ran, with line numbers.
 
 use crate::platform::reactive::Each;
-use leptos::prelude::*;
-
 use crate::testids;
-use crate::words::strategy as words;
+use leptos::prelude::*;
 
 /// A collapsible listing of a source file.
 #[component]
@@ -17,7 +15,7 @@ pub fn SourceFile(
     let lines = text.lines().map(|line| view! { <span class="line">{line.to_owned()}</span> }).each();
     view! {
         <details class="source" data-testid=testids::SOURCE>
-            <summary>{words::SOURCE}<code>{path.clone()}</code></summary>
+            <summary>"Source code: "<code>{path.clone()}</code></summary>
             <pre tabindex="0" role="region" aria-label=path>
                 <code>{lines}</code>
             </pre>

@@ -7,10 +7,17 @@ use model::view::fold::partition_name;
 use model::view::tables::{Partition, Tables, key_of};
 use web_sys::MouseEvent;
 
+use crate::labs::state::replay::Replay;
 use crate::platform::reactive::{flag, piece_when, text};
-use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::tables as words;
+use crate::ui::units::count;
+
+/// The heading.
+const TITLE: &str = "Table contents";
+/// Shown while all tables are empty.
+const EMPTY: &str = "No table has a row yet.";
+/// The headings of their columns.
+const OFFSETS: [&str; 4] = ["partition", "acknowledged up to", "next offset", "not acknowledged"];
 
 /// The most rows of a table that are shown.
 const ROWS_MAX: usize = 30;
@@ -35,7 +42,7 @@ pub fn TablesPanel(
         move || {
             view! {
                 <details class="tables panel" prop:open=flag(move || is_open.get()) data-testid=testids::TABLES>
-                    <summary on:click=toggle><h2>{words::TITLE}</h2></summary>
+                    <summary on:click=toggle><h2>{TITLE}</h2></summary>
                     {piece_when(move || is_open.get(), contents(replay))}
                 </details>
             }
@@ -52,8 +59,8 @@ fn contents(replay: Replay) -> impl Fn() -> AnyView + Send + 'static {
                 .with_entries(|entries| tables_as_text(&Tables::after(&entries[..shown.min(entries.len())])))
         });
         view! {
-            <pre class="table-scroll" tabindex="0" aria-label=words::TITLE>{output}</pre>
-            <p class="quiet">{text(move || words::about(replay.moment()))}</p>
+            <pre class="table-scroll" tabindex="0" aria-label=TITLE>{output}</pre>
+            <p class="quiet">{text(move || about(replay.moment()))}</p>
         }
         .into_any()
     }
@@ -67,7 +74,7 @@ fn tables_as_text(Tables { rows, partitions, retry, .. }: &Tables) -> String {
         let name = first.table.clone();
         let count = left.iter().take_while(|(row, _)| row.table == name).count();
         let rest = left.split_off(count);
-        write(&mut output, &words::rows(&name, count, ROWS_MAX), &table(&left));
+        write(&mut output, &rows_text(&name, count, ROWS_MAX), &table(&left));
         left = rest;
     }
     if !partitions.is_empty() {
@@ -77,11 +84,11 @@ fn tables_as_text(Tables { rows, partitions, retry, .. }: &Tables) -> String {
         };
         let lines = (0..).zip(partitions).filter(is_there);
         let lines = lines.map(|(number, partition)| offsets(partition_name(number, *retry), partition));
-        let heads = words::OFFSETS.map(str::to_owned).to_vec();
+        let heads = OFFSETS.map(str::to_owned).to_vec();
         let lines: Vec<Line> = [heads].into_iter().chain(lines).collect();
-        write(&mut output, words::PARTITIONS, &lines);
+        write(&mut output, "Broker partitions", &lines);
     }
-    if output.is_empty() { words::EMPTY.to_owned() } else { output }
+    if output.is_empty() { EMPTY.to_owned() } else { output }
 }
 
 /// Returns a table's header and its first rows.
@@ -137,6 +144,19 @@ fn write(output: &mut String, title: &str, lines: &[Line]) {
     }
 }
 
+/// The note below the tables.
+fn about(seq: usize) -> String {
+    format!(
+        "Committed data up to entry {seq}. A write whose response was lost appears once an actor reads it. Leases are read at the end of the run. The provider's data is not in this database."
+    )
+}
+
+/// A table's name and size, and the number of rows shown if it is truncated.
+fn rows_text(name: &str, rows: usize, shown: usize) -> String {
+    let all = count(rows as u64, "row", "rows");
+    if rows > shown { format!("{name}: {all}, the first {shown}") } else { format!("{name}: {all}") }
+}
+
 #[cfg(test)]
 mod tests {
     use model::journal::event::Entry;
@@ -154,6 +174,6 @@ mod tests {
             serde_json::from_value(json!({ "seq": 1, "at_us": 1, "wall_us": 1, "event": event })).unwrap();
         let wanted = "inbox: 1 row\n  id        | at_us | by        \n  ----------+-------+-----------\n  payment-1 | 7     | consumer-1\n";
         assert_eq!(tables_as_text(&Tables::after(&[entry])), wanted);
-        assert_eq!(tables_as_text(&Tables::default()), words::EMPTY);
+        assert_eq!(tables_as_text(&Tables::default()), EMPTY);
     }
 }

@@ -3,13 +3,24 @@
 use leptos::prelude::*;
 use model::journal::verdict::{Evidence, Judgement, Ruling, Verdict};
 use model::journal::wire::RunState;
+use model::spec::Spec;
 
-use super::icon::{Icon, Sign};
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::replay::Replay;
+use crate::labs::summary;
 use crate::platform::reactive::{Each, flag, piece, press};
-use crate::state::CatalogHandle;
-use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::{ruling, summary, verdict as words};
+use crate::ui::icon::{Icon, Sign};
+use crate::ui::labels::ruling;
+use crate::ui::units::count;
+
+/// Shown while the run is queued.
+pub(crate) const QUEUED: &str = "The run is queued: the server is busy with other runs.";
+/// Shown for an interrupted run.
+const INTERRUPTED: &str =
+    "The run was interrupted. It can show that an invariant broke, but not that one holds.";
+/// Highlights the evidence.
+pub(crate) const SHOW_ME: &str = "Show me";
 
 /// The verdict's panel. It is in the page from the start, so that screen readers announce the verdict.
 #[component]
@@ -20,10 +31,12 @@ pub fn VerdictPanel(
     catalog: CatalogHandle,
 ) -> impl IntoView {
     let waiting = move || match replay.state.get() {
-        None => words::EMPTY,
-        Some(RunState::Queued) => words::QUEUED,
-        Some(RunState::Running | RunState::Finished) => words::RUNNING,
-        Some(RunState::Interrupted) => words::INTERRUPTED,
+        None => "The verdict is computed from the journal when a run ends.",
+        Some(RunState::Queued) => QUEUED,
+        Some(RunState::Running | RunState::Finished) => {
+            "The run is in progress. The verdict appears when it ends."
+        }
+        Some(RunState::Interrupted) => INTERRUPTED,
     };
     let body = piece(move || match replay.verdict.get() {
         None => view! { <p class="quiet">{waiting()}</p> }.into_any(),
@@ -42,7 +55,7 @@ pub fn VerdictPanel(
     });
     view! {
         <section class="verdict panel" aria-labelledby="verdict-title">
-            <h2 id="verdict-title">{words::TITLE}</h2>
+            <h2 id="verdict-title">"Verdict"</h2>
             <div aria-live="polite" data-testid=testids::VERDICT>
                 {body}
             </div>
@@ -74,16 +87,16 @@ pub fn VerdictLine(
                 };
                 view! { <p class=head_class(&verdict)><Sign icon=icon />{words}</p> }.into_any()
             }
-            None => view! { <p class="verdict-head quiet">{words::NOT_YET}</p> }.into_any(),
+            None => view! { <p class="verdict-head quiet">"No verdict yet."</p> }.into_any(),
         }
     });
     view! { <div class="verdict">{line}</div> }
 }
 
 /// Adds the run's failures that break no invariant to the summary of its verdict.
-pub(super) fn headline(replay: Replay, verdict: &Verdict, summary: String) -> String {
+pub(crate) fn headline(replay: Replay, verdict: &Verdict, summary: String) -> String {
     replay.run.with_untracked(|run| match run {
-        Some(run) => summary::headline(summary, verdict, &run.spec),
+        Some(run) => headline_text(summary, verdict, &run.spec),
         None => summary,
     })
 }
@@ -111,7 +124,7 @@ fn JudgementItem(judgement: Judgement, replay: Replay, catalog: CatalogHandle) -
         Ruling::Broken => Icon::Cross,
         Ruling::Undecided => Icon::Question,
     };
-    let times = (judgement.count > 1).then(|| words::times(judgement.count));
+    let times = (judgement.count > 1).then(|| times_text(judgement.count));
     let evidence = (!judgement.evidence.is_empty())
         .then(|| view! { <EvidenceList judgement=judgement.clone() replay /> });
     view! {
@@ -124,11 +137,11 @@ fn JudgementItem(judgement: Judgement, replay: Replay, catalog: CatalogHandle) -
             <p class="rule">{rule}</p>
             <dl class="expected-found">
                 <div>
-                    <dt>{words::EXPECTED}</dt>
+                    <dt>"Expected"</dt>
                     <dd>{judgement.expected}</dd>
                 </div>
                 <div>
-                    <dt>{words::FOUND}</dt>
+                    <dt>"Found"</dt>
                     <dd>{judgement.found}</dd>
                 </div>
             </dl>
@@ -155,7 +168,7 @@ fn EvidenceList(judgement: Judgement, replay: Replay) -> impl IntoView {
                     crate::platform::browser::scroll_to_stage();
                 })
             >
-                {words::SHOW_ME}
+                {SHOW_ME}
             </button>
         }
     });
@@ -190,4 +203,40 @@ fn EvidenceItem(evidence: Evidence, replay: Replay) -> impl IntoView {
             })}
         </li>
     }
+}
+
+/// The failures that break no invariant, such as `11 of 16 buyers gave up`.
+fn unjudged(verdict: &Verdict, spec: &Spec) -> Option<String> {
+    let metrics = &verdict.metrics;
+    let (failed, all) = (metrics.gave_up, metrics.operations);
+    // An operation that crashed has no outcome.
+    let outcomes =
+        [metrics.done, metrics.replayed, metrics.sold_out].into_iter().fold(failed, u64::saturating_add);
+    let bound = if outcomes < all { "at least " } else { "" };
+    let (one, many, fate) = match spec.scenario.as_str() {
+        "stock" if all == spec.setting("buyers") => ("buyer", "buyers", "gave up"),
+        "stock" => ("purchase", "purchases", "failed"),
+        "transfer" => ("transfer", "transfers", "failed"),
+        "checkout" => ("order", "orders", "failed"),
+        // A dual write can end with an error although its transaction has committed.
+        _ => ("operation", "operations", "ended with an error"),
+    };
+    let failures = (failed > 0).then(|| format!("{bound}{failed} of {} {fate}", count(all, one, many)));
+    let repair = verdict.needs_a_person.then(|| "manual repair is needed".to_owned());
+    let all = Vec::from_iter(failures.into_iter().chain(repair));
+    (!all.is_empty()).then(|| all.join(", and "))
+}
+
+/// Adds the failures that break no invariant to the summary of a verdict.
+fn headline_text(summary: String, verdict: &Verdict, spec: &Spec) -> String {
+    match unjudged(verdict, spec) {
+        Some(failures) if verdict.holds() => format!("{summary}, but {failures}"),
+        Some(failures) => format!("{summary}; {failures}"),
+        None => summary,
+    }
+}
+
+/// The number of violations; follows the ruling.
+pub(crate) fn times_text(count: u64) -> String {
+    format!(", {count} times")
 }

@@ -3,14 +3,13 @@
 use std::f64::consts::TAU;
 
 use leptos::prelude::*;
-use model::journal::event::Text;
-use model::view::fold::{Wait, Waits};
+use model::journal::event::{Lock, Text};
+use model::view::fold::{Awaited, Wait, Waits};
 
+use crate::labs::state::replay::Replay;
+use crate::pictures::diagram::svg::coordinate;
 use crate::platform::reactive::{Each, piece, text};
-use crate::stage::svg::coordinate;
-use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::waits as words;
 
 /// With more actors than this, the waits are only listed as text.
 const NODES_MAX: usize = 10;
@@ -33,7 +32,7 @@ pub fn WaitGraph(
     let drawn = piece(move || waits.with(graph));
     view! {
         <section class="wait-graph" aria-labelledby="waits-title" data-testid=testids::WAIT_GRAPH>
-            <h3 id="waits-title">{text(move || replay.titled_at(words::TITLE, moment()))}</h3>
+            <h3 id="waits-title">{text(move || replay.titled_at("Wait-for graph", moment()))}</h3>
             {drawn}
         </section>
     }
@@ -42,18 +41,18 @@ pub fn WaitGraph(
 fn graph(waits: &Waits) -> AnyView {
     let arrows = waits.arrows();
     if arrows.is_empty() {
-        return view! { <p class="quiet">{words::NOBODY}</p> }.into_any();
+        return view! { <p class="quiet">"No actor is waiting for a lock or a lease."</p> }.into_any();
     }
     let circle = waits.circle();
     let deadlock_note = (!circle.is_empty()).then(|| {
-        let sentence = words::deadlock(&circle.join(", "), waits.victim().is_some());
+        let sentence = deadlock(&circle.join(", "), waits.victim().is_some());
         view! { <p class="deadlock" role="alert">{sentence}</p> }
     });
     let names = names(&arrows);
     let drawing = (names.len() <= NODES_MAX).then(|| drawing(&arrows, &names, &circle));
     let sentences = arrows.iter().map(|arrow| {
         let testid = format!("wait-{}-{}", arrow.waiter, arrow.holder);
-        view! { <li data-testid=testid>{words::wait(arrow)}</li> }
+        view! { <li data-testid=testid>{wait(arrow)}</li> }
     });
     view! {
         {deadlock_note}
@@ -88,7 +87,7 @@ fn drawing(arrows: &[Wait], names: &[Text], circle: &[Text]) -> AnyView {
     });
     let nodes = names.iter().zip(&places).map(|(name, at)| node(name, *at, circle.contains(name)));
     let height = if names.len() == 2 { HEIGHT_OF_TWO } else { HEIGHT };
-    let label = arrows.iter().map(words::wait).collect::<Vec<_>>().join(" ");
+    let label = arrows.iter().map(wait).collect::<Vec<_>>().join(" ");
     view! {
         <svg viewBox=format!("0 0 {WIDTH:.0} {height:.0}") role="img" aria-label=label>
             {lines.each()}
@@ -142,7 +141,7 @@ fn line(arrow: &Wait, from: (f64, f64), to: (f64, f64), in_cycle: bool, is_mutua
     let [tail, tip, left, right] =
         [start, end, (bx + wx, by + wy), (bx - wx, by - wy)].map(|(x, y)| format!("{x:.1} {y:.1}"));
     let path = format!("M{tail}L{tip}M{left}L{tip}L{right}");
-    let words = arrow.awaited.as_ref().map(words::awaited).unwrap_or_default();
+    let words = arrow.awaited.as_ref().map(awaited).unwrap_or_default();
     let middle =
         ((start.0 + end.0) / 2.0, (start.1 + end.1) / 2.0 + if aside > 0.0 { 12.0 * ux - 2.0 } else { -7.0 });
     let class = match (in_cycle, arrow.is_queued) {
@@ -163,4 +162,34 @@ fn line(arrow: &Wait, from: (f64, f64), to: (f64, f64), in_cycle: bool, is_mutua
 fn edge(ux: f64, uy: f64) -> f64 {
     let (across, down) = (NODE.0 / ux.abs().max(1e-6), NODE.1 / uy.abs().max(1e-6));
     across.min(down)
+}
+
+/// Describes a deadlock, and whether the database resolved it.
+fn deadlock(actors: &str, is_broken: bool) -> String {
+    let end = if is_broken { " The database aborted one of them." } else { "" };
+    format!("Deadlock: {actors} wait for each other.{end}")
+}
+
+/// The awaited lock or lease, short enough for an arrow's label.
+fn awaited(awaited: &Awaited) -> String {
+    match awaited {
+        Awaited::Lock(Lock::Row { row } | Lock::Key { row }) => row.to_string(),
+        Awaited::Lock(Lock::Unit { of }) => format!("a unit of {}", of.key),
+        Awaited::Lock(Lock::Database) => "write lock".to_owned(),
+        Awaited::Lock(Lock::Advisory { name }) => name.to_string(),
+        Awaited::Lock(Lock::OpenTransactions) => "open transactions".to_owned(),
+        Awaited::Lease(_) => "lease".to_owned(),
+    }
+}
+
+/// An arrow of the wait-for graph as a sentence.
+fn wait(wait: &Wait) -> String {
+    let Wait { waiter, holder, .. } = wait;
+    match &wait.awaited {
+        Some(awaited) if wait.is_queued => format!("{waiter} is queued behind {holder} for {awaited}."),
+        // PostgreSQL also reports the waiters that are ahead in the queue.
+        Some(Awaited::Lock(lock)) => format!("{waiter} waits for {lock}, behind {holder}."),
+        Some(awaited) => format!("{waiter} waits for {awaited}, held by {holder}."),
+        None => format!("{waiter} was refused: it would have waited for {holder}."),
+    }
 }

@@ -10,7 +10,7 @@ pub fn follow(replay: Replay, id: String) {
     #[cfg(feature = "hydrate")]
     {
         // Set at once, so that the next caller sees that a feed is open.
-        leptos::prelude::Set::set(&replay.connection, crate::state::replay::Connection::Connecting);
+        leptos::prelude::Set::set(&replay.connection, crate::labs::state::replay::Connection::Connecting);
         leptos::task::spawn_local(socket::follow(replay, id));
     }
     #[cfg(not(feature = "hydrate"))]

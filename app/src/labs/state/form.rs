@@ -4,8 +4,8 @@ use leptos::prelude::*;
 use model::spec::catalog::Setting;
 use model::spec::{FieldError, FieldErrors, InjectedFault, RAFT, Spec};
 
-use crate::state::CatalogHandle;
-use crate::state::draft::{Draft, key_of};
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::draft::{Draft, key_of};
 
 /// The state that all fields of a form share. Copies refer to the same form.
 #[derive(Debug, Clone, Copy)]

@@ -6,9 +6,9 @@ use model::journal::manual::{ManualMove, MoveAction, Mover, Offer};
 use model::spec::{Pace, Spec};
 
 use crate::client::runs;
+use crate::labs::state::replay::{Connection, Replay};
 use crate::platform::browser;
 use crate::platform::reactive::effect;
-use crate::state::replay::{Connection, Replay};
 
 /// The status for a user who may not control this run.
 const FORBIDDEN: u16 = 403;

@@ -16,12 +16,12 @@ use model::journal::verdict::{Evidence, Verdict};
 use model::journal::wire::{RunState, RunSummary};
 use model::view::fold::FoldedRun;
 
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::journal::Journal;
+use crate::pictures::diagram::axis::{Axis, Zoom};
+use crate::pictures::diagram::picture::{View, Violation};
 use crate::platform::browser;
 use crate::platform::reactive::clear_subscribers;
-use crate::stage::axis::{Axis, Zoom};
-use crate::stage::picture::{View, Violation};
-use crate::state::CatalogHandle;
-use crate::state::journal::Journal;
 pub use rerun::Restart;
 
 /// The id of the caption of the selected entry, which is above the diagram, or below it on a phone.

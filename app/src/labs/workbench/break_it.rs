@@ -4,12 +4,12 @@ use leptos::prelude::*;
 use model::spec::query::workbench_address;
 
 use super::state::Workbench;
-use crate::pages::recording::Recording;
+use crate::labs::recording::Recording;
+use crate::labs::state::draft::START_KEY;
+use crate::labs::state::replay::PICKED;
 use crate::platform::browser;
 use crate::platform::reactive::piece;
-use crate::state::draft::START_KEY;
-use crate::state::replay::PICKED;
-use crate::words::{question, search, workbench as words};
+use crate::reference::search;
 
 /// The recording of the scenario's classic failure.
 #[component]
@@ -21,7 +21,7 @@ pub fn ExamplePicture(workbench: Workbench) -> impl IntoView {
         let picture = Recording::embedded(&scenario)?.picture.as_ref()?.view(usize::MAX);
         let caption = form.catalog.with_value(|catalog| {
             let example = &catalog.scenarios.iter().find(|card| card.name == scenario)?.example;
-            catalog.strategy(&scenario, &example.strategy).map(|card| question::example(&card.title))
+            catalog.strategy(&scenario, &example.strategy).map(|card| example_text(&card.title))
         });
         Some(view! {
             <figure class="example-picture" data-testid="classic-picture">
@@ -49,8 +49,13 @@ pub fn BreakIt(workbench: Workbench) -> impl IntoView {
                 <a class="button primary" href=format!("{address}&{START_KEY}=1") data-testid="break-it" on:click=start>
                     {search::BREAK}
                 </a>
-                <p>{words::BREAK_ABOUT}</p>
+                <p>"Watch this lab's failure, then replay it with the fix."</p>
             </div>
         })
     })
+}
+
+/// The caption of the picture that a lab opens on.
+fn example_text(strategy: &str) -> String {
+    format!("An example with \u{201c}{strategy}\u{201d}, not a run of your settings")
 }

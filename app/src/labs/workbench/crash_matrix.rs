@@ -12,10 +12,18 @@ use super::search_panel::{Column, Search, SearchPanel, outcome, settings, word};
 use super::sections::Section;
 use super::state::Workbench;
 use crate::client::runs;
+use crate::pictures::sentence::failure_point;
 use crate::platform::reactive::{Each, piece};
 use crate::testids;
-use crate::words::matrix as words;
-use crate::words::sentence::failure_point;
+use crate::ui::units::count;
+
+/// The introduction.
+const ABOUT: &str = "Each dot is a real run with a crash at that place, instead of your injected faults. The \
+    process restarts from stored state. Press a dot to watch its run.";
+/// The table's caption.
+const CAPTION: &str = "The result of a crash before each step, for each design";
+/// The heading of the first column.
+const BEFORE: &str = "Crash before";
 
 /// The matrix's panel. A scenario without designs has it only on request, with one row for the form's strategy.
 #[component]
@@ -48,7 +56,7 @@ pub fn CrashMatrix(workbench: Workbench) -> impl IntoView {
         let found =
             piece(move || search.columns.with(|columns| picture(columns, workbench, tried_with.get())))
                 .into_any();
-        let words = [words::TITLE, words::ABOUT, words::TRY];
+        let words = ["Crash points", ABOUT, "Try every crash point"];
         view! { <SearchPanel words testid=testids::TRY_CRASHES search on_try found section=Section::CrashPoints open=workbench.sections /> }.into_any()
     })
 }
@@ -59,7 +67,7 @@ fn try_all(search: Search, workbench: Workbench, tried_with: RwSignal<String>) {
     let designs = workbench.form.catalog.with_value(|catalog| designs(&spec, catalog));
     // Failures caused by the form's other faults would be blamed on the crash.
     spec.faults.clear();
-    tried_with.set(words::tried_with(&workbench.form.catalog.with_value(|catalog| {
+    tried_with.set(tried_with_text(&workbench.form.catalog.with_value(|catalog| {
         // Do not report the form's value for a parameter that the designs set themselves.
         let offered = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.settings);
         for setting in offered
@@ -73,7 +81,7 @@ fn try_all(search: Search, workbench: Workbench, tried_with: RwSignal<String>) {
     search.columns.set(Vec::new());
     spawn_local(async move {
         for design in designs {
-            search.said.set(words::trying(&design.title));
+            search.said.set(trying(&design.title));
             match runs::matrix(&design.of(&spec)).await {
                 // The table was cleared meanwhile, and its last columns would be mistaken for all of it.
                 _ if tried_with.with_untracked(String::is_empty) => break,
@@ -118,7 +126,7 @@ fn picture(designs: &[Column], workbench: Workbench, tried_with: String) -> AnyV
     let rows = designs.iter().map(|design| row(design, workbench)).each();
     let sums = designs.iter().map(|design| view! { <li>{sum(design, workbench)}</li> }).each();
     view! {
-        <div role="group" aria-label=words::CAPTION data-testid=testids::MATRIX>{rows}</div>
+        <div role="group" aria-label=CAPTION data-testid=testids::MATRIX>{rows}</div>
         <ul class="matrix-sums" data-testid=testids::MATRIX_SUMS>{sums}</ul>
         <p class="quiet">{tried_with}</p>
     }
@@ -135,7 +143,7 @@ fn sum(column: &Column, workbench: Workbench) -> String {
             None => failures.push((word, 1)),
         }
     }
-    words::came_of(&column.title, &failures, column.points.len())
+    came_of(&column.title, &failures, column.points.len())
 }
 
 /// A design's actors, each with its steps in their order.
@@ -163,7 +171,66 @@ fn crash_point(design: &Column, actor: &str, step: &str, workbench: Workbench) -
     let point = design.points.iter().find(|point| point.at == at)?;
     let name = step.split('#').next()?;
     let found: Vec<&str> = point.broken.iter().map(|(_, found)| found.as_str()).collect();
-    let title = words::crash_before(&at, failure_point(actor, name).map(|point| point.name), &found);
+    let title = crash_before(&at, failure_point(actor, name).map(|point| point.name), &found);
     let dot = outcome(workbench, point, format!("matrix-{}-{at}", design.title));
-    Some(view! { <li title=title>{dot}<span class="crash-step">{words::step(name)}</span></li> }.into_any())
+    Some(view! { <li title=title>{dot}<span class="crash-step">{step_text(name)}</span></li> }.into_any())
+}
+
+/// The status while a design is tested.
+fn trying(design: &str) -> String {
+    format!("Testing every crash point of: {design}")
+}
+
+/// The engines, the non-default settings and the seed of the runs.
+fn tried_with_text(settings: &[String]) -> String {
+    format!(
+        "Tested with {}. The dots also show failures that these settings cause without a crash.",
+        settings.join(", ")
+    )
+}
+
+/// A design's failures, each with the number of crash points that cause it.
+fn came_of(design: &str, harm: &[(String, usize)], all: usize) -> String {
+    let points = count(all as u64, "point", "points");
+    if harm.is_empty() {
+        return format!("{design}: holds at all {points}");
+    }
+    let each = harm.iter().map(|(word, times)| format!("{times} \u{d7} {word}"));
+    format!("{design}, {points}: {}", each.collect::<Vec<_>>().join("; "))
+}
+
+/// A dot's tooltip: its step, the step's usual name as a point of failure, and the findings of its run.
+fn crash_before(at: &str, point: Option<&str>, found: &[&str]) -> String {
+    let point = point.map(|name| format!(" ({name})")).unwrap_or_default();
+    format!("{BEFORE} {at}{point}\n{}", found.join("; ")).trim_end().to_owned()
+}
+
+/// The label of a step's chip. Most steps are named by a regular verb.
+fn step_text(name: &str) -> String {
+    let label = match name {
+        "acquire" => "asks for lease",
+        "answer" => "gets answer",
+        "apply" => "applies",
+        "claim" => "polls",
+        "conclude" => "ends order",
+        "fence" => "sets token",
+        "fetch" => "fetches",
+        "key" => "saves key",
+        "look" => "looks up",
+        "mark" => "marks sent",
+        "memorise" => "caches ID",
+        "notify" => "notifies",
+        "order" => "saves order",
+        "outbox" => "saves event",
+        "pay" => "charges",
+        "publish" => "publishes",
+        "recall" => "checks cache",
+        "remember" => "saves ID",
+        "retry" => "retries",
+        "rollback" => "rolls back",
+        "slot" => "creates slot",
+        "version" => "checks version",
+        verb => return format!("{verb}s"),
+    };
+    label.to_owned()
 }

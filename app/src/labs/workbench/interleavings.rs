@@ -13,7 +13,12 @@ use super::state::Workbench;
 use crate::client::runs;
 use crate::platform::reactive::piece;
 use crate::testids;
-use crate::words::explore as words;
+use crate::ui::units::count;
+
+/// The introduction.
+const ABOUT: &str = "Runs the current settings once for each possible interleaving and checks every \
+    run. Injected faults stay where they are. The search stops after 250 runs and omits runs that take too long. \
+    A result for two actors says nothing about three.";
 
 /// The most interleavings that are listed.
 const ROWS_MAX: usize = 30;
@@ -24,13 +29,13 @@ pub fn InterleavingsPanel(workbench: Workbench) -> impl IntoView {
     let search = Search::default();
     let on_try = Callback::new(move |()| try_all(search, workbench));
     let found = piece(move || search.columns.with(|columns| found(columns, workbench))).into_any();
-    let words = [words::TITLE, words::ABOUT, words::TRY];
+    let words = ["All interleavings", ABOUT, "Run all interleavings"];
     view! { <SearchPanel words testid=testids::TRY_ORDERS search on_try found section=Section::Interleavings open=workbench.sections /> }
 }
 
 fn try_all(search: Search, workbench: Workbench) {
     let Some(spec) = search.begin(workbench) else { return };
-    search.said.set(words::TRYING.to_owned());
+    search.said.set("Running the interleavings one by one".to_owned());
     spawn_local(async move {
         match runs::explore(&spec).await {
             Ok(explored) => {
@@ -53,7 +58,7 @@ fn column(workbench: Workbench, spec: &Spec, found: Reduced) -> Column {
     let (fine, broken): (Vec<_>, Vec<_>) =
         found.orders.into_iter().zip(found.counts).partition(|(order, _)| order.is_fine());
     let run = workbench.form.catalog.with_value(|catalog| description(spec, catalog));
-    let title = words::survived(&run, passed, total, found.is_all);
+    let title = survived(&run, passed, total, found.is_all);
     Column {
         title,
         points: broken.into_iter().chain(fine).map(|(order, count)| point(order, count, spec)).collect(),
@@ -66,14 +71,14 @@ fn description(spec: &Spec, catalog: &Catalog) -> String {
     let mut description = card.map(|card| card.title.clone()).unwrap_or_default();
     let faults = spec.faults.iter().map(|fault| [fault.name(), &fault.place()].join(" "));
     for setting in settings(spec, catalog).into_iter().chain(faults) {
-        description = description + words::AND + &setting;
+        description = description + ", " + &setting;
     }
     description
 }
 
 /// An interleaving for display: its turns and its result, to be played at the form's speed.
 fn point(order: ExploredInterleaving, count: u64, form: &Spec) -> CrashResult {
-    let at = order.turns(words::THEN) + &words::equivalent(count.saturating_sub(1));
+    let at = order.turns(" · ") + &equivalent(count.saturating_sub(1));
     let spec = Spec { pace: form.pace, ..order.spec };
     CrashResult {
         at,
@@ -99,11 +104,26 @@ fn found(columns: &[Column], workbench: Workbench) -> AnyView {
     });
     let mut rows: Vec<AnyView> = rows.collect();
     if last.points.len() > ROWS_MAX {
-        rows.push(view! { <li>{words::MORE}<code>{words::MORE_COMMAND}</code></li> }.into_any());
+        rows.push(
+            view! { <li>"and more; list them with "<code>"interleave explore SPEC.json"</code></li> }
+                .into_any(),
+        );
     }
     view! {
         <ul class="matrix-sums" data-testid=testids::ORDER_SUMS>{sums}</ul>
         <ol class="orders" data-testid=testids::ORDERS>{rows}</ol>
     }
     .into_any()
+}
+
+/// The number of interleavings that pass; `run` describes the settings.
+fn survived(run: &str, fine: u64, all: u64, is_all: bool) -> String {
+    let orders = count(all, "interleaving", "interleavings");
+    let rest = if is_all { "" } else { "; there are more" };
+    format!("{run}: holds in {fine} of {orders}{rest}")
+}
+
+/// Follows an interleaving that also represents this many others.
+fn equivalent(others: u64) -> String {
+    if others == 0 { String::new() } else { format!(" (and {others} equivalent)") }
 }

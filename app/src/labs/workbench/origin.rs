@@ -3,10 +3,9 @@
 use leptos::prelude::*;
 
 use super::state::Workbench;
-use crate::pages::subject::{Page, Subject};
-use crate::pages::{recipes, symptoms};
+use crate::learn::subject::{Page, Subject};
 use crate::platform::reactive::piece;
-use crate::words::workbench as words;
+use crate::reference::{recipes, symptoms};
 
 /// The strip of the subject that opened the lab. A recipe opens it through a symptom.
 pub fn strip(workbench: Workbench) -> Option<AnyView> {
@@ -21,11 +20,11 @@ pub fn Origin(workbench: Workbench) -> impl IntoView {
     piece(move || {
         let (symptom, recipe) = names.get()?;
         let recipe = (!recipe.is_empty()).then(|| {
-            view! { <a href=recipes::address(recipe) data-testid="origin-recipe">{crate::words::recipes::TAKE_HOME}</a> }
+            view! { <a href=recipes::address(recipe) data-testid="origin-recipe">{crate::reference::recipes::content::TAKE_HOME}</a> }
         });
         Some(view! {
             <p class="run-origin reference-links">
-                <a href=format!("{}#{symptom}", symptoms::PAGE) data-testid="origin-symptom">{words::TO_SYMPTOM}</a>
+                <a href=format!("{}#{symptom}", symptoms::PAGE) data-testid="origin-symptom">"Back to the symptom"</a>
                 {recipe}
             </p>
         })

@@ -11,18 +11,16 @@ use super::interleavings::InterleavingsPanel;
 use super::sections::Tabs;
 use super::state::Workbench;
 use super::strategy_table::StrategyTable;
-use crate::pages::run::{start_explanation, start_feed};
-use crate::pages::screen::Screen;
-use crate::parts::challenge::invariant_title;
-use crate::parts::keys::RunKeys;
-use crate::parts::predict::Answer;
+use crate::labs::panels::Screen;
+use crate::labs::predict::Answer;
+use crate::labs::run::{start_explanation, start_feed};
+use crate::labs::state::form::Form;
+use crate::labs::state::replay::Replay;
+use crate::labs::{summary, workbench};
+use crate::learn::challenges::links::invariant_title;
 use crate::platform::reactive::{Each, effect, flag, piece, press, text};
-use crate::state::form::Form;
-use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::manual::reached;
-use crate::words::summary;
-use crate::words::workbench as words;
+use crate::ui::keys::RunKeys;
 
 /// Renders the run and the suggestions for what to try next.
 pub fn played(workbench: Workbench, presenting: RwSignal<bool>) -> AnyView {
@@ -124,12 +122,12 @@ fn NextSteps(workbench: Workbench) -> impl IntoView {
     let link = piece(move || {
         workbench.replay.run.with(|run| run.as_ref().map(|run| format!("/runs/{}", run.id))).map(|href| {
             view! {
-                <a class="button" href=href data-testid=testids::RUN_LINK>{words::OWN_PAGE}</a>
+                <a class="button" href=href data-testid=testids::RUN_LINK>"Share or export this run"</a>
             }
         })
     });
     let stop = move || {
-        view! { <button type="button" class="button" on:click=press(move || workbench.stop())>{words::STOP}</button> }
+        view! { <button type="button" class="button" on:click=press(move || workbench.stop())>{workbench::STOP}</button> }
     };
     view! {
         <div class="next-steps">
@@ -156,7 +154,7 @@ fn ReplayWithStrategy(workbench: Workbench) -> impl IntoView {
         let options = others.into_iter().map(|card| view! { <option value=card.name>{card.title}</option> });
         Some(view! {
             <div class="same-moves">
-                <label for="other-strategy">{words::SAME_MOVES}</label>
+                <label for="other-strategy">"Same interleaving, another strategy"</label>
                 <select
                     id="other-strategy"
                     data-testid=testids::OTHER_STRATEGY
@@ -172,9 +170,17 @@ fn ReplayWithStrategy(workbench: Workbench) -> impl IntoView {
                         workbench.start(Spec { strategy: chosen.get_untracked(), ..spec.clone() });
                     })
                 >
-                    {words::PLAY_IT}
+                    "Replay"
                 </button>
             </div>
         })
     })
+}
+
+/// The result of a manual run. `broken` has the titles of the violated invariants.
+fn reached(broken: &[String]) -> String {
+    match broken {
+        [] => "Every invariant held. Go back to any step and try another interleaving.".to_owned(),
+        broken => format!("You did it: you broke \u{201c}{}\u{201d}.", broken.join("\u{201d} and \u{201c}")),
+    }
 }

@@ -8,10 +8,11 @@ use model::spec::retry::Retry;
 
 use super::sections::Section;
 use super::state::Workbench;
-use crate::parts::icon::{Icon, Sign};
-use crate::parts::play::workbench_of;
+use crate::labs::play::workbench_of;
+use crate::labs::summary;
 use crate::platform::reactive::{flag, piece, press, text};
-use crate::words::{BROKER, DATABASE, LOCK_SERVICE, RETRIES, SEED, matrix as words, summary};
+use crate::ui::icon::{Icon, Sign};
+use crate::ui::labels::{BROKER, DATABASE, LOCK_SERVICE, RETRIES, SEED};
 
 /// A set of runs that were tried together, with their results.
 #[derive(Debug, Clone, PartialEq)]
@@ -163,9 +164,9 @@ pub fn word(
         }
     }
     match (breaches.is_empty(), undecided.is_empty()) {
-        (true, true) if *needs_a_person => words::NEEDS_A_PERSON.to_owned(),
-        (true, true) => words::FINE.to_owned(),
-        (true, false) => words::UNDECIDED.to_owned(),
+        (true, true) if *needs_a_person => "needs manual repair".to_owned(),
+        (true, true) => "holds".to_owned(),
+        (true, false) => "undecided".to_owned(),
         _ => breaches.join(", "),
     }
 }

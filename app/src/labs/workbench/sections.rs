@@ -6,12 +6,11 @@ use leptos::prelude::*;
 use model::spec::catalog::ScenarioCard;
 
 use super::state::Workbench;
+use crate::labs::state::draft::SECTION_KEY;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, press, text};
-use crate::state::address;
-use crate::state::draft::SECTION_KEY;
+use crate::routes::address;
 use crate::testids;
-use crate::words::workbench as words;
 
 /// The id of the row of tabs.
 const TABS: &str = "sections";
@@ -40,14 +39,14 @@ pub enum Section {
 impl Section {
     /// Each section with its name in an address and the text on its tab.
     const ALL: [(Self, &'static str, &'static str); 8] = [
-        (Self::Explanation, "explanation", words::EXPLANATION),
-        (Self::Checks, "checks", words::CHECKS),
-        (Self::Metrics, "metrics", crate::words::metrics::TITLE),
-        (Self::Steps, "steps", words::STEPS),
-        (Self::Tables, "tables", words::TABLES),
-        (Self::Strategy, "strategy", crate::words::STRATEGY),
-        (Self::CrashPoints, "crash-points", words::CRASH_POINTS),
-        (Self::Interleavings, "interleavings", words::INTERLEAVINGS),
+        (Self::Explanation, "explanation", "Explanation"),
+        (Self::Checks, "checks", "Checks"),
+        (Self::Metrics, "metrics", crate::labs::panels::metrics::labels::TITLE),
+        (Self::Steps, "steps", "Steps"),
+        (Self::Tables, "tables", "Tables"),
+        (Self::Strategy, "strategy", crate::ui::labels::STRATEGY),
+        (Self::CrashPoints, "crash-points", "Crash points"),
+        (Self::Interleavings, "interleavings", "All interleavings"),
     ];
 
     /// The sections that are open at first.
@@ -119,7 +118,7 @@ pub fn Tabs(workbench: Workbench) -> impl IntoView {
         }
     };
     view! {
-        <div class="section-tabs" id=TABS role="group" aria-label=words::SECTIONS>
+        <div class="section-tabs" id=TABS role="group" aria-label="Details">
             {Section::ALL.into_iter().map(tab).each()}
         </div>
     }

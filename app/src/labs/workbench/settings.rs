@@ -3,12 +3,11 @@
 use leptos::prelude::*;
 use web_sys::HtmlInputElement;
 
+use crate::labs::state::form::Form;
 use crate::platform::browser;
 use crate::platform::reactive::text;
-use crate::state::address;
-use crate::state::form::Form;
+use crate::routes::address;
 use crate::testids;
-use crate::words::workbench as words;
 
 /// The id of the checkbox.
 const SWITCH: &str = "shows-settings";
@@ -42,7 +41,7 @@ pub fn SettingsSwitch(
     view! {
         <label class="settings-switch" data-testid=testids::SETTINGS>
             <input type="checkbox" id=SWITCH autocomplete="off" checked=address::opens_all() />
-            <span>{words::SETTINGS}</span>
+            <span>"Settings"</span>
             <span class="quiet">{text(strategy)}</span>
         </label>
     }

@@ -17,22 +17,26 @@ use model::spec::{Pace, Spec, query};
 use super::sections::Section;
 use super::settings;
 use crate::client::runs;
-use crate::pages::lazy::once_alive;
-use crate::pages::subject::Subject;
-use crate::pages::symptoms;
-use crate::parts::explanation;
-use crate::parts::predict::Guess;
-use crate::platform::browser;
-use crate::platform::reactive::effect;
-use crate::state::address;
-use crate::state::draft::{
+use crate::labs::panels::explanation;
+use crate::labs::predict::Guess;
+use crate::labs::state::draft::{
     ALL_DETAIL, DETAIL_KEY, Draft, RUN_KEY, START_KEY, SUBJECT_KEY, SYMPTOM_KEY, encode,
 };
-use crate::state::form::Form;
-use crate::state::manual::ManualMode;
-use crate::state::replay::{Replay, Restart};
+use crate::labs::state::form::Form;
+use crate::labs::state::manual::ManualMode;
+use crate::labs::state::replay::{Replay, Restart};
+use crate::learn::subject::Subject;
+use crate::platform::browser;
+use crate::platform::reactive::effect;
+use crate::reference::symptoms;
+use crate::routes::address;
+use crate::routes::lazy::once_alive;
 use crate::testids;
-use crate::words::not_started;
+use crate::ui::labels::not_started;
+
+/// The error if the run cannot be restarted yet.
+const NOT_HEARD: &str =
+    "The last steps have not reached this page yet. Try again when they are in the diagram.";
 
 /// The status for cancelling a run that has already ended, which is not an error here.
 const ALREADY_ENDED: u16 = 409;
@@ -160,7 +164,7 @@ impl Workbench {
             Err(faults) => {
                 if let Some(fault) = faults.0.first() {
                     self.problem.set(Some(not_started(&fault.message)));
-                    browser::focus(crate::state::draft::key_of(fault));
+                    browser::focus(crate::labs::state::draft::key_of(fault));
                 }
             }
         }
@@ -209,7 +213,7 @@ impl Workbench {
                 Err(problem) => {
                     workbench.manual.replaced.set(None);
                     let (faults, sentence) = runs::told(problem);
-                    faults.first().inspect(|fault| browser::focus(crate::state::draft::key_of(fault)));
+                    faults.first().inspect(|fault| browser::focus(crate::labs::state::draft::key_of(fault)));
                     // Also show the error beside Run, because the fields may be collapsed or hidden by a presentation.
                     let first = || faults.first().map(|fault| not_started(&fault.message));
                     workbench.problem.set(sentence.or_else(first));
@@ -304,7 +308,7 @@ impl Workbench {
             return self.start_manually(spec);
         }
         let Some(polls_left) = polls_left.checked_sub(1) else {
-            return self.manual.problem.set(Some(crate::words::manual::NOT_HEARD.to_owned()));
+            return self.manual.problem.set(Some(NOT_HEARD.to_owned()));
         };
         let generation = replay.generation.get_untracked();
         let again = move || {

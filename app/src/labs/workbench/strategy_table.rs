@@ -3,14 +3,18 @@
 use leptos::prelude::*;
 use model::spec::catalog::{Catalog, EngineCard, Guarantee, GuaranteeValue, StrategyCard};
 
-use crate::pages::recipes::with_code;
-use crate::parts::icon::{Icon, Sign};
-use crate::parts::play::{Play, RunStarter};
+use crate::labs::controls::not_here;
+use crate::labs::play::{Play, RunStarter};
+use crate::labs::state::CatalogHandle;
 use crate::platform::reactive::{Each, piece};
-use crate::state::CatalogHandle;
+use crate::reference::recipes::with_code;
 use crate::testids;
-use crate::words::controls::not_here;
-use crate::words::glance as words;
+use crate::ui::icon::{Icon, Sign};
+
+/// The introduction.
+const ABOUT: &str = "Select a cell to run it on the real database. The cell names \
+    the strongest action that the database takes in that run. Where a snapshot is enough to protect the reader, \
+    the writers may still be blocked or aborted.";
 
 /// One column: a strategy on an engine.
 #[derive(Clone)]
@@ -62,7 +66,7 @@ fn GlanceTable(table: Table, catalog: CatalogHandle, is_open: bool) -> impl Into
         table.columns.iter().map(|column| &column.engine).filter(|engine| !engine.available).collect();
     absent.dedup_by(|one, other| one.name == other.name);
     let absent = absent.into_iter().map(|engine| {
-        let note = with_code(&words::needs(&engine.title, &engine.remedy));
+        let note = with_code(&needs(&engine.title, &engine.remedy));
         view! { <p class="quiet" data-testid="glance-needs">{note}</p> }
     });
     let absent = absent.each();
@@ -85,15 +89,15 @@ fn GlanceTable(table: Table, catalog: CatalogHandle, is_open: bool) -> impl Into
     });
     view! {
         <details class="glance panel" open=is_open>
-            <summary>{words::TITLE}</summary>
-            <p class="quiet">{words::ABOUT}</p>
+            <summary>"Isolation levels and anomalies"</summary>
+            <p class="quiet">{ABOUT}</p>
             {absent}
             <p class="fault" role="alert">{piece(move || starting.problem.get())}</p>
             <table data-testid=testids::GLANCE>
-                <caption class="visually-hidden">{words::CAPTION}</caption>
+                <caption class="visually-hidden">"What each level does about each anomaly"</caption>
                 <thead>
                     <tr>
-                        <th scope="col">{words::ANOMALY}</th>
+                        <th scope="col">"Anomaly"</th>
                         {heads}
                     </tr>
                 </thead>
@@ -133,7 +137,7 @@ fn engine(card: &EngineCard) -> String {
 
 /// Turns an invariant's title into the name of its anomaly; the cells say whether that occurs.
 fn anomaly(title: &str) -> String {
-    let mut letters = title.strip_prefix(words::NO).unwrap_or(title).chars();
+    let mut letters = title.strip_prefix("No ").unwrap_or(title).chars();
     letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
 }
 
@@ -175,4 +179,11 @@ fn table(scenario: &str, catalog: &Catalog) -> Option<Table> {
         }
     }
     Some(table)
+}
+
+/// Says that the cells of a database cannot run here, and how to get it.
+fn needs(database: &str, remedy: &str) -> String {
+    format!(
+        "This server has no {database}, so its cells show results from our tests and cannot run here. {remedy}"
+    )
 }

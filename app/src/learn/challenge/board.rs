@@ -4,17 +4,19 @@ use leptos::prelude::*;
 use model::journal::choices;
 use model::journal::event::{Entry, Event};
 use model::journal::manual::{ActorState, ActorStatus};
-use model::journal::verdict::{Judgement, Ruling};
+use model::journal::verdict::{Judgement, Ruling, Verdict};
 use model::spec::Spec;
 use model::spec::catalog::Catalog;
 use model::spec::schedule::{Choice, Schedule};
-use model::teaching::challenge::{self, Challenge, ChallengeResult};
+use model::teaching::challenge::{self, Challenge, ChallengeResult, Goal, Means};
 
 use super::counterexample::Counterexample;
-use crate::parts::run_timeline::{Emphasis, Focus, RunPicture};
-use crate::sql::{Weight, explaining_rows};
-use crate::state::replay::Replay;
-use crate::words::{challenge_page as words, manual};
+use crate::labs::state::replay::Replay;
+use crate::learn::challenge as learn_challenge;
+use crate::pictures::run_timeline::{Emphasis, Focus, RunPicture};
+use crate::pictures::sql::{Weight, explaining_rows};
+use crate::pictures::step_labels;
+use crate::ui::units::count;
 
 /// With more actors than this, the cards of those that cannot move fold up.
 const UNFOLDED_MAX: usize = 3;
@@ -122,7 +124,7 @@ impl Board {
             Ending {
                 is_solved: result == ChallengeResult::Solved,
                 sentence: match &counterexample {
-                    Ok(_) => words::ending(challenge, &result, &run.spec, verdict, catalog),
+                    Ok(_) => ending_text(challenge, &result, &run.spec, verdict, catalog),
                     Err(description) => description.clone(),
                 },
                 counterexample: counterexample.unwrap_or_default(),
@@ -176,9 +178,9 @@ impl Board {
         let movable = Vec::from_iter(self.actors.iter().filter(|actor| actor.can_step));
         // The journal records a pause only when it ends.
         if let Some(paused) = self.actors.iter().find(|actor| actor.is_paused) {
-            picture.announce(&paused.name, words::PAUSED.to_owned());
+            picture.announce(&paused.name, "is paused".to_owned());
         } else if let [only] = movable[..] {
-            picture.announce(&only.name, words::NEXT.to_owned());
+            picture.announce(&only.name, "next".to_owned());
         }
         picture
     }
@@ -191,8 +193,8 @@ impl Board {
         let actor = |(column, actor): (usize, &Actor)| {
             let own = future.iter().find(|made| made.column == column && made.step.is_some());
             let next = own.and_then(|made| made.step.as_ref()).map_or_else(
-                || manual::stand(&ActorState::Done),
-                |step| words::next(&manual::step(step, None)),
+                || step_labels::stand(&ActorState::Done),
+                |step| next_text(&step_labels::step(step, None)),
             );
             Actor {
                 name: actor.name.clone(),
@@ -227,17 +229,23 @@ impl Actor {
             entries.iter().rfind(|entry| entry.actor.as_deref() == Some(actor)).map(|entry| &entry.event);
         let next = match (stand, last) {
             (ActorState::Resting { until_us: Some(_) }, Some(Event::Called { .. })) => {
-                manual::AWAITS_ANSWER.into()
+                step_labels::AWAITS_ANSWER.into()
             }
-            (ActorState::Resting { until_us: None }, Some(Event::Called { .. })) => manual::AWAITS.into(),
+            (ActorState::Resting { until_us: None }, Some(Event::Called { .. })) => {
+                step_labels::AWAITS.into()
+            }
             (ActorState::Resting { until_us: Some(_) }, Some(Event::NoAnswer(_))) => {
-                manual::TRIES_AGAIN.into()
+                step_labels::TRIES_AGAIN.into()
             }
-            (ActorState::Asleep { is_silent: true, .. }, _) => words::IS_PAUSED.into(),
-            (ActorState::Asleep { .. }, Some(Event::LeaseRefused { .. })) => words::ASKS_AGAIN.into(),
-            (ActorState::Resting { until_us: Some(_) }, _) => words::IS_IDLE.into(),
-            (ActorState::AtStep { .. }, _) => words::next(&manual::stand(stand)),
-            _ => manual::stand(stand),
+            (ActorState::Asleep { is_silent: true, .. }, _) => {
+                "is paused; Step waits until it resumes".into()
+            }
+            (ActorState::Asleep { .. }, Some(Event::LeaseRefused { .. })) => {
+                "Next: ask for the lease again".into()
+            }
+            (ActorState::Resting { until_us: Some(_) }, _) => "is idle; Step waits for its next poll".into(),
+            (ActorState::AtStep { .. }, _) => next_text(&step_labels::stand(stand)),
+            _ => step_labels::stand(stand),
         };
         let step = match stand {
             ActorState::AtStep { step, .. } => Some(step.to_string()),
@@ -282,4 +290,95 @@ fn moves(replay: Replay, entries: &[Entry], actors: &[String], broken: Option<&J
         next.column == last.column && [next.kind, last.kind] == [MoveKind::LeaseRefused; 2]
     });
     moves
+}
+
+/// The result of a run. `titled` returns an invariant's title; `found` is the check's finding for the challenge's
+/// invariant.
+fn outcome(
+    challenge: &Challenge,
+    outcome: &ChallengeResult,
+    found: &str,
+    titled: impl Fn(&str) -> String,
+) -> String {
+    let own = titled(&challenge.invariant);
+    match (outcome, challenge.goal) {
+        (ChallengeResult::Solved, Goal::Break) => format!("Solved. \u{201c}{own}\u{201d} is broken: {found}."),
+        (ChallengeResult::Solved, Goal::Keep) => {
+            "Solved. Every invariant held, and no counterexample is known for these faults. Other faults may still break it."
+                .to_owned()
+        }
+        (ChallengeResult::Held, _) => format!("Not yet: \u{201c}{own}\u{201d} holds in this run."),
+        (ChallengeResult::Broke(invariant), _) => {
+            format!("Not yet: \u{201c}{}\u{201d} is broken.", titled(invariant))
+        }
+        (ChallengeResult::Undecided, _) => "Not yet: the journal of this run is not enough to decide.".to_owned(),
+        (ChallengeResult::TooMany, _) => match challenge.means {
+            Means::Pause => {
+                format!("Too many: you may use {}.", count(challenge.most, "pause", "pauses"))
+            }
+            _ => format!("Too many: you may use {}.", count(challenge.most, "crash", "crashes")),
+        },
+        (ChallengeResult::Changed(fields), _) => {
+            format!("You changed the setup. Reset these fields: {}.", fields.join(", "))
+        }
+        (ChallengeResult::NotStruck, Goal::Break) => {
+            "Not yet: this challenge needs a crash or a pause, and none happened. If you named a step, no actor reached it.".to_owned()
+        }
+        (ChallengeResult::NotStruck, Goal::Keep) => {
+            "Not yet: every invariant held, but no actor reached the step with the crash, so nothing was tested.".to_owned()
+        }
+        (ChallengeResult::Lucky(premises), _) if challenge.means == Means::Stages => format!(
+            "It held this time, but these choices have a known counterexample ({premises}). Which stage is too weak?"
+        ),
+        (ChallengeResult::Lucky(premises), _) => format!(
+            "It held this time, but this strategy has a known counterexample ({premises}). Find a safer one."
+        ),
+    }
+}
+
+/// An actor's next step.
+fn next_text(step: &str) -> String {
+    format!("Next: {step}")
+}
+
+/// The result of a finished run.
+fn ending_text(
+    challenge: &Challenge,
+    result: &ChallengeResult,
+    spec: &Spec,
+    verdict: &Verdict,
+    catalog: &Catalog,
+) -> String {
+    let title =
+        |name: &str| catalog.invariant(name).map_or_else(|| name.to_owned(), |card| card.title.clone());
+    let found = |name: &str| verdict.on(name).map(|judgement| judgement.found.as_str()).unwrap_or_default();
+    let is_broken =
+        verdict.on(&challenge.invariant).is_some_and(|judgement| judgement.ruling == Ruling::Broken);
+    let sentence = outcome(challenge, result, found(&challenge.invariant), title);
+    match result {
+        ChallengeResult::Solved => {
+            let is_mistake =
+                catalog.strategy(&spec.scenario, &spec.strategy).is_some_and(|card| card.mistake);
+            match challenge.caveat(spec, catalog) {
+                Some(case) if is_mistake => {
+                    format!("Solved, but this strategy is flawed. It breaks in another case: {case}.")
+                }
+                Some(case) => {
+                    format!("Solved. Every invariant held. A case that this choice does not cover: {case}.")
+                }
+                None => sentence,
+            }
+        }
+        ChallengeResult::Broke(name) => {
+            format!("Not yet. \u{201c}{}\u{201d} is broken: {}.", title(name), found(name))
+        }
+        ChallengeResult::NotStruck if challenge.goal == Goal::Break && is_broken => {
+            let button =
+                if challenge.means == Means::Pause { learn_challenge::PAUSE } else { learn_challenge::CRASH };
+            format!(
+                "Not yet: the invariant broke, but only because you held an actor back. Break it with {button}."
+            )
+        }
+        _ => sentence,
+    }
 }

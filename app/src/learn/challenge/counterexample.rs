@@ -4,8 +4,6 @@ use model::spec::Spec;
 use model::spec::catalog::Catalog;
 use model::teaching::challenge::{Challenge, ChallengeResult, Means};
 
-use crate::words::challenge_page as words;
-
 /// A run in which the player's strategy breaks.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Counterexample {
@@ -33,9 +31,24 @@ impl Counterexample {
         let (own, needed) = (store_of(played)?, store_of(&spec)?);
         if !needed.available {
             let flaw = &catalog.strategy(&spec.scenario, &spec.strategy)?.fails;
-            return Some(Err(words::refuted_elsewhere(&own.title, &needed.title, flaw)));
+            return Some(Err(refuted_elsewhere(&own.title, &needed.title, flaw)));
         }
         let lucky_store = (own.name != needed.name).then_some(own.title.as_str());
-        Some(Ok(Self { spec, sentence: words::refuted(lucky_store, premises) }))
+        Some(Ok(Self { spec, sentence: refuted(lucky_store, premises) }))
     }
+}
+
+/// The result beside a counterexample. `lucky_store` is the database of the run that held, if that was another one.
+fn refuted(lucky_store: Option<&str>, premises: &str) -> String {
+    let held = lucky_store.map_or_else(|| "in the given run".to_owned(), |store| format!("on {store}"));
+    format!(
+        "Not yet. It held {held}, but it breaks in the counterexample shown here ({premises}). Find a safer one."
+    )
+}
+
+/// The result of a lucky run whose counterexample needs a database that the server lacks.
+fn refuted_elsewhere(store: &str, needed: &str, flaw: &str) -> String {
+    format!(
+        "Not yet. It holds on {store}, as shown here, but breaks on {needed}. {flaw} To see that counterexample, install {needed} and restart the server."
+    )
 }

@@ -8,11 +8,10 @@ use model::spec::catalog::{Catalog, Setting, StrategyCard};
 use model::teaching::challenge::{Challenge, Means};
 
 use super::state::Game;
-use crate::pages::path::{Kind, LearningPath};
-use crate::parts::widgets::{Button, option};
+use crate::learn::path::{Kind, LearningPath};
 use crate::platform::embedded;
 use crate::platform::reactive::{Each, flag};
-use crate::words::challenge_page as words;
+use crate::ui::widgets::{Button, option};
 
 /// The id of the element around the fields.
 pub const OPTIONS: &str = "game-options";
@@ -30,7 +29,8 @@ pub fn Options(game: Game) -> impl IntoView {
         }
         _ => view! { <StrategyField game chosen /> }.into_any(),
     };
-    let play = Button::new("game-try", words::TRY).primary().enabled(flag(move || !game.is_busy()));
+    let play =
+        Button::new("game-try", "Replay with this choice").primary().enabled(flag(move || !game.is_busy()));
     view! {
         <div class="game-options" id=OPTIONS tabindex="-1">
             {fields}
@@ -55,7 +55,7 @@ fn StrategyField(game: Game, chosen: RwSignal<Spec>) -> impl IntoView {
             specs.push(spec);
         }
     });
-    let groups = [(words::TAUGHT, known), (words::NOT_TAUGHT, others)].into_iter();
+    let groups = [("From the lessons so far", known), ("More strategies", others)].into_iter();
     let groups = groups.filter(|(_, options)| !options.is_empty());
     let options = groups.map(|(label, options)| view! { <optgroup label=label>{options}</optgroup> }).each();
     let choose = move |event| {
@@ -70,7 +70,7 @@ fn StrategyField(game: Game, chosen: RwSignal<Spec>) -> impl IntoView {
             .with_value(|catalog| catalog.strategy(&scenario, &strategy).map(|card| card.idea.clone()))
     };
     view! {
-        <label for="game-strategy">{words::STRATEGY}</label>
+        <label for="game-strategy">"Your strategy"</label>
         <select id="game-strategy" name="strategy" data-testid="game-strategy" on:change=choose>{options}</select>
         <p class="quiet">{idea}</p>
     }

@@ -5,15 +5,15 @@ use std::collections::BTreeMap;
 use check_report::Table;
 use leptos::prelude::*;
 use model::journal::event::{Entry, Event, Fields, RowRef};
+use model::teaching::challenge::Means;
 use model::view::tables::{Tables, key_of};
 
 use super::board::{Board, Move, MoveKind};
 use super::state::Game;
 use super::subject::{self, text};
-use crate::parts::step_view::{Grid, Kind, Line, Rows, State, StepView, Trace};
+use crate::pictures::step_view::{Grid, Kind, Line, Rows, State, StepView, Trace};
 use crate::platform::browser;
 use crate::platform::reactive::piece;
-use crate::words::challenge_page as words;
 
 /// Columns that only the checks and other strategies read.
 const BOOKKEEPING: [&str; 15] = [
@@ -51,7 +51,7 @@ pub fn Race(game: Game) -> impl IntoView {
         let is_unfinished = game.board.with(|board| board.ending.is_none());
         game.picture.get().view_across_page(is_unfinished)
     });
-    let how = words::how(game.challenge.with_value(|challenge| challenge.means));
+    let how = how_text(game.challenge.with_value(|challenge| challenge.means));
     let invitation = piece(move || {
         game.board
             .with(|board| board.moves.is_empty())
@@ -59,7 +59,7 @@ pub fn Race(game: Game) -> impl IntoView {
     });
     let latest = move || game.board.with(|board| board.moves.last().map(|last| last.sentence.clone()));
     view! {
-        <section class="game-race panel" aria-label=words::MOVES data-testid="game-moves">
+        <section class="game-race panel" aria-label="The steps so far" data-testid="game-moves">
             {timeline}
             {invitation}
             <p class="visually-hidden" aria-live="polite">{latest}</p>
@@ -72,7 +72,7 @@ pub fn Race(game: Game) -> impl IntoView {
 pub fn CommittedRows(game: Game) -> impl IntoView {
     let tables = piece(move || match game.board.with(rows) {
         Some(rows) => rows.view(),
-        None => view! { <p class="quiet">{words::NO_ROWS}</p> }.into_any(),
+        None => view! { <p class="quiet">"No row is committed yet."</p> }.into_any(),
     });
     view! { <div class="step-view game-rows">{tables}</div> }
 }
@@ -84,9 +84,9 @@ pub fn AllSteps(game: Game) -> impl IntoView {
         let (setup, trace) = game.board.with(|board| (board.setup.clone(), trace(board)));
         let final_rows = game.board.with(|board| board.ending.as_ref().map(|ending| ending.rows.clone()));
         view! {
-            <h2>{words::ALL_STEPS}</h2>
+            <h2>"All steps"</h2>
             <p class="quiet">{setup}</p>
-            <StepView trace label=words::STEPS testid="game-steps" mark_testid="game-evidence" />
+            <StepView trace label="Steps" testid="game-steps" mark_testid="game-evidence" />
             <p class="quiet">{final_rows}</p>
         }
     })
@@ -141,7 +141,7 @@ fn rows(board: &Board) -> Option<Rows> {
     rows.grids.sort_by_key(|grid| judged.iter().position(|name| *name == grid.name).unwrap_or(judged.len()));
     if let Some(ending) = &board.ending {
         let missing = judged.iter().filter(|name| ending.anomaly.is_some() && !now.contains_key(**name));
-        rows.missing = missing.map(|name| words::no_row(name)).collect();
+        rows.missing = missing.map(|name| no_row(name)).collect();
     }
     (!rows.grids.is_empty() || !rows.missing.is_empty()).then_some(rows)
 }
@@ -174,4 +174,25 @@ fn table(name: &str, rows: &[Row]) -> Table {
         rows: rows.iter().map(cells).collect(),
         truncated: false,
     }
+}
+
+/// Says how to play, until the first step.
+fn how_text(means: Means) -> &'static str {
+    match means {
+        Means::Order => "Press Step to let an actor take its next step. Each runs on a real database.",
+        Means::Crash => {
+            "Step lets an actor take its next step. Crash kills its process before that step instead."
+        }
+        Means::Pause => {
+            "Step lets an actor take its next step. Pause stops its process there for a while instead."
+        }
+        Means::Strategy | Means::Stages => {
+            "The order of the steps is given. Step through it to see what goes wrong, then choose a fix."
+        }
+    }
+}
+
+/// Says that a table lacks the row that the invariant requires.
+fn no_row(table: &str) -> String {
+    format!("{table}: no row")
 }

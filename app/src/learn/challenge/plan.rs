@@ -3,15 +3,17 @@
 //! The steps come from real runs, so the list cannot differ from the strategy's code.
 
 use leptos::prelude::*;
-use model::journal::event::{Entry, Event, Sql};
+use model::journal::event::{Effect, Entry, Event, Sql};
+use model::spec::names::RESERVATIONS;
 
 use super::board::{Actor, Board};
 use super::state::Game;
-use crate::parts::step_view::colour;
+use crate::pictures::sql::{Weight, explaining_rows};
+use crate::pictures::step_labels;
+use crate::pictures::step_view::colour;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, piece};
-use crate::sql::{Weight, explaining_rows};
-use crate::words::challenge_page as words;
+use crate::ui::labels::capital;
 
 /// The steps of the actors that run the same code.
 #[derive(Debug, Clone, PartialEq)]
@@ -102,7 +104,7 @@ pub fn Plan(game: Game) -> impl IntoView {
             browser::reveal_soon(cursor_id(column), 0);
         }
     });
-    view! { <section class="game-plan" aria-label=words::PLAN data-testid="game-program">{cards}</section> }
+    view! { <section class="game-plan" aria-label="What each actor does" data-testid="game-program">{cards}</section> }
 }
 
 fn cursor_id(column: usize) -> String {
@@ -156,9 +158,60 @@ fn step(planned: &Planned, taken: &[&Entry], cursor_id: Option<String>) -> AnyVi
         let fragments = fragments.into_iter().map(fragment).each();
         view! { <code title=whole>{fragments}</code> }
     };
-    let text = words::planned(&planned.label, planned.table.as_deref());
-    let result = words::result(taken).map(|result| view! { <b>{result}</b> });
+    let text = planned_text(&planned.label, planned.table.as_deref());
+    let result = result_text(taken).map(|result| view! { <b>{result}</b> });
     let (current, statements) =
         (cursor_id.is_some().then_some("step"), statements.into_iter().map(statement).each());
     view! { <li id=cursor_id aria-current=current data-state=state><span>{text}</span>{result}{statements}</li> }.into_any()
+}
+
+/// The result of a step that was executed once, or several times in a row.
+fn result_text(executions: &[&Entry]) -> Option<String> {
+    let amount = |entry: &&Entry| match &entry.event {
+        Event::Read { found: Some(found), .. } => Some(found.amount.to_string()),
+        _ => None,
+    };
+    Some(match &executions.last()?.event {
+        Event::Read { found: Some(_), .. } => {
+            format!("got {}", Vec::from_iter(executions.iter().filter_map(amount)).join(", "))
+        }
+        Event::Delivered { message, .. } => format!("got {}", message.id.rsplit('.').next()?),
+        Event::CallAnswered { status, .. } => format!("got {status}"),
+        Event::Looked { found: Some(_), .. } => "1 row".to_owned(),
+        Event::Looked { .. }
+        | Event::Conflict { .. }
+        | Event::Fenced { .. }
+        | Event::Stored { effect: Effect::Unchanged, .. } => "0 rows".to_owned(),
+        Event::Blocked { .. } | Event::Queued { .. } => "waits".to_owned(),
+        Event::LeaseRefused { .. } => "refused".to_owned(),
+        Event::EngineRefused { code, .. } => format!("error {code}"),
+        Event::Crashed => "crashed".to_owned(),
+        _ => return None,
+    })
+}
+
+/// A step of an actor's plan. `label` is its name in a choice.
+fn planned_text(label: &str, table: Option<&str>) -> String {
+    let text = match label {
+        "publish" => "publish the event",
+        "ack" => "acknowledge the message",
+        "remember" => "record the message's id",
+        "mark" => "mark the row as sent",
+        "apply" => "apply the event to the view",
+        "change" => "change the order",
+        "acquire" => "acquire the lease",
+        "release" if table == Some(RESERVATIONS) => "release the stock",
+        "release" => "release the lease",
+        "reserve" => "reserve the stock",
+        "pay" => "take the payment",
+        "refund" => "refund the payment",
+        "log" => "log the progress",
+        "conclude" => "record the order's result",
+        "recover" => "after a restart, read the unfinished orders",
+        "read" | "write" | "look" | "order" | "outbox" | "claim" => {
+            return capital(step_labels::step(label, table));
+        }
+        _ => return capital(step_labels::step(label, None)),
+    };
+    capital(text.to_owned())
 }

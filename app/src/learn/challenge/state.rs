@@ -13,12 +13,11 @@ use model::teaching::challenge::{Challenge, Goal};
 
 use super::board::{Actor, Board};
 use crate::client::runs;
-use crate::pages::run::start_feed;
-use crate::parts::run_timeline::RunPicture;
+use crate::labs::run::start_feed;
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::replay::{Connection, Replay};
+use crate::pictures::run_timeline::RunPicture;
 use crate::platform::browser::{self, StoredList};
-use crate::state::CatalogHandle;
-use crate::state::replay::{Connection, Replay};
-use crate::words::challenge_page as words;
 
 /// The window event that tells the classroom's script about a first move or a result.
 const PROGRESS_EVENT: &str = "challenge-progress";
@@ -144,8 +143,10 @@ impl Game {
             untrack(|| match (state, offer) {
                 // A run that was already waiting for the player is replayed by the next move.
                 (Some(RunState::Interrupted), _) if self.offer.get_value() > 0 => self.is_busy.set(false),
-                (Some(RunState::Interrupted), _) => self.fail(words::interrupted(&replay.cut())),
-                _ if is_lost => self.fail(words::DISCONNECTED.to_owned()),
+                (Some(RunState::Interrupted), _) => self.fail(interrupted(&replay.cut())),
+                _ if is_lost => {
+                    self.fail("The connection to the server is lost. Reload the page to continue.".to_owned())
+                }
                 _ if has_verdict && connection == Connection::Over => self.settle(&[]),
                 (_, Some(offer)) if !has_verdict => {
                     self.offer.set_value(offer.number);
@@ -418,4 +419,9 @@ fn announce_progress() {
             let _ = window().dispatch_event(&event);
         }
     });
+}
+
+/// The error for a run that ended before its first step or its verdict.
+fn interrupted(reason: &str) -> String {
+    format!("The run was interrupted: {reason}")
 }

@@ -5,10 +5,10 @@ use model::spec::FaultKind;
 
 use super::board::Actor;
 use super::state::Game;
-use crate::parts::step_view::colour;
-use crate::parts::widgets::Button;
+use crate::learn::challenge;
+use crate::pictures::step_view::colour;
 use crate::platform::reactive::{Each, flag, text};
-use crate::words::challenge_page as words;
+use crate::ui::widgets::Button;
 
 /// On a wide screen, an actor's buttons are the foot of the card with its code. On a phone, they stay under the thumb.
 #[component]
@@ -17,7 +17,7 @@ pub fn Stepper(game: Game) -> impl IntoView {
     let actors = move || (0..columns.get()).map(|column| view! { <Column game column /> }).each();
     view! {
         <div class="game-controls">
-            <section class="game-actors" aria-label=words::STEPPER>{actors}</section>
+            <section class="game-actors" aria-label="Stepper">{actors}</section>
             <Tools game />
         </div>
     }
@@ -33,9 +33,9 @@ fn Tools(game: Game) -> impl IntoView {
     });
     view! {
         <div class="sql-row game-tools">
-            {Button::new("game-undo", words::UNDO).with_id().enabled(can_undo).on_press(move || game.undo())}
-            {Button::new("game-restart", words::RESTART).enabled(can_restart).on_press(move || game.restart())}
-            {Button::new("game-finish", words::FINISH).enabled(can_finish).on_press(move || game.finish())}
+            {Button::new("game-undo", "Undo").with_id().enabled(can_undo).on_press(move || game.undo())}
+            {Button::new("game-restart", "Restart").enabled(can_restart).on_press(move || game.restart())}
+            {Button::new("game-finish", "Run to the end").enabled(can_finish).on_press(move || game.finish())}
         </div>
     }
 }
@@ -49,7 +49,7 @@ fn Column(game: Game, column: usize) -> impl IntoView {
         Memo::new(move |_| game.board.with(|board| board.actors.get(column).map(|actor| actor.name.clone())));
     let buttons = move || {
         let name = name.get()?;
-        let step = Button::new(&format!("step-{name}"), words::STEP)
+        let step = Button::new(&format!("step-{name}"), "Step")
             .primary()
             .enabled(flag(move || !game.is_busy() && actor.with(|actor| actor.can_step)))
             .on_press(move || game.step(actor.get_untracked().name));
@@ -70,8 +70,8 @@ fn Column(game: Game, column: usize) -> impl IntoView {
 
 fn fault_button(game: Game, kind: FaultKind, name: &str, actor: Memo<Actor>) -> AnyView {
     let (testid, label) = match kind {
-        FaultKind::Pause => (format!("pause-{name}"), words::PAUSE),
-        _ => (format!("crash-{name}"), words::CRASH),
+        FaultKind::Pause => (format!("pause-{name}"), challenge::PAUSE),
+        _ => (format!("crash-{name}"), challenge::CRASH),
     };
     let is_possible =
         move || !game.is_busy() && game.faults_left() > 0 && actor.with(|actor| actor.point.is_some());

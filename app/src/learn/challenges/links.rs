@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 
-use crate::state::CatalogHandle;
+use crate::labs::state::CatalogHandle;
 
 /// The path of the list of challenges.
 pub const PAGE: &str = "/challenges";

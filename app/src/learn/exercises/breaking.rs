@@ -6,15 +6,20 @@ use leptos::prelude::*;
 
 use super::state::Exercise;
 use super::{fixing, given};
-use crate::pages::playground::results::{self, Banner};
-use crate::pages::playground::shown::Shown;
-use crate::pages::playground::{manual, trace};
-use crate::parts::step_view::{Program, StepView, Trace};
-use crate::parts::timeline::{Timeline, TimelineView};
-use crate::parts::widgets::Button;
+use crate::learn::exercises;
+use crate::pictures::step_view::{Program, StepView, Trace};
+use crate::pictures::timeline::{Timeline, TimelineView};
 use crate::platform::browser;
 use crate::platform::reactive::{flag, text};
-use crate::words::{exercises as words, playground as playground_words};
+use crate::playground::results::{self, Banner};
+use crate::playground::shown::Shown;
+use crate::playground::{labels, manual, trace};
+use crate::ui::widgets::Button;
+
+const HOW_TO_STEP: &str = "Each press runs that session's next statement. A write outside a transaction takes a \
+    second press to commit.";
+const HELD_ADVICE: &str =
+    "Restart, and try another order. Let one session step in before the other has finished.";
 
 #[component]
 pub fn Breaking(page: Exercise, about: StoredValue<About>) -> impl IntoView {
@@ -42,8 +47,8 @@ pub fn Breaking(page: Exercise, about: StoredValue<About>) -> impl IntoView {
             let timeline = Timeline { is_unfinished: played.verdict.is_none(), ..timeline };
             Some(view! { <TimelineView timeline /> })
         });
-        let (trace, label) = (trace.unwrap_or_default(), playground_words::STEPS);
-        view! { {timeline}<StepView trace label testid="sql-lanes" program rows invitation=words::HOW_TO_STEP /> }
+        let (trace, label) = (trace.unwrap_or_default(), labels::STEPS);
+        view! { {timeline}<StepView trace label testid="sql-lanes" program rows invitation=HOW_TO_STEP /> }
     };
     let latest = move || {
         let played = page.played.get().filter(|played| played.verdict.is_none())?;
@@ -60,8 +65,8 @@ pub fn Breaking(page: Exercise, about: StoredValue<About>) -> impl IntoView {
     let is_unavailable = move || page.unavailable.with(Option::is_some);
     view! {
         <section class="panel exercise-part exercise-stepper">
-            <h2 hidden=is_unavailable>{words::CHOOSE}</h2>
-            <div class="exercise-sessions" role="group" aria-label=playground_words::CHOOSE>{buttons}</div>
+            <h2 hidden=is_unavailable>"Find an interleaving that goes wrong"</h2>
+            <div class="exercise-sessions" role="group" aria-label=labels::CHOOSE>{buttons}</div>
             <p class="exercise-latest" role="status" data-testid="exercise-latest">{latest}</p>
             <div role="status">{verdict}</div>
             <Show when=move || !is_unavailable()><Controls page /></Show>
@@ -75,8 +80,8 @@ pub fn Breaking(page: Exercise, about: StoredValue<About>) -> impl IntoView {
 /// None while a session can still move.
 fn banner(played: &Shown) -> Option<Banner> {
     Some(match played.verdict? {
-        Verdict::Broken => Banner { title: words::BROKE, ..manual::banner(played) },
-        Verdict::Holds => Banner::new("held", words::HELD, vec![words::HELD_ADVICE.to_owned()]),
+        Verdict::Broken => Banner { title: "You broke it", ..manual::banner(played) },
+        Verdict::Holds => Banner::new("held", "This order holds", vec![HELD_ADVICE.to_owned()]),
         Verdict::Undecided => manual::banner(played),
     })
 }
@@ -102,16 +107,12 @@ fn Session(page: Exercise, about: StoredValue<About>, index: usize, name: String
     let testid = format!("exercise-step-{name}");
     let label = text(move || {
         if name == CRASH {
-            return crate::words::challenge_page::CRASH.to_owned();
+            return crate::learn::challenge::CRASH.to_owned();
         }
         let waits = |played: &Shown| {
             played.interleaving.steps.iter().any(|step| step.session == name && !step.finished)
         };
-        playground_words::session_button(
-            &name,
-            can_move(),
-            page.played.get().is_some_and(|played| waits(&played)),
-        )
+        labels::session_button(&name, can_move(), page.played.get().is_some_and(|played| waits(&played)))
     });
     let button = Button::changing(&testid, label)
         .primary()
@@ -124,16 +125,16 @@ fn Session(page: Exercise, about: StoredValue<About>, index: usize, name: String
 #[component]
 fn Controls(page: Exercise) -> impl IntoView {
     let can_undo = flag(move || !page.is_playing.get() && page.saved.with(|saved| !saved.choices.is_empty()));
-    let undo = Button::new("exercise-undo", playground_words::UNDO)
+    let undo = Button::new("exercise-undo", labels::UNDO)
         .enabled(can_undo.clone())
         .on_press(move || replay(page, |choices| _ = choices.pop()));
-    let restart = Button::new("exercise-restart", playground_words::RESTART)
+    let restart = Button::new("exercise-restart", labels::RESTART)
         .enabled(can_undo)
         .on_press(move || replay(page, Vec::clear));
     let next = move || {
         if page.played.with(Option::is_none) && page.play_failure.with(Option::is_some) {
             return Some(
-                Button::new("exercise-replay", words::TRY_AGAIN).on_press(move || replay(page, |_| ())),
+                Button::new("exercise-replay", exercises::TRY_AGAIN).on_press(move || replay(page, |_| ())),
             );
         }
         let go = move || {
@@ -142,7 +143,7 @@ fn Controls(page: Exercise) -> impl IntoView {
             browser::scroll_soon(fixing::TAB, false);
         };
         let is_broken = page.played.get()?.verdict == Some(Verdict::Broken);
-        is_broken.then(|| Button::new("exercise-go-fix", words::GO_FIX).primary().on_press(go))
+        is_broken.then(|| Button::new("exercise-go-fix", "Now fix it").primary().on_press(go))
     };
     view! { <div class="sql-row">{undo}{restart}{next}</div> }
 }

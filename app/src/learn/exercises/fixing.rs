@@ -7,12 +7,15 @@ use web_sys::HtmlTextAreaElement;
 use super::given;
 use super::result::{self, Outcome};
 use super::state::Exercise;
-use crate::pages::playground::editor::{self, Sheet};
-use crate::pages::playground::notes;
-use crate::parts::widgets::Button;
 use crate::platform::browser;
 use crate::platform::reactive::{flag, text};
-use crate::words::{exercises as words, playground as playground_words};
+use crate::playground::editor::{self, Sheet};
+use crate::playground::{labels, notes};
+use crate::ui::widgets::Button;
+
+const YOUR_HANDLER: &str = "Your handler";
+/// What is hard to type on a phone.
+const KEYS: [&str; 7] = [";", ":", "\\gset", "\\if", "\\endif", "\\retry", ":ROW_COUNT"];
 
 /// The id of the button that opens this part.
 pub const TAB: &str = "exercise-tab-fix";
@@ -22,24 +25,24 @@ const TWO_COLUMNS_MIN: f64 = 992.0;
 
 /// The fixed SQL that follows a handler.
 pub fn after(sql: &str) -> Option<AnyView> {
-    (!sql.is_empty()).then(|| view! { <p class="quiet">{words::AFTER}</p>{given::code(sql)} }.into_any())
+    (!sql.is_empty())
+        .then(|| view! { <p class="quiet">"Then the exercise runs:"</p>{given::code(sql)} }.into_any())
 }
 
 #[component]
 pub fn Fixing(page: Exercise, about: StoredValue<About>) -> impl IntoView {
     let marked = Memo::new(move |_| Some((page.sql_error()?.line?, "is-error")));
-    let sheet =
-        Sheet { id: FIELD, label: words::YOUR_HANDLER, text: page.text, marked, is_ready: true.into() };
+    let sheet = Sheet { id: FIELD, label: YOUR_HANDLER, text: page.text, marked, is_ready: true.into() };
     let error = move || {
         let failure = page.sql_error()?;
         let (line, column) = (failure.line?, failure.column.unwrap_or(1));
-        let go = Button::new("sql-go-to-error", playground_words::GO_TO_ERROR)
+        let go = Button::new("sql-go-to-error", labels::GO_TO_ERROR)
             .on_press(move || editor::go_to(FIELD, line, column));
         Some(
             view! { <div class="sql-row sql-error"><p data-testid=editor::ERROR>{failure.detail}</p>{go}</div> },
         )
     };
-    let label = text(move || if page.is_checking.get() { words::CHECKING } else { words::CHECK });
+    let label = text(move || if page.is_checking.get() { "Checking\u{2026}" } else { "Check my fix" });
     let check = Button::changing("exercise-check", label)
         .primary()
         .enabled(flag(move || !page.is_checking.get()))
@@ -54,7 +57,7 @@ pub fn Fixing(page: Exercise, about: StoredValue<About>) -> impl IntoView {
     };
     let place = Memo::new(move |_| page.place.get());
     let place = move || {
-        let sentence = words::queue_place(place.get()?);
+        let sentence = queue_place(place.get()?);
         Some(view! { <p class="sql-note" data-testid="exercise-queue">{sentence}</p> })
     };
     let hints = Memo::new(move |_| page.saved.with(|saved| saved.hints));
@@ -62,19 +65,17 @@ pub fn Fixing(page: Exercise, about: StoredValue<About>) -> impl IntoView {
         let hint = |hint: &String| view! { <li class="sql-note">{notes::with_code(hint)}</li> };
         about.with_value(|about| about.hints.iter().take(hints.get()).map(hint).collect_view())
     };
-    let hint = Button::changing(
-        "exercise-hint",
-        text(move || if hints.get() == 0 { words::HINT } else { words::NEXT_HINT }),
-    )
-    .enabled(flag(move || hints.get() < about.with_value(|about| about.hints.len())))
-    .on_press(move || page.save(|saved| saved.hints += 1));
+    let hint =
+        Button::changing("exercise-hint", text(move || if hints.get() == 0 { "Hint" } else { "Next hint" }))
+            .enabled(flag(move || hints.get() < about.with_value(|about| about.hints.len())))
+            .on_press(move || page.save(|saved| saved.hints += 1));
     view! {
         <div class="sql-columns">
             <section class="panel exercise-part">
-                <h2>{words::YOUR_HANDLER}</h2>
+                <h2>{YOUR_HANDLER}</h2>
                 {editor::sheet(sheet, move |text| page.edit(text), move || page.check(reveal))}
-                <div class="exercise-keys" role="group" aria-label=words::INSERT>
-                    {words::KEYS.into_iter().map(key).collect_view()}
+                <div class="exercise-keys" role="group" aria-label="Insert at the cursor">
+                    {KEYS.into_iter().map(key).collect_view()}
                 </div>
                 <div id=editor::ERROR>{error}</div>
                 <div class="sql-row exercise-actions">{check}{hint}<Reset page about /></div>
@@ -100,12 +101,9 @@ fn Reset(page: Exercise, about: StoredValue<About>) -> impl IntoView {
             page.edit(about.with_value(|about| about.starter.clone()));
         }
     };
-    Button::changing(
-        "exercise-reset",
-        text(move || if can_undo() { words::UNDO_RESET } else { words::RESET }),
-    )
-    .enabled(flag(move || is_edited() || can_undo()))
-    .on_press(reset)
+    Button::changing("exercise-reset", text(move || if can_undo() { "Undo reset" } else { "Reset" }))
+        .enabled(flag(move || is_edited() || can_undo()))
+        .on_press(reset)
 }
 
 /// Types a text at the cursor.
@@ -123,5 +121,13 @@ fn reveal(page: Exercise) {
     if browser::width() < TWO_COLUMNS_MIN {
         let is_error = untrack(|| page.sql_error()).is_some();
         browser::scroll_soon(if is_error { editor::ERROR } else { result::PANEL }, !is_error);
+    }
+}
+
+/// While an attempt waits.
+fn queue_place(place: usize) -> String {
+    match place {
+        1 => "Your fix is next in the queue.".to_owned(),
+        _ => format!("Your fix is number {place} in the queue."),
     }
 }

@@ -7,12 +7,26 @@ use leptos::prelude::*;
 use super::given;
 use super::state::Exercise;
 use crate::client::transport::Failure;
-use crate::pages::path::{Kind, links};
-use crate::pages::playground::notes;
-use crate::pages::playground::shown::Shown;
-use crate::parts::step_view::{Headline, StepView, Trace, plain_wrong_value};
-use crate::parts::timeline::{Timeline, TimelineView};
-use crate::words::{exercises as words, playground as playground_words, step_view};
+use crate::learn::exercises;
+use crate::learn::path::{Kind, links};
+use crate::pictures::step_view::{self, Headline, StepView, Trace, plain_wrong_value};
+use crate::pictures::timeline::{Timeline, TimelineView};
+use crate::playground::labels::{self, interleavings};
+use crate::playground::notes;
+use crate::playground::shown::Shown;
+use crate::ui::units::count;
+
+const RESULT: &str = "Result";
+const STALE: &str = "You have edited the handler since this result.";
+const UNDECIDED_NOTE: &str = "The check found no violation, but it could not prove that there is none. Only a proof solves an exercise.";
+const NOT_GRADED_NOTE: &str = "This attempt counts as neither right nor wrong. Look for a fix whose write \
+    does its own check, which SQLite can grade.";
+const LATE_BEGIN: &str = "On PostgreSQL, reading in a transaction keeps no writer out. SQLite's single writer \
+    would hide that, so your transaction begins after its first reads here.";
+const SINGLE_WRITER: &str =
+    "SQLite has one writer at a time. On PostgreSQL, a read does not keep other writers out.";
+const RECIPE: &str = "Recipe for your own service";
+const COUNTEREXAMPLE: &str = "Counterexample";
 
 /// The id of the panel.
 pub const PANEL: &str = "exercise-result";
@@ -24,8 +38,12 @@ pub fn Outcome(page: Exercise, about: StoredValue<About>) -> impl IntoView {
     let verdict = move || match page.attempt.get().as_ref().map(|attempt| &attempt.result) {
         Some(Ok(grade)) => of_grade(grade, states),
         Some(Err(failure)) => of_failure(failure),
-        None if page.is_solved.get() => banner("none", words::RESULT, vec![words::SOLVED_BEFORE.to_owned()]),
-        None => banner("none", words::RESULT, vec![words::how_it_is_checked(states, database)]),
+        None if page.is_solved.get() => banner(
+            "none",
+            RESULT,
+            vec!["You have solved this exercise. Check your fix again to see the other answers.".to_owned()],
+        ),
+        None => banner("none", RESULT, vec![how_it_is_checked(states, database)]),
     };
     let details = move || {
         let attempt = page.attempt.get()?;
@@ -33,8 +51,8 @@ pub fn Outcome(page: Exercise, about: StoredValue<About>) -> impl IntoView {
         Some(if grade.solved { answers(page, about, grade) } else { counterexample(grade) })
     };
     view! {
-        <section class="panel sql-result" id=PANEL aria-label=words::RESULT>
-            <Show when=move || page.is_stale()>{notes::note("exercise-stale", words::STALE)}</Show>
+        <section class="panel sql-result" id=PANEL aria-label=RESULT>
+            <Show when=move || page.is_stale()>{notes::note("exercise-stale", STALE)}</Show>
             <div role="status">{verdict}</div>
             {details}
         </section>
@@ -56,8 +74,8 @@ fn banner(kind: &'static str, title: &'static str, sentences: Vec<String>) -> An
 
 fn of_failure(failure: &Failure) -> AnyView {
     let (kind, title) = match failure.line {
-        Some(_) => ("bad-script", words::DOES_NOT_RUN),
-        None => ("error", playground_words::NO_RESULT),
+        Some(_) => ("bad-script", "This SQL does not run"),
+        None => ("error", labels::NO_RESULT),
     };
     banner(kind, title, vec![failure.detail.clone()])
 }
@@ -66,29 +84,28 @@ fn of_grade(grade: &Grade, states: usize) -> AnyView {
     let report = &grade.report;
     if grade.solved {
         let sentences = match grade.preemptions_covered {
-            None => vec![words::holds(grade.interleavings, states, &report.server)],
+            None => vec![holds(grade.interleavings, states, &report.server)],
             Some(most) => vec![
-                words::holds_within(most, grade.interleavings, states, &report.server),
-                words::PREEMPTION.to_owned(),
+                holds_within(most, grade.interleavings, states, &report.server),
+                "A preemption is a switch away from a session that could have gone on.".to_owned(),
             ],
         };
-        return banner("solved", words::SOLVED, sentences);
+        return banner("solved", exercises::SOLVED, sentences);
     }
     if grade.needs_postgres {
-        let doubts = report.doubts.iter().map(|doubt| words::doubt(doubt.line, &doubt.message));
+        let doubts = report.doubts.iter().map(|doubt| doubt_text(doubt.line, &doubt.message));
         return banner(
             "undecided",
-            words::NOT_GRADED,
-            doubts.chain([words::NOT_GRADED_NOTE.to_owned()]).collect(),
+            "Only PostgreSQL can grade this",
+            doubts.chain([NOT_GRADED_NOTE.to_owned()]).collect(),
         );
     }
-    let state = words::in_state(&grade.state.name);
+    let state = in_state(&grade.state.name);
     if report.verdict != Verdict::Broken {
-        let reason = report.unfinished.as_ref().map(|unfinished| words::incomplete(&unfinished.reason));
-        let doubts = report.doubts.iter().map(|doubt| words::doubt(doubt.line, &doubt.message));
-        let sentences =
-            [words::UNDECIDED_NOTE.to_owned()].into_iter().chain(reason).chain(doubts).chain([state]);
-        return banner("undecided", words::UNDECIDED, sentences.collect());
+        let reason = report.unfinished.as_ref().map(|unfinished| incomplete(&unfinished.reason));
+        let doubts = report.doubts.iter().map(|doubt| doubt_text(doubt.line, &doubt.message));
+        let sentences = [UNDECIDED_NOTE.to_owned()].into_iter().chain(reason).chain(doubts).chain([state]);
+        return banner("undecided", "Undecided, so not solved", sentences.collect());
     }
     let names: Vec<String> =
         report.broken_invariants.iter().filter(|name| *name != ERROR_INVARIANT).cloned().collect();
@@ -100,18 +117,18 @@ fn of_grade(grade: &Grade, states: usize) -> AnyView {
     // A session whose last step failed has not caught the error.
     let errors = report.sessions.iter().filter_map(|session| {
         let last = report.counterexample.iter().rfind(|step| step.session == *session)?;
-        Some(words::failed(session, &last.error.as_ref()?.message))
+        Some(failed(session, &last.error.as_ref()?.message))
     });
     let mut sentences: Vec<String> = violated.into_iter().chain(cause).chain(errors.take(1)).collect();
     if sentences.is_empty() {
-        sentences.push(playground_words::ERROR_BROKEN.to_owned());
+        sentences.push(labels::ERROR_BROKEN.to_owned());
     }
     if grade.has_late_begin {
-        sentences.push(words::LATE_BEGIN.to_owned());
+        sentences.push(LATE_BEGIN.to_owned());
     }
     let value = report.explanation.as_ref().and_then(|explanation| plain_wrong_value(&names, explanation));
     let content = paragraphs(&sentences);
-    view! { <Headline testid=VERDICT kind="broken" title=words::NOT_SOLVED value content /> }.into_any()
+    view! { <Headline testid=VERDICT kind="broken" title="Not fixed yet" value content /> }.into_any()
 }
 
 fn counterexample(grade: &Grade) -> AnyView {
@@ -127,22 +144,22 @@ fn counterexample(grade: &Grade) -> AnyView {
     let requests =
         requests.map(|request| view! { <li><b>{request.session}</b>" "<code>{request.inputs}</code></li> });
     view! {
-        <h3>{words::START}": "{name}</h3>
+        <h3>"Starting state"": "{name}</h3>
         {(!rows.is_empty()).then(|| given::code(&rows))}
         <ul class="exercise-requests">{requests.collect_view()}</ul>
-        <h3>{words::COUNTEREXAMPLE}</h3>
+        <h3>{COUNTEREXAMPLE}</h3>
         {timeline}
-        <StepView trace label=words::COUNTEREXAMPLE testid="sql-lanes" rows=shown.rows() />
+        <StepView trace label=COUNTEREXAMPLE testid="sql-lanes" rows=shown.rows() />
     }
     .into_any()
 }
 
 fn answers(page: Exercise, about: StoredValue<About>, grade: &Grade) -> AnyView {
     let is_warning = grade.may_need_sqlite;
-    let caveat = grade.caveat.as_deref().or(is_warning.then_some(words::SINGLE_WRITER)).map(|caveat| {
+    let caveat = grade.caveat.as_deref().or(is_warning.then_some(SINGLE_WRITER)).map(|caveat| {
         view! {
             <p class={if is_warning { "sql-note" } else { "quiet" }} data-testid="exercise-caveat">
-                {is_warning.then(|| view! { <b>{words::MAY_NEED_SQLITE}</b> })}
+                {is_warning.then(|| view! { <b>"Your fix may work only on SQLite. "</b> })}
                 {notes::with_code(caveat)}
             </p>
         }
@@ -151,12 +168,53 @@ fn answers(page: Exercise, about: StoredValue<About>, grade: &Grade) -> AnyView 
     let answers = grade.answers.iter().map(answer).collect_view();
     let next = links::skip_to(Kind::Exercise, &page.name.get_value(), "exercise-next");
     let recipe = about.with_value(|about| about.recipe.clone()).map(|recipe| {
-        view! { <a class="button" href=format!("/recipes/{recipe}") data-testid="exercise-recipe">{words::RECIPE}</a> }
+        view! { <a class="button" href=format!("/recipes/{recipe}") data-testid="exercise-recipe">{RECIPE}</a> }
     });
     view! {
         {caveat}
         <div class="sql-row">{links::next(Kind::Exercise, &page.name.get_value())}{recipe}{next}</div>
-        <div class="sql-block" data-testid="exercise-answers"><h3>{words::ANSWERS}</h3>{answers}</div>
+        <div class="sql-block" data-testid="exercise-answers"><h3>"Right answers"</h3>{answers}</div>
     }
     .into_any()
+}
+
+/// Before the first attempt.
+fn how_it_is_checked(states: usize, database: &str) -> String {
+    let states = count(states as u64, "starting state", "starting states");
+    format!("Edit the handler, then check it. It runs on {database} in many interleavings, from {states}.")
+}
+
+fn holds(runs: u64, states: usize, server: &str) -> String {
+    let states = count(states as u64, "starting state", "starting states");
+    format!("Your fix holds in all {}, from {states} on {server}.", interleavings(runs))
+}
+
+/// A fix whose search left out the interleavings with more preemptions.
+fn holds_within(preemptions: usize, runs: u64, states: usize, server: &str) -> String {
+    let preemptions = count(preemptions as u64, "preemption", "preemptions");
+    let states = count(states as u64, "starting state", "starting states");
+    format!(
+        "Your fix holds in every interleaving with up to {preemptions}: {runs} runs, from {states} on {server}."
+    )
+}
+
+fn in_state(name: &str) -> String {
+    format!("Starting state: {name}.")
+}
+
+fn incomplete(reason: &str) -> String {
+    format!("The search is incomplete, because {reason}. Use fewer or simpler statements.")
+}
+
+/// A doubt of the check. Line 0 is the exercise's own SQL.
+fn doubt_text(line: usize, message: &str) -> String {
+    match line {
+        0 => format!("In the exercise's own SQL: {}.", message.trim_end_matches('.')),
+        _ => crate::playground::labels::doubt(line, message),
+    }
+}
+
+/// An uncaught error.
+fn failed(session: &str, message: &str) -> String {
+    format!("{session} ends with an error: {}.", message.trim_end_matches('.'))
 }

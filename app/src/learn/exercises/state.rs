@@ -10,9 +10,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::client::exercises;
 use crate::client::transport::Failure;
-use crate::pages::outline::solved_key;
-use crate::pages::playground::shown::Shown;
+use crate::learn::outline::solved_key;
 use crate::platform::browser::{self, StoredList};
+use crate::playground::shown::Shown;
 
 /// The end of an address that opens the editor.
 const FIX_FRAGMENT: &str = "#fix";

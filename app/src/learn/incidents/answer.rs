@@ -5,10 +5,14 @@ use model::shop::incidents::{Attempt, Choice, Incident};
 
 use super::rows;
 use super::state::{Deployment, Investigation};
-use crate::parts::step_view::with_code;
+use crate::learn::incidents;
+use crate::pictures::step_view::with_code;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, effect, piece, press};
-use crate::words::incidents as words;
+
+const QUESTION: &str = "What happened?";
+const RULES: &str = "The same fault then happens again, and the tables decide whether your fix helped.";
+const DEPLOYING: &str = "Deploying the fix. The same fault happens again\u{2026}";
 
 /// The id of the element that announces a deployment and its verdict.
 const STATUS: &str = "incident-status";
@@ -19,7 +23,7 @@ pub fn choices(page: Investigation) -> AnyView {
         let helped = attribute(move || page.grade(choice).map(|helped| helped.to_string()));
         let disabled = attribute(move || page.is_deploying().then_some("true"));
         let mark = piece(move || {
-            let label = if page.grade(choice)? { words::HELPED } else { words::DID_NOT_HELP };
+            let label = if page.grade(choice)? { "helped" } else { "did not help" };
             Some(view! { <span class="incident-mark">{label}</span> })
         });
         let deploy = press(move || page.deploy(choice));
@@ -30,7 +34,7 @@ pub fn choices(page: Investigation) -> AnyView {
         }
     };
     let buttons = page.incident.choices.iter().copied().map(button).each();
-    view! { <section class="panel incident-choices"><h2>{words::QUESTION}</h2>{buttons}<p class="quiet">{words::RULES}</p></section> }
+    view! { <section class="panel incident-choices"><h2>{QUESTION}</h2>{buttons}<p class="quiet">{RULES}</p></section> }
         .into_any()
 }
 
@@ -45,9 +49,9 @@ pub fn verdict(page: Investigation, next: fn(&Incident) -> AnyView) -> AnyView {
     });
     let status = piece(move || match page.latest.get() {
         None => ().into_any(),
-        Some(Deployment::Running) => view! { <p class="incident-verdict">{words::DEPLOYING}</p> }.into_any(),
+        Some(Deployment::Running) => view! { <p class="incident-verdict">{DEPLOYING}</p> }.into_any(),
         Some(Deployment::Failed(failure)) => {
-            let sentence = words::not_graded(&failure.detail);
+            let sentence = not_graded(&failure.detail);
             view! { <p class="incident-verdict" data-testid="incident-failure">{sentence}</p> }.into_any()
         }
         Some(Deployment::Graded(choice, attempt)) => {
@@ -68,7 +72,7 @@ fn graded(
 ) -> AnyView {
     let is_solved = attempt.solution.is_some();
     let sentence =
-        words::verdict(is_solved.then_some(tries), choice.deployed, &(incident.report)(&attempt.outcome));
+        verdict_text(is_solved.then_some(tries), choice.deployed, &(incident.report)(&attempt.outcome));
     let hint = (!is_solved).then(|| view! { <p>{with_code(incident.hint)}</p> });
     let struck = rows::excerpt(&attempt.rows, incident.tables);
     view! {
@@ -76,10 +80,21 @@ fn graded(
             <div>
                 <h2>{sentence}</h2>
                 {hint}
-                <details><summary>{words::SECOND_STRIKE}</summary>{struck}</details>
+                <details><summary>"The rows after the second fault"</summary>{struck}</details>
             </div>
             {onward}
         </div>
     }
     .into_any()
+}
+
+fn not_graded(reason: &str) -> String {
+    format!("Your fix was not graded. {reason} Deploy it again.")
+}
+
+fn verdict_text(solved_at_try: Option<u32>, deployed: &str, report: &str) -> String {
+    format!(
+        "{}. {deployed}, {report}.",
+        solved_at_try.map_or_else(|| incidents::NOT_SOLVED.to_owned(), incidents::solved_at)
+    )
 }

@@ -3,17 +3,19 @@
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 use model::shop::DEAD_LETTERS;
-use model::shop::incidents::{CaseFile, QueryResult, TABLES};
+use model::shop::incidents::{CaseFile, QueryResult, Scope, TABLES, Ticket};
 
 use super::scope;
 use super::state::Investigation;
 use crate::client::incidents::{self, Purpose};
 use crate::client::transport::Failure;
-use crate::pages::playground::editor::{self, Sheet};
-use crate::parts::widgets::Button;
 use crate::platform::reactive::{Each, piece, piece_when, text};
-use crate::words::incidents as words;
-use crate::words::playground::GO_TO_ERROR;
+use crate::playground::editor::{self, Sheet};
+use crate::playground::labels::GO_TO_ERROR;
+use crate::ui::widgets::Button;
+
+const QUERY_RULES: &str =
+    "Your query reads a SQLite copy of the tables above, from the time of the ticket. Ctrl+Enter runs it.";
 
 const FIELD: &str = "incident-sql";
 
@@ -72,7 +74,7 @@ impl Console {
 pub fn panel(page: Investigation, file: &CaseFile) -> AnyView {
     let console = Console {
         page,
-        sql: RwSignal::new(words::first_query(page.incident.scope, &file.ticket)),
+        sql: RwSignal::new(first_query(page.incident.scope, &file.ticket)),
         is_running: RwSignal::new(false),
         response: RwSignal::new(None),
         tries: RwSignal::new(0),
@@ -80,22 +82,25 @@ pub fn panel(page: Investigation, file: &CaseFile) -> AnyView {
     };
     let is_asking = Memo::new(move |_| page.asks_scope());
     let head = piece(move || {
-        if is_asking.get() { scope::question(page) } else { view! { <h2>{words::QUERY}</h2> }.into_any() }
+        if is_asking.get() {
+            scope::question(page)
+        } else {
+            view! { <h2>"Query the rows with SQL"</h2> }.into_any()
+        }
     });
     let marked = Memo::new(move |_| Some((console.failure()?.line?, "is-error")));
-    let sheet =
-        Sheet { id: FIELD, label: words::YOUR_QUERY, text: console.sql, marked, is_ready: true.into() };
+    let sheet = Sheet { id: FIELD, label: "Your query", text: console.sql, marked, is_ready: true.into() };
     let explore = move || console.send(Purpose::Explore);
     let field = editor::sheet(sheet, move |sql| console.edit(sql), explore);
-    let run = Button::new("incident-run", words::RUN).on_press(explore);
+    let run = Button::new("incident-run", "Run").on_press(explore);
     let buttons = piece_when(move || is_asking.get(), move || scope::buttons(page, console));
     let error = piece(move || console.failure().map(error));
     let rows = piece(move || console.response.get()?.ok().map(rows));
     let status = text(move || {
         console.response.with(|response| match response {
-            _ if console.is_running.get() => words::RUNNING.to_owned(),
-            Some(Ok(result)) => words::row_count(result.rows.len()),
-            _ => words::QUERY_RULES.to_owned(),
+            _ if console.is_running.get() => "Running\u{2026}".to_owned(),
+            Some(Ok(result)) => row_count(result.rows.len()),
+            _ => QUERY_RULES.to_owned(),
         })
     });
     let verdict = scope::verdict(page, console, file.tables.clone());
@@ -120,11 +125,11 @@ pub fn panel(page: Investigation, file: &CaseFile) -> AnyView {
 
 fn schema() -> AnyView {
     let tables = TABLES.map(|(name, columns)| {
-        let note = if name == DEAD_LETTERS { words::OF_BROKER } else { "" };
+        let note = if name == DEAD_LETTERS { ", copied from the broker" } else { "" };
         let columns = format!(" ({}){note}", columns.join(", "));
         view! { <li><b>{name}</b>{columns}</li> }
     });
-    view! { <ul class="incident-schema" aria-label=words::COLUMNS>{tables.each()}</ul> }.into_any()
+    view! { <ul class="incident-schema" aria-label="Columns">{tables.each()}</ul> }.into_any()
 }
 
 fn error(failure: Failure) -> AnyView {
@@ -144,9 +149,21 @@ fn rows(result: QueryResult) -> AnyView {
     };
     let body = result.rows.into_iter().map(row).each();
     view! {
-        <div class="incident-scroll" tabindex="0" role="group" aria-label=words::RESULT data-testid="incident-result">
+        <div class="incident-scroll" tabindex="0" role="group" aria-label="Result" data-testid="incident-result">
             <table class="incident-table"><thead><tr>{heads}</tr></thead><tbody>{body}</tbody></table>
         </div>
     }
     .into_any()
+}
+
+/// The query with which the editor opens. It uses only what the ticket says.
+fn first_query(scope: Scope, ticket: &Ticket) -> String {
+    match scope {
+        Scope::Products => format!("select * from stock\nwhere product = '{}';", ticket.product),
+        _ => format!("select * from orders\nwhere id = {};", ticket.order_id),
+    }
+}
+
+fn row_count(count: usize) -> String {
+    if count == 1 { "1 row".to_owned() } else { format!("{count} rows") }
 }

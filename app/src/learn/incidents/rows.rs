@@ -3,12 +3,14 @@
 use leptos::prelude::*;
 use model::shop::TableRow;
 use model::shop::incidents::{TABLES, Tables};
-use model::spec::names::ORDERS;
+use model::spec::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 
-use crate::parts::damage::cell;
+use crate::dashboard::damage::cell;
+use crate::learn::incidents;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, piece, press, text};
-use crate::words::incidents as words;
+
+const FILTER: &str = "Filter by order id or text";
 
 /// The id and the test id of the box in which the rows scroll.
 const ROWS: &str = "incident-rows";
@@ -29,22 +31,23 @@ pub fn tabs(tables: Tables) -> AnyView {
     });
     let rows = piece(move || {
         let name = chosen.get();
-        let if_empty = if tables.rows(name).is_empty() { words::NO_ROWS } else { words::NO_MATCH };
+        let if_empty =
+            if tables.rows(name).is_empty() { incidents::NO_ROWS } else { "No row matches the filter" };
         table(name, tables.matching(&search.get()).rows(name), if_empty)
     });
     let (tabs, label) = (tabs.each(), text(move || chosen.get()));
     view! {
         <div class="panel incident-tables">
-            <div class="incident-tabs" role="group" aria-label=words::TABLES>{tabs}</div>
+            <div class="incident-tabs" role="group" aria-label="Tables">{tabs}</div>
             <input
                 type="search"
                 autocapitalize="none"
-                placeholder=words::FILTER
-                aria-label=words::FILTER
+                placeholder=FILTER
+                aria-label=FILTER
                 data-testid="incident-filter"
                 on:input=move |event| search.set(event_target_value(&event))
             />
-            <p class="quiet">{text(move || words::about_table(chosen.get()))}</p>
+            <p class="quiet">{text(move || about_table(chosen.get()))}</p>
             <div class="incident-scroll" tabindex="0" role="group" aria-label=label id=ROWS data-testid=ROWS>{rows}</div>
         </div>
     }
@@ -53,7 +56,7 @@ pub fn tabs(tables: Tables) -> AnyView {
 
 /// Renders some tables of a few rows together.
 pub fn excerpt(tables: &Tables, names: &[&'static str]) -> AnyView {
-    let shown = names.iter().copied().map(|name| table(name, tables.rows(name), words::NO_ROWS)).each();
+    let shown = names.iter().copied().map(|name| table(name, tables.rows(name), incidents::NO_ROWS)).each();
     view! { <div class="incident-excerpt">{shown}</div> }.into_any()
 }
 
@@ -71,4 +74,21 @@ pub fn table(name: &'static str, rows: &[TableRow], if_empty: &'static str) -> A
     let none = rows.is_empty().then(|| view! { <tfoot><tr><td colspan=width>{if_empty}</td></tr></tfoot> });
     view! { <table class="incident-table"><caption>{name}</caption><thead><tr>{heads}</tr></thead><tbody>{body}</tbody>{none}</table> }
         .into_any()
+}
+
+/// Says what a table holds, and which part of the shop writes it.
+fn about_table(table: &str) -> &'static str {
+    match table {
+        ORDERS => {
+            "An order for one unit is placed, paid and shipped, or cancelled if it fails. The order service commits each status, and then publishes it as an event. Each checkout has its own key."
+        }
+        SHIPMENTS => {
+            "A row is a parcel, which the consumer sends when it gets the event \u{201c}shipped\u{201d}. An event's id is its order and its version."
+        }
+        VIEW => "The status that the customer sees. The consumer writes it for each event that it handles.",
+        STOCK => {
+            "The units that were supplied, and the amount that the shop thinks is left. Each new order takes one."
+        }
+        _ => "The events that the broker has set aside after their last delivery.",
+    }
 }

@@ -1,29 +1,32 @@
 //! Renders "Who else was hit?": the question, the grade of the learner's query, and the reference query.
 
 use leptos::prelude::*;
-use model::shop::incidents::{Incident, Scope, Tables};
+use model::shop::incidents::{Incident, Scope, ScopeGrade, Tables};
 
 use super::query::Console;
 use super::rows;
 use super::state::Investigation;
 use crate::client::incidents::Purpose;
-use crate::parts::highlight;
-use crate::parts::step_view::with_code;
-use crate::parts::widgets::Button;
+use crate::pictures::step_view::with_code;
 use crate::platform::reactive::{piece, piece_when};
-use crate::words::incidents as words;
+use crate::ui::highlight;
+use crate::ui::widgets::Button;
+
+const PLAY_AGAIN: &str = "Play again: same cause, other rows";
 
 pub fn question(page: Investigation) -> AnyView {
-    let task = with_code(words::scope_task(page.incident.scope));
-    view! { <div data-testid="incident-scope"><h2>{words::SCOPE}</h2><p>{task}</p></div> }.into_any()
+    let task = with_code(scope_task(page.incident.scope));
+    view! { <div data-testid="incident-scope"><h2>"Who else was hit?"</h2><p>{task}</p></div> }.into_any()
 }
 
 pub fn buttons(page: Investigation, console: Console) -> AnyView {
-    let check =
-        Button::new("incident-check", words::CHECK).primary().on_press(move || console.send(Purpose::Answer));
-    let reveal = Button::new("incident-reveal", words::REVEAL).on_press(move || page.is_revealed.set(true));
+    let check = Button::new("incident-check", "Check my answer")
+        .primary()
+        .on_press(move || console.send(Purpose::Answer));
+    let reveal =
+        Button::new("incident-reveal", "Show the answer").on_press(move || page.is_revealed.set(true));
     let again = page.on_next_seed(page.index.get_untracked());
-    view! { {check}{reveal}<a class="button" href=again data-testid="incident-again">{words::PLAY_AGAIN}</a> }
+    view! { {check}{reveal}<a class="button" href=again data-testid="incident-again">{PLAY_AGAIN}</a> }
         .into_any()
 }
 
@@ -33,7 +36,7 @@ pub fn verdict(page: Investigation, console: Console, tables: Tables) -> AnyView
         let (grade, tries) = (console.response.get()?.ok()?.grade?, console.tries.get());
         let surplus = grade.surplus.as_deref().filter(|_| !grade.is_other_seed);
         let healthy = surplus.and_then(|name| healthy_rows(page.incident, &tables, name));
-        let sentence = words::scope_verdict(page.incident.scope, &grade, tries, healthy.is_some());
+        let sentence = scope_verdict(page.incident.scope, &grade, tries, healthy.is_some());
         let (is_right, tries) = (grade.is_right().to_string(), tries.to_string());
         Some(view! {
             <div class="incident-verdict" data-testid="incident-scope-verdict" data-solved=is_right data-tries=tries>
@@ -57,7 +60,46 @@ fn healthy_rows(incident: &Incident, tables: &Tables, name: &str) -> Option<AnyV
 pub fn reference(page: Investigation) -> AnyView {
     let answer = move || {
         let sql = highlight::view(page.case().query);
-        view! { <h3>{words::REFERENCE}</h3><pre data-testid="incident-reference">{sql}</pre> }
+        view! { <h3>"One right answer"</h3><pre data-testid="incident-reference">{sql}</pre> }
     };
     piece_when(move || page.seed.is_some() && page.is_revealed.get(), answer).into_any()
+}
+
+const fn scope_task(scope: Scope) -> &'static str {
+    match scope {
+        Scope::Products => {
+            "Your fix stops only new damage. Select every `product` that this fault has hit, including the ticket's. A cancelled order may have returned its unit. Your query must also work in a second shop."
+        }
+        _ => {
+            "Your fix stops only new damage. Select the `id` or `order_id` of every order that this fault has hit, including the ticket's. Your query must also work in a second shop."
+        }
+    }
+}
+
+/// The grade of a query. `surplus_exists` says whether its surplus value names a row of the learner's shop.
+fn scope_verdict(scope: Scope, grade: &ScopeGrade, tries: u32, surplus_exists: bool) -> String {
+    // A customer whose request was retried has two orders, and counts once.
+    let (row, value, hit) = match scope {
+        Scope::Products => ("product", "a product", "products"),
+        _ => ("order", "an order id", "customers"),
+    };
+    let ScopeGrade { victims, missed, .. } = grade;
+    let mistake = match &grade.surplus {
+        None if grade.is_right() => {
+            return format!(
+                "Right at try {tries}: {victims} {hit} were hit. Your query also works in a second shop."
+            );
+        }
+        None => format!("misses {missed} of the {victims} {hit} that were hit"),
+        Some(name) if surplus_exists || grade.is_other_seed => {
+            format!("names {row} {name}, which was not hit")
+        }
+        Some(name) => format!("returns \u{201c}{name}\u{201d}, which is not {value} of this shop"),
+    };
+    if grade.is_other_seed {
+        return format!(
+            "Right in this shop only. In a second shop with the same fault, your query {mistake}. Describe the damage, not particular rows."
+        );
+    }
+    format!("Not yet. Your query {mistake}.")
 }

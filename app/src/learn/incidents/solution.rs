@@ -8,12 +8,16 @@ use model::spec::names::{SHIPMENTS, VIEW};
 
 use super::rows;
 use super::state::Investigation;
-use crate::pages::dashboard::scene_link::scene_address;
-use crate::parts::damage;
-use crate::parts::step_view::with_code;
+use crate::dashboard::damage;
+use crate::dashboard::scene_link::scene_address;
+use crate::dashboard::text::repairs::{FIND, REPAIR};
+use crate::learn::incidents;
+use crate::pictures::step_view::with_code;
 use crate::platform::reactive::piece;
-use crate::words::dashboard::afterwards::{FIND, REPAIR};
-use crate::words::incidents as words;
+
+const QUEUE_NOTE: &str = "Before the redrive, the queue had these events, including the one that tested your fix. A real queue belongs to the broker, so read it with the broker's tools.";
+const REDRIVEN: &str = "The redrive was also the repair";
+const REDRIVEN_NOTE: &str = "A redriven event can arrive after newer events of its order. This one was the last; otherwise you need a version check.";
 
 /// The tables that a check may read, and that the learner's copy lacks.
 const NOT_COPIED: [&str; 2] = [COMPENSATIONS, "pruned_orders"];
@@ -42,15 +46,15 @@ fn panels(page: Investigation, solution: Solution) -> AnyView {
     });
     let scene = SceneSpec::named(case.scene).map(|scene| {
         let href = scene_address(scene, Vec::new());
-        view! { <a href=href data-testid="incident-scene">{words::scene(scene.title)}</a> }
+        view! { <a href=href data-testid="incident-scene">{scene_text(scene.title)}</a> }
     });
     view! {
         <div class="incident-columns" data-testid="incident-solution">
             <section class="panel">
-                <h2>{words::DECIDING_ROWS}</h2>
+                <h2>"The deciding rows"</h2>
                 <p>{with_code(case.reason)}</p>
                 {deciding}
-                <p class="incident-links">{scene}<a href=another>{words::SAME_TICKET}</a></p>
+                <p class="incident-links">{scene}<a href=another>"The same complaint, with another cause"</a></p>
             </section>
             {aftermath}
         </div>
@@ -64,7 +68,7 @@ fn of_anomaly(kind: AnomalyKind, solution: Solution, has_editor: bool) -> (AnyVi
     let find = damage::check_panel(kind, view! { <div data-testid="check-rows">{found}</div> }.into_any());
     let missing = NOT_COPIED.into_iter().find(|table| has_editor && kind.check().sql.contains(*table));
     let warning = missing.map(|table| {
-        let sentence = with_code(&words::not_in_editor(table));
+        let sentence = with_code(&not_in_editor(table));
         view! { <p class="incident-hint">{sentence}</p> }
     });
     let find = view! { {warning}{find} }.into_any();
@@ -87,19 +91,30 @@ fn repetition(kind: AnomalyKind, changed: u64) -> Option<AnyView> {
         AnomalyKind::StrandedUnits => "order",
         _ => return None,
     };
-    (changed > 1).then(|| damage::note("quiet", &words::once_for_each(row, changed)))
+    (changed > 1).then(|| damage::note("quiet", &once_for_each(row, changed)))
 }
 
 /// The queue in place of a check, and the redrive's effect in place of a repair.
 fn of_dead_letter(solution: &Solution) -> (AnyView, AnyView) {
-    let queue = rows::table(DEAD_LETTERS, &solution.queue, words::NO_ROWS);
+    let queue = rows::table(DEAD_LETTERS, &solution.queue, incidents::NO_ROWS);
     let repaired = rows::excerpt(&solution.repaired, &[VIEW, SHIPMENTS]);
     let find = view! {
-        <p><b>{words::QUEUE}</b></p>
+        <p><b>"Which events wait in the dead-letter queue?"</b></p>
         <div class="incident-excerpt" data-testid="incident-queue">{queue}</div>
-        <p class="quiet">{words::QUEUE_NOTE}" "<b>{words::QUEUE_ALERT}</b></p>
+        <p class="quiet">{QUEUE_NOTE}" "<b>"Alert on any dead letter."</b></p>
     };
-    let repair =
-        view! { <p><b>{words::REDRIVEN}</b></p>{repaired}<p class="quiet">{words::REDRIVEN_NOTE}</p> };
+    let repair = view! { <p><b>{REDRIVEN}</b></p>{repaired}<p class="quiet">{REDRIVEN_NOTE}</p> };
     (find.into_any(), repair.into_any())
+}
+
+fn not_in_editor(table: &str) -> String {
+    format!("This check does not run in your editor: only the shop's own database has `{table}`.")
+}
+
+fn once_for_each(row: &str, count: u64) -> String {
+    format!("The SQL below repairs one {row}. It ran once for each of the {count} {row}s.")
+}
+
+fn scene_text(title: &str) -> String {
+    format!("Watch the scene: {title}")
 }

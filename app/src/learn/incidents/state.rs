@@ -6,12 +6,12 @@ use model::shop::incidents::{Attempt, CASE_KEY, Case, CaseFile, Choice, Incident
 
 use crate::client::incidents;
 use crate::client::transport::Failure;
-use crate::pages::path::{Track, progress};
+use crate::labs::state::draft::encode;
+use crate::learn::path::{Track, progress};
 use crate::platform::browser;
 use crate::platform::reactive::effect;
 use crate::platform::static_site::StaticSite;
-use crate::state::address::{self, Pairs};
-use crate::state::draft::encode;
+use crate::routes::address::{self, Pairs};
 
 /// The state of the fix that was deployed last.
 #[derive(Clone)]

@@ -6,11 +6,10 @@ use model::shop::comparison::Comparison;
 
 use super::plan::COMPARISON;
 use crate::client::transport::{Failure, Method, call};
-use crate::parts::cost_bars::cost_bars;
-use crate::parts::widgets::Button;
+use crate::dashboard::cost_bars::{cost_bars, sentences};
 use crate::platform::browser::sleep;
 use crate::platform::reactive::{effect, flag, text};
-use crate::words::dashboard::costs as words;
+use crate::ui::widgets::Button;
 
 /// The lesson that has the comparison.
 pub const LESSON: &str = "versions";
@@ -30,14 +29,14 @@ pub fn show() -> AnyView {
         });
     };
     effect(move || load(Method::Get));
-    let again = Button::new("compare-again", words::AGAIN)
+    let again = Button::new("compare-again", sentences::AGAIN)
         .class("button live-only")
         .enabled(flag(move || comparison.with(|comparison| comparison.finished)))
         .on_press(move || load(Method::Post));
-    let method = text(move || comparison.with(|it| words::method(it, words::LEASE_TABLE)));
+    let method = text(move || comparison.with(|it| sentences::method(it, "a lease table")));
     view! {
         <section class="lesson-comparison panel" aria-labelledby="comparison-title">
-            <h2 id="comparison-title">{words::QUESTION}</h2>
+            <h2 id="comparison-title">{sentences::QUESTION}</h2>
             {cost_bars(comparison.into())}
             <div class="dash-method"><p class="quiet">{method}</p>{again}</div>
         </section>
@@ -55,5 +54,5 @@ async fn follow(mut method: Method, comparison: RwSignal<Comparison>) -> Result<
         method = Method::Get;
         sleep(POLL_EVERY_MS).await;
     }
-    Err(Failure::new(words::TOO_SLOW.to_owned()))
+    Err(Failure::new(sentences::TOO_SLOW.to_owned()))
 }

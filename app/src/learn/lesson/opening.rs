@@ -11,12 +11,14 @@ use model::shop::scenes::{SceneSpec, SideSpec};
 
 use super::plan::{RECORDINGS, Recording};
 use crate::client::transport::{Failure, Method, call};
-use crate::parts::switch;
-use crate::parts::widgets::Button;
+use crate::labs::state::CatalogHandle;
 use crate::platform::embedded;
 use crate::platform::reactive::{effect, piece};
-use crate::state::CatalogHandle;
-use crate::words::opening as words;
+use crate::ui::switch;
+use crate::ui::widgets::Button;
+
+const SCENE: &str = "The lesson's scene";
+pub(crate) const SWITCH: &str = "Setting";
 
 /// Renders the scene. If the document came without its recording, the page fetches that.
 pub fn show(
@@ -36,14 +38,15 @@ pub fn show(
         Some(Ok(Recording::Runs(sides))) => untrack(|| runs::show(scene, sides, endings.clone(), catalog)),
         Some(Err(failure)) => view! {
             <div class="opening-note" role="alert">
-                <p class="fault">{words::NOT_RECORDED}" "{failure.detail}</p>
-                {Button::new("scene-retry", words::TRY_AGAIN).on_press(move || recording.set(None))}
+                <p class="fault">"The scene could not be recorded."" "{failure.detail}</p>
+                {Button::new("scene-retry", "Try again").on_press(move || recording.set(None))}
             </div>
         }
         .into_any(),
-        None => view! { <p class="opening-note" role="status">{words::RECORDING}</p> }.into_any(),
+        None => view! { <p class="opening-note" role="status">"Recording the scene\u{2026}"</p> }.into_any(),
     });
-    view! { <section class="opening panel" aria-label=words::SCENE data-testid="lesson-scene">{content}</section> }.into_any()
+    view! { <section class="opening panel" aria-label=SCENE data-testid="lesson-scene">{content}</section> }
+        .into_any()
 }
 
 async fn fetch(lesson: &str) -> Result<Recording, Failure> {
@@ -65,7 +68,7 @@ fn controls(scene: &'static SceneSpec, side: RwSignal<usize>, play: Callback<()>
     view! {
         <div class="opening-controls">
             {Button::new("scene-trigger", scene.button).primary().on_press(move || play.run(()))}
-            {switch::of_labels("scene-switch", words::SWITCH, &labels, Arc::new(move || side.get()), turn)}
+            {switch::of_labels("scene-switch", SWITCH, &labels, Arc::new(move || side.get()), turn)}
         </div>
     }
     .into_any()

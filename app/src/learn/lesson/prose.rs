@@ -2,9 +2,10 @@
 
 use leptos::prelude::*;
 
-use crate::parts::{example_link, highlight};
 use crate::platform::reactive::Each;
-use crate::words::glossary;
+use crate::playground::example_link;
+use crate::reference::glossary::terms;
+use crate::ui::highlight;
 
 /// Renders paragraphs. A paragraph that is all code becomes a code block.
 pub fn paragraphs(texts: &[String]) -> Vec<AnyView> {
@@ -37,7 +38,7 @@ fn linked((mark, text): (Option<char>, &str)) -> AnyView {
     if text.starts_with(example_link::EXAMPLE) {
         return example_link::linked(text);
     }
-    match glossary::find(text).filter(|_| mark == Some('*')) {
+    match terms::find(text).filter(|_| mark == Some('*')) {
         Some(term) => view! { <a href=term.address()>{piece((mark, text))}</a> }.into_any(),
         None => piece((mark, text)),
     }

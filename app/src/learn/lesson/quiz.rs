@@ -7,8 +7,8 @@ use leptos::task::spawn_local;
 use model::spec::dice::NamedRng;
 use model::teaching::lesson::LessonPart;
 
-use crate::pages::path::progress;
-use crate::pages::recording::{Recording, question_key};
+use crate::labs::recording::{Recording, question_key};
+use crate::learn::path::progress;
 use crate::platform::browser;
 use crate::platform::reactive::effect;
 

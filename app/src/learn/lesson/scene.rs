@@ -7,16 +7,19 @@ use model::teaching::lesson::LessonPart;
 
 use super::prose::{line, paragraphs};
 use super::quiz::{Quiz, answer_order};
-use crate::pages::subject::{self, Page};
-use crate::parts::icon::{Icon, Sign};
-use crate::parts::play::workbench_of;
+use crate::labs::play::workbench_of;
+use crate::labs::recording;
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::draft::START_KEY;
+use crate::learn::subject::{self, Page};
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, effect, piece, piece_when, press, text};
 use crate::platform::static_site::StaticSite;
-use crate::state::CatalogHandle;
-use crate::state::draft::START_KEY;
 use crate::testids;
-use crate::words::{lesson as words, path, question, static_site};
+use crate::ui::icon::{Icon, Sign};
+
+/// The accessible name of the answers.
+const ANSWERS: &str = "What will happen? Your answer plays the rest.";
 
 /// One part of a lesson: the paragraphs, the question on its picture, and the text that follows the run.
 #[component]
@@ -48,7 +51,7 @@ pub(super) fn Scene(
         }
     });
     let (strategy, store) = catalog.with_value(|catalog| titles(&part.spec, catalog));
-    let (title, about) = (format!("question-{number}"), words::played(&strategy, &store));
+    let (title, about) = (format!("question-{number}"), played(&strategy, &store));
     let missing =
         catalog.with_value(|catalog| catalog.missing_engine(&part.spec).map(|card| card.title.clone()));
     let lab_address =
@@ -60,7 +63,7 @@ pub(super) fn Scene(
         move || is_over() && has_run(),
         move || {
             let href = format!("{}&{START_KEY}=1", lab_address(&instant));
-            view! { <a href=href target="_blank">{words::STEP_THROUGH}</a> }
+            view! { <a href=href target="_blank">"Step through this run"</a> }
         },
     );
     let answers = Vec::from_iter(part.answers.iter().map(|answer| answer.text.clone()));
@@ -73,7 +76,7 @@ pub(super) fn Scene(
             <Answers quiz answers=answers.clone() order />
             <Feedback quiz answers number />
             <details class="scene-after" open=attribute(move || is_over().then_some("open"))>
-                <summary>{words::AFTER}</summary>
+                <summary>"Explanation"</summary>
                 <div class="lesson-text">{paragraphs(&part.after)}</div>
             </details>
             <div class="scene-foot">
@@ -81,7 +84,7 @@ pub(super) fn Scene(
                 // These open in a new tab, so that the lesson keeps its place.
                 <p class="scene-links live-only">
                     {step_through}
-                    <a href=workbench target="_blank">{words::WORKBENCH}</a>
+                    <a href=workbench target="_blank">"Change the settings"</a>
                 </p>
             </div>
         </section>
@@ -103,9 +106,9 @@ fn titles(spec: &Spec, catalog: &Catalog) -> (String, String) {
 #[component]
 fn Picture(quiz: Quiz, store: String, number: usize, is_own: bool) -> impl IntoView {
     let lacks: fn(&str) -> String = match StaticSite::current() {
-        _ if is_own => words::untested,
-        Some(_) => static_site::lacks,
-        None => words::lacks,
+        _ if is_own => untested,
+        Some(_) => lacks_label,
+        None => lacks_text,
     };
     let id = move || format!("picture-{number}");
     // The button disappears, so the keyboard focus must move elsewhere.
@@ -124,16 +127,14 @@ fn Picture(quiz: Quiz, store: String, number: usize, is_own: bool) -> impl IntoV
         },
         (None, Some(problem)) => view! {
             <div class="scene-note">
-                <p class="fault" role="alert">{question::failed(&problem)}</p>
+                <p class="fault" role="alert">{recording::failed(&problem)}</p>
                 <button type="button" class="button" data-testid="question-retry" on:click=press(retry)>
-                    {question::RETRY}
+                    {recording::RETRY}
                 </button>
             </div>
         }
         .into_any(),
-        (None, None) => {
-            view! { <p class="scene-note" role="status">{question::recording(&store)}</p> }.into_any()
-        }
+        (None, None) => view! { <p class="scene-note" role="status">{recording_text(&store)}</p> }.into_any(),
     });
     view! { <div class="question-picture" id=id() tabindex="-1" data-testid="question-picture">{content}</div> }
 }
@@ -164,25 +165,24 @@ fn Answers(quiz: Quiz, answers: Vec<String>, order: Vec<usize>) -> impl IntoView
                 aria-disabled=text(move || quiz.said.get().is_some().to_string())
                 on:click=press(move || quiz.submit(index))
             >
-                <span>{line(answers.get(index).map_or(words::UNKNOWN, String::as_str))}</span>
+                <span>{line(answers.get(index).map_or("Just run it", String::as_str))}</span>
                 {sign}
             </button>
         }
     });
-    view! { <div class="answers" role="group" aria-label=words::ANSWERS>{buttons.each()}</div> }
+    view! { <div class="answers" role="group" aria-label=ANSWERS>{buttons.each()}</div> }
 }
 
 /// The status line: what to do, what is happening, and whether the answer was right.
 #[component]
 fn Feedback(quiz: Quiz, answers: Vec<String>, number: usize) -> impl IntoView {
     let status = move || match (quiz.said.get(), quiz.right.get()) {
-        (None, _) => words::ANSWER_TO_RUN.to_owned(),
-        (Some(_), None) if quiz.recording.with(Option::is_none) => words::STARTING.to_owned(),
-        (Some(_), None) => words::WATCH.to_owned(),
-        (Some(said), Some(right)) => words::answered(
-            answers.get(said).map(String::as_str),
-            answers.get(right).map_or("", String::as_str),
-        ),
+        (None, _) => "Your answer plays the rest.".to_owned(),
+        (Some(_), None) if quiz.recording.with(Option::is_none) => "Waiting for the recording.".to_owned(),
+        (Some(_), None) => "Watch it happen.".to_owned(),
+        (Some(said), Some(right)) => {
+            answered(answers.get(said).map(String::as_str), answers.get(right).map_or("", String::as_str))
+        }
     };
     let skip = move || {
         browser::move_keyboard_focus(&feedback_id(number));
@@ -190,7 +190,7 @@ fn Feedback(quiz: Quiz, answers: Vec<String>, number: usize) -> impl IntoView {
     };
     let skip = piece_when(
         move || quiz.shown.get().is_some() && quiz.right.get().is_none(),
-        move || view! { <button type="button" class="link-button" on:click=press(skip)>{words::SKIP}</button> },
+        move || view! { <button type="button" class="link-button" on:click=press(skip)>"Show the end"</button> },
     );
     let again = move || {
         browser::move_keyboard_focus(&format!("picture-{number}"));
@@ -198,7 +198,7 @@ fn Feedback(quiz: Quiz, answers: Vec<String>, number: usize) -> impl IntoView {
     };
     let again = piece_when(
         move || quiz.right.get().is_some(),
-        move || view! { <button type="button" class="link-button" on:click=press(again)>{path::ANSWER_AGAIN}</button> },
+        move || view! { <button type="button" class="link-button" on:click=press(again)>"Answer again"</button> },
     );
     view! {
         <div class="scene-status">
@@ -209,4 +209,45 @@ fn Feedback(quiz: Quiz, answers: Vec<String>, number: usize) -> impl IntoView {
             {again}
         </div>
     }
+}
+
+/// The strategy and the database of a question's run.
+fn played(strategy: &str, store: &str) -> String {
+    format!("{strategy}, on {store}")
+}
+
+/// Shown instead of the picture if the server lacks the run's database.
+fn lacks_text(store: &str) -> String {
+    format!(
+        "This run needs {store}, which this server does not have. You can still answer: our tests confirm the result on {store}. To see the run, install {store} and restart the server, or connect one with `--engine postgres=URL`."
+    )
+}
+
+/// The note on a teacher's question whose engine is missing.
+fn untested(engine: &str) -> String {
+    format!(
+        "This run needs {engine}, which is missing here. You can still answer, but the marked answer is untested."
+    )
+}
+
+/// The feedback on an answer. `said` is the user's answer, if any; `right` is the correct one.
+fn answered(said: Option<&str>, right: &str) -> String {
+    match said {
+        None => format!("The answer is: {right}."),
+        Some(said) if said == right => format!("You were right: {right}."),
+        Some(said) => {
+            format!("Not this time. You said \u{201c}{said}\u{201d}; the run says \u{201c}{right}\u{201d}.")
+        }
+    }
+}
+
+fn recording_text(store: &str) -> String {
+    format!("Recording this run on {store}\u{2026}")
+}
+
+/// Stands in for the picture of a question whose database the export did not have.
+fn lacks_label(store: &str) -> String {
+    format!(
+        "This site was recorded without {store}, so this run has no picture. You can still answer: our tests confirm the result on {store}."
+    )
 }

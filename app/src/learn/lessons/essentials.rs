@@ -3,16 +3,23 @@
 use leptos::prelude::*;
 
 use super::{PAGE, Summary, Topic, TopicRow, duration, ending};
-use crate::pages::frame::set_title;
-use crate::pages::path::progress::Progress;
-use crate::pages::path::{LearningPath, Track};
+use crate::frame::set_title;
+use crate::learn::lesson::finished_of;
+use crate::learn::path::progress::Progress;
+use crate::learn::path::{LearningPath, Track, content};
 use crate::platform::reactive::text;
 use crate::platform::static_site::StaticSite;
-use crate::words::lesson::finished_of;
-use crate::words::path as words;
+
+const ESSENTIALS_ABOUT: &str = "Watch the four basic failures, and fix each in a few lines of SQL. Then diagnose \
+    three incidents from a shop's rows. There is nothing more to install: these exercises use PostgreSQL \
+    if you have it, and otherwise the built-in SQLite.";
+/// A static site has no exercises.
+const ESSENTIALS_RECORDED: &str =
+    "Watch the four basic failures and their fixes. Then diagnose three incidents from a shop's rows.";
+const SHARED: &str = "What you solve here also counts on:";
 
 fn about() -> &'static str {
-    if StaticSite::current().is_some() { words::ESSENTIALS_RECORDED } else { words::ESSENTIALS_ABOUT }
+    if StaticSite::current().is_some() { ESSENTIALS_RECORDED } else { ESSENTIALS_ABOUT }
 }
 
 pub(super) fn offer(path: &LearningPath, progress: Progress) -> AnyView {
@@ -22,10 +29,10 @@ pub(super) fn offer(path: &LearningPath, progress: Progress) -> AnyView {
     let (address, duration) = (Track::Essentials.overview(), duration(path));
     view! {
         <section class="path-offer panel" aria-labelledby="essentials">
-            <h2 id="essentials">{words::ESSENTIALS}{duration}</h2>
+            <h2 id="essentials">{content::ESSENTIALS}{duration}</h2>
             <p>{about()}</p>
             <p class="challenges-done">
-                <a class="button primary" href=address data-testid="path-essentials">{words::TO_ESSENTIALS}</a>
+                <a class="button primary" href=address data-testid="path-essentials">"Take the essentials"</a>
                 <span class="quiet" data-testid="essentials-done">{done}</span>
             </p>
         </section>
@@ -34,8 +41,8 @@ pub(super) fn offer(path: &LearningPath, progress: Progress) -> AnyView {
 }
 
 pub(super) fn page(path: LearningPath, progress: Progress) -> AnyView {
-    set_title(|| crate::words::titled(words::ESSENTIALS));
-    let chapters = words::CHAPTERS.iter().enumerate();
+    set_title(|| crate::ui::labels::titled(content::ESSENTIALS));
+    let chapters = content::CHAPTERS.iter().enumerate();
     let topics = chapters.filter_map(|(index, chapter)| Topic::at(&path, index, chapter.title, chapter.aim));
     let rows: Vec<AnyView> =
         topics.map(|topic| view! { <li><TopicRow topic progress /></li> }.into_any()).collect();
@@ -43,16 +50,16 @@ pub(super) fn page(path: LearningPath, progress: Progress) -> AnyView {
     view! {
         <div class="challenges">
             <div class="home-head">
-                <h1>{words::ESSENTIALS}{duration}</h1>
+                <h1>{content::ESSENTIALS}{duration}</h1>
                 <p>{about()}</p>
                 <Summary path progress />
             </div>
             <section class="path panel" aria-labelledby="chapters">
-                <div class="path-head"><h2 id="chapters">{words::FAILURES}</h2></div>
+                <div class="path-head"><h2 id="chapters">"Four failures"</h2></div>
                 <ol>{rows}</ol>
             </section>
             {ending}
-            <p class="reference-links">{words::SHARED}<a href=PAGE data-testid="path-full">{words::FULL}</a></p>
+            <p class="reference-links">{SHARED}<a href=PAGE data-testid="path-full">{content::FULL}</a></p>
         </div>
     }
     .into_any()

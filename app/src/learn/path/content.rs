@@ -3,37 +3,10 @@
 pub mod predictions;
 pub mod summary;
 
-pub const TRAIL: &str = "Learning path";
-pub const LESSON: &str = "Lesson";
-pub const CHALLENGE: &str = "Challenge";
-pub const EXERCISE: &str = "Exercise";
 pub const SCENE: &str = "Scene";
-pub const INCIDENT: &str = "Incident";
-pub const CHAPTER: &str = "Chapter";
-pub const TO_PATH: &str = "Back to the path";
-pub const EXTRA: &str = "Extra";
-pub const SKIP: &str = "Skip";
-pub const AT_THE_END: &str = "Next: the summary";
-pub const TO_SUMMARY: &str = "See the summary";
-pub const ANSWER_AGAIN: &str = "Answer again";
-pub const DEEPER: &str = "Go deeper";
-pub const DEEPER_ABOUT: &str =
-    "These questions are optional. They add more cases, and look closer at the ones above.";
 
 pub const FULL: &str = "The full path";
 pub const ESSENTIALS: &str = "The essentials";
-pub const ESSENTIALS_ABOUT: &str = "Watch the four basic failures, and fix each in a few lines of SQL. Then diagnose \
-    three incidents from a shop's rows. There is nothing more to install: these exercises use PostgreSQL \
-    if you have it, and otherwise the built-in SQLite.";
-/// A static site has no exercises.
-pub const ESSENTIALS_RECORDED: &str =
-    "Watch the four basic failures and their fixes. Then diagnose three incidents from a shop's rows.";
-pub const TO_ESSENTIALS: &str = "Take the essentials";
-pub const FAILURES: &str = "Four failures";
-pub const SHARED: &str = "What you solve here also counts on:";
-pub const INCIDENTS: &str = "Incidents";
-pub const INCIDENTS_ABOUT: &str =
-    "Nothing names the bug. Read the ticket, find the cause in the rows, and deploy a fix.";
 
 /// A chapter of the essentials, with the names of its steps.
 pub struct Chapter {
@@ -146,45 +119,7 @@ pub const SCENES: [(&str, &str); 2] = [
     ),
 ];
 
-/// A topic's position on the path. A teacher's own exercises follow the last topic.
-pub fn topic(number: usize, all: usize) -> String {
-    if number > all { super::lesson::MORE_EXERCISES.to_owned() } else { format!("Topic {number} of {all}") }
-}
-
-pub fn position(kind: &str, number: usize, all: usize) -> String {
-    format!("{kind} {number} of {all}")
-}
-
-/// An estimated time, rounded to ten minutes or to whole hours.
-pub fn duration(minutes: usize) -> String {
-    match minutes {
-        0..55 => format!("about {} minutes", (minutes + 5) / 10 * 10),
-        55..90 => "about 1 hour".to_owned(),
-        _ => format!("about {} hours", (minutes + 30) / 60),
-    }
-}
-
-/// A quiet link to a step that Next leaves out.
-pub fn extra(title: &str) -> String {
-    format!("{EXTRA}: {title}")
-}
-
-/// The button that leads to the next step.
-pub fn next(kind: &str, title: &str) -> String {
-    format!("Next {}: {title}", kind.to_lowercase())
-}
-
 /// A quiet link to a later step.
 pub fn skip_to(title: &str) -> String {
     format!("Skip to: {title}")
-}
-
-/// The home page's link to the step at which the learner stopped.
-pub fn resume(title: &str) -> String {
-    format!("Continue: {title}")
-}
-
-/// A step in the trail of its topic.
-pub(crate) fn step(number: usize) -> String {
-    format!("Step {number}")
 }

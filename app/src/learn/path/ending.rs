@@ -2,12 +2,12 @@
 
 use leptos::prelude::*;
 
+use super::content::{self, summary};
 use super::progress::Progress;
 use super::{Kind, LearningPath, Step, Track};
+use crate::learn::incidents::{NOT_SOLVED, SOLVED, solved_at};
 use crate::platform::embedded;
 use crate::platform::reactive::{Each, piece};
-use crate::words::incidents::{NOT_SOLVED, SOLVED, solved_at};
-use crate::words::path::{self as words, summary};
 
 /// Renders nothing for a visitor who has not begun the track.
 pub fn show() -> AnyView {
@@ -19,7 +19,7 @@ pub fn show() -> AnyView {
 fn result(track: Track, path: &LearningPath, progress: Progress) -> AnyView {
     let (done, all) =
         (path.main_steps().filter(|step| progress.is_done(step)).count(), path.main_steps().count());
-    let title = if track == Track::Essentials { words::ESSENTIALS } else { words::FULL };
+    let title = if track == Track::Essentials { content::ESSENTIALS } else { content::FULL };
     let (headline, is_finished) = (summary::ending(title, done, all), (done == all).to_string());
     let incident = |step: &Step| {
         let result = match progress.tries(&step.name) {

@@ -4,20 +4,22 @@ use leptos::prelude::*;
 use model::shop::incidents::INCIDENTS;
 
 use super::progress::{self, Progress};
-use super::{Kind, LearningPath, PATH_KEY, Step, Track, summary};
-use crate::pages::lesson::prose;
+use super::{Kind, LearningPath, PATH_KEY, Step, Track, content, summary};
+use crate::learn::lesson::prose;
 use crate::platform::embedded;
 use crate::platform::reactive::{Each, effect, piece};
-use crate::state::address;
-use crate::words::path as words;
+use crate::routes::address;
+
+const INCIDENT: &str = "Incident";
+const EXTRA: &str = "Extra";
 
 const fn label(kind: Kind) -> &'static str {
     match kind {
-        Kind::Lesson => words::LESSON,
-        Kind::Scene => words::SCENE,
-        Kind::Challenge => words::CHALLENGE,
-        Kind::Exercise => words::EXERCISE,
-        Kind::Incident => words::INCIDENT,
+        Kind::Lesson => "Lesson",
+        Kind::Scene => content::SCENE,
+        Kind::Challenge => "Challenge",
+        Kind::Exercise => "Exercise",
+        Kind::Incident => INCIDENT,
     }
 }
 
@@ -33,10 +35,10 @@ fn position(path: &LearningPath, step: &Step) -> String {
     match (step.kind, step.track) {
         (Kind::Incident, _) => {
             let before = INCIDENTS.iter().take_while(|incident| incident.name != step.name).count();
-            words::position(words::INCIDENT, before + 1, INCIDENTS.len())
+            position_text(INCIDENT, before + 1, INCIDENTS.len())
         }
-        (_, Track::Essentials) => words::position(words::CHAPTER, step.topic + 1, path.topics),
-        (_, Track::Full) => words::topic(step.topic + 1, path.topics),
+        (_, Track::Essentials) => position_text("Chapter", step.topic + 1, path.topics),
+        (_, Track::Full) => topic(step.topic + 1, path.topics),
     }
 }
 
@@ -48,7 +50,7 @@ pub fn trail(kind: Kind, name: &str) -> Option<AnyView> {
     // The steps go by their numbers, because "Lesson" and "Exercise" are the links of the subject's strip.
     let steps =
         path.main_steps().filter(|step| step.topic == current.topic).zip(1..).map(|(step, number)| {
-            let name = words::step(number);
+            let name = step_text(number);
             if step == current {
                 return view! { <li aria-current="step">{name}</li> }.into_any();
             }
@@ -56,13 +58,13 @@ pub fn trail(kind: Kind, name: &str) -> Option<AnyView> {
             view! { <li><a href=step.address() title=title>{name}</a></li> }.into_any()
         });
     let steps = (current.topic < path.topics).then(|| steps.each());
-    let extra = current.is_extra.then(|| view! { <li aria-current="step">{words::EXTRA}</li> });
+    let extra = current.is_extra.then(|| view! { <li aria-current="step">{EXTRA}</li> });
     let (onward, title) = onward(&path, kind, name);
     let trail = view! {
-        <nav class="path-trail" aria-label=words::TRAIL data-testid="path-trail">
+        <nav class="path-trail" aria-label="Learning path" data-testid="path-trail">
             <a href=current.track.overview()>{position(&path, current)}</a>
             <ol>{steps}{extra}</ol>
-            <a class="path-skip" href=onward title=title data-testid="path-skip">{words::SKIP}</a>
+            <a class="path-skip" href=onward title=title data-testid="path-skip">"Skip"</a>
         </nav>
     };
     Some(trail.into_any())
@@ -71,8 +73,8 @@ pub fn trail(kind: Kind, name: &str) -> Option<AnyView> {
 /// The address and the text of the link that leads on from a step.
 fn onward(path: &LearningPath, kind: Kind, name: &str) -> (String, String) {
     match path.find(kind, name).and_then(|current| path.after(current)) {
-        Some(step) => (step.address(), words::next(label(step.kind), &step.title)),
-        None => (Track::current().address(summary::PAGE), words::AT_THE_END.to_owned()),
+        Some(step) => (step.address(), next_text(label(step.kind), &step.title)),
+        None => (Track::current().address(summary::PAGE), "Next: the summary".to_owned()),
     }
 }
 
@@ -89,9 +91,9 @@ pub fn skip_to(kind: Kind, name: &str, testid: &'static str) -> AnyView {
         .find(kind, name)
         .and_then(|current| path.skip_target(current).filter(|target| Some(*target) != path.after(current)));
     let (address, text) = match target {
-        Some(step) if step.is_extra => (step.address(), words::extra(&step.title)),
-        Some(step) => (step.address(), words::skip_to(&step.title)),
-        None => (Track::current().overview(), words::TO_PATH.to_owned()),
+        Some(step) if step.is_extra => (step.address(), extra_text(&step.title)),
+        Some(step) => (step.address(), content::skip_to(&step.title)),
+        None => (Track::current().overview(), "Back to the path".to_owned()),
     };
     view! { <a class="path-aside" href=address data-testid=testid>{text}</a> }.into_any()
 }
@@ -116,7 +118,7 @@ pub fn scene_guide(name: Memo<&'static str>, is_finished: impl Fn() -> bool + 's
     });
     let guide = piece(move || {
         let trail = trail(Kind::Scene, name.get())?;
-        let mut ideas = words::SCENES.into_iter().chain(words::ESSENTIAL_SCENES);
+        let mut ideas = content::SCENES.into_iter().chain(content::ESSENTIAL_SCENES);
         let idea = ideas.find(|(scene, _)| *scene == name.get());
         let idea = idea.map(|(_, idea)| prose::paragraphs(&[idea.to_owned()]));
         Some(view! { <div class="path-guide" data-testid="path-guide">{trail}{idea}</div> })
@@ -131,8 +133,41 @@ pub fn resume() -> AnyView {
         let path = progress.track().select(&path);
         let step = progress.open_step(&path).filter(|_| !progress.is_empty())?;
         Some(
-            view! { <a class="button path-next" href=step.address() data-testid="path-next">{words::resume(&step.title)}</a> },
+            view! { <a class="button path-next" href=step.address() data-testid="path-next">{resume_text(&step.title)}</a> },
         )
     });
     link.into_any()
+}
+
+/// A topic's position on the path. A teacher's own exercises follow the last topic.
+fn topic(number: usize, all: usize) -> String {
+    if number > all {
+        crate::learn::lesson::MORE_EXERCISES.to_owned()
+    } else {
+        format!("Topic {number} of {all}")
+    }
+}
+
+fn position_text(kind: &str, number: usize, all: usize) -> String {
+    format!("{kind} {number} of {all}")
+}
+
+/// A quiet link to a step that Next leaves out.
+fn extra_text(title: &str) -> String {
+    format!("{EXTRA}: {title}")
+}
+
+/// The button that leads to the next step.
+fn next_text(kind: &str, title: &str) -> String {
+    format!("Next {}: {title}", kind.to_lowercase())
+}
+
+/// The home page's link to the step at which the learner stopped.
+fn resume_text(title: &str) -> String {
+    format!("Continue: {title}")
+}
+
+/// A step in the trail of its topic.
+fn step_text(number: usize) -> String {
+    format!("Step {number}")
 }

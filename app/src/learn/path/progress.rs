@@ -3,8 +3,8 @@
 use leptos::prelude::*;
 
 use super::{Kind, LearningPath, Step, Track};
-use crate::pages::incidents;
-use crate::pages::outline::solved_key;
+use crate::learn::incidents;
+use crate::learn::outline::solved_key;
 use crate::platform::browser::{self, StoredList};
 use crate::platform::embedded;
 use crate::platform::reactive::effect;

@@ -2,11 +2,11 @@
 
 use model::shop::scenes::SceneSpec;
 
+use super::content::CHAPTERS;
 use super::{Kind, LearningPath, PATH_KEY, Step};
-use crate::pages::lessons;
+use crate::learn::lessons;
 use crate::platform::browser;
-use crate::state::address;
-use crate::words::path::CHAPTERS;
+use crate::routes::address;
 
 /// Which steps of the path a learner takes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -89,7 +89,7 @@ fn essentials(full: &LearningPath) -> LearningPath {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::words::path::ESSENTIAL_SCENES;
+    use crate::learn::path::content::ESSENTIAL_SCENES;
 
     #[test]
     fn every_scene_of_the_essentials_exists_and_has_an_introduction() {

@@ -329,7 +329,7 @@ mod tests {
     fn compared_runs_share_the_longest_axis() {
         let scale = Scale::of(&stage(10), Axis::Time, Zoom::Until(4_000), None, (0.0, 100.0));
         assert_eq!((scale.x(0.0), scale.x(1_000.0), scale.to), (0.0, 25.0, 4_000.0));
-        let places = [20, 30].map(|entries| self::scale(entries, Zoom::Until(30), None).x(20.0));
+        let places = [20, 30].map(|entries| super::tests::scale(entries, Zoom::Until(30), None).x(20.0));
         assert_eq!(places[0], places[1]);
     }
 

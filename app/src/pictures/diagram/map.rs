@@ -24,6 +24,9 @@ use super::picture::{DiagramOptions, Picture};
 use super::shape::{Ink, Point, Shape};
 use super::svg::arrow_head;
 
+/// The content of a row that does not exist.
+pub(crate) const NO_ROW: &str = "no row";
+
 /// The gap between boxes in a column, and the margin around the map.
 const GAP: f64 = 10.0;
 /// The gap between a box and the lines that end at it.

@@ -2,8 +2,8 @@
 
 use model::view::fold::{Mark, MarkKind};
 
+use super::labels::amount;
 use super::shape::{Anchor, Fill, Ink, Point, Shape};
-use crate::words::stage::amount;
 
 /// Half the size of a mark.
 const R: f64 = 6.0;
@@ -337,8 +337,13 @@ fn draw_labels(mark: &Mark, (x, y): Point, room: MarkSpace, words: Option<&str>,
         && (has_amount(mark.kind) || is_of_messages(mark.kind) || mark.kind == MarkKind::Conflict)
         && room.entry_px >= WORDS_PX
     {
-        out.push(Shape::label((x, y + R + 14.0), &crate::words::stage::attempt(mark.attempt), Ink::Faint));
+        out.push(Shape::label((x, y + R + 14.0), &attempt_text(mark.attempt), Ink::Faint));
     }
+}
+
+/// Labels a second or later attempt. It has no `#`, which marks entries.
+fn attempt_text(number: u64) -> String {
+    format!("try {number}")
 }
 
 #[cfg(test)]

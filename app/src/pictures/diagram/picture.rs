@@ -26,10 +26,12 @@ pub use violations::{Badge, Violation, decisive};
 use self::columns::{Columns, Key};
 use super::axis::{Axis, BY_ENTRY_MAX, Scale, Zoom};
 use super::lanes::LaneLayout;
-use super::map;
 use super::marks::CROWD_PX;
 use super::shape::{Anchor, Fill, Ink, Point, Shape};
-use crate::words::stage as words;
+use super::{labels as diagram_labels, map};
+
+/// The unit of a service's table of active reservations.
+const TAKEN: &str = "taken";
 
 /// The maximum distance of a click from the mark that it selects: half of a 44-pixel touch target.
 const HIT_RADIUS_PX: f64 = 22.0;
@@ -233,8 +235,8 @@ impl Drawing<'_> {
     fn edge_hints(&mut self) {
         let (from, to) = self.scale.part;
         let edges = [
-            (from > 0.0, 0.0, words::EARLIER, Anchor::Start),
-            (to < 1.0, self.look.width, words::LATER, Anchor::End),
+            (from > 0.0, 0.0, "\u{2026} earlier", Anchor::Start),
+            (to < 1.0, self.look.width, "later \u{2026}", Anchor::End),
         ];
         for (_, x, words, anchor) in
             edges.into_iter().filter(|(has_more, ..)| *has_more && self.stage.is_over)
@@ -258,11 +260,8 @@ impl Drawing<'_> {
         for (lane, place) in stage.lanes.iter().zip(self.places.lanes.clone()) {
             // A row's name is its table and its key. If they do not fit on one line, they take two.
             let is_low = place.height < 2.0 * LINE_PX;
-            let numbered = lane
-                .name
-                .strip_prefix(PARTITION)
-                .filter(|_| lane.name.len() > letters)
-                .map(words::short_partition);
+            let numbered =
+                lane.name.strip_prefix(PARTITION).filter(|_| lane.name.len() > letters).map(short_partition);
             let lines = match lane.name.split_once(' ') {
                 // A number on its own line would look like an amount.
                 _ if numbered.is_some() => numbered.as_deref().into_iter().collect(),
@@ -289,7 +288,9 @@ impl Drawing<'_> {
             }
             let counted = match counted(stage, &lane.name) {
                 _ if !shows_unit => "",
-                _ if self.look.shares_queue && lane.name.starts_with(PARTITION) => words::SHARED_QUEUE,
+                _ if self.look.shares_queue && lane.name.starts_with(PARTITION) => {
+                    diagram_labels::SHARED_QUEUE
+                }
                 counted => counted,
             };
             if !counted.is_empty() {
@@ -305,17 +306,17 @@ impl Drawing<'_> {
 pub(super) fn counted(stage: &FoldedRun, name: &str) -> &'static str {
     let is_key = name.contains(' ');
     match name {
-        _ if map::is_partition(name) => words::MESSAGES,
-        _ if name.starts_with(STOCK) => words::LEFT,
-        _ if name.starts_with(ACCOUNTS) => words::BALANCE,
-        _ if stage.rows.contains_key(name) => words::VALUE,
-        OUTBOX | BUFFER => words::WAITING,
-        RESERVATIONS | PARCELS => words::TAKEN,
-        PAYMENTS if stage.lane(RESERVATIONS).is_some() => words::TAKEN,
-        PROVIDER => words::CHARGES,
-        _ if name.starts_with(VIEW) => words::VERSION,
-        _ if is_key => words::VALUE,
-        _ => words::ROWS,
+        _ if map::is_partition(name) => "messages",
+        _ if name.starts_with(STOCK) => "left",
+        _ if name.starts_with(ACCOUNTS) => "balance",
+        _ if stage.rows.contains_key(name) => diagram_labels::VALUE,
+        OUTBOX | BUFFER => "waiting",
+        RESERVATIONS | PARCELS => TAKEN,
+        PAYMENTS if stage.lane(RESERVATIONS).is_some() => TAKEN,
+        PROVIDER => "charges",
+        _ if name.starts_with(VIEW) => "version",
+        _ if is_key => diagram_labels::VALUE,
+        _ => "rows",
     }
 }
 
@@ -345,3 +346,8 @@ pub fn squeeze(name: &str, letters: usize) -> String {
 
 #[cfg(test)]
 mod tests;
+
+/// The short name of a partition's lane.
+fn short_partition(number: &str) -> String {
+    format!("part. {number}")
+}

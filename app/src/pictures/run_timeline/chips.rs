@@ -4,12 +4,12 @@ use model::journal::event::{Effect, Entry, Event};
 use model::spec::names::{BUFFER, PROGRESS, SAGAS};
 
 use super::focus::{Emphasis, Focus};
+use super::labels::{self, Label, Run, step_name};
 use super::{Question, RunPicture, Step, broken};
-use crate::parts::timeline::{Action, Asked};
-use crate::sql::explaining_rows;
-use crate::stage::picture::decisive;
-use crate::words::run_timeline::{self as words, Label, Run, step_name};
-use crate::words::sentence;
+use crate::pictures::diagram::picture::decisive;
+use crate::pictures::sentence;
+use crate::pictures::sql::explaining_rows;
+use crate::pictures::timeline::{Action, Asked};
 
 /// The entries of a chip whose sentences and SQL are kept.
 const DETAILS_MAX: usize = 4;
@@ -43,7 +43,7 @@ struct Chip<'a> {
 pub(super) fn draw(run: &Run<'_>, focus: &Focus) -> RunPicture {
     let is_crowd = focus.emphasis == Some(Emphasis::Contention);
     let mut lanes =
-        if is_crowd { words::crowd_lanes(run.header.actors.len()) } else { run.header.actors.clone() };
+        if is_crowd { labels::crowd_lanes(run.header.actors.len()) } else { run.header.actors.clone() };
     let stop = focus.stop(run.entries);
     let is_before_cut = |end: usize| stop.as_ref().is_some_and(|stop| end <= stop.entries);
     let mut chips: Vec<Chip<'_>> = Vec::new();
@@ -54,9 +54,9 @@ pub(super) fn draw(run: &Run<'_>, focus: &Focus) -> RunPicture {
         let is_left_out = is_crowded_out || focus.omits(entry) || is_minor(run, entry);
         let is_drawn = kind == Kind::Fault || focus.adds(entry) || !is_left_out;
         let label = if focus.emphasis == Some(Emphasis::EveryStep) && entry.step.is_some() {
-            Some(words::any_step(run, entry))
+            Some(labels::any_step(run, entry))
         } else {
-            words::label(run, entry).filter(|_| is_drawn)
+            labels::label(run, entry).filter(|_| is_drawn)
         };
         let Some(label) = label else { continue };
         let label = if focus.is_dense() && !is_before_cut(end) { label.brief() } else { label };
@@ -74,7 +74,7 @@ pub(super) fn draw(run: &Run<'_>, focus: &Focus) -> RunPicture {
         steps: chips.partition_point(|chip| is_before_cut(chip.end)),
         asked: Asked {
             lane: if is_crowd { 0 } else { lane(&mut lanes, stop.step) },
-            label: words::asked(run, stop.is_asked.then_some(stop.step)),
+            label: labels::asked(run, stop.is_asked.then_some(stop.step)),
         },
     });
     let steps = (0..chips.len()).map(|index| step(run, focus, &chips[index], &chips[..index])).collect();
@@ -97,7 +97,7 @@ fn lane(lanes: &mut Vec<String>, entry: &Entry) -> usize {
     let name = match &entry.event {
         Event::OutageBegan(outage) => outage.port.name(),
         Event::OutageEnded(outage) => outage.port.name(),
-        _ => entry.actor.as_deref().unwrap_or(words::NETWORK),
+        _ => entry.actor.as_deref().unwrap_or("network"),
     };
     lanes.iter().position(|lane| lane == name).unwrap_or_else(|| {
         lanes.push(name.to_owned());
@@ -109,7 +109,7 @@ fn kind(run: &Run<'_>, entry: &Entry) -> Kind {
     match &entry.event {
         Event::Stored { .. } if run.undone_by(entry).is_some() => Kind::Undo,
         Event::Stored { effect: Effect::Unchanged, .. } => Kind::Failure,
-        Event::Stored { now, .. } if words::is_declined(now) => Kind::Failure,
+        Event::Stored { now, .. } if labels::is_declined(now) => Kind::Failure,
         Event::Wrote { committed, .. } | Event::Stored { committed, .. } => {
             if *committed {
                 Kind::Write
@@ -206,8 +206,8 @@ impl Chip<'_> {
     fn action(&self) -> Action {
         let label = Label::joined(&self.labels);
         match self.kind {
-            Kind::Uncommitted => Action::Uncommitted(label.or_note(words::UNCOMMITTED).text()),
-            Kind::Write if self.is_commit() => Action::Other(label.or_note(words::AND_COMMITS).text()),
+            Kind::Uncommitted => Action::Uncommitted(label.or_note("not committed").text()),
+            Kind::Write if self.is_commit() => Action::Other(label.or_note(labels::AND_COMMITS).text()),
             Kind::Plain | Kind::Read | Kind::Write => Action::Other(label.text()),
             Kind::Message => Action::Message(label.text()),
             Kind::Wait => Action::Wait(label.text()),

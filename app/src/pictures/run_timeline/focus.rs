@@ -4,7 +4,7 @@ use model::journal::event::{Entry, Event};
 pub(crate) use model::teaching::lesson_file::Emphasis;
 use model::teaching::lesson_file::Picture;
 
-use crate::words::run_timeline::step_name;
+use super::labels::step_name;
 
 /// The subject of a picture.
 #[derive(Debug, Clone)]

@@ -9,10 +9,10 @@ use model::view::fold::{FoldedRun, PROVIDER};
 use model::view::tables::Tables;
 
 use super::focus::Emphasis;
+use super::labels::{Run, levels, number, text};
 use super::{Step, broken};
-use crate::parts::timeline::Level;
-use crate::stage::picture::decisive;
-use crate::words::run_timeline::{Run, levels as words, number, text};
+use crate::pictures::diagram::picture::decisive;
+use crate::pictures::timeline::Level;
 
 /// The values of a run with more rows than this are not drawn one by one.
 const ROWS_MAX: usize = 3;
@@ -180,16 +180,18 @@ impl Gauge<'_> {
 
     fn level(&self, run: &Run<'_>) -> Level {
         let (name, column) = match self {
-            Self::Counter(row) => (words::counter(run, row), Counters::of(&row.table).amount),
-            Self::Sum => (words::SUM.into(), ""),
-            Self::Rows(table) | Self::Service(table) => (words::table(table).into(), ""),
-            Self::Cents(table) => ((*table).into(), words::CENTS),
-            Self::Charges => (PROVIDER.into(), words::CHARGES),
-            Self::View(row) => (words::view(run, row), if run.has_deltas() { STEPS } else { words::STATUS }),
-            Self::Backlog(partition) => (words::partition(*partition), words::BACKLOG),
-            Self::Unsent => (OUTBOX.into(), words::UNSENT),
-            Self::Holder => (words::LEASE.into(), words::HOLDER),
-            Self::Conflicts => (words::CONFLICTS.into(), ""),
+            Self::Counter(row) => (levels::counter(run, row), Counters::of(&row.table).amount),
+            Self::Sum => ("A + B".into(), ""),
+            Self::Rows(table) | Self::Service(table) => (levels::table(table).into(), ""),
+            Self::Cents(table) => ((*table).into(), "cents"),
+            Self::Charges => (PROVIDER.into(), "known charges"),
+            Self::View(row) => {
+                (levels::view(run, row), if run.has_deltas() { STEPS } else { levels::STATUS })
+            }
+            Self::Backlog(partition) => (levels::partition(*partition), "backlog"),
+            Self::Unsent => (OUTBOX.into(), "pending"),
+            Self::Holder => ("lease".into(), "granted to"),
+            Self::Conflicts => ("conflicts".into(), ""),
         };
         Level::new(name, column.to_owned(), None)
     }
@@ -204,12 +206,12 @@ impl Gauge<'_> {
         let amount = |row: &RowRef| cell(row, Counters::of(&row.table).amount);
         match self {
             Self::Counter(row) if !tables.rows.contains_key(row) => {
-                Reading { text: words::NONE.into(), height: 0 }
+                Reading { text: levels::NONE.into(), height: 0 }
             }
             Self::Counter(row) => {
                 let version = run.checks_versions.then(|| cell(row, "version"));
                 Reading {
-                    text: words::amount(amount(row), version, fence(run, past, row)),
+                    text: levels::amount(amount(row), version, fence(run, past, row)),
                     height: amount(row),
                 }
             }
@@ -224,7 +226,7 @@ impl Gauge<'_> {
                 Reading::of(known.map_or(0, |level| level.amount))
             }
             Self::View(row) => {
-                Reading { text: words::order(run, tables.rows.get(row)), height: cell(row, STEPS) }
+                Reading { text: levels::order(run, tables.rows.get(row)), height: cell(row, STEPS) }
             }
             Self::Service(table) => {
                 let state = rows(table).next().map_or("", |fields| text(fields, "state"));
@@ -233,7 +235,7 @@ impl Gauge<'_> {
                     .filter_map(|entry| run.undone_by(entry))
                     .any(|undone| matches!(&undone.event, Event::Stored { row, .. } if row.table == *table));
                 Reading {
-                    text: words::service(table, state, was_undone),
+                    text: levels::service(table, state, was_undone),
                     height: i64::from(state == model::spec::names::TAKEN),
                 }
             }
@@ -243,7 +245,7 @@ impl Gauge<'_> {
             Self::Unsent => Reading::of(rows(OUTBOX).filter(|fields| text(fields, "state") == WAITS).count()),
             Self::Holder => {
                 let holder = holder(past);
-                Reading { text: holder.unwrap_or(words::FREE).into(), height: i64::from(holder.is_some()) }
+                Reading { text: holder.unwrap_or("free").into(), height: i64::from(holder.is_some()) }
             }
             Self::Conflicts => {
                 Reading::of(past.iter().filter(|entry| matches!(entry.event, Event::Conflict { .. })).count())

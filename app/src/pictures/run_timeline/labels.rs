@@ -9,9 +9,6 @@ use model::journal::event::{Entry, Event};
 pub(crate) use self::run::{Run, is_declined, number, step_name, text};
 pub(crate) use self::steps::label;
 
-pub(crate) const EVERY_STEP: &str = "Every step";
-pub(crate) const NETWORK: &str = "network";
-pub(crate) const UNCOMMITTED: &str = "not committed";
 pub(crate) const AND_COMMITS: &str = "and commits";
 
 /// The text of a chip.

@@ -3,7 +3,7 @@
 use model::journal::event::{Entry, Event, NoAnswer, Pruned};
 
 use super::describe;
-use crate::words::units::count;
+use crate::ui::units::count;
 
 /// Describes the entry; follows its actor's name.
 pub(super) fn of(entry: &Entry) -> String {

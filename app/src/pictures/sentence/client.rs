@@ -2,7 +2,7 @@
 
 use model::journal::event::{Entry, Event};
 
-use crate::words::units::duration;
+use crate::ui::units::duration;
 
 /// Describes the entry; follows its actor's name. `None` for other entries.
 pub(super) fn of(entry: &Entry) -> Option<String> {

@@ -6,7 +6,7 @@ use model::journal::event::{CounterRow, Record, Sale};
 use model::spec::names::TEST;
 
 use super::{accounts, tables};
-use crate::words::units::count;
+use crate::ui::units::count;
 
 /// The contents of one page.
 pub(super) fn describe(rows: &[CounterRow], sales: &[Sale], records: &[Record]) -> String {

@@ -3,7 +3,7 @@
 use model::journal::event::{Fields, Message, Text, Value};
 use model::spec::names::{SOURCE_VERSION, STAMP};
 
-use crate::words::units::duration;
+use crate::ui::units::duration;
 
 /// Bookkeeping fields for the engine and the checks, which descriptions omit.
 const HIDDEN_FIELDS: [&str; 7] =

@@ -3,7 +3,7 @@
 use model::journal::event::{Entry, Event, FenceRaised, LeaseReleased};
 
 use super::writer;
-use crate::words::units::duration;
+use crate::ui::units::duration;
 
 /// Follows the description of a late but accepted release, which the entry alone does not show.
 pub(super) const RAN_OUT: &str = " It had expired, but no other client had acquired it.";

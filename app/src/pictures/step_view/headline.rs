@@ -4,8 +4,6 @@ use check_report::Explanation;
 use leptos::prelude::*;
 
 use crate::platform::reactive::Each;
-use crate::words::playground::without_queries;
-use crate::words::step_view as words;
 
 /// A verdict, and the sentences that explain it.
 #[component]
@@ -25,7 +23,7 @@ pub fn Headline(
     /// The paragraphs below the title.
     content: Vec<AnyView>,
 ) -> impl IntoView {
-    let title = value.map_or_else(|| title.to_owned(), |value| words::headline(title, &value));
+    let title = value.map_or_else(|| title.to_owned(), |value| headline(title, &value));
     view! {
         <div class="sql-verdict" data-testid=testid data-verdict=kind data-tone=tone>
             <h2>{with_code(&title)}</h2>
@@ -37,7 +35,7 @@ pub fn Headline(
 
 /// What the first of the broken invariants found, if its query shows that. Code stands between backticks.
 pub fn wrong_value(broken_invariants: &[String], explanation: &Explanation) -> Option<String> {
-    broken_invariants.iter().find_map(|name| explanation.value_of(name)).map(words::wrong_value)
+    broken_invariants.iter().find_map(|name| explanation.value_of(name)).map(wrong_value_text)
 }
 
 /// As [`wrong_value`], without the subquery behind the expected value.
@@ -54,4 +52,25 @@ pub fn with_code(text: &str) -> Vec<AnyView> {
         if index.is_multiple_of(2) { part.into_any() } else { view! { <code>{part}</code> }.into_any() }
     };
     parts.into_iter().enumerate().filter(|(_, part)| !part.is_empty()).map(part).each()
+}
+
+/// An invariant's values without the subquery behind the expected one, which is too long for a headline.
+/// The subquery behind the found value stays, because nothing else says what was counted.
+fn without_queries(found: &str) -> String {
+    let is_query = |code: &str| code.to_lowercase().replace(' ', "").contains("(select");
+    let mut plain = found.to_owned();
+    for code in found.split('`').skip(1).step_by(2).filter(|code| is_query(code)) {
+        plain = plain.replace(&format!(" (`{code}`)"), "");
+    }
+    plain
+}
+
+/// A verdict with its wrong value.
+fn headline(title: &str, value: &str) -> String {
+    format!("{title}: {value}")
+}
+
+/// The values of a broken invariant, without the words that join them to its name.
+fn wrong_value_text(found: &str) -> String {
+    found.strip_prefix("it found ").unwrap_or(found).to_owned()
 }

@@ -4,7 +4,6 @@ use leptos::prelude::*;
 
 use super::trace::{Kind, Line, State, Trace};
 use crate::platform::reactive::Each;
-use crate::words::{playground as playground_words, step_view as words};
 
 /// The id of the last line, if the trace marks its latest step.
 const LATEST: &str = "step-latest";
@@ -65,7 +64,7 @@ pub(super) fn view(trace: &Trace, layout: Layout, names: Names) -> AnyView {
     let heads = trace.lanes.iter().enumerate().map(head).each();
     view! {
         <table class="sql-lanes" data-testid=testid aria-label=label>
-            <thead><tr><th scope="col" class="sql-number">{playground_words::STEP}</th>{heads}</tr></thead>
+            <thead><tr><th scope="col" class="sql-number">"Step"</th>{heads}</tr></thead>
             <tbody>{rows}</tbody>
         </table>
     }
@@ -107,12 +106,10 @@ fn step(line: &Line, mark_testid: &'static str) -> AnyView {
     let paragraphs = |class: &'static str, texts: &[String]| {
         texts.iter().map(|text| view! { <p class=class>{text.clone()}</p> }).each()
     };
-    let mark = line
-        .is_cause
-        .then(|| view! { <span class="sql-mark" data-testid=mark_testid>{playground_words::CAUSE}</span> });
+    let mark = line.is_cause.then(|| view! { <span class="sql-mark" data-testid=mark_testid>"cause"</span> });
     let (kind, label) = match line.kind {
-        Kind::Request => ("request", Some(words::REQUEST)),
-        Kind::Response => ("response", Some(words::RESPONSE)),
+        Kind::Request => ("request", Some("request")),
+        Kind::Response => ("response", Some("response")),
         Kind::Call => ("call", None),
         Kind::Fault => ("fault", None),
         Kind::Plain | Kind::Folded => ("statement", None),

@@ -3,9 +3,10 @@
 use leptos::prelude::*;
 
 use super::lanes::colour;
-use crate::parts::highlight;
 use crate::platform::reactive::Each;
-use crate::words::step_view as words;
+use crate::ui::highlight;
+
+const PROGRAM: &str = "Program";
 
 /// The id of the line that has the first cursor.
 const CURSOR: &str = "step-cursor";
@@ -59,8 +60,8 @@ impl Program {
         let lines = lines.into_iter().map(line).each();
         view! {
             <div class="step-program">
-                <h3>{words::PROGRAM}</h3>
-                <div class="step-listing" role="group" tabindex="0" aria-label=words::PROGRAM data-testid=testid>{lines}</div>
+                <h3>{PROGRAM}</h3>
+                <div class="step-listing" role="group" tabindex="0" aria-label=PROGRAM data-testid=testid>{lines}</div>
             </div>
         }
         .into_any()

@@ -6,7 +6,7 @@ use leptos::prelude::*;
 use super::headline::with_code;
 use super::trace::value;
 use crate::platform::reactive::Each;
-use crate::words::{playground as words, step_view};
+use crate::playground::labels;
 
 /// Rows of a table that are shown.
 const ROWS_SHOWN: usize = 20;
@@ -108,7 +108,7 @@ impl Grid {
     }
 
     fn view(self) -> AnyView {
-        let more = self.has_more.then(|| quiet(step_view::more_rows(self.rows.len())));
+        let more = self.has_more.then(|| quiet(more_rows(self.rows.len())));
         let heads = self.columns.into_iter().map(|column| view! { <th scope="col">{column}</th> }).each();
         let row = |(index, row): (usize, Vec<Cell>)| {
             let wrong = self.wrong_rows.contains(&index).then_some("true");
@@ -138,7 +138,7 @@ impl Rows {
     /// The committed rows after this many steps. `before` has those of one step earlier.
     pub fn after_step(steps: usize, tables: &[Table], before: Option<&[Table]>) -> Self {
         let grid = |table: &Table| Grid::of(table, before.and_then(|before| namesake(before, table)));
-        Self::new("step-rows", step_view::rows_after(steps), tables.iter().map(grid).collect())
+        Self::new("step-rows", rows_after(steps), tables.iter().map(grid).collect())
     }
 
     /// The invariants, and the tables that the run wrote, compared with their first rows.
@@ -154,17 +154,16 @@ impl Rows {
         Self {
             serial: ending.serial.as_ref().map(|serial| grids(&serial.expected)).unwrap_or_default(),
             invariants: ending.invariants.iter().map(invariant).collect(),
-            ..Self::new(testid, words::FINAL_ROWS.to_owned(), grids(&ending.tables))
+            ..Self::new(testid, labels::FINAL_ROWS.to_owned(), grids(&ending.tables))
         }
     }
 
     pub(crate) fn view(self) -> AnyView {
         let invariants = self.invariants.into_iter().map(invariant).each();
-        let invariants = (!invariants.is_empty()).then(|| {
-            view! { <h3>{words::INVARIANTS}</h3><ul class="sql-invariants">{invariants}</ul> }.into_any()
-        });
+        let invariants = (!invariants.is_empty())
+            .then(|| view! { <h3>"Invariants"</h3><ul class="sql-invariants">{invariants}</ul> }.into_any());
         let (rows, serial) =
-            (tables(self.title, self.grids), tables(words::SERIAL_ROWS.to_owned(), self.serial));
+            (tables(self.title, self.grids), tables("Rows after a serial order".to_owned(), self.serial));
         let notes = self.notes.into_iter().map(quiet).each();
         let missing = self.missing.into_iter().map(|text| view! { <p data-wrong="true">{text}</p> }).each();
         view! { <div class="step-rows" data-testid=self.testid>{rows}{missing}{notes}{serial}{invariants}</div> }
@@ -178,7 +177,7 @@ fn namesake<'a>(tables: &'a [Table], table: &Table) -> Option<&'a Table> {
 
 fn invariant((result, found): (InvariantResult, Option<String>)) -> AnyView {
     let tone = if result.holds() { "good" } else { "bad" };
-    let returned = words::returned(&result.returned);
+    let returned = returned_text(&result.returned);
     let found = found.map(|found| with_code(&format!(": {found}")));
     view! { <li data-tone=tone><span>{result.name}</span>" "<b>{returned}</b>{found}</li> }.into_any()
 }
@@ -190,7 +189,7 @@ fn tables(title: String, grids: Vec<Grid>) -> Option<AnyView> {
     }
     let (empty, filled): (Vec<Grid>, Vec<Grid>) = grids.into_iter().partition(|grid| grid.rows.is_empty());
     let names: Vec<&str> = empty.iter().map(|grid| grid.name.as_str()).collect();
-    let empty = (!names.is_empty()).then(|| quiet(words::empty_tables(&names)));
+    let empty = (!names.is_empty()).then(|| quiet(empty_tables(&names)));
     let label = title.clone();
     let filled = (!filled.is_empty()).then(|| {
         let filled = filled.into_iter().map(Grid::view).each();
@@ -201,6 +200,26 @@ fn tables(title: String, grids: Vec<Grid>) -> Option<AnyView> {
 
 fn quiet(sentence: String) -> AnyView {
     view! { <p class="quiet">{sentence}</p> }.into_any()
+}
+
+/// The tables without rows.
+fn empty_tables(names: &[&str]) -> String {
+    format!("Empty: {}", names.join(", "))
+}
+
+/// What an invariant's query returned.
+fn returned_text(value: &str) -> String {
+    format!("returned {value}")
+}
+
+/// The title of the rows.
+fn rows_after(steps: usize) -> String {
+    if steps == 0 { "Rows at the start".to_owned() } else { format!("Committed after step {steps}") }
+}
+
+/// Below a table that is cut off.
+fn more_rows(shown: usize) -> String {
+    format!("Only {shown} rows are shown.")
 }
 
 #[cfg(test)]

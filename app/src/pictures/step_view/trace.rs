@@ -8,7 +8,11 @@ use check_report::exercise::{CRASH, is_crash};
 use check_report::text::clip_to;
 use check_report::{Cause, Step, is_folded};
 
-use crate::words::{playground as words, step_view};
+use crate::pictures::step_view;
+use crate::playground::labels;
+use crate::ui::units::count;
+
+const COMMITTED: &str = "committed";
 
 /// Rows of a result that are shown.
 const ROWS_SHOWN: usize = 3;
@@ -124,7 +128,7 @@ impl Trace {
             trace.lines.push(Line {
                 number: steps.len().to_string(),
                 kind: Kind::Fault,
-                sentence: Some(step_view::CRASHED.to_owned()),
+                sentence: Some("The service crashes. Only what is committed remains.".to_owned()),
                 is_latest: true,
                 ..Line::default()
             });
@@ -156,7 +160,7 @@ impl Trace {
         let summary = |line: &Line| {
             let session = line.lane.and_then(|lane| self.lanes.get(lane)).or(line.tag.as_ref())?;
             let text = line.code.iter().flatten().map(|(_, text)| text.as_str()).collect::<String>();
-            Some(vec![("", words::step_summary(line.step? + 1, session, &text, &line.results.join("; ")))])
+            Some(vec![("", labels::step_summary(line.step? + 1, session, &text, &line.results.join("; ")))])
         };
         Line {
             lane: stretch[0].lane.filter(|lane| stretch.iter().all(|line| line.lane == Some(*lane))),
@@ -188,22 +192,22 @@ impl Run<'_> {
         let last = index + usize::from(has_commit);
         let previous = self.steps[..index].iter().rfind(|earlier| earlier.session == step.session);
         let tag = if previous.map_or(1, |previous| previous.attempt) == step.attempt {
-            step.implicit.then(|| words::IMPLICIT.to_owned())
+            step.implicit.then(|| "implicit".to_owned())
         } else {
-            Some(words::attempt(step.attempt))
+            Some(attempt_text(step.attempt))
         };
         let (state, mut results) = outcome(step, false);
         if has_commit {
             match results.last_mut().filter(|_| step.rows.is_empty()) {
-                Some(count) => *count = format!("{count}, {}", words::COMMITTED),
-                None => results.push(words::COMMITTED.to_owned()),
+                Some(count) => *count = format!("{count}, {}", COMMITTED),
+                None => results.push(COMMITTED.to_owned()),
             }
         }
         let is_cause = self.causes.contains(&index) || self.causes.contains(&last);
         Line {
             lane: self.lane(step),
             step: Some(index),
-            number: words::step_numbers(index + 1, last + 1),
+            number: step_numbers(index + 1, last + 1),
             state,
             code: vec![vec![("", clip_to(&step.sql, STATEMENT_CHARACTERS_MAX))]],
             tag,
@@ -223,7 +227,7 @@ impl Run<'_> {
             lane: self.lane(step),
             step: Some(index),
             state,
-            tag: Some(words::resumes(index + 1)),
+            tag: Some(resumes(index + 1)),
             results,
             is_latest: during + 1 == self.steps.len(),
             is_incidental: !self.causes.contains(&index) && self.is_incidental(step),
@@ -259,10 +263,10 @@ impl Run<'_> {
 /// How a step ended, and the lines of its result. A step that waited has its result only once it has resumed.
 pub(crate) fn outcome(step: &Step, has_resumed: bool) -> (State, Vec<String>) {
     if let Some(blockers) = step.waits_for.as_ref().filter(|_| !has_resumed) {
-        return (State::Waits, vec![words::waits(blockers)]);
+        return (State::Waits, vec![labels::waits(blockers)]);
     }
     if let Some(error) = &step.error {
-        return (State::Failed, vec![words::error(&error.code, &error.message)]);
+        return (State::Failed, vec![error_text(&error.code, &error.message)]);
     }
     let row = |row: &Vec<Option<String>>| {
         let pair =
@@ -272,14 +276,39 @@ pub(crate) fn outcome(step: &Step, has_resumed: bool) -> (State, Vec<String>) {
     let mut lines: Vec<String> = step.rows.iter().take(ROWS_SHOWN).map(row).collect();
     let has_more = step.row_count.is_some_and(|count| count > lines.len() as u64);
     if lines.is_empty() || has_more {
-        lines.extend(step.row_count.map(words::rows));
+        lines.extend(step.row_count.map(rows));
     }
     (State::Done, lines)
 }
 
 /// A value of a result, shortened.
 pub(super) fn value(cell: Option<&str>) -> String {
-    clip_to(cell.unwrap_or(words::NULL), VALUE_CHARACTERS_MAX)
+    clip_to(cell.unwrap_or("NULL"), VALUE_CHARACTERS_MAX)
+}
+
+/// The number of a step, or the numbers of a statement and its commit.
+fn step_numbers(first: usize, last: usize) -> String {
+    if first == last { first.to_string() } else { format!("{first}\u{2013}{last}") }
+}
+
+/// A blocked statement that has finished.
+fn resumes(number: usize) -> String {
+    format!("step {number} resumes")
+}
+
+/// A later attempt of a session.
+fn attempt_text(attempt: u32) -> String {
+    format!("attempt {attempt}")
+}
+
+/// A database's error.
+fn error_text(code: &str, message: &str) -> String {
+    format!("ERROR {code}: {message}")
+}
+
+/// A number of rows.
+fn rows(rows: u64) -> String {
+    count(rows, "row", "rows")
 }
 
 #[cfg(test)]

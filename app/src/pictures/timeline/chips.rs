@@ -7,7 +7,7 @@ use std::ops::Range;
 use check_report::text::clip_to;
 
 use super::{Action, Moment, Timeline};
-use crate::words::timeline as words;
+use crate::ui::units::count;
 
 const LABEL_CHARACTERS_MAX: usize = 26;
 /// The last chips of an unfinished run, which are never folded.
@@ -105,8 +105,8 @@ pub(super) fn of(timeline: &Timeline) -> Vec<Chip> {
 
 fn appearance(action: &Action) -> (&str, Look) {
     match action {
-        Action::Begin => (words::BEGINS, Look::Plain),
-        Action::Commit => (words::COMMITS, Look::Plain),
+        Action::Begin => ("begins", Look::Plain),
+        Action::Commit => ("commits", Look::Plain),
         Action::Write(label) | Action::Uncommitted(label) => (label, Look::Uncommitted),
         Action::Undo(label) => (label, Look::Undo),
         Action::CommittedWrite(label) | Action::Other(label) | Action::Aside(label) => (label, Look::Plain),
@@ -161,7 +161,7 @@ pub(super) fn folded(timeline: &Timeline, chips: &[Chip], is_kept: &[bool], fold
             return first.clone();
         }
         let moments = first.moments.start..last.moments.end;
-        let label = words::folded(step_numbers(&timeline.moments[moments.clone()]).len());
+        let label = folded_text(step_numbers(&timeline.moments[moments.clone()]).len());
         let is_mixed = stretch.iter().any(|index| chips[*index].lane != first.lane);
         Chip { label, moments, look: if is_mixed { Look::Gap } else { Look::Folded }, ..first.clone() }
     };
@@ -201,4 +201,8 @@ pub(super) fn kept(timeline: &Timeline, chips: &[Chip], folding: Folding) -> Vec
     }
     moments.into_iter().filter_map(|moment| find(chips, moment)).for_each(|chip| is_kept[chip] = true);
     is_kept
+}
+
+fn folded_text(steps: usize) -> String {
+    count(steps as u64, "step", "steps")
 }

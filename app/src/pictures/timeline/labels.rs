@@ -1,16 +1,5 @@
 //! Holds the texts of the timeline. A step's label has two or three words, and follows its actor's name.
 
-use super::units::count;
-
-pub(crate) const TIMELINE: &str = "Timeline";
-pub(crate) const HINT: &str = "Select a step, or use \u{2190} \u{2192}";
-pub(crate) const SAME_MESSAGE: &str = "the same message";
-pub(crate) const UNCOMMITTED: &str = "not committed yet";
-pub(crate) const NO_ROW: &str = "no row";
-
-pub(crate) const BEGINS: &str = "begins";
-pub(crate) const COMMITS: &str = "commits";
-pub(crate) const ROLLS_BACK: &str = "rolls back";
 /// A process is killed.
 pub const CRASHES: &str = "crashes";
 /// A message is sent.
@@ -81,50 +70,4 @@ pub fn numbered(verb: &str, number: usize) -> String {
 /// An acknowledgement of a message that the broker has taken back.
 pub fn too_late(verb: &str) -> String {
     format!("{verb} too late")
-}
-
-pub(crate) fn unchanged(table: &str) -> String {
-    format!("{table} unchanged")
-}
-
-pub(crate) fn reads(table: &str) -> String {
-    format!("reads {table}")
-}
-
-pub(crate) fn locks(table: &str) -> String {
-    format!("locks {table}")
-}
-
-pub(crate) fn waits(holders: &[String]) -> String {
-    match holders {
-        [holder] => format!("waits for {holder}"),
-        _ => "waits for a lock".to_owned(),
-    }
-}
-
-pub(crate) fn fails(code: &str) -> String {
-    format!("fails: {code}")
-}
-
-pub(crate) fn folded(steps: usize) -> String {
-    count(steps as u64, "step", "steps")
-}
-
-/// The name of a chip for screen readers.
-pub(crate) fn chip(actor: &str, label: &str, is_cause: bool) -> String {
-    format!("{actor}: {label}{}", if is_cause { " (cause)" } else { "" })
-}
-
-/// The title of a chip's details.
-pub(crate) fn steps(actor: Option<&str>, first: Option<&str>, last: Option<&str>) -> String {
-    let numbers = first.zip(last).map(|(first, last)| match first == last {
-        true => format!("step {first}"),
-        false => format!("steps {first} to {last}"),
-    });
-    Vec::from_iter(actor.map(str::to_owned).into_iter().chain(numbers)).join(", ")
-}
-
-/// A lab's actor in a picture, where a buyer has the same name as in a scene.
-pub(crate) fn lab_actor(actor: &str) -> String {
-    actor.strip_prefix("buyer-").map_or_else(|| actor.to_owned(), |number| format!("Buyer {number}"))
 }

@@ -7,7 +7,6 @@ use leptos::prelude::*;
 use super::layout::Layout;
 use super::{Level, Timeline};
 use crate::platform::reactive::Each;
-use crate::words::timeline as words;
 
 /// The room in a band above its highest value, for the label, and below its lowest, as shares of its height.
 const HEADROOM: f64 = 0.43;
@@ -70,7 +69,7 @@ fn plateaus<'a>(level: &'a Level, layout: &Layout) -> Vec<Plateau<'a>> {
         y: 0.0,
         is_wrong,
     };
-    let start = level.start.as_deref().unwrap_or(words::NO_ROW);
+    let start = level.start.as_deref().unwrap_or("no row");
     let mut all = vec![plateau(0, None, start, wrong_from.is_some() && level.changes.is_empty())];
     for (index, (moment, value)) in level.changes.iter().enumerate() {
         let Some(chip) = layout.find(*moment) else { continue };

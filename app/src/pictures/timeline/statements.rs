@@ -2,9 +2,8 @@
 
 use check_report::Step;
 
-use super::{ACTORS_MIN, Action, Moment, Timeline};
-use crate::parts::step_view::{Kind, Line, State, Trace};
-use crate::words::timeline as words;
+use super::{ACTORS_MIN, Action, Moment, Timeline, labels};
+use crate::pictures::step_view::{Kind, Line, State, Trace};
 
 /// The words of a statement outside its strings and comments, in lower case. A semicolon is a word.
 fn tokens(sql: &str) -> Vec<String> {
@@ -30,9 +29,9 @@ impl Action {
     pub fn of_statement(step: &Step, line: &Line, commits: bool) -> Self {
         match (line.state, &step.error) {
             (State::Waits, _) => {
-                return Self::Wait(words::waits(step.waits_for.as_deref().unwrap_or_default()));
+                return Self::Wait(waits(step.waits_for.as_deref().unwrap_or_default()));
             }
-            (_, Some(error)) => return Self::Failure(words::fails(&error.code)),
+            (_, Some(error)) => return Self::Failure(fails(&error.code)),
             _ => {}
         }
         let tokens = tokens(&step.sql);
@@ -56,16 +55,16 @@ impl Action {
         let (table, label) = match (verb, after("into"), after("update"), after("from")) {
             ("begin" | "start", ..) => return Self::Begin,
             ("commit" | "end", ..) => return Self::Commit,
-            ("rollback", ..) => return Self::Other(words::ROLLS_BACK.to_owned()),
-            ("insert", Some(table), ..) => (table, words::inserts(table, rows)),
-            ("update", _, Some(table), _) => (table, words::updates(table)),
-            ("delete", .., Some(table)) => (table, words::deletes(table, rows)),
-            ("select", .., Some(table)) if is_locking => return Self::Other(words::locks(table)),
-            ("select", .., Some(table)) => return Self::Other(words::reads(table)),
+            ("rollback", ..) => return Self::Other("rolls back".to_owned()),
+            ("insert", Some(table), ..) => (table, labels::inserts(table, rows)),
+            ("update", _, Some(table), _) => (table, labels::updates(table)),
+            ("delete", .., Some(table)) => (table, labels::deletes(table, rows)),
+            ("select", .., Some(table)) if is_locking => return Self::Other(locks(table)),
+            ("select", .., Some(table)) => return Self::Other(reads(table)),
             _ => return Self::Other(statement.iter().take(2).copied().collect::<Vec<_>>().join(" ")),
         };
         match (rows, commits) {
-            (0, _) => Self::Other(words::unchanged(table)),
+            (0, _) => Self::Other(unchanged(table)),
             (_, true) => Self::CommittedWrite(label),
             (_, false) => Self::Write(label),
         }
@@ -78,7 +77,7 @@ impl Timeline {
         let moment = |line: &Line| {
             let Some(index) = line.step.filter(|_| line.kind != Kind::Fault) else {
                 let last = trace.lines.iter().rev().find_map(|line| line.lane)?;
-                return Some(Moment::new(last, Action::Fault(words::CRASHES.to_owned()), line.clone()));
+                return Some(Moment::new(last, Action::Fault(labels::CRASHES.to_owned()), line.clone()));
             };
             let commits = check_report::is_folded(steps, index + 1);
             Some(Moment::new(
@@ -90,4 +89,27 @@ impl Timeline {
         let is_needed = trace.lanes.len() >= ACTORS_MIN && !trace.lines.is_empty();
         is_needed.then(|| Self::new(trace.lanes.clone(), trace.lines.iter().filter_map(moment).collect()))
     }
+}
+
+fn unchanged(table: &str) -> String {
+    format!("{table} unchanged")
+}
+
+fn reads(table: &str) -> String {
+    format!("reads {table}")
+}
+
+fn locks(table: &str) -> String {
+    format!("locks {table}")
+}
+
+fn waits(holders: &[String]) -> String {
+    match holders {
+        [holder] => format!("waits for {holder}"),
+        _ => "waits for a lock".to_owned(),
+    }
+}
+
+fn fails(code: &str) -> String {
+    format!("fails: {code}")
 }

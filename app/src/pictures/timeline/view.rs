@@ -8,9 +8,10 @@ use super::chips::{Look, step_numbers};
 use super::layout::{Layout, Placed};
 use super::levels::{self, Band, Plateau};
 use super::{Level, MARKED, Moment, Timeline};
-use crate::parts::highlight;
 use crate::platform::reactive::Each;
-use crate::words::timeline as words;
+use crate::ui::highlight;
+
+const HINT: &str = "Select a step, or use \u{2190} \u{2192}";
 
 /// The id of the selected chip of an unfinished run.
 const LATEST: &str = "timeline-latest";
@@ -71,7 +72,7 @@ pub fn TimelineView(
     view! {
         <form class="run-timeline" method="dialog" data-testid="run-timeline" style=style>
             <div class="timeline-scroller">
-                <div class="timeline-picture" role="radiogroup" aria-label=words::TIMELINE>
+                <div class="timeline-picture" role="radiogroup" aria-label="Timeline">
                     <div class="timeline-names">{names}{level_names}</div>
                     {drawings}{caption}{chips}{values}
                 </div>
@@ -83,7 +84,7 @@ pub fn TimelineView(
 
 /// Only a lab's run has a playback. The sessions of a user's script or test keep their own names.
 fn lane_name(timeline: &Timeline, actor: &str) -> String {
-    if timeline.playback.is_some() { words::lab_actor(actor) } else { actor.to_owned() }
+    if timeline.playback.is_some() { lab_actor(actor) } else { actor.to_owned() }
 }
 
 /// The last step of the cause, or else the one that made the value wrong.
@@ -124,7 +125,7 @@ fn chip(
     let side = if is_undone { Some("undone") } else { side };
     let style = format!("--x:{:.2};--size:{width:.2};--row:{index};--y:{}", placed.middle(), chip.lane);
     let actor = timeline.lanes.get(chip.lane).cloned().unwrap_or_default();
-    let name = words::chip(&actor, &chip.label.replace('\n', " "), chip.is_cause);
+    let name = chip_text(&actor, &chip.label.replace('\n', " "), chip.is_cause);
     let id = (is_selected && timeline.is_unfinished).then_some(LATEST);
     view! {
         <label
@@ -163,13 +164,13 @@ fn details(timeline: &Timeline, Placed { chip, .. }: &Placed) -> AnyView {
     };
     let numbers = step_numbers(moments);
     let actor = timeline.lanes.get(chip.lane).filter(|_| !is_mixed);
-    let title = words::steps(actor.map(String::as_str), numbers.first().copied(), numbers.last().copied());
-    let open = (chip.look == Look::Uncommitted).then_some(words::UNCOMMITTED);
+    let title = steps(actor.map(String::as_str), numbers.first().copied(), numbers.last().copied());
+    let open = (chip.look == Look::Uncommitted).then_some("not committed yet");
     let more = moments.len().checked_sub(DETAILS_MAX).filter(|more| *more > 0);
-    let more = more.map(|more| view! { <li><small>{crate::words::step_view::folded(more)}</small></li> });
+    let more = more.map(|more| view! { <li><small>{crate::pictures::step_view::folded(more)}</small></li> });
     view! {
         <div class="timeline-details" data-testid="timeline-details">
-            <p><b>{title}</b><small>{open}</small><small class="timeline-hint">{words::HINT}</small></p>
+            <p><b>{title}</b><small>{open}</small><small class="timeline-hint">{HINT}</small></p>
             <ul>{moments.iter().take(DETAILS_MAX).map(step).each()}{more}</ul>
         </div>
     }
@@ -277,7 +278,7 @@ fn repeat_caption(layout: &Layout, arrows: &[Arrow]) -> Option<AnyView> {
         middle(arrow.to) - LENGTH_MIN / 2.0,
         gutter(layout, arrow, HALF_HEIGHT).1
     );
-    Some(view! { <span class="timeline-caption" style=style>{words::SAME_MESSAGE}</span> }.into_any())
+    Some(view! { <span class="timeline-caption" style=style>"the same message"</span> }.into_any())
 }
 
 /// The lines of both directions. They are stretched to the picture's size.
@@ -320,4 +321,23 @@ fn drawings(layout: &Layout, arrows: &[Arrow], bands: &[Band<'_>], lanes: usize,
     let wide = drawing("timeline-across", across(layout.width.max(1.0), height), wide);
     let narrow = drawing("timeline-down", down(layout.chips.len().max(1) as f64, columns), narrow);
     (wide, narrow).into_any()
+}
+
+/// The name of a chip for screen readers.
+fn chip_text(actor: &str, label: &str, is_cause: bool) -> String {
+    format!("{actor}: {label}{}", if is_cause { " (cause)" } else { "" })
+}
+
+/// The title of a chip's details.
+fn steps(actor: Option<&str>, first: Option<&str>, last: Option<&str>) -> String {
+    let numbers = first.zip(last).map(|(first, last)| match first == last {
+        true => format!("step {first}"),
+        false => format!("steps {first} to {last}"),
+    });
+    Vec::from_iter(actor.map(str::to_owned).into_iter().chain(numbers)).join(", ")
+}
+
+/// A lab's actor in a picture, where a buyer has the same name as in a scene.
+fn lab_actor(actor: &str) -> String {
+    actor.strip_prefix("buyer-").map_or_else(|| actor.to_owned(), |number| format!("Buyer {number}"))
 }

@@ -9,14 +9,6 @@ pub const TITLE: &str = "Glossary";
 /// Below the title.
 pub const ABOUT: &str =
     "The terms that the labs use, with their names in Kafka, RabbitMQ, SQS, Stripe and Debezium.";
-/// Before a term's other names.
-pub const ALSO: &str = "Also: ";
-/// Before the link to a term's lesson.
-pub const LESSON: &str = "Lesson: ";
-/// Before the link to a term's scene.
-pub(crate) const SCENE: &str = "Scene: ";
-/// Names the list of sections.
-pub const SECTIONS: &str = "Sections";
 
 /// One entry.
 #[derive(Debug, Clone, Copy)]

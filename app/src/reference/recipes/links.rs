@@ -4,10 +4,10 @@
 
 use leptos::prelude::*;
 
-use crate::pages::subject::{self, Page, Subject};
+use crate::learn::lessons::provided::served_lessons;
+use crate::learn::subject::{self, Page, Subject};
 use crate::platform::reactive::Each;
 use crate::platform::static_site::StaticSite;
-use crate::state::lessons::served_lessons;
 
 /// Strategies as `scenario/strategy`, each with its recipe.
 pub const STRATEGIES: &[(&str, &str)] = &[

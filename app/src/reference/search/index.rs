@@ -5,17 +5,50 @@ use model::shop::scenes::SceneSpec;
 use model::spec::catalog::{Catalog, ScenarioCard};
 use model::spec::query::encode;
 
-use crate::pages::dashboard::scene_link::scene_address;
-use crate::pages::path::summary;
-use crate::pages::route::SERVICES;
-use crate::pages::{lessons, outline, recipes, symptoms};
-use crate::parts::challenge::play_address;
-use crate::parts::example_link::EXAMPLE;
-use crate::words::glossary::{self, Term};
-use crate::words::incidents as incident_words;
-use crate::words::path as path_words;
-use crate::words::recipes::Recipe;
-use crate::words::search as words;
+use crate::dashboard::scene_link::scene_address;
+use crate::learn::challenges::links::play_address;
+use crate::learn::path::content::{self, summary as content_summary};
+use crate::learn::path::summary;
+use crate::learn::{incidents as learn_incidents, lessons, outline};
+use crate::playground::example_link::EXAMPLE;
+use crate::reference::glossary::terms::{self, Term};
+use crate::reference::recipes::content::Recipe;
+use crate::reference::{recipes, search, symptoms};
+use crate::routes::route::SERVICES;
+
+/// The kind of an exercise hit.
+const EXERCISE: &str = "Exercise";
+/// The kind of a hit that is a problem in the playground.
+const SQL_EXAMPLE: &str = "SQL example";
+/// The kind of a hit that is another page.
+const PAGE: &str = "Page";
+/// Pages that search finds, with their address, title and description.
+const PAGES: [(&str, &str, &str); 5] = [
+    (
+        "/dashboard",
+        "Dashboard",
+        "A live shop: trigger bursts, reorderings, duplicates, crashes and outages, hold a flash sale, and watch the outbox drain.",
+    ),
+    (
+        "/sql",
+        "SQL playground",
+        "Paste your own transactions and find the race that breaks them, on SQLite, PostgreSQL, MySQL or MariaDB.",
+    ),
+    ("/symptoms", crate::reference::symptoms::content::TITLE, crate::reference::symptoms::content::ABOUT),
+    ("/recipes", crate::reference::recipes::content::TITLE, crate::reference::recipes::content::ABOUT),
+    ("/api/docs", "HTTP API", "Every route, with its OpenAPI description, for curl, k6 and Playwright."),
+];
+/// Other words under which search finds the page.
+const ALSO: [&str; 8] = [
+    "interleave test",
+    "test my service",
+    "test my backend",
+    "test my API",
+    "ORM",
+    "integration test",
+    "concurrent requests",
+    "Prisma, Django, SQLAlchemy, ActiveRecord",
+];
 
 /// One searchable item.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,12 +80,12 @@ impl Gallery {
 
 /// The document of the playground's example that shows a problem.
 pub fn problem(example: &str, title: &str, situation: &str, result: &str) -> Document {
-    document(words::SQL_EXAMPLE, title, &[situation, result].join(" "), format!("{EXAMPLE}{example}"))
+    document(SQL_EXAMPLE, title, &[situation, result].join(" "), format!("{EXAMPLE}{example}"))
 }
 
 /// The document of an example that fixes a problem, or seems to.
 pub fn fix(example: &str, problem: &str, title: &str, result: &str, is_right: bool) -> Document {
-    let kind = words::sql_fix(problem, is_right);
+    let kind = sql_fix(problem, is_right);
     Document { body: problem.to_owned(), ..document(&kind, title, result, format!("{EXAMPLE}{example}")) }
 }
 
@@ -63,7 +96,7 @@ fn document(kind: &str, title: &str, summary: &str, address: String) -> Document
 
 /// The names of the glossary terms that `is_about` picks, so that "DLQ" finds the lesson as well as the term.
 fn synonyms(is_about: impl Fn(&Term) -> bool) -> Vec<String> {
-    let terms = glossary::terms().filter(|term| is_about(term));
+    let terms = terms::terms().filter(|term| is_about(term));
     terms.flat_map(|term| term.also.iter().chain([&term.name])).map(|name| (*name).to_owned()).collect()
 }
 
@@ -76,9 +109,9 @@ pub fn lab_address(scenario: &ScenarioCard, values: &[(&str, &str)]) -> String {
 
 /// All documents. Of two that match equally well, the earlier one is shown first.
 pub fn documents(catalog: &Catalog) -> Vec<Document> {
-    let terms = glossary::terms().map(|term| Document {
+    let terms = terms::terms().map(|term| Document {
         names: term.also.iter().map(|name| (*name).to_owned()).collect(),
-        ..document(words::TERM, term.name, term.meaning, term.address())
+        ..document(search::TERM, term.name, term.meaning, term.address())
     });
     let mut all: Vec<Document> = terms.collect();
     all.extend(catalog.lessons.iter().map(|lesson| {
@@ -87,7 +120,7 @@ pub fn documents(catalog: &Catalog) -> Vec<Document> {
             names: synonyms(|term| term.lesson == lesson.name),
             body: texts.map(String::as_str).collect::<Vec<_>>().join("\n"),
             ..document(
-                words::LESSON,
+                search::LESSON,
                 &lesson.title,
                 &lesson.aim,
                 format!("{}/{}", lessons::PAGE, lesson.name),
@@ -95,21 +128,19 @@ pub fn documents(catalog: &Catalog) -> Vec<Document> {
         }
     }));
     all.extend(symptoms_and_recipes());
-    all.extend(
-        words::PAGES.map(|(address, title, summary)| document(words::PAGE, title, summary, address.into())),
-    );
+    all.extend(PAGES.map(|(address, title, summary)| document(PAGE, title, summary, address.into())));
     all.push(services());
     all.extend(scenes());
-    all.push(document(words::PAGE, incident_words::TITLE, incident_words::ABOUT, incidents::PAGE.into()));
+    all.push(document(PAGE, learn_incidents::TITLE, learn_incidents::ABOUT, incidents::PAGE.into()));
     all.push(Document {
-        names: path_words::summary::ALSO.map(str::to_owned).to_vec(),
-        ..document(words::PAGE, path_words::summary::TITLE, path_words::summary::ABOUT, summary::PAGE.into())
+        names: content_summary::ALSO.map(str::to_owned).to_vec(),
+        ..document(PAGE, content_summary::TITLE, content_summary::ABOUT, summary::PAGE.into())
     });
     for scenario in &catalog.scenarios {
         let names = catalog.lab(&scenario.lab).map(|lab| lab.title.clone()).into_iter().collect();
         all.push(Document {
             names,
-            ..document(words::SCENARIO, &scenario.title, &scenario.description, lab_address(scenario, &[]))
+            ..document("Lab", &scenario.title, &scenario.description, lab_address(scenario, &[]))
         });
         all.extend(catalog.strategies_of(&scenario.name).map(|card| {
             let path = format!("{}/{}", scenario.name, card.name);
@@ -120,13 +151,13 @@ pub fn documents(catalog: &Catalog) -> Vec<Document> {
             Document {
                 names,
                 body,
-                ..document(&words::strategy_in(&scenario.title), &card.title, &card.idea, address)
+                ..document(&strategy_in(&scenario.title), &card.title, &card.idea, address)
             }
         }));
     }
     all.extend(settings(catalog));
     all.extend(catalog.challenges.iter().map(|challenge| {
-        document(words::CHALLENGE, &challenge.title, &challenge.setting, play_address(&challenge.name))
+        document("Challenge", &challenge.title, &challenge.setting, play_address(&challenge.name))
     }));
     all
 }
@@ -135,51 +166,52 @@ pub fn documents(catalog: &Catalog) -> Vec<Document> {
 pub(super) fn exercises() -> impl Iterator<Item = Document> {
     outline::exercises().into_iter().map(|exercise| Document {
         names: vec![exercise.name.replace('-', " ")],
-        body: words::EXERCISE.to_owned(),
-        ..document(words::EXERCISE, &exercise.title, &exercise.summary, exercise.address())
+        body: EXERCISE.to_owned(),
+        ..document(EXERCISE, &exercise.title, &exercise.summary, exercise.address())
     })
 }
 
 /// The scenes that teach an idea in place of a lesson.
 fn scenes() -> impl Iterator<Item = Document> {
-    path_words::SCENES.into_iter().filter_map(|(name, idea)| {
+    content::SCENES.into_iter().filter_map(|(name, idea)| {
         let scene = SceneSpec::named(name)?;
         Some(Document {
             names: synonyms(|term| term.scene() == Some(name)),
             body: idea.to_owned(),
-            ..document(path_words::SCENE, scene.title, scene.about, scene_address(scene, Vec::new()))
+            ..document(content::SCENE, scene.title, scene.about, scene_address(scene, Vec::new()))
         })
     })
 }
 
 fn services() -> Document {
-    use crate::words::services::{ABOUT, ALSO, TITLE};
+    use crate::reference::services::{ABOUT, TITLE};
 
-    Document {
-        names: ALSO.map(str::to_owned).to_vec(),
-        ..document(words::PAGE, TITLE, ABOUT, SERVICES.into())
-    }
+    Document { names: ALSO.map(str::to_owned).to_vec(), ..document(PAGE, TITLE, ABOUT, SERVICES.into()) }
 }
 
 fn symptoms_and_recipes() -> impl Iterator<Item = Document> {
-    use crate::words::{recipes as recipe_words, symptoms as symptom_words};
+    use crate::reference::recipes::content as recipes_content;
+    use crate::reference::symptoms::content as symptoms_content;
 
     let owned = |names: &[&str]| -> Vec<String> { names.iter().map(|name| (*name).to_owned()).collect() };
-    let symptoms = symptom_words::all().map(move |symptom| Document {
+    let symptoms = symptoms_content::all().map(move |symptom| Document {
         names: owned(symptom.also),
         body: symptom.fix.to_owned(),
-        ..document(symptom_words::KIND, symptom.title, symptom.cause, symptoms::address(symptom))
+        ..document(symptoms_content::KIND, symptom.title, symptom.cause, symptoms::address(symptom))
     });
-    let recipes = recipe_words::RECIPES.iter().map(move |recipe| Document {
+    let recipes = recipes_content::RECIPES.iter().map(move |recipe| Document {
         names: [
             owned(recipe.also),
-            owned(&[recipe_words::LANGUAGES, &format!("{} {}", recipe.title, recipe_words::KIND)]),
+            owned(&[
+                "Recipe: SQL, TypeScript, Python, Java and Golang",
+                &format!("{} {}", recipe.title, recipes_content::KIND),
+            ]),
         ]
         .concat(),
         body: recipe_passages(recipe).join("\n"),
-        ..document(recipe_words::KIND, recipe.title, recipe.summary, recipes::address(recipe.name))
+        ..document(recipes_content::KIND, recipe.title, recipe.summary, recipes::address(recipe.name))
     });
-    let errors = symptom_words::all_without_lab().map(move |error| Document {
+    let errors = symptoms_content::all_without_lab().map(move |error| Document {
         names: error
             .also
             .iter()
@@ -188,7 +220,7 @@ fn symptoms_and_recipes() -> impl Iterator<Item = Document> {
             .map(str::to_owned)
             .collect(),
         body: error.fix.to_owned(),
-        ..document(symptom_words::KIND, error.title, error.cause, symptoms::anchor(error.name))
+        ..document(symptoms_content::KIND, error.title, error.cause, symptoms::anchor(error.name))
     });
     symptoms.chain(errors).chain(recipes)
 }
@@ -196,9 +228,9 @@ fn symptoms_and_recipes() -> impl Iterator<Item = Document> {
 fn recipe_passages(recipe: &Recipe) -> Vec<String> {
     let mut passages = vec![recipe.when.to_owned()];
     passages.extend(recipe.steps.iter().map(|step| (*step).to_owned()));
-    passages.extend(recipe.pitfalls.iter().map(|pitfall| words::pitfall(pitfall)));
-    let symptoms = crate::words::symptoms::of_recipe(recipe.name);
-    passages.extend(symptoms.into_iter().map(|(_, title)| words::symptom(title)));
+    passages.extend(recipe.pitfalls.iter().map(|pitfall| pitfall_text(pitfall)));
+    let symptoms = crate::reference::symptoms::content::of_recipe(recipe.name);
+    passages.extend(symptoms.into_iter().map(|(_, title)| search::symptom(title)));
     passages
 }
 
@@ -210,8 +242,7 @@ fn settings(catalog: &Catalog) -> Vec<Document> {
             if !settings.iter().any(|known| known.title == setting.label && known.names[0] == setting.name) {
                 let values: Vec<&str> = setting.words.iter().map(|word| word.title.as_str()).collect();
                 let address = lab_address(scenario, &[("detail", "all")]);
-                let found =
-                    document(&words::setting_in(&scenario.title), &setting.label, &setting.help, address);
+                let found = document(&setting_in(&scenario.title), &setting.label, &setting.help, address);
                 settings.push(Document {
                     names: vec![setting.name.clone()],
                     body: values.join(" "),
@@ -221,4 +252,24 @@ fn settings(catalog: &Catalog) -> Vec<Document> {
         }
     }
     settings
+}
+
+/// The kind of a strategy hit.
+fn strategy_in(scenario: &str) -> String {
+    format!("Strategy in {scenario}")
+}
+
+/// The kind of a hit that is an attempt to fix a problem in the playground.
+fn sql_fix(problem: &str, is_right: bool) -> String {
+    format!("{SQL_EXAMPLE}: {problem}, {}", if is_right { "a fix" } else { "a fix that still breaks" })
+}
+
+/// A recipe's pitfall, as a hit shows it.
+fn pitfall_text(text: &str) -> String {
+    format!("Pitfall: {text}")
+}
+
+/// The kind of a setting hit.
+fn setting_in(scenario: &str) -> String {
+    format!("Setting in {scenario}")
 }

@@ -10,17 +10,20 @@ use std::sync::{Arc, Mutex, PoisonError};
 use super::index::Document;
 use super::scores::Texts;
 use super::terms::Dictionary;
-use crate::words::{recipes, search as words, symptoms};
+use crate::reference::recipes::content;
+use crate::reference::search;
+use crate::reference::symptoms::content as symptoms_content;
 
 /// Only the first terms of a query count.
 const QUERY_TERMS_MAX: usize = 40;
 /// A query with at least this many terms describes a trouble.
 const REPORT_TERMS_MIN: usize = 3;
 /// For such a query, the weights of the kinds of document that explain and fix a trouble. The others have 1.
-const REPORT_WEIGHTS: [(&str, f32); 3] = [(symptoms::KIND, 1.4), (recipes::KIND, 1.4), (words::LESSON, 1.2)];
+const REPORT_WEIGHTS: [(&str, f32); 3] =
+    [(symptoms_content::KIND, 1.4), (content::KIND, 1.4), (search::LESSON, 1.2)];
 /// The weights for a shorter query, which names a subject.
 const SUBJECT_WEIGHTS: [(&str, f32); 4] =
-    [(words::TERM, 1.2), (words::LESSON, 1.2), (symptoms::KIND, 1.1), (recipes::KIND, 1.1)];
+    [(search::TERM, 1.2), (search::LESSON, 1.2), (symptoms_content::KIND, 1.1), (content::KIND, 1.1)];
 /// Each better hit of the same kind multiplies a score by this, so that similar symptoms leave room for their recipe.
 const SAME_KIND_WEIGHT: f32 = 0.85;
 /// Documents that score less than this share of the best one are left out.
@@ -145,10 +148,10 @@ impl Hit<'_> {
     fn result(&self) -> Document {
         let mut document = self.document.clone();
         if let (None, Place::Body { line }) = (self.exact, self.best_passage)
-            && [recipes::KIND, words::LESSON].contains(&document.kind.as_str())
+            && [content::KIND, search::LESSON].contains(&document.kind.as_str())
             && let Some(passage) = self.document.body.lines().nth(line)
             // A recipe's result already links to a symptom.
-            && !passage.starts_with(&words::symptom(""))
+            && !passage.starts_with(&search::symptom(""))
         {
             passage.clone_into(&mut document.summary);
         }
@@ -160,7 +163,7 @@ fn passages_of(document: &Document) -> Vec<(Place, &str)> {
     let mut passages =
         vec![(Place::Title, document.title.as_str()), (Place::Summary, document.summary.as_str())];
     passages.extend(document.names.iter().map(|name| (Place::Name, name.as_str())));
-    if document.kind == words::TERM {
+    if document.kind == search::TERM {
         let qualified = document.names.iter().filter_map(|name| name.split_once(" ("));
         passages.extend(qualified.map(|(name, _)| (Place::BareName, name)));
     }

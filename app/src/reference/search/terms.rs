@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use rust_stemmers::{Algorithm, Stemmer};
 
-use crate::words::search::vocabulary::{FILLERS, SYNONYMS, WHOLE_NAMES};
+use super::vocabulary::{FILLERS, SYNONYMS, WHOLE_NAMES};
 
 /// The fewest letters of a word in which a typo is corrected.
 const TYPO_LETTERS_MIN: usize = 5;

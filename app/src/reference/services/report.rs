@@ -6,9 +6,11 @@
 use leptos::prelude::*;
 use serde::Deserialize;
 
-use crate::pages::recipes;
-use crate::parts::step_view::{Cell, Grid, Headline, Kind, Line, Rows, StepView, Trace, with_code};
-use crate::words::{playground, services as words};
+use crate::pictures::step_view::{Cell, Grid, Headline, Kind, Line, Rows, StepView, Trace, with_code};
+use crate::playground::labels;
+use crate::reference::recipes;
+
+const RECIPE: &str = "Open the recipe";
 
 const SAVED: &str = include_str!("double-charge.json");
 
@@ -58,39 +60,39 @@ struct ChangedCell {
 }
 
 /// Renders only the verdict, with a link to its fix.
-pub(in crate::pages) fn verdict() -> AnyView {
+pub(in crate::routes) fn verdict() -> AnyView {
     let Ok(Report { summary, .. }) = serde_json::from_str(SAVED) else { return ().into_any() };
     view! {
         <p class="quiet" data-testid="report-verdict">
-            {with_code(&words::example(&summary.headline, &summary.anomaly))}" "
-            <a href=format!("{}/{}", recipes::PAGE, summary.recipe) data-testid="report-recipe">{words::RECIPE}</a>
+            {with_code(&example(&summary.headline, &summary.anomaly))}" "
+            <a href=format!("{}/{}", recipes::PAGE, summary.recipe) data-testid="report-recipe">{RECIPE}</a>
         </p>
     }
     .into_any()
 }
 
 /// Renders the command, the verdict with its cause and fix, and the steps.
-pub(in crate::pages) fn show() -> AnyView {
+pub(in crate::routes) fn show() -> AnyView {
     // A unit test reads the file too, so a build that passes its tests always has a report.
     let Ok(Report { summary, changes }) = serde_json::from_str(SAVED) else { return ().into_any() };
     let mut trace = Trace { lanes: summary.lanes, ..Trace::default() };
     trace.lines.extend(summary.lines.into_iter().map(|summarised| line(summarised, &changes)));
     let mut rows =
-        Rows::new("report-rows", words::CHANGED.to_owned(), summary.rows.iter().map(grid).collect());
+        Rows::new("report-rows", "What changed".to_owned(), summary.rows.iter().map(grid).collect());
     rows.notes = summary.notes;
 
-    let value = Some(words::finding(&summary.headline, &summary.anomaly));
+    let value = Some(finding(&summary.headline, &summary.anomaly));
     let recipe = format!("{}/{}", recipes::PAGE, summary.recipe);
     let content = vec![
         view! { <p class="sql-cause">{with_code(&summary.cause)}</p> }.into_any(),
-        view! { <p>{words::fix(&summary.fix)}" "<a href=recipe data-testid="report-recipe">{words::RECIPE}</a></p> }
+        view! { <p>{fix_text(&summary.fix)}" "<a href=recipe data-testid="report-recipe">{RECIPE}</a></p> }
             .into_any(),
     ];
     view! {
         <div class="saved-report" data-testid="saved-report">
-            <pre class="command"><code>{words::EXAMPLE_COMMAND}</code></pre>
-            <Headline testid="report-verdict" kind="broken" title=words::BROKEN value content />
-            <StepView trace label=playground::STEPS testid="report-steps" rows=Some(rows) />
+            <pre class="command"><code>"interleave test double-charge.toml --engine postgres=temporary"</code></pre>
+            <Headline testid="report-verdict" kind="broken" title="Broken" value content />
+            <StepView trace label=labels::STEPS testid="report-steps" rows=Some(rows) />
         </div>
     }
     .into_any()
@@ -109,8 +111,7 @@ fn line(summarised: SummaryLine, changes: &[Vec<ChangedRow>]) -> Line {
         _ => Kind::Plain,
     };
     let cells = changes.get(step).into_iter().flatten().flat_map(|row| &row.cells);
-    let update =
-        |cell: &ChangedCell| Some(words::update(&cell.column, cell.old.as_ref()?, cell.new.as_ref()?));
+    let update = |cell: &ChangedCell| Some(update_text(&cell.column, cell.old.as_ref()?, cell.new.as_ref()?));
     let mut line = Line {
         lane,
         kind,
@@ -135,6 +136,25 @@ fn grid(row: &ChangedRow) -> Grid {
     }
 }
 
+/// The wrong value, with the name of the anomaly.
+fn finding(headline: &str, anomaly: &str) -> String {
+    format!("{headline} ({anomaly})")
+}
+
+fn fix_text(sentence: &str) -> String {
+    format!("Fix: {sentence}")
+}
+
+/// A cell that a step changed.
+fn update_text(column: &str, old: &str, new: &str) -> String {
+    format!("{column} {old} \u{2192} {new}")
+}
+
+/// The saved report's finding in one line, for the home page.
+fn example(headline: &str, anomaly: &str) -> String {
+    format!("In our example it finds: {}.", finding(headline, anomaly))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -143,6 +163,10 @@ mod tests {
     fn saved_report_is_readable_and_its_recipe_exists() {
         let report: Report =
             serde_json::from_str(SAVED).expect("the saved report has the fields that are drawn");
-        assert!(crate::words::recipes::RECIPES.iter().any(|recipe| recipe.name == report.summary.recipe));
+        assert!(
+            crate::reference::recipes::content::RECIPES
+                .iter()
+                .any(|recipe| recipe.name == report.summary.recipe)
+        );
     }
 }

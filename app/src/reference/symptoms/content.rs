@@ -13,31 +13,11 @@ pub use list::{EXAMPLES, GROUPS};
 
 /// The page's title, and the link to it on the home page.
 pub const TITLE: &str = "Start from a symptom";
-/// The link in the footer.
-pub const SHORT: &str = "Symptoms";
 /// Before the link on the home page.
 pub const INVITATION: &str = "Debugging an incident? ";
 /// The introduction.
 pub const ABOUT: &str = "Find what you saw in production. Each symptom has a likely cause and a fix. Most have a run \
     that reproduces it on a real database, and code to take home.";
-/// Names the links to the groups.
-pub const GROUP_LINKS: &str = "Groups of symptoms";
-/// Precedes the cause.
-pub const CAUSE: &str = "Likely cause: ";
-/// Precedes the fix.
-pub const FIX: &str = "Fix: ";
-/// Starts the run that fails.
-pub const REPRODUCE: &str = "Reproduce it";
-/// Starts the run with the fix.
-pub const RUN_FIX: &str = "Run the fix";
-/// Opens the scene that shows the failure and its fix.
-pub(crate) const WATCH: &str = "Watch the scene";
-/// Opens the exercise that reproduces the failure.
-pub(crate) const EXERCISE: &str = "Break it and fix it";
-/// Opens a similar race in the playground.
-pub(crate) const IN_SQL: &str = "A similar race in SQL";
-/// The heading of the database errors.
-pub(crate) const ERRORS_HEADING: &str = "The database reports an error";
 /// The kind of a search hit.
 pub const KIND: &str = "Symptom";
 

@@ -1,7 +1,7 @@
 //! Holds what the room keeps of an attempt at an exercise: enough for the projector, and of limited size.
 
-use app::parts::step_view::plain_wrong_value;
-use app::words::step_view::expected;
+use app::pictures::step_view::expected;
+use app::pictures::step_view::plain_wrong_value;
 use check_report::exercise::Grade;
 use serde::{Deserialize, Serialize};
 use sql_check::{Cause, Report, Step, StepError, Table, Verdict};

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use app::parts::challenge::play_address;
-use app::state::draft::CHALLENGE_KEY;
+use app::labs::state::draft::CHALLENGE_KEY;
+use app::learn::challenges::links::play_address;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use sql_check::text::paste_mistake;

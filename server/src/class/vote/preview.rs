@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use app::pages::recording::{Recording, deciding_seq};
-use app::sql::filled;
+use app::labs::recording::{Recording, deciding_seq};
+use app::pictures::sql::filled;
 use lab_runner::{Error, LabRunner};
 use leptos::prelude::*;
 use model::journal::event::{Entry, Event};

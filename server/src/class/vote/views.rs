@@ -1,8 +1,9 @@
 //! Renders the parts of the vote's pages.
 
-use app::parts::predict::Guess;
-use app::state::draft::{PICTURE_KEY, PRESENTED, START_KEY};
-use app::words::{ORDER, summary};
+use app::labs::predict::Guess;
+use app::labs::state::draft::{PICTURE_KEY, PRESENTED, START_KEY};
+use app::labs::summary;
+use app::ui::labels::ORDER;
 use leptos::prelude::*;
 use model::journal::verdict::Verdict;
 use model::journal::wire::{RunSummary, View};

@@ -1,6 +1,6 @@
 //! The question and the answers of a vote: a lesson's, or else its scenario's yes-or-no question.
 
-use app::parts::predict::Guess;
+use app::labs::predict::Guess;
 
 use crate::class::ballot::Question;
 
@@ -92,7 +92,7 @@ pub(super) fn answers(question: &Question) -> Vec<(String, String)> {
 pub(super) fn shown_answers(question: &Question) -> Vec<(usize, (String, String))> {
     let mut answers = Vec::from_iter(answers(question).into_iter().enumerate());
     if let Some(lesson) = &question.lesson {
-        let order = app::pages::lesson::answer_order(&lesson.part);
+        let order = app::learn::lesson::answer_order(&lesson.part);
         answers.sort_by_key(|(choice, _)| order.iter().position(|shown| shown == choice));
     }
     answers

@@ -1,6 +1,6 @@
 //! Checks a lesson without running it: its limits, and that each name in it exists.
 
-use app::words::recipes::RECIPES;
+use app::reference::recipes::content::RECIPES;
 use model::shop::scenes::SceneSpec;
 use model::spec::Spec;
 use model::spec::catalog::Catalog;

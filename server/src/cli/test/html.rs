@@ -5,9 +5,10 @@ pub(super) mod summary;
 pub(super) mod timeline;
 
 use ::text::counted;
-use app::parts::step_view::{Headline, Rows, StepView, Trace, with_code, wrong_value};
-use app::parts::timeline::{Timeline, TimelineView};
-use app::words::{playground as words, step_view};
+use app::pictures::step_view;
+use app::pictures::step_view::{Headline, Rows, StepView, Trace, with_code, wrong_value};
+use app::pictures::timeline::{Timeline, TimelineView};
+use app::playground::labels as words;
 use leptos::nonce::Nonce;
 use leptos::prelude::*;
 use service_test::{Output, Tested};
@@ -87,7 +88,7 @@ pub(super) fn document_of(title: &str, nonce: Option<&Nonce>, style: &str, body:
             <head>
                 <meta charset="utf-8" />
                 <meta name="viewport" content="width=device-width, initial-scale=1" />
-                <title>{app::words::titled(title)}</title>
+                <title>{app::ui::labels::titled(title)}</title>
                 <link rel="icon" href="data:," />
                 <style nonce=nonce.map(ToString::to_string) inner_html=[STYLE, style].concat()></style>
             </head>

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use app::state::address::Pairs;
+use app::routes::address::Pairs;
 use axum::Json;
 use axum::extract::{Path, Query, Request, State};
 use model::shop::incidents::{Plan, QueryRequest, QueryResult, ScopeGrade};

@@ -4,14 +4,14 @@ use leptos::prelude::*;
 use model::shop::{ActionResult, NoticeKind, Protection};
 
 use super::list::ConsoleCard;
-use crate::pages::dashboard::console::curve::{self, Lines, Plot};
-use crate::pages::dashboard::console::metrics::view_of;
-use crate::pages::dashboard::state::history::Series;
-use crate::pages::dashboard::state::notices::Marker;
-use crate::pages::dashboard::state::{LiveStatus, Measurements, Phase, Results, ShopConnection};
-use crate::parts::shop_stage::triggers::{self, Concern, Group};
+use crate::dashboard::console::curve::{self, Lines, Plot};
+use crate::dashboard::console::metrics::{self, view_of};
+use crate::dashboard::stage::triggers::{self, Concern, Group};
+use crate::dashboard::state::history::Series;
+use crate::dashboard::state::notices::Marker;
+use crate::dashboard::state::{LiveStatus, Measurements, Phase, Results, ShopConnection};
+use crate::dashboard::text::number;
 use crate::platform::reactive::{flag, text};
-use crate::words::dashboard::{cards as words, metrics, number};
 
 const SPAN_MS: u64 = 60_000;
 /// The time that one point of the curve covers.
@@ -41,7 +41,7 @@ pub fn show(
         })
     });
     let is_live = move || connection.phase.get() == Phase::Live;
-    let unit = if matches!(main.series.0, Series::Level(_)) { "" } else { words::PER_SECOND };
+    let unit = if matches!(main.series.0, Series::Level(_)) { "" } else { "/s" };
     view! {
         <div
             class="console-graph"
@@ -59,7 +59,7 @@ pub fn show(
                     <span class="is-second" hidden=flag(move || second().is_none())>{text(move || second().map_or("", |line| line.label))}</span>
                     <span class="is-damage" hidden=flag(move || !plot.with(Plot::shows_damage))>{card.damage_legend}</span>
                 </p>
-                <span>{text(move || if is_live() { metrics::ago(0) } else { words::NO_DATA.to_owned() })}</span>
+                <span>{text(move || if is_live() { metrics::ago(0) } else { "no data".to_owned() })}</span>
             </div>
         </div>
     }

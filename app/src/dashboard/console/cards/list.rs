@@ -2,9 +2,14 @@
 
 use model::shop::{AnomalyKind, Metric, Ordering, Protection, Protections, Sample, Stock};
 
-use crate::pages::dashboard::state::history::Series::{self, Rate};
-use crate::parts::shop_stage::triggers::Concern;
-use crate::words::dashboard::cards as words;
+use crate::dashboard::stage::triggers::Concern;
+use crate::dashboard::state::history::Series::{self, Rate};
+use crate::dashboard::text::cards;
+
+const CONFLICTS: &str = "conflicts";
+const RETRIES: &str = "retries";
+const LOCK_WAITS: &str = "lock waits";
+const WRONG: &str = "wrong";
 
 /// A dashed line beside a card's main line.
 pub struct SecondLine {
@@ -52,29 +57,29 @@ pub static CARDS: [ConsoleCard; 4] = [
     ConsoleCard {
         concern: Concern::Writes,
         name: "writes",
-        title: words::WRITES,
+        title: "Concurrent writes",
         scene: "lost-update",
         figures: &[
-            Figure { read: |now, _| (now.counters.conflicts, words::CONFLICTS), metric: None },
+            Figure { read: |now, _| (now.counters.conflicts, CONFLICTS), metric: None },
             Figure {
                 read: |now, all| {
                     if retries(all) {
-                        (now.counters.retries, words::RETRIES)
+                        (now.counters.retries, RETRIES)
                     } else {
-                        (now.counters.lock_waits, words::LOCK_WAITS)
+                        (now.counters.lock_waits, LOCK_WAITS)
                     }
                 },
                 metric: None,
             },
         ],
         metrics: &[Metric::Conflicts, Metric::Retries],
-        legend: words::CONFLICTS,
-        damage_legend: words::WRONG,
+        legend: CONFLICTS,
+        damage_legend: WRONG,
         second_line: |protections| {
             Some(if retries(protections) {
-                SecondLine { label: words::RETRIES, series: Rate(|all| all.retries) }
+                SecondLine { label: RETRIES, series: Rate(|all| all.retries) }
             } else {
-                SecondLine { label: words::LOCK_WAITS, series: Rate(|all| all.lock_waits) }
+                SecondLine { label: LOCK_WAITS, series: Rate(|all| all.lock_waits) }
             })
         },
         protections: &[Protection::Stock, Protection::Compensation],
@@ -83,15 +88,15 @@ pub static CARDS: [ConsoleCard; 4] = [
     ConsoleCard {
         concern: Concern::Outbox,
         name: "outbox",
-        title: words::OUTBOX,
+        title: "Outbox",
         scene: "dual-write",
         figures: &[Figure {
-            read: |now, _| (now.gauges.outbox_depth, words::UNSENT),
+            read: |now, _| (now.gauges.outbox_depth, cards::UNSENT),
             metric: Some(Metric::Outbox),
         }],
         metrics: &[Metric::Outbox],
-        legend: words::UNSENT,
-        damage_legend: words::LOST_PER_SECOND,
+        legend: cards::UNSENT,
+        damage_legend: "events lost/s",
         second_line: |_| None,
         protections: &[Protection::Publishing],
         anomalies: &[AnomalyKind::LostEvents],
@@ -99,20 +104,20 @@ pub static CARDS: [ConsoleCard; 4] = [
     ConsoleCard {
         concern: Concern::Ordering,
         name: "ordering",
-        title: words::ORDERING,
+        title: "Order of messages",
         scene: "late-event",
         figures: &[
             Figure {
-                read: |now, _| (now.counters.stale_events_ignored, words::LATE_IGNORED),
+                read: |now, _| (now.counters.stale_events_ignored, cards::LATE_IGNORED),
                 metric: Some(Metric::Stale),
             },
-            Figure { read: |now, _| (now.counters.events_buffered, words::BUFFERED), metric: None },
+            Figure { read: |now, _| (now.counters.events_buffered, cards::BUFFERED), metric: None },
         ],
         metrics: &[Metric::Stale],
-        legend: words::IGNORED,
-        damage_legend: words::WRONG,
+        legend: "ignored",
+        damage_legend: WRONG,
         second_line: |protections| {
-            let buffered = SecondLine { label: words::BUFFERED, series: Rate(|all| all.events_buffered) };
+            let buffered = SecondLine { label: cards::BUFFERED, series: Rate(|all| all.events_buffered) };
             (protections.ordering == Ordering::Buffer).then_some(buffered)
         },
         protections: &[Protection::Ordering, Protection::Routing],
@@ -121,21 +126,19 @@ pub static CARDS: [ConsoleCard; 4] = [
     ConsoleCard {
         concern: Concern::Duplicates,
         name: "duplicates",
-        title: words::DUPLICATES,
+        title: "Duplicates",
         scene: "retried-request",
         figures: &[
             Figure {
-                read: |now, _| (now.counters.duplicates_dropped, words::DROPPED),
+                read: |now, _| (now.counters.duplicates_dropped, cards::DROPPED),
                 metric: Some(Metric::Duplicates),
             },
-            Figure { read: |now, _| (now.counters.requests_replayed, words::REPLAYED), metric: None },
+            Figure { read: |now, _| (now.counters.requests_replayed, "responses replayed"), metric: None },
         ],
         metrics: &[Metric::Duplicates],
-        legend: words::EVENTS,
-        damage_legend: words::WRONG,
-        second_line: |_| {
-            Some(SecondLine { label: words::REQUESTS, series: Rate(|all| all.requests_replayed) })
-        },
+        legend: "events",
+        damage_legend: WRONG,
+        second_line: |_| Some(SecondLine { label: "requests", series: Rate(|all| all.requests_replayed) }),
         protections: &[Protection::Dedup, Protection::Requests],
         anomalies: &[
             AnomalyKind::DoubleShipments,

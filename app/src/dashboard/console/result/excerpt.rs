@@ -7,11 +7,13 @@ use model::shop::{
 };
 use model::spec::names::{INBOX, ORDERS, OUTBOX, STOCK, VIEW};
 
-use crate::pages::dashboard::dialogs::rows;
-use crate::pages::dashboard::state::Dialogs;
-use crate::parts::damage;
+use crate::dashboard::damage;
+use crate::dashboard::dialogs::rows;
+use crate::dashboard::state::Dialogs;
+use crate::dashboard::text::{many, milliseconds};
 use crate::platform::reactive::{Each, press};
-use crate::words::dashboard::{milliseconds, result as words};
+
+const SLOWEST: &str = "The slowest response for each product:";
 
 /// The most rows of one table.
 const ROWS_MAX: usize = 2;
@@ -56,9 +58,10 @@ fn waits(result: &ActionResult) -> AnyView {
     let line = |writer| {
         let own = result.slowest_ms.iter().filter(|(product, _)| writer_of(product) == writer);
         let times = own.map(|(product, ms)| view! { <span>{product.clone()}" "<b>{milliseconds(&ms.to_string())}</b></span>" " });
-        view! { <div><dt>{words::writer(writer)}</dt><dd>{times.each()}</dd></div> }.into_any()
+        view! { <div><dt>{writer_text(writer)}</dt><dd>{times.each()}</dd></div> }.into_any()
     };
-    view! { <p class="quiet">{words::SLOWEST}</p><dl class="dash-excerpt">{(0..WRITERS).map(line).each()}</dl> }.into_any()
+    view! { <p class="quiet">{SLOWEST}</p><dl class="dash-excerpt">{(0..WRITERS).map(line).each()}</dl> }
+        .into_any()
 }
 
 fn line(dialogs: Dialogs, result: &ActionResult, table: &'static str) -> AnyView {
@@ -71,7 +74,7 @@ fn line(dialogs: Dialogs, result: &ActionResult, table: &'static str) -> AnyView
         view! {
             <dd data-table=table data-wrong=is_wrong.then_some("true")>
                 {cells(row, columns_of(table, result.trigger.description().anomalies))}
-                {is_wrong.then(|| view! { <span class="visually-hidden">{words::WRONG}</span> })}
+                {is_wrong.then(|| view! { <span class="visually-hidden">"wrong"</span> })}
             </dd>
         }
     });
@@ -81,11 +84,7 @@ fn line(dialogs: Dialogs, result: &ActionResult, table: &'static str) -> AnyView
         OUTBOX | INBOX => 0,
         _ => skipped as u64,
     };
-    let note = if all.is_empty() {
-        Some(words::NO_ROW.to_owned())
-    } else {
-        (more > 0).then(|| words::more_rows(more))
-    };
+    let note = if all.is_empty() { Some("no row".to_owned()) } else { (more > 0).then(|| more_rows(more)) };
     let filter = filter(result);
     view! {
         <div>
@@ -119,4 +118,14 @@ fn filter(result: &ActionResult) -> RowFilter {
         _ => product(ORDERS),
     }
     .unwrap_or_default()
+}
+
+/// A single writer's label; `index` counts from 0.
+fn writer_text(index: u8) -> String {
+    format!("writer {}", u32::from(index) + 1)
+}
+
+/// The note below a sample of rows.
+fn more_rows(rows: u64) -> String {
+    format!("and {}", many(rows, "more row", "more rows"))
 }

@@ -8,11 +8,11 @@ use model::shop::scenes::TOUR;
 use model::shop::{Action, Link, OrderRequest, ProtectionsPatch, TourStop};
 
 use crate::client::shops;
-use crate::pages::dashboard::state::commands::{Command, RESTORE};
-use crate::pages::dashboard::state::tour::{Tour, chosen_rate};
-use crate::pages::dashboard::state::{Phase, Shop, storage};
+use crate::dashboard::stage::sentences::Tone;
+use crate::dashboard::state::commands::{Command, RESTORE};
+use crate::dashboard::state::tour::{Tour, chosen_rate};
+use crate::dashboard::state::{Phase, Shop, storage};
 use crate::platform::browser::sleep;
-use crate::words::dashboard::stage::Tone;
 
 const LOOK_EVERY_MS: u32 = 50;
 /// The tour goes on after this many looks, even if a scene has no outcome: about twenty seconds.

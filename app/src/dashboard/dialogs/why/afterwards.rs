@@ -6,11 +6,12 @@ use model::shop::{AnomalyKind, Check};
 
 use crate::client::shops;
 use crate::client::transport::Failure;
-use crate::pages::dashboard::state::{Results, ShopConnection};
-use crate::parts::damage::{self, copy_button, note, outcome};
-use crate::parts::widgets::Button;
+use crate::dashboard::damage::{self, copy_button, note, outcome};
+use crate::dashboard::state::{Results, ShopConnection};
 use crate::platform::reactive::{flag, piece};
-use crate::words::dashboard::afterwards as words;
+use crate::ui::widgets::Button;
+
+const RUNNING: &str = "Running\u{2026}";
 
 /// The state of the call behind a button.
 #[derive(Clone)]
@@ -39,15 +40,15 @@ fn send<T: Send + Sync + 'static>(
 /// Renders the check for one kind of damage.
 pub fn find(connection: ShopConnection, kind: AnomalyKind) -> AnyView {
     let state = RwSignal::new(Call::<Check>::Unsent);
-    let run = Button::new("check-run", words::RUN).enabled(flag(move || connection.is_running())).on_press(
-        move || {
+    let run = Button::new("check-run", "Run on this shop")
+        .enabled(flag(move || connection.is_running()))
+        .on_press(move || {
             let id = connection.id.get_untracked().unwrap_or_default();
             send(state, async move { shops::check(&id, kind).await });
-        },
-    );
+        });
     let answer = piece(move || match state.get() {
         Call::Unsent => ().into_any(),
-        Call::Running => note("quiet", words::RUNNING),
+        Call::Running => note("quiet", RUNNING),
         Call::Failed(error) => note("fault", &error),
         Call::Answered(check) => damage::check_rows(&check),
     });
@@ -66,7 +67,7 @@ pub fn repair(connection: ShopConnection, results: Results, kind: AnomalyKind, i
         let Call::Answered(action) = state.get() else { return None };
         results.recent.with(|results| results.iter().rfind(|result| result.action == action).cloned())
     });
-    let run = Button::new("repair-run", words::RUN_REPAIR)
+    let run = Button::new("repair-run", "Repair this shop")
         .enabled(flag(move || is_due && connection.can_control()));
     let run = run.on_press(move || {
         let id = connection.id.get_untracked().unwrap_or_default();
@@ -74,9 +75,9 @@ pub fn repair(connection: ShopConnection, results: Results, kind: AnomalyKind, i
     });
     let answer = piece(move || match state.get() {
         Call::Unsent if is_due => ().into_any(),
-        Call::Unsent => note("quiet", words::PLAY_FIRST),
+        Call::Unsent => note("quiet", "Play the scene first."),
         Call::Failed(error) => note("fault", &error),
-        _ => result.get().and_then(outcome).unwrap_or_else(|| note("quiet", words::RUNNING)),
+        _ => result.get().and_then(outcome).unwrap_or_else(|| note("quiet", RUNNING)),
     });
     let statements = Memo::new(move |_| {
         let ran =

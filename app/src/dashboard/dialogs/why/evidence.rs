@@ -11,17 +11,19 @@ use model::journal::event::Entry;
 use model::shop::AnomalyKind;
 
 use self::steps::Steps;
-use crate::parts::timeline::{Timeline, TimelineView};
+use crate::dashboard::dialogs::why;
+use crate::pictures::sql::weighted_fragments;
+use crate::pictures::timeline::{Timeline, TimelineView};
 use crate::platform::reactive::Each;
-use crate::sql::weighted_fragments;
-use crate::words::dashboard::integrity::STEPS;
-use crate::words::dashboard::why as words;
+
+const INCOMPLETE: &str =
+    "The steps that are still in memory do not show the whole cause. The anomaly was found in the tables.";
 
 /// Renders the timeline with the cause selected, and the list of all steps.
 pub fn show(kind: AnomalyKind, entries: &[Entry]) -> AnyView {
     let steps = Steps::of(kind, entries);
     let damage = damage::of(kind, &steps);
-    let note = if damage.is_some() { words::scope(kind) } else { Some(words::INCOMPLETE) };
+    let note = if damage.is_some() { scope(kind) } else { Some(INCOMPLETE) };
     let mut timeline = Timeline::new(steps.lanes, steps.moments);
     if let Some(damage) = damage {
         timeline.moments[damage.cause].line.is_cause = true;
@@ -35,7 +37,7 @@ pub fn show(kind: AnomalyKind, entries: &[Entry]) -> AnyView {
         {picture}
         {note.map(|note| view! { <p class="quiet" data-testid="why-scope">{note}</p> })}
         <details class="dash-steps">
-            <summary>{STEPS}</summary>
+            <summary>"All steps, with the SQL that ran"</summary>
             <ol>{entries.iter().filter(|entry| entry.actor.is_some()).map(listed).each()}</ol>
         </details>
     }
@@ -46,6 +48,23 @@ fn listed(entry: &Entry) -> AnyView {
     let sql = weighted_fragments(&entry.sql)
         .into_iter()
         .map(|(weight, piece)| view! { <span class=weight.class()>{piece}</span> });
-    view! { <li><div class="dash-step"><p>{words::sentence(entry)}</p><code>{sql.each()}</code></div></li> }
+    view! { <li><div class="dash-step"><p>{why::sentence(entry)}</p><code>{sql.each()}</code></div></li> }
         .into_any()
+}
+
+/// Says what the picture leaves out, where its numbers may differ from those of the tables.
+const fn scope(kind: AnomalyKind) -> Option<&'static str> {
+    match kind {
+        AnomalyKind::LostUpdates | AnomalyKind::Oversold => {
+            Some("The timeline shows one lost update. The product's other orders are not drawn.")
+        }
+        AnomalyKind::LostEvents => Some("The timeline shows only the changes whose events were lost."),
+        AnomalyKind::StrandedUnits => {
+            Some("The cancellation ends at the marked step, and nothing returns the unit.")
+        }
+        AnomalyKind::DuplicateOrders
+        | AnomalyKind::DoubleShipments
+        | AnomalyKind::StaleViews
+        | AnomalyKind::DoubleCompensations => None,
+    }
 }

@@ -12,13 +12,13 @@ use model::shop::{Action, ActionResult, HeldEvent, PlayState};
 
 use super::record::{Ending, PAID, PLACED, Record, SHIPPED};
 use crate::client::shops;
-use crate::pages::dashboard::scene::playback::{Playback, UNCONFIRMED};
-use crate::pages::dashboard::scene::route::Stop;
-use crate::parts::shop_stage::change;
+use crate::dashboard::scene::playback::{Playback, UNCONFIRMED};
+use crate::dashboard::scene::route::Stop;
+use crate::dashboard::stage::change;
 use crate::platform::browser;
 use crate::platform::reactive::effect;
 use crate::platform::static_site::StaticSite;
-use crate::state::address;
+use crate::routes::address;
 
 /// Opens a scene as a delivery by hand.
 pub const DELIVER_KEY: &str = "deliver";

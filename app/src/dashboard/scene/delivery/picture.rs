@@ -4,20 +4,23 @@ use model::shop::{StepKind, TraceStep};
 use model::spec::names::{SHIPMENTS, VIEW};
 
 use super::record::{Ending, Record, SHIPPED};
-use crate::parts::step_view::Line;
-use crate::parts::timeline::{Action, Level, MARKED, Moment, Timeline};
-use crate::sql::{Weight, essential};
-use crate::words::dashboard::delivery as words;
+use super::sentences;
+use crate::pictures::sql::{Weight, essential};
+use crate::pictures::step_view::Line;
+use crate::pictures::timeline::{Action, Level, MARKED, Moment, Timeline};
+
+const HELD: &str = "No consumer has seen the order's events yet. Each delivery shows its statements here.";
+const LANES: [&str; 2] = ["broker (you)", "consumer"];
 
 const BROKER: usize = 0;
 const CONSUMER: usize = 1;
 
 /// The timeline so far. An `ending` names its anomalies.
 pub fn timeline(record: &Record, ending: Option<Ending>) -> Timeline {
-    let opening = Line { sentence: Some(words::HELD.to_owned()), number: 1.to_string(), ..Line::default() };
-    let mut moments = vec![Moment::new(BROKER, Action::Other(words::HOLDS.to_owned()), opening)];
-    let mut view = Level::new(VIEW.to_owned(), words::STATUS.to_owned(), None);
-    let mut shipments = Level::new(SHIPMENTS.to_owned(), words::ROWS.to_owned(), Some(0.to_string()));
+    let opening = Line { sentence: Some(HELD.to_owned()), number: 1.to_string(), ..Line::default() };
+    let mut moments = vec![Moment::new(BROKER, Action::Other("holds\nthe events".to_owned()), opening)];
+    let mut view = Level::new(VIEW.to_owned(), "status".to_owned(), None);
+    let mut shipments = Level::new(SHIPMENTS.to_owned(), "rows".to_owned(), Some(0.to_string()));
     view.heights.push(0);
     // The version and the moment of each delivery so far.
     let mut deliveries: Vec<(Option<u8>, usize)> = Vec::new();
@@ -35,7 +38,7 @@ pub fn timeline(record: &Record, ending: Option<Ending>) -> Timeline {
             if change.from == SHIPPED && change.to < SHIPPED {
                 view.first_wrong = Some(view.changes.len());
             }
-            view.changes.push((index, words::event(change.to)));
+            view.changes.push((index, sentences::event(change.to)));
             view.heights.push(change.to.into());
             moment.line.is_cause = change.to < change.from;
         }
@@ -46,19 +49,19 @@ pub fn timeline(record: &Record, ending: Option<Ending>) -> Timeline {
         }
         moments.push(moment);
     }
-    view.anomaly = ending.filter(|ending| ending.view != SHIPPED).map(|_| words::STALE.to_owned());
-    shipments.anomaly = ending.filter(|ending| ending.shipments > 1).map(|_| words::DOUBLED.to_owned());
+    view.anomaly = ending.filter(|ending| ending.view != SHIPPED).map(|_| "stale view".to_owned());
+    shipments.anomaly = ending.filter(|ending| ending.shipments > 1).map(|_| "duplicate".to_owned());
     shipments.first_wrong = Some(1);
     Timeline {
         level: Some(view),
         more_levels: vec![shipments],
         is_unfinished: !ending.is_some_and(Ending::is_broken),
-        ..Timeline::new(words::LANES.map(str::to_owned).to_vec(), moments)
+        ..Timeline::new(LANES.map(str::to_owned).to_vec(), moments)
     }
 }
 
 fn moment(step: &TraceStep, number: usize, was_delivered: bool) -> Moment {
-    let label = words::chip(step, was_delivered);
+    let label = chip(step, was_delivered);
     let (lane, action) = match step.kind {
         StepKind::Delivered => (BROKER, Action::Message(label)),
         StepKind::Applied => (CONSUMER, Action::Other(label)),
@@ -67,7 +70,7 @@ fn moment(step: &TraceStep, number: usize, was_delivered: bool) -> Moment {
     };
     let line = Line {
         number: number.to_string(),
-        sentence: Some(words::sentence(step)),
+        sentence: Some(sentences::sentence(step)),
         code: statements(step, matches!(action, Action::Failure(_))),
         ..Line::default()
     };
@@ -81,4 +84,20 @@ fn statements(step: &TraceStep, was_stopped: bool) -> Vec<Vec<(&'static str, Str
     let styled =
         |fragment: &(Weight, String)| (if Some(fragment) == guard { MARKED } else { "" }, fragment.1.clone());
     all.iter().map(|statement| statement.iter().map(styled).collect()).collect()
+}
+
+/// A step's label on the timeline. `was_delivered` says whether its event has come before.
+fn chip(step: &TraceStep, was_delivered: bool) -> String {
+    let version = step.version.unwrap_or_default();
+    let ships = if step.shipment.is_some() { ", ships" } else { "" };
+    match step.kind {
+        StepKind::Delivered if was_delivered => format!("redelivers\n{}", sentences::event(version)),
+        StepKind::Delivered => format!("delivers\n{}", sentences::event(version)),
+        StepKind::Buffered => format!("buffers v{version},\nawaits v{}", step.missing.unwrap_or_default()),
+        StepKind::DuplicateDropped => "knows ID:\nskips".to_owned(),
+        StepKind::LateIgnored | StepKind::RepeatIgnored => format!("not newer:\nskips v{version}"),
+        _ if step.view.is_none() => "ships\nagain".to_owned(),
+        _ if step.from_buffer => format!("from buffer:\nwrites v{version}{ships}"),
+        _ => format!("writes\nv{version}{ships}"),
+    }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use leptos::prelude::*;
 use model::shop::{Action, BuyerState, Race, Stock};
 
-use crate::pages::dashboard::state::Shop;
+use crate::dashboard::state::Shop;
 use crate::platform::reactive::effect;
 
 /// The time to read one step of a repeat.

@@ -5,14 +5,16 @@ use model::shop::{CodeLine, Listing};
 
 use super::stage;
 use super::state::{Frame, WhatIf};
-use crate::pages::dashboard::scene::code::listing_at;
-use crate::pages::ideas::{IdeaRun, Label};
-use crate::pages::lesson::prose::line;
-use crate::pages::lessons;
-use crate::pages::subject::{Page, Subject};
+use crate::dashboard::ideas::{self, IdeaRun, Label};
+use crate::dashboard::scene::code::listing_at;
+use crate::dashboard::text::scenes;
+use crate::learn::lesson::prose::line;
+use crate::learn::lessons;
+use crate::learn::subject::{Page, Subject};
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, effect, piece, piece_when, press, text};
-use crate::words::dashboard::{scenes, what_if as words};
+
+const ANOTHER: &str = "Another idea? Change the SQL with Edit and run, which tries every order.";
 
 /// The characters of an unknown id that the page repeats.
 const UNKNOWN_ID_MAX: usize = 60;
@@ -25,15 +27,15 @@ pub fn panel(what_if: WhatIf) -> AnyView {
     effect(move || what_if.ids().iter().for_each(|id| what_if.download(id)));
     let unknown = piece(move || {
         let id: String = what_if.unknown()?.chars().take(UNKNOWN_ID_MAX).collect();
-        Some(view! { <p class="fault" role="alert" data-testid="what-if-unknown">{words::unknown(&id)}</p> })
+        Some(view! { <p class="fault" role="alert" data-testid="what-if-unknown">{unknown_text(&id)}</p> })
     });
     let another = piece_when(
         move || !what_if.is_open() && what_if.playback.stop.get().scene.twin(0).is_some(),
-        || view! { <p class="idea-another live-only">{words::ANOTHER}</p> },
+        || view! { <p class="idea-another live-only">{ANOTHER}</p> },
     );
     let run = Memo::new(move |_| what_if.frame.get()?.run().cloned());
     view! {
-        <h2 class="idea-heading">{words::TAB}</h2>
+        <h2 class="idea-heading">{ideas::TAB}</h2>
         {unknown}
         <div class="idea-list">{piece(move || what_if.ids().into_iter().map(|id| button(what_if, id)).each())}</div>
         {another}
@@ -49,16 +51,16 @@ pub(super) fn button_id(id: &str) -> String {
 }
 
 fn button(what_if: WhatIf, name: String) -> AnyView {
-    let question = line(&words::item(&what_if.question(&name)));
+    let question = line(&item(&what_if.question(&name)));
     let (element, id) = (button_id(&name), StoredValue::new(name.clone()));
     let is_chosen = move || what_if.chosen() == id.try_get_value();
     let label = move || what_if.label(&id.try_get_value()?);
     let badge = move || match label() {
-        Some(Label::Works) => words::WORKS,
-        Some(Label::StillBroken) => words::STILL_BROKEN,
-        Some(Label::Breaks) => words::BREAKS,
-        None if is_chosen() && what_if.frame.get().is_some_and(|frame| frame.is_playing()) => words::PLAYING,
-        None => words::TRY,
+        Some(Label::Works) => "works",
+        Some(Label::StillBroken) => "still broken",
+        Some(Label::Breaks) => "breaks",
+        None if is_chosen() && what_if.frame.get().is_some_and(|frame| frame.is_playing()) => "playing",
+        None => "Try",
     };
     let open = move || {
         what_if.open(&id.get_value());
@@ -89,7 +91,7 @@ fn code(run: &IdeaRun) -> AnyView {
         ..CodeLine::default()
     };
     let listing = Listing {
-        title: words::CODE.to_owned(),
+        title: "Its code; + marks what differs".to_owned(),
         lines: run.idea.code.iter().map(code_line).collect(),
         ..Listing::default()
     };
@@ -102,7 +104,7 @@ fn assumptions(frame: &Frame) -> Option<AnyView> {
     let items = run.assumptions.iter().map(|assumption| view! { <li>{assumption.clone()}</li> }).each();
     let details = view! {
         <details class="idea-assumptions" data-testid="what-if-assumptions">
-            <summary>{words::ASSUMPTIONS}</summary>
+            <summary>"All assumptions of the tested guarantee"</summary>
             <ul>{items}</ul>
         </details>
     };
@@ -121,7 +123,7 @@ pub fn links(what_if: WhatIf) -> AnyView {
         Some(Subject::of(Page::Scene, what_if.playback.stop.get().scene.name)?.add_to(Page::Lab, address))
     });
     let step_through = |address: String| {
-        view! { <a class="live-only" href=address data-testid="what-if-steps">{words::STEP_THROUGH}</a> }
+        view! { <a class="live-only" href=address data-testid="what-if-steps">"Step through this run"</a> }
     };
     view! {
         <a href=lesson data-testid="what-if-lesson">{scenes::LESSON}</a>
@@ -141,10 +143,19 @@ pub fn projector_button(what_if: WhatIf) -> AnyView {
                 aria-pressed=text(move || what_if.is_listed().to_string())
                 on:click=press(move || what_if.toggle_list())
             >
-                {words::TAB}
+                {ideas::TAB}
             </button>
         }
     };
     piece_when(move || what_if.playback.shop.layout.is_presenting.get() && !what_if.ids().is_empty(), button)
         .into_any()
+}
+
+/// An idea in the list, below the tab's name.
+fn item(question: &str) -> String {
+    format!("\u{2026} {question}")
+}
+
+fn unknown_text(id: &str) -> String {
+    format!("This scene has no idea called \u{201c}{id}\u{201d}. Choose one of these.")
 }

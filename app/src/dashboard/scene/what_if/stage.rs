@@ -4,14 +4,14 @@ use leptos::prelude::*;
 
 use super::list;
 use super::state::{Download, Frame, WhatIf};
-use crate::pages::ideas::{IdeaRun, Label};
-use crate::pages::lesson::prose::line;
-use crate::parts::widgets::Button;
+use crate::dashboard::ideas::{IdeaRun, Label};
+use crate::dashboard::text::scenes;
+use crate::labs::recording;
+use crate::learn::lesson::prose::line;
 use crate::platform::browser;
 use crate::platform::reactive::{attribute, piece, piece_when};
 use crate::platform::static_site::StaticSite;
-use crate::words::dashboard::{scenes, what_if as words};
-use crate::words::question;
+use crate::ui::widgets::Button;
 
 /// The id of the head.
 pub(super) const HEAD: &str = "what-if-head";
@@ -58,7 +58,7 @@ pub fn show(what_if: WhatIf) -> AnyView {
         <div class="idea-head" id=HEAD data-testid=HEAD data-tone=head_tone>
             <p aria-live="polite" aria-atomic="true">{sentences}</p>
             {piece_when(move || frame.get().is_some_and(|frame| frame.is_playing()), skip)}
-            {Button::new(BACK, words::BACK).with_id().primary().on_press(back)}
+            {Button::new(BACK, "Back to the scene").with_id().primary().on_press(back)}
         </div>
         <div class="idea-picture" data-testid="what-if-picture">
             {piece(move || frame.get().map(|frame| picture(what_if, &frame)))}
@@ -76,7 +76,7 @@ fn sentences(what_if: WhatIf, frame: &Frame) -> Sentences {
         },
         None => Sentences {
             is_verdict: false,
-            headline: words::heading(&what_if.question(&frame.id)),
+            headline: heading(&what_if.question(&frame.id)),
             caption: frame.run().map(|run| run.idea.situation.clone()).unwrap_or_default(),
         },
     }
@@ -84,10 +84,12 @@ fn sentences(what_if: WhatIf, frame: &Frame) -> Sentences {
 
 fn picture(what_if: WhatIf, frame: &Frame) -> AnyView {
     match &frame.download {
-        Download::Pending => view! { <p class="idea-note" role="status">{words::RECORDING}</p> }.into_any(),
+        Download::Pending => {
+            view! { <p class="idea-note" role="status">"Recording the run\u{2026}"</p> }.into_any()
+        }
         Download::Failed(reason) => {
-            let (id, problem) = (frame.id.clone(), question::failed(reason));
-            let retry = Button::new("what-if-retry", question::RETRY).on_press(move || {
+            let (id, problem) = (frame.id.clone(), recording::failed(reason));
+            let retry = Button::new("what-if-retry", recording::RETRY).on_press(move || {
                 browser::move_keyboard_focus(BACK);
                 what_if.open(&id);
             });
@@ -100,7 +102,7 @@ fn picture(what_if: WhatIf, frame: &Frame) -> AnyView {
 
 fn timeline(run: &IdeaRun, shown: usize) -> AnyView {
     let Some(picture) = &run.picture else {
-        let lacks = if StaticSite::current().is_some() { words::site_lacks } else { words::server_lacks };
+        let lacks = if StaticSite::current().is_some() { site_lacks } else { server_lacks };
         return view! { <p class="idea-note" data-testid="what-if-not-run">{line(&lacks(&run.database))}</p> }.into_any();
     };
     // The situation moves here once the verdict takes its place.
@@ -109,7 +111,7 @@ fn timeline(run: &IdeaRun, shown: usize) -> AnyView {
         {picture.view(shown)}
         <p class="idea-source">
             <b data-testid="what-if-premise">{run.premise.clone()}</b>" "
-            {words::source(&run.database)}" "<span class:is-ahead=is_playing>{line(&run.idea.situation)}</span>
+            {source(&run.database)}" "<span class:is-ahead=is_playing>{line(&run.idea.situation)}</span>
         </p>
     }
     .into_any()
@@ -118,8 +120,28 @@ fn timeline(run: &IdeaRun, shown: usize) -> AnyView {
 /// The limits of the verdict. They keep their room while the run plays, so that the picture stays in place.
 fn conditions(run: &IdeaRun, is_playing: bool) -> AnyView {
     let only_if = run.idea.only_if.as_deref().map(line);
-    let only_if = only_if.map(|condition| view! { <b>{words::ONLY_IF}</b>{condition}" " });
+    let only_if = only_if.map(|condition| view! { <b>"Only if "</b>{condition}" " });
     let elsewhere = run.idea.elsewhere.as_deref().map(line);
     view! { <p class="idea-conditions" class:is-ahead=is_playing data-testid="what-if-conditions">{only_if}{elsewhere}</p> }
         .into_any()
+}
+
+fn heading(question: &str) -> String {
+    format!("What if {question}")
+}
+
+fn source(database: &str) -> String {
+    format!("A real run, recorded on {database}; any fault is simulated.")
+}
+
+fn server_lacks(database: &str) -> String {
+    format!(
+        "Not run here: this server has no {database}. The answer is the one that our tests get on {database}. To see the run, install {database} and restart the server, or connect one with `--engine postgres=URL`."
+    )
+}
+
+fn site_lacks(database: &str) -> String {
+    format!(
+        "Not run here: this site was recorded without {database}. The answer is the one that our tests get on {database}. To see the run, start Interleave with `--engine postgres=URL`."
+    )
 }

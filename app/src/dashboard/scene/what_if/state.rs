@@ -11,13 +11,13 @@ use leptos::task::spawn_local;
 use model::shop::PlayState;
 
 use crate::client::transport::{self, Method};
-use crate::pages::dashboard::scene::NEXT_STEP_KEY;
-use crate::pages::dashboard::scene::playback::{Playback, UNCONFIRMED};
-use crate::pages::dashboard::scene::tabs::Tab;
-use crate::pages::ideas::{IDEA_RUNS, IdeaMenu, IdeaRun, Label};
+use crate::dashboard::ideas::{IDEA_RUNS, IdeaMenu, IdeaRun, Label};
+use crate::dashboard::scene::NEXT_STEP_KEY;
+use crate::dashboard::scene::playback::{Playback, UNCONFIRMED};
+use crate::dashboard::scene::tabs::Tab;
 use crate::platform::reactive::effect;
 use crate::platform::{browser, embedded};
-use crate::state::address;
+use crate::routes::address;
 
 /// Names the idea that the page plays.
 pub const IDEA_KEY: &str = "idea";

@@ -7,10 +7,11 @@ use model::shop::{Race, StepKind, Stock, StockRow, TraceStep};
 use super::grid::{Cell, Column, Grid, Row, Size};
 use super::shapes::Sheet;
 use super::tone_of_write;
-use crate::parts::shop_stage::picture::StockLine;
-use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::race as words;
-use crate::words::dashboard::stage::{self, Tone, labels};
+use crate::dashboard::stage::labels;
+use crate::dashboard::stage::picture::StockLine;
+use crate::dashboard::stage::sentences::{self, Tone};
+use crate::dashboard::stage::sprite::Sprite;
+use crate::dashboard::text::race;
 
 /// Each of the two buyers reads and writes.
 const PLAIN_STEPS: usize = 4;
@@ -26,9 +27,9 @@ pub fn draw(race: &Race) -> Vec<Sprite> {
     ]);
     let [first, between, second] = Grid::WHOLE.rows([Size::TRAIL.titled(), Size::GAP, Size::TRAIL.titled()]);
     sheet.trail(Tone::Plain, time.at(between).entry(), time.at(between).exit());
-    sheet.station(time.at(between), labels::TIME);
+    sheet.station(time.at(between), "time");
     for (buyer, row) in [(1, first), (2, second)] {
-        sheet.part(button.to(time).at(row), &words::lane(buyer, race.replicas));
+        sheet.part(button.to(time).at(row), &race::lane(buyer, race.replicas));
         lane(&mut sheet, race, buyer, row, time, table);
     }
     stock(&mut sheet, table.at(first.to(second)), race);
@@ -58,44 +59,59 @@ fn lane(sheet: &mut Sheet, race: &Race, buyer: u64, row: Row, time: Column, tabl
 
 fn step(sheet: &mut Sheet, cell: Cell, protection: Stock, step: &TraceStep, is_latest: bool) {
     let label = |text: String, row: StockRow| match protection {
-        Stock::Optimistic => labels::at_version(&text, row.version),
+        Stock::Optimistic => at_version(&text, row.version),
         Stock::AtomicUpdate => labels::subtracted(row.amount),
         _ => text,
     };
     match (step.kind, step.stock) {
         (StepKind::Waited, _) => {
-            sheet.mark(cell, Tone::Plain, if is_latest { stage::WAITS } else { labels::WAITED });
+            sheet.mark(cell, Tone::Plain, if is_latest { sentences::WAITS } else { labels::WAITED });
         }
         (StepKind::Read, Some(read)) => {
             sheet.station(cell, &label(labels::read(read.amount, None), read));
-            if let Some(gate) = words::gate(protection) {
-                sheet.note(cell.below(), Tone::Good, &labels::passed(gate));
+            if let Some(gate) = race::gate(protection) {
+                sheet.note(cell.below(), Tone::Good, &passed(gate));
             }
         }
         (_, Some(written)) => {
             let tone = tone_of_write(step.overwrote.is_some());
             sheet.mark(cell, tone, &label(labels::wrote(written.amount, None), written));
             if tone == Tone::Bad {
-                sheet.note(cell.below(), tone, stage::OVERWRITES);
+                sheet.note(cell.below(), tone, sentences::OVERWRITES);
             }
         }
-        (_, None) => sheet.mark(cell, Tone::Bad, words::NO_ROW),
+        (_, None) => sheet.mark(cell, Tone::Bad, "conflict: 0\u{a0}rows"),
     }
 }
 
 fn stock(sheet: &mut Sheet, cell: Cell, race: &Race) {
-    let (units, written) = (race.units.cast_signed(), words::commits(race));
+    let (units, written) = (race.units.cast_signed(), race::commits(race));
     let stock = StockLine {
         product: race.product.clone(),
         row: written.last().copied().unwrap_or(StockRow { amount: units, version: 0 }),
         first_amount: units,
         has_lost_update: race.lost_updates > Some(0),
     };
-    let damage = stock.has_lost_update.then_some(stage::LOST_UPDATE);
+    let damage = stock.has_lost_update.then_some(sentences::LOST_UPDATE);
     // Buyers who were let go after a failure change the row unseen.
     let known = Some(&stock).filter(|_| !race.buyers.is_empty());
     sheet.stock(cell, known, &labels::sold(units, Some(written.len())), damage);
     if race.stock == Stock::Optimistic && known.is_some() {
-        sheet.note(cell.below(), Tone::Plain, &words::version(stock.row.version));
+        sheet.note(cell.below(), Tone::Plain, &version_text(stock.row.version));
     }
+}
+
+/// The version of the stock row.
+fn version_text(version: i64) -> String {
+    format!("version {version}")
+}
+
+/// A read or a write with the row's version, where there is little room.
+fn at_version(step: &str, version: i64) -> String {
+    format!("{step}, v{version}")
+}
+
+/// The lock, the mutex or the queue that protects a read.
+fn passed(gate: &str) -> String {
+    format!("with {gate}")
 }

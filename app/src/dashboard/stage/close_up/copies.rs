@@ -1,17 +1,18 @@
 //! Draws each copy of "shipped" on its way through the inbox to the shipments, and the relay that may have made it.
 
-use model::shop::{Protection, StepKind};
+use model::shop::{HeldEvent, Protection, StepKind};
 use model::spec::names::{INBOX, OUTBOX, SHIPMENTS};
 
 use super::CloseUp;
 use super::grid::{Cell, Column, Grid, Row, Size};
 use super::order::{self, Route, select_main};
 use super::shapes::Sheet;
-use crate::parts::shop_stage::layout::Zone;
-use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
-use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, Tone, labels, premises};
+use crate::dashboard::stage::labels;
+use crate::dashboard::stage::layout::Zone;
+use crate::dashboard::stage::picture::{EventChip, LAST_VERSION, Picture, Place};
+use crate::dashboard::stage::scene::Scene;
+use crate::dashboard::stage::sentences::{self, EventName, Tone};
+use crate::dashboard::stage::sprite::Sprite;
 
 pub const FROM_BROKER: CloseUp = CloseUp {
     zones: &[Zone::Broker, Zone::Consumers, Zone::Results],
@@ -67,22 +68,22 @@ fn draw(scene: &Scene, picture: &Picture, shows_relay: bool) -> Vec<Sprite> {
     sheet.part(consumer.to(gate).at(trails), labels::CONSUMER);
     sheet.table(shipments.at(trails), Tone::Plain, SHIPMENTS);
     if has_inbox {
-        sheet.gate(gate.at(trails.to(gap)), rows[0], true, words::INBOX_GATE);
+        sheet.gate(gate.at(trails.to(gap)), rows[0], true, sentences::INBOX_GATE);
         inbox(&mut sheet, consumer.to(gate).at(foot), picture, order);
     } else {
-        sheet.gate(gate.at(trails), rows[0], false, words::NO_INBOX);
+        sheet.gate(gate.at(trails), rows[0], false, sentences::NO_INBOX);
     }
     if shows_relay {
         sheet.table(outbox.at(trails), Tone::Plain, OUTBOX);
-        sheet.station(relay.at(rows[0]), words::RELAY);
+        sheet.station(relay.at(rows[0]), sentences::RELAY);
     }
     if scene.is_unplayed(picture) {
         let source = if shows_relay { outbox } else { broker };
-        sheet.plan(&[(source.at(rows[0]), &premises::event(LAST_VERSION))], gate.at(rows[0]).centre());
+        sheet.plan(&[(source.at(rows[0]), &sentences::event_text(LAST_VERSION))], gate.at(rows[0]).centre());
         if shows_relay {
-            sheet.mark(relay.at(rows[0]).below(), Tone::Plain, premises::WILL_CRASH);
+            sheet.mark(relay.at(rows[0]).below(), Tone::Plain, sentences::WILL_CRASH);
         } else {
-            sheet.plan(&[(broker.at(rows[1]), premises::COPY)], gate.at(rows[1]).centre());
+            sheet.plan(&[(broker.at(rows[1]), "its copy")], gate.at(rows[1]).centre());
         }
         sheet.no_rows(shipments.at(trails));
         if has_inbox {
@@ -93,7 +94,7 @@ fn draw(scene: &Scene, picture: &Picture, shows_relay: bool) -> Vec<Sprite> {
         if shows_relay {
             way.publish(&mut sheet, row, chip, copies.get(chip.copy + 1).copied());
         } else if !chip.place.is_unpublished() {
-            let note = if chip.copy == 0 { labels::FIRST_DELIVERY } else { labels::SAME_EVENT };
+            let note = if chip.copy == 0 { "first delivery" } else { "the same event again" };
             sheet.note(broker.at(row).below(), Tone::Plain, note);
         }
         if !(shows_relay && chip.place == Place::Outbox) {
@@ -111,7 +112,7 @@ fn inbox(sheet: &mut Sheet, cell: Cell, picture: &Picture, order: u64) {
             continue;
         };
         let is_hit = picture.has(order, version, |place| matches!(place, Place::Dropped(_)));
-        sheet.note(line, if is_hit { Tone::Good } else { Tone::Plain }, &labels::event_id(chip.name()));
+        sheet.note(line, if is_hit { Tone::Good } else { Tone::Plain }, &event_id(chip.name()));
     }
 }
 
@@ -120,12 +121,12 @@ impl Way {
     fn publish(&self, sheet: &mut Sheet, row: Row, chip: &EventChip, next: Option<&EventChip>) {
         let (stored, relay, name) = (self.outbox.at(row), self.relay.at(row), chip.name().chip(false));
         if next.is_some_and(|next| next.has_taken(StepKind::Crashed)) {
-            sheet.mark(relay.below(), Tone::Bad, labels::CRASHES);
-            sheet.note(stored.below(), Tone::Bad, labels::NOT_MARKED);
+            sheet.mark(relay.below(), Tone::Bad, "crashes");
+            sheet.note(stored.below(), Tone::Bad, "not marked as sent");
         }
         if chip.has_taken(StepKind::Crashed) {
-            sheet.note(stored.below(), Tone::Plain, labels::SAME_ROW);
-            sheet.station(relay, labels::RESTARTED);
+            sheet.note(stored.below(), Tone::Plain, "the same row");
+            sheet.station(relay, "restarted");
         }
         if chip.place == Place::Outbox {
             sheet.event(stored, chip, &name);
@@ -158,7 +159,7 @@ impl Way {
             Place::Dropped(_) => {
                 sheet.dashed_trail(Tone::Plain, start, self.gate.at(row).centre());
                 sheet.note(route.consumer.above(), Tone::Good, labels::KNOWN_ID);
-                sheet.mark(route.consumer.below(), Tone::Good, words::DROPPED);
+                sheet.mark(route.consumer.below(), Tone::Good, sentences::DROPPED);
             }
             _ if chip.has_taken(StepKind::Delivered) => {
                 sheet.trail(Tone::Plain, start, route.consumer.centre())
@@ -166,4 +167,9 @@ impl Way {
             _ => {}
         }
     }
+}
+
+/// A row of the inbox.
+fn event_id(event: EventName) -> String {
+    HeldEvent::new(event.order, event.version.into()).event
 }

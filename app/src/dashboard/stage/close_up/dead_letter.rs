@@ -7,11 +7,12 @@ use super::CloseUp;
 use super::grid::{Grid, Size};
 use super::order::{self, Route};
 use super::shapes::Sheet;
-use crate::parts::shop_stage::layout::Zone;
-use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
-use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{Tone, labels, premises};
+use crate::dashboard::stage::labels;
+use crate::dashboard::stage::layout::Zone;
+use crate::dashboard::stage::picture::{EventChip, LAST_VERSION, Picture, Place};
+use crate::dashboard::stage::scene::Scene;
+use crate::dashboard::stage::sentences::{self, Tone};
+use crate::dashboard::stage::sprite::Sprite;
 
 pub const DEAD_LETTER: CloseUp = CloseUp {
     zones: &[Zone::Broker, Zone::Consumers, Zone::Results],
@@ -44,19 +45,22 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     sheet.lane(
         tables.at(failing.to(back)),
         if is_dead { Tone::Bad } else { Tone::Plain },
-        labels::DEAD_LETTERS,
+        "dead-letter queue",
     );
     sheet.table(tables.at(redriven.to(passing)), Tone::Plain, VIEW);
     sheet.station(consumer.at(failing), labels::CONSUMER);
     order::view_row(&mut sheet, tables.at(redriven), picture, order, false);
     if scene.is_unplayed(picture) {
-        sheet.plan(&[(broker.at(failing), &premises::event(LAST_VERSION))], outcome.at(failing).centre());
-        sheet.mark(outcome.at(failing), Tone::Plain, premises::WILL_FAIL);
         sheet.plan(
-            &[(broker.at(passing), premises::NEXT_ORDER), (consumer.at(passing), labels::CONSUMER)],
+            &[(broker.at(failing), &sentences::event_text(LAST_VERSION))],
+            outcome.at(failing).centre(),
+        );
+        sheet.mark(outcome.at(failing), Tone::Plain, "will fail");
+        sheet.plan(
+            &[(broker.at(passing), sentences::NEXT_ORDER), (consumer.at(passing), labels::CONSUMER)],
             outcome.at(passing).centre(),
         );
-        sheet.note(tables.at(failing.to(back)), Tone::Plain, premises::EMPTY);
+        sheet.note(tables.at(failing.to(back)), Tone::Plain, sentences::EMPTY);
         sheet.no_rows(tables.at(redriven.to(passing)));
     }
 
@@ -72,11 +76,11 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     if let Some(chip) = picture.event(order, LAST_VERSION) {
         failures(&mut sheet, &route(failing), chip);
         if is_dead {
-            sheet.note(outcome.at(redriven), Tone::Bad, &labels::not_shipped(order));
+            sheet.note(outcome.at(redriven), Tone::Bad, &not_shipped(order));
         } else if chip.has_taken(StepKind::DeadLettered) {
             sheet.dashed_trail(Tone::Plain, tables.at(back).entry(), broker.at(back).exit());
-            sheet.mark(outcome.at(back), Tone::Plain, labels::REDRIVE);
-            pass(&mut sheet, redriven, chip, labels::APPLIED_AT_LAST);
+            sheet.mark(outcome.at(back), Tone::Plain, "redrive");
+            pass(&mut sheet, redriven, chip, "applied at last");
         } else if chip.place == Place::Applied {
             pass(&mut sheet, redriven, chip, labels::APPLIED);
         }
@@ -84,7 +88,7 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     if let Some(other) = other_order(scene) {
         order::view_row(&mut sheet, tables.at(passing), picture, other, false);
         if let Some(chip) = picture.event(other, LAST_VERSION).filter(|chip| !chip.place.is_unpublished()) {
-            pass(&mut sheet, passing, chip, labels::OTHERS_GO_ON);
+            pass(&mut sheet, passing, chip, "others go on");
         }
     }
     sheet.sprites
@@ -98,18 +102,28 @@ fn failures(sheet: &mut Sheet, route: &Route, chip: &EventChip) {
     if chip.has_taken(StepKind::DeadLettered) {
         sheet.imprint(route.broker, chip.order, &name);
         sheet.trail(Tone::Bad, route.broker.centre(), route.written.entry());
-        sheet.mark(route.consumer, Tone::Bad, &labels::failures(count));
+        sheet.mark(route.consumer, Tone::Bad, &failures_text(count));
         if chip.place == Place::DeadLetter {
             sheet.event(route.written, chip, &name);
         } else {
             sheet.imprint(route.written, chip.order, &name);
-            sheet.note(route.written.below(), Tone::Plain, labels::TAKEN_OUT);
+            sheet.note(route.written.below(), Tone::Plain, "taken out");
         }
     } else if chip.place != Place::Applied {
         route.chip(sheet, chip, &name);
         if count > 0 {
             sheet.trail(Tone::Bad, route.broker.centre(), route.consumer.centre());
-            sheet.mark(route.consumer.below(), Tone::Bad, &labels::failures(count));
+            sheet.mark(route.consumer.below(), Tone::Bad, &failures_text(count));
         }
     }
+}
+
+/// The deliveries in which an event could not be read.
+fn failures_text(count: usize) -> String {
+    if count == 1 { "failed once".to_owned() } else { format!("failed {count} times") }
+}
+
+/// The cost of a dead letter.
+fn not_shipped(order: u64) -> String {
+    format!("no parcel for #{order}")
 }

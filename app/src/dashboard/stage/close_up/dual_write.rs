@@ -9,11 +9,14 @@ use super::CloseUp;
 use super::grid::{Column, Grid, Row, Size};
 use super::order::{self, select_main};
 use super::shapes::Sheet;
-use crate::parts::shop_stage::layout::Zone;
-use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
-use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, Tone, labels, premises};
+use crate::dashboard::stage::labels;
+use crate::dashboard::stage::layout::Zone;
+use crate::dashboard::stage::picture::{EventChip, LAST_VERSION, Picture, Place};
+use crate::dashboard::stage::scene::Scene;
+use crate::dashboard::stage::sentences::{self, Tone};
+use crate::dashboard::stage::sprite::Sprite;
+
+const COMMIT: &str = "1. commit";
 
 pub const DUAL_WRITE: CloseUp = CloseUp {
     zones: &[Zone::Service, Zone::Outbox, Zone::Relay, Zone::Broker, Zone::Results],
@@ -60,36 +63,36 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     );
     if has_outbox {
         sheet.table(database.at(created), Tone::Good, OUTBOX);
-        sheet.station(database.at(published), words::RELAY);
+        sheet.station(database.at(published), sentences::RELAY);
     }
     if scene.is_unplayed(picture) {
         sheet.plan(
-            &[(service.at(state), labels::ORDER), (write.at(state), labels::COMMIT)],
+            &[(service.at(state), labels::ORDER), (write.at(state), COMMIT)],
             database.at(state).entry(),
         );
-        sheet.planned(service.at(created), premises::EVENT);
-        sheet.mark(service.at(crash), Tone::Plain, premises::WILL_CRASH);
+        sheet.planned(service.at(created), sentences::EVENT);
+        sheet.mark(service.at(crash), Tone::Plain, sentences::WILL_CRASH);
         sheet.no_rows(database.at(state));
-        sheet.note(broker.at(published), Tone::Plain, premises::EMPTY);
+        sheet.note(broker.at(published), Tone::Plain, sentences::EMPTY);
         sheet.no_rows(shipments.at(published));
         if has_outbox {
             sheet.no_rows(database.at(created));
         } else {
-            sheet.plan(&[(service.at(published), premises::PUBLISH)], broker.at(published).entry());
+            sheet.plan(&[(service.at(published), "publish")], broker.at(published).entry());
         }
     }
 
     let Some(request) = picture.request(order) else { return sheet.sprites };
-    sheet.request(service.at(state), order, "service", &words::order(order));
+    sheet.request(service.at(state), order, "service", &sentences::order(order));
     if let Some(newest) = picture.newest_event(order) {
         sheet.trail(Tone::Good, service.at(state).centre(), database.at(state).entry());
-        sheet.mark(write.at(state), Tone::Good, labels::COMMIT);
+        sheet.mark(write.at(state), Tone::Good, COMMIT);
         sheet.row(database.at(state), format!("order-{order}"), order, &newest.name().chip(false), false);
     } else if request.has_ended() {
         sheet.mark(write.at(state), Tone::Plain, labels::refusal(request.last));
     }
     if picture.crashed.is_some_and(|crash| crash.process == Process::Service) {
-        sheet.mark(service.at(crash), Tone::Bad, labels::THEN_CRASH);
+        sheet.mark(service.at(crash), Tone::Bad, "2.\u{a0}crash");
     }
     if let Some(chip) = picture.event(order, LAST_VERSION) {
         way.event(&mut sheet, chip);
@@ -97,13 +100,13 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
 
     let (sent, parcel) = (broker.at(published), shipments.at(published));
     if is_repaired {
-        sheet.station(sent, labels::SENT_AGAIN);
+        sheet.station(sent, "sent by repair");
         sheet.trail(Tone::Good, sent.exit(), parcel.entry());
-        sheet.row(parcel, format!("parcel-{order}"), order, &words::shipment(order, 1, 1), false);
+        sheet.row(parcel, format!("parcel-{order}"), order, &sentences::shipment(order, 1, 1), false);
         sheet.repaired(shipments.at(created.to(crash)));
     } else if lacks_parcel {
-        sheet.note(sent, Tone::Bad, labels::NO_EVENT);
-        sheet.note(parcel, Tone::Bad, labels::NO_PARCEL);
+        sheet.note(sent, Tone::Bad, "no event");
+        sheet.note(parcel, Tone::Bad, "no parcel");
     } else if let Some(shipped) =
         picture.copies(order, LAST_VERSION).filter(|copy| copy.shipment.is_some()).last()
     {
@@ -128,9 +131,9 @@ impl Way {
         sheet.imprint(memory, chip.order, &name);
         if self.has_outbox {
             sheet.trail(Tone::Good, memory.centre(), outbox.entry());
-            sheet.mark(self.write.at(self.created), Tone::Good, labels::SAME_COMMIT);
+            sheet.mark(self.write.at(self.created), Tone::Good, "same commit");
             sheet.imprint(outbox, chip.order, &name);
-            sheet.note(outbox.below(), Tone::Good, labels::STORED);
+            sheet.note(outbox.below(), Tone::Good, "a stored row");
         } else {
             sheet.note(memory.below(), Tone::Plain, labels::IN_MEMORY);
         }
@@ -138,7 +141,7 @@ impl Way {
         if chip.place == Place::Lost {
             let missed = self.write.to(self.database).at(self.published);
             sheet.dashed_trail(Tone::Bad, publisher.centre(), missed.centre());
-            sheet.mark(missed, Tone::Bad, labels::NEVER_PUBLISHED);
+            sheet.mark(missed, Tone::Bad, "3. publish: never happens");
         } else if !chip.place.is_unpublished() {
             if self.has_outbox {
                 sheet.trail(Tone::Good, outbox.bottom(), publisher.centre());

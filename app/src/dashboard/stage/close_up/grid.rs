@@ -3,7 +3,7 @@
 //! Orders travel along a row, from column to column. On a phone the grid is turned, so that they travel downwards.
 //! The style sheet stretches the grid to the room that a page gives it.
 
-use crate::parts::shop_stage::layout::{Area, Both, Point, at};
+use crate::dashboard::stage::layout::{Area, Both, Point, at};
 
 /// The width and height of a close-up.
 const SIZE: Both<Point> = at((680, 350), (360, 410));

@@ -5,11 +5,12 @@ use model::shop::{StepKind, Stock};
 use super::grid::{Cell, Column, Grid, Row, Size};
 use super::shapes::Sheet;
 use super::{CloseUp, sales, select_requests, tone_of_write};
-use crate::parts::shop_stage::layout::Zone;
-use crate::parts::shop_stage::picture::{Lease, Picture};
-use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, Tone, labels, premises};
+use crate::dashboard::stage::labels;
+use crate::dashboard::stage::layout::Zone;
+use crate::dashboard::stage::picture::{Lease, Picture};
+use crate::dashboard::stage::scene::Scene;
+use crate::dashboard::stage::sentences::{self, Tone};
+use crate::dashboard::stage::sprite::Sprite;
 
 pub const LOCK_SERVICE: CloseUp = CloseUp { zones: &[Zone::Service], select: select_requests, draw };
 
@@ -46,15 +47,14 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     sheet.part(read.to(stock).at(all), labels::DATABASE);
     // A holder raises the fence with the statement that reads the row.
     let raised = picture.leases.iter().rfind(|lease| lease.holder.read.is_some()).map(|lease| lease.token);
-    sheet.gate(fence.at(all), rows[0], is_fenced, &labels::fence(is_fenced, raised));
+    sheet.gate(fence.at(all), rows[0], is_fenced, &fence_text(is_fenced, raised));
     sales(&mut sheet, stock.at(all), scene, picture);
     if scene.is_unplayed(picture) {
-        for (row, name) in rows.iter().zip([labels::BUYER, premises::NEXT_BUYER]) {
-            let steps =
-                [(service, premises::LEASE), (holder, name), (read, labels::READ), (write, labels::WRITE)];
+        for (row, name) in rows.iter().zip([labels::BUYER, "next buyer"]) {
+            let steps = [(service, "a lease"), (holder, name), (read, labels::READ), (write, labels::WRITE)];
             sheet.plan(&steps.map(|(column, text)| (column.at(*row), text)), fence.at(*row).centre());
         }
-        sheet.mark(holder.at(rows[0]).above(), Tone::Plain, premises::WILL_PAUSE);
+        sheet.mark(holder.at(rows[0]).above(), Tone::Plain, "will pause");
     }
 
     let leases = &picture.leases[picture.leases.len().saturating_sub(rows.len())..];
@@ -69,7 +69,7 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
         if request.has_ended() {
             sheet.mark(holder.at(*row).below(), Tone::Plain, labels::refusal(request.last));
         } else if request.has_waited {
-            sheet.mark(holder.at(*row).below(), Tone::Plain, words::WAITS_FOR_LOCK);
+            sheet.mark(holder.at(*row).below(), Tone::Plain, sentences::WAITS_FOR_LOCK);
         }
     }
     sheet.sprites
@@ -78,11 +78,11 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
 /// Draws a lease as the lock service sees it.
 fn grant(sheet: &mut Sheet, cell: Cell, lease: &Lease) {
     let (tone, state) = match (lease.has_expired, lease.is_in_use()) {
-        (true, _) => (Tone::Bad, labels::LEASE_EXPIRED),
-        (false, true) => (Tone::Good, labels::LEASE_HELD),
-        (false, false) => (Tone::Plain, labels::LEASE_RELEASED),
+        (true, _) => (Tone::Bad, "expired"),
+        (false, true) => (Tone::Good, "held"),
+        (false, false) => (Tone::Plain, "released"),
     };
-    sheet.note(cell, tone, &labels::lease(lease.token, state));
+    sheet.note(cell, tone, &lease_text(lease.token, state));
 }
 
 impl Way {
@@ -92,13 +92,13 @@ impl Way {
         let (key, text) = (format!("holder-{}", lease.token), labels::buyer(holder.order));
         let chip = Sprite::request(holder.order, "lock", start.centre()).coming_from(start.entry());
         sheet.put(start, Sprite { key, text, ..chip });
-        sheet.note(start.below(), Tone::Plain, &labels::token(lease.token));
+        sheet.note(start.below(), Tone::Plain, &token(lease.token));
         if holder.last == StepKind::Paused {
-            sheet.mark(start.above(), Tone::Plain, words::PAUSED);
+            sheet.mark(start.above(), Tone::Plain, sentences::PAUSED);
         } else if lease.has_expired {
-            sheet.note(start.above(), Tone::Bad, labels::WOKE_UP);
+            sheet.note(start.above(), Tone::Bad, "paused too long");
         } else if holder.has_conflicted {
-            sheet.note(start.above(), Tone::Plain, labels::RETRIES);
+            sheet.note(start.above(), Tone::Plain, "retries");
         }
         let Some(read) = holder.read else { return };
         sheet.station(self.read.at(row), &labels::read(read.amount, None));
@@ -107,16 +107,40 @@ impl Way {
             sheet.trail(tone, start.centre(), self.stock.at(row).entry());
             sheet.mark(write, tone, &labels::wrote(written.amount, None));
             if holder.has_overwritten {
-                sheet.note(write.above(), Tone::Bad, labels::WRITES_LAST);
+                sheet.note(write.above(), Tone::Bad, "last, no lock");
             }
         } else if holder.last == StepKind::Conflict {
             sheet.trail(Tone::Bad, start.centre(), self.fence.at(row).centre());
-            sheet.mark(write, Tone::Bad, labels::REJECTED);
+            sheet.mark(write, Tone::Bad, "rejected");
             if let Some(next) = next.filter(|_| lease.has_expired) {
-                sheet.note(write.above(), Tone::Bad, &labels::older_token(lease.token, next.token));
+                sheet.note(write.above(), Tone::Bad, &older_token(lease.token, next.token));
             }
         } else {
             sheet.trail(Tone::Plain, start.centre(), self.read.at(row).centre());
         }
     }
+}
+
+/// A lease in the lock service.
+fn lease_text(token: i64, state: &str) -> String {
+    format!("token {token}: {state}")
+}
+
+/// The note below a lease's holder.
+fn token(token: i64) -> String {
+    format!("has token {token}")
+}
+
+/// The fence, with the token to which a holder has raised it.
+fn fence_text(is_on: bool, raised: Option<i64>) -> String {
+    match raised {
+        _ if !is_on => "no fence".to_owned(),
+        Some(token) => format!("fence, now at {token}"),
+        None => "fence".to_owned(),
+    }
+}
+
+/// The reason why the fence stops a write.
+fn older_token(token: i64, newer: i64) -> String {
+    format!("token {token} < {newer}")
 }

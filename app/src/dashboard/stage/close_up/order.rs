@@ -4,9 +4,10 @@ use model::shop::StepKind;
 
 use super::grid::{Cell, Grid};
 use super::shapes::Sheet;
-use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
-use crate::parts::shop_stage::scene::{OrderStep, Scene};
-use crate::words::dashboard::stage::{self as words, EventName, Tone, labels, premises};
+use crate::dashboard::stage::labels;
+use crate::dashboard::stage::picture::{EventChip, LAST_VERSION, Picture, Place};
+use crate::dashboard::stage::scene::{OrderStep, Scene};
+use crate::dashboard::stage::sentences::{self, EventName, Tone};
 
 /// Keeps the steps of the scene's main order.
 pub fn select_main(scene: &Scene, steps: &mut Vec<OrderStep<'_>>) {
@@ -23,10 +24,11 @@ pub fn origin(version: u8) -> Cell {
 pub fn commits(sheet: &mut Sheet, scene: &Scene, picture: &Picture, order: u64) {
     if scene.is_unplayed(picture) {
         sheet.plan(&[(origin(0), labels::ORDER)], origin(LAST_VERSION).centre());
-        (1..=LAST_VERSION).for_each(|version| sheet.planned(origin(version), &premises::event(version)));
+        (1..=LAST_VERSION)
+            .for_each(|version| sheet.planned(origin(version), &sentences::event_text(version)));
     }
     let Some(request) = picture.request(order) else { return };
-    sheet.request(origin(0), order, "service", &words::order(order));
+    sheet.request(origin(0), order, "service", &sentences::order(order));
     if request.has_ended() && request.wrote.is_none() {
         sheet.mark(origin(1), Tone::Plain, labels::refusal(request.last));
     }
@@ -72,5 +74,11 @@ pub fn shipment_row(sheet: &mut Sheet, cell: Cell, picture: &Picture, chip: &Eve
     let Some(id) = chip.shipment else { return };
     let count = picture.tables.shipments_of(chip.order);
     let nth = picture.tables.shipments.iter().filter(|row| row.order == chip.order && row.id <= id).count();
-    sheet.row(cell, format!("shipment-{id}"), chip.order, &words::shipment(chip.order, nth, count), nth > 1);
+    sheet.row(
+        cell,
+        format!("shipment-{id}"),
+        chip.order,
+        &sentences::shipment(chip.order, nth, count),
+        nth > 1,
+    );
 }

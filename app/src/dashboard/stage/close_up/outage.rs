@@ -6,11 +6,12 @@ use model::spec::names::{OUTBOX, VIEW};
 use super::grid::{Column, Grid, Row, Size};
 use super::shapes::Sheet;
 use super::{CloseUp, order};
-use crate::parts::shop_stage::layout::Zone;
-use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
-use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, Tone, labels, premises};
+use crate::dashboard::stage::labels;
+use crate::dashboard::stage::layout::Zone;
+use crate::dashboard::stage::picture::{EventChip, LAST_VERSION, Picture, Place};
+use crate::dashboard::stage::scene::Scene;
+use crate::dashboard::stage::sentences::{self, EventName, Tone};
+use crate::dashboard::stage::sprite::Sprite;
 
 pub const OUTAGE: CloseUp = CloseUp {
     zones: &[Zone::Service, Zone::Outbox, Zone::Relay, Zone::Broker, Zone::Results],
@@ -56,16 +57,16 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     }
     match scene.action {
         None => sheet.lane(broker.at(all), Tone::Plain, labels::BROKER),
-        Some(_) if is_back => sheet.lane(broker.at(all), Tone::Plain, labels::BROKER_BACK),
-        Some(_) => sheet.lane(broker.at(all), Tone::Bad, labels::BROKER_CUT),
+        Some(_) if is_back => sheet.lane(broker.at(all), Tone::Plain, "broker: back"),
+        Some(_) => sheet.lane(broker.at(all), Tone::Bad, "broker: cut off"),
     }
     sheet.table(view.at(all), Tone::Plain, VIEW);
     if scene.is_unplayed(picture) {
-        for (row, name) in all.split(ORDERS_MAX).into_iter().zip([labels::ORDER, premises::NEXT_ORDER]) {
-            sheet.plan(&[(service.at(row), name), (store.at(row), premises::EVENTS)], broker.at(row).entry());
+        for (row, name) in all.split(ORDERS_MAX).into_iter().zip([labels::ORDER, sentences::NEXT_ORDER]) {
+            sheet.plan(&[(service.at(row), name), (store.at(row), "its events")], broker.at(row).entry());
         }
         if scene.action.is_none() {
-            sheet.mark(broker.at(all), Tone::Plain, premises::WILL_BE_CUT);
+            sheet.mark(broker.at(all), Tone::Plain, "will be cut off");
         }
         sheet.no_rows(view.at(all));
     }
@@ -77,7 +78,7 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
             sheet.trail(Tone::Plain, cell.exit(), store.at(row).entry());
             way.events(&mut sheet, row, picture, order);
         } else if let Some(request) = picture.request(order) {
-            sheet.request(cell, order, "service", &words::order(order));
+            sheet.request(cell, order, "service", &sentences::order(order));
             if request.has_ended() {
                 sheet.mark(store.at(row), Tone::Plain, labels::refusal(request.last));
             }
@@ -103,7 +104,7 @@ impl Way {
             };
             sheet.event(cell, chip, &name);
             if !chip.place.is_unpublished() {
-                sheet.imprint(stored, order, &labels::sent(chip.name()));
+                sheet.imprint(stored, order, &sent_text(chip.name()));
             }
             if chip.place == Place::Applied {
                 sheet.imprint(sent, order, &name);
@@ -119,7 +120,7 @@ impl Way {
             sheet.trail(Tone::Good, broker.exit(), view.entry());
             order::view_row(sheet, view, picture, order, false);
         } else if chips.iter().any(|chip| chip.place == Place::Lost) {
-            sheet.note(view, Tone::Bad, &labels::missing_order(order));
+            sheet.note(view, Tone::Bad, &missing_order(order));
         }
     }
 
@@ -129,10 +130,10 @@ impl Way {
         let lost = chips.iter().filter(|chip| chip.place == Place::Lost).count();
         let sent = chips.iter().filter(|chip| !chip.place.is_unpublished()).count();
         if lost > 0 {
-            sheet.mark(link.above(), Tone::Bad, &labels::lost_in_outage(lost));
+            sheet.mark(link.above(), Tone::Bad, &lost_in_outage(lost));
         } else if chips.iter().any(|chip| chip.in_outbox) {
-            sheet.mark(link.above(), Tone::Plain, labels::ROWS_WAIT);
-            sheet.station(link, words::RELAY);
+            sheet.mark(link.above(), Tone::Plain, "outage: rows wait");
+            sheet.station(link, sentences::RELAY);
         }
         if sent > 0 {
             sheet.trail(Tone::Good, link.entry(), link.exit());
@@ -140,11 +141,27 @@ impl Way {
             sheet.dashed_trail(if lost > 0 { Tone::Bad } else { Tone::Plain }, link.entry(), link.centre());
         }
         if self.is_back && sent + lost > 0 {
-            sheet.mark(
-                link.below(),
-                if lost > 0 { Tone::Bad } else { Tone::Good },
-                &labels::sent_afterwards(sent),
-            );
+            sheet.mark(link.below(), if lost > 0 { Tone::Bad } else { Tone::Good }, &sent_afterwards(sent));
         }
     }
+}
+
+/// The events of an order whose publish failed.
+fn lost_in_outage(count: usize) -> String {
+    format!("outage: {count} lost")
+}
+
+/// The events of an order that the broker has got after its outage.
+fn sent_afterwards(count: usize) -> String {
+    format!("later: {count} sent")
+}
+
+/// An event that has reached the broker.
+fn sent_text(event: EventName) -> String {
+    format!("{}: sent", event.status())
+}
+
+/// An order that has no row in the view.
+fn missing_order(order: u64) -> String {
+    format!("#{order} is missing")
 }

@@ -2,19 +2,22 @@
 //!
 //! The event that a consumer handles first has the first row. If it is early, that row ends in the buffer.
 
-use model::shop::{BUFFER, Ordering, StepKind, TraceStep};
+use model::shop::{BUFFER, Ordering, StepKind, TraceStep, ViewChange};
 use model::spec::names::VIEW;
 
 use super::CloseUp;
 use super::grid::{Cell, Column, Grid, Row, Size};
 use super::order::{self, Route, select_main};
 use super::shapes::Sheet;
-use crate::parts::shop_stage::layout::Zone;
-use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
-use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::brokers;
-use crate::words::dashboard::stage::{self as words, Tone, labels, premises};
+use crate::dashboard::stage::labels;
+use crate::dashboard::stage::layout::Zone;
+use crate::dashboard::stage::picture::{EventChip, LAST_VERSION, Picture, Place};
+use crate::dashboard::stage::scene::Scene;
+use crate::dashboard::stage::sentences::{self, Tone};
+use crate::dashboard::stage::sprite::Sprite;
+use crate::dashboard::text::{self, many};
+
+const KAFKA_REMAINDER: &str = "This shop divides the hashes into ranges. Kafka by default takes the remainder, hash\u{a0}%\u{a0}partitions, so a new partition moves most keys.";
 
 pub const DELAY: CloseUp = CloseUp {
     zones: &[Zone::Broker, Zone::Consumers, Zone::Results],
@@ -66,7 +69,7 @@ fn draw(scene: &Scene, picture: &Picture, cause: Cause) -> Vec<Sprite> {
     let shows_others = is_partitioned && !has_buffer;
     if cause == Cause::NewPartition {
         let (rest, footnote) = grid.with_footnote();
-        sheet.note(footnote, Tone::Plain, labels::KAFKA_REMAINDER);
+        sheet.note(footnote, Tone::Plain, KAFKA_REMAINDER);
         grid = rest;
     }
     let [key, broker, _, consumer, gate, _, table] = grid.columns([
@@ -122,7 +125,7 @@ fn draw(scene: &Scene, picture: &Picture, cause: Cause) -> Vec<Sprite> {
         gate.at(first_checked.to(second)),
         first_checked,
         ordering != Ordering::LastWriteWins,
-        words::version_gate(scene.protections),
+        sentences::version_gate(scene.protections),
     );
     if let Some(buffer) = buffer {
         sheet.table(buffer, Tone::Good, BUFFER);
@@ -155,14 +158,14 @@ fn is_overtaken(scene: &Scene, order: u64) -> Option<bool> {
 impl Way<'_> {
     fn premise(&self, sheet: &mut Sheet, key: Column) {
         for (version, row) in VERSIONS.into_iter().zip(self.rows) {
-            sheet.plan(&[(self.broker.at(row), &premises::event(version))], self.gate.at(row).centre());
+            sheet.plan(&[(self.broker.at(row), &sentences::event_text(version))], self.gate.at(row).centre());
         }
         let [paid, shipped] = self.rows;
-        let fault = if self.cause == Cause::Stall { premises::WILL_STALL } else { premises::WILL_BE_LATE };
+        let fault = if self.cause == Cause::Stall { "will stall" } else { "will be late" };
         sheet.mark(self.consumer.at(paid), Tone::Plain, fault);
         if self.cause == Cause::NewPartition {
-            sheet.plan(&[(key.at(paid), premises::KEY_BEFORE)], self.broker.at(paid).entry());
-            sheet.plan(&[(key.at(shipped), premises::KEY_AFTER)], self.broker.at(shipped).entry());
+            sheet.plan(&[(key.at(paid), "its key")], self.broker.at(paid).entry());
+            sheet.plan(&[(key.at(shipped), "key moved")], self.broker.at(shipped).entry());
         }
         sheet.no_rows(self.view);
         if let Some(buffer) = self.buffer {
@@ -173,9 +176,9 @@ impl Way<'_> {
     /// Draws the rest of the topic, whose consumers do not wait for the one that stalls.
     fn other_partitions(&self, sheet: &mut Sheet, row: Row) {
         let (lane, consumer) = (self.broker.at(row), self.consumer.at(row));
-        sheet.lane(lane, Tone::Plain, &labels::other_partitions(self.scene.partitions.saturating_sub(1)));
-        sheet.part(self.consumer.to(self.gate).at(row), labels::OTHER_CONSUMERS);
-        sheet.plan(&[(lane, labels::OTHER_KEYS), (consumer, labels::NOT_HELD_UP)], self.gate.at(row).exit());
+        sheet.lane(lane, Tone::Plain, &other_partitions_text(self.scene.partitions.saturating_sub(1)));
+        sheet.part(self.consumer.to(self.gate).at(row), "other consumers");
+        sheet.plan(&[(lane, "other keys"), (consumer, "not held up")], self.gate.at(row).exit());
     }
 
     /// The order's first step of a kind, even if it is not played yet, so that a box keeps its name.
@@ -190,9 +193,9 @@ impl Way<'_> {
 
     fn queue(&self, sheet: &mut Sheet) {
         let title = match self.cause {
-            Cause::Stall if self.scene.has_keys() => labels::OWN_PARTITION,
-            Cause::Stall if self.scene.is_always_partitioned => labels::ANY_PARTITION,
-            Cause::Stall => words::SHARED_QUEUE,
+            Cause::Stall if self.scene.has_keys() => "the order's partition",
+            Cause::Stall if self.scene.is_always_partitioned => "any partition",
+            Cause::Stall => sentences::SHARED_QUEUE,
             Cause::Delay | Cause::NewPartition => labels::BROKER,
         };
         sheet.lane(self.broker.at(self.both), Tone::Plain, title);
@@ -205,15 +208,15 @@ impl Way<'_> {
             let partition = self.partition_of(version);
             let is_new =
                 is_after && (partition.is_none() || partition == added.and_then(|step| step.partition));
-            sheet.lane(self.broker.at(row), Tone::Plain, &labels::partition(partition, is_new));
+            sheet.lane(self.broker.at(row), Tone::Plain, &partition_text(partition, is_new));
             let is_shown = self.picture.has(self.order, version, |place| !place.is_unpublished());
             if let Some((added, partition)) = added.zip(partition).filter(|_| is_shown && is_new == is_after)
                 && let Some((hash, count_before)) = added.key_hash.zip(added.partition)
             {
                 let count = count_before + u8::from(is_after);
-                sheet.note(key.at(row).above(), Tone::Plain, &labels::partitions(count, is_after));
-                sheet.station(key.at(row), &labels::key_hash(hash));
-                sheet.note(key.at(row).below(), Tone::Plain, &labels::hash_range(partition, count));
+                sheet.note(key.at(row).above(), Tone::Plain, &partitions_text(count, is_after));
+                sheet.station(key.at(row), &key_hash(hash));
+                sheet.note(key.at(row).below(), Tone::Plain, &hash_range(partition, count));
             }
         }
     }
@@ -224,13 +227,13 @@ impl Way<'_> {
         let are_two = match (self.cause, numbers) {
             (Cause::Stall, [Some(one), Some(other)]) => one != other,
             (Cause::Stall, _) => !self.scene.has_keys(),
-            _ => return sheet.part(self.consumer.to(self.gate).at(self.both), labels::CONSUMERS),
+            _ => return sheet.part(self.consumer.to(self.gate).at(self.both), "consumers"),
         };
         let rows = if are_two { self.rows.to_vec() } else { vec![self.both] };
         for (row, number) in rows.into_iter().zip(numbers) {
             sheet.part(
                 self.consumer.to(self.gate).at(row),
-                &number.map_or_else(|| labels::CONSUMER.to_owned(), brokers::consumer),
+                &number.map_or_else(|| labels::CONSUMER.to_owned(), text::consumer),
             );
         }
     }
@@ -248,7 +251,7 @@ impl Way<'_> {
         if self.picture.repaired.views.contains(&self.order) {
             sheet.repaired(self.view.below());
         } else if written.len() > 1 {
-            let versions = written.iter().map(|chip| labels::version(chip.version));
+            let versions = written.iter().map(|chip| version_text(chip.version));
             sheet.note(self.view.below(), tone, &labels::history(versions));
         }
     }
@@ -272,11 +275,11 @@ impl Way<'_> {
             (Place::Applied, Some(change)) => {
                 let tone = if change.to < change.from { Tone::Bad } else { Tone::Good };
                 sheet.trail(tone, broker.centre(), self.table.at(row).entry());
-                sheet.mark(consumer, tone, &labels::view_write(is_second, change));
+                sheet.mark(consumer, tone, &view_write(is_second, change));
             }
             (Place::Ignored(_), _) => {
                 sheet.trail(Tone::Plain, broker.centre(), self.gate.at(row).centre());
-                sheet.mark(consumer.below(), Tone::Good, labels::TOO_OLD);
+                sheet.mark(consumer.below(), Tone::Good, "2nd: older, ignored");
             }
             _ if chip.has_taken(StepKind::Delivered) => {
                 sheet.trail(Tone::Plain, broker.centre(), consumer.centre())
@@ -290,14 +293,14 @@ impl Way<'_> {
         let (broker, consumer) = (self.broker.at(row), self.consumer.at(row));
         Route { broker, consumer: buffer, written: self.view }.chip(sheet, chip, &chip.name().chip(true));
         sheet.trail(Tone::Plain, broker.centre(), buffer.entry());
-        sheet.mark(consumer, Tone::Plain, labels::TOO_EARLY);
+        sheet.mark(consumer, Tone::Plain, "1st: too early");
         if chip.place == Place::Applied {
-            sheet.imprint(buffer, self.order, &labels::waited_in_buffer(chip.version));
+            sheet.imprint(buffer, self.order, &waited_in_buffer(chip.version));
             sheet.trail(Tone::Good, buffer.bottom(), self.view.top());
-            sheet.mark(self.release, Tone::Good, labels::FROM_BUFFER);
+            sheet.mark(self.release, Tone::Good, "3rd: v3 applied");
         } else {
             let reached = self.picture.tables.view_of(self.order).map_or(0, |view| view.version);
-            sheet.mark(self.release, Tone::Plain, &labels::gap(reached + 1, chip.version));
+            sheet.mark(self.release, Tone::Plain, &gap(reached + 1, chip.version));
         }
     }
 
@@ -315,20 +318,75 @@ impl Way<'_> {
             Cause::Delay => false,
         };
         if chip.has_taken(StepKind::Delayed) {
-            sheet.mark(in_broker, Tone::Plain, words::DELAYED);
+            sheet.mark(in_broker, Tone::Plain, sentences::DELAYED);
         } else if has_waited && !chip.place.is_unpublished() {
             sheet.mark(
                 in_broker,
                 Tone::Plain,
-                if chip.place.is_in_broker() { words::WAITS } else { labels::WAITED },
+                if chip.place.is_in_broker() { sentences::WAITS } else { labels::WAITED },
             );
         }
         // The journal records a stall only at its end.
         let at_consumer = self.consumer.at(row);
         if self.cause == Cause::Stall && is_earlier && chip.last == StepKind::Delivered {
-            sheet.mark(at_consumer.above(), Tone::Plain, words::STALLS);
+            sheet.mark(at_consumer.above(), Tone::Plain, sentences::STALLS);
         } else if chip.has_taken(StepKind::Stalled) {
-            sheet.mark(at_consumer.above(), Tone::Plain, labels::STALLED);
+            sheet.mark(at_consumer.above(), Tone::Plain, "stalled");
         }
     }
+}
+
+/// A version of an order.
+fn version_text(version: u8) -> String {
+    format!("v{version}")
+}
+
+/// The first or the second of two writes to the view.
+fn view_write(is_second: bool, ViewChange { from, to, .. }: ViewChange) -> String {
+    let turn = if is_second { "2nd" } else { "1st" };
+    if to < from { format!("{turn}: overwrites v{from}") } else { format!("{turn}: v{to} applied") }
+}
+
+/// The state of an event in the buffer, while the view needs the version `next`.
+fn gap(next: u8, buffered: u8) -> String {
+    if next < buffered {
+        crate::dashboard::stage::sentences::missing(next)
+    } else {
+        format!("v{buffered} is next")
+    }
+}
+
+/// The note that an event leaves in the buffer.
+fn waited_in_buffer(version: u8) -> String {
+    format!("v{version} waited")
+}
+
+/// The title of a partition, whose number is known once it has an event.
+fn partition_text(number: Option<u8>, is_new: bool) -> String {
+    let name = number.map_or_else(
+        || "partition".to_owned(),
+        |number| crate::dashboard::stage::sentences::partition(number.into()),
+    );
+    if is_new { format!("new {name}") } else { name }
+}
+
+/// The size of the topic, before or after it has grown.
+fn partitions_text(count: u8, is_after: bool) -> String {
+    format!("{}: {count} ranges", if is_after { "now" } else { "before" })
+}
+
+/// The partitions in which the drawn order has no event.
+fn other_partitions_text(count: u8) -> String {
+    many(count.into(), "other partition", "other partitions")
+}
+
+/// The hash of an order's key, from 0 to 99.
+fn key_hash(hash: u8) -> String {
+    format!("key hash {hash}")
+}
+
+/// The hashes of one of `count` partitions, which divide the range from 0 to 99 evenly.
+fn hash_range(partition: u8, count: u8) -> String {
+    let (partition, count) = (u32::from(partition), u32::from(count.max(1)));
+    format!("is in {}\u{2013}{}", 100 * partition / count, (100 * (partition + 1)).div_ceil(count) - 1)
 }

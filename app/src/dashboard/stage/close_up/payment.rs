@@ -6,11 +6,15 @@ use model::spec::names::OUTBOX;
 use super::CloseUp;
 use super::grid::{Cell, Grid, Size};
 use super::shapes::Sheet;
-use crate::parts::shop_stage::layout::Zone;
-use crate::parts::shop_stage::picture::{Picture, Place};
-use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, EventName, Tone, labels, premises};
+use crate::dashboard::stage::labels;
+use crate::dashboard::stage::layout::Zone;
+use crate::dashboard::stage::picture::{Picture, Place};
+use crate::dashboard::stage::scene::Scene;
+use crate::dashboard::stage::sentences::{self, EventName, Tone};
+use crate::dashboard::stage::sprite::Sprite;
+
+const TAKES_UNIT: &str = "takes a unit, and commits";
+const CANCELLED: &str = "cancelled";
 
 pub const PAYMENT: CloseUp = CloseUp {
     zones: &[Zone::Service, Zone::Broker, Zone::Consumers],
@@ -39,7 +43,7 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     let (service, payment, take) = (source.at(taking), source.at(paying), transit.to(handling).at(taking));
     let (outbox, broker, consumer) = (transit.at(paying), transit.at(undoing), handling.at(undoing));
     sheet.part(service, labels::SERVICE);
-    sheet.part(payment, labels::PAYMENT);
+    sheet.part(payment, "payment (simulated)");
     if scene.protections.publishing == Publishing::AfterCommit {
         sheet.part(outbox, labels::IN_MEMORY);
     } else {
@@ -49,10 +53,10 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     sheet.part(consumer, labels::CONSUMER);
     if scene.is_unplayed(picture) {
         sheet.starting_stock(table.at(taking.to(undoing)));
-        sheet.plan(&[(service, labels::ORDER), (take, labels::TAKES_UNIT)], table.at(taking).entry());
-        sheet.mark(payment, Tone::Plain, premises::WILL_DECLINE);
-        sheet.plan(&[(outbox, premises::CANCELLED)], broker.top());
-        sheet.plan(&[(broker, premises::CANCELLED)], consumer.centre());
+        sheet.plan(&[(service, labels::ORDER), (take, TAKES_UNIT)], table.at(taking).entry());
+        sheet.mark(payment, Tone::Plain, "will decline");
+        sheet.plan(&[(outbox, CANCELLED)], broker.top());
+        sheet.plan(&[(broker, CANCELLED)], consumer.centre());
         return sheet.sprites;
     }
     let cancelled =
@@ -63,7 +67,7 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
 
     let Some(request) = picture.requests.first() else { return sheet.sprites };
     if request.wrote.is_none() {
-        sheet.request(service, request.order, "stock", &words::number_of(request.order));
+        sheet.request(service, request.order, "stock", &sentences::number_of(request.order));
         if request.has_ended() {
             sheet.mark(take, Tone::Plain, labels::refusal(request.last));
         }
@@ -71,10 +75,10 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     }
     sheet.request(service, request.order, "service", &EventName::new(request.order, 1).chip(false));
     sheet.trail(Tone::Plain, service.centre(), table.at(taking).entry());
-    sheet.station(take, labels::TAKES_UNIT);
+    sheet.station(take, TAKES_UNIT);
     if request.last == StepKind::Declined {
         sheet.trail(Tone::Plain, service.bottom(), payment.top());
-        sheet.mark(payment, Tone::Bad, words::DECLINED);
+        sheet.mark(payment, Tone::Bad, sentences::DECLINED);
     }
 
     let Some(chip) = cancelled else { return sheet.sprites };
@@ -82,11 +86,11 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     sheet.trail(Tone::Plain, payment.exit(), outbox.entry());
     if chip.place.is_unpublished() {
         sheet.event(outbox, chip, &name);
-        sheet.note(outbox.below(), Tone::Plain, if is_stranded { words::LOST } else { labels::UNSENT });
+        sheet.note(outbox.below(), Tone::Plain, if is_stranded { sentences::LOST } else { "not sent yet" });
         return sheet.sprites;
     }
     sheet.imprint(outbox, chip.order, &name);
-    sheet.note(outbox.below(), Tone::Plain, labels::SERVICE_COMMITS);
+    sheet.note(outbox.below(), Tone::Plain, "by the service");
     sheet.trail(Tone::Plain, outbox.bottom(), broker.top());
     if chip.place.is_in_broker() {
         sheet.event(broker, chip, &name);
@@ -97,9 +101,9 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     sheet.put(consumer, Sprite::event(chip, &name, consumer.centre()).with_class("is-in-front", true));
     if returns(picture) > 0 {
         sheet.trail(Tone::Good, consumer.centre(), table.at(undoing).entry());
-        sheet.mark(consumer.below(), Tone::Good, labels::UNDO);
+        sheet.mark(consumer.below(), Tone::Good, "returns unit");
     } else if is_stranded {
-        sheet.mark(consumer.below(), Tone::Bad, labels::NO_UNDO);
+        sheet.mark(consumer.below(), Tone::Bad, "no undo");
     }
     sheet.sprites
 }
@@ -117,6 +121,6 @@ fn stock(sheet: &mut Sheet, cell: Cell, picture: &Picture, is_stranded: bool) {
         return sheet.repaired_stock(cell, &stock.product, amount, &history);
     }
     let damage =
-        is_stranded.then_some(labels::STRANDED).or((returns(picture) > 1).then_some(labels::RETURNED_TWICE));
+        is_stranded.then_some("unit stranded").or((returns(picture) > 1).then_some("returned twice"));
     sheet.stock(cell, picture.stock(), &history, damage);
 }

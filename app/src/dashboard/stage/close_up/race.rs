@@ -5,11 +5,13 @@ use model::shop::{StepKind, Stock, StockRow, Trace};
 use super::grid::{Column, Grid, Row, Size};
 use super::shapes::Sheet;
 use super::{CloseUp, sales, tone_of_write, updates_lost_by};
-use crate::parts::shop_stage::layout::Zone;
-use crate::parts::shop_stage::picture::{Picture, Request};
-use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, Tone, labels};
+use crate::dashboard::stage::labels;
+use crate::dashboard::stage::layout::Zone;
+use crate::dashboard::stage::picture::{Picture, Request};
+use crate::dashboard::stage::scene::Scene;
+use crate::dashboard::stage::sentences::{self, RETRY, Tone, retries};
+use crate::dashboard::stage::sprite::Sprite;
+use crate::dashboard::text::many;
 
 pub const RACE: CloseUp = CloseUp {
     zones: &[Zone::Service],
@@ -70,7 +72,7 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     let grid = if undrawn > 0 { Grid::BELOW_STRIP } else { Grid::WHOLE };
     if undrawn > 0 {
         let [strip] = Grid::strip();
-        sheet.note(strip, Tone::Plain, &labels::undrawn(undrawn));
+        sheet.note(strip, Tone::Plain, &undrawn_text(undrawn));
     }
     let way = Way::new(grid, scene.protections.stock);
     let server = Size::TRAIL.titled();
@@ -86,7 +88,7 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     for (replica, room) in (0..replicas).zip([first, second]) {
         let rows = room.split(trails);
         let is_numbered = replicas > 1 || way.protection == Stock::Mutex;
-        let title = if is_numbered { words::replica(replica) } else { labels::SERVICE.to_owned() };
+        let title = if is_numbered { sentences::replica(replica) } else { labels::SERVICE.to_owned() };
         let last = if is_in_database(way.protection) { way.order } else { way.check };
         sheet.part(way.order.to(last).at(room), &title);
         if way.protection == Stock::Mutex {
@@ -141,7 +143,7 @@ impl Way {
     /// Draws the gate that all replicas share, if the protection has one.
     fn shared_gate(&self, sheet: &mut Sheet, all: Row, first_trail: Row) {
         let (column, name) = match self.protection {
-            Stock::Optimistic => (self.check, labels::OPTIMISTIC_LOCKING),
+            Stock::Optimistic => (self.check, "optimistic locking"),
             Stock::RowLock => (self.lock, labels::LOCK),
             Stock::DistributedLock | Stock::UnfencedLock => (self.lock, labels::LOCK_SERVICE),
             Stock::None | Stock::AtomicUpdate | Stock::Mutex | Stock::SingleWriter => return,
@@ -166,7 +168,7 @@ impl Way {
         let (start, write) = (self.order.at(row), self.write.at(row));
         sheet.request(start, request.order, place, &labels::buyer(request.order));
         if request.has_waited && takes_lock(self.protection) {
-            let text = if request.last == StepKind::Waited { words::WAITS } else { labels::WAITED };
+            let text = if request.last == StepKind::Waited { sentences::WAITS } else { labels::WAITED };
             sheet.mark(self.wait.at(row), Tone::Plain, text);
         }
         self.show_read(sheet, request.read, row);
@@ -194,7 +196,7 @@ impl Way {
         self.show_read(sheet, request.stale_read, row);
         self.conflict(sheet, request.stale_read, row);
         sheet.dashed_trail(Tone::Plain, self.order.at(row).centre(), self.order.at(retry).centre());
-        sheet.mark(self.order.at(row.to(retry)), Tone::Plain, &labels::retry(request.retries));
+        sheet.mark(self.order.at(row.to(retry)), Tone::Plain, &retry_text(request.retries));
     }
 
     fn show_read(&self, sheet: &mut Sheet, read: Option<StockRow>, row: Row) {
@@ -212,9 +214,9 @@ impl Way {
 
     fn conflict(&self, sheet: &mut Sheet, read: Option<StockRow>, row: Row) {
         sheet.trail(Tone::Bad, self.order.at(row).centre(), self.check.at(row).centre());
-        sheet.mark(self.write.at(row), Tone::Bad, words::CONFLICT);
+        sheet.mark(self.write.at(row), Tone::Bad, sentences::CONFLICT);
         if let Some(version) = read.and_then(|read| self.checked_version(read)) {
-            sheet.note(self.write.at(row).below(), Tone::Bad, &labels::outdated(version));
+            sheet.note(self.write.at(row).below(), Tone::Bad, &outdated(version));
         }
     }
 
@@ -222,4 +224,19 @@ impl Way {
     fn checked_version(&self, row: StockRow) -> Option<i64> {
         (self.protection == Stock::Optimistic).then_some(row.version)
     }
+}
+
+/// The orders of a burst that have no trail.
+fn undrawn_text(count: u64) -> String {
+    format!("Not drawn: {} for the same row", many(count, "more buyer", "more buyers"))
+}
+
+/// The reason for a conflict.
+fn outdated(version: i64) -> String {
+    format!("version {version} is old")
+}
+
+/// A request's latest retry.
+fn retry_text(count: u32) -> String {
+    if count > 1 { retries(count) } else { RETRY.to_owned() }
 }

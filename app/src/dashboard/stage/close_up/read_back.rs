@@ -7,13 +7,13 @@ use super::CloseUp;
 use super::grid::{Cell, Grid, Size};
 use super::order::{self, select_main};
 use super::shapes::Sheet;
-use crate::parts::shop_stage::layout::Zone;
-use crate::parts::shop_stage::picture::{Picture, Place};
-use crate::parts::shop_stage::scene::{OrderStep, Scene};
-use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::afterwards::labels;
-use crate::words::dashboard::stage::labels::{CONSUMER, ORDER, READ, WRITE, refusal};
-use crate::words::dashboard::stage::{self as words, Tone, premises};
+use crate::dashboard::stage::labels::{CONSUMER, ORDER, READ, WRITE, refusal};
+use crate::dashboard::stage::layout::Zone;
+use crate::dashboard::stage::picture::{Picture, Place};
+use crate::dashboard::stage::scene::{OrderStep, Scene};
+use crate::dashboard::stage::sentences::{self, Tone};
+use crate::dashboard::stage::sprite::Sprite;
+use crate::dashboard::text::repairs::labels;
 
 const PLACED: u8 = 1;
 
@@ -52,14 +52,14 @@ fn draw(scene: &Scene, picture: &Picture, is_cut: bool) -> Vec<Sprite> {
     if scene.is_unplayed(picture) {
         sheet.plan(&[(buyer.at(write), ORDER), (call.at(write), WRITE)], source.entry());
         sheet.plan(&[(buyer.at(read), labels::MY_ORDERS), (call.at(read), READ)], view.entry());
-        sheet.plan(&[(queue, premises::EVENT)], consumer.top());
+        sheet.plan(&[(queue, sentences::EVENT)], consumer.top());
         sheet.no_rows(source);
         sheet.no_rows(view);
     }
 
     let order = scene.main_order().unwrap_or_default();
     let Some(request) = picture.request(order) else { return sheet.sprites };
-    sheet.request(buyer.at(write), order, "service", &words::order(order));
+    sheet.request(buyer.at(write), order, "service", &sentences::order(order));
     let Some(chip) = picture.event(order, PLACED) else {
         if request.has_ended() {
             sheet.mark(call.at(write), Tone::Plain, refusal(request.last));

@@ -7,13 +7,13 @@ use super::CloseUp;
 use super::grid::{Cell, Grid, Size};
 use super::order::{self, select_main};
 use super::shapes::Sheet;
-use crate::parts::shop_stage::layout::Zone;
-use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
-use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::afterwards::labels;
-use crate::words::dashboard::stage::labels::{APPLIED, CONSUMER, SHIPS_AGAIN};
-use crate::words::dashboard::stage::{self as words, Tone, premises};
+use crate::dashboard::stage::labels::{APPLIED, CONSUMER, SHIPS_AGAIN};
+use crate::dashboard::stage::layout::Zone;
+use crate::dashboard::stage::picture::{EventChip, LAST_VERSION, Picture, Place};
+use crate::dashboard::stage::scene::Scene;
+use crate::dashboard::stage::sentences::{self, Tone};
+use crate::dashboard::stage::sprite::Sprite;
+use crate::dashboard::text::repairs::labels;
 
 pub const INTO_CONSUMERS: CloseUp = CloseUp {
     zones: &[Zone::Outbox, Zone::Consumers, Zone::Results],
@@ -43,9 +43,9 @@ fn draw(scene: &Scene, picture: &Picture, is_view_only: bool) -> Vec<Sprite> {
     let rows = events.split(LAST_VERSION.into());
     let (view, shipments) = (tables.at(events), tables.at(foot));
     let (title, has_gate, gate_name) = match (is_view_only, scene.protections.is_on(Protection::Dedup)) {
-        (true, _) => (labels::VIEW_HANDLER, true, words::VERSION_GATE),
-        (false, true) => (CONSUMER, true, words::INBOX_GATE),
-        (false, false) => (CONSUMER, false, words::NO_INBOX),
+        (true, _) => (labels::VIEW_HANDLER, true, sentences::VERSION_GATE),
+        (false, true) => (CONSUMER, true, sentences::INBOX_GATE),
+        (false, false) => (CONSUMER, false, sentences::NO_INBOX),
     };
     // Only the consumer reaches the shipments.
     let reach = if is_view_only { events } else { events.to(foot) };
@@ -55,12 +55,12 @@ fn draw(scene: &Scene, picture: &Picture, is_view_only: bool) -> Vec<Sprite> {
     if scene.is_unplayed(picture) {
         for (version, &row) in (1..=LAST_VERSION).zip(&rows) {
             sheet.plan(
-                &[(outbox.at(row), &premises::event(version)), (handler.at(row), premises::REPLAY)],
+                &[(outbox.at(row), &sentences::event_text(version)), (handler.at(row), "replay")],
                 gate.at(row).centre(),
             );
         }
         sheet.no_rows(view);
-        sheet.mark(view.below(), Tone::Plain, premises::WILL_BE_STALE);
+        sheet.mark(view.below(), Tone::Plain, "will be stale");
         sheet.no_rows(shipments);
     }
 
@@ -82,7 +82,7 @@ fn draw(scene: &Scene, picture: &Picture, is_view_only: bool) -> Vec<Sprite> {
                 sheet.note(
                     handling.below(),
                     Tone::Plain,
-                    if is_view_only { labels::NOT_NEWER } else { words::DROPPED },
+                    if is_view_only { labels::NOT_NEWER } else { sentences::DROPPED },
                 );
                 handling
             }

@@ -1,11 +1,11 @@
 //! Draws the shapes of which all close-ups are composed: box, lane, gate, table and trail, with their chips and labels.
 
 use super::grid::{Cell, Row};
-use crate::parts::shop_stage::layout::{Both, Point};
-use crate::parts::shop_stage::picture::{EventChip, StockLine};
-use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::afterwards::labels::REPAIRED;
-use crate::words::dashboard::stage::{self as words, Tone, premises};
+use crate::dashboard::stage::layout::{Both, Point};
+use crate::dashboard::stage::picture::{EventChip, StockLine};
+use crate::dashboard::stage::sentences::{self, Tone};
+use crate::dashboard::stage::sprite::Sprite;
+use crate::dashboard::text::repairs::labels::REPAIRED;
 
 /// The stock row with which the shop begins a scene. A browser test compares it with a played one.
 const STARTING_PRODUCT: &str = "console";
@@ -54,9 +54,9 @@ impl Sheet {
     /// The table `stock` with one product's amount. `damage` turns it red.
     pub fn stock(&mut self, cell: Cell, stock: Option<&StockLine>, detail: &str, damage: Option<&str>) {
         let tone = if damage.is_some() { Tone::Bad } else { Tone::Plain };
-        self.table(cell, tone, &words::stock(stock.map_or("", |stock| &stock.product)));
+        self.table(cell, tone, &sentences::stock(stock.map_or("", |stock| &stock.product)));
         if let Some(stock) = stock {
-            self.text(cell.above(), "shop-amount", tone, &words::left(stock.row.amount));
+            self.text(cell.above(), "shop-amount", tone, &sentences::left(stock.row.amount));
             self.note(cell, Tone::Plain, detail);
         }
         if let Some(damage) = damage {
@@ -66,15 +66,15 @@ impl Sheet {
 
     /// The table `stock` of an unplayed scene.
     pub fn starting_stock(&mut self, cell: Cell) {
-        self.table(cell, Tone::Plain, &words::stock(STARTING_PRODUCT));
-        self.text(cell.above(), "shop-amount", Tone::Plain, &words::left(STARTING_AMOUNT));
-        self.note(cell, Tone::Plain, premises::AT_START);
+        self.table(cell, Tone::Plain, &sentences::stock(STARTING_PRODUCT));
+        self.text(cell.above(), "shop-amount", Tone::Plain, &sentences::left(STARTING_AMOUNT));
+        self.note(cell, Tone::Plain, "at the start");
     }
 
     /// The table `stock` with the amount that a repair has written.
     pub fn repaired_stock(&mut self, cell: Cell, product: &str, amount: i64, detail: &str) {
-        self.table(cell, Tone::Good, &words::stock(product));
-        self.text(cell.above(), "shop-amount", Tone::Good, &words::left(amount));
+        self.table(cell, Tone::Good, &sentences::stock(product));
+        self.text(cell.above(), "shop-amount", Tone::Good, &sentences::left(amount));
         self.note(cell, Tone::Plain, detail);
         self.repaired(cell.below());
     }
@@ -86,7 +86,7 @@ impl Sheet {
 
     /// The note in a table with which a scene begins empty.
     pub fn no_rows(&mut self, cell: Cell) {
-        self.note(cell, Tone::Plain, premises::NO_ROWS);
+        self.note(cell, Tone::Plain, "no rows yet");
     }
 
     /// A step of an unplayed scene.

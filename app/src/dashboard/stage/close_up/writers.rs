@@ -5,12 +5,14 @@ use model::shop::{HOT_KEY_ORDERS, StepKind, WRITERS};
 use super::grid::{Cell, Column, Grid, Row, Size};
 use super::shapes::Sheet;
 use super::{CloseUp, sales, select_requests};
-use crate::parts::shop_stage::layout::Zone;
-use crate::parts::shop_stage::picture::{Picture, Request};
-use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::script::Subject;
-use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, Tone, labels, premises};
+use crate::dashboard::stage::labels;
+use crate::dashboard::stage::layout::Zone;
+use crate::dashboard::stage::picture::{Picture, Request};
+use crate::dashboard::stage::scene::Scene;
+use crate::dashboard::stage::script::Subject;
+use crate::dashboard::stage::sentences::{self, Tone, writer};
+use crate::dashboard::stage::sprite::Sprite;
+use crate::dashboard::text::number;
 
 pub const QUEUES: CloseUp = CloseUp { zones: &[Zone::Service], select: select_requests, draw };
 
@@ -43,15 +45,15 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
         let products: Vec<_> =
             hot.first().into_iter().chain(neighbour).map(|it| it.product.as_str()).collect();
         let tone = if has_backlog { Tone::Bad } else { Tone::Plain };
-        sheet.lane(tail.to(head).at(row), tone, &labels::queue_for(&products));
-        sheet.station(writer.at(row), &labels::writer_done(index, done));
+        sheet.lane(tail.to(head).at(row), tone, &queue_for(&products));
+        sheet.station(writer.at(row), &writer_done(index, done));
         if scene.is_unplayed(picture) {
-            sheet.plan(&[(head.at(row), premises::ORDERS)], writer.at(row).centre());
-            sheet.note(outcome, Tone::Plain, premises::IN_TURN);
+            sheet.plan(&[(head.at(row), "its orders")], writer.at(row).centre());
+            sheet.note(outcome, Tone::Plain, "one at a time");
         }
         backlog(&mut sheet, head, row, &hot);
         if !is_burst && !hot.is_empty() {
-            sheet.station(head.at(row).above(), &labels::hot_orders(hot.len(), hot_product));
+            sheet.station(head.at(row).above(), &hot_orders(hot.len(), hot_product));
         }
 
         let took_ms = |product: &str| scene.findings.slowest_ms.get(product).copied();
@@ -70,7 +72,7 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
         } else if is_burst && done > 0 {
             sheet.trail(Tone::Good, head.at(row).exit(), outcome.exit());
             if let Some(ms) = took_ms(hot_product).filter(|_| scene.is_answered(picture)) {
-                sheet.mark(outcome, Tone::Good, &labels::slowest(ms));
+                sheet.mark(outcome, Tone::Good, &slowest(ms));
             }
         }
     }
@@ -100,10 +102,40 @@ fn backlog(sheet: &mut Sheet, queue: Column, row: Row, requests: &[&Request]) {
 /// Says how long the order of another product has waited.
 fn wait(sheet: &mut Sheet, cell: Cell, request: &Request, took_ms: Option<u64>) {
     let (tone, reason) = if request.ahead >= BACKLOG_MIN {
-        (Tone::Bad, labels::waited_behind(request.ahead))
+        (Tone::Bad, waited_behind(request.ahead))
     } else {
-        (Tone::Good, labels::NO_BACKLOG.to_owned())
+        (Tone::Good, "no backlog".to_owned())
     };
     sheet.note(cell.above(), tone, &reason);
-    sheet.mark(cell, tone, &took_ms.map_or_else(|| words::COMMITS.to_owned(), labels::duration));
+    sheet.mark(cell, tone, &took_ms.map_or_else(|| sentences::COMMITS.to_owned(), duration));
+}
+
+/// A writer, with the number of the scene's orders that it has finished.
+fn writer_done(index: u8, done: usize) -> String {
+    if done == 0 { writer(index) } else { format!("{}: {done} done", writer(index)) }
+}
+
+/// The products of a writer's queue.
+fn queue_for(products: &[&str]) -> String {
+    if products.is_empty() { "queue".to_owned() } else { format!("queue for {}", products.join(", ")) }
+}
+
+/// Names the slim chips in the hot product's queue.
+fn hot_orders(count: usize, product: &str) -> String {
+    format!("hot: {count} \u{d7} {product}")
+}
+
+/// The orders that a request found at its writer.
+fn waited_behind(ahead: u32) -> String {
+    format!("waited behind {ahead}")
+}
+
+/// The time from a request to its response.
+fn duration(ms: u64) -> String {
+    format!("{}\u{a0}ms", number(ms as f64))
+}
+
+/// The longest such time among several orders.
+fn slowest(ms: u64) -> String {
+    format!("within {}", duration(ms))
 }

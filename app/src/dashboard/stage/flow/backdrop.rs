@@ -1,20 +1,20 @@
 //! Draws the flow's stations with their gates, headings and labels, and the names on the tagged order's events.
 
 use leptos::prelude::*;
-use model::shop::{Ordering, Protection, REGULAR_PRODUCTS};
+use model::shop::{Ordering, Protection, Protections, REGULAR_PRODUCTS, Stock};
 
 use super::faults::LabelZone;
 use super::layout::{self, Point, Station, at, style};
 use super::legs::Goal;
 use super::playback::Tag;
 use super::{Flow, Host};
-use crate::parts::shop_stage::backdrop::{heading_texts, lane_texts, names};
-use crate::parts::shop_stage::layout::CONSUMERS;
-use crate::parts::shop_stage::picture::LAST_VERSION;
-use crate::parts::shop_stage::{Surroundings, Zone};
-use crate::parts::system_flow::Trouble;
+use crate::dashboard::stage::backdrop::{heading_texts, lane_texts, names};
+use crate::dashboard::stage::layout::CONSUMERS;
+use crate::dashboard::stage::picture::LAST_VERSION;
+use crate::dashboard::stage::{Surroundings, Zone, sentences};
+use crate::dashboard::text::{self, number, protections};
+use crate::pictures::system_flow::Trouble;
 use crate::platform::reactive::{Each, attribute, flag, piece, piece_when, press, text};
-use crate::words::dashboard::{brokers, live_flow as words, number, stage};
 
 /// The width of a lane and of a consumer, across the flow.
 const LANE_WIDTH: f64 = 11.0;
@@ -34,10 +34,10 @@ pub fn parts(flow: Flow, host: Host) -> AnyView {
         let along = layout::CONSUMER.along - layout::CONSUMER_LENGTH / 2.0;
         let place =
             style(at(along, layout::consumer(index) - LANE_WIDTH / 2.0), layout::CONSUMER_LENGTH, LANE_WIDTH);
-        view! { <div class="live-part live-consumer" style=place><span>{brokers::consumer(index)}</span></div> }
+        view! { <div class="live-part live-consumer" style=place><span>{text::consumer(index)}</span></div> }
     };
     let cut = |station: Station| {
-        view! { <div class="live-part live-cut" style=style(at(station.along, 0.0), 0.0, 100.0)><span>{stage::CUT}</span></div> }
+        view! { <div class="live-part live-cut" style=style(at(station.along, 0.0), 0.0, 100.0)><span>{sentences::CUT}</span></div> }
     };
     let above = |zone, from: f64, to: f64| heading(around, zone, style(at(from, 0.0), to - from, 0.0));
     view! {
@@ -69,8 +69,8 @@ pub fn parts(flow: Flow, host: Host) -> AnyView {
 pub fn heading(around: Memo<Surroundings>, zone: Zone, place: String) -> AnyView {
     let (name, title) = names(zone);
     let title = match zone {
-        Zone::Customers => words::ORDERS,
-        Zone::Service => words::STOCK,
+        Zone::Customers => "Orders",
+        Zone::Service => "Stock",
         _ => title,
     };
     let state = attribute(move || around.with(|around| around.troubles[zone as usize].map(Trouble::name)));
@@ -87,8 +87,8 @@ fn gate(around: Memo<Surroundings>, host: Host, station: Station, protection: Pr
         around.with(|around| {
             let (all, replicas) = (around.protections, around.replicas);
             let note = match (protection, all.ordering) {
-                (Protection::Ordering, Ordering::VersionCheck) => words::ONLY_THE_VIEW.to_owned(),
-                (Protection::Ordering, Ordering::Buffer) => words::waiting(around.buffer_depth),
+                (Protection::Ordering, Ordering::VersionCheck) => "only for the view".to_owned(),
+                (Protection::Ordering, Ordering::Buffer) => waiting(around.buffer_depth),
                 _ => String::new(),
             };
             let position = match (all.is_on(protection), all.is_safe(protection, replicas)) {
@@ -96,12 +96,12 @@ fn gate(around: Memo<Surroundings>, host: Host, station: Station, protection: Pr
                 (true, false) => "unsafe",
                 (true, true) => "on",
             };
-            (position, words::gate(protection, all, replicas), note)
+            (position, gate_text(protection, all, replicas), note)
         })
     });
     view! {
         <div class="live-part live-gate" data-gate=protection.name() data-state=text(move || state.get().0) style=style(at(station.along, 0.0), 0.0, 100.0)>
-            <span title=words::SWITCH_GATE on:click=press(move || host.flip.run(protection))>
+            <span title="Press to switch this protection" on:click=press(move || host.flip.run(protection))>
                 {text(move || state.get().1)}" "<small>{text(move || state.get().2)}</small>
             </span>
         </div>
@@ -123,7 +123,7 @@ fn stock_row(flow: Flow, host: Host, index: usize) -> AnyView {
             style=style(at(layout::STOCK.along + 5.0, index as f64 * width), layout::STOCK_LENGTH, width)
             on:click=press(move || host.open.run((model::spec::names::STOCK, wrong.get_untracked())))
         >
-            <span>{REGULAR_PRODUCTS.get(index).copied().unwrap_or(words::OTHER_PRODUCTS)}</span>
+            <span>{REGULAR_PRODUCTS.get(index).copied().unwrap_or("others")}</span>
         </div>
     }
     .into_any()
@@ -143,8 +143,8 @@ fn tank(around: Memo<Surroundings>) -> AnyView {
         >
             <small>{tick(1.0)}</small>
             <small>{tick(0.5)}</small>
-            <span>{words::NO_OUTBOX}</span>
-            <em hidden=flag(is_calm)>{words::LEVEL_IS_LATE}</em>
+            <span>"no outbox"</span>
+            <em hidden=flag(is_calm)>"as it was 2 s ago"</em>
         </div>
     }
     .into_any()
@@ -243,11 +243,32 @@ pub fn tags(flow: Flow) -> AnyView {
                         data-place=attribute(move || state.get().map(|(_, goal)| place_name(goal)))
                         style=text(move || place().unwrap_or_else(|| "opacity:0;pointer-events:none".to_owned()))
                     >
-                        {text(move || words::event(order(), version))}
+                        {text(move || event(order(), version))}
                     </span>
                 }
             },
         )
     };
     view! { <div class="live-tags" aria-hidden="true">{(1..=LAST_VERSION).map(chip).each()}</div> }.into_any()
+}
+
+/// The name above a gate.
+fn gate_text(protection: Protection, all: Protections, replicas: u64) -> String {
+    match protection {
+        Protection::Stock if all.stock == Stock::None => "no locking".to_owned(),
+        Protection::Stock => sentences::protection(protection, all, replicas).to_lowercase(),
+        Protection::Ordering if all.ordering == Ordering::Buffer => sentences::BUFFER.to_owned(),
+        _ if all.is_on(protection) => protections::switch_name(protection).to_lowercase(),
+        _ => format!("no {}", protections::switch_name(protection).to_lowercase()),
+    }
+}
+
+/// The level of the buffer, or its rule while it is empty.
+fn waiting(events: u64) -> String {
+    if events == 0 { sentences::BUFFER_GATE.to_owned() } else { format!("{} waiting", number(events as f64)) }
+}
+
+/// The name of an event.
+fn event(order: u64, version: u8) -> String {
+    format!("order {order}, event {version}")
 }

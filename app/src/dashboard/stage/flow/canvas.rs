@@ -15,7 +15,8 @@ use super::playback::{Mark, Stations};
 use super::{Flow, Followed, Host};
 use crate::platform::browser;
 use crate::platform::reactive::effect;
-use crate::words::dashboard::live_flow as words;
+
+const DESCRIPTION: &str = "Orders take a unit of stock. Their events pass the outbox, the broker and the consumers, and reach the tables.";
 
 /// The canvas's size and colours are read this often, because reading them makes the browser lay out the page.
 const MEASURE_EVERY_MS: f64 = 500.0;
@@ -97,8 +98,7 @@ pub fn marks(flow: Flow, host: Host) -> AnyView {
             host.follow.run(order);
         }
     };
-    view! { <canvas node_ref=canvas role="img" aria-label=words::DESCRIPTION on:click=follow></canvas> }
-        .into_any()
+    view! { <canvas node_ref=canvas role="img" aria-label=DESCRIPTION on:click=follow></canvas> }.into_any()
 }
 
 /// The order of the mark nearest to a pixel. A fault is preferred to the healthy marks around it.

@@ -3,7 +3,6 @@
 use model::shop::{Protection, Protections};
 
 use super::layout::{self, Station};
-use crate::words::dashboard::live_flow as words;
 
 /// A label stays at least this long before another takes its place, in milliseconds.
 const SHOWN_MS_MIN: f64 = 2_200.0;
@@ -100,24 +99,29 @@ impl Fault {
     }
 }
 
-pub const REPLAYED: Fault =
-    seen(LabelZone::Keys, Shape::RequestCopy, words::REPLAYED).stopped_by(Protection::Requests);
-pub const SECOND_ORDER: Fault = REPLAYED.got_through(words::SECOND_ORDER);
+pub const REPLAYED: Fault = seen(LabelZone::Keys, Shape::RequestCopy, "repeated request: same response")
+    .stopped_by(Protection::Requests);
+pub const SECOND_ORDER: Fault = REPLAYED.got_through("repeated request: a second order");
 pub const CONFLICT: Fault =
-    seen(LabelZone::Stock, Shape::Request, words::CONFLICT).stopped_by(Protection::Stock);
-pub const WAITS: Fault = Fault { text: words::WAITS, ..CONFLICT };
-pub const OVERWRITE: Fault = Fault { shape: Shape::Lost, ..CONFLICT.got_through(words::OVERWRITE) };
-pub const LOST: Fault = Fault { is_wrong: true, ..seen(LabelZone::Publishing, Shape::Lost, words::LOST) };
-pub const DELAYED: Fault = seen(LabelZone::Delivery, Shape::Late, words::DELAYED);
-pub const COPY: Fault = seen(LabelZone::Delivery, Shape::EventCopy, words::COPY);
-pub const DEAD_LETTER: Fault = seen(LabelZone::Delivery, Shape::Lost, words::DEAD_LETTER);
+    seen(LabelZone::Stock, Shape::Request, "two orders, one row: one of them retries")
+        .stopped_by(Protection::Stock);
+pub const WAITS: Fault = Fault { text: "an order waits for the lock", ..CONFLICT };
+pub const OVERWRITE: Fault =
+    Fault { shape: Shape::Lost, ..CONFLICT.got_through("two orders, one row: an update is lost") };
+pub const LOST: Fault = Fault {
+    is_wrong: true,
+    ..seen(LabelZone::Publishing, Shape::Lost, "committed, but never published: lost")
+};
+pub const DELAYED: Fault = seen(LabelZone::Delivery, Shape::Late, "an event is delayed");
+pub const COPY: Fault = seen(LabelZone::Delivery, Shape::EventCopy, "an event comes twice");
+pub const DEAD_LETTER: Fault = seen(LabelZone::Delivery, Shape::Lost, "unreadable: a dead letter");
 pub const DROPPED: Fault =
-    seen(LabelZone::Inbox, Shape::EventCopy, words::DROPPED).stopped_by(Protection::Dedup);
-pub const SHIPPED_TWICE: Fault = DROPPED.got_through(words::SHIPPED_TWICE);
+    seen(LabelZone::Inbox, Shape::EventCopy, "second copy: dropped").stopped_by(Protection::Dedup);
+pub const SHIPPED_TWICE: Fault = DROPPED.got_through("second copy: ships again");
 pub const IGNORED: Fault =
-    seen(LabelZone::VersionCheck, Shape::Late, words::IGNORED).stopped_by(Protection::Ordering);
-pub const BUFFERED: Fault = Fault { shape: Shape::Event, text: words::BUFFERED, ..IGNORED };
-pub const STALE: Fault = IGNORED.got_through(words::STALE);
+    seen(LabelZone::VersionCheck, Shape::Late, "late event: ignored").stopped_by(Protection::Ordering);
+pub const BUFFERED: Fault = Fault { shape: Shape::Event, text: "early event: waits its turn", ..IGNORED };
+pub const STALE: Fault = IGNORED.got_through("late event: overwrites view");
 
 /// For each of [`LabelZone::ALL`], the fault that it names.
 pub type Labels = [Option<Fault>; LabelZone::ALL.len()];

@@ -4,7 +4,7 @@
 
 use model::shop::REGULAR_PRODUCTS;
 
-use crate::parts::shop_stage::layout::CONSUMERS;
+use crate::dashboard::stage::layout::CONSUMERS;
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Point {

@@ -9,7 +9,7 @@ use super::layout::{
     self, BROKER_ENTRY, BROKER_EXIT, CONSUMER, GAP, INBOX, KEYS, ORDERS, OUTBOX, Point, STOCK, Station,
     TABLES, VERSION_CHECK, at,
 };
-use crate::parts::shop_stage::Surroundings;
+use crate::dashboard::stage::Surroundings;
 
 /// The time of a bounce. A wait is shown at least as long, although most take a few milliseconds.
 const BOUNCE_MS: f64 = 500.0;

@@ -8,8 +8,8 @@ use model::shop::{FlowFrame, FlowTables, MarkKind, Protections, StepKind};
 use super::faults::{Fault, Labelling, Labels, Shape};
 use super::layout::{self, Point, Station};
 use super::legs::{self, Goal, Leg, Tone};
-use crate::parts::shop_stage::picture::LAST_VERSION;
-use crate::parts::shop_stage::{Surroundings, Zone};
+use crate::dashboard::stage::picture::LAST_VERSION;
+use crate::dashboard::stage::{Surroundings, Zone};
 
 /// The picture runs this far behind the feed, beyond the time between two samples, so that it has no need to stop.
 const RESERVE_MS: f64 = 150.0;

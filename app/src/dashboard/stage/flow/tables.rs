@@ -1,13 +1,13 @@
 //! Shows the newest rows at the end of the flow, with the newest wrong ones.
 
 use leptos::prelude::*;
-use model::shop::{FlowRow, FlowTables};
+use model::shop::{AnomalyKind, FlowRow, FlowTables};
 use model::spec::names::{ORDERS, SHIPMENTS, VIEW};
 
 use super::{Flow, Host, backdrop};
-use crate::parts::shop_stage::{Surroundings, Zone};
+use crate::dashboard::stage::{Surroundings, Zone};
+use crate::dashboard::text::{integrity, many};
 use crate::platform::reactive::{Each, flag, piece_when, press, text};
-use crate::words::dashboard::live_flow as words;
 
 /// The most rows of one table.
 const ROWS_MAX: usize = 4;
@@ -41,7 +41,7 @@ fn table(flow: Flow, host: Host, name: &'static str, rows: fn(&FlowTables) -> &[
             }
         };
         view! {
-            <span class:is-wrong=flag(move || row.with(|row| row.anomaly.is_some())) on:click=explain>{text(move || row.with(words::row))}</span>
+            <span class:is-wrong=flag(move || row.with(|row| row.anomaly.is_some())) on:click=explain>{text(move || row.with(row_text))}</span>
         }
     };
     view! {
@@ -57,4 +57,17 @@ fn table(flow: Flow, host: Host, name: &'static str, rows: fn(&FlowTables) -> &[
         </button>
     }
     .into_any()
+}
+
+/// A line of a table; empty for no row.
+fn row_text(row: &FlowRow) -> String {
+    let Some(order) = row.order_id else { return String::new() };
+    let content = match (&row.status, row.shipments, row.anomaly) {
+        (Some(status), _, Some(_)) => format!("{status}, stale"),
+        (Some(status), ..) => status.to_string(),
+        (_, Some(shipments), _) => many(shipments, "parcel", "parcels"),
+        (.., Some(AnomalyKind::DuplicateOrders)) => "duplicate".to_owned(),
+        (.., anomaly) => anomaly.map_or("", integrity::anomaly_label).to_owned(),
+    };
+    format!("#{order}: {content}")
 }

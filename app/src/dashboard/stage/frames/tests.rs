@@ -6,8 +6,8 @@ use model::shop::{Action, Link, Protections, Trace};
 use serde_json::{Value, json};
 
 use super::*;
-use crate::parts::shop_stage::layout::SIZE;
-use crate::parts::shop_stage::script::Shot;
+use crate::dashboard::stage::layout::SIZE;
+use crate::dashboard::stage::script::Shot;
 
 /// Builds a scene of the whole shop from steps in the journal's order, each with its `order`.
 fn scene(action: Action, steps: impl IntoIterator<Item = Value>) -> Scene {
@@ -185,7 +185,7 @@ fn a_kept_event_stays_held_as_a_twin() {
         (journey(&frames, 3, 0).pop(), journey(&frames, 3, 1)),
         (Some(Place::Applied), vec![Place::Held])
     );
-    assert!(crate::parts::shop_stage::has_held_events(&scene.traces[0]));
+    assert!(crate::dashboard::stage::has_held_events(&scene.traces[0]));
 }
 
 #[test]

@@ -2,12 +2,12 @@
 
 use model::shop::{Routing, StepKind};
 
-use crate::parts::shop_stage::layout::{Both, CONSUMERS, OUTBOX_SLOTS, Part, Plan, Point, Spot};
-use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
-use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::script::Subject;
-use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, Tone};
+use crate::dashboard::stage::layout::{Both, CONSUMERS, OUTBOX_SLOTS, Part, Plan, Point, Spot};
+use crate::dashboard::stage::picture::{EventChip, LAST_VERSION, Picture, Place};
+use crate::dashboard::stage::scene::Scene;
+use crate::dashboard::stage::script::Subject;
+use crate::dashboard::stage::sentences::{self, Tone};
+use crate::dashboard::stage::sprite::Sprite;
 
 pub fn draw(scene: &Scene, plan: Plan, picture: &Picture) -> Vec<Sprite> {
     let mut sprites = if plan.has_buffer { buffer(scene, plan, picture) } else { Vec::new() };
@@ -40,7 +40,11 @@ pub fn stall_mark(scene: &Scene, picture: &Picture, version: u8) -> Vec<Sprite> 
     let is_stalled =
         |chip: &&EventChip| (chip.version, chip.copy, chip.last) == (version, 0, StepKind::Delivered);
     let mark = |chip| {
-        Sprite::mark(Tone::Plain, words::STALLS, above(scene.plan(picture).point(spot(scene, picture, chip))))
+        Sprite::mark(
+            Tone::Plain,
+            sentences::STALLS,
+            above(scene.plan(picture).point(spot(scene, picture, chip))),
+        )
     };
     picture.events.iter().filter(is_stalled).map(mark).collect()
 }
@@ -50,21 +54,20 @@ fn label(plan: Plan, picture: &Picture, chip: &EventChip, at: Both<Point>) -> Op
         picture.events.iter().all(|other| other.place != chip.place || other.since_seq <= chip.since_seq);
     let before = at.moved((if plan.has_buffer { -104 } else { -92 }, 0), (0, -19));
     Some(match chip.place {
-        Place::Lost if is_newest => Sprite::mark(Tone::Bad, words::LOST, above(at)),
-        Place::Delayed(_) => Sprite::mark(Tone::Plain, words::DELAYED, before),
+        Place::Lost if is_newest => Sprite::mark(Tone::Bad, sentences::LOST, above(at)),
+        Place::Delayed(_) => Sprite::mark(Tone::Plain, sentences::DELAYED, before),
         Place::DeadLetter if is_newest => {
-            Sprite::mark(Tone::Bad, words::DEAD_LETTER, before.moved((-8, 0), (-4, 0)))
+            Sprite::mark(Tone::Bad, "dead letter", before.moved((-8, 0), (-4, 0)))
         }
         Place::Partition(_) if chip.last == StepKind::Rejected => {
-            Sprite::mark(Tone::Bad, words::UNREADABLE, above(at))
+            Sprite::mark(Tone::Bad, "unreadable", above(at))
         }
-        Place::Partition(_) if chip.copy > 0 => Sprite::mark(Tone::Plain, words::COPY, above(at)),
+        Place::Partition(_) if chip.copy > 0 => Sprite::mark(Tone::Plain, "duplicate", above(at)),
         Place::Dropped(consumer) if is_newest => {
-            Sprite::mark(Tone::Good, words::DROPPED, plan.point(Spot::BetweenGates(consumer)))
+            Sprite::mark(Tone::Good, sentences::DROPPED, plan.point(Spot::BetweenGates(consumer)))
         }
         Place::Ignored(_) if is_newest => {
-            let text =
-                if chip.last == StepKind::LateIgnored { words::IGNORED } else { words::REPEAT_IGNORED };
+            let text = if chip.last == StepKind::LateIgnored { sentences::IGNORED } else { "ignored" };
             Sprite::mark(Tone::Good, text, at.moved((0, 22), (0, -19)))
         }
         _ => return None,
@@ -80,7 +83,7 @@ fn buffered_orders(picture: &Picture) -> Vec<u64> {
 
 /// Draws the buffer, with the versions that one order's view has got and those that it waits for.
 fn buffer(scene: &Scene, plan: Plan, picture: &Picture) -> Vec<Sprite> {
-    let mut sprites = vec![Sprite::boxed("is-buffer", words::BUFFER, plan.area(Part::Buffer))];
+    let mut sprites = vec![Sprite::boxed("is-buffer", sentences::BUFFER, plan.area(Part::Buffer))];
     let newest = picture.requests.last().map(|request| request.order);
     let Some(order) = buffered_orders(picture).first().copied().or(newest) else { return sprites };
     let is_buffered = |version| picture.has(order, version, |place| place == Place::Buffer);
@@ -90,13 +93,9 @@ fn buffer(scene: &Scene, plan: Plan, picture: &Picture) -> Vec<Sprite> {
     for version in (1..=LAST_VERSION).filter(|version| !is_buffered(*version)) {
         let at = plan.point(Spot::Buffered { row: 0, column: usize::from(version - 1) });
         if picture.has(order, version, |place| place == Place::Applied) {
-            sprites.push(Sprite::label(
-                Tone::Good,
-                &words::version_applied(version, has_waited(version)),
-                at,
-            ));
+            sprites.push(Sprite::label(Tone::Good, &version_applied(version, has_waited(version)), at));
         } else if version > reached && (version..=LAST_VERSION).any(is_buffered) {
-            sprites.push(Sprite::new("shop-chip is-ghost is-gap", &words::missing(version), at));
+            sprites.push(Sprite::new("shop-chip is-ghost is-gap", &sentences::missing(version), at));
         }
     }
     sprites
@@ -144,4 +143,9 @@ fn spot(scene: &Scene, picture: &Picture, chip: &EventChip) -> Spot {
             shipment.map_or(Spot::View(view), Spot::Shipment)
         }
     }
+}
+
+/// A version that has reached the view.
+fn version_applied(version: u8, has_waited: bool) -> String {
+    if has_waited { format!("v{version} waited, applied") } else { format!("v{version} applied") }
 }

@@ -2,11 +2,11 @@
 
 use model::shop::StepKind;
 
-use crate::parts::shop_stage::layout::{Focus, Plan, REQUEST_LINES, Spot, nth};
-use crate::parts::shop_stage::picture::{Picture, Request, StockLine};
-use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::sprite::{Sprite, stock_card};
-use crate::words::dashboard::stage::{self as words, Tone};
+use crate::dashboard::stage::layout::{Focus, Plan, REQUEST_LINES, Spot, nth};
+use crate::dashboard::stage::picture::{Picture, Request, StockLine};
+use crate::dashboard::stage::scene::Scene;
+use crate::dashboard::stage::sentences::{self, Tone};
+use crate::dashboard::stage::sprite::{Sprite, stock_card};
 
 /// The most stock rows that are drawn, and so the most requests for different products.
 pub const STOCK_LINES: usize = 3;
@@ -43,7 +43,7 @@ pub fn draw(scene: &Scene, plan: Plan, picture: &Picture) -> Vec<Sprite> {
     }
     let undrawn = count - scene.traces.len().min(room) as u64;
     if undrawn > 0 && !shown.is_empty() {
-        lines.sprites.push(Sprite::note(&words::more(undrawn), plan.point(Spot::MoreRequests)));
+        lines.sprites.push(Sprite::note(&sentences::more(undrawn), plan.point(Spot::MoreRequests)));
     }
     lines.sprites
 }
@@ -51,13 +51,13 @@ pub fn draw(scene: &Scene, plan: Plan, picture: &Picture) -> Vec<Sprite> {
 fn stock_rows(plan: Plan, rows: &[&StockLine]) -> Vec<Sprite> {
     let at = plan.point(Spot::StockRow);
     if rows.len() <= 1 {
-        let version = rows.first().map(|only| words::version(only.row.version));
+        let version = rows.first().map(|only| sentences::version(only.row.version));
         return stock_card(rows.first().copied(), &version.unwrap_or_default(), at);
     }
     let mut sprites = vec![Sprite::new("shop-stock-row", "", at)];
     for (index, line) in rows.iter().enumerate() {
         let down = 16 * nth(index, STOCK_LINES) - 8 * nth(rows.len() - 1, STOCK_LINES);
-        let text = words::stock_line(&line.product, line.row.amount);
+        let text = stock_line(&line.product, line.row.amount);
         let sprite = Sprite::new("shop-stock-line", &text, at.moved((0, down), (0, down)));
         sprites.push(sprite.with_class("is-wrong", line.has_lost_update));
     }
@@ -83,17 +83,17 @@ impl Lines {
 
     fn outcome(&mut self, request: &Request, line: usize) {
         let (tone, text) = match request.last {
-            _ if request.has_overwritten => (Tone::Bad, words::OVERWRITES),
-            _ if request.is_second_order => (Tone::Bad, words::SECOND_ORDER),
-            StepKind::Committed | StepKind::ResponseLost => (Tone::Good, words::COMMITS),
-            StepKind::Replayed => (Tone::Good, words::REPLAYED),
-            StepKind::Conflict => (Tone::Bad, words::CONFLICT),
-            StepKind::Waited => (Tone::Plain, words::WAITS_FOR_LOCK),
-            StepKind::Queued if request.ahead > 0 => (Tone::Plain, words::WAITS),
-            StepKind::Paused => (Tone::Plain, words::PAUSED),
-            StepKind::Declined => (Tone::Plain, words::DECLINED),
-            StepKind::SoldOut => (Tone::Plain, words::SOLD_OUT),
-            StepKind::Failed => (Tone::Bad, words::FAILED),
+            _ if request.has_overwritten => (Tone::Bad, sentences::OVERWRITES),
+            _ if request.is_second_order => (Tone::Bad, "second order"),
+            StepKind::Committed | StepKind::ResponseLost => (Tone::Good, sentences::COMMITS),
+            StepKind::Replayed => (Tone::Good, "replayed"),
+            StepKind::Conflict => (Tone::Bad, sentences::CONFLICT),
+            StepKind::Waited => (Tone::Plain, sentences::WAITS_FOR_LOCK),
+            StepKind::Queued if request.ahead > 0 => (Tone::Plain, sentences::WAITS),
+            StepKind::Paused => (Tone::Plain, sentences::PAUSED),
+            StepKind::Declined => (Tone::Plain, sentences::DECLINED),
+            StepKind::SoldOut => (Tone::Plain, sentences::SOLD_OUT),
+            StepKind::Failed => (Tone::Bad, sentences::FAILED),
             _ => return,
         };
         self.mark(tone, text, line);
@@ -101,10 +101,10 @@ impl Lines {
 
     fn note(&mut self, request: &Request, line: usize) {
         let text = match request.read {
-            _ if request.repeats.is_some() => words::SAME_KEY.to_owned(),
+            _ if request.repeats.is_some() => "same key".to_owned(),
             _ if self.is_mixed => request.product.clone(),
-            Some(row) if request.has_waited => words::waited(row.version),
-            Some(row) => words::read(row.version),
+            Some(row) if request.has_waited => waited(row.version),
+            Some(row) => read_text(row.version),
             None => return,
         };
         self.sprites.push(Sprite::note(&text, self.plan.point(Spot::RequestNote(line))));
@@ -114,17 +114,17 @@ impl Lines {
         let (plan, mut line) = (self.plan, first_line);
         if request.retries > 0 && request.has_conflicted && !request.has_waited {
             self.note(&Request { read: request.stale_read, ..request.clone() }, line);
-            self.mark(Tone::Bad, words::CONFLICT, line);
+            self.mark(Tone::Bad, sentences::CONFLICT, line);
             self.sprites.extend([
                 Sprite::new(
                     "shop-chip is-request is-ghost",
-                    &words::number_of(request.order),
+                    &sentences::number_of(request.order),
                     plan.point(Spot::Request(line)),
                 ),
                 Sprite::new("shop-retry-arrow", "", plan.point(Spot::Request(line + 1))),
                 Sprite::new(
                     "shop-note is-retry",
-                    &words::retry(request.wait_ms),
+                    &retry(request.wait_ms),
                     plan.point(Spot::RequestNote(line + 1)),
                 ),
             ]);
@@ -134,7 +134,7 @@ impl Lines {
         self.note(request, line);
         self.outcome(request, line);
         if request.last == StepKind::ResponseLost {
-            self.mark(Tone::Bad, words::RESPONSE_LOST, first_line + 1);
+            self.mark(Tone::Bad, sentences::RESPONSE_LOST, first_line + 1);
         }
     }
 
@@ -144,7 +144,7 @@ impl Lines {
             let at = self.plan.point(Spot::RequestNote(line));
             self.sprites.push(Sprite::new(
                 "shop-note is-retry has-sign",
-                &words::retries(request.retries),
+                &sentences::retries(request.retries),
                 at,
             ));
         } else {
@@ -152,4 +152,24 @@ impl Lines {
         }
         self.outcome(request, line);
     }
+}
+
+/// One of several stock rows.
+fn stock_line(product: &str, amount: i64) -> String {
+    format!("{product}: {}", sentences::left(amount))
+}
+
+/// The stock version that a request has read.
+fn read_text(version: i64) -> String {
+    format!("read v{version}")
+}
+
+/// The same for a request that has waited for a lock.
+fn waited(version: i64) -> String {
+    format!("waited, v{version}")
+}
+
+/// The wait before a retry.
+fn retry(wait_ms: u32) -> String {
+    format!("retry after {wait_ms} ms")
 }

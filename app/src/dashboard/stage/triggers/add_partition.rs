@@ -3,12 +3,12 @@
 use model::shop::{Action, Protection, StepKind, Trigger};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::close_up::overtaking::NEW_PARTITION;
-use crate::parts::shop_stage::moments::overtaking;
-use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
-use crate::parts::shop_stage::script::{Cue, Script, Shot};
-use crate::words::dashboard::result::{first_order, view_says};
-use crate::words::dashboard::stage::{Caption, Tone, events};
+use crate::dashboard::stage::close_up::overtaking::NEW_PARTITION;
+use crate::dashboard::stage::moments::overtaking;
+use crate::dashboard::stage::picture::{EventChip, LAST_VERSION, Picture, Place};
+use crate::dashboard::stage::script::{Cue, Script, Shot};
+use crate::dashboard::stage::sentences::{Caption, EventName, Tone};
+use crate::dashboard::text::verdicts::{first_order, view_says};
 
 pub const ADD_PARTITION: TriggerView = TriggerView {
     trigger: Trigger::AddPartition,
@@ -46,10 +46,22 @@ fn waiting(picture: &Picture) -> Option<&EventChip> {
 fn tell(cue: &Cue<'_>) -> Option<Caption> {
     let chip = waiting(cue.after)?;
     match cue.step.kind {
-        _ if waiting(cue.before).is_none() => Some(events::behind(chip.name(), chip.partition)),
+        _ if waiting(cue.before).is_none() => Some(behind(chip.name(), chip.partition)),
         StepKind::Published if cue.step.partition == cue.after.new_partition => {
-            Some(events::key_moved(cue.event(), cue.step.partition?))
+            Some(key_moved(cue.event(), cue.step.partition?))
         }
         _ => overtaking(cue),
     }
+}
+
+fn behind(event: EventName, partition: u8) -> Caption {
+    Tone::Plain
+        .says("An event waits", format!("{event} waits in partition {partition}, whose consumer is behind."))
+}
+
+fn key_moved(event: EventName, partition: u8) -> Caption {
+    Tone::Plain.says(
+        "The key moves",
+        format!("A new partition moves the key: {event} goes to partition {partition}."),
+    )
 }

@@ -3,13 +3,13 @@
 use model::shop::{Action, BURST_CLIENTS_DEFAULT, Protection, StepKind, Stock, Trigger};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::close_up::{race, writers};
-use crate::parts::shop_stage::picture::{Picture, Request};
-use crate::parts::shop_stage::scene::{Sales, Scene};
-use crate::parts::shop_stage::script::{Cue, Script, Shot, Subject};
-use crate::words::dashboard::result::none_lost;
-use crate::words::dashboard::sale;
-use crate::words::dashboard::stage::{Caption, Tone, requests};
+use crate::dashboard::stage::close_up::{race, writers};
+use crate::dashboard::stage::picture::{Picture, Request};
+use crate::dashboard::stage::scene::{Sales, Scene};
+use crate::dashboard::stage::script::{Cue, Script, Shot, Subject};
+use crate::dashboard::stage::sentences::{Caption, Tone, writer};
+use crate::dashboard::text;
+use crate::dashboard::text::verdicts::none_lost;
 
 pub const BURST: TriggerView = TriggerView {
     trigger: Trigger::Burst,
@@ -27,7 +27,7 @@ pub const BURST: TriggerView = TriggerView {
 
 pub const FLASH_SALE: TriggerView = TriggerView {
     trigger: Trigger::FlashSale,
-    label: sale::TITLE,
+    label: text::TITLE_TEXT,
     button: None,
     fault: |_| "customers compete for a few tickets".to_owned(),
     success: none_lost,
@@ -36,7 +36,7 @@ pub const FLASH_SALE: TriggerView = TriggerView {
 
 pub const HOLD_WRITES: TriggerView = TriggerView {
     trigger: Trigger::HoldWrites,
-    label: crate::words::dashboard::race::HOLD,
+    label: crate::dashboard::text::race::HOLD,
     button: None,
     fault: |_| "you order the steps of two buyers".to_owned(),
     success: none_lost,
@@ -88,23 +88,21 @@ fn tell(cue: &Cue<'_>) -> Option<Caption> {
     match (cue.step.kind, cue.scene.protections.stock) {
         _ if !cue.scene.is_close_up() => tell_race(cue),
         (StepKind::Read, Stock::SingleWriter) if cue.before.sold() > 0 => {
-            Some(requests::routed(cue.after.request(cue.order)?.writer?))
+            Some(routed(cue.after.request(cue.order)?.writer?))
         }
         (StepKind::Committed, _) if cue.step.overwrote.is_some() => same_write(cue),
         (StepKind::Read, Stock::Mutex) => tell_mutex(cue),
         (_, Stock::Mutex | Stock::SingleWriter) => None,
         // A lesson asks how the database reports a conflict, so its scene does not say that.
-        (StepKind::Conflict, Stock::Optimistic) if cue.scene.is_side => Some(requests::stale_read(cue.order)),
+        (StepKind::Conflict, Stock::Optimistic) if cue.scene.is_side => Some(stale_read(cue.order)),
         _ => tell_race(cue),
     }
 }
 
 fn tell_race(cue: &Cue<'_>) -> Option<Caption> {
     match (cue.step.kind, cue.scene.protections.stock) {
-        (StepKind::Read, _) => {
-            Some(requests::same_read(rival(cue)?.order, cue.order, cue.step.stock?.amount))
-        }
-        (StepKind::Committed, Stock::AtomicUpdate) => Some(requests::atomic()),
+        (StepKind::Read, _) => Some(same_read(rival(cue)?.order, cue.order, cue.step.stock?.amount)),
+        (StepKind::Committed, Stock::AtomicUpdate) => Some(atomic()),
         _ => tell_contention(cue),
     }
 }
@@ -119,15 +117,15 @@ pub fn tell_contention(cue: &Cue<'_>) -> Option<Caption> {
     let (order, request, stock) = (cue.order, cue.after.request(cue.order)?, cue.scene.protections.stock);
     let is_safe_write = cue.step.stock.is_some() && !request.has_overwritten;
     match cue.step.kind {
-        StepKind::Waited => Some(requests::waits(order)),
+        StepKind::Waited => Some(waits(order)),
         StepKind::Conflict if stock == Stock::Optimistic => {
             // The commit that caused the conflict may not be in the picture yet.
             let read = request.read?.version;
-            (cue.after.stock()?.row.version > read).then(|| requests::conflict(order, read))
+            (cue.after.stock()?.row.version > read).then(|| conflict(order, read))
         }
-        StepKind::Committed if is_safe_write && request.has_conflicted => Some(requests::retried(order)),
+        StepKind::Committed if is_safe_write && request.has_conflicted => Some(retried(order)),
         StepKind::Committed if is_safe_write && request.has_waited && request.read.is_some() => {
-            Some(requests::took_turn(order))
+            Some(took_turn(order))
         }
         _ => None,
     }
@@ -137,9 +135,9 @@ pub fn tell_contention(cue: &Cue<'_>) -> Option<Caption> {
 fn tell_mutex(cue: &Cue<'_>) -> Option<Caption> {
     let (request, amount) = (cue.after.request(cue.order)?, cue.step.stock?.amount);
     if race::replicas(cue.scene) > 1 {
-        return Some(requests::two_mutexes(rival(cue)?.order, cue.order, amount));
+        return Some(two_mutexes(rival(cue)?.order, cue.order, amount));
     }
-    (request.has_waited && cue.before.sold() == 1).then(|| requests::mutex_turn(cue.order, amount))
+    (request.has_waited && cue.before.sold() == 1).then(|| mutex_turn(cue.order, amount))
 }
 
 /// Tells a lost update by a drawn order that has written the same amount.
@@ -147,7 +145,7 @@ fn same_write(cue: &Cue<'_>) -> Option<Caption> {
     let amount = cue.step.stock?.amount;
     let other =
         cue.before.requests.iter().find(|other| other.wrote.is_some_and(|row| row.amount == amount))?;
-    Some(requests::same_write(other.order, cue.order, amount))
+    Some(same_write_text(other.order, cue.order, amount))
 }
 
 fn ending(scene: &Scene, picture: &Picture) -> Option<Caption> {
@@ -155,13 +153,120 @@ fn ending(scene: &Scene, picture: &Picture) -> Option<Caption> {
         scene.sales(picture).filter(|sales| scene.is_close_up() && sales.sold > 0)?;
     let (has_lost_update, is_alone) = (picture.stock()?.has_lost_update, race::replicas(scene) == 1);
     match scene.protections.stock {
-        Stock::Mutex if has_lost_update => Some(requests::mutexes_failed(sold, fall)),
-        Stock::Mutex => is_alone.then(|| requests::mutex_held(sold, fall)),
-        Stock::SingleWriter => Some(requests::writer_held(sold, fall)),
-        _ if !is_alone && !has_lost_update => Some(requests::lock_shared(sold, fall)),
+        Stock::Mutex if has_lost_update => Some(mutexes_failed(sold, fall)),
+        Stock::Mutex => is_alone.then(|| mutex_held(sold, fall)),
+        Stock::SingleWriter => Some(writer_held(sold, fall)),
+        _ if !is_alone && !has_lost_update => Some(lock_shared(sold, fall)),
         // The trails of a few orders need no sum.
         _ if scene.is_answered(picture) => None,
-        _ if has_lost_update => Some(requests::updates_lost(sold, fall)),
-        _ => Some(requests::none_lost(sold, fall)),
+        _ if has_lost_update => Some(updates_lost(sold, fall)),
+        _ => Some(none_lost_text(sold, fall)),
     }
+}
+
+fn same_read(first: u64, second: u64, amount: i64) -> Caption {
+    Tone::Plain
+        .says("The same read", format!("Buyers {first} and {second} both read {amount} from the stock row."))
+}
+
+fn conflict(order: u64, version: i64) -> Caption {
+    Tone::Plain.says(
+        "Conflict: 0 rows",
+        format!("Conflict: the UPDATE of buyer {order} asked for version {version}, and changed 0 rows."),
+    )
+}
+
+fn retried(order: u64) -> Caption {
+    Tone::Good.says(
+        "The retry commits",
+        format!("Buyer {order} hits a conflict, retries with a fresh read, and commits."),
+    )
+}
+
+fn waits(order: u64) -> Caption {
+    Tone::Plain.says("The lock is taken", format!("Buyer {order} found the stock locked, and had to wait."))
+}
+
+fn took_turn(order: u64) -> Caption {
+    Tone::Good.says(
+        "Each in its turn",
+        format!("Buyer {order} waited for the lock, so it read the new stock before it wrote."),
+    )
+}
+
+fn atomic() -> Caption {
+    Tone::Good
+        .says("One UPDATE each", "Each buyer takes its unit in one UPDATE, so no read can go out of date.")
+}
+
+fn updates_lost(sold: usize, fall: i64) -> Caption {
+    Tone::Bad.says(
+        "All buyers",
+        format!("Lost updates among all buyers: {sold} sold, but the stock fell by {fall}."),
+    )
+}
+
+fn none_lost_text(sold: usize, fall: i64) -> Caption {
+    Tone::Good
+        .says("All buyers", format!("No buyer overwrote another: {sold} sold, and the stock fell by {fall}."))
+}
+
+fn lock_shared(sold: usize, fall: i64) -> Caption {
+    Tone::Good.says(
+        "The stock is right",
+        format!("Both servers wait for the same lock: {sold} sold, and the stock fell by {fall}."),
+    )
+}
+
+fn two_mutexes(first: u64, second: u64, amount: i64) -> Caption {
+    Tone::Plain.says(
+        "Two mutexes",
+        format!("Each server has its own mutex, so buyers {first} and {second} both read {amount}."),
+    )
+}
+
+fn same_write_text(first: u64, second: u64, amount: i64) -> Caption {
+    Tone::Bad.says(
+        "A lost update",
+        format!("Lost update: buyers {first} and {second} each sold a unit, and both wrote {amount}."),
+    )
+}
+
+fn mutexes_failed(sold: usize, fall: i64) -> Caption {
+    Tone::Bad.says(
+        "The stock is wrong",
+        format!("A mutex guards only its own server: {sold} sold, but the stock fell by {fall}."),
+    )
+}
+
+fn mutex_turn(order: u64, amount: i64) -> Caption {
+    Tone::Good.says(
+        "A fresh read",
+        format!("Buyer {order} waited for the mutex, so it read the new stock: {amount}."),
+    )
+}
+
+fn mutex_held(sold: usize, fall: i64) -> Caption {
+    Tone::Good.says(
+        "The stock is right",
+        format!("On one server, all buyers share the mutex: {sold} sold, and the stock fell by {fall}."),
+    )
+}
+
+fn routed(index: u8) -> Caption {
+    Tone::Plain.says(
+        "One writer",
+        format!("Every order for this product goes to {}, which runs one at a time.", writer(index)),
+    )
+}
+
+fn writer_held(sold: usize, fall: i64) -> Caption {
+    Tone::Good.says(
+        "No lock, no conflict",
+        format!("One writer needs no lock and no retry: {sold} sold, and the stock fell by {fall}."),
+    )
+}
+
+fn stale_read(order: u64) -> Caption {
+    Tone::Plain.says("Conflict", format!("Conflict: the row has changed since buyer {order} read it."))
 }

@@ -3,13 +3,13 @@
 use model::shop::{Action, KAFKA, Process, Protection, Trigger};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::close_up::copies::FROM_RELAY;
-use crate::parts::shop_stage::close_up::dual_write::DUAL_WRITE;
-use crate::parts::shop_stage::picture::{LAST_VERSION, Picture, Place};
-use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::script::{Script, Shot};
-use crate::words::dashboard::result::first_order;
-use crate::words::dashboard::stage::{Caption, Tone, events};
+use crate::dashboard::stage::close_up::copies::FROM_RELAY;
+use crate::dashboard::stage::close_up::dual_write::DUAL_WRITE;
+use crate::dashboard::stage::picture::{LAST_VERSION, Picture, Place};
+use crate::dashboard::stage::scene::Scene;
+use crate::dashboard::stage::script::{Script, Shot};
+use crate::dashboard::stage::sentences::{Caption, EventName, Tone};
+use crate::dashboard::text::verdicts::first_order;
 
 pub const CRASH_SERVICE: TriggerView = TriggerView {
     trigger: Trigger::CrashService,
@@ -75,8 +75,22 @@ fn script(process: Process) -> Script {
 fn fate_of_event(scene: &Scene, picture: &Picture) -> Option<Caption> {
     let chip = picture.event(scene.main_order()?, LAST_VERSION).filter(|_| picture.crashed.is_some())?;
     match chip.place {
-        Place::Lost => Some(events::never_shipped(chip.order)),
-        Place::Applied if chip.in_outbox => Some(events::relayed(chip.name())),
+        Place::Lost => Some(never_shipped(chip.order)),
+        Place::Applied if chip.in_outbox => Some(relayed(chip.name())),
         _ => None,
     }
+}
+
+fn relayed(event: EventName) -> Caption {
+    Tone::Good.says(
+        "The relay sends it",
+        format!("The crash lost nothing: the relay has published {event} from the outbox."),
+    )
+}
+
+fn never_shipped(order: u64) -> Caption {
+    Tone::Bad.says(
+        "No parcel",
+        format!("Order {order} is stored as shipped, but its event is lost, so no parcel leaves."),
+    )
 }

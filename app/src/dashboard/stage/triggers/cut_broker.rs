@@ -3,12 +3,12 @@
 use model::shop::{Action, KAFKA, Link, Protection, RABBITMQ, StepKind, Trigger};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::close_up::outage::{ORDERS_MAX, OUTAGE};
-use crate::parts::shop_stage::picture::{Picture, Place};
-use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::script::{Cue, Script, Shot, Subject};
-use crate::words::dashboard::result::outage;
-use crate::words::dashboard::stage::{Caption, Tone, events};
+use crate::dashboard::stage::close_up::outage::{ORDERS_MAX, OUTAGE};
+use crate::dashboard::stage::picture::{Picture, Place};
+use crate::dashboard::stage::scene::Scene;
+use crate::dashboard::stage::script::{Cue, Script, Shot, Subject};
+use crate::dashboard::stage::sentences::{Caption, Tone};
+use crate::dashboard::text::verdicts::outage;
 
 pub const CUT_BROKER: TriggerView = TriggerView {
     trigger: Trigger::CutBroker,
@@ -69,12 +69,31 @@ fn shot(scene: &Scene) -> Shot {
 
 fn tell(cue: &Cue<'_>) -> Option<Caption> {
     if cue.scene.is_broker_back(cue.after) {
-        (cue.step.kind == StepKind::Published && cue.was_in(Place::Outbox)).then(events::draining)
+        (cue.step.kind == StepKind::Published && cue.was_in(Place::Outbox)).then(draining)
     } else {
-        (cue.step.in_outbox && cue.step.overwrote.is_none()).then(events::kept)
+        (cue.step.in_outbox && cue.step.overwrote.is_none()).then(kept)
     }
 }
 
 fn ending(scene: &Scene, picture: &Picture) -> Option<Caption> {
-    (scene.is_broker_back(picture) && picture.count(Place::Lost) > 0).then(events::still_lost)
+    (scene.is_broker_back(picture) && picture.count(Place::Lost) > 0).then(still_lost)
+}
+
+fn kept() -> Caption {
+    Tone::Good
+        .says(
+            "The outbox fills",
+            "The broker is cut off. Orders still commit, and their events wait in the outbox.",
+        )
+        .running()
+}
+
+fn draining() -> Caption {
+    Tone::Good
+        .says("The outbox drains", "The broker is back. The relay drains the outbox, oldest event first.")
+        .running()
+}
+
+fn still_lost() -> Caption {
+    Tone::Bad.says("Still lost", "The broker is back, but nothing remembers the events that were lost.")
 }

@@ -3,10 +3,10 @@
 use model::shop::{Action, Link, StepKind, Trigger};
 
 use super::{Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::overview::STOCK_LINES;
-use crate::parts::shop_stage::script::Script;
-use crate::words::dashboard::result::outage;
-use crate::words::dashboard::stage::{Tone, requests};
+use crate::dashboard::stage::overview::STOCK_LINES;
+use crate::dashboard::stage::script::Script;
+use crate::dashboard::stage::sentences::{Caption, Tone};
+use crate::dashboard::text::verdicts::outage;
 
 pub const CUT_DATABASE: TriggerView = TriggerView {
     trigger: Trigger::CutDatabase,
@@ -33,7 +33,7 @@ pub const RESTORE_DATABASE: TriggerView = TriggerView {
 
 fn script() -> Script {
     Script {
-        tell: |cue| (cue.step.kind == StepKind::Failed).then(requests::no_database),
+        tell: |cue| (cue.step.kind == StepKind::Failed).then(no_database),
         ..Script::new(Tone::Plain.says("Database cut", "The database is cut off."))
     }
 }
@@ -45,4 +45,10 @@ fn restore() -> Script {
             Tone::Plain.says("Database back", "The database is back. Any order that was under way goes on."),
         )
     }
+}
+
+fn no_database() -> Caption {
+    Tone::Plain
+        .says("Orders fail", "The database is cut off, so new orders fail. They write nothing.")
+        .running()
 }

@@ -3,11 +3,11 @@
 use model::shop::{Action, KAFKA, Protection, RABBITMQ, StepKind, Trigger};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::close_up::copies::FROM_BROKER;
-use crate::parts::shop_stage::picture::Place;
-use crate::parts::shop_stage::script::{Cue, Script, Shot};
-use crate::words::dashboard::result::first_order;
-use crate::words::dashboard::stage::{Caption, Tone, events};
+use crate::dashboard::stage::close_up::copies::FROM_BROKER;
+use crate::dashboard::stage::picture::Place;
+use crate::dashboard::stage::script::{Cue, Script, Shot};
+use crate::dashboard::stage::sentences::{Caption, EventName, Tone};
+use crate::dashboard::text::verdicts::first_order;
 
 pub const DUPLICATE: TriggerView = TriggerView {
     trigger: Trigger::Duplicate,
@@ -44,8 +44,19 @@ fn script() -> Script {
 
 fn tell(cue: &Cue<'_>) -> Option<Caption> {
     match cue.step.kind {
-        StepKind::Duplicated if cue.was_in(Place::Applied) => Some(events::given_back(cue.event())),
-        StepKind::Duplicated => Some(events::doubled(cue.event())),
+        StepKind::Duplicated if cue.was_in(Place::Applied) => Some(given_back(cue.event())),
+        StepKind::Duplicated => Some(doubled(cue.event())),
         _ => None,
     }
+}
+
+fn doubled(event: EventName) -> Caption {
+    Tone::Plain.says("An event is duplicated", format!("The network duplicates {event}."))
+}
+
+fn given_back(event: EventName) -> Caption {
+    Tone::Plain.says(
+        "An event comes again",
+        format!("The consumer gives {event} back after handling it, so it comes again."),
+    )
 }

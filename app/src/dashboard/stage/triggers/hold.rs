@@ -4,14 +4,14 @@ use model::shop::{ActionResult, HELD_ORDERS_MAX, Protection, Trigger};
 use model::spec::names::SHIPMENTS;
 
 use super::TriggerView;
-use crate::parts::shop_stage::moments;
-use crate::parts::shop_stage::script::{Script, Shot, Subject};
-use crate::words::dashboard::result::{first_order, view_says};
-use crate::words::dashboard::stage::{self as words, Tone, events};
+use crate::dashboard::stage::moments;
+use crate::dashboard::stage::script::{Script, Shot, Subject};
+use crate::dashboard::stage::sentences::{self, Caption, EventName, Tone};
+use crate::dashboard::text::verdicts::{first_order, view_says};
 
 pub const HOLD: TriggerView = TriggerView {
     trigger: Trigger::Hold,
-    label: words::HOLD,
+    label: sentences::HOLD,
     button: None,
     fault: |result| format!("you deliver the events of {}", first_order(result)),
     success,
@@ -23,7 +23,7 @@ pub const HOLD_DECLINED: TriggerView = TriggerView { trigger: Trigger::HoldDecli
 pub const DELIVER: TriggerView = TriggerView { trigger: Trigger::Deliver, label: "Deliver", ..HOLD };
 
 pub const RELEASE: TriggerView =
-    TriggerView { trigger: Trigger::Release, label: words::RELEASE, script: |_| release(), ..HOLD };
+    TriggerView { trigger: Trigger::Release, label: sentences::RELEASE, script: |_| release(), ..HOLD };
 
 /// The verdict answers both things that the user can try: another order of the events, and a copy.
 fn success(result: &ActionResult) -> Option<String> {
@@ -43,7 +43,7 @@ fn success(result: &ActionResult) -> Option<String> {
 fn script() -> Script {
     Script {
         subject: Subject::Manual,
-        tell: |cue| moments::tell(cue).or_else(|| cue.step.view.map(|_| events::applied(cue.event()))),
+        tell: |cue| moments::tell(cue).or_else(|| cue.step.view.map(|_| applied(cue.event()))),
         shot: Shot::with_buffer,
         drawn_max: HELD_ORDERS_MAX,
         ..Script::new(Tone::Plain.says("Events held", "You are the network. Deliver \u{201c}placed\u{201d}, and then \u{201c}shipped\u{201d} before \u{201c}paid\u{201d}."))
@@ -56,4 +56,8 @@ fn release() -> Script {
             .says("Release", "The held events are released, and go to the consumers in order."),
         ..script()
     }
+}
+
+fn applied(event: EventName) -> Caption {
+    Tone::Plain.says("Applied", format!("{event} is applied: the view says {}.", event.status()))
 }

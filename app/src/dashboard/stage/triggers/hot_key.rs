@@ -3,12 +3,12 @@
 use model::shop::{Action, HOT_KEY_ORDERS, Protection, StepKind, Trigger, WRITERS};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::close_up::writers;
-use crate::parts::shop_stage::picture::{Picture, Request};
-use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::script::{Cue, Script, Shot};
-use crate::words::dashboard::number;
-use crate::words::dashboard::stage::{Caption, Tone, requests};
+use crate::dashboard::stage::close_up::writers;
+use crate::dashboard::stage::picture::{Picture, Request};
+use crate::dashboard::stage::scene::Scene;
+use crate::dashboard::stage::script::{Cue, Script, Shot};
+use crate::dashboard::stage::sentences::{Caption, Tone, writer};
+use crate::dashboard::text::{many, number};
 
 pub const HOT_KEY: TriggerView = TriggerView {
     trigger: Trigger::HotKey,
@@ -53,9 +53,9 @@ fn tell(cue: &Cue<'_>) -> Option<Caption> {
     let are_others_done =
         cue.after.requests.iter().all(|other| other.writer == hot.writer || other.has_ended());
     if cue.step.kind == StepKind::Queued && cue.order == bystander.order {
-        Some(requests::hot_writer(&hot.product, hot.writer?))
+        Some(hot_writer(&hot.product, hot.writer?))
     } else if cue.step.kind == StepKind::Committed && are_others_done && bystander.last == StepKind::Queued {
-        Some(requests::shares_writer(bystander.order, &bystander.product))
+        Some(shares_writer(bystander.order, &bystander.product))
     } else {
         None
     }
@@ -63,5 +63,33 @@ fn tell(cue: &Cue<'_>) -> Option<Caption> {
 
 fn ending(scene: &Scene, picture: &Picture) -> Option<Caption> {
     let bystander = bystander(picture).filter(|_| scene.is_answered(picture))?;
-    Some(requests::hot_key_cost(bystander.order, &bystander.product, bystander.ahead))
+    Some(hot_key_cost(bystander.order, &bystander.product, bystander.ahead))
+}
+
+fn hot_writer(product: &str, index: u8) -> Caption {
+    Tone::Plain.says(
+        "One writer has the work",
+        format!("Every {product} order goes to {}. The other writers cannot help.", writer(index)),
+    )
+}
+
+fn shares_writer(order: u64, product: &str) -> Caption {
+    Tone::Plain
+        .says(
+            "Its other products wait",
+            format!("Order {order} is for a {product}, but has to go through the same queue."),
+        )
+        .about(order)
+}
+
+fn hot_key_cost(order: u64, product: &str, ahead: u32) -> Caption {
+    Tone::Plain
+        .says(
+            "The cost",
+            format!(
+                "No locks and no conflicts, but the {product} waited behind {} at the hot writer.",
+                many(ahead.into(), "order", "orders")
+            ),
+        )
+        .about(order)
 }

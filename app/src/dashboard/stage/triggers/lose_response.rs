@@ -3,10 +3,10 @@
 use model::shop::{Action, Protection, StepKind, Trigger};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::close_up::retry::RETRY;
-use crate::parts::shop_stage::script::{Cue, Script, Shot};
-use crate::words::dashboard::result::{first_order, only_order};
-use crate::words::dashboard::stage::{Caption, Tone, requests};
+use crate::dashboard::stage::close_up::retry::RETRY;
+use crate::dashboard::stage::script::{Cue, Script, Shot};
+use crate::dashboard::stage::sentences::{Caption, Tone};
+use crate::dashboard::text::verdicts::{first_order, only_order};
 
 pub const LOSE_RESPONSE: TriggerView = TriggerView {
     trigger: Trigger::LoseResponse,
@@ -33,9 +33,30 @@ fn script() -> Script {
 
 pub fn tell(cue: &Cue<'_>) -> Option<Caption> {
     match cue.step.kind {
-        StepKind::ResponseLost => Some(requests::response_lost(cue.order)),
-        StepKind::Replayed => Some(requests::replayed(cue.step.other_order?)),
-        StepKind::Committed => Some(requests::second_order(cue.order, cue.step.other_order?)),
+        StepKind::ResponseLost => Some(response_lost(cue.order)),
+        StepKind::Replayed => Some(replayed(cue.step.other_order?)),
+        StepKind::Committed => Some(second_order(cue.order, cue.step.other_order?)),
         _ => None,
     }
+}
+
+fn response_lost(order: u64) -> Caption {
+    Tone::Plain.says(
+        "The response is lost",
+        format!("The response to order {order} is lost, so the customer has to try again."),
+    )
+}
+
+fn replayed(first: u64) -> Caption {
+    Tone::Good
+        .says(
+            "The key matches",
+            format!("The idempotency key matches, so the retry gets order {first} again."),
+        )
+        .about(first)
+}
+
+fn second_order(order: u64, first: u64) -> Caption {
+    Tone::Bad
+        .says("A second order", format!("The retry places order {order}, although order {first} exists."))
 }

@@ -3,13 +3,13 @@
 use model::shop::{Action, Ordering, StepKind, TraceStep, Trigger};
 
 use super::{Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::close_up::dead_letter::{DEAD_LETTER, other_order};
-use crate::parts::shop_stage::moments;
-use crate::parts::shop_stage::picture::{LAST_VERSION, Picture, Place};
-use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::script::{Cue, Script, Shot, Subject};
-use crate::words::dashboard::result::first_order;
-use crate::words::dashboard::stage::{Caption, Tone, events};
+use crate::dashboard::stage::close_up::dead_letter::{DEAD_LETTER, other_order};
+use crate::dashboard::stage::moments;
+use crate::dashboard::stage::picture::{LAST_VERSION, Picture, Place};
+use crate::dashboard::stage::scene::Scene;
+use crate::dashboard::stage::script::{Cue, Script, Shot, Subject};
+use crate::dashboard::stage::sentences::{Caption, EventName, Tone, quoted};
+use crate::dashboard::text::verdicts::first_order;
 
 pub const POISON: TriggerView = TriggerView {
     trigger: Trigger::Poison,
@@ -80,8 +80,8 @@ fn shot(scene: &Scene) -> Shot {
 fn tell(cue: &Cue<'_>) -> Option<Caption> {
     let was_dead = cue.before.event(cue.order, cue.step.version?)?.has_taken(StepKind::DeadLettered);
     match cue.step.kind {
-        StepKind::Rejected => Some(events::unreadable(cue.event())),
-        StepKind::Applied if was_dead => moments::tell(cue).or_else(|| Some(events::redriven(cue.event()))),
+        StepKind::Rejected => Some(unreadable(cue.event())),
+        StepKind::Applied if was_dead => moments::tell(cue).or_else(|| Some(redriven(cue.event()))),
         _ => None,
     }
 }
@@ -91,8 +91,32 @@ fn ending(scene: &Scene, picture: &Picture) -> Option<Caption> {
     let find = |place| picture.events.iter().find(|chip| chip.place == place);
     let dead = find(Place::DeadLetter)?;
     if let Some(early) = find(Place::Buffer) {
-        return Some(events::blocked(early.name(), dead.version));
+        return Some(blocked(early.name(), dead.version));
     }
     let other = other_order(scene).filter(|other| picture.tables.shipments_of(*other) > 0)?;
-    Some(events::set_aside(dead.name(), other))
+    Some(set_aside(dead.name(), other))
+}
+
+fn blocked(event: EventName, missing: u8) -> Caption {
+    Tone::Plain.says(
+        "The order is blocked",
+        format!("The buffer's cost: {event} is stuck until you redrive {}.", quoted(missing)),
+    )
+}
+
+fn unreadable(event: EventName) -> Caption {
+    Tone::Plain.says("Unreadable", format!("The consumer cannot read {event}, and gives it back."))
+}
+
+fn set_aside(dead: EventName, other: u64) -> Caption {
+    Tone::Plain
+        .says(
+            "The others go on",
+            format!("{dead} stays in the dead-letter queue, while order {other} is shipped."),
+        )
+        .about(dead.order)
+}
+
+fn redriven(event: EventName) -> Caption {
+    Tone::Good.says("Applied at last", format!("A redrive publishes {event} again, and it can be read now."))
 }

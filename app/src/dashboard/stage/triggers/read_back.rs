@@ -3,10 +3,10 @@
 use model::shop::{Action, ActionResult, ReadOutcome, StepKind, Trigger};
 
 use super::TriggerView;
-use crate::parts::shop_stage::close_up::read_back::{IN_OUTAGE, WITH_LAG};
-use crate::parts::shop_stage::script::{Cue, Script, Shot};
-use crate::words::dashboard::result::first_order;
-use crate::words::dashboard::stage::{Caption, Tone};
+use crate::dashboard::stage::close_up::read_back::{IN_OUTAGE, WITH_LAG};
+use crate::dashboard::stage::script::{Cue, Script, Shot};
+use crate::dashboard::stage::sentences::{Caption, Tone};
+use crate::dashboard::text::verdicts::first_order;
 
 pub const READ_BACK: TriggerView = TriggerView {
     trigger: Trigger::ReadBack,

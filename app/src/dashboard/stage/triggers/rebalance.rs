@@ -3,11 +3,11 @@
 use model::shop::{Action, Protection, StepKind, Trigger};
 
 use super::{Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::overview::stall_mark;
-use crate::parts::shop_stage::picture::{LAST_VERSION, Place};
-use crate::parts::shop_stage::script::{Cue, Script, Shot};
-use crate::words::dashboard::result::first_order;
-use crate::words::dashboard::stage::{Caption, Tone, events};
+use crate::dashboard::stage::overview::stall_mark;
+use crate::dashboard::stage::picture::{LAST_VERSION, Place};
+use crate::dashboard::stage::script::{Cue, Script, Shot};
+use crate::dashboard::stage::sentences::{self, Caption, EventName, Tone};
+use crate::dashboard::text::verdicts::first_order;
 
 pub const REBALANCE: TriggerView = TriggerView {
     trigger: Trigger::Rebalance,
@@ -39,9 +39,19 @@ fn tell(cue: &Cue<'_>) -> Option<Caption> {
     let event = Some(cue.event()).filter(|event| event.version == LAST_VERSION)?;
     let is_at_consumer = cue.before.has(cue.order, LAST_VERSION, |place| matches!(place, Place::Consumer(_)));
     match cue.step.kind {
-        StepKind::Delivered if is_at_consumer => Some(events::taken_over(event)),
-        StepKind::Delivered => Some(events::stalls(event)),
-        StepKind::Stalled => Some(events::wakes_up(event)),
+        StepKind::Delivered if is_at_consumer => Some(taken_over(event)),
+        StepKind::Delivered => Some(sentences::stalls(event)),
+        StepKind::Stalled => Some(wakes_up(event)),
         _ => None,
     }
+}
+
+fn taken_over(event: EventName) -> Caption {
+    Tone::Plain
+        .says("Another takes over", format!("The stalled consumer has timed out. Another one gets {event}."))
+}
+
+fn wakes_up(event: EventName) -> Caption {
+    Tone::Plain
+        .says("The first wakes up", format!("The stalled consumer wakes up, and goes on with {event}."))
 }

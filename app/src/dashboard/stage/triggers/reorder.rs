@@ -3,11 +3,11 @@
 use model::shop::{Action, ActionResult, Protection, RABBITMQ, StepKind, Trigger};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::close_up::overtaking::DELAY;
-use crate::parts::shop_stage::moments::overtaking;
-use crate::parts::shop_stage::script::{Cue, Script, Shot};
-use crate::words::dashboard::result::{first_order, view_says};
-use crate::words::dashboard::stage::{Caption, Tone, events};
+use crate::dashboard::stage::close_up::overtaking::DELAY;
+use crate::dashboard::stage::moments::overtaking;
+use crate::dashboard::stage::script::{Cue, Script, Shot};
+use crate::dashboard::stage::sentences::{Caption, EventName, Tone};
+use crate::dashboard::text::verdicts::{first_order, view_says};
 
 pub const REORDER: TriggerView = TriggerView {
     trigger: Trigger::Reorder,
@@ -52,5 +52,9 @@ fn script() -> Script {
 }
 
 pub fn tell(cue: &Cue<'_>) -> Option<Caption> {
-    if cue.step.kind == StepKind::Delayed { Some(events::delayed(cue.event())) } else { overtaking(cue) }
+    if cue.step.kind == StepKind::Delayed { Some(delayed(cue.event())) } else { overtaking(cue) }
+}
+
+fn delayed(event: EventName) -> Caption {
+    Tone::Plain.says("An event is delayed", format!("{event} is delayed on its way."))
 }

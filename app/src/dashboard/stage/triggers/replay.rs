@@ -3,13 +3,13 @@
 use model::shop::{Action, ReplayTarget, StepKind, Trigger};
 
 use super::TriggerView;
-use crate::parts::shop_stage::close_up::replay::{INTO_CONSUMERS, INTO_VIEW, replayed};
-use crate::parts::shop_stage::picture::{LAST_VERSION, Picture, Place};
-use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::script::{Cue, Script, Shot};
-use crate::words::dashboard::afterwards;
-use crate::words::dashboard::result::view_says;
-use crate::words::dashboard::stage::{Caption, Tone};
+use crate::dashboard::stage::close_up::replay::{INTO_CONSUMERS, INTO_VIEW, replayed};
+use crate::dashboard::stage::picture::{LAST_VERSION, Picture, Place};
+use crate::dashboard::stage::scene::Scene;
+use crate::dashboard::stage::script::{Cue, Script, Shot};
+use crate::dashboard::stage::sentences::{Caption, Tone};
+use crate::dashboard::text::repairs;
+use crate::dashboard::text::verdicts::view_says;
 
 pub const REPLAY: TriggerView = TriggerView {
     trigger: Trigger::Replay,
@@ -22,10 +22,10 @@ pub const REPLAY: TriggerView = TriggerView {
 
 pub const REPAIR: TriggerView = TriggerView {
     trigger: Trigger::Repair,
-    label: afterwards::REPAIR,
+    label: repairs::REPAIR,
     button: None,
     fault: |_| "wrong rows are put right".to_owned(),
-    success: afterwards::changes,
+    success: repairs::changes,
     // The orders' traces show the old damage, and no statement of the repair.
     script: |_| Script {
         drawn_max: 0,

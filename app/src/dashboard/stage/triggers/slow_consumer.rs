@@ -3,13 +3,13 @@
 use model::shop::{Action, Protection, StepKind, Trigger};
 
 use super::{Concern, Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::close_up::overtaking::STALL;
-use crate::parts::shop_stage::moments::overtaking;
-use crate::parts::shop_stage::overview::stall_mark;
-use crate::parts::shop_stage::picture::LAST_VERSION;
-use crate::parts::shop_stage::script::{Cue, Script, Shot};
-use crate::words::dashboard::result::{first_order, view_says};
-use crate::words::dashboard::stage::{Caption, Tone, events};
+use crate::dashboard::stage::close_up::overtaking::STALL;
+use crate::dashboard::stage::moments::overtaking;
+use crate::dashboard::stage::overview::stall_mark;
+use crate::dashboard::stage::picture::LAST_VERSION;
+use crate::dashboard::stage::script::{Cue, Script, Shot};
+use crate::dashboard::stage::sentences::{self, Caption, EventName, Tone};
+use crate::dashboard::text::verdicts::{first_order, view_says};
 
 const STALLED_VERSION: u8 = LAST_VERSION - 1;
 
@@ -41,8 +41,15 @@ fn tell(cue: &Cue<'_>) -> Option<Caption> {
     let step = cue.step;
     let is_in_order = step.view.is_some_and(|view| (view.from, view.to) == (STALLED_VERSION, LAST_VERSION));
     match step.kind {
-        StepKind::Delivered if step.version == Some(STALLED_VERSION) => Some(events::stalls(cue.event())),
-        StepKind::Applied if is_in_order && !step.from_buffer => Some(events::in_order(cue.event())),
+        StepKind::Delivered if step.version == Some(STALLED_VERSION) => Some(sentences::stalls(cue.event())),
+        StepKind::Applied if is_in_order && !step.from_buffer => Some(in_order(cue.event())),
         _ => overtaking(cue),
     }
+}
+
+fn in_order(event: EventName) -> Caption {
+    Tone::Good.says(
+        "The order is kept",
+        format!("{event} waited for the slow consumer, so the events kept their order."),
+    )
 }

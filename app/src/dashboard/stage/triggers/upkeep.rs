@@ -4,9 +4,9 @@ use model::shop::{Action, Trigger};
 use model::spec::names::STOCK;
 
 use super::{Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::script::Script;
-use crate::words::dashboard::stage::Tone;
-use crate::words::dashboard::{self as words, sale};
+use crate::dashboard::stage::script::Script;
+use crate::dashboard::stage::sentences::Tone;
+use crate::dashboard::text;
 
 pub const RESTOCK: TriggerView = TriggerView {
     trigger: Trigger::Restock,
@@ -24,7 +24,7 @@ pub const RESTOCK: TriggerView = TriggerView {
 
 pub const END_SALE: TriggerView = TriggerView {
     trigger: Trigger::EndSale,
-    label: sale::TITLE,
+    label: text::TITLE_TEXT,
     button: None,
     fault: |_| "the sale has ended".to_owned(),
     success: |_| None,
@@ -33,7 +33,7 @@ pub const END_SALE: TriggerView = TriggerView {
 
 pub const RESET: TriggerView = TriggerView {
     trigger: Trigger::Reset,
-    label: words::RESET,
+    label: text::RESET,
     button: None,
     fault: |_| "the tables are emptied".to_owned(),
     success: |_| None,

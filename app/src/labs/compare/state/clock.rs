@@ -5,9 +5,9 @@ use std::time::Duration;
 use leptos::prelude::*;
 
 use super::{ComparedRun, Comparison};
+use crate::pictures::diagram::axis::{Axis, Zoom};
 use crate::platform::browser;
 use crate::platform::reactive::effect;
-use crate::stage::axis::{Axis, Zoom};
 
 /// The approximate duration of a playback, however long the runs were.
 const PLAY_MS: u64 = 10_000;

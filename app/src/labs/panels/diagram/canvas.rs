@@ -1,24 +1,23 @@
 //! Repaints the canvas from the replay, at most once per animation frame.
 
+use super::height;
+use crate::labs::panels::explanation;
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::explanation::cited_in_headline;
+use crate::labs::state::replay::Replay;
+use crate::pictures::diagram::axis::Zoom;
+use crate::pictures::diagram::paint::{Colours, paint};
+use crate::pictures::diagram::picture::{DiagramOptions, HistogramExtent, Picture, View};
+use crate::pictures::diagram::svg::travelling;
+use crate::platform::browser::{self, THEME_EVENT};
 use crate::platform::reactive::{Live, effect, flag, piece_when};
+use crate::testids;
 use leptos::ev::Custom;
 use leptos::html::Canvas;
 use leptos::prelude::*;
 use wasm_bindgen::JsCast;
 use wasm_bindgen::closure::Closure;
 use web_sys::{HtmlElement, MouseEvent, PointerEvent, ResizeObserver};
-
-use super::height;
-use crate::parts::explanation;
-use crate::platform::browser::{self, THEME_EVENT};
-use crate::stage::axis::Zoom;
-use crate::stage::paint::{Colours, paint};
-use crate::stage::picture::{DiagramOptions, HistogramExtent, Picture, View};
-use crate::stage::svg::travelling;
-use crate::state::CatalogHandle;
-use crate::state::explanation::cited_in_headline;
-use crate::state::replay::Replay;
-use crate::testids;
 
 /// A run's diagram on a canvas. A click on a mark selects its entry.
 #[component]

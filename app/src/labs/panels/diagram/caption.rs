@@ -6,17 +6,24 @@ use model::journal::verdict::Evidence;
 use model::view::flow::subject;
 
 use super::canvas::Painter;
-use crate::parts::icon::{Icon, Sign};
-use crate::parts::inspector::{INSPECTOR, has_sent, sent};
-use crate::parts::replay_bar::StepButton;
+use crate::labs::panels::inspector::{INSPECTOR, has_sent, sent};
+use crate::labs::panels::replay_bar::{self, StepButton};
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::replay::{PICKED, Replay};
+use crate::pictures::diagram::picture::View;
+use crate::pictures::sql::{Weight, shortened, weighted_fragments};
 use crate::platform::browser;
 use crate::platform::reactive::{Each, flag, piece, piece_when, press, text};
-use crate::sql::{Weight, shortened, weighted_fragments};
-use crate::stage::picture::View;
-use crate::state::CatalogHandle;
-use crate::state::replay::{PICKED, Replay};
 use crate::testids;
-use crate::words::{PAUSE, outages, replay_bar, stage as words};
+use crate::ui::icon::{Icon, Sign};
+use crate::ui::labels::PAUSE;
+
+/// The caption during an outage in a busy live run.
+const GOES_ON: &str =
+    "Outage in progress: actors that need the unreachable service wait or retry until it ends.";
+/// The hint if steps are aggregated into columns.
+const PRESS_A_COLUMN: &str =
+    "There are too many steps to draw, so they are counted. Select a column to zoom in.";
 
 /// Describes one entry and shows what it sent to the database. That is the last highlighted evidence, or else the entry
 /// under the pointer, the selected entry, or the current one.
@@ -38,23 +45,31 @@ pub(super) fn Caption(
         move || replay.is_over() && replay.position.get().is_none() && !is_picked() && !shows_evidence();
     // Stepping to the end jumps back to the decisive entry, which must not look like a further step.
     let why_this = move || {
-        if is_at_rest() && hover.get().is_none() && seen.get().is_some() { words::DECIDED } else { "" }
+        if is_at_rest() && hover.get().is_none() && seen.get().is_some() {
+            "This is the decisive step of the run. "
+        } else {
+            ""
+        }
     };
     let hint = piece(move || {
         if is_at_rest() {
             return match replay.view.get() {
-                View::Map => Some(words::PRESS_A_BOX),
-                _ if painter.is_counted() => Some(words::PRESS_A_COLUMN),
-                _ => Some(words::PRESS_A_MARK),
+                View::Map => Some("The boxes show how the run ended. Select one to see its last step."),
+                _ if painter.is_counted() => Some(PRESS_A_COLUMN),
+                _ => Some("Select a mark to see that step and its SQL."),
             };
         }
         let has_aside =
             |entry: Entry| weighted_fragments(&entry.sql).iter().any(|(weight, _)| *weight == Weight::Aside);
         if is_picked() && entry().is_some_and(has_aside) {
-            return Some(words::SMALL_PRINT);
+            return Some("The small print is bookkeeping that the checks use.");
         }
         let is_down = replay.offer.with(|offer| offer.as_ref().is_some_and(|offer| !offer.down.is_empty()));
-        let why = if is_down { outages::GOES_ON } else { words::TOO_FAST };
+        let why = if is_down {
+            GOES_ON
+        } else {
+            "Too many steps to describe. Pause the run or select a point in the diagram."
+        };
         (replay.is_followed() && replay.count.get() > 0 && seen.get().is_none()).then_some(why)
     });
     let sent = piece(move || {
@@ -84,7 +99,7 @@ pub(super) fn Caption(
             id=PICKED
             tabindex="0"
             role="group"
-            aria-label=words::CAPTION
+            aria-label="Current step"
         >
             {piece_when(shows_evidence, move || view! { <EvidenceControls replay /> })}
             <p class="stage-caption" class:is-silent=flag(move || seen.get().is_none())>{text(caption_text)}</p>
@@ -97,7 +112,7 @@ pub(super) fn Caption(
                 // The inspector, with the entry's causes and effects, is far below.
                 {piece_when(is_picked, move || {
                     let go = press(|| browser::scroll_soon(INSPECTOR, true));
-                    view! { <button type="button" class="link-button" on:click=go>{words::MORE}</button> }
+                    view! { <button type="button" class="link-button" on:click=go>"Causes and effects"</button> }
                 })}
             </div>
         </div>
@@ -109,7 +124,7 @@ pub(super) fn Caption(
 fn ShowPath(replay: Replay) -> impl IntoView {
     piece(move || {
         let entry = replay.picked().filter(|_| replay.is_over())?;
-        let (label, seq) = (words::show_way(subject(&entry)?), entry.seq);
+        let (label, seq) = (show_way(subject(&entry)?), entry.seq);
         let show = press(move || replay.show_way(seq));
         Some(
             view! { <button type="button" class="link-button its-way" data-testid=testids::ITS_WAY on:click=show>{label}</button> },
@@ -120,11 +135,11 @@ fn ShowPath(replay: Replay) -> impl IntoView {
 /// Returns the caption for an entry, or for the highlighted evidence (tracked).
 pub(super) fn caption_text(replay: Replay, catalog: CatalogHandle, seq: Option<u64>) -> String {
     if let Some((number, all, Evidence { seq, sentence })) = replay.lit_last() {
-        let about = replay.lit_for(catalog).or_else(|| replay.way_lit().as_deref().map(words::way));
-        return words::evidence(about, number, all, seq, &sentence);
+        let about = replay.lit_for(catalog).or_else(|| replay.way_lit().as_deref().map(way));
+        return evidence(about, number, all, seq, &sentence);
     }
     let entry = seq.and_then(|seq| replay.entry_as_soon_as_here(seq));
-    entry.map(|entry| words::entry(entry.seq, &replay.said(&entry))).unwrap_or_default()
+    entry.map(|entry| entry_text(entry.seq, &replay.said(&entry))).unwrap_or_default()
 }
 
 /// The entry that the caption describes, including the one under the pointer (tracked).
@@ -156,4 +171,25 @@ fn EvidenceControls(replay: Replay) -> impl IntoView {
             <StepButton label=replay_bar::ON icon=Icon::Forward testid=testids::PROOF_ON act=press(move || replay.step(1)) />
         </div>
     }
+}
+
+/// The entries about one order, payment or purchase.
+fn way(subject: &str) -> String {
+    format!("the path of {subject}")
+}
+
+/// Highlights those entries.
+fn show_way(subject: &str) -> String {
+    format!("Show {}", way(subject))
+}
+
+/// The caption for an entry.
+fn entry_text(seq: u64, sentence: &str) -> String {
+    format!("Entry {seq}: {sentence}")
+}
+
+/// The caption of a piece of evidence, with its violation if there are several.
+fn evidence(breach: Option<String>, number: usize, all: usize, seq: u64, sentence: &str) -> String {
+    let place = format!("{number} of {all}. Entry {seq}: {sentence}");
+    breach.map_or(place.clone(), |breach| format!("{}, {place}", crate::ui::labels::capital(breach)))
 }

@@ -8,12 +8,14 @@ use model::journal::manual::{ActorState, ActorStatus, Mover};
 use model::journal::source::{SourceId, begins_async_function};
 
 use super::caption::described_entry;
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::replay::Replay;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, piece, text};
-use crate::state::CatalogHandle;
-use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::code as words;
+
+/// Shown instead of the code.
+const CHANGED: &str = "The code has changed since this run. Run it again to see each actor's line.";
 
 /// The number of recent entries that are searched. An actor without one is not shown.
 const RECENT_ENTRIES_MAX: usize = 2_000;
@@ -50,8 +52,8 @@ pub(super) fn Code(replay: Replay, catalog: CatalogHandle, hover: RwSignal<Optio
     });
     view! {
         <div class="stage-code" data-testid=testids::STAGE_CODE>
-            <div class="code-lines" role="group" tabindex="0" aria-label=words::TITLE>{listing}</div>
-            <p class="quiet">{text(move || words::about(moment.get(), !ahead.with(Vec::is_empty)))}</p>
+            <div class="code-lines" role="group" tabindex="0" aria-label="The strategy\u{2019}s code">{listing}</div>
+            <p class="quiet">{text(move || about(moment.get(), !ahead.with(Vec::is_empty)))}</p>
         </div>
     }
 }
@@ -67,7 +69,7 @@ struct LineLabel {
 fn listing(source: &str, entries: &[Entry], ahead: &[ActorStatus]) -> AnyView {
     let shift_of = |header: &Entry| revisions::line_shift(&header.raw, SourceId::of(source));
     let Some(shift) = entries.first().map_or(Some(0), shift_of) else {
-        return view! { <p>{words::CHANGED}</p> }.into_any();
+        return view! { <p>{CHANGED}</p> }.into_any();
     };
     let (line_labels, now) = (line_labels(entries, ahead), entries.last().and_then(|entry| entry.line));
     let lines = functions(source).into_iter().map(|(number, line)| {
@@ -79,7 +81,7 @@ fn listing(source: &str, entries: &[Entry], ahead: &[ActorStatus]) -> AnyView {
         let named = named.map(|label| view! { <span class=label.class>{label.words.clone()}</span> });
         // The indentation is separate, so that a wrapped line continues below its own start.
         let (indent, words) = line.split_at(line.len() - line.trim_start().len());
-        let more = is_crowded.then(|| words::more(here.len() - 1));
+        let more = is_crowded.then(|| more_text(here.len() - 1));
         let class = if line.trim_start().starts_with("//") { "code-line is-comment" } else { "code-line" };
         view! {
             <div class=class id=(now == Some(number)).then_some(NOW)>
@@ -116,7 +118,7 @@ fn line_labels(entries: &[Entry], ahead: &[ActorStatus]) -> Vec<LineLabel> {
     let next = |standing: &ActorStatus| LineLabel {
         line: standing.line,
         class: "next",
-        words: words::next(&standing.actor),
+        words: next_text(&standing.actor),
     };
     standing(entries).into_iter().filter(is_behind).map(label).chain(ahead().map(next)).collect()
 }
@@ -138,13 +140,53 @@ fn standing(entries: &[Entry]) -> Vec<&Entry> {
 fn label(entry: &Entry) -> LineLabel {
     let actor = entry.actor.as_deref().unwrap_or_default();
     let (class, words) = match entry.event {
-        Event::Blocked { .. } | Event::Queued { .. } => ("waits", words::waits(actor)),
-        Event::Crashed => ("struck", words::died(actor)),
-        Event::Paused { .. } => ("struck", words::paused(actor)),
-        Event::EngineRefused { .. } | Event::LeaseRefused { .. } => ("struck", words::refused(actor)),
+        Event::Blocked { .. } | Event::Queued { .. } => ("waits", waits(actor)),
+        Event::Crashed => ("struck", died(actor)),
+        Event::Paused { .. } => ("struck", paused(actor)),
+        Event::EngineRefused { .. } | Event::LeaseRefused { .. } => ("struck", refused(actor)),
         _ => ("", actor.to_owned()),
     };
     LineLabel { line: entry.line, class, words }
+}
+
+/// The note below the code.
+fn about(seq: usize, looks_ahead: bool) -> String {
+    if looks_ahead {
+        return "\u{201c}Next\u{201d} marks the line that an actor runs when you choose it. Other names mark the last line reached. The highlighted line has just run.".to_owned();
+    }
+    format!(
+        "After entry {seq}: each name marks the last line that the actor reached. Other actors are outside this code."
+    )
+}
+
+/// The number of further actors at a line.
+fn more_text(others: usize) -> String {
+    format!("+{others}")
+}
+
+/// Marks the line that an actor runs next.
+fn next_text(actor: &str) -> String {
+    format!("{actor} next")
+}
+
+/// Marks the line in which an actor is blocked.
+fn waits(actor: &str) -> String {
+    format!("{actor} waits")
+}
+
+/// Marks the line at which an actor crashed.
+fn died(actor: &str) -> String {
+    format!("{actor} crashed here")
+}
+
+/// Marks the line at which an actor was paused.
+fn paused(actor: &str) -> String {
+    format!("{actor} was paused here")
+}
+
+/// Marks the line that the database or the lock service refused.
+fn refused(actor: &str) -> String {
+    format!("{actor} was refused")
 }
 
 #[cfg(test)]

@@ -3,10 +3,10 @@
 use leptos::prelude::{document, window};
 use web_sys::{Element, HtmlElement};
 
+use crate::labs::state::replay::Replay;
+use crate::pictures::diagram::lanes::LaneLayout;
+use crate::pictures::diagram::picture::{DiagramOptions, View};
 use crate::platform::browser::OUTCOME;
-use crate::stage::lanes::LaneLayout;
-use crate::stage::picture::{DiagramOptions, View};
-use crate::state::replay::Replay;
 
 /// The media query for the single-column layout of `style/pages/dock.css` and `style/pages/choosing.css`.
 const ONE_COLUMN: &str = "(max-width: 61.99rem)";

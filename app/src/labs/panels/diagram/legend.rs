@@ -4,14 +4,29 @@ use leptos::prelude::*;
 use model::view::fold::{FoldedRun, LaneKind, Mark, MarkKind, SpanKind};
 
 use super::Painter;
+use crate::labs::state::replay::Replay;
+use crate::pictures::diagram::marks::{self, MarkSpace};
+use crate::pictures::diagram::picture::{Picture, View, stands_alone};
+use crate::pictures::diagram::shape::{Fill, Ink, Point, Shape};
+use crate::pictures::diagram::svg::PictureSvg;
+use crate::pictures::diagram::{labels, map};
 use crate::platform::reactive::{Each, piece};
-use crate::stage::map;
-use crate::stage::marks::{self, MarkSpace};
-use crate::stage::picture::{Picture, View, stands_alone};
-use crate::stage::shape::{Fill, Ink, Point, Shape};
-use crate::stage::svg::PictureSvg;
-use crate::state::replay::Replay;
-use crate::words::stage as words;
+
+/// The legend of the bars: first those on an actor's lane, then those on a row's.
+const SPAN_LEGEND: [&str; 7] = [
+    "operation",
+    "open transaction",
+    "waits",
+    "process pause",
+    "lease; the holder is not notified when it expires. Dashed: it may have expired",
+    "uncommitted write",
+    "lock, held until the transaction ends or fails; SQLite locks all rows at once",
+];
+/// The note below a map.
+const MAP_KEY: &str = "The rings and the bold arrow show the current step.";
+/// Follows that note if the boxes are too small for labels.
+const CROWD_KEY: &str =
+    " A tinted box is working, a hatched box is blocked or paused, and a plain box is idle.";
 
 /// The legend's bar for each kind of span: its colour, its fill and half its height.
 const SPAN_BARS: [(SpanKind, Ink, Fill, f64); 7] = [
@@ -44,7 +59,7 @@ pub fn Legend(
         replay.with_stage(|stage| LegendItems::of(stage, is_counted)).unwrap_or_default()
     });
     let items = piece(move || signs.get().told(replay.view.get()));
-    view! { <ul class="legend" aria-label=words::LEGEND>{items}</ul> }
+    view! { <ul class="legend" aria-label=labels::LEGEND>{items}</ul> }
 }
 
 /// The kinds of mark and span that a run's diagram contains.
@@ -92,13 +107,12 @@ impl LegendItems {
         let has_map = view == View::Map;
         let key = if has_map { map::key(MIDDLE, has_broker, has_outbox) } else { Vec::new() };
         let key = key.into_iter().map(|(shapes, meaning)| legend_item(picture(shapes), meaning)).each();
-        let about_map =
-            has_map.then(|| view! { <li>{words::MAP_KEY}{has_crowd.then_some(words::CROWD_KEY)}</li> });
+        let about_map = has_map.then(|| view! { <li>{MAP_KEY}{has_crowd.then_some(CROWD_KEY)}</li> });
         // A map explains itself in text; the marks belong to the lanes.
         let kinds = if has_map { Vec::new() } else { kinds };
-        let told = kinds.into_iter().filter_map(|kind| Some((kind, words::mark(kind, has_messages)?)));
+        let told = kinds.into_iter().filter_map(|kind| Some((kind, mark_text(kind, has_messages)?)));
         let bars = (0..SPAN_BARS.len()).filter(|place| has_span_kind[*place] && !has_map);
-        let bars = bars.map(|place| (bar_picture(SPAN_BARS[place]), words::SPAN_LEGEND[place]));
+        let bars = bars.map(|place| (bar_picture(SPAN_BARS[place]), SPAN_LEGEND[place]));
         let items = told.map(|(kind, meaning)| (of_mark(kind), meaning)).chain(bars);
         let items = items.map(|(picture, meaning)| legend_item(picture, meaning));
         (items.each(), about_map, key)
@@ -130,4 +144,38 @@ fn bar_picture((_, ink, fill, half): (SpanKind, Ink, Fill, f64)) -> Picture {
 
 fn picture(shapes: Vec<Shape>) -> Picture {
     Picture::plain(WIDTH, HEIGHT, shapes)
+}
+
+/// A mark's meaning in the legend; `None` if it needs no explanation.
+fn mark_text(kind: MarkKind, has_messages: bool) -> Option<&'static str> {
+    Some(match kind {
+        MarkKind::Read => "read",
+        MarkKind::Write => "write",
+        MarkKind::BlindWrite if has_messages => "write over a newer version",
+        MarkKind::BlindWrite => "write that loses an update",
+        MarkKind::Conflict => "conflict: nothing written",
+        MarkKind::Refused => "refused",
+        MarkKind::Insufficient if has_messages => "unchanged",
+        MarkKind::Insufficient => "too few: nothing written",
+        MarkKind::Retry => "next attempt",
+        MarkKind::Commit => "commit",
+        MarkKind::Rollback => "rollback",
+        MarkKind::Done => "succeeded",
+        MarkKind::NotDone => "rejected or failed",
+        MarkKind::Unknown => "outcome unknown",
+        MarkKind::Publish => "publish",
+        MarkKind::Deliver => "delivery",
+        MarkKind::Call => "call",
+        MarkKind::Answer => "response",
+        MarkKind::Ack => "acknowledged",
+        MarkKind::Nack => "nack",
+        MarkKind::PutAside => "dead-lettered or stuck",
+        MarkKind::Lost => "message or response lost",
+        MarkKind::Unreached => "unreachable",
+        MarkKind::Crash => "crash",
+        MarkKind::Stall => "resumes",
+        MarkKind::Idle => "nothing to do",
+        MarkKind::Note => "note",
+        MarkKind::Begin | MarkKind::Wait => return None,
+    })
 }

@@ -3,12 +3,11 @@
 use leptos::prelude::*;
 use model::journal::event::{Entry, Event};
 
-use crate::parts::run_timeline::{Focus, RunPicture};
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::replay::Replay;
+use crate::pictures::diagram::picture::View;
+use crate::pictures::run_timeline::{Focus, RunPicture};
 use crate::platform::reactive::piece;
-use crate::stage::picture::View;
-use crate::state::CatalogHandle;
-use crate::state::replay::Replay;
-use crate::words::run_timeline as words;
 
 /// With more entries or actors than these, the labels do not fit.
 const ENTRIES_MAX: usize = 70;
@@ -22,7 +21,7 @@ pub(super) fn Overview(replay: Replay, catalog: CatalogHandle) -> impl IntoView 
         let is_wanted = || replay.view.get() == View::Lanes && replay.lit.with(Vec::is_empty);
         let picture = picture.get().filter(|_| is_wanted())?;
         let timeline = picture.view(picture.steps_within(replay.shown()));
-        Some(view! { <div class="stage-overview">{timeline}<h3>{words::EVERY_STEP}</h3></div> })
+        Some(view! { <div class="stage-overview">{timeline}<h3>"Every step"</h3></div> })
     })
 }
 

@@ -6,11 +6,13 @@ use std::time::Duration;
 use leptos::prelude::*;
 
 use super::caption::{caption_text, described_entry};
+use crate::labs::state::CatalogHandle;
+use crate::labs::state::replay::Replay;
 use crate::platform::reactive::{Row, effect, rows, text};
-use crate::state::CatalogHandle;
-use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::stage as words;
+
+/// The accessible name of the log for screen readers.
+const LOG: &str = "The run, entry by entry";
 
 /// The number of recent entries in the log.
 const LOG_MAX: usize = 12;
@@ -50,7 +52,7 @@ pub(super) fn SpokenLog(replay: Replay) -> impl IntoView {
     };
     let words = move |seq| replay.entry(seq).map(|entry| format!("{seq}. {}", replay.said(&entry)));
     view! {
-        <div class="visually-hidden" role="log" aria-live="off" aria-label=words::LOG data-testid=testids::STAGE_LOG>
+        <div class="visually-hidden" role="log" aria-live="off" aria-label=LOG data-testid=testids::STAGE_LOG>
             {rows(Arc::new(latest), Arc::new(move |row| view! { <p>{words(row.seq)}</p> }.into_any()))}
         </div>
     }

@@ -3,10 +3,14 @@
 use leptos::prelude::*;
 use model::journal::event::{Entry, Event};
 
+use crate::labs::state::replay::Replay;
 use crate::platform::reactive::{Each, Live, effect, piece, text};
-use crate::state::replay::Replay;
 use crate::testids;
-use crate::words::entries as words;
+
+/// The label of the actor filter, and its default option.
+const ACTOR: [&str; 2] = ["Actor", "All"];
+/// The label of the event filter, and its default option.
+const KIND: [&str; 2] = ["Event", "All"];
 
 /// The actor and the kind of event to list. An empty name matches all.
 #[derive(Debug, Clone, Copy)]
@@ -73,10 +77,10 @@ pub fn FilterFields(
     };
     view! {
         <div class="entry-filter">
-            {field(words::ACTOR, testids::FILTER_ACTOR, actors, filter.actor)}
-            {field(words::KIND, testids::FILTER_KIND, kinds, filter.kind)}
+            {field(ACTOR, testids::FILTER_ACTOR, actors, filter.actor)}
+            {field(KIND, testids::FILTER_KIND, kinds, filter.kind)}
             <label>
-                {words::GO_TO}
+                "Go to entry"
                 <input type="number" inputmode="numeric" min="1" data-testid=testids::GO_TO_ENTRY on:change=go />
             </label>
         </div>

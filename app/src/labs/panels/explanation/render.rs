@@ -5,9 +5,12 @@ use model::explanation::{
     Counted, Explanation, GuaranteeCheck, GuaranteeOutcome, Sentence, SentenceKind, Suggestion,
 };
 
-use crate::parts::icon::{Icon, Sign};
-use crate::state::draft::START_KEY;
-use crate::words;
+use crate::labs::state::draft::START_KEY;
+use crate::ui::icon::{Icon, Sign};
+use crate::ui::labels;
+
+/// Replaces a first sentence that would describe a fault that did not occur.
+const UNTESTED: &str = "Nothing broke, but this run tested little.";
 
 /// The most bytes of a headline in normal type. A longer one is set smaller, so that it does not push the diagram down.
 const HEADLINE_BYTES_MAX: usize = 200;
@@ -31,10 +34,10 @@ pub fn html(explanation: &Explanation) -> String {
                     .next
                     .first()
                     .map(|step| view! { " " <a href=address(step)>{step.title.clone()}</a> }.to_html());
-                words::explanation::UNTESTED.to_owned() + &link.unwrap_or_default()
+                UNTESTED.to_owned() + &link.unwrap_or_default()
             }
             // This appears below the statement that every invariant holds.
-            SentenceKind::Caveat => words::explanation::but(&line(&sentence.text)),
+            SentenceKind::Caveat => but(&line(&sentence.text)),
             SentenceKind::Protection => every_stage(&explanation.why).unwrap_or_else(|| line(&sentence.text)),
             _ => line(&sentence.text),
         });
@@ -60,11 +63,11 @@ pub fn html(explanation: &Explanation) -> String {
 /// Says why a run that held does not show that its strategy is safe; empty if nothing is in doubt.
 fn doubt(explanation: &Explanation) -> &'static str {
     if explanation.guarantee.iter().any(GuaranteeCheck::is_known_to_break) {
-        words::compare::ONLY_THIS_RUN
+        "Not guaranteed: another run can break it."
     } else if explanation.guarantee.iter().any(|check| check.outcome != GuaranteeOutcome::Held) {
-        words::compare::NO_GUARANTEE
+        "Not guaranteed with these settings."
     } else if headline(&explanation.why).is_some_and(|sentence| sentence.kind == SentenceKind::Untested) {
-        words::explanation::UNTESTED
+        UNTESTED
     } else {
         ""
     }
@@ -82,7 +85,7 @@ fn luck(explanation: &Explanation) -> String {
         explanation.guarantee.iter().filter(|pledge| pledge.is_known_to_break()).collect();
     // Directly below a violation, this would otherwise read as its cause.
     let beside = if explanation.why.iter().any(|sentence| sentence.kind == SentenceKind::Cause) {
-        words::explanation::NOT_BROKEN
+        "Not broken here: "
     } else {
         ""
     };
@@ -100,7 +103,7 @@ fn given_up(why: &[Sentence]) -> Option<String> {
     headline(why).filter(|sentence| sentence.kind == SentenceKind::Protection)?;
     let mut counts = why.iter().flat_map(|sentence| &sentence.counts);
     let times = counts.find(|count| count.of == Counted::GaveUp)?.times;
-    Some(format!(" {}", words::explanation::given_up(times)))
+    Some(format!(" {}", given_up_text(times)))
 }
 
 /// Names what can still break; a headline about a protection would make the strategy look like a complete fix.
@@ -108,7 +111,7 @@ fn all_the_same(explanation: &Explanation) -> Option<String> {
     headline(&explanation.why)
         .filter(|sentence| matches!(sentence.kind, SentenceKind::Protection | SentenceKind::Trouble))?;
     let mut lucky = explanation.guarantee.iter().filter(|pledge| pledge.is_known_to_break());
-    let said = words::explanation::all_the_same(&lucky.next()?.title, lucky.count());
+    let said = all_the_same_text(&lucky.next()?.title, lucky.count());
     Some(view! { <span class="all-the-same">{said}</span> }.to_html())
 }
 
@@ -163,15 +166,15 @@ fn full_text(explanation: &Explanation) -> AnyView {
     view! {
         <div class="explanation-blocks">
             <div>
-                <h3>{words::explanation::HAPPENED}</h3>
+                <h3>"What happened"</h3>
                 <ol class="happened">{why}</ol>
             </div>
             <div>
-                <h3>{words::GUARANTEED}</h3>
+                <h3>{labels::GUARANTEED}</h3>
                 <ul class="pledges">{pledges}</ul>
             </div>
         </div>
-        <h3>{words::explanation::TRY_NEXT}</h3>
+        <h3>"Try next"</h3>
         <ul class="try-next">{next}</ul>
     }
     .into_any()
@@ -250,7 +253,7 @@ fn cited(seq: u64) -> AnyView {
         <button
             type="button"
             class="cite"
-            aria-label=words::entry(seq)
+            aria-label=entry(seq)
             data-testid=format!("story-{seq}")
             data-seq=seq.to_string()
         >
@@ -268,6 +271,27 @@ fn next_step(step: &Suggestion) -> AnyView {
         </li>
     }
     .into_any()
+}
+
+/// An entry by its number.
+fn entry(seq: u64) -> String {
+    format!("Entry {seq}")
+}
+
+/// Follows the first sentence if operations ran out of attempts.
+fn given_up_text(times: u64) -> String {
+    format!("But {} out of attempts.", crate::ui::units::count(times, "operation ran", "operations ran"))
+}
+
+/// Follows the first sentence if an invariant with a known counterexample held; `more` counts further ones.
+fn all_the_same_text(title: &str, more: usize) -> String {
+    let more = if more == 0 { String::new() } else { format!(" and {more} more") };
+    format!(" This strategy can still break \u{201c}{title}\u{201d}{more}.")
+}
+
+/// Introduces a caveat in the line above the diagram.
+fn but(caveat: &str) -> String {
+    format!("Caveat: {caveat}")
 }
 
 #[cfg(test)]

@@ -9,8 +9,8 @@ use leptos::prelude::*;
 use model::journal::wire::{CloseReason, Frame, PROTOCOL, RunState};
 
 use crate::client::transport::open_websocket;
+use crate::labs::state::replay::{Connection, Replay};
 use crate::platform::browser;
-use crate::state::replay::{Connection, Replay};
 
 /// The wait before the first attempt to reconnect, in milliseconds; it doubles each time.
 const BACKOFF_MS: u32 = 250;

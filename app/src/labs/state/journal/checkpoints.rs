@@ -71,7 +71,7 @@ mod tests {
 
     /// Returns a journal that repeats a lost update and has no verdict.
     fn long_run() -> Vec<Entry> {
-        let lines = include_str!("../../../../crates/model/tests/golden/unprotected-sqlite.jsonl").lines();
+        let lines = include_str!("../../../../../crates/model/tests/golden/unprotected-sqlite.jsonl").lines();
         let mut once: Vec<Entry> = lines.map(|line| serde_json::from_str(line).expect("an entry")).collect();
         once.pop();
         (1..=30_000).zip(once.into_iter().cycle()).map(|(seq, entry)| Entry { seq, ..entry }).collect()

@@ -5,8 +5,8 @@ use model::journal::verdict::{Judgement, Ruling, Verdict};
 use model::view::fold::MarkKind;
 
 use super::Journal;
-use crate::stage::marks::is_trouble;
-use crate::stage::picture::decisive;
+use crate::pictures::diagram::marks::is_trouble;
+use crate::pictures::diagram::picture::decisive;
 
 /// The number of positions on the track. Marks at the same position are drawn once, so even the longest run has few.
 const POSITIONS: u64 = 200;
@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     fn lost_update() -> Vec<Entry> {
-        let lines = include_str!("../../../../crates/model/tests/golden/unprotected-sqlite.jsonl").lines();
+        let lines = include_str!("../../../../../crates/model/tests/golden/unprotected-sqlite.jsonl").lines();
         lines.map(|line| serde_json::from_str(line).expect("an entry")).collect()
     }
 

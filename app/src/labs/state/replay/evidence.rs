@@ -6,9 +6,8 @@ use leptos::prelude::*;
 use model::journal::verdict::{Evidence, Judgement, Ruling};
 
 use super::{FRAME_MS, PICKED, Replay};
+use crate::labs::state::CatalogHandle;
 use crate::platform::browser;
-use crate::state::CatalogHandle;
-use crate::words::stage as words;
 
 /// The minimum time for which an item of evidence is highlighted, in milliseconds.
 const ITEM_MS_MIN: u64 = 2_200;
@@ -60,7 +59,7 @@ impl Replay {
 
     /// Like [`Replay::titled`], for a panel that shows the given position (tracked).
     pub fn titled_at(&self, title: &str, moment: usize) -> String {
-        if moment == self.shown() { title.to_owned() } else { words::after_entry(title, moment) }
+        if moment == self.shown() { title.to_owned() } else { after_entry(title, moment) }
     }
 
     /// Returns the invariant whose evidence is highlighted, if more than one is broken (tracked).
@@ -132,4 +131,9 @@ impl Replay {
         self.lit.set(seqs);
         self.reveal(last);
     }
+}
+
+/// The title of a panel that follows the highlighted evidence.
+fn after_entry(title: &str, seq: usize) -> String {
+    format!("{title}, after entry {seq}")
 }

@@ -6,7 +6,7 @@ use model::journal::verdict::{Evidence, Judgement};
 use model::view::flow::subject;
 
 use super::Replay;
-use crate::words::sentence;
+use crate::pictures::sentence;
 
 /// The most entries that are highlighted at a time.
 const STEPS_MAX: usize = 30;

@@ -7,8 +7,8 @@ use model::journal::event::Entry;
 use model::journal::wire::{RunState, RunSummary};
 
 use super::{Connection, ENTRIES_PER_REQUEST, Replay};
-use crate::stage::axis::BY_ENTRY_MAX;
-use crate::state::journal::{ENTRIES_HELD_MAX, Journal};
+use crate::labs::state::journal::{ENTRIES_HELD_MAX, Journal};
+use crate::pictures::diagram::axis::BY_ENTRY_MAX;
 
 /// The minimum time between two frames of a long run. Eleven frames a second are enough to follow it, and each costs the
 /// main thread about 20 ms without a GPU.

@@ -11,7 +11,8 @@ use model::spec::schedule::{CHOICES_IN_ADDRESS_MAX, Choice, Schedule};
 use model::spec::{Selector, Spec};
 
 use super::Replay;
-use crate::words;
+use crate::labs::panels::replay_bar;
+use crate::pictures::diagram::labels as diagram_labels;
 
 /// The change with which a manual run is restarted.
 #[derive(Debug, Clone)]
@@ -68,7 +69,7 @@ impl Replay {
         step_name: &str,
         mut choices: Vec<Choice>,
     ) -> Result<Spec, &'static str> {
-        let Ok(choice) = step_name.parse::<Choice>() else { return Err(words::stage::EMPTY) };
+        let Ok(choice) = step_name.parse::<Choice>() else { return Err(diagram_labels::EMPTY) };
         choices.push(choice.clone());
         let Choice { actor, label, occurrence } = choice;
         let at = Selector { actor, step: label, nth: occurrence };
@@ -77,10 +78,10 @@ impl Replay {
 
     fn manual_spec(&self, choices: Vec<Choice>) -> Result<Spec, &'static str> {
         if choices.len() > CHOICES_IN_ADDRESS_MAX {
-            return Err(words::replay_bar::TOO_MANY_MOVES);
+            return Err(replay_bar::TOO_MANY_MOVES);
         }
         let spec = self.run.with_untracked(|run| run.as_ref().map(|run| run.spec.clone()));
-        let spec = spec.ok_or(words::stage::EMPTY)?;
+        let spec = spec.ok_or(diagram_labels::EMPTY)?;
         let spec = self.with_entries(|entries| with_live_crashes(&spec, entries, &choices));
         Ok(Spec { schedule: Schedule::Manual { choices }, ..spec })
     }

@@ -6,11 +6,11 @@ use model::journal::verdict::{Ruling, Verdict};
 use model::journal::wire::ViewState;
 
 use super::Replay;
-use crate::stage::axis::{Axis, BY_ENTRY_MAX};
-use crate::stage::picture::decisive;
-use crate::state::address::{self, Pairs};
-use crate::state::explanation;
-use crate::words::sentence;
+use crate::labs::state::explanation;
+use crate::pictures::diagram::axis::{Axis, BY_ENTRY_MAX};
+use crate::pictures::diagram::picture::decisive;
+use crate::pictures::sentence;
+use crate::routes::address::{self, Pairs};
 
 /// A live run with more actors starts on the time axis, because it will have too many entries to read one by one.
 const READABLE_ACTORS_MAX: usize = 8;

@@ -8,11 +8,11 @@ use model::shop::scenes::SceneSpec;
 use model::spec::{Pace, Spec};
 
 use super::{controls, first_side};
-use crate::parts::play::workbench_of;
-use crate::parts::run_timeline::{RunTimeline, stops};
+use crate::labs::play::workbench_of;
+use crate::labs::state::CatalogHandle;
+use crate::labs::summary;
+use crate::pictures::run_timeline::{RunTimeline, stops};
 use crate::platform::reactive::{attribute, effect, piece, text};
-use crate::state::CatalogHandle;
-use crate::words::{opening as words, summary};
 
 const STEP_EVERY: Duration = Duration::from_millis(600);
 /// The count of shown entries that stands for the whole run.
@@ -48,9 +48,9 @@ pub fn show(
     let tone = attribute(move || Some(if verdict()?.is_broken() { "bad" } else { "good" }));
     let sentence = text(move || {
         if shown.get() == UNPLAYED {
-            return words::unplayed(scene.button);
+            return unplayed(scene.button);
         }
-        let Some(verdict) = verdict() else { return words::PLAYING.to_owned() };
+        let Some(verdict) = verdict() else { return "The run plays, step by step.".to_owned() };
         let describe = if verdict.is_broken() { summary::breaches } else { summary::verdict };
         let headline = catalog.with_value(|catalog| describe(&verdict, catalog));
         format!("{headline}. {}", endings.get(side.get()).map_or("", String::as_str))
@@ -69,8 +69,13 @@ pub fn show(
         {controls(scene, side, Callback::new(move |()| step_from(UNPLAYED)))}
         <p class="opening-verdict" role="status" data-tone=tone>{sentence}</p>
         <div>{timeline}</div>
-        <p class="opening-source quiet">{words::RECORDED_RUN}</p>
-        <a class="opening-link live-only" href=address>{words::IN_LAB}</a>
+        <p class="opening-source quiet">"Recorded from real transactions on SQLite."</p>
+        <a class="opening-link live-only" href=address>"Open in the lab"</a>
     }
     .into_any()
+}
+
+/// The sentence above a timeline that has not been played.
+fn unplayed(button: &str) -> String {
+    format!("Press \u{201c}{button}\u{201d}.")
 }

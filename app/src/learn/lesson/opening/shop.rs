@@ -5,12 +5,14 @@ use model::shop::Protections;
 use model::shop::scenes::SceneSpec;
 
 use super::{controls, first_side};
-use crate::pages::dashboard::scene_link;
-use crate::pages::lesson::plan::RecordedTrigger;
-use crate::parts::shop_stage::{self, Extras, Player, Scene, Surroundings, Verdict};
+use crate::dashboard::scene_link;
+use crate::dashboard::stage::{self, Extras, Player, Scene, Surroundings, Verdict};
+use crate::dashboard::text::verdicts::Outcome;
+use crate::learn::lesson::plan::RecordedTrigger;
 use crate::platform::reactive::attribute;
-use crate::words::dashboard::result::Outcome;
-use crate::words::opening as words;
+
+const RECORDED_SHOP: &str =
+    "Recorded from real transactions on SQLite and the embedded broker. Faults and servers are simulated.";
 
 /// One side's scene, and the audit's verdict on it.
 struct RecordedSide {
@@ -22,7 +24,7 @@ impl RecordedSide {
     /// The last trigger has the verdict, and the traces of the whole side.
     fn new(spec: &'static SceneSpec, index: usize, triggers: Vec<RecordedTrigger>) -> Self {
         let (results, mut traces): (Vec<_>, Vec<_>) = triggers.into_iter().unzip();
-        let headline = results.last().map(shop_stage::triggers::headline);
+        let headline = results.last().map(stage::triggers::headline);
         let verdict =
             headline.filter(|(outcome, _)| *outcome != Outcome::Waiting).map(|(outcome, sentence)| Verdict {
                 sentence: format!("{sentence}."),
@@ -57,9 +59,9 @@ pub fn show(spec: &'static SceneSpec, sides: Vec<Vec<RecordedTrigger>>) -> AnyVi
     let address = attribute(move || scene_link::address(spec.sides.get(side.get())?));
     view! {
         {controls(spec, side, play)}
-        {shop_stage::stage(player, around, Some(extras))}
-        <p class="opening-source quiet">{words::RECORDED_SHOP}</p>
-        <a class="opening-link live-only" href=address data-testid="scene-dashboard">{words::IN_DASHBOARD}</a>
+        {stage::stage(player, around, Some(extras))}
+        <p class="opening-source quiet">{RECORDED_SHOP}</p>
+        <a class="opening-link live-only" href=address data-testid="scene-dashboard">"Open in the dashboard"</a>
     }
     .into_any()
 }

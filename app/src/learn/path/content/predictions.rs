@@ -1,7 +1,5 @@
 //! Holds the question that each scene of the essentials asks before it plays.
 
-pub const PREDICT: &str = "Predict: ";
-
 /// A question about the side on which a scene opens.
 #[derive(PartialEq, Eq)]
 pub struct Prediction {

@@ -5,19 +5,6 @@ pub const ABOUT: &str =
     "The learning path ends here, on one sheet. Print it (Ctrl+P or \u{2318}P) for your next code review.";
 /// Other names of the page, which search matches.
 pub const ALSO: [&str; 3] = ["summary", "cheat sheet", "checklist"];
-pub const TEST: &str = "Test your own code";
-pub const PROGRESS: &str = "Your progress";
-pub const ONWARD: &str = "To search your own service for races, lost events and duplicates, run `interleave test`. \
-    A fix stops only new damage: ";
-pub const REPAIR: &str = "find and repair the old.";
-pub const IN_SCENE: &str = "Code in the scene";
-pub const FAILURE: &str = "Failure";
-pub const SYMPTOM: &str = "Symptom";
-pub const FIX: &str = "Fix";
-pub const COST: &str = "Cost";
-pub const RECIPE: &str = "Recipe";
-pub const MET: &str = "The failures that you met";
-pub const OTHERS: &str = "More failures, on the full path";
 
 /// Says how much of a track the learner has done.
 pub fn ending(track: &str, done: usize, all: usize) -> String {

@@ -7,10 +7,22 @@ use model::view::fold::{
 
 use super::Frame;
 use super::text::{below, body_text, letters, line, small_letters, title};
-use crate::stage::marks::{lock, lock_width};
-use crate::stage::picture::counted;
-use crate::stage::shape::{Fill, Ink, Point, Shape};
-use crate::words::stage as words;
+use crate::pictures::diagram::marks::{lock, lock_width};
+use crate::pictures::diagram::picture::counted;
+use crate::pictures::diagram::shape::{Fill, Ink, Point, Shape};
+use crate::pictures::diagram::{labels, map};
+
+/// Labels an empty box on the map, during the run and after it.
+const VACANT: [&str; 2] = ["nothing yet", "empty"];
+/// The legend of the messages in a partition's box.
+const MESSAGE_SIGNS: [&str; 2] = ["waiting message", "delivered message, not acknowledged"];
+/// The legend of the rows in the outbox's box.
+const ROW_SIGNS: [&str; 4] = [
+    "unsent row",
+    "published row, not yet marked as sent",
+    "row marked as sent",
+    "row that cannot be sent, or is blocked by one",
+];
 
 /// Half the size of the symbol for an outbox row or a message.
 const SYMBOL_R: f64 = 4.0;
@@ -58,11 +70,11 @@ pub(super) fn draw(stage: &FoldedRun, lane: usize, frame: Frame, is_dead: bool, 
     }
     title(frame, name, out);
     let held = match (stage.rows.get(&row.name), key) {
-        _ if let Some(committed) = stage.committed(lane) => words::uncommitted(committed, amount),
-        (Some(counter), _) => words::row(amount, counter.version, &counter.last_op),
-        (None, Some(_)) if row.name.starts_with(VIEW) && amount > 0 => words::version(amount),
-        (None, Some(_)) => words::NO_ROW.to_owned(),
-        (None, None) => words::in_it(counted(stage, &row.name), amount),
+        _ if let Some(committed) = stage.committed(lane) => uncommitted(committed, amount),
+        (Some(counter), _) => row_text(amount, counter.version, &counter.last_op),
+        (None, Some(_)) if row.name.starts_with(VIEW) && amount > 0 => version(amount),
+        (None, Some(_)) => map::NO_ROW.to_owned(),
+        (None, None) => in_it(counted(stage, &row.name), amount),
     };
     body_text(frame, &held, Ink::Text, out);
 }
@@ -71,11 +83,8 @@ pub(super) fn draw(stage: &FoldedRun, lane: usize, frame: Frame, is_dead: bool, 
 pub(super) fn holder(stage: &FoldedRun, lane: usize, Frame { x, y, w, .. }: Frame, out: &mut Vec<Shape>) {
     let believed = stage.leases.believed(lane);
     let is_gone = believed.is_some() && stage.token(lane) != believed;
-    let forms: [fn(u64) -> String; 2] = if is_gone {
-        [words::lease_gone, words::short_lease_gone]
-    } else {
-        [words::lease, words::short_lease]
-    };
+    let forms: [fn(u64) -> String; 2] =
+        if is_gone { [lease_gone, short_lease_gone] } else { [labels::lease, labels::short_lease] };
     let lease = believed.map(|token| forms[usize::from(lock_width(&forms[0](token), false) > w)](token));
     if let Some(holder) = stage.holder(lane).or(lease.as_deref()) {
         let wide = lock_width(holder, true).min(w);
@@ -92,7 +101,7 @@ pub(super) fn ring(frame: Frame, ink: Ink, out: &mut Vec<Shape>) {
 /// Draws the placeholder of an empty column. An empty broker may be all that went wrong.
 pub(super) fn vacant(frame: Frame, is_over: bool, out: &mut Vec<Shape>) {
     out.push(Shape::Line { points: around(frame, 0.0), ink: Ink::Faint, width: 1.0, dashed: true });
-    line(frame, words::VACANT[usize::from(is_over)], frame.h / 2.0 + 4.0, Ink::Faint, out);
+    line(frame, VACANT[usize::from(is_over)], frame.h / 2.0 + 4.0, Ink::Faint, out);
 }
 
 pub(super) fn around(Frame { x, y, w, h, .. }: Frame, by: f64) -> Vec<Point> {
@@ -103,7 +112,7 @@ pub(super) fn around(Frame { x, y, w, h, .. }: Frame, by: f64) -> Vec<Point> {
 fn actor(stage: &FoldedRun, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<Shape>) {
     let Frame { x, y, w, h, is_compact, .. } = frame;
     let (doing, about) =
-        if is_dead { (ActorActivity::Dead, words::CRASHED.to_owned()) } else { stage.doing(lane) };
+        if is_dead { (ActorActivity::Dead, "crashed".to_owned()) } else { stage.doing(lane) };
     out.push(Shape::Bar { x, y, w, h, ink: Ink::Paper, fill: Fill::Solid });
     if matches!(doing, ActorActivity::Works | ActorActivity::InTransaction) {
         out.push(Shape::Bar { x, y, w, h, ink: Ink::Operation, fill: Fill::Solid });
@@ -133,23 +142,23 @@ fn actor(stage: &FoldedRun, lane: usize, frame: Frame, is_dead: bool, out: &mut 
     let is_at_work = matches!(doing, ActorActivity::Works | ActorActivity::InTransaction);
     if let Some((amount, now)) = stage.has_read(lane).filter(|_| is_at_work) {
         let ink = if now.is_some() { Ink::Trouble } else { Ink::Text };
-        body_text(frame, &words::has_read(amount, now), ink, out);
+        body_text(frame, &has_read(amount, now), ink, out);
     } else {
         let about = if is_at_work {
-            words::at_work(&about, doing == ActorActivity::InTransaction, small_letters(frame))
+            at_work(&about, doing == ActorActivity::InTransaction, small_letters(frame))
         } else {
             about
         };
         // The blocker's name matters more than the name of the lock.
         let is_long = doing == ActorActivity::Waits && about.len() + WRAP_LETTERS > 2 * small_letters(frame);
-        let about = if is_long && about.contains("behind") { words::short_wait(&about) } else { about };
+        let about = if is_long && about.contains("behind") { labels::short_wait(&about) } else { about };
         // A relay has no long-running operation, but it is still working between its steps.
         let was_busy = matches!(
             stage.lanes[lane].last_kind,
             Some(MarkKind::Read | MarkKind::Write | MarkKind::Insufficient | MarkKind::Publish)
         );
         let is_idle = doing == ActorActivity::Nothing && (stage.is_over || !was_busy);
-        let about = if is_idle { words::IDLE } else { &about };
+        let about = if is_idle { "idle" } else { &about };
         body_text(frame, about, Ink::Faint, out);
     }
 }
@@ -162,7 +171,7 @@ fn partition(stage: &FoldedRun, lane: usize, frame: Frame, out: &mut Vec<Shape>)
         let fill = if *is_delivered { Fill::Solid } else { Fill::Outline };
         out.push(Shape::Circle { at, r: SYMBOL_R, ink: Ink::Message, fill });
     }
-    below(frame, &words::partition(waiting, lying.len() - waiting), out);
+    below(frame, &partition_text(waiting, lying.len() - waiting), out);
 }
 
 /// Draws the outbox's rows in order: filled if sent, outlined if not, and crossed out if parked.
@@ -176,12 +185,12 @@ fn outbox(stage: &FoldedRun, waiting: i64, frame: Frame, out: &mut Vec<Shape>) {
     for (at, row) in room.iter().copied().zip(shown) {
         out.extend(row_symbol(&stage.outbox.standing(row), at));
     }
-    below(frame, &words::outbox(waiting), out);
+    below(frame, &outbox_text(waiting), out);
     // In the stacked layout, the arrows start below the box.
     if let Some(since_us) = stage.outbox.oldest_since_us().filter(|_| !frame.is_stacked) {
         // This line is outside the box, so it may be wider.
         let room = Frame { w: 3.0 * frame.w, ..frame };
-        line(room, &words::oldest(stage.end_us.saturating_sub(since_us)), frame.h + 18.0, Ink::Wait, out);
+        line(room, &oldest(stage.end_us.saturating_sub(since_us)), frame.h + 18.0, Ink::Wait, out);
     }
 }
 
@@ -211,8 +220,8 @@ pub fn key(at: Point, has_messages: bool, has_outbox: bool) -> Vec<(Vec<Shape>, 
     let rows =
         [OutboxRowStatus::Waits, OutboxRowStatus::Unmarked, OutboxRowStatus::Sent, OutboxRowStatus::Parked];
     let rows = rows.map(|standing| row_symbol(&standing, at));
-    let messages = messages.into_iter().zip(words::MESSAGE_SIGNS).filter(|_| has_messages);
-    messages.chain(rows.into_iter().zip(words::ROW_SIGNS).filter(|_| has_outbox)).collect()
+    let messages = messages.into_iter().zip(MESSAGE_SIGNS).filter(|_| has_messages);
+    messages.chain(rows.into_iter().zip(ROW_SIGNS).filter(|_| has_outbox)).collect()
 }
 
 /// Returns the positions of up to `count` symbols in one line, as many as fit.
@@ -221,4 +230,78 @@ fn symbol_positions(frame: Frame, count: usize) -> Vec<(f64, f64)> {
     let room = ((frame.w - 2.0 * step) / step).max(1.0) as usize;
     let y = frame.y + frame.h * 0.55;
     (0..count.min(room)).map(|place| (frame.x + step + place as f64 * step, y)).collect()
+}
+
+/// The state of an actor that works on an operation or a message. `letters` is the width of a line.
+fn at_work(about: &str, is_in_transaction: bool, letters: usize) -> String {
+    const INSIDE: &str = "in a transaction";
+    match (about.is_empty(), is_in_transaction) {
+        (true, false) => String::new(),
+        (true, true) => INSIDE.to_owned(),
+        (false, false) => format!("working on {about}"),
+        (false, true) if letters < INSIDE.len() => format!("{about}, uncommitted"),
+        (false, true) => format!("{about}, {INSIDE}"),
+    }
+}
+
+/// A row's committed value, if any, and its uncommitted value.
+fn uncommitted(committed: Option<i64>, written: i64) -> String {
+    let committed = committed.map_or_else(|| map::NO_ROW.to_owned(), |amount| amount.to_string());
+    format!("{committed}; {written} not committed")
+}
+
+/// Labels a holder that has not noticed that its lease expired.
+fn lease_gone(number: u64) -> String {
+    format!("lease {number} is gone")
+}
+
+/// The label of an expired lease in a narrow box.
+fn short_lease_gone(number: u64) -> String {
+    format!("L{number} gone")
+}
+
+/// The value that an actor has read, and the current value if that differs.
+fn has_read(amount: &str, now: Option<i64>) -> String {
+    let version = if amount.starts_with('v') { "v" } else { "" };
+    let now = now.map(|now| format!(", now {version}{now}")).unwrap_or_default();
+    match amount {
+        "there" | "known" => "has found it".to_owned(),
+        "not there" | "not known" => "has found nothing".to_owned(),
+        _ => format!("has read {amount}{now}"),
+    }
+}
+
+/// A row's value, version and writer.
+fn row_text(amount: i64, version: i64, by: &str) -> String {
+    format!("{amount}, version {version}, by {by}")
+}
+
+/// A row's version.
+fn version(version: i64) -> String {
+    format!("version {version}")
+}
+
+/// The size of a table.
+fn in_it(counted: &str, amount: i64) -> String {
+    format!("{counted}: {amount}")
+}
+
+/// The waiting and the delivered messages of a partition.
+fn partition_text(waiting: usize, handed_out: usize) -> String {
+    match (waiting, handed_out) {
+        (0, 0) => "none waiting".to_owned(),
+        (_, 0) => format!("{waiting} waiting"),
+        (0, _) => format!("{handed_out} unacked"),
+        _ => format!("{waiting} wait, {handed_out} out"),
+    }
+}
+
+/// The age of the oldest unsent row.
+fn oldest(us: u64) -> String {
+    format!("oldest {}", crate::ui::units::duration(us))
+}
+
+/// The rows that the relay has not marked as sent.
+fn outbox_text(waiting: i64) -> String {
+    format!("{waiting} waiting")
 }

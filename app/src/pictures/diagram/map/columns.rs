@@ -5,9 +5,10 @@ use model::spec::names::{DEAD_LETTERS, OUTBOX};
 use model::view::fold::{FoldedRun, Lane, LaneKind, PROVIDER};
 
 use super::{boxes, lock_service};
-use crate::stage::picture::DiagramOptions;
-use crate::stage::shape::{Anchor, Ink, Point, Shape};
-use crate::words::{outages, stage as words};
+use crate::pictures::diagram::labels;
+use crate::pictures::diagram::picture::DiagramOptions;
+use crate::pictures::diagram::shape::{Anchor, Ink, Point, Shape};
+use crate::pictures::outage_labels;
 
 /// The columns from left to right.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -55,18 +56,18 @@ impl Column {
     /// Returns the column's heading, which also says if it is unreachable.
     pub(super) fn head(self, at: Point, stage: &FoldedRun, look: &DiagramOptions) -> Shape {
         let words = match self {
-            Self::Clients => words::CLIENTS,
-            Self::Services => words::SERVICES,
-            Self::Outbox | Self::Storage => words::DATABASE,
-            Self::Provider => words::EXTERNAL,
-            Self::LockService => words::LOCK_SERVICE,
-            Self::Relays => words::SENDERS,
-            Self::Broker if look.shares_queue => words::SHARED_QUEUE,
-            Self::Broker => words::BROKER,
-            Self::Consumers => words::CONSUMERS,
+            Self::Clients => "clients",
+            Self::Services => "services",
+            Self::Outbox | Self::Storage => "database",
+            Self::Provider => "external",
+            Self::LockService => "lock service",
+            Self::Relays => "senders",
+            Self::Broker if look.shares_queue => labels::SHARED_QUEUE,
+            Self::Broker => "broker",
+            Self::Consumers => "consumers",
         };
         let (words, ink) = match self.port().and_then(|port| stage.outage(port)) {
-            Some(outage) => (outages::is_down(words, outage.manner), Ink::Trouble),
+            Some(outage) => (outage_labels::is_down(words, outage.manner), Ink::Trouble),
             None => (words.into(), Ink::Faint),
         };
         Shape::Text { at, words, ink, anchor: Anchor::Start, large: false }

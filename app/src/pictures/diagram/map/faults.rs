@@ -5,9 +5,9 @@ use model::view::fold::{FoldedRun, Mark, MarkKind, PROVIDER};
 
 use super::boxes::around;
 use super::{Column, Frame, GAP, STACK_BELOW_PX, grouped};
-use crate::stage::picture::{Badge, DiagramOptions, Violation};
-use crate::stage::shape::{Ink, Point, Shape};
-use crate::words::stage as words;
+use crate::pictures::diagram::labels;
+use crate::pictures::diagram::picture::{Badge, DiagramOptions, Violation};
+use crate::pictures::diagram::shape::{Ink, Point, Shape};
 
 /// The gap between an unreachable box and the dashed line around it.
 const OUTLINE_GAP_PX: f64 = 3.0;
@@ -48,7 +48,7 @@ pub(super) fn never_sent(
         |breach: &&Violation| breach.is_unsent && (look.lit.is_empty() || look.lit.contains(&breach.seq));
     let mark = look.breaches.iter().find(is_shown).and_then(|breach| stage.mark_of(breach.seq));
     let Some(sender) = mark.and_then(|mark| frames.get(mark.lane)) else { return };
-    failed_path(*sender, broker, words::NEVER_SENT, frames, out);
+    failed_path(*sender, broker, labels::NEVER_SENT, frames, out);
 }
 
 /// Draws the failed path to the broker, if this step could not reach it.

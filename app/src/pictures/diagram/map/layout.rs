@@ -3,7 +3,7 @@
 use model::view::fold::{FoldedRun, PROVIDER};
 
 use super::{Column, Frame, GAP, HEIGHTS, Layout, STACK_BELOW_PX, grouped, lock_service};
-use crate::stage::picture::DiagramOptions;
+use crate::pictures::diagram::picture::DiagramOptions;
 
 /// The gap between boxes in a crowded column, which must fit into view.
 const CROWD_GAP: f64 = 5.0;

@@ -6,8 +6,8 @@ use model::view::fold::FoldedRun;
 
 use super::Frame;
 use super::text::{body_text, title};
-use crate::stage::shape::{Fill, Ink, Shape};
-use crate::words::stage as words;
+use crate::pictures::diagram::labels::lease;
+use crate::pictures::diagram::shape::{Fill, Ink, Shape};
 
 /// The radius of a node, and the distance from one node to the next.
 const NODE_R: f64 = 5.0;
@@ -25,7 +25,7 @@ pub(super) fn draw(stage: &FoldedRun, frame: Frame, out: &mut Vec<Shape>) {
     let Frame { x, y, w, h, is_compact, .. } = frame;
     out.push(Shape::Bar { x, y, w, h, ink: Ink::Paper, fill: Fill::Solid });
     out.push(Shape::Bar { x, y, w, h, ink: Ink::Transaction, fill: Fill::Outline });
-    title(frame, words::lock_service(&stage.leases.service), out);
+    title(frame, lock_service(&stage.leases.service), out);
     let nodes =
         OutageTarget::ALL.into_iter().filter_map(|port| Some((port.node()?, stage.outage(port).is_some())));
     let nodes: Vec<(u64, bool)> = nodes.filter(|_| stage.leases.service == RAFT).collect();
@@ -44,5 +44,30 @@ pub(super) fn draw(stage: &FoldedRun, frame: Frame, out: &mut Vec<Shape>) {
     let holders: Vec<(&str, u64)> = stage.leases.holders().filter_map(holder).collect();
     let cut: Vec<u64> = nodes.iter().filter(|(_, is_cut)| *is_cut).map(|(number, _)| *number).collect();
     let is_in_doubt = stage.leases.holders().any(|lane| stage.is_in_doubt(lane));
-    body_text(frame, &words::leases(&holders, is_in_doubt, &cut), Ink::Text, out);
+    body_text(frame, &leases(&holders, is_in_doubt, &cut), Ink::Text, out);
+}
+
+/// The lock service's title, from its name in a spec.
+fn lock_service(name: &str) -> &'static str {
+    match name {
+        "raft" => "Raft",
+        "zookeeper" => "ZooKeeper",
+        _ => "lease table",
+    }
+}
+
+/// The lock service's state: the holders with their tokens, whether a lease may have expired, and the partitioned
+/// nodes.
+fn leases(holders: &[(&str, u64)], is_in_doubt: bool, cut: &[u64]) -> String {
+    let held = match holders {
+        [] => "no lease is held".to_owned(),
+        [(holder, token)] if is_in_doubt => format!("{holder} may have lost {}", lease(*token)),
+        [(holder, token)] => format!("{holder} has {}", lease(*token)),
+        _ => format!("{} leases are held", holders.len()),
+    };
+    match cut {
+        [] => held,
+        [node] => format!("{held}; node {node} cut off"),
+        _ => format!("{held}; {} nodes cut off", cut.len()),
+    }
 }

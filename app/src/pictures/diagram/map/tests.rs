@@ -4,9 +4,9 @@ use model::journal::event::{Entry, Event, Outcome};
 use model::view::fold::FoldedRun;
 
 use super::*;
-use crate::stage::axis::Axis;
-use crate::stage::picture::{View, Violation};
-use crate::stage::svg::travelling;
+use crate::pictures::diagram::axis::Axis;
+use crate::pictures::diagram::picture::{View, Violation};
+use crate::pictures::diagram::svg::travelling;
 
 fn look(width: f64) -> DiagramOptions {
     DiagramOptions { view: View::Map, ..DiagramOptions::still(width, Axis::Entries, Vec::new()) }

@@ -1,8 +1,8 @@
 //! Fits text into the map's boxes by wrapping or truncating it.
 
 use super::Frame;
-use crate::stage::picture::{clip, squeeze};
-use crate::stage::shape::{Anchor, Ink, Shape, TYPE_PX};
+use crate::pictures::diagram::picture::{clip, squeeze};
+use crate::pictures::diagram::shape::{Anchor, Ink, Shape, TYPE_PX};
 
 /// The approximate width of a character of a name, in normal and in large type.
 const LETTERS_PX: [f64; 2] = [7.2, 8.6];

@@ -1,10 +1,11 @@
 //! Draws outages as background bands and load changes as lines.
 
+use model::journal::event::Load;
 use model::view::fold::Outage;
 
 use super::{Drawing, LETTER_PX};
-use crate::stage::shape::{Anchor, Fill, Ink, Shape};
-use crate::words::{load, outages as words};
+use crate::pictures::diagram::shape::{Anchor, Fill, Ink, Shape};
+use crate::pictures::{load_labels, outage_labels};
 
 /// The y coordinate of the first line of labels, and the line height.
 const WORDS_Y: f64 = 11.0;
@@ -41,7 +42,7 @@ impl Drawing<'_> {
             self.top_label(
                 &mut lines,
                 from,
-                words::is_down(&words::port(outage.port), outage.manner),
+                outage_labels::is_down(&outage_labels::port(outage.port), outage.manner),
                 Ink::Trouble,
             );
         }
@@ -53,14 +54,14 @@ impl Drawing<'_> {
             let x = self.scale.at(seq, at_us);
             if self.stage.outages.iter().any(goes_on) && (self.scale.left..=self.scale.right).contains(&x) {
                 self.shapes.push(Shape::rule((x, self.top), (x, self.places.height), Ink::Done));
-                self.top_label(&mut lines, x, words::is_back(&words::port(outage.port)), Ink::Done);
+                self.top_label(&mut lines, x, is_back(&outage_labels::port(outage.port)), Ink::Done);
             }
         }
         for ((seq, at_us), load) in &self.stage.loads {
             let x = self.scale.at(*seq, *at_us);
             if (self.scale.left..=self.scale.right).contains(&x) {
                 self.shapes.push(Shape::rule((x, self.top), (x, self.places.height), Ink::Faint));
-                self.top_label(&mut lines, x, load::mark(load), Ink::Faint);
+                self.top_label(&mut lines, x, mark(load), Ink::Faint);
             }
         }
     }
@@ -79,4 +80,14 @@ impl Drawing<'_> {
         let (at, anchor) = ((from + INDENT_PX, self.top + WORDS_Y + line as f64 * LINE_PX), Anchor::Start);
         self.shapes.push(Shape::Text { at, words, ink, anchor, large: false });
     }
+}
+
+/// The label in the diagram where the load changed.
+fn mark(load: &Load) -> String {
+    format!("{} {}", load_labels::who(&load.actors, load.count), load_labels::share(load.percent))
+}
+
+/// The label where one outage ends while another continues.
+fn is_back(port: &str) -> String {
+    format!("{port} is back")
 }

@@ -1,9 +1,8 @@
 //! Draws the time grid and its labels.
 
 use super::Drawing;
-use crate::stage::shape::{Anchor, Ink, Shape};
-use crate::words::stage::UNEVEN;
-use crate::words::units::duration;
+use crate::pictures::diagram::shape::{Anchor, Ink, Shape};
+use crate::ui::units::duration;
 
 /// The height of the time labels below the lanes.
 pub(super) const HEIGHT: f64 = 16.0;
@@ -13,7 +12,7 @@ const FOOT: f64 = 5.0;
 impl Drawing<'_> {
     /// Draws the note that the axis is not linear, so that bars are not read as durations.
     pub(super) fn uneven(&mut self) {
-        let (at, words) = ((0.0, self.places.height - FOOT), UNEVEN.to_owned());
+        let (at, words) = ((0.0, self.places.height - FOOT), "not to scale".to_owned());
         self.shapes.push(Shape::Text { at, words, ink: Ink::Faint, anchor: Anchor::Start, large: false });
     }
 

@@ -9,9 +9,9 @@ use model::view::fold::{FoldedRun, LaneKind, MarkKind};
 
 pub(super) use self::key::Key;
 use super::Drawing;
-use crate::stage::axis::{SPACED_MAX, Scale, Slices};
-use crate::stage::marks::{idle, is_trouble};
-use crate::stage::shape::{Fill, Ink, Shape};
+use crate::pictures::diagram::axis::{SPACED_MAX, Scale, Slices};
+use crate::pictures::diagram::marks::{idle, is_trouble};
+use crate::pictures::diagram::shape::{Fill, Ink, Shape};
 
 /// The minimum width per mark of the busiest actor. With less, its marks would overlap.
 const APART_PX: f64 = 6.0;

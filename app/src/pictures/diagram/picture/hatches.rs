@@ -3,8 +3,8 @@
 use model::view::fold::{Lane, Span, SpanKind};
 
 use super::Drawing;
-use crate::stage::lanes::LaneBounds;
-use crate::stage::shape::{Fill, Ink, Shape};
+use crate::pictures::diagram::lanes::LaneBounds;
+use crate::pictures::diagram::shape::{Fill, Ink, Shape};
 
 /// The minimum width in which a slanted line is visible.
 const HATCH_PX: f64 = 4.0;

@@ -4,8 +4,8 @@ use model::spec::names::{ORDERS, OUTBOX, PAUSED_LABEL};
 use model::view::fold::{LaneKind, Mark, MarkKind, SpanKind};
 
 use super::{Drawing, half, leases};
-use crate::stage::marks::{self, ABOVE_PX, WORDS_PX};
-use crate::words::stage as words;
+use crate::pictures::diagram::labels;
+use crate::pictures::diagram::marks::{self, ABOVE_PX, WORDS_PX};
 
 /// The minimum width of an entry at which a write names its table.
 const NAMED_PX: f64 = 24.0;
@@ -89,7 +89,7 @@ impl Drawing<'_> {
         let is_wide = entry_px >= WIDE_PX;
         match mark.kind {
             MarkKind::Call if is_wide => return Some(mark.label.to_string()),
-            MarkKind::Idle if is_wide && mark.label.is_empty() => return Some(words::FINDS_NOTHING.into()),
+            MarkKind::Idle if is_wide && mark.label.is_empty() => return Some("finds nothing".into()),
             _ => {}
         }
         if !self.stage.has_messages() {
@@ -107,10 +107,15 @@ impl Drawing<'_> {
             MarkKind::Write if mark.label.is_empty() && entry_px >= NAMED_PX => Some(table.to_string()),
             // The order's event has the same label, and may follow directly.
             MarkKind::Write if table == ORDERS && is_wide && !mark.label.contains(' ') => {
-                Some(words::amount(false, &mark.label))
+                Some(labels::amount(false, &mark.label))
             }
-            MarkKind::Read if table == OUTBOX && is_count => Some(words::finds(&mark.label)),
+            MarkKind::Read if table == OUTBOX && is_count => Some(finds(&mark.label)),
             _ => None,
         }
     }
+}
+
+/// Labels a relay's poll of the outbox.
+fn finds(rows: &str) -> String {
+    format!("finds {rows}")
 }

@@ -4,9 +4,9 @@ use model::view::fold::Span;
 
 use super::spans::LABELLED_HALF_HEIGHT_MIN;
 use super::{Drawing, LETTER_PX, half};
-use crate::stage::axis::Axis;
-use crate::stage::shape::{Anchor, Fill, Ink, Shape};
-use crate::words::stage as words;
+use crate::pictures::diagram::axis::Axis;
+use crate::pictures::diagram::labels;
+use crate::pictures::diagram::shape::{Anchor, Fill, Ink, Shape};
 
 /// The height of a lease's bar, and its gap to the holder's bar.
 const HEIGHT_PX: f64 = 4.0;
@@ -34,12 +34,17 @@ impl Drawing<'_> {
             self.shapes.push(Shape::Line { points, ink, width: HEIGHT_PX / 2.0, dashed: true });
         }
         let of = lease.label.rsplit(' ').next().filter(|_| stage.leases.are_several());
-        let whole = [words::lease(lease.attempt), words::short_lease(lease.attempt)];
-        let named = of.into_iter().flat_map(|of| whole.iter().map(move |lease| words::of(lease, of)));
+        let whole = [labels::lease(lease.attempt), labels::short_lease(lease.attempt)];
+        let named = of.into_iter().flat_map(|of| whole.iter().map(move |lease| of_text(lease, of)));
         let fits = |words: &String| to - from >= words.len() as f64 * LETTER_PX;
         if let Some(words) = named.chain(whole.iter().cloned()).find(fits) {
             let (at, ink) = ((from + 2.0, y - 3.0), Ink::Text);
             self.shapes.push(Shape::Text { at, words, ink, anchor: Anchor::Start, large: false });
         }
     }
+}
+
+/// A lease where there are several, with the key of its row.
+fn of_text(lease: &str, key: &str) -> String {
+    format!("{lease} of {key}")
 }

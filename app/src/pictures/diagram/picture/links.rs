@@ -5,9 +5,8 @@ use model::view::fold::{Arc, LaneKind, Mark, MarkKind};
 use super::columns::stands_alone;
 use super::rings::RING_R;
 use super::{Drawing, half};
-use crate::stage::marks::{self, CROWD_PX, MarkSpace, RETRY_PX};
-use crate::stage::shape::{Anchor, Fill, Ink, Point, Shape};
-use crate::words::stage as words;
+use crate::pictures::diagram::marks::{self, CROWD_PX, MarkSpace, RETRY_PX};
+use crate::pictures::diagram::shape::{Anchor, Fill, Ink, Point, Shape};
 
 /// The most message paths that are drawn in a dense diagram.
 const FLIGHTS_MAX: usize = 30;
@@ -187,7 +186,7 @@ impl Drawing<'_> {
             // The label goes inside the row's band, or above the line if that is at zero. The amount is to its right.
             let y =
                 if level + FENCE_PX <= place.ground() { level + FENCE_PX } else { level - FENCE_PX / 2.0 };
-            let (words, ink, anchor) = (words::fence(token), Ink::Transaction, Anchor::End);
+            let (words, ink, anchor) = (fence(token), Ink::Transaction, Anchor::End);
             let at =
                 ((x - BESIDE_DOT_PX).max(self.gutter + 2.0 * marks::half_width(&words, self.look.large)), y);
             self.shapes.push(Shape::Text { at, words, ink, anchor, large: false });
@@ -280,7 +279,7 @@ impl Drawing<'_> {
         }
         self.shapes.extend(Shape::cross((x, y), CROSS_R, Ink::Trouble));
         if is_emphasized && entry_px >= LOST_PX {
-            self.shapes.push(Shape::label((x - CROSS_R - 14.0, y + 4.0), words::LOST, Ink::Trouble));
+            self.shapes.push(Shape::label((x - CROSS_R - 14.0, y + 4.0), "lost", Ink::Trouble));
         }
     }
 
@@ -302,4 +301,9 @@ impl Drawing<'_> {
         message_path.push(to);
         message_path
     }
+}
+
+/// Labels a raised fencing token on a row.
+fn fence(token: i64) -> String {
+    format!("fence {token}")
 }

@@ -1,7 +1,7 @@
 //! Defines the view settings from which a run's diagram is drawn.
 
 use super::{HistogramExtent, View, Violation};
-use crate::stage::axis::{Axis, Zoom};
+use crate::pictures::diagram::axis::{Axis, Zoom};
 
 /// The settings with which a diagram is drawn.
 #[derive(Debug, Clone, PartialEq)]

@@ -3,8 +3,8 @@
 use model::view::fold::MarkKind;
 
 use super::Drawing;
-use crate::stage::shape::{Anchor, Ink, Shape};
-use crate::words;
+use crate::pictures::diagram::shape::{Anchor, Ink, Shape};
+use crate::ui::labels;
 
 /// The offset from a mark to its number, which goes to the lower left. The label is above the mark, and the next mark
 /// to its right.
@@ -46,7 +46,7 @@ impl Drawing<'_> {
             ];
             let number = |(at, anchor)| Shape::Text {
                 at,
-                words: words::cited(*seq),
+                words: labels::cited(*seq),
                 ink: Ink::Read,
                 anchor,
                 large: false,

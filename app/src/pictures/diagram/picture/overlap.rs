@@ -1,7 +1,7 @@
 //! Removes the less important label where two labels overlap.
 
 use super::{Drawing, LETTER_PX};
-use crate::stage::shape::{Anchor, Fill, Ink, Shape};
+use crate::pictures::diagram::shape::{Anchor, Fill, Ink, Shape};
 
 /// The height of a line of text above its baseline and below it.
 const ABOVE_PX: f64 = 9.0;

@@ -5,7 +5,7 @@ use std::f64::consts::TAU;
 use model::view::fold::LaneKind;
 
 use super::Drawing;
-use crate::stage::shape::{Fill, Ink, Point, Shape};
+use crate::pictures::diagram::shape::{Fill, Ink, Point, Shape};
 
 /// A ring is drawn as a polygon with this many sides.
 const RING_SIDES: u32 = 24;

@@ -4,11 +4,10 @@ use model::spec::names::{LEDGER, PAYMENTS, STOCK, VIEW};
 use model::view::fold::{FoldedRun, Lane, LaneKind, Level, PROVIDER};
 
 use super::Drawing;
-use crate::stage::lanes::LaneBounds;
-use crate::stage::map;
-use crate::stage::marks::half_width;
-use crate::stage::shape::{Anchor, Ink, Point, Shape};
-use crate::words::stage as words;
+use crate::pictures::diagram::lanes::LaneBounds;
+use crate::pictures::diagram::marks::half_width;
+use crate::pictures::diagram::shape::{Anchor, Ink, Point, Shape};
+use crate::pictures::diagram::{labels, map};
 
 /// The height of an amount's digits.
 const AMOUNT_PX: f64 = 8.0;
@@ -29,7 +28,7 @@ pub(super) fn totals_width(stage: &FoldedRun, large: bool) -> f64 {
     let stocks = stage.lanes.iter().filter(|lane| lane.name.starts_with(STOCK));
     let first = stocks.filter_map(|lane| lane.levels.first()).map(|level| level.amount);
     let most = first.chain(stage.sold.values().copied()).fold(0, i64::max);
-    2.0 * half_width(&words::sold_yet_left(most, most, most)[1], large)
+    2.0 * half_width(&sold_yet_left(most, most, most)[1], large)
 }
 
 impl Drawing<'_> {
@@ -56,7 +55,7 @@ impl Drawing<'_> {
                 let gone = words.pop().map(|(at, _)| (at.0 + 2.0, at.1));
                 let label = |at| Shape::Text {
                     at,
-                    words: words::NO_ROW.into(),
+                    words: map::NO_ROW.into(),
                     ink: Ink::Faint,
                     anchor: Anchor::Start,
                     large: false,
@@ -94,7 +93,7 @@ impl Drawing<'_> {
 
     /// Whether a row's insert was rolled back. Such a row does not exist, so it must not show 0.
     fn is_rolled_back(&self, lane: &Lane) -> bool {
-        super::counted(self.stage, &lane.name) == words::VALUE && !self.stage.rows.contains_key(&lane.name)
+        super::counted(self.stage, &lane.name) == labels::VALUE && !self.stage.rows.contains_key(&lane.name)
     }
 
     /// Returns the visible part of a row's line, and the amounts that have space for a label.
@@ -165,7 +164,7 @@ impl Drawing<'_> {
         let is_too_much_left = sold <= of && sold + left > of;
         let ink = if sold > of || is_too_much_left { Ink::Trouble } else { Ink::Faint };
         let lines: &[String] =
-            if is_too_much_left { &words::sold_yet_left(sold, of, left) } else { &words::sold(sold, of) };
+            if is_too_much_left { &sold_yet_left(sold, of, left) } else { &sold_text(sold, of) };
         let place = self.places.lanes[lane];
         let rows = self.stage.lanes.iter().filter(|lane| lane.kind == LaneKind::Row).count();
         // A second line beside another row would seem to belong to that row.
@@ -183,7 +182,7 @@ impl Drawing<'_> {
         let sum = a.saturating_add(b);
         self.draw_total(
             (x, y - LINE_PX),
-            &words::together(sum),
+            &together_text(sum),
             if sum < 0 { Ink::Trouble } else { Ink::Faint },
         );
     }
@@ -196,7 +195,7 @@ impl Drawing<'_> {
             return;
         };
         let ink = if steps == self.stage.steps_told { Ink::Faint } else { Ink::Trouble };
-        self.draw_total((x, y + 4.0), &words::steps(steps, self.stage.steps_told), ink);
+        self.draw_total((x, y + 4.0), &steps_text(steps, self.stage.steps_told), ink);
     }
 
     /// In a finished run, draws the number of charges: if there are too many, if there are none and that is a
@@ -212,7 +211,7 @@ impl Drawing<'_> {
         let is_wrong = asked > 0 && (charges > asked || is_none);
         if is_wrong || is_right {
             let ink = if is_wrong { Ink::Trouble } else { Ink::Faint };
-            self.draw_total((x, y + 4.0), &words::charged(charges, asked), ink);
+            self.draw_total((x, y + 4.0), &charged_text(charges, asked), ink);
         }
     }
 
@@ -290,12 +289,37 @@ impl Steps {
     }
 }
 
+/// The sum of two accounts that cover each other.
+fn together_text(sum: i64) -> [String; 2] {
+    ["a + b:".to_owned(), sum.to_string()]
+}
+
+/// Units sold out of the initial stock, at the end of a row.
+fn sold_text(sold: i64, of: i64) -> [String; 2] {
+    [format!("{sold} sold"), format!("of {of}")]
+}
+
+/// Units sold and left, if the row shows more stock than can be left.
+fn sold_yet_left(sold: i64, of: i64, left: i64) -> [String; 3] {
+    [format!("{sold} sold"), format!("of {of}, yet"), format!("{left} left")]
+}
+
+/// Charges made and charges requested, at the end of the provider's lane.
+fn charged_text(charges: i64, asked: i64) -> [String; 2] {
+    [format!("{charges} for"), format!("{asked} asked")]
+}
+
+/// Steps counted and steps published, at the end of a view's lane.
+fn steps_text(steps: i64, told: i64) -> [String; 2] {
+    [crate::ui::units::count(steps.unsigned_abs(), "step", "steps"), format!("of {told}")]
+}
+
 #[cfg(test)]
 mod tests {
     use super::super::tests::{look, lost_update};
     use super::super::{DiagramOptions, Picture};
     use super::*;
-    use crate::stage::axis::Zoom;
+    use crate::pictures::diagram::axis::Zoom;
 
     fn shows_text(stage: &FoldedRun, look: &DiagramOptions, label: &str) -> bool {
         Picture::of(stage, look)

@@ -3,10 +3,9 @@
 use model::view::fold::{Span, SpanKind};
 
 use super::{Drawing, LETTER_PX, clip, half};
-use crate::stage::lanes::LaneBounds;
-use crate::stage::marks;
-use crate::stage::shape::{Anchor, Fill, Ink, Point, Shape};
-use crate::words::stage as words;
+use crate::pictures::diagram::lanes::LaneBounds;
+use crate::pictures::diagram::shape::{Anchor, Fill, Ink, Point, Shape};
+use crate::pictures::diagram::{labels, marks};
 
 /// The minimum half-height of a bar in which a pause is labelled.
 pub(super) const LABELLED_HALF_HEIGHT_MIN: f64 = 13.0;
@@ -88,7 +87,7 @@ impl Drawing<'_> {
         let (y, w, h) = (middle - half * 0.6, room.max(2.0), half * 1.2);
         self.shapes.push(Shape::Bar { x: from, y, w, h, ink: Ink::Wait, fill: Fill::Hatch });
         // A truncated name is useless.
-        let whole = [words::short_wait(&span.label), words::short_wait("")];
+        let whole = [labels::short_wait(&span.label), labels::short_wait("")];
         let words = whole.iter().find(|words| room >= words.len() as f64 * LETTER_PX);
         let is_labelled = from <= *labelled_to + 1.0;
         if is_labelled || words.is_some() {
@@ -135,7 +134,7 @@ impl Drawing<'_> {
                 // In a low lane, the label would lie on the line.
                 if half >= LABELLED_HALF_HEIGHT_MIN {
                     let at = (from + 10.0, middle + half - 3.0);
-                    self.words(words::short_pause(&span.label), at, room - 16.0, Ink::Faint);
+                    self.words(short_pause(&span.label), at, room - 16.0, Ink::Faint);
                 }
             }
         }
@@ -148,4 +147,9 @@ impl Drawing<'_> {
             self.shapes.push(Shape::Text { at, words, ink, anchor: Anchor::Start, large: false });
         }
     }
+}
+
+/// Shortens the label of a delay before a retry.
+fn short_pause(label: &str) -> &str {
+    if label.starts_with("waits") { "backs off" } else { label }
 }

@@ -6,9 +6,9 @@ use model::spec::catalog::Catalog;
 use model::view::fold::{LaneKind, Mark};
 
 use super::{Drawing, half};
-use crate::stage::marks::{WORDS_PX, half_width, is_trouble};
-use crate::stage::shape::{Anchor, Fill, Ink, Point, Shape};
-use crate::words::stage as words;
+use crate::pictures::diagram::labels;
+use crate::pictures::diagram::marks::{WORDS_PX, half_width, is_trouble};
+use crate::pictures::diagram::shape::{Anchor, Fill, Ink, Point, Shape};
 
 /// The width of these bold labels relative to the labels of marks.
 const BOLD_TIMES: f64 = 1.22;
@@ -160,7 +160,7 @@ impl<'a> Drawing<'a> {
         if entry_px < WORDS_PX {
             return Some((end, 2.0 * UNSENT_R));
         }
-        let (at, words) = ((to_x + 2.0 * UNSENT_R, to_y + 4.0), words::NEVER_SENT.to_owned());
+        let (at, words) = ((to_x + 2.0 * UNSENT_R, to_y + 4.0), labels::NEVER_SENT.to_owned());
         let wide = 3.0 * UNSENT_R + 2.0 * half_width(&words, self.look.large);
         self.shapes.push(Shape::Text { at, words, ink: Ink::Trouble, anchor: Anchor::Start, large: false });
         Some((end, wide))

@@ -4,18 +4,9 @@ use model::journal::event::{Fields, RowRef};
 use model::spec::names::{ACCOUNTS, PAYMENTS, RESERVATIONS, SHIPMENTS, STAMP, STEPS, TAKEN};
 
 use super::{Run, number, text};
-use crate::words::units::count;
+use crate::ui::units::count;
 
-pub(crate) const SUM: &str = "A + B";
-pub(crate) const CENTS: &str = "cents";
-pub(crate) const CHARGES: &str = "known charges";
 pub(crate) const STATUS: &str = "status";
-pub(crate) const BACKLOG: &str = "backlog";
-pub(crate) const UNSENT: &str = "pending";
-pub(crate) const LEASE: &str = "lease";
-pub(crate) const HOLDER: &str = "granted to";
-pub(crate) const FREE: &str = "free";
-pub(crate) const CONFLICTS: &str = "conflicts";
 pub(crate) const NONE: &str = "none";
 
 pub(crate) fn table(table: &str) -> &str {

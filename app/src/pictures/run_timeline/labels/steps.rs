@@ -9,7 +9,7 @@ use model::spec::names::{
 };
 
 use super::{Label, Run, levels, number, step_name, text};
-use crate::words::units::count;
+use crate::ui::units::count;
 
 /// A shorter delay is far from any timeout, and is not named.
 const DELAY_US_MIN: u64 = 200_000;

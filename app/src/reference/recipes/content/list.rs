@@ -5,10 +5,10 @@ use super::{Files, Recipe};
 macro_rules! files {
     ($name:literal) => {
         Files {
-            schema: include_str!(concat!("../../../recipes/", $name, "/schema.sql")),
-            queries: include_str!(concat!("../../../recipes/", $name, "/queries.sql")),
-            typescript: include_str!(concat!("../../../recipes/", $name, "/handler.ts")),
-            python: include_str!(concat!("../../../recipes/", $name, "/handler.py")),
+            schema: include_str!(concat!("../../../../recipes/", $name, "/schema.sql")),
+            queries: include_str!(concat!("../../../../recipes/", $name, "/queries.sql")),
+            typescript: include_str!(concat!("../../../../recipes/", $name, "/handler.ts")),
+            python: include_str!(concat!("../../../../recipes/", $name, "/handler.py")),
         }
     };
 }

@@ -2,7 +2,7 @@
 
 macro_rules! operations {
     ($($name:literal),+) => {
-        &[$(($name, include_str!(concat!("../../../recipes/", $name, "/operations.sql")))),+]
+        &[$(($name, include_str!(concat!("../../../../recipes/", $name, "/operations.sql")))),+]
     };
 }
 
@@ -19,7 +19,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::operations_of;
-    use crate::words::recipes::RECIPES;
+    use crate::reference::recipes::content::RECIPES;
 
     /// The words after each "alert on", up to the end of their clause.
     fn alerts(text: &str) -> BTreeSet<String> {

@@ -23,8 +23,8 @@ macro_rules! ports {
     ($name:literal, $traps:expr) => {
         Ports {
             recipe: $name,
-            java: include_str!(concat!("../../../recipes/", $name, "/Handler.java")),
-            go: include_str!(concat!("../../../recipes/", $name, "/handler.go")),
+            java: include_str!(concat!("../../../../recipes/", $name, "/Handler.java")),
+            go: include_str!(concat!("../../../../recipes/", $name, "/handler.go")),
             spring_traps: &$traps,
         }
     };
@@ -130,7 +130,7 @@ const PORTS: &[Ports] = &[
 #[cfg(test)]
 mod tests {
     use super::Ports;
-    use crate::words::recipes::RECIPES;
+    use crate::reference::recipes::content::RECIPES;
 
     #[test]
     fn every_recipe_has_its_ports() {

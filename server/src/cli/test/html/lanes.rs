@@ -1,6 +1,6 @@
 //! Turns the steps and the changed rows of a test into what the step view draws.
 
-use app::parts::step_view::{Cell, Grid, Kind, Rows, State, Trace};
+use app::pictures::step_view::{Cell, Grid, Kind, Rows, State, Trace};
 use service_test::{ChangedRow, StepKind, StepRole};
 use sql_check::{Ending, Explanation, Step};
 

@@ -1,6 +1,6 @@
 //! Shows the short report: the cause with its fix, the steps that matter, and the cells that changed.
 
-use app::parts::step_view::{Kind, Line, Trace, with_code};
+use app::pictures::step_view::{Kind, Line, Trace, with_code};
 use leptos::prelude::*;
 use service_test::{ChangedRow, Summary, SummaryLine};
 
@@ -22,7 +22,7 @@ pub(in crate::cli::test) fn fix(
     recipe: Option<&str>,
     scene: Option<&str>,
 ) -> Option<AnyView> {
-    let (fix, recipe) = (format!("Fix: {}", fix?), recipe.and_then(app::pages::recipes::folded));
+    let (fix, recipe) = (format!("Fix: {}", fix?), recipe.and_then(app::reference::recipes::folded));
     let scene = scene.map(|name| {
         let (address, label) = (format!("{SCENE}{name}"), format!("the scene {name}"));
         let link = view! { <a href=address target="_blank">{label}</a> };

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use app::parts::step_view::{Line, State};
-use app::parts::timeline::{ACTORS_MIN, Action, Level, Moment, Timeline};
-use app::words::timeline as words;
+use app::pictures::step_view::{Line, State};
+use app::pictures::timeline::labels as words;
+use app::pictures::timeline::{ACTORS_MIN, Action, Level, Moment, Timeline};
 use check_report::is_folded;
 use service_test::{ChangeKind, ChangedCell, ChangedRow, StepKind, StepRole, Summary};
 use sql_check::Step;

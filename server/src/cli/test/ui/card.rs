@@ -1,8 +1,8 @@
 //! The result card: the verdict on one run, and after an edit the verdict on the same run before it.
 
-use app::parts::result_side::Outcome;
-use app::parts::step_view::wrong_value;
-use app::words::step_view;
+use app::pictures::step_view;
+use app::pictures::step_view::wrong_value;
+use app::ui::result_side::Outcome;
 use service_test::{FlowChange, Summary, Watched};
 use sql_check::Verdict;
 use text::counted;

@@ -1,6 +1,6 @@
 //! What the page of `--ui` shows, and how the updates of the live system change it.
 
-use app::parts::result_side::Outcome;
+use app::ui::result_side::Outcome;
 use serde::{Deserialize, Serialize};
 use service_test::{Flow, RunPlan, Tested, Trigger, TriggerKind, Update, Watched};
 use sql_check::{Progress, Verdict};

@@ -10,7 +10,7 @@ mod toolbar;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use app::pages::frame::Brand;
+use app::frame::Brand;
 use leptos::nonce::Nonce;
 use leptos::prelude::*;
 
@@ -107,7 +107,7 @@ pub(super) fn document(title: &str, frame: &Frame, nonce: &Nonce) -> String {
     };
     let body = view! {
         <header class="site-header">
-            <a class="skip-link" href="#main">{app::words::frame::SKIP}</a>
+            <a class="skip-link" href="#main">{app::frame::SKIP}</a>
             <div class="site-bar">
                 <Brand href="./" tabindex=Some("-1") />
                 <nav class="site-nav live-files" aria-label="Test files" id=Part::Header.id() inner_html=html(Part::Header)></nav>

@@ -7,10 +7,18 @@ use model::shop::{AnomalyKind, COMPENSATIONS};
 use model::spec::names::{CANCELLED, ORDERS, SHIPMENTS, STOCK, VIEW};
 
 use super::steps::{Steps, Write};
-use crate::parts::timeline::{Action, Level};
-use crate::words::dashboard::integrity::anomaly_label;
-use crate::words::dashboard::why as words;
-use crate::words::run_timeline::{number, text};
+use crate::dashboard::text::integrity::anomaly_label;
+use crate::pictures::run_timeline::labels::{number, text};
+use crate::pictures::timeline::{Action, Level};
+
+// The two lines of each level's name.
+const SOLD: [&str; 2] = ["sold", "in these steps"];
+const ORDERS_PLACED: [&str; 2] = ["orders", "with one key"];
+const SHIPMENTS_MADE: [&str; 2] = ["shipments", "of this order"];
+const UNITS_TAKEN: [&str; 2] = ["taken", "units"];
+const UNITS_RETURNED: [&str; 2] = ["returned", "units"];
+const CHANGES: [&str; 2] = ["committed", "changes"];
+const EVENTS_SENT: [&str; 2] = ["published", "changes"];
 
 pub(super) struct Damage {
     /// The moment that caused the anomaly.
@@ -24,9 +32,9 @@ pub(super) fn of(kind: AnomalyKind, steps: &Steps<'_>) -> Option<Damage> {
     let mut damage = match kind {
         _ if steps.has_unknown_commit => None,
         AnomalyKind::LostUpdates | AnomalyKind::Oversold => lost_update(steps),
-        AnomalyKind::DuplicateOrders => surplus(steps, ORDERS, words::ORDERS_PLACED),
-        AnomalyKind::DoubleShipments => surplus(steps, SHIPMENTS, words::SHIPMENTS_MADE),
-        AnomalyKind::DoubleCompensations => surplus(steps, COMPENSATIONS, words::UNITS_RETURNED),
+        AnomalyKind::DuplicateOrders => surplus(steps, ORDERS, ORDERS_PLACED),
+        AnomalyKind::DoubleShipments => surplus(steps, SHIPMENTS, SHIPMENTS_MADE),
+        AnomalyKind::DoubleCompensations => surplus(steps, COMPENSATIONS, UNITS_RETURNED),
         AnomalyKind::LostEvents => lost_events(steps),
         AnomalyKind::StaleViews => stale_view(steps),
         AnomalyKind::StrandedUnits => stranded_unit(steps),
@@ -63,7 +71,7 @@ fn surplus(steps: &Steps<'_>, table: &str, name: [&str; 2]) -> Option<Damage> {
 
 fn lost_update(steps: &Steps<'_>) -> Option<Damage> {
     let [_, overwrite] = steps.writes[..] else { return None };
-    let mut stock = level([STOCK, words::AMOUNT], None);
+    let mut stock = level([STOCK, "amount"], None);
     let mut newest = None;
     for (moment, event) in steps.events.iter().enumerate() {
         let committed = steps.writes.iter().find(|write| write.committed == moment);
@@ -84,7 +92,7 @@ fn lost_update(steps: &Steps<'_>) -> Option<Damage> {
         newest = Some(version);
     }
     let sales = writes(steps, |event| matches!(event, Event::Wrote { .. }));
-    Some(Damage { cause: overwrite.written, levels: vec![count(words::SOLD, &sales), stock] })
+    Some(Damage { cause: overwrite.written, levels: vec![count(SOLD, &sales), stock] })
 }
 
 /// The first fault after a commit, which kept its event from the broker.
@@ -97,7 +105,7 @@ fn failed_publish(steps: &Steps<'_>, write: &Write<'_>) -> Option<usize> {
 
 fn lost_events(steps: &Steps<'_>) -> Option<Damage> {
     let cause = failed_publish(steps, steps.writes.first()?)?;
-    let levels = vec![count(words::CHANGES, &steps.writes), missing(words::EVENTS_SENT, cause)];
+    let levels = vec![count(CHANGES, &steps.writes), missing(EVENTS_SENT, cause)];
     Some(Damage { cause, levels })
 }
 
@@ -108,18 +116,18 @@ fn stranded_unit(steps: &Steps<'_>) -> Option<Damage> {
     }
     // The cancellation itself is right, so the cause is the step at which its event gets no further.
     let cause = failed_publish(steps, &cancelled).unwrap_or(steps.moments.len() - 1);
-    let levels = vec![count(words::UNITS_TAKEN, &[placed]), missing(words::UNITS_RETURNED, cause)];
+    let levels = vec![count(UNITS_TAKEN, &[placed]), missing(UNITS_RETURNED, cause)];
     Some(Damage { cause, levels })
 }
 
 fn stale_view(steps: &Steps<'_>) -> Option<Damage> {
-    let mut view = level([VIEW, words::STATUS], None);
+    let mut view = level([VIEW, "status"], None);
     let mut cause = None;
     for write in &steps.writes {
         let Event::Stored { now, .. } = write.event else { continue };
         let (before, version) = (number(now, "previous_version"), number(now, "version"));
         if view.heights.is_empty() {
-            view.start = (before > 0).then(|| words::version(before));
+            view.start = (before > 0).then(|| version_text(before));
             view.heights.push(before);
         }
         if view.heights.iter().all(|earlier| *earlier <= version) {
@@ -131,4 +139,8 @@ fn stale_view(steps: &Steps<'_>) -> Option<Damage> {
         view.heights.push(version);
     }
     Some(Damage { cause: cause?, levels: vec![view] })
+}
+
+fn version_text(number: i64) -> String {
+    format!("version {number}")
 }

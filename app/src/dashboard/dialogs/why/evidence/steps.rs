@@ -5,13 +5,13 @@ use std::collections::HashMap;
 use model::journal::event::{Effect, Entry, Event};
 use model::journal::manual::InFlightActionKind;
 use model::shop::{AnomalyKind, COMPENSATIONS};
-use model::spec::names::{COMMIT, ORDERS, SHIPMENTS, STOCK, VIEW};
+use model::spec::names::{CANCELLED, COMMIT, ORDERS, SHIPMENTS, STOCK, VIEW};
 
-use crate::parts::step_view::Line;
-use crate::parts::timeline::{Action, Moment};
-use crate::sql::essential;
-use crate::words::dashboard::why as words;
-use crate::words::run_timeline::{AND_COMMITS, step_name};
+use crate::dashboard::dialogs::why;
+use crate::pictures::run_timeline::labels::{AND_COMMITS, number, step_name, text};
+use crate::pictures::sql::essential;
+use crate::pictures::step_view::Line;
+use crate::pictures::timeline::{Action, Moment};
 
 #[derive(Default)]
 pub(super) struct Steps<'a> {
@@ -48,7 +48,7 @@ impl<'a> Steps<'a> {
                 Event::CutOff(_) if step_name(entry) == COMMIT => steps.has_unknown_commit = true,
                 _ => {}
             }
-            let Some(label) = words::label(entry, &steps.events) else { continue };
+            let Some(label) = label_text(entry, &steps.events) else { continue };
             let action = action(&entry.event, label);
             if matches!(action, Action::Uncommitted(_)) {
                 open.insert(&entry.actor, steps.moments.len());
@@ -79,7 +79,7 @@ impl<'a> Steps<'a> {
         let statements = essential(&entry.sql).into_iter();
         let line = Line {
             number: (self.moments.len() + 1).to_string(),
-            sentence: Some(words::sentence(entry)),
+            sentence: Some(why::sentence(entry)),
             code: statements.map(|sql| sql.into_iter().map(|(_, text)| ("", text)).collect()).collect(),
             ..Line::default()
         };
@@ -134,4 +134,52 @@ fn action(event: &Event, label: String) -> Action {
         Event::Read { .. } | Event::LeaseGranted { .. } => Action::Other(label),
         _ => Action::Fault(label),
     }
+}
+
+/// Returns `None` for an entry that gets no chip. `earlier` has the events of the chips before it.
+fn label_text(entry: &Entry, earlier: &[&Event]) -> Option<String> {
+    Some(match &entry.event {
+        Event::Read { found: Some(found), .. } => format!("reads {}", found.amount),
+        Event::Wrote { now, .. } => format!("writes {}", now.amount),
+        Event::Stored { effect: Effect::Unchanged, .. } => "changes\nno row".to_owned(),
+        Event::Stored { row, effect, now, .. } => match (row.table.as_str(), text(now, "status")) {
+            (ORDERS, _) if *effect == Effect::Inserted => format!("places order {}", number(now, "id")),
+            (ORDERS, CANCELLED) => "cancels it".to_owned(),
+            (ORDERS | VIEW, status) => format!("writes {status}"),
+            (SHIPMENTS, _) => "ships".to_owned(),
+            (STOCK | COMPENSATIONS, _) => "returns a unit".to_owned(),
+            _ => return None,
+        },
+        Event::LeaseGranted { .. } => "gets\nthe lease".to_owned(),
+        Event::Published { message, partition, .. } => {
+            let has_moved = earlier
+                .iter()
+                .any(|event| matches!(event, Event::Published { partition: old, .. } if old != partition));
+            let status = message.text("status");
+            if has_moved {
+                format!("sends {status} to\nanother partition")
+            } else {
+                format!("sends\n{status}")
+            }
+        }
+        Event::Delivered { message, .. } => format!("receives\n{}", message.text("status")),
+        Event::Nacked { .. } => "rejects it".to_owned(),
+        Event::InFlight(fault) if fault.act == InFlightActionKind::Hold => "delays it".to_owned(),
+        Event::InFlight(fault) if fault.act == InFlightActionKind::Double => "copies\nan event".to_owned(),
+        Event::Crashed if step_name(entry).is_empty() => "crashes".to_owned(),
+        Event::Crashed => format!("crashes\nbefore {}", step_name(entry)),
+        // A pause is recorded when it ends.
+        Event::Paused { for_us } => format!("was paused\nfor {} ms", for_us / 1_000),
+        Event::Unreachable { port } => format!("cannot reach\nthe {port}"),
+        Event::SendFailed { .. } => "fails\nto send".to_owned(),
+        Event::CutOff(_) if step_name(entry) == COMMIT => "commits,\nno response".to_owned(),
+        Event::CutOff(_) => "connection\nlost".to_owned(),
+        // The shop records its own faults as notes, with their names as JSON.
+        Event::Note { .. } => match entry.raw.get("shop")?.trim_matches('"') {
+            "response-lost" => "response\nis lost".to_owned(),
+            "payment-declined" => "payment\nis declined".to_owned(),
+            _ => return None,
+        },
+        _ => return None,
+    })
 }

@@ -3,6 +3,7 @@
 use model::shop::{AnomalyKind, FlowMark, Protection};
 
 use super::*;
+use crate::dashboard::stage::flow::layout;
 
 const FRAME_MS: u64 = 20;
 const SAMPLE_MS: u64 = 200;

@@ -4,8 +4,8 @@ use model::shop::scenes::SceneSpec;
 use model::shop::{ActionResult, Stock, StockRow};
 
 use super::*;
-use crate::parts::shop_stage::picture::StockLine;
-use crate::words::dashboard::stage::labels;
+use crate::dashboard::stage::labels;
+use crate::dashboard::stage::picture::StockLine;
 
 /// A side after all its presses.
 fn side(name: &str, index: usize, traces: &[Trace]) -> Scene {
@@ -44,7 +44,7 @@ fn a_failed_order_is_told_as_failed_in_every_scene() {
     let failed = traces([json!({ "kind": "requested", "replica": 0 }), json!({ "kind": "failed" })]);
     let sides = all_sides().map(|(spec, index)| side(spec.name, index, &failed));
     for scene in sides.chain([Scene::background(failed[..1].to_vec(), Protections::ON)]) {
-        let expected = crate::words::dashboard::stage::requests::failed(1);
+        let expected = crate::dashboard::stage::sentences::failed(1);
         assert_eq!(Frames::of(&scene).caption(usize::MAX).text, expected.text);
     }
 }

@@ -3,11 +3,12 @@
 use model::view::fold::FoldedRun;
 
 use super::{Category, Columns};
-use crate::stage::axis::Axis;
-use crate::stage::marks::half_width;
-use crate::stage::picture::DiagramOptions;
-use crate::stage::shape::{Anchor, Ink, Shape};
-use crate::words::stage as words;
+use crate::pictures::diagram::axis::Axis;
+use crate::pictures::diagram::labels;
+use crate::pictures::diagram::marks::half_width;
+use crate::pictures::diagram::picture::DiagramOptions;
+use crate::pictures::diagram::shape::{Anchor, Ink, Shape};
+use crate::ui::units::{count, duration};
 
 /// The line height.
 const LINE_PX: f64 = 20.0;
@@ -24,11 +25,15 @@ pub struct Key {
 }
 
 impl Key {
-    pub(in crate::stage::picture) fn of(columns: &Columns, stage: &FoldedRun, look: &DiagramOptions) -> Self {
-        let scale = words::columns(columns.slices.length, look.axis == Axis::Time, columns.reach.highest());
+    pub(in crate::pictures::diagram::picture) fn of(
+        columns: &Columns,
+        stage: &FoldedRun,
+        look: &DiagramOptions,
+    ) -> Self {
+        let scale = columns_text(columns.slices.length, look.axis == Axis::Time, columns.reach.highest());
         let mut key = Self { shapes: Vec::new(), height: LINE_PX };
         let mut x = key.append_text(0.0, &scale, look);
-        for (counted, meaning) in Category::ALL.into_iter().zip(words::counted(stage.has_messages())) {
+        for (counted, meaning) in Category::ALL.into_iter().zip(labels::counted(stage.has_messages())) {
             if !columns.has(counted) {
                 continue;
             }
@@ -50,4 +55,10 @@ impl Key {
         self.shapes.push(Shape::Text { at, words: words.to_owned(), ink: Ink::Text, anchor, large: false });
         x + 2.0 * half_width(words, look.large) + BETWEEN_PX
     }
+}
+
+/// The note above columns: their width in microseconds or entries, and the highest count.
+fn columns_text(length: u64, is_time: bool, highest: u32) -> String {
+    let length = if is_time { duration(length) } else { count(length, "entry", "entries") };
+    format!("A column counts {length}; the highest is {highest}")
 }

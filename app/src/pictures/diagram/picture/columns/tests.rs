@@ -5,7 +5,7 @@ use model::journal::event::{Basis, Event, Refusal};
 use super::super::tests::{counter, entry, header, look, row};
 use super::super::{DiagramOptions, Picture};
 use super::*;
-use crate::stage::axis::{Axis, Zoom};
+use crate::pictures::diagram::axis::{Axis, Zoom};
 
 const ENTRIES: u64 = 20_000;
 const REFUSED_AT: u64 = 7_001;
@@ -54,7 +54,7 @@ fn legend_has_the_scale_and_present_kinds() {
     let says =
         |said: &str| shapes.iter().any(|shape| matches!(shape, Shape::Text { words, .. } if words == said));
     assert!(says("A column counts 500 ms; the highest is 125"));
-    assert_eq!(crate::words::stage::counted(false).map(says), [true, false, false, true, false]);
+    assert_eq!(crate::pictures::diagram::labels::counted(false).map(says), [true, false, false, true, false]);
 }
 
 #[test]

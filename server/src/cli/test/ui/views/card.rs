@@ -1,7 +1,7 @@
 //! Renders the result card.
 
-use app::parts::result_side::{Outcome, ResultSide};
-use app::parts::step_view::with_code;
+use app::pictures::step_view::with_code;
+use app::ui::result_side::{Outcome, ResultSide};
 use leptos::prelude::*;
 
 use crate::cli::test::html::summary;

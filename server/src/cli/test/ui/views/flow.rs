@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use ::text::counted;
-use app::parts::system_flow::{self, Trouble, figure};
+use app::pictures::system_flow::{self, Trouble, figure};
 use app::platform::reactive::{Live, text};
 use leptos::prelude::*;
 use service_test::{Flow, FlowChange, FlowNode, NodeKind, Watched};

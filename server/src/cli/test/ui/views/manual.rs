@@ -1,7 +1,8 @@
 //! Renders a manual run: the next move of each actor with its faults, and the steps so far.
 
-use app::parts::step_view::{Headline, colour, wrong_value};
-use app::words::{playground as words, step_view};
+use app::pictures::step_view;
+use app::pictures::step_view::{Headline, colour, wrong_value};
+use app::playground::labels as words;
 use leptos::prelude::*;
 use service_test::{Move, StepKind, Stepped, Watched};
 use sql_check::Verdict;

@@ -1,7 +1,7 @@
 //! Renders the search: its progress, its verdict, and what the watch for edits has passed over.
 
 use ::text::{clip_to, counted};
-use app::words::playground as words;
+use app::playground::labels as words;
 use leptos::prelude::*;
 
 use super::button;

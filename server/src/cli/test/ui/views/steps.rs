@@ -1,6 +1,6 @@
 //! Renders the steps of a run while it is shown and when it has ended, and those of the search.
 
-use app::parts::timeline::Timeline;
+use app::pictures::timeline::Timeline;
 use leptos::prelude::*;
 use service_test::{NodeKind, Stepped, Watched};
 use text::counted;

@@ -1,6 +1,6 @@
 //! Renders the buttons of the search, and the triggers that the system offers.
 
-use app::parts::step_view::with_code;
+use app::pictures::step_view::with_code;
 use leptos::prelude::*;
 use service_test::{Trigger, TriggerKind};
 

@@ -1,0 +1,7 @@
+//! Groups the pages for looking things up: recipes, symptoms, the glossary, search and Test your service.
+
+pub mod glossary;
+pub mod recipes;
+pub mod search;
+pub mod services;
+pub mod symptoms;
