@@ -1,7 +1,6 @@
 //! Opens one of the pages of a running shop: the console, a scene, or the customer's view.
 //!
-//! Each module imports only those that follow it here: `console`, `scene`, `sale`, `dialogs`, `banners`, `session`,
-//! `state`, `scene_link`, `setup`, `testids`.
+//! Its modules are layers, in the order that `crates/model/tests/layers.rs` has.
 
 pub mod banners;
 pub mod console;

@@ -1,6 +1,7 @@
 //! Renders the header and footer around every page.
 
 pub mod header;
+pub mod keys;
 pub mod location;
 #[cfg(feature = "ssr")]
 pub mod postgres_notice;
@@ -13,13 +14,13 @@ use self::header::SEARCH_FIELD;
 pub(crate) use self::header::Section;
 pub use self::header::{Brand, Header};
 pub use self::location::Location;
+use crate::frame::keys::{DIALOG, KeysDialog, listen};
 use crate::learn::challenges::links;
 use crate::platform::browser;
 use crate::platform::reactive::{fixed, press};
 #[cfg(feature = "ssr")]
 pub use crate::platform::scripts::{ClassScripts, RoomScript, ThemeScript};
 use crate::reference::{glossary, recipes};
-use crate::ui::keys::{DIALOG, KeysDialog, listen};
 use crate::{labs, testids};
 
 /// The link that skips the header.

@@ -1,17 +1,8 @@
 //! Implements the leptos pages, which are rendered on the server and hydrated in the browser.
 //!
-//! The modules are layers. Each imports only those below it:
-//!
-//! - `export`: a run as an HTML document or as steps for database shells.
-//! - [`pages`]: the pages, their data and their lazy loading.
-//! - [`parts`]: the components that pages share.
-//! - [`state`]: the form, the address, and the run that is replayed or stepped manually.
-//! - [`client`]: calls to the server's API.
-//! - [`stage`]: a run's diagrams.
-//! - [`sql`]: the SQL of a run, prepared for display.
-//! - [`words`]: user-facing text.
-//! - [`testids`]: the names that browser tests use.
-//! - [`platform`]: browser APIs, reactive building blocks and inline scripts.
+//! A feature's views, state and text are in one folder, and features may link to each other. Below them are the layers
+//! `pictures`, `ui`, `client`, `testids` and `platform`, each of which imports only those after it.
+//! `docs/internals.md` maps the names on the screen to the folders.
 
 // Views are deeply nested types.
 #![recursion_limit = "512"]

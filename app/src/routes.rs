@@ -1,4 +1,4 @@
-//! Declares the app's pages.
+//! Names the pages, carries their data and their address from the server to the browser, and loads their code.
 
 pub mod address;
 pub mod following;

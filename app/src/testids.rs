@@ -99,17 +99,17 @@ pub const SEED: &str = "seed";
 /// The button that picks a random seed.
 pub const ROLL_SEED: &str = "roll-seed";
 /// The diagram of the run.
-pub const STAGE: &str = "stage";
+pub const DIAGRAM: &str = "stage";
 /// The strategy's code above the lanes.
-pub const STAGE_CODE: &str = "stage-code";
+pub const DIAGRAM_CODE: &str = "stage-code";
 /// Highlights the entries of the order, payment or purchase that the selected entry belongs to.
 pub const ITS_WAY: &str = "its-way";
 /// The text alternative of the diagram.
-pub const STAGE_SUMMARY: &str = "stage-summary";
+pub const DIAGRAM_SUMMARY: &str = "stage-summary";
 /// The note that says whether the diagram shows real or virtual time.
-pub const STAGE_TIME: &str = "stage-time";
+pub const DIAGRAM_TIME: &str = "stage-time";
 /// The log of the run for screen readers.
-pub const STAGE_LOG: &str = "stage-log";
+pub const DIAGRAM_LOG: &str = "stage-log";
 /// The live region that screen readers announce.
 pub const SPOKEN: &str = "spoken";
 /// The button above the diagram that shows the evidence for the first broken invariant.
@@ -127,7 +127,7 @@ pub const PROOF_PLAY: &str = "proof-play";
 /// On a phone: goes to the next item of evidence.
 pub const PROOF_ON: &str = "proof-on";
 /// The SQL of the selected entry, above the diagram.
-pub const STAGE_SQL: &str = "stage-sql";
+pub const DIAGRAM_SQL: &str = "stage-sql";
 /// The switch between lanes and map.
 pub const VIEW: &str = "view";
 /// The switch between the axis of entries and that of time.

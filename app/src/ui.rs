@@ -1,8 +1,7 @@
-//! Declares the components that pages are built from.
+//! Declares the small components and the labels that several features share.
 
 pub mod highlight;
 pub mod icon;
-pub mod keys;
 pub mod labels;
 pub mod result_side;
 pub mod switch;

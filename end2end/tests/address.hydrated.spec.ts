@@ -79,7 +79,7 @@ test('the address leads to the moment, the entry and the picture that are looked
   await lab.open(`/runs/${run.id}?${query}&present=1`);
   await expect(lab.at('view-1')).toHaveAttribute('aria-pressed', 'true');
   await expect(lab.at('scrubber')).toHaveJSProperty('value', '3');
-  await expect(lab.page.locator('.stage-caption')).toHaveText(/^Entry 3: /);
+  await expect(lab.page.locator('.diagram-caption')).toHaveText(/^Entry 3: /);
   await expect(lab.at('entries')).toBeHidden();
   await lab.page.keyboard.press('Escape');
   await expect(lab.page).toHaveURL(`/runs/${run.id}?shown=${run.entries - 5}&picture=map`);

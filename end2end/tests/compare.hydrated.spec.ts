@@ -42,8 +42,8 @@ test('a crowd parts where a write is lost, whoever wrote, and the pictures mark 
   await lab.at('run').click();
   const quick = lab.at('contender-atomic-update');
   await lab.page.locator('.partings button').click();
-  await expect(lab.at('contender-unprotected').locator('.stage-caption')).toContainText('15 left');
-  await expect(quick.locator('.stage-caption')).toContainText('14 left');
+  await expect(lab.at('contender-unprotected').locator('.diagram-caption')).toContainText('15 left');
+  await expect(quick.locator('.diagram-caption')).toContainText('14 left');
   await expect(quick).toBeInViewport();
   const drawn = () => quick.locator('canvas').evaluate((canvas: HTMLCanvasElement) => canvas.toDataURL());
   const onOneScale = await drawn();
@@ -224,7 +224,7 @@ test('each run says why it held or broke, and what it cites can be pressed witho
   const left = async () => (await last.boundingBox())!.x;
   const before = await left();
   await last.locator('.reason .cite').first().click();
-  await expect(last.locator('.stage-caption')).toContainText('buyer-');
+  await expect(last.locator('.diagram-caption')).toContainText('buyer-');
   expect(await left()).toBe(before);
   await lab.at('clock').fill('0');
   await expect(last.locator('.reason')).toBeEmpty();

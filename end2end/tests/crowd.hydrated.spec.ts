@@ -12,7 +12,7 @@ test('a press on a column shows single steps, also after the whole run was fitte
   for (const x of [300, 500]) {
     // The middle of the first lane, below one line of the key.
     await lab.at('stage').click({ position: { x, y: 70 } });
-    await expect(panel.locator('.stage-caption')).toContainText('buyer-1');
+    await expect(panel.locator('.diagram-caption')).toContainText('buyer-1');
     await expect(panel).toContainText(WORDING.inViewFew);
     await panel.getByRole('button', { name: 'Fit' }).click();
     await expect(panel).not.toContainText(WORDING.inView);

@@ -36,7 +36,7 @@ test('the picture of a dark page is light on paper, and dark again afterwards', 
   await lab.page.emulateMedia({ colorScheme: 'dark' });
   await lab.breaks();
   await lab.at('section-steps').click();
-  const canvas = lab.page.locator('.stage canvas');
+  const canvas = lab.page.locator('.diagram-panel canvas');
   /** How bright its pixels are on average, from 0 to 255, as soon as the event has been answered. */
   const after = (event: string) =>
     canvas.evaluate(async (element: HTMLCanvasElement, event) => {

@@ -4,7 +4,7 @@ import { CLASSIC } from './api.js';
 import { expect, test } from './lab.js';
 import { WORDING } from './wording.js';
 
-const SAVED_REPORT = new URL('../../app/src/pages/services/double-charge.json', import.meta.url);
+const SAVED_REPORT = new URL('../../app/src/reference/services/double-charge.json', import.meta.url);
 type SavedReport = { summary: { headline: string; lanes: string[]; lines: { text: string; is_marked: boolean }[] } };
 
 test.describe('home', () => {

@@ -10,7 +10,7 @@ const SLOW = workbench({ strategy: 'unprotected', schedule: 'seeded', pace: 'wat
 test('each entry is told as it comes, and the bar pauses the run itself and lets it go on', async ({ lab }) => {
   await lab.open(SLOW);
   await lab.at('run').click();
-  await expect(lab.page.locator('.stage-caption')).toHaveText(WORDING.firstRequest);
+  await expect(lab.page.locator('.diagram-caption')).toHaveText(WORDING.firstRequest);
   await expect(lab.page.locator('#stage-title')).toHaveText('Unprotected');
   await expect(lab.at('play-pause')).toHaveAccessibleName('Pause');
   await lab.at('play-pause').click();
@@ -22,7 +22,7 @@ test('each entry is told as it comes, and the bar pauses the run itself and lets
   await expect(lab.at('pace-watch')).toHaveAttribute('aria-pressed', 'true');
   await lab.at('pace-instant').click();
   await lab.ends();
-  await expect(lab.page.locator('.stage-hint')).toHaveText(
+  await expect(lab.page.locator('.diagram-hint')).toHaveText(
     'This is the decisive step of the run. Select a mark to see that step and its SQL.',
   );
 });
@@ -149,7 +149,7 @@ test('a slider sets the load of the relay while the run goes on, by keyboard, to
 test('a standstill in a live run is shown while it lasts', async ({ lab }) => {
   await lab.open('/labs/concurrency?strategy=unprotected&buyers=1&pause=buyer-1/write%231&schedule=live&pace=watch');
   await lab.at('run').click();
-  await expect(lab.page.locator('.stage-caption')).toContainText(WORDING.pauseBegins);
+  await expect(lab.page.locator('.diagram-caption')).toContainText(WORDING.pauseBegins);
   await expect(lab.state).toHaveAttribute('data-run-state', 'running');
 });
 

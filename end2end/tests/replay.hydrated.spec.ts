@@ -147,7 +147,7 @@ test('the SQL of what is picked, and before that of what broke, stands at the pi
   const write = writes[0]!;
   const picture = async () => (await lab.at('stage').boundingBox())!;
   const broke = async () => {
-    await expect(lab.page.locator('.stage-caption')).toHaveText(new RegExp(`^Entry ${writes[1]!.seq}: buyer-2 writes`));
+    await expect(lab.page.locator('.diagram-caption')).toHaveText(new RegExp(`^Entry ${writes[1]!.seq}: buyer-2 writes`));
     // Its bookkeeping is for whoever picks it.
     await expect(lab.at('stage-sql')).toContainText(`update stock set quantity = 0 … where sku = 'sku-001'`);
   };
@@ -252,7 +252,7 @@ test('in a presentation, where the picture is enlarged, a press picks what is un
     const box = (await stage.boundingBox())!;
     // Low in the box of the first buyer: taken as it is on the screen, that is the box of the second.
     await lab.page.mouse.click(box.x + 80, box.y + box.height * 0.45);
-    await expect(lab.page.locator('.stage-caption')).toContainText(/^Entry \d+: buyer-1/, { timeout: 1000 });
+    await expect(lab.page.locator('.diagram-caption')).toContainText(/^Entry \d+: buyer-1/, { timeout: 1000 });
     await expect(lab.page).toHaveURL(/picked=/, { timeout: 1000 });
   }).toPass();
 });

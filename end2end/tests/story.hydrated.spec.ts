@@ -76,7 +76,7 @@ test('a proof among eight buyers fits a low window', async ({ lab }) => {
   await lab.run();
   await expect(lab.at('headline')).not.toBeEmpty();
   await lab.at('show-first').click();
-  for (const part of [lab.page.locator('.stage-caption'), lab.at('stage')]) await expect(part).toBeInViewport({ ratio: 1 });
+  for (const part of [lab.page.locator('.diagram-caption'), lab.at('stage')]) await expect(part).toBeInViewport({ ratio: 1 });
 });
 
 for (const [width, height] of [[1024, 768], [1100, 800]] as const) {
@@ -103,7 +103,7 @@ test('the way of one order leads through both of its tries to the consumer', asy
   await lab.open(`/runs/${run.id}?picked=${seqOf('delivered')}`);
   await expect(lab.at('its-way')).toContainText('order-1');
   await lab.at('its-way').click();
-  const caption = lab.page.locator('.stage-caption');
+  const caption = lab.page.locator('.diagram-caption');
   await expect(caption).toContainText(`Entry ${seqOf('acked')}: consumer-1`);
   const steps = Number(/of (\d+)/.exec((await caption.textContent())!)![1]);
   for (let step = 1; step < steps; step++) await lab.page.keyboard.press('ArrowLeft');

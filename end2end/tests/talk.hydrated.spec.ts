@@ -36,7 +36,7 @@ test('a screen that follows sees the same moment, the same entry and the same pi
   const screen = await context.newPage();
   await screen.goto('/follow');
   await expect(screen.locator('[data-run-state]')).toHaveAttribute('data-run-state', 'finished');
-  const caption = (page: typeof screen) => page.locator('.stage-caption');
+  const caption = (page: typeof screen) => page.locator('.diagram-caption');
   await lab.page.keyboard.press('ArrowLeft');
   await lab.page.keyboard.press('ArrowLeft');
   await expect(caption(lab.page)).toHaveText(/^Entry \d+/);

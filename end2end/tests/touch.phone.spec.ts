@@ -86,7 +86,7 @@ test('the words of the proof and what steps through it are on one screen', async
   await lab.open(CLASSIC_ADDRESS);
   await lab.another(() => lab.at('run').tap());
   await lab.at('show-first').tap();
-  const caption = lab.page.locator('.stage-caption');
+  const caption = lab.page.locator('.diagram-caption');
   await expect(caption).toHaveText(WORDING.proofOnPhone);
   await lab.at('proof-back').tap();
   const before = await caption.textContent();
@@ -175,7 +175,7 @@ test('what breaks a live run is in view together with its picture', async ({ lab
   await expect(button('Cut the broker')).toBeInViewport({ ratio: 1 });
   await button('Cut the broker').tap();
   await expect(button('Heal the broker')).toBeInViewport({ ratio: 1 });
-  await expect(lab.page.locator('.stage canvas').first()).toBeInViewport();
+  await expect(lab.page.locator('.diagram-panel canvas').first()).toBeInViewport();
   await button('Crash warehouse').focus();
   await expect(button('Crash warehouse')).toBeInViewport({ ratio: 0.9 });
   await button('Stop').tap();
@@ -192,7 +192,7 @@ test("what breaks a live run is in view on the run's own page, too", async ({ la
   await expect(button('Cut the broker')).toBeInViewport({ ratio: 1 });
   await button('Cut the broker').tap();
   await expect(button('Heal the broker')).toBeInViewport({ ratio: 1 });
-  await expect(lab.page.locator('.stage canvas').first()).toBeInViewport();
+  await expect(lab.page.locator('.diagram-panel canvas').first()).toBeInViewport();
   await lab.page.request.post(new URL(`/api/v1/runs/${id}/cancel`, lab.page.url()).href, { data: {} });
   await expect(button('Heal the broker')).toBeHidden();
 });

@@ -119,7 +119,7 @@ pub fn panel(shop: Shop) -> AnyView {
     view! {
         <section class="dash-sale panel" id=testids::SALE aria-labelledby="sale-title" data-testid=testids::SALE data-state=text(state)>
             <div class="dash-panel-head">
-                <h2 id="sale-title">{text::TITLE_TEXT}</h2>
+                <h2 id="sale-title">{text::FLASH_SALE}</h2>
                 <p class="quiet">{text(conditions)}</p>
                 {piece_when(move || !is_explained.get(), explain)}
                 {Button::new(testids::SALE_CLOSE, CLOSE).class("button quiet-button").enabled(can_close).on_press(close)}

@@ -39,6 +39,7 @@ use super::text::{self, scenes};
 use super::{banners, session, testids};
 use crate::client::shops::TEACHER;
 use crate::dashboard::stage::{self, Extras};
+use crate::frame::keys;
 use crate::frame::set_title;
 use crate::labs::state::draft::{PRESENT_KEY, SUBJECT_KEY};
 use crate::learn::path::{PATH_KEY, Track, links};
@@ -46,7 +47,6 @@ use crate::learn::subject::{self, Page, Subject};
 use crate::platform::browser;
 use crate::platform::reactive::{effect, flag, piece, piece_when, text};
 use crate::routes::{address, following};
-use crate::ui::keys;
 use crate::ui::labels::titled;
 use crate::ui::widgets::Button;
 

@@ -1,4 +1,4 @@
-//! Holds the texts of the dashboard's frame, banners and settings.
+//! Holds the text that several of the dashboard's views share, and formats their numbers.
 
 pub mod cards;
 pub mod integrity;
@@ -12,16 +12,10 @@ use std::ops::RangeInclusive;
 
 use model::shop::{EngineNames, KAFKA, RABBITMQ};
 
-pub(crate) const TITLE_TEXT: &str = "Flash sale";
+pub(crate) const FLASH_SALE: &str = "Flash sale";
 pub(crate) const BUY: &str = "Buy";
-pub(crate) const TITLE_LABEL: &str = "Traffic and triggers";
-pub(crate) const HINT: &str = "Each button injects a fault. Try it with its protection on, then off.";
-pub(crate) const NEEDS_POSTGRES: &str = "Needs PostgreSQL: SQLite has no connection to cut. See Settings.";
 
 pub(crate) const TITLE: &str = "Dashboard";
-pub(crate) const OPEN: &str = "Open the live dashboard";
-pub(crate) const INVITATION: &str =
-    "A running shop on a real database. Inject faults, switch protections, and watch what breaks.";
 pub(crate) const NO_SCRIPT: &str = "The dashboard needs JavaScript to start a shop and follow it.";
 
 pub(crate) const RESET: &str = "Reset";

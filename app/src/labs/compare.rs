@@ -22,6 +22,7 @@ use self::sweep::SweepPanel;
 use super::controls::not_on;
 use super::summary;
 use super::workbench::OtherFaults;
+use crate::frame::keys;
 use crate::frame::set_title;
 use crate::labs::controls::{SeedField, StoreField};
 use crate::labs::state::CatalogHandle;
@@ -34,7 +35,6 @@ use crate::routes::following;
 use crate::routes::not_found::Lost;
 use crate::routes::page_data::{COMPARED_MAX, PageData};
 use crate::testids;
-use crate::ui::keys;
 use crate::ui::labels::{DATABASE, NAME, PACE, SEED, STRATEGY};
 
 /// The introduction.

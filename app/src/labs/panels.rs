@@ -28,7 +28,7 @@ use model::spec::catalog::StrategyCard;
 use model::view::fold::FoldedRun;
 
 use self::connection::ConnectionState;
-use self::diagram::StageView;
+use self::diagram::DiagramPanel;
 use self::entries::EntriesPanel;
 use self::explanation::ExplanationPanel;
 use self::guarantees::Guarantees;
@@ -89,9 +89,9 @@ pub fn Screen(
     let replay = manual.replay;
     // A waiting run shows the wait-for graph in its own panel; in a live run it changes too fast.
     let had_waits = move || {
-        let waits = |stage: &FoldedRun| stage.has_waits;
+        let waits = |folded: &FoldedRun| folded.has_waits;
         (replay.is_over() || manual.goes_on() && !replay.is_live())
-            && replay.with_stage_at(replay.count.get(), waits).unwrap_or_default()
+            && replay.with_folded_at(replay.count.get(), waits).unwrap_or_default()
     };
     // In manual mode the choices are directly below the diagram; otherwise the scrubber is.
     let is_manual =
@@ -102,7 +102,7 @@ pub fn Screen(
             return;
         }
         if browser::is_above(browser::OUTCOME) {
-            browser::scroll_to_stage();
+            browser::scroll_to_diagram();
         }
         // The pressed button disappears, so the focus moves; an interrupted run's successor has it again.
         let is_finished = replay.state.get_untracked() == Some(RunState::Finished);
@@ -117,9 +117,9 @@ pub fn Screen(
             {piece_when(move || manual.may_break(), move || view! { <OutagePanel manual /> })}
             // Above the diagram, which grows during a run: buttons must not move.
             {soon(has_run, move || view! { <ReplayBar manual take_over /> }.into_any())}
-            <StageView manual presenting catalog invitation>
+            <DiagramPanel manual presenting catalog invitation>
                 <FaultLinks replay catalog />
-            </StageView>
+            </DiagramPanel>
             {piece_when(is_manual, move || view! { <ManualPanel manual on_anew catalog /> })}
             {piece_when(move || !is_manual(), move || view! { <ManualPanel manual on_anew catalog /> })}
             {soon(has_run, move || view! {

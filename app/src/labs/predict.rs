@@ -14,7 +14,7 @@ use crate::testids;
 /// The question while a finished run is on the screen.
 const NEXT_QUESTION: &str = "What will happen in the next run?";
 /// Follows that result if the strategy has a counterexample.
-pub(crate) const KNOWN_TO_BREAK: &str =
+const KNOWN_TO_BREAK: &str =
     " Do not rely on it: this strategy is known to break, and the explanation says when.";
 
 /// The user's prediction of a run.
@@ -85,7 +85,7 @@ pub fn Answer(
         })?;
         let is_luck = replay.verdict.with(|verdict| verdict.as_ref().is_some_and(Verdict::holds))
             && !explanation::luck(replay).is_empty();
-        let words = if is_luck { words + self::words::KNOWN_TO_BREAK } else { words };
+        let words = if is_luck { words + KNOWN_TO_BREAK } else { words };
         let link = settles.map(|Evidence { seq, sentence }| {
             view! {
                 <button type="button" class="link-button" on:click=press(move || replay.select(seq))>

@@ -11,6 +11,7 @@ use super::panels::{Screen, run_state};
 use super::runs::PAGE;
 use super::summary;
 use crate::client::runs;
+use crate::frame::keys::RunKeys;
 use crate::frame::set_title;
 use crate::labs::play::RunStarter;
 use crate::labs::state::draft::{PRESENT_KEY, encode};
@@ -22,7 +23,6 @@ use crate::routes::not_found::{Lost, unreadable};
 use crate::routes::page_data::{EmbeddedRun, PageData};
 use crate::routes::{address, following};
 use crate::testids;
-use crate::ui::keys::RunKeys;
 use crate::ui::units;
 
 /// Precedes the time at which the run was requested.

@@ -1,4 +1,4 @@
-//! Holds the state behind the pages: the form, the address, and the run that is replayed or stepped manually.
+//! Holds the state behind the labs: the form, and the run that is replayed or stepped manually.
 
 pub mod draft;
 pub mod explanation;

@@ -135,13 +135,13 @@ fn order(schedule: &Schedule) -> String {
 }
 
 /// The text alternative of the diagram.
-pub fn stage(stage: &FoldedRun) -> String {
-    if stage.lanes.is_empty() {
+pub fn folded(folded: &FoldedRun) -> String {
+    if folded.lanes.is_empty() {
         return "The diagram is empty.".to_owned();
     }
-    let lanes = |kind| stage.lanes.iter().filter(|lane| lane.kind == kind).count() as u64;
-    let marks = |kind| stage.count(kind);
-    let has_messages = stage.has_messages();
+    let lanes = |kind| folded.lanes.iter().filter(|lane| lane.kind == kind).count() as u64;
+    let marks = |kind| folded.count(kind);
+    let has_messages = folded.has_messages();
     let mut parts = vec![count(lanes(LaneKind::Actor), "actor", "actors")];
     if !has_messages {
         parts.push(count(lanes(LaneKind::Row), "row", "rows"));
@@ -153,7 +153,7 @@ pub fn stage(stage: &FoldedRun) -> String {
     } else {
         (MarkKind::BlindWrite, "lost update", "lost updates")
     };
-    let waits = if stage.leases.is_used {
+    let waits = if folded.leases.is_used {
         (MarkKind::Wait, "wait or refused lease", "waits or refused leases")
     } else {
         (MarkKind::Wait, "observed wait", "observed waits")
@@ -178,7 +178,7 @@ pub fn stage(stage: &FoldedRun) -> String {
             parts.push(count(marks(kind), one, many));
         }
     }
-    format!("Up to entry {}: {}.", stage.seq, parts.join(", "))
+    format!("Up to entry {}: {}.", folded.seq, parts.join(", "))
 }
 
 /// A verdict in a few words.

@@ -19,6 +19,7 @@ pub use self::quiz::answer_order;
 use self::scene::Scene;
 use super::lessons::PAGE;
 use super::path::{Kind, content, links};
+use crate::frame::keys;
 use crate::frame::set_title;
 use crate::labs::state::CatalogHandle;
 use crate::labs::state::draft::PRESENT_KEY;
@@ -32,7 +33,6 @@ use crate::routes::address;
 use crate::routes::not_found::{Lost, unreadable};
 use crate::routes::page_data::PageData;
 use crate::testids;
-use crate::ui::keys;
 
 /// The page's title.
 pub(crate) const TITLE: &str = "Learn";

@@ -12,7 +12,7 @@ use self::provided::served_lessons;
 use super::outline::Outline;
 use super::path::content::{self, summary as content_summary};
 use super::path::progress::Progress;
-use super::path::{Kind, LearningPath, Step, Track, summary};
+use super::path::{Kind, LearningPath, PathStep, Track, summary};
 use super::{challenges, lesson};
 use crate::frame::set_title;
 use crate::labs::state::CatalogHandle;
@@ -50,8 +50,8 @@ pub const PAGE: &str = "/lessons";
 struct Topic {
     title: String,
     aim: String,
-    step: Step,
-    tasks: Vec<Step>,
+    step: PathStep,
+    tasks: Vec<PathStep>,
 }
 
 impl Topic {
@@ -93,7 +93,7 @@ fn Topics(catalog: CatalogHandle) -> impl IntoView {
     }
     let (ending, duration) = (ending(&path, progress), duration(&path));
     let labs = catalog.with_value(|catalog| catalog.labs.clone());
-    let own: Vec<Step> = path.steps.iter().filter(|step| step.topic == path.topics).cloned().collect();
+    let own: Vec<PathStep> = path.steps.iter().filter(|step| step.topic == path.topics).cloned().collect();
     let own = (!own.is_empty()).then(|| {
         view! {
             <section class="path panel" aria-labelledby="more-exercises">
@@ -183,7 +183,7 @@ fn ending(path: &LearningPath, progress: Progress) -> AnyView {
 fn Summary(path: LearningPath, progress: Progress) -> impl IntoView {
     let track = Track::current();
     let (all, total, path) = (path.topics, path.main_steps().count(), StoredValue::new(path));
-    let count = move |counts: fn(&Step) -> bool| {
+    let count = move |counts: fn(&PathStep) -> bool| {
         path.with_value(|path| {
             path.main_steps().filter(|step| counts(step) && progress.is_done(step)).count()
         })
@@ -192,7 +192,7 @@ fn Summary(path: LearningPath, progress: Progress) -> impl IntoView {
         (move || count(|step| step.kind == Kind::Lesson), Memo::new(move |_| count(|_| true)));
     let next = move || {
         path.with_value(|path| {
-            progress.open_step(path).map_or_else(|| track.address(summary::PAGE), Step::address)
+            progress.open_step(path).map_or_else(|| track.address(summary::PAGE), PathStep::address)
         })
     };
     let label = move || {
@@ -259,8 +259,8 @@ fn TopicRow(topic: Topic, progress: Progress) -> impl IntoView {
 
 /// The steps on the path, and below them the extra ones.
 #[component]
-fn Practice(tasks: Vec<Step>, progress: Progress) -> impl IntoView {
-    let (extra, main): (Vec<Step>, Vec<Step>) = tasks.into_iter().partition(|step| step.is_extra);
+fn Practice(tasks: Vec<PathStep>, progress: Progress) -> impl IntoView {
+    let (extra, main): (Vec<PathStep>, Vec<PathStep>) = tasks.into_iter().partition(|step| step.is_extra);
     view! {
         <div class="topic-practice">
             <Tasks label="Then:" tasks=main progress />
@@ -271,7 +271,7 @@ fn Practice(tasks: Vec<Step>, progress: Progress) -> impl IntoView {
 
 /// Links to some steps, if there are any.
 #[component]
-fn Tasks(label: &'static str, tasks: Vec<Step>, progress: Progress) -> impl IntoView {
+fn Tasks(label: &'static str, tasks: Vec<PathStep>, progress: Progress) -> impl IntoView {
     let links = tasks.into_iter().map(|step| {
         let (prefix, done) = match step.kind {
             Kind::Challenge => ("challenge", challenges::IS_SOLVED),

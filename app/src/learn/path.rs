@@ -49,7 +49,7 @@ impl Kind {
 
 /// One page of a topic.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Step {
+pub(crate) struct PathStep {
     /// The index of the topic's lesson. A teacher's own exercises follow the last topic, and then the incidents.
     pub topic: usize,
     pub kind: Kind,
@@ -64,7 +64,7 @@ pub(crate) struct Step {
     pub finished_by: Vec<Vec<usize>>,
 }
 
-impl Step {
+impl PathStep {
     fn new(topic: usize, kind: Kind, name: &str, title: &str) -> Self {
         Self {
             topic,
@@ -101,7 +101,7 @@ impl Step {
 /// All steps, in teaching order. The server provides this as a context to the pages on the path.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct LearningPath {
-    pub(crate) steps: Vec<Step>,
+    pub(crate) steps: Vec<PathStep>,
     pub(crate) topics: usize,
 }
 
@@ -116,10 +116,12 @@ impl LearningPath {
         for (topic, lesson) in catalog.lessons.iter().enumerate() {
             let file = lessons.get(&lesson.name);
             let finished_by = file.map(|file| file.finished_by()).unwrap_or_default();
-            path.steps
-                .push(Step { finished_by, ..Step::new(topic, Kind::Lesson, &lesson.name, &lesson.title) });
+            path.steps.push(PathStep {
+                finished_by,
+                ..PathStep::new(topic, Kind::Lesson, &lesson.name, &lesson.title)
+            });
             for Next { kind, name, is_extra, .. } in file.into_iter().flat_map(|file| &file.then) {
-                let titled = |kind, title: &str| Step::new(topic, kind, name, title);
+                let titled = |kind, title: &str| PathStep::new(topic, kind, name, title);
                 let step = match kind {
                     NextKind::Scene => SceneSpec::named(name).map(|scene| titled(Kind::Scene, scene.title)),
                     NextKind::Challenge => {
@@ -127,16 +129,16 @@ impl LearningPath {
                     }
                     NextKind::Exercise => {
                         let exercise = outline.0.iter().find(|exercise| exercise.name == *name);
-                        exercise.map(|exercise| Step::of_exercise(topic, exercise, catalog))
+                        exercise.map(|exercise| PathStep::of_exercise(topic, exercise, catalog))
                     }
                 };
                 let step = step.filter(|step| path.find(step.kind, name).is_none());
-                path.steps.extend(step.map(|step| Step { is_extra: *is_extra || step.is_extra, ..step }));
+                path.steps.extend(step.map(|step| PathStep { is_extra: *is_extra || step.is_extra, ..step }));
             }
         }
         for exercise in &outline.0 {
             if path.find(Kind::Exercise, &exercise.name).is_none() {
-                path.steps.push(Step::of_exercise(path.topics, exercise, catalog));
+                path.steps.push(PathStep::of_exercise(path.topics, exercise, catalog));
             }
         }
         path.add_incidents();
@@ -145,7 +147,7 @@ impl LearningPath {
 
     fn add_incidents(&mut self) {
         let topic = self.topics + 1;
-        self.steps.extend(INCIDENTS.iter().map(|it| Step::new(topic, Kind::Incident, it.name, it.title)));
+        self.steps.extend(INCIDENTS.iter().map(|it| PathStep::new(topic, Kind::Incident, it.name, it.title)));
     }
 
     /// Puts exercises into the order of the path, so that their numbers rise along it.
@@ -170,27 +172,27 @@ impl LearningPath {
     }
 
     /// The steps that Next visits.
-    pub(crate) fn main_steps(&self) -> impl Iterator<Item = &Step> {
+    pub(crate) fn main_steps(&self) -> impl Iterator<Item = &PathStep> {
         self.steps.iter().filter(|step| !step.is_extra)
     }
 
-    fn find(&self, kind: Kind, name: &str) -> Option<&Step> {
+    fn find(&self, kind: Kind, name: &str) -> Option<&PathStep> {
         self.steps.iter().find(|step| step.kind == kind && step.name == name)
     }
 
     /// The step to which Next leads; none before the summary.
-    fn after(&self, current: &Step) -> Option<&Step> {
+    fn after(&self, current: &PathStep) -> Option<&PathStep> {
         self.steps.iter().skip_while(|step| *step != current).skip(1).find(|step| !step.is_extra)
     }
 
     /// The topic's next task of the same kind, or else the start of the next topic. No lesson is passed.
-    fn skip_target(&self, current: &Step) -> Option<&Step> {
+    fn skip_target(&self, current: &PathStep) -> Option<&PathStep> {
         let mut later = self.steps.iter().skip_while(|step| *step != current).skip(1);
         later.find(|step| step.kind == current.kind || step.topic != current.topic)
     }
 
     /// The first open step from the one that was visited last, or else from the start.
-    fn resume(&self, visited: Option<&str>, is_done: impl Fn(&Step) -> bool) -> Option<&Step> {
+    fn resume(&self, visited: Option<&str>, is_done: impl Fn(&PathStep) -> bool) -> Option<&PathStep> {
         let visited = self.steps.iter().find(|step| Some(step.address().as_str()) == visited);
         let onward = std::iter::successors(visited, |step| self.after(step));
         onward.chain(&self.steps).find(|step| !step.is_extra && !is_done(step))
@@ -217,9 +219,9 @@ mod tests {
             (2, Exercise, "own-1"),
             (2, Exercise, "own-2"),
         ];
-        let steps = steps.map(|(topic, kind, name)| Step {
+        let steps = steps.map(|(topic, kind, name)| PathStep {
             is_extra: name == "optional",
-            ..Step::new(topic, kind, name, "")
+            ..PathStep::new(topic, kind, name, "")
         });
         LearningPath { steps: steps.into(), topics: 2 }
     }

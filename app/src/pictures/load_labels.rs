@@ -1,4 +1,4 @@
-//! Texts for the load controls of a live run.
+//! Describes the load of a live run, for its sliders, its diagram and its sentences.
 
 use model::journal::event::Load;
 use model::journal::manual::LOAD_FULL;

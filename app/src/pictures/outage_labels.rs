@@ -1,4 +1,4 @@
-//! Texts for the panel that injects outages.
+//! Names a run's outages, for their buttons and for the diagram.
 
 use model::journal::event::{OutageMode, OutageTarget};
 

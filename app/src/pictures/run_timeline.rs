@@ -1,7 +1,7 @@
 //! Draws a lab's journal as the labelled timeline: a chip for each step that matters, and the judged values below.
 //!
 //! `chips` chooses and joins the steps, `gauges` reads the values, and a [`Focus`] says what a question needs. The
-//! labels are in `words::run_timeline`, and the style is in `style/parts/run-picture.css`.
+//! labels are in `labels`, and the style is in `style/parts/run-picture.css`.
 
 pub mod chips;
 pub mod focus;
@@ -20,21 +20,20 @@ pub(crate) use self::focus::{Emphasis, Focus};
 use self::labels::Run;
 use super::step_view::Line;
 use super::timeline::{Action, Asked, Level, Moment, Playback, Timeline, TimelineView};
-use crate::labs::state::CatalogHandle;
 use crate::platform::reactive::piece;
 
 /// A run as it is drawn. The server computes this once for a recording.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct RunPicture {
     lanes: Vec<String>,
-    pub steps: Vec<Step>,
+    pub steps: Vec<ChipDetails>,
     pub levels: Vec<Level>,
     question: Option<Question>,
 }
 
 /// One chip, with the details of its entries.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Step {
+pub(crate) struct ChipDetails {
     lane: usize,
     action: Action,
     /// The length of the journal before the step, and when the step is complete.
@@ -144,7 +143,7 @@ fn render(timeline: Timeline) -> AnyView {
     view! { <div class="run-picture"><TimelineView timeline /></div> }.into_any()
 }
 
-fn moment((step, number): (&Step, usize)) -> Moment {
+fn moment((step, number): (&ChipDetails, usize)) -> Moment {
     let line = Line {
         number: number.to_string(),
         sentence: Some(step.sentence.clone()),
@@ -189,7 +188,7 @@ pub(crate) fn RunTimeline(
     shown: Signal<usize>,
     /// The catalog, if the anomalies are to be named.
     #[prop(optional)]
-    catalog: Option<CatalogHandle>,
+    catalog: Option<StoredValue<model::spec::catalog::Catalog>>,
 ) -> impl IntoView {
     let catalog = catalog.map(|catalog| catalog.read_value());
     let picture = RunPicture::of(&entries, &Focus::WHOLE, catalog.as_deref());

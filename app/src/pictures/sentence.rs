@@ -34,13 +34,13 @@ const RECORDS_LISTED_MAX: usize = 4;
 const UNREAD_WRITE: &str = " It had not read that write.";
 
 /// Describes an entry, with what the run's diagram knows about it.
-pub fn on(stage: &FoldedRun, entry: &Entry) -> String {
+pub fn on(folded: &FoldedRun, entry: &Entry) -> String {
     let loses = matches!(entry.event, Event::Wrote { .. })
-        && stage.mark_of(entry.seq).is_some_and(|mark| mark.kind == MarkKind::BlindWrite);
+        && folded.mark_of(entry.seq).is_some_and(|mark| mark.kind == MarkKind::BlindWrite);
     of(entry)
         + if loses {
             UNREAD_WRITE
-        } else if stage.leases.was_overdue(entry.seq) {
+        } else if folded.leases.was_overdue(entry.seq) {
             lease::RAN_OUT
         } else {
             ""
@@ -230,7 +230,7 @@ fn message_action(entry: &Entry) -> String {
         Event::InFlight(moved) => super::step_labels::in_flight(moved),
         Event::NothingThere => "polls and finds nothing.".into(),
         Event::Unreachable { port } => format!("cannot reach the {port}."),
-        Event::Claimed { rows, leased } => crate::labs::panels::outbox::given(rows, *leased),
+        Event::Claimed { rows, leased } => given(rows, *leased),
         Event::Marked(Marked { state, rows }) => {
             format!("marks {} as {state}, in one statement.", count(rows.len() as u64, "row", "rows"))
         }
@@ -400,4 +400,14 @@ fn tables(records: &[Record]) -> String {
         })
         .collect();
     counts.join(", ")
+}
+
+/// The rows that a relay fetched or claimed; follows the relay's name.
+fn given(rows: &[model::journal::event::Record], is_claim: bool) -> String {
+    let keys: Vec<&str> = rows.iter().map(|row| row.row.key.as_str()).collect();
+    let (many, keys) = (count(rows.len() as u64, "row", "rows"), keys.join(", "));
+    match rows.first().filter(|_| is_claim).map(|row| row.number("until_us").unsigned_abs()) {
+        Some(until_us) => format!("claims {many} until run time {}: {keys}.", duration(until_us)),
+        None => format!("finds {many} waiting: {keys}."),
+    }
 }

@@ -1,4 +1,4 @@
-//! Texts for manual mode: each actor's state, its next step and the schedule's actions.
+//! Describes an actor's state and next step, for manual mode, challenges and a run's sentences.
 
 use model::journal::event::InFlightAction;
 use model::journal::manual::{ActorState, InFlightActionKind};

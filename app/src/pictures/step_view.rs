@@ -74,3 +74,22 @@ pub fn expected(names: &[String]) -> String {
 pub(crate) fn folded(steps: usize) -> String {
     format!("\u{2026} {}", count(steps as u64, "more step", "more steps"))
 }
+
+/// The heading of the rows at the end of a run.
+pub const FINAL_ROWS: &str = "Final rows";
+
+/// The latest step, for screen readers and manual mode.
+pub fn step_summary(number: usize, session: &str, sql: &str, outcome: &str) -> String {
+    let sql: String = sql.chars().take(200).collect();
+    let arrow = if outcome.is_empty() { "" } else { " \u{2192} " };
+    format!("Step {number}, {session}: {sql}{arrow}{outcome}")
+}
+
+/// A statement that is blocked.
+pub fn waits(blockers: &[String]) -> String {
+    if blockers.is_empty() {
+        "waits for a lock".to_owned()
+    } else {
+        format!("waits for {}", blockers.join(", "))
+    }
+}

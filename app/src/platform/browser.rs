@@ -195,7 +195,7 @@ pub fn came_from_here() -> bool {
 
 /// The id of the notice that the page's wasm did not load or has crashed.
 pub const WASM_FAILED: &str = "fallen";
-/// The id of the line above the stage that says how the run ended.
+/// The id of the line above the diagram that says how the run ended.
 pub const OUTCOME: &str = "outcome";
 
 /// The window's width.
@@ -205,13 +205,13 @@ pub fn width() -> f64 {
 
 /// Scrolls to the diagram and the outcome line above it; the style sheet sets the margin. From below it jumps, because
 /// a browser moves the target of a smooth scroll while the diagram grows.
-pub fn scroll_to_stage() {
+pub fn scroll_to_diagram() {
     scroll(OUTCOME, web_sys::ScrollLogicalPosition::Start, !is_above(OUTCOME));
 }
 
-/// Like [`scroll_to_stage`], but never smooth. Smooth scrolling repaints the whole window, which stutters during a run
+/// Like [`scroll_to_diagram`], but never smooth. Smooth scrolling repaints the whole window, which stutters during a run
 /// at full speed.
-pub fn jump_to_stage() {
+pub fn jump_to_diagram() {
     scroll(OUTCOME, web_sys::ScrollLogicalPosition::Start, false);
 }
 

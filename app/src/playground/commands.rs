@@ -7,7 +7,7 @@ use leptos::task::spawn_local;
 
 use super::labels::DATABASES;
 use super::shown::Shown;
-use super::state::{Outcome, Playground, Search, Submitted};
+use super::state::{DatabaseResult, Playground, Search, Submitted};
 use super::{link, results};
 use crate::client::scripts::{self, Progress};
 use crate::client::transport::Failure;
@@ -47,7 +47,7 @@ fn search(page: Playground, on_all: bool, then: fn(Playground)) {
             if database == own {
                 page.selected.set(page.outcomes.with_untracked(Vec::len));
             }
-            page.outcomes.update(|outcomes| outcomes.push(Outcome { database, result }));
+            page.outcomes.update(|outcomes| outcomes.push(DatabaseResult { database, result }));
             if page.search.get_untracked().is_some_and(|search| search.is_cancelled) {
                 break;
             }

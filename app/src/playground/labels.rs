@@ -1,4 +1,4 @@
-//! Holds the texts of the SQL playground.
+//! Holds the labels that the playground shares with exercises, incidents and the reports of `interleave test`.
 
 use crate::ui::units::count;
 
@@ -22,7 +22,6 @@ pub const UNDO: &str = "Undo";
 pub const RESTART: &str = "Restart";
 pub const BACK_TO_RESULT: &str = "Back to the result";
 
-pub const FINAL_ROWS: &str = "Final rows";
 pub const ERRORS: &str = "Errors in all interleavings";
 pub const COVERAGE: &str = "What this result covers";
 
@@ -54,22 +53,6 @@ pub fn violated(names: &[String]) -> String {
 /// A reason not to trust the runs, with its advice.
 pub fn doubt(line: usize, message: &str) -> String {
     format!("Line {line}: {}.", message.trim_end_matches('.'))
-}
-
-/// The latest step, for screen readers and manual mode.
-pub fn step_summary(number: usize, session: &str, sql: &str, outcome: &str) -> String {
-    let sql: String = sql.chars().take(200).collect();
-    let arrow = if outcome.is_empty() { "" } else { " \u{2192} " };
-    format!("Step {number}, {session}: {sql}{arrow}{outcome}")
-}
-
-/// A statement that is blocked.
-pub fn waits(blockers: &[String]) -> String {
-    if blockers.is_empty() {
-        "waits for a lock".to_owned()
-    } else {
-        format!("waits for {}", blockers.join(", "))
-    }
 }
 
 /// Below a table that is cut off.

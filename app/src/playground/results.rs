@@ -7,7 +7,7 @@ use leptos::prelude::*;
 
 use super::shown::Shown;
 use super::snapshots::Snapshots;
-use super::state::{Outcome, Playground};
+use super::state::{DatabaseResult, Playground};
 use super::{commands, labels, manual, notes, trace};
 use crate::client::transport::Failure;
 use crate::pictures::step_view::{self, Headline};
@@ -139,7 +139,7 @@ pub fn violation(shown: &Shown) -> String {
 
 /// One card for each database. The pressed one has its details below.
 fn comparison(page: Playground) -> AnyView {
-    let card = move |(index, Outcome { database, result }): (usize, Outcome)| {
+    let card = move |(index, DatabaseResult { database, result }): (usize, DatabaseResult)| {
         let (Banner { kind, title, .. }, detail) = match &result {
             Ok(report) => {
                 let describe =

@@ -27,7 +27,7 @@ pub struct Playground {
     pub submitted: RwSignal<Option<Submitted>>,
     pub search: RwSignal<Option<Search>>,
     /// One outcome, or one for each database.
-    pub outcomes: RwSignal<Vec<Outcome>>,
+    pub outcomes: RwSignal<Vec<DatabaseResult>>,
     pub selected: RwSignal<usize>,
     /// How many steps of the counterexample are shown, once the user steps through it.
     pub cursor: RwSignal<Option<usize>>,
@@ -56,7 +56,7 @@ pub struct Search {
 }
 
 #[derive(Clone)]
-pub struct Outcome {
+pub struct DatabaseResult {
     pub database: String,
     pub result: Result<Arc<Shown>, Failure>,
 }
@@ -130,7 +130,7 @@ impl Playground {
         self.submitted.with(|submitted| submitted.as_ref().is_some_and(differs))
     }
 
-    pub fn outcome(self) -> Option<Outcome> {
+    pub fn outcome(self) -> Option<DatabaseResult> {
         let selected = self.selected.get();
         self.outcomes.with(|outcomes| outcomes.get(selected).cloned())
     }

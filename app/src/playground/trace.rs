@@ -55,5 +55,5 @@ pub fn summary(report: &Shown, number: usize) -> String {
     let Some(step) = number.checked_sub(1).and_then(|index| report.interleaving.steps.get(index)) else {
         return String::new();
     };
-    labels::step_summary(number, &step.session, &step.sql, &step_view::outcome(step, false).1.join("; "))
+    step_view::step_summary(number, &step.session, &step.sql, &step_view::outcome(step, false).1.join("; "))
 }

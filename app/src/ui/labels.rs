@@ -1,8 +1,4 @@
-//! Holds all user-facing text of the pages.
-//!
-//! Each page or component has a file, and shared texts are here. A house rule test checks that no other module contains
-//! text, so a translation would be a second folder with the same names. Texts about labs, strategies and checks come from
-//! the catalog, the journal and the verdict.
+//! Holds the labels that several features share.
 
 use model::journal::verdict::Ruling;
 

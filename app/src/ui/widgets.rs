@@ -5,7 +5,6 @@ use std::sync::Arc;
 use leptos::prelude::*;
 use web_sys::HtmlDialogElement;
 
-use crate::dashboard::text;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, Live, Press, attribute, flag, piece, press, text};
 
@@ -136,7 +135,7 @@ pub fn dialog(id: &'static str, title: Live<String>, body: AnyView) -> AnyView {
             <div class="dash-dialog-content">
                 <form method="dialog" class="dash-dialog-head">
                     <h2 id=title_id.clone()>{title}</h2>
-                    <button class="button">{text::CLOSE}</button>
+                    <button class="button">"Close"</button>
                 </form>
                 {body}
             </div>

@@ -90,7 +90,7 @@ fn text_imports_no_crate_of_ours() {
 
 #[test]
 fn dashboard_imports_only_lower_layers() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../app/src/pages/dashboard");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../app/src/dashboard");
     let mut errors = Vec::new();
     for file in rust_files(&folder) {
         let source = fs::read_to_string(&file).expect("the source is readable");

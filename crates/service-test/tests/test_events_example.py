@@ -7,7 +7,7 @@ from events import EventsCase
 from harness import EXAMPLES, Table, full_tier, rows
 from scripted import cause_of
 
-SAVED_REPORT = EXAMPLES.parent / "app/src/pages/services/double-charge.json"
+SAVED_REPORT = EXAMPLES.parent / "app/src/reference/services/double-charge.json"
 
 
 class Bugs(EventsCase):

@@ -1,6 +1,6 @@
 //! Splits the wasm into a main module and a lazily loaded module.
 //!
-//! `app/src/pages/lazy.rs` defines the split point. Both modules share one memory and call each other through one function
+//! `app/src/routes/lazy.rs` defines the split point. Both modules share one memory and call each other through one function
 //! table.
 
 use std::fs;

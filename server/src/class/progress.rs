@@ -1,7 +1,7 @@
 //! Assigns a task, takes the guests' reports, and shows the counts or one attempt on the projector.
 
+use app::pictures::step_view::FINAL_ROWS;
 use app::pictures::step_view::{Grid, Headline, Program, Rows, StepView, Trace, with_code};
-use app::playground::labels::FINAL_ROWS;
 use axum::Router;
 use axum::extract::{Form, Path, RawQuery, State};
 use axum::http::{HeaderMap, StatusCode};

@@ -38,7 +38,7 @@ pub fn tools(shop: Shop, costs: Costs) -> AnyView {
         <div class="dash-tools">
             {piece_when(is_away, to_teacher)}
             {costs.button()}
-            {Button::new(testids::SALE_OPEN, text::TITLE_TEXT)
+            {Button::new(testids::SALE_OPEN, text::FLASH_SALE)
                 .enabled(shop.connection.control_flag())
                 .on_press(move || sale::open(shop.layout))}
             {Button::changing(testids::PAUSE, pause)

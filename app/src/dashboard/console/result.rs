@@ -12,7 +12,7 @@ use crate::dashboard::state::pair::{Pair, guards, is_fixed};
 use crate::dashboard::state::{Dialogs, Shop};
 use crate::dashboard::text::integrity::WHY;
 use crate::dashboard::text::protections;
-use crate::dashboard::text::verdicts::{self, Outcome};
+use crate::dashboard::text::verdicts::{self, OrdersState};
 use crate::dashboard::{scene_link, testids};
 use crate::ui::result_side::{self, ResultSide};
 use crate::ui::widgets::Button;
@@ -86,9 +86,9 @@ fn side(dialogs: Dialogs, result: &ActionResult, is_latest: bool) -> AnyView {
     let (guards, is_fixed) = (guards(result), is_fixed(result));
     let (outcome, verdict) = triggers::verdict(result);
     let outcome = match outcome {
-        Outcome::Broken => result_side::Outcome::Broken,
-        Outcome::Intact => result_side::Outcome::Intact,
-        Outcome::Waiting => result_side::Outcome::Waiting,
+        OrdersState::Broken => result_side::OrdersState::Broken,
+        OrdersState::Intact => result_side::OrdersState::Intact,
+        OrdersState::Waiting => result_side::OrdersState::Waiting,
     };
     let why = |id| Button::new(testids::RESULT_WHY, WHY).on_press(move || why::open(dialogs, id)).into_any();
     let button = result.evidence.first().copied().map(why);

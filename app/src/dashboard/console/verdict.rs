@@ -10,7 +10,7 @@ use crate::dashboard::state::pair::{FollowUp, Pair};
 use crate::dashboard::state::{Commands, LiveStatus, Measurements, Playlist, Results, Shop};
 use crate::dashboard::testids;
 use crate::dashboard::text::protections;
-use crate::dashboard::text::verdicts::{self, Outcome};
+use crate::dashboard::text::verdicts::{self, OrdersState};
 use crate::platform::browser;
 use crate::platform::reactive::{piece_when, text};
 use crate::ui::widgets::Button;
@@ -30,10 +30,10 @@ pub fn of_scene(results: Results, playlist: Playlist) -> Option<Verdict> {
         })?;
         let (outcome, headline) = triggers::headline(result);
         let is_judged =
-            outcome != Outcome::Waiting && (!result.orders.is_empty() || result.counters.refused > 0);
+            outcome != OrdersState::Waiting && (!result.orders.is_empty() || result.counters.refused > 0);
         let sentence = format!("{}.", headline.trim_end_matches('.'));
         (is_judged || result.error.is_some())
-            .then_some(Verdict { sentence, is_broken: outcome == Outcome::Broken })
+            .then_some(Verdict { sentence, is_broken: outcome == OrdersState::Broken })
     })
 }
 

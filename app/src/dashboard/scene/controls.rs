@@ -14,13 +14,14 @@ use super::{NEXT_STEP_KEY, delivery};
 use crate::dashboard::stage::{TOOL, head};
 use crate::dashboard::testids;
 use crate::dashboard::text::scenes;
+use crate::frame::keys;
 use crate::learn::lesson::opening::SWITCH;
 use crate::learn::path::links;
 use crate::platform::browser;
 use crate::platform::reactive::{flag, piece, text};
 use crate::routes::route::SERVICES;
+use crate::ui::switch;
 use crate::ui::widgets::Button;
-use crate::ui::{keys, switch};
 
 /// The step that the primary button takes.
 enum PrimaryStep {

@@ -11,7 +11,7 @@ use super::route::Stop;
 use super::talk;
 use crate::dashboard::stage::{Player, Scene, Verdict, triggers};
 use crate::dashboard::state::{Phase, Shop};
-use crate::dashboard::text::verdicts::Outcome;
+use crate::dashboard::text::verdicts::OrdersState;
 use crate::learn::path::{links, progress};
 use crate::platform::browser;
 use crate::platform::reactive::effect;
@@ -94,7 +94,7 @@ impl Playback {
             return None;
         }
         let (outcome, headline) = self.play.with(|play| play.results.last().map(triggers::headline))?;
-        Some(Verdict { sentence: format!("{headline}."), is_broken: outcome == Outcome::Broken })
+        Some(Verdict { sentence: format!("{headline}."), is_broken: outcome == OrdersState::Broken })
     }
 
     /// Shows a scene unplayed.

@@ -5,7 +5,7 @@ use model::shop::{ActionResult, PlayState};
 
 use super::playback::{Pace, Playback};
 use crate::dashboard::stage::{Verdict, triggers};
-use crate::dashboard::text::verdicts::Outcome;
+use crate::dashboard::text::verdicts::OrdersState;
 use crate::platform::reactive::effect;
 
 /// Adds each repair to the film, and returns the verdict on the last picture: that of the play, or of its latest repair.
@@ -24,7 +24,7 @@ pub fn follow(playback: Playback) -> Memo<Option<Verdict>> {
         let of_play = playback.verdict()?;
         Some(match repairs.with(|repairs| repairs.last().map(triggers::headline)) {
             Some((outcome, headline)) => {
-                Verdict { sentence: format!("{headline}."), is_broken: outcome == Outcome::Broken }
+                Verdict { sentence: format!("{headline}."), is_broken: outcome == OrdersState::Broken }
             }
             None => of_play,
         })

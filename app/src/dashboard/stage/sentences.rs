@@ -1,4 +1,4 @@
-//! Holds the texts of the stage: its labels, and the sentence for each moment of a scene.
+//! Holds the sentences and labels that several pictures of the stage share.
 
 use std::fmt;
 

@@ -24,7 +24,7 @@ use model::shop::{Action, ActionResult, AnomalyKind, Protection, Trigger};
 use super::script::{Script, Subject};
 use super::sentences::{Caption, Tone};
 use crate::dashboard::text::many;
-use crate::dashboard::text::verdicts::{self, Outcome};
+use crate::dashboard::text::verdicts::{self, OrdersState};
 
 /// The registry. The compiler checks that it has every trigger, in their order.
 pub static ALL: [TriggerView; Trigger::ALL.len()] = [
@@ -144,12 +144,12 @@ pub fn title(result: &ActionResult) -> String {
 }
 
 /// The fate of a trigger's orders, in a few words.
-pub fn headline(result: &ActionResult) -> (Outcome, String) {
+pub fn headline(result: &ActionResult) -> (OrdersState, String) {
     verdicts::headline(result, of(&result.trigger).success)
 }
 
 /// The [`headline`], followed by what the protections did.
-pub fn verdict(result: &ActionResult) -> (Outcome, String) {
+pub fn verdict(result: &ActionResult) -> (OrdersState, String) {
     let (outcome, sentence) = headline(result);
     let parts: Vec<String> = std::iter::once(sentence).chain(counted(result)).collect();
     (outcome, parts.join("; "))

@@ -1,4 +1,4 @@
-//! Holds the texts of the console's first screen: its cards, the audit's verdict and the random faults.
+//! Holds the titles of the console's cards, and the other text that they share with further views.
 
 use model::shop::{Anomalies, AnomalyKind};
 

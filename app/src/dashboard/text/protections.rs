@@ -1,4 +1,4 @@
-//! Holds the texts of the dashboard's flow diagram and protections.
+//! Names and describes the shop's protections and parts.
 
 use model::shop::{Protection, Stock};
 

@@ -12,7 +12,7 @@ fn is_hold(result: &ActionResult) -> bool {
 
 /// The state of a trigger's orders.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Outcome {
+pub enum OrdersState {
     Broken,
     Intact,
     /// Nothing is wrong so far, but the orders are not complete.
@@ -45,15 +45,18 @@ pub const fn send(trigger: &Action) -> &'static str {
 }
 
 /// The fate of a trigger's orders, in a few words. `success` is the trigger's own sentence for a good ending.
-pub fn headline(result: &ActionResult, success: fn(&ActionResult) -> Option<String>) -> (Outcome, String) {
+pub fn headline(
+    result: &ActionResult,
+    success: fn(&ActionResult) -> Option<String>,
+) -> (OrdersState, String) {
     if let Some(error) = &result.error {
-        (Outcome::Waiting, format!("The trigger did not run. {error}"))
+        (OrdersState::Waiting, format!("The trigger did not run. {error}"))
     } else if result.anomalies.total() > 0 {
-        (Outcome::Broken, damage(result))
+        (OrdersState::Broken, damage(result))
     } else if let Some(sentence) = obstacle(result) {
-        (Outcome::Waiting, sentence)
+        (OrdersState::Waiting, sentence)
     } else {
-        let outcome = if result.went_wrong() { Outcome::Broken } else { Outcome::Intact };
+        let outcome = if result.went_wrong() { OrdersState::Broken } else { OrdersState::Intact };
         (outcome, success(result).unwrap_or_else(|| no_harm(result)))
     }
 }
@@ -168,11 +171,11 @@ mod tests {
     fn only_settled_orders_are_intact() {
         let mut result = ActionResult::new(1, Action::Duplicate {}, Protections::ON);
         (result.orders, result.counters.orders) = (vec![53], 1);
-        assert_eq!(headline(&result, |_| None).0, Outcome::Waiting);
+        assert_eq!(headline(&result, |_| None).0, OrdersState::Waiting);
         result.settled = true;
-        assert_eq!(headline(&result, |_| None).0, Outcome::Intact);
+        assert_eq!(headline(&result, |_| None).0, OrdersState::Intact);
         result.anomalies.double_shipments = 1;
-        assert_eq!(headline(&result, |_| None).0, Outcome::Broken);
+        assert_eq!(headline(&result, |_| None).0, OrdersState::Broken);
     }
 
     #[test]
@@ -188,7 +191,7 @@ mod tests {
         let mut result = ActionResult::new(1, Action::Poison {}, Protections::ON);
         (result.orders, result.settled) = (vec![53], true);
         result.rows.insert(DEAD_LETTERS.to_owned(), vec![Default::default()]);
-        assert_eq!(headline(&result, |_| None).0, Outcome::Waiting);
+        assert_eq!(headline(&result, |_| None).0, OrdersState::Waiting);
         result.counters.orders = 1;
         assert!(headline(&result, |_| None).1.contains("has not shipped"));
         result.rows.insert(SHIPMENTS.to_owned(), vec![Default::default()]);

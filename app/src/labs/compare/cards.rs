@@ -9,7 +9,7 @@ use model::spec::FaultKind;
 
 use super::state::{CLOCK, ComparedRun, Comparison};
 use crate::labs::compare;
-use crate::labs::panels::diagram::{Legend, Painter, StageLanes};
+use crate::labs::panels::diagram::{DiagramLanes, Legend, Painter};
 use crate::labs::panels::explanation::{self, Reason};
 use crate::labs::panels::replay_bar::StepButton;
 use crate::labs::panels::verdict::VerdictLine;
@@ -130,7 +130,7 @@ pub fn RunCards(
     let cards = piece(move || {
         let contenders = board.contenders.get();
         if contenders.is_empty() {
-            return view! { <p class="stage-empty panel">{EMPTY}</p> }.into_any();
+            return view! { <p class="diagram-empty panel">{EMPTY}</p> }.into_any();
         }
         let painters = Painter::default();
         let painter = || if board.fits_each.get() { Painter::default() } else { painters.another() };
@@ -196,8 +196,8 @@ fn Card(
     let name = strategy.clone();
     let is_beside = flag(move || board.beside.with(|beside| *beside == name));
     view! {
-        <section class="contender stage panel" class:is-marked=is_beside aria-label=title.clone() data-testid=format!("contender-{strategy}")>
-            <div class="stage-head">
+        <section class="contender diagram-panel panel" class:is-marked=is_beside aria-label=title.clone() data-testid=format!("contender-{strategy}")>
+            <div class="diagram-head">
                 <h2>{title.clone()}</h2>
                 <a href=href aria-label=compare::named(OWN_PAGE, &title)>{OWN_PAGE}</a>
             </div>
@@ -205,8 +205,8 @@ fn Card(
                 <VerdictLine replay catalog />
                 <div inner_html=text(move || if replay.position.get().is_none() { explanation::luck(replay) } else { String::new() })></div>
             </div>
-            <StageLanes replay catalog presenting painter hover />
-            <p class="stage-caption">{latest}</p>
+            <DiagramLanes replay catalog presenting painter hover />
+            <p class="diagram-caption">{latest}</p>
             <div>
                 <Reason replay />
                 <p class="extent quiet">{no_crash_note}{extent}</p>

@@ -19,8 +19,7 @@ pub fn SettingField(
     let Setting { name, label, help, unit, min, max, words, .. } = setting;
     let testid = format!("knob-{name}");
     if words.is_empty() && max == 1 {
-        let picks = [("0", self::words::NO), ("1", self::words::YES)]
-            .map(|(value, word)| SelectOption::of(value, word));
+        let picks = [("0", super::NO), ("1", super::YES)].map(|(value, word)| SelectOption::of(value, word));
         let picks = Signal::stored(picks.to_vec());
         return view! { <SelectField form key=name testid label help picks /> }.into_any();
     }

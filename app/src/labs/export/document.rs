@@ -112,7 +112,7 @@ fn page(
 fn diagrams(
     run: &RunSummary,
     entries: &[Entry],
-    stage: &FoldedRun,
+    folded: &FoldedRun,
     explanation: Option<&Explanation>,
     catalog: &Catalog,
 ) -> AnyView {
@@ -130,10 +130,10 @@ fn diagrams(
             .collect(),
         ..DiagramOptions::still(width, Axis::best_for(entries.len()), breaches.unwrap_or_default())
     };
-    let label = summary::stage(stage);
-    let picture = Picture::of(stage, &look);
-    let narrow = Picture::of(stage, &DiagramOptions { width: PICTURE_NARROW, ..look });
-    let signs = LegendItems::of(stage, picture.columns.is_some()).told(View::Lanes);
+    let label = summary::folded(folded);
+    let picture = Picture::of(folded, &look);
+    let narrow = Picture::of(folded, &DiagramOptions { width: PICTURE_NARROW, ..look });
+    let signs = LegendItems::of(folded, picture.columns.is_some()).told(View::Lanes);
     view! {
         <figure class="for-wide"><PictureSvg picture label=label.clone() /></figure>
         <figure class="for-narrow"><PictureSvg picture=narrow label /></figure>
@@ -206,7 +206,7 @@ fn judgement_item(judgement: &Judgement, catalog: &Catalog) -> AnyView {
     .into_any()
 }
 
-fn entry_item(entry: &Entry, stage: &FoldedRun) -> AnyView {
+fn entry_item(entry: &Entry, folded: &FoldedRun) -> AnyView {
     let sql: Vec<String> = entry.sql.iter().map(|sql| filled(sql) + ";").collect();
     let sql = (!sql.is_empty()).then(|| view! { <pre>{sql.join("\n")}</pre> });
     view! {
@@ -214,7 +214,7 @@ fn entry_item(entry: &Entry, stage: &FoldedRun) -> AnyView {
             <span class="seq">{entry.seq}</span>
             <time>{units::duration(entry.at_us)}</time>
             <div>
-                {sentence::on(stage, entry)}
+                {sentence::on(folded, entry)}
                 {sql}
             </div>
         </li>

@@ -113,7 +113,7 @@ pub fn script(entries: &[Entry], shell: Shell) -> Result<String, String> {
     }
     let mut script = Script {
         shell,
-        stage: FoldedRun::of(entries),
+        folded: FoldedRun::of(entries),
         text: String::new(),
         steps: 0,
         waits: waits(entries),
@@ -163,7 +163,7 @@ fn waits(entries: &[Entry]) -> BTreeMap<u64, Entry> {
 
 struct Script {
     shell: Shell,
-    stage: FoldedRun,
+    folded: FoldedRun,
     text: String,
     steps: usize,
     waits: BTreeMap<u64, Entry>,
@@ -203,7 +203,7 @@ impl Script {
 
     fn entry(&mut self, entry: &Entry) {
         let Some(actor) = entry.actor.as_deref() else { return self.entry_without_actor(entry) };
-        let description = sentence::on(&self.stage, entry);
+        let description = sentence::on(&self.folded, entry);
         if let Some(later) = self.waits.remove(&entry.seq) {
             self.typed.insert(later.seq);
             self.step(actor, &waits_text(&description), &later.sql);

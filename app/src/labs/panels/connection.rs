@@ -159,7 +159,7 @@ fn ShowNext(replay: Replay, catalog: CatalogHandle) -> impl IntoView {
         let words = show_me(what.filter(|_| all > 1), index > 0);
         let show = press(move || {
             replay.show_me(judgement.evidence.clone());
-            browser::scroll_to_stage();
+            browser::scroll_to_diagram();
             next.set((index + 1) % all);
         });
         Some(view! {

@@ -67,7 +67,7 @@ const ZOOM_STEP: f64 = 1.6;
 
 /// The diagram's panel.
 #[component]
-pub fn StageView(
+pub fn DiagramPanel(
     /// Manual control of the run.
     manual: ManualMode,
     /// Whether presentation mode is on: only the diagram and the verdict, in large type.
@@ -89,23 +89,23 @@ pub fn StageView(
     let is_follower = following::is_follower();
     effect(move || {
         if presenting.get() && !is_follower && replay.run.with_untracked(Option::is_some) {
-            request_animation_frame(browser::scroll_to_stage);
+            request_animation_frame(browser::scroll_to_diagram);
         }
     });
     let drawn = Memo::new(move |_| if replay.view.get() == View::Map { View::Map } else { View::Lanes });
-    let description = move || replay.with_stage(summary::stage).unwrap_or_default();
+    let description = move || replay.with_folded(summary::folded).unwrap_or_default();
     let is_empty = move || replay.count.get() == 0 && !manual.is_replaced();
     let has_run = replay.run.with_untracked(Option::is_some);
     view! {
         <section
-            class="stage panel"
+            class="diagram-panel panel"
             class:shows-proof=flag(move || !replay.lit.with(Vec::is_empty))
             id="stage"
             aria-labelledby="stage-title"
         >
             <h2 id="stage-title">{text(move || title(replay, catalog))}</h2>
-            <div class="stage-head">
-                {soon(has_run, move || view! { <StageTools replay painter /> }.into_any())}
+            <div class="diagram-head">
+                {soon(has_run, move || view! { <DiagramTools replay painter /> }.into_any())}
                 <button
                     type="button"
                     class="button present-button"
@@ -123,14 +123,14 @@ pub fn StageView(
                     (true, _) => "The run begins.",
                 };
                 let invitation = invitation.as_ref().map(ViewFn::run);
-                view! { <div class="stage-empty">{invitation}<p>{text(message)}</p></div> }
+                view! { <div class="diagram-empty">{invitation}<p>{text(message)}</p></div> }
             })}
             <Overview replay catalog />
             // Above the diagram, which grows: text must not move while it is read.
             {soon(has_run, move || view! { <Caption replay painter hover catalog>{children()}</Caption> }.into_any())}
             {piece_when(move || replay.view.get() == View::Code && !is_empty(), move || view! { <Code replay catalog hover /> })}
             <div
-                class="stage-scroll"
+                class="diagram-scroll"
                 class:is-empty=flag(is_empty)
                 tabindex="0"
                 role="group"
@@ -163,10 +163,10 @@ fn title(replay: Replay, catalog: CatalogHandle) -> String {
 /// The notes below the diagram: the visible range, the kind of time, and a summary.
 #[component]
 fn Notes(replay: Replay, catalog: CatalogHandle, painter: Painter) -> impl IntoView {
-    let description = move || replay.with_stage_at(replay.moment(), summary::stage).unwrap_or_default();
+    let description = move || replay.with_folded_at(replay.moment(), summary::folded).unwrap_or_default();
     let has_axis = move || replay.view.get() != View::Map;
     let remarks = move || {
-        let has = |table: &str| replay.with_stage(|stage| stage.lane(table).is_some()).unwrap_or_default();
+        let has = |table: &str| replay.with_folded(|folded| folded.lane(table).is_some()).unwrap_or_default();
         let remarks = [
             (has_axis() && has_sampled_waits(replay), "Lock waits are sampled, so short ones are not drawn."),
             (
@@ -180,19 +180,19 @@ fn Notes(replay: Replay, catalog: CatalogHandle, painter: Painter) -> impl IntoV
         message.fold(" ".to_owned(), |all, (_, remark)| all + remark + " ")
     };
     view! {
-        <p class="stage-notes quiet">
+        <p class="diagram-notes quiet">
             {text(move || if has_axis() && replay.is_over() { part(painter.part.get()) } else { String::new() })}
             " "
-            <span data-testid=testids::STAGE_TIME>{text(move || time_words(replay))}</span>
+            <span data-testid=testids::DIAGRAM_TIME>{text(move || time_words(replay))}</span>
             {text(remarks)}
-            <span data-testid=testids::STAGE_SUMMARY>{text(description)}</span>
+            <span data-testid=testids::DIAGRAM_SUMMARY>{text(description)}</span>
         </p>
     }
 }
 
 /// The lanes alone, for a run in a comparison.
 #[component]
-pub fn StageLanes(
+pub fn DiagramLanes(
     /// The run.
     replay: Replay,
     /// The catalog.
@@ -212,9 +212,9 @@ pub fn StageLanes(
     let scripted = RwSignal::new(false);
     effect(move || scripted.set(true));
     watch(canvas, painter, replay, catalog, presenting, None);
-    let description = move || replay.with_stage(summary::stage).unwrap_or_default();
+    let description = move || replay.with_folded(summary::folded).unwrap_or_default();
     view! {
-        <div class="stage-scroll" tabindex="0" role="group" aria-label=LANES>
+        <div class="diagram-scroll" tabindex="0" role="group" aria-label=LANES>
             <canvas
                 node_ref=canvas
                 role="img"
@@ -241,8 +241,8 @@ fn time_words(replay: Replay) -> &'static str {
 
 /// Whether a finished live run may have had lock waits.
 fn has_sampled_waits(replay: Replay) -> bool {
-    let may_wait = |stage: &FoldedRun| stage.has_waits || stage.lanes.iter().any(|lane| lane.has_locks);
-    replay.is_live() && replay.is_over() && replay.with_stage(may_wait).unwrap_or_default()
+    let may_wait = |folded: &FoldedRun| folded.has_waits || folded.lanes.iter().any(|lane| lane.has_locks);
+    replay.is_live() && replay.is_over() && replay.with_folded(may_wait).unwrap_or_default()
 }
 
 /// Whether entries have extra width on the time axis, so that its grid lines are uneven.
@@ -252,7 +252,7 @@ fn has_uneven_clock(replay: Replay) -> bool {
 
 /// The controls for the kind of diagram, the axis and the zoom.
 #[component]
-fn StageTools(replay: Replay, painter: Painter) -> impl IntoView {
+fn DiagramTools(replay: Replay, painter: Painter) -> impl IntoView {
     let by_entry = move || replay.axis_now() == Axis::Entries;
     let axis = Callback::new(move |index| {
         painter.look_again();
@@ -280,7 +280,7 @@ fn StageTools(replay: Replay, painter: Painter) -> impl IntoView {
     // Zooming out is disabled once the whole run is visible.
     let is_whole = move || part(painter.part.get()).is_empty();
     view! {
-        <div class="stage-tools" class:has-no-axis=flag(has_no_axis)>
+        <div class="diagram-tools" class:has-no-axis=flag(has_no_axis)>
             <div class="switch views" role="group" aria-label="View" data-testid=testids::VIEW>
                 {View::DRAWN.into_iter().map(view_button).each()}
             </div>
@@ -314,8 +314,8 @@ fn StaticDiagram(replay: Replay, catalog: CatalogHandle) -> impl IntoView {
     }
     let draw = move || {
         let look = DiagramOptions::still(SVG_WIDTH, Axis::Entries, replay.breaches(catalog));
-        let drawn = |stage: &FoldedRun| (Picture::of(stage, &look), summary::stage(stage));
-        replay.with_stage_at(count, drawn).unwrap_or_else(|| drawn(&FoldedRun::default()))
+        let drawn = |folded: &FoldedRun| (Picture::of(folded, &look), summary::folded(folded));
+        replay.with_folded_at(count, drawn).unwrap_or_else(|| drawn(&FoldedRun::default()))
     };
     still("still", draw)
 }

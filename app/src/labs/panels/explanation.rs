@@ -118,7 +118,7 @@ fn select_cited_entry(replay: Replay) -> Press {
             replay.select(seq);
             // The explanation is far below the diagram.
             if browser::is_above(PICKED) {
-                browser::scroll_to_stage();
+                browser::scroll_to_diagram();
             }
         }
     })

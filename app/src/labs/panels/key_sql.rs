@@ -31,19 +31,19 @@ const RECENT_MAX: usize = 40;
 #[derive(Debug, Clone, PartialEq)]
 struct Row {
     actors: Vec<String>,
-    step: Step,
+    step: RowContent,
 }
 
 /// The content of a row.
 #[derive(Debug, Clone, PartialEq)]
-enum Step {
+enum RowContent {
     /// Whole statements, each as its fragments.
     Sql(Vec<Vec<(Weight, String)>>),
     /// A fault between two statements, in words.
     Fault(String),
 }
 
-impl Step {
+impl RowContent {
     fn is_sql(&self) -> bool {
         matches!(self, Self::Sql(_))
     }
@@ -138,11 +138,11 @@ fn rows<'a>(entries: impl DoubleEndedIterator<Item = &'a Entry>) -> Vec<Row> {
 }
 
 /// An entry's SQL, or its fault.
-fn step(entry: &Entry) -> Option<Step> {
+fn step(entry: &Entry) -> Option<RowContent> {
     if entry.sql.is_empty() {
-        return fault(entry).map(Step::Fault);
+        return fault(entry).map(RowContent::Fault);
     }
-    Some(essential(&entry.sql)).filter(|statements| !statements.is_empty()).map(Step::Sql)
+    Some(essential(&entry.sql)).filter(|statements| !statements.is_empty()).map(RowContent::Sql)
 }
 
 /// Describes a fault in a few words, without its actor. Returns `None` for any other entry.

@@ -113,10 +113,10 @@ fn Tiles(replay: Replay) -> impl IntoView {
     let times = StoredValue::new(Times::default());
     // The end of the plotted time. It is exact once the run is over.
     let now = Memo::new(move |_| {
-        let end_us = replay.with_stage(|stage| stage.end_us).unwrap_or_default();
+        let end_us = replay.with_folded(|folded| folded.end_us).unwrap_or_default();
         (replay.generation.get(), if replay.is_over() { end_us } else { end_us / REFRESH_US * REFRESH_US })
     });
-    let has = move |read: fn(&FoldedRun) -> bool| replay.with_stage(read).unwrap_or_default();
+    let has = move |read: fn(&FoldedRun) -> bool| replay.with_folded(read).unwrap_or_default();
     let counters = COUNTERS.iter().enumerate().map(|(index, counter)| {
         let wanted = counter.has_messages;
         let read = move || {
@@ -130,11 +130,11 @@ fn Tiles(replay: Replay) -> impl IntoView {
         )
     });
     let outbox = piece_when(
-        move || has(|stage| stage.lane(OUTBOX).is_some()),
+        move || has(|folded| folded.lane(OUTBOX).is_some()),
         move || {
             let reading = Memo::new(move |_| {
                 let (_, end_us) = now.get();
-                untrack(|| replay.with_stage(|stage| backlog(stage, end_us))).unwrap_or_default()
+                untrack(|| replay.with_folded(|folded| backlog(folded, end_us))).unwrap_or_default()
             });
             tile("outbox", "Outbox backlog", reading)
         },
@@ -173,8 +173,8 @@ fn counted(times: &[u64], end_us: u64) -> Reading {
 }
 
 /// The rows that wait in the outbox at `end_us`, and over time.
-fn backlog(stage: &FoldedRun, end_us: u64) -> Reading {
-    let levels = stage.lane(OUTBOX).map_or(&[][..], |lane| &stage.lanes[lane].levels);
+fn backlog(folded: &FoldedRun, end_us: u64) -> Reading {
+    let levels = folded.lane(OUTBOX).map_or(&[][..], |lane| &folded.lanes[lane].levels);
     let until = |at_us: u64| &levels[..levels.partition_point(|level| level.at_us <= at_us)];
     let depth = |at_us: u64| until(at_us).last().map_or(0, |level| level.amount);
     Reading {

@@ -232,10 +232,10 @@ fn ActorChoice(
         .map(step_labels::trouble)
         .unwrap_or_default();
     let status = text(move || {
-        let offer_text = manual.replay.with_stage_at(manual.replay.count.get(), |stage| {
+        let offer_text = manual.replay.with_folded_at(manual.replay.count.get(), |folded| {
             (
-                stage.waits.of(&actor_name),
-                stage.lane(&actor_name).and_then(|lane| stage.lanes[lane].last_kind),
+                folded.waits.of(&actor_name),
+                folded.lane(&actor_name).and_then(|lane| folded.lanes[lane].last_kind),
             )
         });
         let (waits, last_mark) = offer_text.unwrap_or_default();

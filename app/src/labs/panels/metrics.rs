@@ -34,7 +34,7 @@ pub fn MetricsPanel(
     };
     // A memo, because each step through the run would otherwise rebuild the metrics.
     let has_messages = Memo::new(move |_| {
-        replay.with_stage_at(replay.count.get(), FoldedRun::has_messages).unwrap_or_default()
+        replay.with_folded_at(replay.count.get(), FoldedRun::has_messages).unwrap_or_default()
     });
     let body = piece(move || match metrics() {
         None => view! { <p class="quiet">"The totals appear when the run ends."</p> }.into_any(),

@@ -19,11 +19,11 @@ pub fn OutboxPanel(
     /// The run.
     replay: Replay,
 ) -> impl IntoView {
-    let is_used = |stage: &FoldedRun| stage.outbox.ever() > 0;
-    let has_rows = move || replay.with_stage(is_used).unwrap_or_default();
+    let is_used = |folded: &FoldedRun| folded.outbox.ever() > 0;
+    let has_rows = move || replay.with_folded(is_used).unwrap_or_default();
     piece_when(has_rows, move || {
-        let summary = text(move || replay.with_stage_at(replay.moment(), summary_line).unwrap_or_default());
-        let rows = piece(move || replay.with_stage_at(replay.moment(), |stage| rows(&stage.outbox)));
+        let summary = text(move || replay.with_folded_at(replay.moment(), summary_line).unwrap_or_default());
+        let rows = piece(move || replay.with_folded_at(replay.moment(), |folded| rows(&folded.outbox)));
         view! {
             <section class="outbox panel" aria-labelledby="outbox-title" data-testid=testids::OUTBOX>
                 <h2 id="outbox-title">{text(move || replay.titled("Outbox"))}</h2>
@@ -35,10 +35,10 @@ pub fn OutboxPanel(
 }
 
 /// Returns the outbox's depth, age and progress in one line.
-fn summary_line(stage: &FoldedRun) -> String {
-    let outbox = &stage.outbox;
+fn summary_line(folded: &FoldedRun) -> String {
+    let outbox = &folded.outbox;
     let all = outbox.ever();
-    let oldest_us = outbox.oldest_since_us().map(|since_us| stage.end_us.saturating_sub(since_us));
+    let oldest_us = outbox.oldest_since_us().map(|since_us| folded.end_us.saturating_sub(since_us));
     summary_text(outbox.depth(), oldest_us, all) + &slot(outbox.kept_bytes)
 }
 
@@ -117,16 +117,6 @@ fn before_text(rows: usize) -> String {
 /// The number of hidden rows after the list.
 fn after_text(rows: usize) -> String {
     format!("{} after these.", count(rows as u64, "row", "rows"))
-}
-
-/// The rows that a relay fetched or claimed; follows the relay's name.
-pub(crate) fn given(rows: &[Record], is_claim: bool) -> String {
-    let keys: Vec<&str> = rows.iter().map(|row| row.row.key.as_str()).collect();
-    let (many, keys) = (count(rows.len() as u64, "row", "rows"), keys.join(", "));
-    match rows.first().filter(|_| is_claim).map(|row| row.number("until_us").unsigned_abs()) {
-        Some(until_us) => format!("claims {many} until run time {}: {keys}.", duration(until_us)),
-        None => format!("finds {many} waiting: {keys}."),
-    }
 }
 
 /// A row's status.

@@ -165,7 +165,7 @@ fn EvidenceList(judgement: Judgement, replay: Replay) -> impl IntoView {
                 data-testid=format!("show-me-{name}")
                 on:click=press(move || {
                     replay.show_me(judgement.evidence.clone());
-                    crate::platform::browser::scroll_to_stage();
+                    crate::platform::browser::scroll_to_diagram();
                 })
             >
                 {SHOW_ME}

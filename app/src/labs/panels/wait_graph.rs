@@ -27,8 +27,9 @@ pub fn WaitGraph(
     replay: Replay,
 ) -> impl IntoView {
     let moment = move || replay.deadlock_just_now().map_or_else(|| replay.moment(), |seq| seq as usize);
-    let waits =
-        Memo::new(move |_| replay.with_stage_at(moment(), |stage| stage.waits.clone()).unwrap_or_default());
+    let waits = Memo::new(move |_| {
+        replay.with_folded_at(moment(), |folded| folded.waits.clone()).unwrap_or_default()
+    });
     let drawn = piece(move || waits.with(graph));
     view! {
         <section class="wait-graph" aria-labelledby="waits-title" data-testid=testids::WAIT_GRAPH>

@@ -126,7 +126,7 @@ impl Journal {
     }
 
     /// Returns the folded state of the first `shown` entries.
-    pub fn stage(&mut self, shown: usize) -> &FoldedRun {
+    pub fn folded(&mut self, shown: usize) -> &FoldedRun {
         if shown >= self.entries.len() {
             return &self.head;
         }
@@ -217,7 +217,7 @@ mod tests {
         let mut journal = Journal::default();
         journal.take(notes(1..=9));
         for shown in [9, 3, 7, 0, 1] {
-            assert_eq!(journal.stage(shown).seq, shown as u64);
+            assert_eq!(journal.folded(shown).seq, shown as u64);
         }
     }
 }

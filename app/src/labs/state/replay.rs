@@ -207,13 +207,13 @@ impl Replay {
     }
 
     /// Calls `read` with the folded state of the shown entries (tracked).
-    pub fn with_stage<T>(&self, read: impl FnOnce(&FoldedRun) -> T) -> Option<T> {
-        self.with_stage_at(self.shown(), read)
+    pub fn with_folded<T>(&self, read: impl FnOnce(&FoldedRun) -> T) -> Option<T> {
+        self.with_folded_at(self.shown(), read)
     }
 
     /// Calls `read` with the folded state of the first `shown` entries.
-    pub fn with_stage_at<T>(&self, shown: usize, read: impl FnOnce(&FoldedRun) -> T) -> Option<T> {
-        self.journal.try_update_value(|journal| read(journal.stage(shown)))
+    pub fn with_folded_at<T>(&self, shown: usize, read: impl FnOnce(&FoldedRun) -> T) -> Option<T> {
+        self.journal.try_update_value(|journal| read(journal.folded(shown)))
     }
 
     /// Calls `read` with all loaded entries.

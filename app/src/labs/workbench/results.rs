@@ -11,6 +11,7 @@ use super::interleavings::InterleavingsPanel;
 use super::sections::Tabs;
 use super::state::Workbench;
 use super::strategy_table::StrategyTable;
+use crate::frame::keys::RunKeys;
 use crate::labs::panels::Screen;
 use crate::labs::predict::Answer;
 use crate::labs::run::{start_explanation, start_feed};
@@ -20,7 +21,6 @@ use crate::labs::{summary, workbench};
 use crate::learn::challenges::links::invariant_title;
 use crate::platform::reactive::{Each, effect, flag, piece, press, text};
 use crate::testids;
-use crate::ui::keys::RunKeys;
 
 /// Renders the run and the suggestions for what to try next.
 pub fn played(workbench: Workbench, presenting: RwSignal<bool>) -> AnyView {

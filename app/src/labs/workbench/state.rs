@@ -206,8 +206,8 @@ impl Workbench {
                     match spec.pace {
                         // A manual run scrolls to its own panel.
                         _ if is_manual => {}
-                        Pace::Instant if !spec.is_scheduled() => browser::jump_to_stage(),
-                        _ => browser::scroll_to_stage(),
+                        Pace::Instant if !spec.is_scheduled() => browser::jump_to_diagram(),
+                        _ => browser::scroll_to_diagram(),
                     }
                 }
                 Err(problem) => {
@@ -407,7 +407,7 @@ impl Workbench {
         let is_sent = address::initial_value(START_KEY).is_some();
         once_alive(move || {
             if workbench.replay.run.with_untracked(Option::is_some) {
-                browser::jump_to_stage();
+                browser::jump_to_diagram();
             } else if is_sent && browser::came_from_here() {
                 workbench.run();
             } else if settings::fits() {

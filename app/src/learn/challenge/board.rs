@@ -33,7 +33,7 @@ pub struct Board {
     /// The initial rows, in a sentence.
     pub setup: String,
     pub actors: Vec<Actor>,
-    pub moves: Vec<Move>,
+    pub moves: Vec<ActorEntry>,
     /// The journal up to this moment.
     pub entries: Vec<Entry>,
     pub ending: Option<Ending>,
@@ -55,7 +55,7 @@ pub struct Actor {
 
 /// One entry of an actor.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Move {
+pub struct ActorEntry {
     /// The index of the actor.
     pub column: usize,
     /// The index of the entry in the journal.
@@ -64,14 +64,14 @@ pub struct Move {
     pub step: Option<String>,
     pub sentence: String,
     pub statements: Vec<Vec<(Weight, String)>>,
-    pub kind: MoveKind,
+    pub kind: ActorEntryKind,
     /// Whether the verdict cites it for a broken invariant.
     pub is_evidence: bool,
 }
 
 /// What became of a move.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum MoveKind {
+pub enum ActorEntryKind {
     Done,
     Waits,
     LeaseRefused,
@@ -207,7 +207,7 @@ impl Board {
         };
         Self {
             actors: self.actors.iter().enumerate().map(actor).collect(),
-            moves: past.iter().map(|made| Move { is_evidence: false, ..made.clone() }).collect(),
+            moves: past.iter().map(|made| ActorEntry { is_evidence: false, ..made.clone() }).collect(),
             entries: self.entries[..upcoming.entry].to_vec(),
             ending: None,
             ..self.clone()
@@ -216,7 +216,7 @@ impl Board {
 
     /// The actor that was just refused a lease, if no other actor has a step to take. All it can do is to ask again.
     pub fn lone_waiter(&self) -> Option<&Actor> {
-        let column = self.moves.last().filter(|last| last.kind == MoveKind::LeaseRefused)?.column;
+        let column = self.moves.last().filter(|last| last.kind == ActorEntryKind::LeaseRefused)?.column;
         let mut actors = self.actors.iter().enumerate();
         let is_alone = actors.all(|(other, actor)| other == column || actor.point.is_none());
         self.actors.get(column).filter(|actor| is_alone && actor.can_step)
@@ -259,7 +259,12 @@ impl Actor {
 
 /// Returns the actors' entries without bookkeeping. Repeated refusals of a lease are listed once, and a finished run has
 /// no idle polls.
-fn moves(replay: Replay, entries: &[Entry], actors: &[String], broken: Option<&Judgement>) -> Vec<Move> {
+fn moves(
+    replay: Replay,
+    entries: &[Entry],
+    actors: &[String],
+    broken: Option<&Judgement>,
+) -> Vec<ActorEntry> {
     let cited: Vec<u64> =
         broken.iter().flat_map(|judgement| &judgement.evidence).map(|cited| cited.seq).collect();
     let has_ended = replay.verdict.with_untracked(Option::is_some);
@@ -268,14 +273,14 @@ fn moves(replay: Replay, entries: &[Entry], actors: &[String], broken: Option<&J
             Event::OperationBegan { .. } if entry.step.is_none() => return None,
             Event::Thought { .. } | Event::Departed { .. } => return None,
             Event::NothingThere if has_ended && !cited.contains(&entry.seq) => return None,
-            Event::Blocked { .. } | Event::Queued { .. } => MoveKind::Waits,
-            Event::LeaseRefused { .. } => MoveKind::LeaseRefused,
+            Event::Blocked { .. } | Event::Queued { .. } => ActorEntryKind::Waits,
+            Event::LeaseRefused { .. } => ActorEntryKind::LeaseRefused,
             Event::Crashed | Event::Paused { .. } | Event::ConfirmLost { .. } | Event::NoAnswer(_) => {
-                MoveKind::Fault
+                ActorEntryKind::Fault
             }
-            _ => MoveKind::Done,
+            _ => ActorEntryKind::Done,
         };
-        Some(Move {
+        Some(ActorEntry {
             column: actors.iter().position(|actor| entry.actor.as_deref() == Some(actor))?,
             entry: index,
             step: entry.step.as_deref().map(str::to_owned),
@@ -285,9 +290,9 @@ fn moves(replay: Replay, entries: &[Entry], actors: &[String], broken: Option<&J
             is_evidence: cited.contains(&entry.seq),
         })
     };
-    let mut moves: Vec<Move> = entries.iter().enumerate().filter_map(as_move).collect();
+    let mut moves: Vec<ActorEntry> = entries.iter().enumerate().filter_map(as_move).collect();
     moves.dedup_by(|next, last| {
-        next.column == last.column && [next.kind, last.kind] == [MoveKind::LeaseRefused; 2]
+        next.column == last.column && [next.kind, last.kind] == [ActorEntryKind::LeaseRefused; 2]
     });
     moves
 }

@@ -8,7 +8,7 @@ use model::journal::event::{Entry, Event, Fields, RowRef};
 use model::teaching::challenge::Means;
 use model::view::tables::{Tables, key_of};
 
-use super::board::{Board, Move, MoveKind};
+use super::board::{ActorEntry, ActorEntryKind, Board};
 use super::state::Game;
 use super::subject::{self, text};
 use crate::pictures::step_view::{Grid, Kind, Line, Rows, State, StepView, Trace};
@@ -94,12 +94,12 @@ pub fn AllSteps(game: Game) -> impl IntoView {
 
 fn trace(board: &Board) -> Trace {
     let mut steps = 0;
-    let line = |(index, made): (usize, &Move)| {
+    let line = |(index, made): (usize, &ActorEntry)| {
         steps += usize::from(made.step.is_some());
         let (kind, state) = match made.kind {
-            MoveKind::Done => (Kind::Plain, State::Done),
-            MoveKind::Waits | MoveKind::LeaseRefused => (Kind::Plain, State::Waits),
-            MoveKind::Fault => (Kind::Fault, State::Done),
+            ActorEntryKind::Done => (Kind::Plain, State::Done),
+            ActorEntryKind::Waits | ActorEntryKind::LeaseRefused => (Kind::Plain, State::Waits),
+            ActorEntryKind::Fault => (Kind::Fault, State::Done),
         };
         let code = made
             .statements

@@ -4,7 +4,7 @@ use leptos::prelude::*;
 
 use super::content::{self, summary};
 use super::progress::Progress;
-use super::{Kind, LearningPath, Step, Track};
+use super::{Kind, LearningPath, PathStep, Track};
 use crate::learn::incidents::{NOT_SOLVED, SOLVED, solved_at};
 use crate::platform::embedded;
 use crate::platform::reactive::{Each, piece};
@@ -21,7 +21,7 @@ fn result(track: Track, path: &LearningPath, progress: Progress) -> AnyView {
         (path.main_steps().filter(|step| progress.is_done(step)).count(), path.main_steps().count());
     let title = if track == Track::Essentials { content::ESSENTIALS } else { content::FULL };
     let (headline, is_finished) = (summary::ending(title, done, all), (done == all).to_string());
-    let incident = |step: &Step| {
+    let incident = |step: &PathStep| {
         let result = match progress.tries(&step.name) {
             Some(tries) => solved_at(tries),
             None if progress.is_done(step) => SOLVED.to_owned(),

@@ -4,7 +4,7 @@ use leptos::prelude::*;
 use model::shop::incidents::INCIDENTS;
 
 use super::progress::{self, Progress};
-use super::{Kind, LearningPath, PATH_KEY, Step, Track, content, summary};
+use super::{Kind, LearningPath, PATH_KEY, PathStep, Track, content, summary};
 use crate::learn::lesson::prose;
 use crate::platform::embedded;
 use crate::platform::reactive::{Each, effect, piece};
@@ -31,7 +31,7 @@ fn path_with(kind: Kind, name: &str) -> LearningPath {
 }
 
 /// Says where on the path a step is.
-fn position(path: &LearningPath, step: &Step) -> String {
+fn position(path: &LearningPath, step: &PathStep) -> String {
     match (step.kind, step.track) {
         (Kind::Incident, _) => {
             let before = INCIDENTS.iter().take_while(|incident| incident.name != step.name).count();

@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 
-use super::{Kind, LearningPath, Step, Track};
+use super::{Kind, LearningPath, PathStep, Track};
 use crate::learn::incidents;
 use crate::learn::outline::solved_key;
 use crate::platform::browser::{self, StoredList};
@@ -21,7 +21,7 @@ pub(crate) struct Progress {
 }
 
 /// Stores that the learner is at this step.
-pub fn visit(step: &Step) {
+pub fn visit(step: &PathStep) {
     let address = step.address();
     effect(move || browser::save_text(VISITED, &address));
 }
@@ -83,7 +83,7 @@ fn answer_key(lesson: &str, number: usize) -> String {
     format!("{lesson}/{number}")
 }
 
-fn has_main_answers(keys: &[String], lesson: &Step) -> bool {
+fn has_main_answers(keys: &[String], lesson: &PathStep) -> bool {
     let is_answered = |number: &usize| keys.contains(&answer_key(&lesson.name, *number));
     lesson.finished_by.iter().any(|numbers| numbers.iter().all(is_answered))
 }
@@ -96,7 +96,7 @@ impl Progress {
         progress
     }
 
-    pub fn is_done(self, step: &Step) -> bool {
+    pub fn is_done(self, step: &PathStep) -> bool {
         match step.kind {
             // Earlier releases stored a lesson's own key only after all of its questions.
             Kind::Lesson => {
@@ -133,7 +133,7 @@ impl Progress {
     }
 
     /// The step with which the learner goes on; none at the end of the path.
-    pub fn open_step(self, path: &LearningPath) -> Option<&Step> {
+    pub fn open_step(self, path: &LearningPath) -> Option<&PathStep> {
         path.resume(self.visited.get().as_deref(), |step| self.is_done(step))
     }
 

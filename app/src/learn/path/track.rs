@@ -3,7 +3,7 @@
 use model::shop::scenes::SceneSpec;
 
 use super::content::CHAPTERS;
-use super::{Kind, LearningPath, PATH_KEY, Step};
+use super::{Kind, LearningPath, PATH_KEY, PathStep};
 use crate::learn::lessons;
 use crate::platform::browser;
 use crate::routes::address;
@@ -72,12 +72,14 @@ impl Track {
 fn essentials(full: &LearningPath) -> LearningPath {
     let mut path = LearningPath { steps: Vec::new(), topics: CHAPTERS.len() };
     for (topic, chapter) in CHAPTERS.iter().enumerate() {
-        let scene =
-            |name: &str| SceneSpec::named(name).map(|scene| Step::new(topic, Kind::Scene, name, scene.title));
+        let scene = |name: &str| {
+            SceneSpec::named(name).map(|scene| PathStep::new(topic, Kind::Scene, name, scene.title))
+        };
         path.steps.extend(scene(chapter.scene));
-        path.steps
-            .extend(full.find(Kind::Exercise, chapter.exercise).map(|step| Step { topic, ..step.clone() }));
-        path.steps.extend(scene(chapter.extra_scene).map(|step| Step { is_extra: true, ..step }));
+        path.steps.extend(
+            full.find(Kind::Exercise, chapter.exercise).map(|step| PathStep { topic, ..step.clone() }),
+        );
+        path.steps.extend(scene(chapter.extra_scene).map(|step| PathStep { is_extra: true, ..step }));
     }
     path.add_incidents();
     for step in &mut path.steps {

@@ -82,27 +82,27 @@ impl Axis {
     }
 
     /// Returns the extra width of each entry on the time axis. All entries together get as much as the run's duration.
-    fn entry_us(self, stage: &FoldedRun, zoom: Zoom) -> f64 {
-        let is_short = (1..=SPACED_MAX as u64).contains(&stage.seq);
+    fn entry_us(self, folded: &FoldedRun, zoom: Zoom) -> f64 {
+        let is_short = (1..=SPACED_MAX as u64).contains(&folded.seq);
         // Compared runs share a clock, so only time may count.
         if self == Self::Entries || !is_short || matches!(zoom, Zoom::Until(_)) {
             return 0.0;
         }
-        (stage.end_us as f64).max(TIME_US_MIN) / stage.seq as f64
+        (folded.end_us as f64).max(TIME_US_MIN) / folded.seq as f64
     }
 }
 
 impl Zoom {
     /// Returns a zoom around an entry of a long run that shows as many marks as can be told apart at this width.
-    pub fn around(stage: &FoldedRun, axis: Axis, seq: u64, width: f64) -> Self {
-        let whole = Scale::of(stage, axis, Self::Whole, None, (0.0, width));
-        let index = stage.marks.partition_point(|mark| mark.seq < seq);
+    pub fn around(folded: &FoldedRun, axis: Axis, seq: u64, width: f64) -> Self {
+        let whole = Scale::of(folded, axis, Self::Whole, None, (0.0, width));
+        let index = folded.marks.partition_point(|mark| mark.seq < seq);
         let beside = (width / MARK_PX / 2.0) as usize;
-        let share = |index: usize| stage.marks.get(index).map_or(1.0, |mark| whole.x_of(mark) / width);
+        let share = |index: usize| folded.marks.get(index).map_or(1.0, |mark| whole.x_of(mark) / width);
         let (before, here, after) =
             (share(index.saturating_sub(beside)), share(index), share(index + beside));
         // The denser side decides, because the other may span a pause.
-        let half = match (index < beside, index + beside >= stage.marks.len()) {
+        let half = match (index < beside, index + beside >= folded.marks.len()) {
             (true, _) => after - here,
             (_, true) => here - before,
             _ => f64::min(here - before, after - here),
@@ -116,19 +116,19 @@ impl Scale {
     /// Creates the scale for the pixels from `left` to `right`. It shows `focus` if there is one, or else the latest
     /// moment.
     pub fn of(
-        stage: &FoldedRun,
+        folded: &FoldedRun,
         axis: Axis,
         zoom: Zoom,
         focus: Option<u64>,
         (left, right): (f64, f64),
     ) -> Self {
-        let entry_us = axis.entry_us(stage, zoom);
-        let closing = stage.closing.unwrap_or(u64::MAX);
+        let entry_us = axis.entry_us(folded, zoom);
+        let closing = folded.closing.unwrap_or(u64::MAX);
         let least = if right - left < SHORT_PX { ENTRIES_MIN_SHORT } else { ENTRIES_MIN };
         let (first, last) = match axis {
             // Entry 1 is the header, which is not drawn.
-            Axis::Entries => (2.0, (stage.seq.min(closing) as f64).max(least)),
-            Axis::Time => (0.0, (stage.end_us as f64).max(TIME_US_MIN) + entry_us * stage.seq as f64),
+            Axis::Entries => (2.0, (folded.seq.min(closing) as f64).max(least)),
+            Axis::Time => (0.0, (folded.end_us as f64).max(TIME_US_MIN) + entry_us * folded.seq as f64),
         };
         let last = match zoom {
             Zoom::Until(until) => last.max(until as f64),
@@ -136,7 +136,7 @@ impl Scale {
         };
         let times = match zoom {
             Zoom::Auto if axis == Axis::Time && focus.is_none() => 1.0,
-            Zoom::Auto => (stage.seq as f64 * ENTRY_PX_MIN / (right - left).max(1.0)).max(1.0),
+            Zoom::Auto => (folded.seq as f64 * ENTRY_PX_MIN / (right - left).max(1.0)).max(1.0),
             Zoom::Whole | Zoom::Until(_) => 1.0,
             Zoom::Part(from, to) => (to - from).max(f64::EPSILON).recip().clamp(1.0, ZOOM_MAX),
         };
@@ -144,7 +144,7 @@ impl Scale {
         let length = whole / times;
         let part = (0.0, 1.0);
         let mut scale = Self { axis, from: first, to: last, left, right, times, part, entry_us, closing };
-        let focus = focus.map(|seq| scale.moment(seq, at_us(stage, seq)));
+        let focus = focus.map(|seq| scale.moment(seq, at_us(folded, seq)));
         let (start, is_chosen) = match zoom {
             Zoom::Part(from, _) => ((first + whole * from).min(last - length), true),
             _ => (last - length, false),
@@ -182,9 +182,9 @@ impl Scale {
     }
 
     /// Returns the x coordinates of a span's ends. An open span reaches to the latest moment of the run.
-    pub fn span(&self, span: &Span, stage: &FoldedRun) -> (f64, f64) {
+    pub fn span(&self, span: &Span, folded: &FoldedRun) -> (f64, f64) {
         let from = self.at(span.from_seq, span.from_us);
-        let to = self.at(span.to_seq.unwrap_or(stage.seq), span.to_us.unwrap_or(stage.end_us));
+        let to = self.at(span.to_seq.unwrap_or(folded.seq), span.to_us.unwrap_or(folded.end_us));
         (from, to.max(from))
     }
 
@@ -199,7 +199,7 @@ impl Scale {
     }
 
     /// Returns the visible lines of the time grid: round run times, each with its x coordinate.
-    pub fn clock(&self, stage: &FoldedRun) -> Vec<(u64, f64)> {
+    pub fn clock(&self, folded: &FoldedRun) -> Vec<(u64, f64)> {
         let mut lines = Vec::new();
         if self.axis == Axis::Entries {
             return lines;
@@ -207,11 +207,11 @@ impl Scale {
         let between_us = (self.to - self.from) / (self.right - self.left).max(1.0) * CLOCK_PX;
         let step_us = round_up(between_us);
         // Entries shift a moment to the right by at most their total width.
-        let first = (self.from - self.entry_us * stage.seq as f64).max(0.0) as u64 / step_us;
-        for count in first..=(self.to as u64).min(stage.end_us) / step_us {
+        let first = (self.from - self.entry_us * folded.seq as f64).max(0.0) as u64 / step_us;
+        for count in first..=(self.to as u64).min(folded.end_us) / step_us {
             let at_us = count * step_us;
             // If entries have a width, all entries before a moment lie before its grid line.
-            let seq = if self.entry_us > 0.0 { last_before(stage, at_us) } else { 0 };
+            let seq = if self.entry_us > 0.0 { last_before(folded, at_us) } else { 0 };
             let x = self.at(seq, at_us);
             if self.shows(x, x) {
                 lines.push((at_us, x));
@@ -221,11 +221,11 @@ impl Scale {
     }
 
     /// Returns the average distance between two entries, in pixels.
-    pub fn entry_px(&self, stage: &FoldedRun) -> f64 {
+    pub fn entry_px(&self, folded: &FoldedRun) -> f64 {
         let whole = (self.right - self.left) * self.times;
         match self.axis {
             Axis::Entries => whole / ((self.to - self.from) * self.times + 2.0),
-            Axis::Time => whole / (stage.seq as f64).max(ENTRIES_MIN),
+            Axis::Time => whole / (folded.seq as f64).max(ENTRIES_MIN),
         }
     }
 }
@@ -245,14 +245,14 @@ fn round_up(length_us: f64) -> u64 {
 }
 
 /// Returns the last entry before a run time that has a mark or ends a span.
-fn last_before(stage: &FoldedRun, at_us: u64) -> u64 {
+fn last_before(folded: &FoldedRun, at_us: u64) -> u64 {
     let mut last = 0;
-    for mark in &stage.marks {
+    for mark in &folded.marks {
         if mark.at_us < at_us {
             last = last.max(mark.seq);
         }
     }
-    for lane in &stage.lanes {
+    for lane in &folded.lanes {
         for span in &lane.spans {
             if span.to_us.is_some_and(|to_us| to_us < at_us) {
                 last = last.max(span.to_seq.unwrap_or_default());
@@ -263,9 +263,9 @@ fn last_before(stage: &FoldedRun, at_us: u64) -> u64 {
 }
 
 /// The run time of an entry, or of the next one that has a mark.
-fn at_us(stage: &FoldedRun, seq: u64) -> u64 {
-    let after = stage.marks.partition_point(|mark| mark.seq < seq);
-    stage.marks.get(after).map_or(stage.end_us, |mark| mark.at_us)
+fn at_us(folded: &FoldedRun, seq: u64) -> u64 {
+    let after = folded.marks.partition_point(|mark| mark.seq < seq);
+    folded.marks.get(after).map_or(folded.end_us, |mark| mark.at_us)
 }
 
 #[cfg(test)]
@@ -274,15 +274,15 @@ mod tests {
 
     use super::*;
 
-    fn stage(entries: u64) -> FoldedRun {
-        let mut stage = FoldedRun::default();
-        stage.seq = entries;
-        stage.end_us = entries * 100;
-        stage
+    fn folded(entries: u64) -> FoldedRun {
+        let mut folded = FoldedRun::default();
+        folded.seq = entries;
+        folded.end_us = entries * 100;
+        folded
     }
 
     fn scale(entries: u64, zoom: Zoom, focus: Option<u64>) -> Scale {
-        Scale::of(&stage(entries), Axis::Entries, zoom, focus, (100.0, 800.0))
+        Scale::of(&folded(entries), Axis::Entries, zoom, focus, (100.0, 800.0))
     }
 
     #[test]
@@ -293,9 +293,9 @@ mod tests {
 
     #[test]
     fn closing_entries_share_one_position() {
-        let mut stage = stage(20);
-        stage.closing = Some(17);
-        let scale = Scale::of(&stage, Axis::Entries, Zoom::Auto, None, (100.0, 800.0));
+        let mut folded = folded(20);
+        folded.closing = Some(17);
+        let scale = Scale::of(&folded, Axis::Entries, Zoom::Auto, None, (100.0, 800.0));
         assert_eq!([17, 20].map(|seq| scale.at(seq, 0)), [800.0; 2]);
     }
 
@@ -304,7 +304,7 @@ mod tests {
         let scale = scale(1_000, Zoom::Auto, None);
         assert_eq!(scale.to, 1_000.0);
         assert!(scale.from > 800.0, "{scale:?}");
-        assert!(scale.entry_px(&stage(1_000)) >= ENTRY_PX_MIN - 0.01);
+        assert!(scale.entry_px(&folded(1_000)) >= ENTRY_PX_MIN - 0.01);
     }
 
     #[test]
@@ -327,7 +327,7 @@ mod tests {
 
     #[test]
     fn compared_runs_share_the_longest_axis() {
-        let scale = Scale::of(&stage(10), Axis::Time, Zoom::Until(4_000), None, (0.0, 100.0));
+        let scale = Scale::of(&folded(10), Axis::Time, Zoom::Until(4_000), None, (0.0, 100.0));
         assert_eq!((scale.x(0.0), scale.x(1_000.0), scale.to), (0.0, 25.0, 4_000.0));
         let places = [20, 30].map(|entries| super::tests::scale(entries, Zoom::Until(30), None).x(20.0));
         assert_eq!(places[0], places[1]);
@@ -335,7 +335,7 @@ mod tests {
 
     #[test]
     fn simultaneous_entries_are_spaced_out() {
-        let mut stage = stage(4);
+        let mut folded = folded(4);
         let at_us = [0, 100, 100, 400];
         let mark = |(index, at_us): (usize, u64)| Mark {
             seq: index as u64 + 1,
@@ -346,10 +346,10 @@ mod tests {
             label: "".into(),
             attempt: 1,
         };
-        stage.marks = at_us.into_iter().enumerate().map(mark).collect();
-        stage.end_us = 400;
-        let scale = Scale::of(&stage, Axis::Time, Zoom::Auto, None, (0.0, 1_000.0));
-        let places: Vec<f64> = stage.marks.iter().map(|mark| scale.x_of(mark)).collect();
+        folded.marks = at_us.into_iter().enumerate().map(mark).collect();
+        folded.end_us = 400;
+        let scale = Scale::of(&folded, Axis::Time, Zoom::Auto, None, (0.0, 1_000.0));
+        let places: Vec<f64> = folded.marks.iter().map(|mark| scale.x_of(mark)).collect();
         let [before, at_once, after] = [0, 1, 2].map(|index| places[index + 1] - places[index]);
         assert!(0.0 < at_once && at_once < before && before < after, "{places:?}");
     }

@@ -1,4 +1,4 @@
-//! Texts in and around a run's diagram.
+//! Holds the labels that a run's diagram shares with its legend and its exports.
 
 /// Shown before the first run.
 pub const EMPTY: &str = "Press Run. Each actor gets a lane, with the database rows below.";

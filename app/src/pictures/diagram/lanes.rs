@@ -39,7 +39,7 @@ const VISIBLE_LANES_MAX: usize = 20;
 /// The vertical layout of all lanes.
 #[derive(Debug, Clone, PartialEq)]
 pub struct LaneLayout {
-    /// The bounds of each lane, in the stage's order.
+    /// The bounds of each lane, in the folded run's order.
     pub lanes: Vec<LaneBounds>,
     /// The total height.
     pub height: f64,
@@ -58,30 +58,30 @@ pub struct LaneBounds {
 }
 
 impl LaneLayout {
-    /// Lays out a stage's lanes. `large` is for a presentation and `narrow` for a phone. If the lanes are higher than
+    /// Lays out a folded run's lanes. `large` is for a presentation and `narrow` for a phone. If the lanes are higher than
     /// `height_max`, they shrink, within a limit.
-    pub fn of(stage: &FoldedRun, large: bool, narrow: bool, height_max: Option<f64>) -> Self {
-        let rows = stage.lanes.iter().filter(|lane| lane.kind == LaneKind::Row).count();
+    pub fn of(folded: &FoldedRun, large: bool, narrow: bool, height_max: Option<f64>) -> Self {
+        let rows = folded.lanes.iter().filter(|lane| lane.kind == LaneKind::Row).count();
         let height =
-            lane_height(stage.lanes.len(), large, narrow || stage.lanes.len() - rows > TALL_ACTORS_MAX);
+            lane_height(folded.lanes.len(), large, narrow || folded.lanes.len() - rows > TALL_ACTORS_MAX);
         let row_height = height.max(if rows > TALL_ROWS_MAX { ROW_HEIGHT_LOW } else { ROW_HEIGHT_MIN });
-        let places = Self::with(stage, rows, height, row_height);
+        let places = Self::with(folded, rows, height, row_height);
         match height_max {
             Some(height_max) if places.height > height_max => {
                 let share = ((height_max - FIXED) / (places.height - FIXED)).max(SHRINK_FACTOR_MIN);
-                Self::with(stage, rows, (height * share).max(NAME_HEIGHT), row_height * share)
+                Self::with(folded, rows, (height * share).max(NAME_HEIGHT), row_height * share)
             }
             _ => places,
         }
     }
 
     /// Lays out the lanes with the given heights for actors and rows.
-    fn with(stage: &FoldedRun, rows: usize, height: f64, row_height: f64) -> Self {
+    fn with(folded: &FoldedRun, rows: usize, height: f64, row_height: f64) -> Self {
         let mut top = TOP;
         let mut before = None;
-        let mut lanes = vec![LaneBounds::default(); stage.lanes.len()];
-        for number in drawing_order(&stage.lanes) {
-            let lane = &stage.lanes[number];
+        let mut lanes = vec![LaneBounds::default(); folded.lanes.len()];
+        for number in drawing_order(&folded.lanes) {
+            let lane = &folded.lanes[number];
             let is_row = lane.kind == LaneKind::Row;
             if is_row && before == Some(LaneKind::Actor) {
                 top += GAP;
@@ -96,8 +96,8 @@ impl LaneLayout {
             }
         }
         let mut places = Self { lanes, height: top + BOTTOM };
-        if stage.lanes.len() > VISIBLE_LANES_MAX && rows <= TALL_ROWS_MAX {
-            places.put_rows_first(stage);
+        if folded.lanes.len() > VISIBLE_LANES_MAX && rows <= TALL_ROWS_MAX {
+            places.put_rows_first(folded);
         }
         places
     }
@@ -109,8 +109,8 @@ impl LaneLayout {
     }
 
     /// If not all lanes fit, the contended rows come before the actors.
-    fn put_rows_first(&mut self, stage: &FoldedRun) {
-        let actors = stage.lanes.partition_point(|lane| lane.kind == LaneKind::Actor);
+    fn put_rows_first(&mut self, folded: &FoldedRun) {
+        let actors = folded.lanes.partition_point(|lane| lane.kind == LaneKind::Actor);
         let Some(first) = self.lanes.iter().skip(actors).map(|place| place.top).reduce(f64::min) else {
             return;
         };
@@ -208,18 +208,18 @@ mod tests {
         }
     }
 
-    fn stage(actors: usize, amounts: &[i64]) -> FoldedRun {
+    fn folded(actors: usize, amounts: &[i64]) -> FoldedRun {
         let mut lanes: Vec<Lane> = (0..actors).map(|_| lane("buyer", LaneKind::Actor, &[])).collect();
         lanes.push(lane("stock", LaneKind::Row, amounts));
-        let mut stage = FoldedRun::default();
-        stage.lanes = lanes;
-        stage
+        let mut folded = FoldedRun::default();
+        folded.lanes = lanes;
+        folded
     }
 
     #[test]
     fn lanes_do_not_overlap() {
         for actors in [2, 8, 16, 64] {
-            let places = LaneLayout::of(&stage(actors, &[1]), false, false, None);
+            let places = LaneLayout::of(&folded(actors, &[1]), false, false, None);
             let mut lanes = places.lanes;
             lanes.sort_by(|one, other| one.top.total_cmp(&other.top));
             for pair in lanes.windows(2) {
@@ -243,9 +243,9 @@ mod tests {
 
     #[test]
     fn lanes_shrink_to_the_available_height() {
-        let stage = stage(5, &[1]);
-        assert!(LaneLayout::of(&stage, true, false, None).height > 400.0);
-        assert!(LaneLayout::of(&stage, true, false, Some(400.0)).height <= 400.0);
+        let folded = folded(5, &[1]);
+        assert!(LaneLayout::of(&folded, true, false, None).height > 400.0);
+        assert!(LaneLayout::of(&folded, true, false, Some(400.0)).height <= 400.0);
     }
 
     #[test]
@@ -253,7 +253,7 @@ mod tests {
         // The height that a laptop's screen has below the verdict.
         let in_sight = 480.0;
         for actors in [2, 8, 16, 64] {
-            let places = LaneLayout::of(&stage(actors, &[1]), false, false, None);
+            let places = LaneLayout::of(&folded(actors, &[1]), false, false, None);
             let [first, row] = [0, actors].map(|lane| places.lanes[lane].top + places.lanes[lane].height);
             assert!(first < in_sight && row < in_sight, "{actors} actors: {first}, {row}");
         }
@@ -262,7 +262,7 @@ mod tests {
     #[test]
     fn amounts_stay_ordered_inside_their_lane() {
         for height_max in [None, Some(100.0)] {
-            let places = LaneLayout::of(&stage(14, &[10, 3, -2]), true, false, height_max);
+            let places = LaneLayout::of(&folded(14, &[10, 3, -2]), true, false, height_max);
             let row = places.lanes[14];
             assert!(row.top < row.level(10), "{row:?}");
             assert!(row.level(10) < row.level(3) && row.level(3) < row.ground(), "{row:?}");

@@ -106,50 +106,50 @@ impl Frame {
     }
 }
 
-/// Draws the map of a stage.
-pub fn draw(stage: &FoldedRun, look: &DiagramOptions) -> Picture {
-    let Layout { frames, height, headings, vacant, broker } = layout_of(stage, look);
+/// Draws the map of a folded run.
+pub fn draw(folded: &FoldedRun, look: &DiagramOptions) -> Picture {
+    let Layout { frames, height, headings, vacant, broker } = layout_of(folded, look);
     let mut shapes = Vec::new();
-    faults::outages(stage, &frames, broker, &mut shapes);
-    vacant.iter().for_each(|frame| boxes::vacant(*frame, stage.is_over, &mut shapes));
+    faults::outages(folded, &frames, broker, &mut shapes);
+    vacant.iter().for_each(|frame| boxes::vacant(*frame, folded.is_over, &mut shapes));
     // At the end all actors are idle, unless a step is selected or caused a violation.
     let is_at_rest =
-        stage.is_over && look.selected.is_none() && look.lit.is_empty() && look.breaches.is_empty();
-    let current = current_mark(stage, look)
-        .filter(|_| !is_at_rest || look.now.is_some_and(|now| stage.mark_of(now).is_some()))
-        .filter(|_| !has_no_actor(stage, look));
-    paths(stage, &frames, is_at_rest && current.is_none(), &mut shapes);
+        folded.is_over && look.selected.is_none() && look.lit.is_empty() && look.breaches.is_empty();
+    let current = current_mark(folded, look)
+        .filter(|_| !is_at_rest || look.now.is_some_and(|now| folded.mark_of(now).is_some()))
+        .filter(|_| !has_no_actor(folded, look));
+    paths(folded, &frames, is_at_rest && current.is_none(), &mut shapes);
     // An actor is drawn as crashed at its crash entry, even if it has restarted since.
     let dead = current.as_ref().filter(|mark| mark.kind == MarkKind::Crash).map(|mark| mark.lane);
-    let (of_lanes, of_service) = frames.split_at(stage.lanes.len());
+    let (of_lanes, of_service) = frames.split_at(folded.lanes.len());
     for (lane, frame) in of_lanes.iter().enumerate() {
-        boxes::draw(stage, lane, *frame, dead == Some(lane), &mut shapes);
+        boxes::draw(folded, lane, *frame, dead == Some(lane), &mut shapes);
     }
-    of_service.iter().for_each(|frame| lock_service::draw(stage, *frame, &mut shapes));
-    let step = match thinking_actor(stage, look)
-        .or_else(|| finally_read_row(stage, look))
+    of_service.iter().for_each(|frame| lock_service::draw(folded, *frame, &mut shapes));
+    let step = match thinking_actor(folded, look)
+        .or_else(|| finally_read_row(folded, look))
         .and_then(|lane| frames.get(lane))
     {
         Some(frame) => {
             boxes::ring(*frame, Ink::Lit, &mut shapes);
             None
         }
-        None => current.as_ref().and_then(|mark| step(stage, mark, &frames, &mut shapes)),
+        None => current.as_ref().and_then(|mark| step(folded, mark, &frames, &mut shapes)),
     };
     // Drawn over the step's rings and arrow, which would cross out the names.
-    shapes.extend(headings.into_iter().map(|(at, column)| column.head(at, stage, look)));
+    shapes.extend(headings.into_iter().map(|(at, column)| column.head(at, folded, look)));
     for (lane, frame) in of_lanes.iter().enumerate() {
-        boxes::holder(stage, lane, *frame, &mut shapes);
+        boxes::holder(folded, lane, *frame, &mut shapes);
     }
     if let Some(broker) = broker {
         // On another message's arrow, the cross would seem to belong to that message.
         if current.as_ref().is_none_or(|mark| mark.kind != MarkKind::Publish) {
-            faults::never_sent(stage, look, &frames, broker, &mut shapes);
+            faults::never_sent(folded, look, &frames, broker, &mut shapes);
         }
         current.iter().for_each(|mark| faults::unreached(mark, &frames, broker, &mut shapes));
     }
-    faults::breaches(stage, look, &frames, &mut shapes);
-    let last = last_marks(stage);
+    faults::breaches(folded, look, &frames, &mut shapes);
+    let last = last_marks(folded);
     let area = |(lane, frame): (usize, &Frame)| {
         Some((last[lane]?, (frame.x, frame.y), (frame.x + frame.w, frame.y + frame.h)))
     };
@@ -168,11 +168,11 @@ pub fn draw(stage: &FoldedRun, look: &DiagramOptions) -> Picture {
 
 /// A thin line between boxes that interacted, drawn below the boxes. If there are few, arrows show the flow of work: from a
 /// partition or the outbox to its reader, and otherwise from caller to callee.
-fn paths(stage: &FoldedRun, frames: &[Frame], is_at_rest: bool, out: &mut Vec<Shape>) {
-    let outbox = stage.lane(OUTBOX);
+fn paths(folded: &FoldedRun, frames: &[Frame], is_at_rest: bool, out: &mut Vec<Shape>) {
+    let outbox = folded.lane(OUTBOX);
     let mut paths: Vec<([usize; 2], bool)> = Vec::new();
-    for mark in stage.marks.iter().rev().take(RECENT_MARKS_MAX) {
-        let Some(ends) = other_end(stage, mark).map(|row| [mark.lane, row]) else { continue };
+    for mark in folded.marks.iter().rev().take(RECENT_MARKS_MAX) {
+        let Some(ends) = other_end(folded, mark).map(|row| [mark.lane, row]) else { continue };
         let is_inbound =
             mark.kind == MarkKind::Deliver || mark.kind == MarkKind::Read && mark.row_lane == outbox;
         match paths.iter().position(|(known, _)| *known == ends) {
@@ -194,23 +194,23 @@ fn paths(stage: &FoldedRun, frames: &[Frame], is_at_rest: bool, out: &mut Vec<Sh
 }
 
 /// Returns the box that a step involves besides its actor's.
-fn other_end(stage: &FoldedRun, mark: &Mark) -> Option<usize> {
-    mark.row_lane.or_else(|| lock_service::place(stage).filter(|_| stage.leases.answered(mark.seq)))
+fn other_end(folded: &FoldedRun, mark: &Mark) -> Option<usize> {
+    mark.row_lane.or_else(|| lock_service::place(folded).filter(|_| folded.leases.answered(mark.seq)))
 }
 
 /// Whether the current entry has no actor: it starts or ends an outage, or is the final read.
-fn has_no_actor(stage: &FoldedRun, look: &DiagramOptions) -> bool {
+fn has_no_actor(folded: &FoldedRun, look: &DiagramOptions) -> bool {
     let current = look.selected.or(look.lit.last().copied()).or(look.now);
-    let mut moments = stage.outages.iter().flat_map(|outage| [Some(outage.from), outage.until]).flatten();
-    let is_closing = stage.closing.is_some() && current >= stage.closing && !stage.is_over;
+    let mut moments = folded.outages.iter().flat_map(|outage| [Some(outage.from), outage.until]).flatten();
+    let is_closing = folded.closing.is_some() && current >= folded.closing && !folded.is_over;
     is_closing || moments.any(|(seq, _)| Some(seq) == current)
 }
 
 /// Returns, for each box, the latest entry that involves it, among the last [`MARKS_LOOKED_AT`] marks.
-fn last_marks(stage: &FoldedRun) -> Vec<Option<u64>> {
-    let mut last = vec![None; stage.lanes.len() + 1];
-    for mark in stage.marks.iter().rev().take(RECENT_MARKS_MAX) {
-        for lane in std::iter::once(mark.lane).chain(other_end(stage, mark)) {
+fn last_marks(folded: &FoldedRun) -> Vec<Option<u64>> {
+    let mut last = vec![None; folded.lanes.len() + 1];
+    for mark in folded.marks.iter().rev().take(RECENT_MARKS_MAX) {
+        for lane in std::iter::once(mark.lane).chain(other_end(folded, mark)) {
             last[lane].get_or_insert(mark.seq);
         }
     }
@@ -218,30 +218,30 @@ fn last_marks(stage: &FoldedRun) -> Vec<Option<u64>> {
 }
 
 /// Returns the actor whose current step has no mark and touches nothing.
-fn thinking_actor(stage: &FoldedRun, look: &DiagramOptions) -> Option<usize> {
-    let now = look.now.filter(|_| look.selected.is_none() && look.lit.is_empty() && !stage.is_over)?;
+fn thinking_actor(folded: &FoldedRun, look: &DiagramOptions) -> Option<usize> {
+    let now = look.now.filter(|_| look.selected.is_none() && look.lit.is_empty() && !folded.is_over)?;
     let does_it = |lane: &Lane| lane.kind == LaneKind::Actor && lane.last_seq == now;
-    stage.mark_of(now).is_none().then(|| stage.lanes.iter().position(does_it)).flatten()
+    folded.mark_of(now).is_none().then(|| folded.lanes.iter().position(does_it)).flatten()
 }
 
 /// Returns the row that the evidence is about, once the highlight has reached the final read.
-fn finally_read_row(stage: &FoldedRun, look: &DiagramOptions) -> Option<usize> {
+fn finally_read_row(folded: &FoldedRun, look: &DiagramOptions) -> Option<usize> {
     let last = *look.lit.last()?;
-    stage.marks.last().filter(|mark| mark.seq < last)?;
-    look.lit.iter().rev().find_map(|seq| stage.mark_of(*seq)?.row_lane)
+    folded.marks.last().filter(|mark| mark.seq < last)?;
+    look.lit.iter().rev().find_map(|seq| folded.mark_of(*seq)?.row_lane)
 }
 
 /// The mark of the selected step, or else of the latest. A response goes to its actor's caller; if there is none and the
 /// response is the violation, its cause is shown.
-fn current_mark(stage: &FoldedRun, look: &DiagramOptions) -> Option<Mark> {
+fn current_mark(folded: &FoldedRun, look: &DiagramOptions) -> Option<Mark> {
     // In a finished run, the last step is seldom the one that matters.
-    let broke = look.breaches.first().filter(|_| stage.is_over).map(|breach| breach.seq);
+    let broke = look.breaches.first().filter(|_| folded.is_over).map(|breach| breach.seq);
     let pointed = look.selected.or(look.lit.last().copied()).or(broke).or(look.now);
-    let shown = pointed.and_then(|seq| stage.mark_of(seq)).or(stage.marks.last())?;
+    let shown = pointed.and_then(|seq| folded.mark_of(seq)).or(folded.marks.last())?;
     if !matches!(shown.kind, MarkKind::Done | MarkKind::NotDone) {
-        return Some(Mark { row_lane: other_end(stage, shown), ..shown.clone() });
+        return Some(Mark { row_lane: other_end(folded, shown), ..shown.clone() });
     }
-    let before = || stage.marks.iter().rev().take(RECENT_MARKS_MAX).filter(|mark| mark.seq < shown.seq);
+    let before = || folded.marks.iter().rev().take(RECENT_MARKS_MAX).filter(|mark| mark.seq < shown.seq);
     let mut calls = before().filter(|mark| mark.kind == MarkKind::Call && mark.row_lane == Some(shown.lane));
     // Only if the response is the violation; otherwise the step before it would look like a further step.
     let own =
@@ -255,10 +255,10 @@ fn current_mark(stage: &FoldedRun, look: &DiagramOptions) -> Option<Mark> {
 
 /// Draws a step as an arrow between two boxes and returns the arrow's midpoint, or as a ring if it involves only one
 /// box.
-fn step(stage: &FoldedRun, mark: &Mark, frames: &[Frame], out: &mut Vec<Shape>) -> Option<(u64, Point)> {
-    let is_of_lease = stage.leases.answered(mark.seq);
+fn step(folded: &FoldedRun, mark: &Mark, frames: &[Frame], out: &mut Vec<Shape>) -> Option<(u64, Point)> {
+    let is_of_lease = folded.leases.answered(mark.seq);
     let is_granted = is_of_lease
-        && stage.lanes[mark.lane]
+        && folded.lanes[mark.lane]
             .spans
             .iter()
             .rev()

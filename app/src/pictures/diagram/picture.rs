@@ -89,25 +89,25 @@ impl Picture {
         Self { width, height, part: (0.0, 1.0), columns: None, shapes, spots, dots, areas }
     }
 
-    /// Draws a stage.
-    pub fn of(stage: &FoldedRun, look: &DiagramOptions) -> Self {
+    /// Draws a folded run.
+    pub fn of(folded: &FoldedRun, look: &DiagramOptions) -> Self {
         if look.view == View::Map {
-            return map::draw(stage, look);
+            return map::draw(folded, look);
         }
         let is_narrow = look.width < NARROW_PX;
         let gutter = if is_narrow { 76.0 } else { 112.0 };
-        let scale = scale(stage, look, gutter);
-        let columns = Columns::of(stage, &scale);
-        let key = columns.as_ref().map(|columns| Key::of(columns, stage, look)).unwrap_or_default();
+        let scale = scale(folded, look, gutter);
+        let columns = Columns::of(folded, &scale);
+        let key = columns.as_ref().map(|columns| Key::of(columns, folded, look)).unwrap_or_default();
         let mut places =
-            LaneLayout::of(stage, look.large, is_narrow, look.room.map(|room| room - key.height));
+            LaneLayout::of(folded, look.large, is_narrow, look.room.map(|room| room - key.height));
         places.lower(key.height);
         if look.axis == Axis::Time {
             places.height += clock::HEIGHT;
         }
-        let cell = stage.lanes.len() as f64 * look.width / CELLS_MAX;
+        let cell = folded.lanes.len() as f64 * look.width / CELLS_MAX;
         let mut drawing = Drawing {
-            stage,
+            folded,
             look,
             scale,
             places,
@@ -171,32 +171,32 @@ impl Picture {
 }
 
 /// Computes the scale for the space between the lanes' names and the rows' totals.
-fn scale(stage: &FoldedRun, look: &DiagramOptions, gutter: f64) -> Scale {
+fn scale(folded: &FoldedRun, look: &DiagramOptions, gutter: f64) -> Scale {
     let end: f64 = match (look.width < NARROW_PX, look.large) {
         (true, false) => 48.0,
         (true, true) => 60.0,
         (false, _) => 58.0,
     };
     // Rows of orders and shipments have no totals, and their runs are long.
-    let is_bare = look.width < NARROW_PX && stage.lane(SHIPMENTS).is_some();
-    let end = if is_bare { end / 3.0 } else { end.max(rows::totals_width(stage, look.large)) };
+    let is_bare = look.width < NARROW_PX && folded.lane(SHIPMENTS).is_some();
+    let end = if is_bare { end / 3.0 } else { end.max(rows::totals_width(folded, look.large)) };
     let ends = (gutter + 10.0, (look.width - end).max(gutter + 60.0));
     // If a finished run does not fit, its violation is kept in view.
-    let broken = || look.breaches.first().filter(|_| stage.is_over && look.axis == Axis::Entries);
+    let broken = || look.breaches.first().filter(|_| folded.is_over && look.axis == Axis::Entries);
     let focus = look.focus.or_else(|| broken().map(|breach| breach.seq));
     // A range that the user chose moves only to reveal the selected entry.
     let focus = if matches!(look.zoom, Zoom::Part(..)) { look.focus } else { focus };
     // Evidence is shown with the whole run; the entries between its items are dimmed.
-    let is_proof = !look.lit.is_empty() && stage.seq <= BY_ENTRY_MAX as u64;
+    let is_proof = !look.lit.is_empty() && folded.seq <= BY_ENTRY_MAX as u64;
     // A finished run is shown whole too, because the causes are at its start, unless its marks would be too dense.
     let fits = |length: usize| length.saturating_sub(UNDRAWN) as f64 * CROWD_PX <= ends.1 - ends.0;
     let is_whole = is_proof || look.axis == Axis::Entries && look.length.is_some_and(fits);
     let zoom = if is_whole && look.zoom == Zoom::Auto { Zoom::Whole } else { look.zoom };
-    Scale::of(stage, look.axis, zoom, focus, ends)
+    Scale::of(folded, look.axis, zoom, focus, ends)
 }
 
 struct Drawing<'a> {
-    stage: &'a FoldedRun,
+    folded: &'a FoldedRun,
     look: &'a DiagramOptions,
     scale: Scale,
     places: LaneLayout,
@@ -219,11 +219,11 @@ struct Drawing<'a> {
 impl Drawing<'_> {
     /// Returns the current entry.
     fn now(&self) -> u64 {
-        self.look.now.unwrap_or(self.stage.seq)
+        self.look.now.unwrap_or(self.folded.seq)
     }
 
     fn lanes(&mut self) {
-        for (place, lane) in self.places.lanes.iter().zip(&self.stage.lanes) {
+        for (place, lane) in self.places.lanes.iter().zip(&self.folded.lanes) {
             if lane.kind == LaneKind::Actor {
                 let y = place.middle();
                 self.shapes.push(Shape::rule((self.gutter, y), (self.look.width, y), Ink::Grid));
@@ -239,7 +239,7 @@ impl Drawing<'_> {
             (to < 1.0, self.look.width, "later \u{2026}", Anchor::End),
         ];
         for (_, x, words, anchor) in
-            edges.into_iter().filter(|(has_more, ..)| *has_more && self.stage.is_over)
+            edges.into_iter().filter(|(has_more, ..)| *has_more && self.folded.is_over)
         {
             let (at, words) = ((x, self.top + LINE_PX - 3.0), words.to_owned());
             self.shapes.push(Shape::Text { at, words, ink: Ink::Faint, anchor, large: false });
@@ -256,8 +256,8 @@ impl Drawing<'_> {
         }
         let letters = ((self.gutter - 4.0) / (LETTER_PX + 0.8)) as usize;
         let thin_letters = (self.gutter / THIN_LETTER_PX) as usize;
-        let stage = self.stage;
-        for (lane, place) in stage.lanes.iter().zip(self.places.lanes.clone()) {
+        let folded = self.folded;
+        for (lane, place) in folded.lanes.iter().zip(self.places.lanes.clone()) {
             // A row's name is its table and its key. If they do not fit on one line, they take two.
             let is_low = place.height < 2.0 * LINE_PX;
             let numbered =
@@ -286,7 +286,7 @@ impl Drawing<'_> {
                 let large = place.height >= LARGE_NAME_PX && !is_thin;
                 self.shapes.push(Shape::Text { at, words, ink, anchor: Anchor::Start, large });
             }
-            let counted = match counted(stage, &lane.name) {
+            let counted = match counted(folded, &lane.name) {
                 _ if !shows_unit => "",
                 _ if self.look.shares_queue && lane.name.starts_with(PARTITION) => {
                     diagram_labels::SHARED_QUEUE
@@ -303,16 +303,16 @@ impl Drawing<'_> {
 }
 
 /// Returns the unit of the amounts of a row, a table or a partition.
-pub(super) fn counted(stage: &FoldedRun, name: &str) -> &'static str {
+pub(super) fn counted(folded: &FoldedRun, name: &str) -> &'static str {
     let is_key = name.contains(' ');
     match name {
         _ if map::is_partition(name) => "messages",
         _ if name.starts_with(STOCK) => "left",
         _ if name.starts_with(ACCOUNTS) => "balance",
-        _ if stage.rows.contains_key(name) => diagram_labels::VALUE,
+        _ if folded.rows.contains_key(name) => diagram_labels::VALUE,
         OUTBOX | BUFFER => "waiting",
         RESERVATIONS | PARCELS => TAKEN,
-        PAYMENTS if stage.lane(RESERVATIONS).is_some() => TAKEN,
+        PAYMENTS if folded.lane(RESERVATIONS).is_some() => TAKEN,
         PROVIDER => "charges",
         _ if name.starts_with(VIEW) => "version",
         _ if is_key => diagram_labels::VALUE,

@@ -5,7 +5,7 @@ use model::spec::names::{BUFFER, PROGRESS, SAGAS};
 
 use super::focus::{Emphasis, Focus};
 use super::labels::{self, Label, Run, step_name};
-use super::{Question, RunPicture, Step, broken};
+use super::{ChipDetails, Question, RunPicture, broken};
 use crate::pictures::diagram::picture::decisive;
 use crate::pictures::sentence;
 use crate::pictures::sql::explaining_rows;
@@ -218,14 +218,14 @@ impl Chip<'_> {
     }
 }
 
-fn step(run: &Run<'_>, focus: &Focus, chip: &Chip<'_>, earlier: &[Chip<'_>]) -> Step {
+fn step(run: &Run<'_>, focus: &Focus, chip: &Chip<'_>, earlier: &[Chip<'_>]) -> ChipDetails {
     let received = received(run, chip, earlier).filter(|_| focus.emphasis != Some(Emphasis::Backlogs));
     let undone = run.undone_by(chip.entries[0]).map(|undone| undone.seq);
     let source = undone.or_else(|| run.sender(received?));
     let mut broken = broken(run.entries).into_iter();
     let told = || chip.entries.iter().take(DETAILS_MAX);
     let statements = told().flat_map(|entry| explaining_rows(&entry.sql));
-    Step {
+    ChipDetails {
         lane: chip.lane,
         action: chip.action(),
         entries_before: chip.start,

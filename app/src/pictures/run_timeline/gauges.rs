@@ -10,7 +10,7 @@ use model::view::tables::Tables;
 
 use super::focus::Emphasis;
 use super::labels::{Run, levels, number, text};
-use super::{Step, broken};
+use super::{ChipDetails, broken};
 use crate::pictures::diagram::picture::decisive;
 use crate::pictures::timeline::Level;
 
@@ -67,7 +67,7 @@ impl Reading {
 pub(super) fn levels(
     run: &Run<'_>,
     gauges: &[Gauge<'_>],
-    steps: &[Step],
+    steps: &[ChipDetails],
     catalog: Option<&Catalog>,
 ) -> Vec<Level> {
     let mut levels = Vec::from_iter(gauges.iter().map(|gauge| gauge.level(run)));
@@ -95,7 +95,7 @@ pub(super) fn levels(
 /// Names each broken invariant on the level that shows it. A level has room for one: the one that broke last.
 fn mark_anomalies(
     run: &Run<'_>,
-    steps: &[Step],
+    steps: &[ChipDetails],
     gauges: &[Gauge<'_>],
     levels: &mut [Level],
     catalog: &Catalog,
@@ -221,8 +221,8 @@ impl Gauge<'_> {
                 Reading::of(rows(table).map(|fields| number(fields, "amount")).sum::<i64>())
             }
             Self::Charges => {
-                let stage = FoldedRun::of(past);
-                let known = stage.lane(PROVIDER).and_then(|lane| stage.lanes[lane].levels.last());
+                let folded = FoldedRun::of(past);
+                let known = folded.lane(PROVIDER).and_then(|lane| folded.lanes[lane].levels.last());
                 Reading::of(known.map_or(0, |level| level.amount))
             }
             Self::View(row) => {

@@ -6,7 +6,6 @@ use leptos::prelude::*;
 use super::headline::with_code;
 use super::trace::value;
 use crate::platform::reactive::Each;
-use crate::playground::labels;
 
 /// Rows of a table that are shown.
 const ROWS_SHOWN: usize = 20;
@@ -154,7 +153,7 @@ impl Rows {
         Self {
             serial: ending.serial.as_ref().map(|serial| grids(&serial.expected)).unwrap_or_default(),
             invariants: ending.invariants.iter().map(invariant).collect(),
-            ..Self::new(testid, labels::FINAL_ROWS.to_owned(), grids(&ending.tables))
+            ..Self::new(testid, super::FINAL_ROWS.to_owned(), grids(&ending.tables))
         }
     }
 

@@ -9,7 +9,6 @@ use check_report::text::clip_to;
 use check_report::{Cause, Step, is_folded};
 
 use crate::pictures::step_view;
-use crate::playground::labels;
 use crate::ui::units::count;
 
 const COMMITTED: &str = "committed";
@@ -160,7 +159,7 @@ impl Trace {
         let summary = |line: &Line| {
             let session = line.lane.and_then(|lane| self.lanes.get(lane)).or(line.tag.as_ref())?;
             let text = line.code.iter().flatten().map(|(_, text)| text.as_str()).collect::<String>();
-            Some(vec![("", labels::step_summary(line.step? + 1, session, &text, &line.results.join("; ")))])
+            Some(vec![("", super::step_summary(line.step? + 1, session, &text, &line.results.join("; ")))])
         };
         Line {
             lane: stretch[0].lane.filter(|lane| stretch.iter().all(|line| line.lane == Some(*lane))),
@@ -263,7 +262,7 @@ impl Run<'_> {
 /// How a step ended, and the lines of its result. A step that waited has its result only once it has resumed.
 pub(crate) fn outcome(step: &Step, has_resumed: bool) -> (State, Vec<String>) {
     if let Some(blockers) = step.waits_for.as_ref().filter(|_| !has_resumed) {
-        return (State::Waits, vec![labels::waits(blockers)]);
+        return (State::Waits, vec![super::waits(blockers)]);
     }
     if let Some(error) = &step.error {
         return (State::Failed, vec![error_text(&error.code, &error.message)]);

@@ -1,4 +1,4 @@
-//! Texts for the recipes: code for a reader's own service.
+//! Defines a recipe: tested code for a reader's own service.
 
 mod list;
 mod operations;

@@ -1,4 +1,4 @@
-//! Texts for the page that leads from an incident's symptom to its run, its fix and its recipe.
+//! Defines a symptom, which leads from an incident to its run, its fix and its recipe.
 
 mod errors;
 mod in_scenes;

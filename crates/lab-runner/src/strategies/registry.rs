@@ -15,7 +15,7 @@
 //! | `shop` | `serve` | `fn place`, `fn handle`, `RELAY` |
 //!
 //! Under `buy_as_chosen` and `serve_as_chosen`, settings assemble the strategy, and `SETTINGS` lists its
-//! guarantees. `app/src/parts/controls/group.rs` places a new setting in the form.
+//! guarantees. `app/src/labs/controls/group.rs` places a new setting in the form.
 
 macro_rules! registry {
     ($scenario:literal in $folder:literal, $($kind:ident: $($module:ident),* $(,)?);+) => {

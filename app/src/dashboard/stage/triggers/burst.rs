@@ -27,7 +27,7 @@ pub const BURST: TriggerView = TriggerView {
 
 pub const FLASH_SALE: TriggerView = TriggerView {
     trigger: Trigger::FlashSale,
-    label: text::TITLE_TEXT,
+    label: text::FLASH_SALE,
     button: None,
     fault: |_| "customers compete for a few tickets".to_owned(),
     success: none_lost,

@@ -24,7 +24,7 @@ pub const RESTOCK: TriggerView = TriggerView {
 
 pub const END_SALE: TriggerView = TriggerView {
     trigger: Trigger::EndSale,
-    label: text::TITLE_TEXT,
+    label: text::FLASH_SALE,
     button: None,
     fault: |_| "the sale has ended".to_owned(),
     success: |_| None,

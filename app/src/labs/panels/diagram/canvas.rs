@@ -52,7 +52,7 @@ pub fn LivePicture(
             class:is-ready=flag(move || scripted.get())
             class:is-pointing=flag(move || hover.get().is_some())
             aria-label=label
-            data-testid=testids::STAGE
+            data-testid=testids::DIAGRAM
             on:pointerdown=move |event| painter.start_drag(&event)
             on:pointermove=move |event| {
                 if let Some((from, to)) = painter.dragged(&event) {
@@ -182,7 +182,7 @@ impl Painter {
         });
         let Some(width) = width else { return };
         let axis = replay.axis_now();
-        if let Some(zoom) = replay.with_stage(|stage| Zoom::around(stage, axis, seq, width)) {
+        if let Some(zoom) = replay.with_folded(|folded| Zoom::around(folded, axis, seq, width)) {
             self.look_again();
             replay.zoom.set(zoom);
         }
@@ -266,7 +266,7 @@ impl Painter {
         let (shown, mut look) = self.next.try_update_value(Option::take)??;
         let known = self.colours.try_update_value(Option::take)?;
         let colours = known.or_else(|| Colours::of(&canvas, look.large))?;
-        let with_legend = replay.with_stage_at(shown, |stage| stage.lanes.len() <= LANES_WITH_LEGEND)?;
+        let with_legend = replay.with_folded_at(shown, |folded| folded.lanes.len() <= LANES_WITH_LEGEND)?;
         let room = if look.large {
             height::presented(&canvas, with_legend)
         } else if look.view != View::Map && !look.lit.is_empty() {
@@ -275,7 +275,7 @@ impl Painter {
             height::manual(&canvas).or_else(|| height::in_low_window(&canvas, replay, &look))
         };
         look.room = room.map(|room| room / colours.times);
-        let picture = replay.with_stage_at(shown, |stage| Picture::of(stage, &look))?;
+        let picture = replay.with_folded_at(shown, |folded| Picture::of(folded, &look))?;
         paint(&canvas, &picture, &colours);
         self.colours.set_value(Some(colours));
         if look.view != View::Map && self.part.get_untracked() != picture.part {

@@ -92,7 +92,7 @@ pub(super) fn Caption(
     // The caption's space is reserved, so that selecting a mark does not move the diagram. Longer content scrolls.
     view! {
         <div
-            class="stage-told"
+            class="diagram-told"
             class:is-proof=flag(shows_evidence)
             class:is-at-rest=flag(move || is_at_rest() && hover.get().is_none())
             class:is-stepped=flag(move || replay.position.get().is_some() && !is_picked() && !shows_evidence())
@@ -102,10 +102,10 @@ pub(super) fn Caption(
             aria-label="Current step"
         >
             {piece_when(shows_evidence, move || view! { <EvidenceControls replay /> })}
-            <p class="stage-caption" class:is-silent=flag(move || seen.get().is_none())>{text(caption_text)}</p>
-            <div class:is-passing=flag(move || !is_picked()) data-testid=testids::STAGE_SQL>{sent}</div>
+            <p class="diagram-caption" class:is-silent=flag(move || seen.get().is_none())>{text(caption_text)}</p>
+            <div class:is-passing=flag(move || !is_picked()) data-testid=testids::DIAGRAM_SQL>{sent}</div>
             // The caption describes one entry while the map shows the end. That note stays even in a low window.
-            <p class="stage-hint quiet" class:is-needed=flag(move || is_at_rest() && replay.view.get() == View::Map)><span class="why-this">{text(why_this)}</span>{hint}</p>
+            <p class="diagram-hint quiet" class:is-needed=flag(move || is_at_rest() && replay.view.get() == View::Map)><span class="why-this">{text(why_this)}</span>{hint}</p>
             <div class="ways-from">
                 {children()}
                 <ShowPath replay />

@@ -51,7 +51,7 @@ pub(super) fn Code(replay: Replay, catalog: CatalogHandle, hover: RwSignal<Optio
         browser::reveal_soon(NOW.to_owned(), LINES_AROUND);
     });
     view! {
-        <div class="stage-code" data-testid=testids::STAGE_CODE>
+        <div class="diagram-code" data-testid=testids::DIAGRAM_CODE>
             <div class="code-lines" role="group" tabindex="0" aria-label="The strategy\u{2019}s code">{listing}</div>
             <p class="quiet">{text(move || about(moment.get(), !ahead.with(Vec::is_empty)))}</p>
         </div>

@@ -10,7 +10,7 @@ use crate::platform::browser::OUTCOME;
 
 /// The media query for the single-column layout of `style/pages/dock.css` and `style/pages/choosing.css`.
 const ONE_COLUMN: &str = "(max-width: 61.99rem)";
-/// The media query for a low window in `style/parts/stage.css`.
+/// The media query for a low window in `style/parts/diagram.css`.
 const LOW_WINDOW: &str = "(min-width: 62rem) and (max-height: 48rem)";
 /// The approximate height above the diagram in a low window: verdict, scrubber, tools and caption.
 const ABOVE_PX: f64 = 330.0;
@@ -29,7 +29,7 @@ pub(super) fn presented(picture: &HtmlElement, with_legend: bool) -> Option<f64>
             SHARES.iter().find(|(around, _)| picture.closest(around).is_ok_and(|it| it.is_some()))?;
         return Some(window_height()? * share);
     };
-    Some(free - height(".stage-told") - if with_legend { height(".legend") } else { 0.0 })
+    Some(free - height(".diagram-told") - if with_legend { height(".legend") } else { 0.0 })
 }
 
 /// Returns the height while evidence is shown. Its next item may be in any lane.
@@ -39,7 +39,7 @@ pub(super) fn for_proof(picture: &HtmlElement) -> Option<f64> {
 
 /// The height in a manual run with its choices below the diagram; nothing otherwise.
 pub(super) fn manual(picture: &HtmlElement) -> Option<f64> {
-    let frame = picture.closest(".is-choosing .stage-scroll").ok()??;
+    let frame = picture.closest(".is-choosing .diagram-scroll").ok()??;
     matches(ONE_COLUMN).then(|| f64::from(frame.client_height()))
 }
 
@@ -47,7 +47,7 @@ pub(super) fn manual(picture: &HtmlElement) -> Option<f64> {
 /// Nothing is measured, because that would force a layout for each frame of a running run.
 pub(super) fn in_low_window(picture: &HtmlElement, replay: Replay, look: &DiagramOptions) -> Option<f64> {
     picture.closest(".screen").ok()?.filter(|_| look.view != View::Map && matches(LOW_WINDOW))?;
-    let wanted = replay.with_stage(|stage| LaneLayout::of(stage, false, false, None).height)?;
+    let wanted = replay.with_folded(|folded| LaneLayout::of(folded, false, false, None).height)?;
     Some((window_height()? - ABOVE_PX).max(wanted * SHARE_MIN))
 }
 

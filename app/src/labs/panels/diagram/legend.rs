@@ -56,7 +56,7 @@ pub fn Legend(
 ) -> impl IntoView {
     let signs = Memo::new(move |_| {
         let is_counted = painter.is_counted();
-        replay.with_stage(|stage| LegendItems::of(stage, is_counted)).unwrap_or_default()
+        replay.with_folded(|folded| LegendItems::of(folded, is_counted)).unwrap_or_default()
     });
     let items = piece(move || signs.get().told(replay.view.get()));
     view! { <ul class="legend" aria-label=labels::LEGEND>{items}</ul> }
@@ -76,28 +76,28 @@ pub struct LegendItems {
 }
 
 impl LegendItems {
-    /// Collects the kinds that occur in a stage. With `is_counted`, those in histograms are left out; they have their
+    /// Collects the kinds that occur in a folded run. With `is_counted`, those in histograms are left out; they have their
     /// own legend.
-    pub fn of(stage: &FoldedRun, is_counted: bool) -> Self {
+    pub fn of(folded: &FoldedRun, is_counted: bool) -> Self {
         let mut kinds: Vec<MarkKind> = Vec::new();
         let mut seen = [false; MarkKind::COUNT];
-        for mark in &stage.marks {
+        for mark in &folded.marks {
             if !std::mem::replace(&mut seen[mark.kind as usize], true)
                 && (!is_counted || stands_alone(mark.kind))
             {
                 kinds.push(mark.kind);
             }
         }
-        let lasts = |kind| stage.lanes.iter().flat_map(|lane| &lane.spans).any(|span| span.kind == kind);
+        let lasts = |kind| folded.lanes.iter().flat_map(|lane| &lane.spans).any(|span| span.kind == kind);
         let is_among_columns =
             |kind| matches!(kind, SpanKind::Lease | SpanKind::Uncommitted | SpanKind::Lock);
         Self {
             kinds,
             has_span_kind: SPAN_BARS.map(|(kind, ..)| (!is_counted || is_among_columns(kind)) && lasts(kind)),
-            has_messages: stage.has_messages(),
-            has_broker: stage.count(MarkKind::Publish) > 0,
-            has_outbox: stage.outbox.ever() > 0,
-            has_crowd: stage.lanes.iter().filter(|lane| lane.kind == LaneKind::Actor).count() > map::CROWD,
+            has_messages: folded.has_messages(),
+            has_broker: folded.count(MarkKind::Publish) > 0,
+            has_outbox: folded.outbox.ever() > 0,
+            has_crowd: folded.lanes.iter().filter(|lane| lane.kind == LaneKind::Actor).count() > map::CROWD,
         }
     }
 

@@ -21,7 +21,7 @@ pub(super) fn Overview(replay: Replay, catalog: CatalogHandle) -> impl IntoView 
         let is_wanted = || replay.view.get() == View::Lanes && replay.lit.with(Vec::is_empty);
         let picture = picture.get().filter(|_| is_wanted())?;
         let timeline = picture.view(picture.steps_within(replay.shown()));
-        Some(view! { <div class="stage-overview">{timeline}<h3>"Every step"</h3></div> })
+        Some(view! { <div class="diagram-overview">{timeline}<h3>"Every step"</h3></div> })
     })
 }
 

@@ -52,7 +52,7 @@ pub(super) fn SpokenLog(replay: Replay) -> impl IntoView {
     };
     let words = move |seq| replay.entry(seq).map(|entry| format!("{seq}. {}", replay.said(&entry)));
     view! {
-        <div class="visually-hidden" role="log" aria-live="off" aria-label=LOG data-testid=testids::STAGE_LOG>
+        <div class="visually-hidden" role="log" aria-live="off" aria-label=LOG data-testid=testids::DIAGRAM_LOG>
             {rows(Arc::new(latest), Arc::new(move |row| view! { <p>{words(row.seq)}</p> }.into_any()))}
         </div>
     }

@@ -61,8 +61,8 @@ impl Checkpoints {
     }
 }
 
-fn folded_count(stage: &FoldedRun) -> usize {
-    stage.seq as usize
+fn folded_count(folded: &FoldedRun) -> usize {
+    folded.seq as usize
 }
 
 #[cfg(test)]

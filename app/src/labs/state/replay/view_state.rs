@@ -89,7 +89,7 @@ impl Replay {
 
     /// Returns the sentence that describes an entry, with context from the whole run.
     pub fn said(&self, entry: &Entry) -> String {
-        self.with_stage_at(usize::MAX, |stage| sentence::on(stage, entry)).unwrap_or_default()
+        self.with_folded_at(usize::MAX, |folded| sentence::on(folded, entry)).unwrap_or_default()
     }
 
     /// The abort that has just resolved a deadlock in a followed run (tracked). The survivor's result arrives with it, and

@@ -7,7 +7,7 @@ use model::shop::scenes::SceneSpec;
 use super::{controls, first_side};
 use crate::dashboard::scene_link;
 use crate::dashboard::stage::{self, Extras, Player, Scene, Surroundings, Verdict};
-use crate::dashboard::text::verdicts::Outcome;
+use crate::dashboard::text::verdicts::OrdersState;
 use crate::learn::lesson::plan::RecordedTrigger;
 use crate::platform::reactive::attribute;
 
@@ -26,9 +26,8 @@ impl RecordedSide {
         let (results, mut traces): (Vec<_>, Vec<_>) = triggers.into_iter().unzip();
         let headline = results.last().map(stage::triggers::headline);
         let verdict =
-            headline.filter(|(outcome, _)| *outcome != Outcome::Waiting).map(|(outcome, sentence)| Verdict {
-                sentence: format!("{sentence}."),
-                is_broken: outcome == Outcome::Broken,
+            headline.filter(|(outcome, _)| *outcome != OrdersState::Waiting).map(|(outcome, sentence)| {
+                Verdict { sentence: format!("{sentence}."), is_broken: outcome == OrdersState::Broken }
             });
         Self { scene: Scene::of_side(spec, index, &results, &traces.pop().unwrap_or_default()), verdict }
     }

@@ -37,11 +37,11 @@ pub fn is_partition(name: &str) -> bool {
 }
 
 /// Draws a lane's box, and an actor's as crashed if requested.
-pub(super) fn draw(stage: &FoldedRun, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<Shape>) {
-    let row = &stage.lanes[lane];
+pub(super) fn draw(folded: &FoldedRun, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<Shape>) {
+    let row = &folded.lanes[lane];
     let Frame { x, y, w, h, is_compact, .. } = frame;
     if row.kind == LaneKind::Actor {
-        return actor(stage, lane, frame, is_dead, out);
+        return actor(folded, lane, frame, is_dead, out);
     }
     let (background, edge) = match row.name.as_str() {
         PROVIDER => (Ink::Paper, Ink::Message),
@@ -53,11 +53,11 @@ pub(super) fn draw(stage: &FoldedRun, lane: usize, frame: Frame, is_dead: bool, 
     let amount = row.levels.last().map_or(0, |level| level.amount);
     if is_partition(&row.name) && !is_compact {
         title(frame, &row.name, out);
-        return partition(stage, lane, frame, out);
+        return partition(folded, lane, frame, out);
     }
     if row.name == OUTBOX && !is_compact {
         title(frame, &row.name, out);
-        return outbox(stage, stage.committed(lane).map_or(amount, Option::unwrap_or_default), frame, out);
+        return outbox(folded, folded.committed(lane).map_or(amount, Option::unwrap_or_default), frame, out);
     }
     // A row's name is its table and its key. If both do not fit, the key identifies it. A partition's number alone
     // would look like an amount.
@@ -69,24 +69,24 @@ pub(super) fn draw(stage: &FoldedRun, lane: usize, frame: Frame, is_dead: bool, 
         return title(frame, &format!("{name}: {amount}"), out);
     }
     title(frame, name, out);
-    let held = match (stage.rows.get(&row.name), key) {
-        _ if let Some(committed) = stage.committed(lane) => uncommitted(committed, amount),
+    let held = match (folded.rows.get(&row.name), key) {
+        _ if let Some(committed) = folded.committed(lane) => uncommitted(committed, amount),
         (Some(counter), _) => row_text(amount, counter.version, &counter.last_op),
         (None, Some(_)) if row.name.starts_with(VIEW) && amount > 0 => version(amount),
         (None, Some(_)) => map::NO_ROW.to_owned(),
-        (None, None) => in_it(counted(stage, &row.name), amount),
+        (None, None) => in_it(counted(folded, &row.name), amount),
     };
     body_text(frame, &held, Ink::Text, out);
 }
 
 /// Draws a row's lock holder or an actor's lease on the box's upper edge, which has no text.
-pub(super) fn holder(stage: &FoldedRun, lane: usize, Frame { x, y, w, .. }: Frame, out: &mut Vec<Shape>) {
-    let believed = stage.leases.believed(lane);
-    let is_gone = believed.is_some() && stage.token(lane) != believed;
+pub(super) fn holder(folded: &FoldedRun, lane: usize, Frame { x, y, w, .. }: Frame, out: &mut Vec<Shape>) {
+    let believed = folded.leases.believed(lane);
+    let is_gone = believed.is_some() && folded.token(lane) != believed;
     let forms: [fn(u64) -> String; 2] =
         if is_gone { [lease_gone, short_lease_gone] } else { [labels::lease, labels::short_lease] };
     let lease = believed.map(|token| forms[usize::from(lock_width(&forms[0](token), false) > w)](token));
-    if let Some(holder) = stage.holder(lane).or(lease.as_deref()) {
+    if let Some(holder) = folded.holder(lane).or(lease.as_deref()) {
         let wide = lock_width(holder, true).min(w);
         let ink = if is_gone { Ink::Trouble } else { Ink::Transaction };
         lock((x + w - wide, y - LOCK_UP), wide, holder, ink, false, out);
@@ -109,10 +109,10 @@ pub(super) fn around(Frame { x, y, w, h, .. }: Frame, by: f64) -> Vec<Point> {
     vec![(left, top), (right, top), (right, bottom), (left, bottom), (left, top)]
 }
 
-fn actor(stage: &FoldedRun, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<Shape>) {
+fn actor(folded: &FoldedRun, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<Shape>) {
     let Frame { x, y, w, h, is_compact, .. } = frame;
     let (doing, about) =
-        if is_dead { (ActorActivity::Dead, "crashed".to_owned()) } else { stage.doing(lane) };
+        if is_dead { (ActorActivity::Dead, "crashed".to_owned()) } else { folded.doing(lane) };
     out.push(Shape::Bar { x, y, w, h, ink: Ink::Paper, fill: Fill::Solid });
     if matches!(doing, ActorActivity::Works | ActorActivity::InTransaction) {
         out.push(Shape::Bar { x, y, w, h, ink: Ink::Operation, fill: Fill::Solid });
@@ -130,17 +130,17 @@ fn actor(stage: &FoldedRun, lane: usize, frame: Frame, is_dead: bool, out: &mut 
         let (x, w) = (x + 4.0, (w - 8.0).max(0.0));
         out.push(Shape::Bar { x, y: y + 5.0, w, h: h - 10.0, ink: Ink::Paper, fill: Fill::Solid });
     }
-    title(frame, &stage.lanes[lane].name, out);
+    title(frame, &folded.lanes[lane].name, out);
     if doing == ActorActivity::Dead {
         // If the name fills its line, the cross moves out to the corner.
-        let inside = if stage.lanes[lane].name.len() + 2 > letters(frame) { 0.0 } else { 14.0 };
+        let inside = if folded.lanes[lane].name.len() + 2 > letters(frame) { 0.0 } else { 14.0 };
         out.extend(Shape::cross((x + w - inside, y + inside), 6.0, Ink::Trouble));
     }
     if is_compact {
         return;
     }
     let is_at_work = matches!(doing, ActorActivity::Works | ActorActivity::InTransaction);
-    if let Some((amount, now)) = stage.has_read(lane).filter(|_| is_at_work) {
+    if let Some((amount, now)) = folded.has_read(lane).filter(|_| is_at_work) {
         let ink = if now.is_some() { Ink::Trouble } else { Ink::Text };
         body_text(frame, &has_read(amount, now), ink, out);
     } else {
@@ -154,18 +154,18 @@ fn actor(stage: &FoldedRun, lane: usize, frame: Frame, is_dead: bool, out: &mut 
         let about = if is_long && about.contains("behind") { labels::short_wait(&about) } else { about };
         // A relay has no long-running operation, but it is still working between its steps.
         let was_busy = matches!(
-            stage.lanes[lane].last_kind,
+            folded.lanes[lane].last_kind,
             Some(MarkKind::Read | MarkKind::Write | MarkKind::Insufficient | MarkKind::Publish)
         );
-        let is_idle = doing == ActorActivity::Nothing && (stage.is_over || !was_busy);
+        let is_idle = doing == ActorActivity::Nothing && (folded.is_over || !was_busy);
         let about = if is_idle { "idle" } else { &about };
         body_text(frame, about, Ink::Faint, out);
     }
 }
 
 /// Draws the messages: outlined ones are waiting, and filled ones are delivered but not acknowledged.
-fn partition(stage: &FoldedRun, lane: usize, frame: Frame, out: &mut Vec<Shape>) {
-    let lying: Vec<bool> = stage.lying(lane).map(|lying| lying.with.is_some()).collect();
+fn partition(folded: &FoldedRun, lane: usize, frame: Frame, out: &mut Vec<Shape>) {
+    let lying: Vec<bool> = folded.lying(lane).map(|lying| lying.with.is_some()).collect();
     let waiting = lying.iter().filter(|is_delivered| !**is_delivered).count();
     for (at, is_delivered) in symbol_positions(frame, lying.len()).into_iter().zip(&lying) {
         let fill = if *is_delivered { Fill::Solid } else { Fill::Outline };
@@ -175,22 +175,22 @@ fn partition(stage: &FoldedRun, lane: usize, frame: Frame, out: &mut Vec<Shape>)
 }
 
 /// Draws the outbox's rows in order: filled if sent, outlined if not, and crossed out if parked.
-fn outbox(stage: &FoldedRun, waiting: i64, frame: Frame, out: &mut Vec<Shape>) {
-    let rows = stage.outbox.rows();
+fn outbox(folded: &FoldedRun, waiting: i64, frame: Frame, out: &mut Vec<Shape>) {
+    let rows = folded.outbox.rows();
     let room = symbol_positions(frame, rows.len());
     // Start at the oldest unsent row, or earlier if there is space.
-    let is_open = |row: &&_| !matches!(stage.outbox.standing(row), OutboxRowStatus::Sent);
+    let is_open = |row: &&_| !matches!(folded.outbox.standing(row), OutboxRowStatus::Sent);
     let first = rows.iter().position(is_open).unwrap_or(rows.len());
     let shown = rows.iter().skip(first.min(rows.len().saturating_sub(room.len())));
     for (at, row) in room.iter().copied().zip(shown) {
-        out.extend(row_symbol(&stage.outbox.standing(row), at));
+        out.extend(row_symbol(&folded.outbox.standing(row), at));
     }
     below(frame, &outbox_text(waiting), out);
     // In the stacked layout, the arrows start below the box.
-    if let Some(since_us) = stage.outbox.oldest_since_us().filter(|_| !frame.is_stacked) {
+    if let Some(since_us) = folded.outbox.oldest_since_us().filter(|_| !frame.is_stacked) {
         // This line is outside the box, so it may be wider.
         let room = Frame { w: 3.0 * frame.w, ..frame };
-        line(room, &oldest(stage.end_us.saturating_sub(since_us)), frame.h + 18.0, Ink::Wait, out);
+        line(room, &oldest(folded.end_us.saturating_sub(since_us)), frame.h + 18.0, Ink::Wait, out);
     }
 }
 

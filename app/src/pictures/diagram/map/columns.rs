@@ -54,7 +54,7 @@ impl Column {
     }
 
     /// Returns the column's heading, which also says if it is unreachable.
-    pub(super) fn head(self, at: Point, stage: &FoldedRun, look: &DiagramOptions) -> Shape {
+    pub(super) fn head(self, at: Point, folded: &FoldedRun, look: &DiagramOptions) -> Shape {
         let words = match self {
             Self::Clients => "clients",
             Self::Services => "services",
@@ -66,7 +66,7 @@ impl Column {
             Self::Broker => "broker",
             Self::Consumers => "consumers",
         };
-        let (words, ink) = match self.port().and_then(|port| stage.outage(port)) {
+        let (words, ink) = match self.port().and_then(|port| folded.outage(port)) {
             Some(outage) => (outage_labels::is_down(words, outage.manner), Ink::Trouble),
             None => (words.into(), Ink::Faint),
         };
@@ -75,14 +75,14 @@ impl Column {
 }
 
 /// The column of each lane. A table or row follows the actor that touched it first.
-fn columns(stage: &FoldedRun) -> Vec<Column> {
+fn columns(folded: &FoldedRun) -> Vec<Column> {
     let of_actor = |name: &str| match name.trim_end_matches(|letter: char| letter.is_ascii_digit()) {
         "service-" => Column::Services,
         "relay" | "relay-" => Column::Relays,
         "consumer-" | "warehouse" | "operator" => Column::Consumers,
         _ => Column::Clients,
     };
-    let columns: Vec<Option<Column>> = stage
+    let columns: Vec<Option<Column>> = folded
         .lanes
         .iter()
         .map(|lane| match (lane.kind, lane.name.as_str()) {
@@ -99,13 +99,13 @@ fn columns(stage: &FoldedRun) -> Vec<Column> {
         let is_client = matches!(first, Some(Column::Clients | Column::Services));
         if is_client && has_broker { Column::Outbox } else { Column::Storage }
     };
-    stage.lanes.iter().zip(&columns).map(|(lane, column)| column.unwrap_or_else(|| of_row(lane))).collect()
+    folded.lanes.iter().zip(&columns).map(|(lane, column)| column.unwrap_or_else(|| of_row(lane))).collect()
 }
 
 /// The lanes of each column, from left to right. An empty column is reserved if an actor will need it, so that the others
 /// do not move later.
-pub(super) fn grouped(stage: &FoldedRun) -> Vec<(Column, Vec<usize>)> {
-    let columns = columns(stage);
+pub(super) fn grouped(folded: &FoldedRun) -> Vec<(Column, Vec<usize>)> {
+    let columns = columns(folded);
     let has = |column| columns.contains(&column);
     let is_needed = |column| match column {
         Column::Outbox => has(Column::Services) || has(Column::Relays),
@@ -113,10 +113,10 @@ pub(super) fn grouped(stage: &FoldedRun) -> Vec<(Column, Vec<usize>)> {
         Column::Storage => true,
         _ => false,
     };
-    let provider = stage.lane(PROVIDER);
+    let provider = folded.lane(PROVIDER);
     let lanes = |column| {
         let others = (0..columns.len()).filter(|&lane| columns[lane] == column && Some(lane) != provider);
-        let outside = provider.into_iter().chain(lock_service::place(stage));
+        let outside = provider.into_iter().chain(lock_service::place(folded));
         others.chain(outside.filter(|_| column == Column::Storage)).collect::<Vec<_>>()
     };
     let all = Column::ALL.into_iter().map(|column| (column, lanes(column)));

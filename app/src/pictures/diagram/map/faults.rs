@@ -17,13 +17,13 @@ const CROSS_R: f64 = 6.0;
 const UNSENT_SHARE: f64 = 0.7;
 
 /// Draws a dashed line around each unreachable box.
-pub(super) fn outages(stage: &FoldedRun, frames: &[Frame], broker: Option<Frame>, out: &mut Vec<Shape>) {
-    let provider = stage.lane(PROVIDER);
-    for (column, lanes) in grouped(stage) {
-        if column.port().and_then(|port| stage.outage(port)).is_none() {
+pub(super) fn outages(folded: &FoldedRun, frames: &[Frame], broker: Option<Frame>, out: &mut Vec<Shape>) {
+    let provider = folded.lane(PROVIDER);
+    for (column, lanes) in grouped(folded) {
+        if column.port().and_then(|port| folded.outage(port)).is_none() {
             continue;
         }
-        let is_inside = |place: &&usize| **place < stage.lanes.len() && Some(**place) != provider;
+        let is_inside = |place: &&usize| **place < folded.lanes.len() && Some(**place) != provider;
         let vacant = broker.filter(|_| column == Column::Broker && lanes.is_empty());
         for frame in lanes.iter().filter(is_inside).map(|place| frames[*place]).chain(vacant) {
             out.push(Shape::Line {
@@ -38,7 +38,7 @@ pub(super) fn outages(stage: &FoldedRun, frames: &[Frame], broker: Option<Frame>
 
 /// Draws the path to the broker of a message that was never sent.
 pub(super) fn never_sent(
-    stage: &FoldedRun,
+    folded: &FoldedRun,
     look: &DiagramOptions,
     frames: &[Frame],
     broker: Frame,
@@ -46,7 +46,7 @@ pub(super) fn never_sent(
 ) {
     let is_shown =
         |breach: &&Violation| breach.is_unsent && (look.lit.is_empty() || look.lit.contains(&breach.seq));
-    let mark = look.breaches.iter().find(is_shown).and_then(|breach| stage.mark_of(breach.seq));
+    let mark = look.breaches.iter().find(is_shown).and_then(|breach| folded.mark_of(breach.seq));
     let Some(sender) = mark.and_then(|mark| frames.get(mark.lane)) else { return };
     failed_path(*sender, broker, labels::NEVER_SENT, frames, out);
 }
@@ -73,9 +73,9 @@ fn failed_path(sender: Frame, broker: Frame, label: &str, frames: &[Frame], out:
 }
 
 /// Labels each violation at the box of the affected row or actor.
-pub(super) fn breaches(stage: &FoldedRun, look: &DiagramOptions, frames: &[Frame], out: &mut Vec<Shape>) {
+pub(super) fn breaches(folded: &FoldedRun, look: &DiagramOptions, frames: &[Frame], out: &mut Vec<Shape>) {
     let lane_of =
-        |breach: &Violation| stage.mark_of(breach.seq).map(|mark| mark.row_lane.unwrap_or(mark.lane));
+        |breach: &Violation| folded.mark_of(breach.seq).map(|mark| mark.row_lane.unwrap_or(mark.lane));
     for lane in (0..frames.len()).filter(|_| look.lit.is_empty()) {
         let here = look.breaches.iter().filter(|breach| lane_of(breach) == Some(lane));
         let words: Vec<String> = here.flat_map(|breach| breach.words.iter().cloned()).collect();

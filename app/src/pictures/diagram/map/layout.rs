@@ -37,12 +37,12 @@ const CROWD_HIGH: usize = 16;
 const NAME_WIDTH: f64 = 96.0;
 
 /// Computes the position of each box and of each column's heading.
-pub(super) fn layout_of(stage: &FoldedRun, look: &DiagramOptions) -> Layout {
-    let groups = grouped(stage);
+pub(super) fn layout_of(folded: &FoldedRun, look: &DiagramOptions) -> Layout {
+    let groups = grouped(folded);
     let nowhere =
         Frame { x: 0.0, y: 0.0, w: 0.0, h: 0.0, is_compact: false, is_large: look.large, is_stacked: false };
     let mut plan = Layout {
-        frames: vec![nowhere; stage.lanes.len() + lock_service::place(stage).iter().len()],
+        frames: vec![nowhere; folded.lanes.len() + lock_service::place(folded).iter().len()],
         height: GAP,
         headings: Vec::new(),
         vacant: Vec::new(),
@@ -62,7 +62,7 @@ pub(super) fn layout_of(stage: &FoldedRun, look: &DiagramOptions) -> Layout {
     // These get their own headings. The point of some runs is that no transaction covers the provider, or that the
     // database knows nothing of a lease.
     let outside =
-        [(stage.lane(PROVIDER), Column::Provider), (lock_service::place(stage), Column::LockService)];
+        [(folded.lane(PROVIDER), Column::Provider), (lock_service::place(folded), Column::LockService)];
     for (place, column) in outside {
         let (Some(place), Some((_, storage))) = (place, groups.last()) else { continue };
         if storage.len() == 1 {

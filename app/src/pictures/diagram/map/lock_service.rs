@@ -16,19 +16,19 @@ const NODE_PX: f64 = 16.0;
 const NODES_WIDTH_MIN: f64 = 110.0;
 
 /// Returns the index of the lock service's box, which follows those of the lanes, if it is used.
-pub(super) fn place(stage: &FoldedRun) -> Option<usize> {
-    stage.leases.is_used.then_some(stage.lanes.len())
+pub(super) fn place(folded: &FoldedRun) -> Option<usize> {
+    folded.leases.is_used.then_some(folded.lanes.len())
 }
 
 /// Draws the lock service's box.
-pub(super) fn draw(stage: &FoldedRun, frame: Frame, out: &mut Vec<Shape>) {
+pub(super) fn draw(folded: &FoldedRun, frame: Frame, out: &mut Vec<Shape>) {
     let Frame { x, y, w, h, is_compact, .. } = frame;
     out.push(Shape::Bar { x, y, w, h, ink: Ink::Paper, fill: Fill::Solid });
     out.push(Shape::Bar { x, y, w, h, ink: Ink::Transaction, fill: Fill::Outline });
-    title(frame, lock_service(&stage.leases.service), out);
+    title(frame, lock_service(&folded.leases.service), out);
     let nodes =
-        OutageTarget::ALL.into_iter().filter_map(|port| Some((port.node()?, stage.outage(port).is_some())));
-    let nodes: Vec<(u64, bool)> = nodes.filter(|_| stage.leases.service == RAFT).collect();
+        OutageTarget::ALL.into_iter().filter_map(|port| Some((port.node()?, folded.outage(port).is_some())));
+    let nodes: Vec<(u64, bool)> = nodes.filter(|_| folded.leases.service == RAFT).collect();
     for (number, is_cut) in nodes.iter().filter(|_| w >= NODES_WIDTH_MIN) {
         let at = (x + w - NODE_PX * (nodes.len() as u64 + 1 - number) as f64, y + NODE_PX);
         if *is_cut {
@@ -40,10 +40,10 @@ pub(super) fn draw(stage: &FoldedRun, frame: Frame, out: &mut Vec<Shape>) {
     if is_compact {
         return;
     }
-    let holder = |lane: usize| Some((stage.lanes[lane].name.as_str(), stage.token(lane)?));
-    let holders: Vec<(&str, u64)> = stage.leases.holders().filter_map(holder).collect();
+    let holder = |lane: usize| Some((folded.lanes[lane].name.as_str(), folded.token(lane)?));
+    let holders: Vec<(&str, u64)> = folded.leases.holders().filter_map(holder).collect();
     let cut: Vec<u64> = nodes.iter().filter(|(_, is_cut)| *is_cut).map(|(number, _)| *number).collect();
-    let is_in_doubt = stage.leases.holders().any(|lane| stage.is_in_doubt(lane));
+    let is_in_doubt = folded.leases.holders().any(|lane| folded.is_in_doubt(lane));
     body_text(frame, &leases(&holders, is_in_doubt, &cut), Ink::Text, out);
 }
 

@@ -14,16 +14,16 @@ fn look(width: f64) -> DiagramOptions {
 
 /// The first `count` entries of a golden journal.
 fn golden(name: &str, count: usize) -> Vec<Entry> {
-    let path = format!("{}/lab/tests/golden/{name}.jsonl", env!("CARGO_MANIFEST_DIR"));
+    let path = format!("{}/../crates/model/tests/golden/{name}.jsonl", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(path).expect("the golden journal");
     text.lines().take(count).map(|line| serde_json::from_str(line).expect("an entry")).collect()
 }
 
 #[test]
 fn boxes_do_not_overlap_at_any_width() {
-    let stage = FoldedRun::of(&golden("row-lock-postgres", 30));
+    let folded = FoldedRun::of(&golden("row-lock-postgres", 30));
     for width in [360.0, 700.0, 1_400.0] {
-        let Layout { frames, height, .. } = layout_of(&stage, &look(width));
+        let Layout { frames, height, .. } = layout_of(&folded, &look(width));
         for (place, one) in frames.iter().enumerate() {
             assert!(one.x >= 0.0 && one.x + one.w <= width && one.y + one.h <= height, "{width}: {one:?}");
             for other in &frames[place + 1..] {
@@ -36,17 +36,18 @@ fn boxes_do_not_overlap_at_any_width() {
 
 #[test]
 fn narrow_presentation_drops_text_not_boxes() {
-    let stage = FoldedRun::of(&golden("row-lock-postgres", 30));
-    let shown = |large| layout_of(&stage, &DiagramOptions { large, room: Some(150.0), ..look(500.0) });
+    let folded = FoldedRun::of(&golden("row-lock-postgres", 30));
+    let shown = |large| layout_of(&folded, &DiagramOptions { large, room: Some(150.0), ..look(500.0) });
     assert!(shown(true).height <= 150.0, "{}", shown(true).height);
     assert!(shown(false).frames.iter().all(|frame| !frame.is_compact));
 }
 
 #[test]
 fn clients_are_left_of_the_storage() {
-    let stage = FoldedRun::of(&golden("row-lock-postgres", 30));
-    let frames = layout_of(&stage, &look(1_000.0)).frames;
-    let (buyer, row) = (stage.lane("buyer-1").expect("a buyer"), stage.lane("stock sku-001").expect("a row"));
+    let folded = FoldedRun::of(&golden("row-lock-postgres", 30));
+    let frames = layout_of(&folded, &look(1_000.0)).frames;
+    let (buyer, row) =
+        (folded.lane("buyer-1").expect("a buyer"), folded.lane("stock sku-001").expect("a row"));
     assert!(frames[buyer].x + frames[buyer].w < frames[row].x);
 }
 
@@ -54,8 +55,8 @@ fn clients_are_left_of_the_storage() {
 fn read_is_an_arrow_from_the_row() {
     let entries = golden("row-lock-postgres", 8);
     assert!(matches!(entries.last().map(|entry| &entry.event), Some(Event::Read { .. })));
-    let stage = FoldedRun::of(&entries);
-    let picture = draw(&stage, &look(1_000.0));
+    let folded = FoldedRun::of(&entries);
+    let picture = draw(&folded, &look(1_000.0));
     let arrow = picture.shapes.iter().find_map(|shape| match shape {
         Shape::Arrow { from, to, ink, .. } => Some((*from, *to, *ink)),
         _ => None,
@@ -68,8 +69,8 @@ fn read_is_an_arrow_from_the_row() {
 
 #[test]
 fn waiting_actor_says_what_it_waits_for() {
-    let stage = FoldedRun::of(&golden("row-lock-postgres", 9));
-    let picture = draw(&stage, &look(1_400.0));
+    let folded = FoldedRun::of(&golden("row-lock-postgres", 9));
+    let picture = draw(&folded, &look(1_400.0));
     let text = picture
         .shapes
         .iter()
@@ -80,9 +81,9 @@ fn waiting_actor_says_what_it_waits_for() {
 #[test]
 fn lock_holder_is_shown_until_commit() {
     for (count, holder) in [(7, None), (8, Some("buyer-2")), (13, Some("buyer-2")), (14, None)] {
-        let stage = FoldedRun::of(&golden("row-lock-postgres", count));
-        let map = draw(&stage, &look(1_400.0));
-        let lanes = Picture::of(&stage, &DiagramOptions { view: View::Lanes, ..look(1_400.0) });
+        let folded = FoldedRun::of(&golden("row-lock-postgres", count));
+        let map = draw(&folded, &look(1_400.0));
+        let lanes = Picture::of(&folded, &DiagramOptions { view: View::Lanes, ..look(1_400.0) });
         let text = |picture: &Picture| {
             let named = |shape: &Shape| match shape {
                 Shape::Text { words, ink: Ink::Paper, .. } => Some(words.clone()),
@@ -98,17 +99,17 @@ fn lock_holder_is_shown_until_commit() {
 
 #[test]
 fn click_on_a_box_selects_its_latest_entry() {
-    let stage = FoldedRun::of(&golden("row-lock-postgres", 8));
-    let picture = draw(&stage, &look(1_000.0));
-    let frames = layout_of(&stage, &look(1_000.0)).frames;
-    let buyer = frames[stage.lane("buyer-2").expect("a buyer")];
+    let folded = FoldedRun::of(&golden("row-lock-postgres", 8));
+    let picture = draw(&folded, &look(1_000.0));
+    let frames = layout_of(&folded, &look(1_000.0)).frames;
+    let buyer = frames[folded.lane("buyer-2").expect("a buyer")];
     assert_eq!(picture.hit((buyer.x + 2.0, buyer.y + 2.0)), Some(8));
     assert_eq!(picture.hit((buyer.x + buyer.w + 20.0, buyer.y)), None);
 }
 
 /// The recorded journals of all scenarios.
 fn excerpts(file: &str) -> impl Iterator<Item = Vec<Entry>> {
-    let path = format!("{}/lab/tests/excerpts/{file}.jsonl", env!("CARGO_MANIFEST_DIR"));
+    let path = format!("{}/../crates/model/tests/excerpts/{file}.jsonl", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(path).expect("the excerpts");
     let lines: Vec<String> = text.lines().map(str::to_owned).collect();
     lines.into_iter().map(|line| {
@@ -122,9 +123,9 @@ fn actors_stay_put_when_a_table_appears() {
     let mut with_messages = 0;
     for entries in excerpts("stories") {
         let actors = |count: usize| {
-            let stage = FoldedRun::of(&entries[..count]);
-            let frames = layout_of(&stage, &look(1_200.0)).frames;
-            let actors = stage.lanes.iter().zip(&frames).filter(|(lane, _)| lane.kind == LaneKind::Actor);
+            let folded = FoldedRun::of(&entries[..count]);
+            let frames = layout_of(&folded, &look(1_200.0)).frames;
+            let actors = folded.lanes.iter().zip(&frames).filter(|(lane, _)| lane.kind == LaneKind::Actor);
             actors.map(|(lane, frame)| (lane.name.clone(), frame.x, frame.w)).collect::<Vec<_>>()
         };
         let all = actors(entries.len());
@@ -138,15 +139,16 @@ fn actors_stay_put_when_a_table_appears() {
 
 #[test]
 fn arrows_shrink_before_names_are_truncated() {
-    let stages: Vec<FoldedRun> = excerpts("stories").map(|entries| FoldedRun::of(&entries)).collect();
-    let stage = stages.iter().find(|stage| grouped(stage).len() == 6 && stage.lane("partition 0").is_some());
-    let stage = stage.expect("a way of six columns");
+    let folds: Vec<FoldedRun> = excerpts("stories").map(|entries| FoldedRun::of(&entries)).collect();
+    let folded =
+        folds.iter().find(|folded| grouped(folded).len() == 6 && folded.lane("partition 0").is_some());
+    let folded = folded.expect("a way of six columns");
     for width in [640.0, 720.0] {
-        let shapes = draw(stage, &look(width)).shapes;
+        let shapes = draw(folded, &look(width)).shapes;
         assert!(
             shapes.iter().any(|shape| matches!(shape, Shape::Text { words, .. } if words == "partition 0"))
         );
-        assert!(layout_of(stage, &look(width)).frames.iter().all(|frame| frame.x + frame.w <= width));
+        assert!(layout_of(folded, &look(width)).frames.iter().all(|frame| frame.x + frame.w <= width));
     }
 }
 
@@ -163,9 +165,9 @@ fn response_is_an_arrow_to_the_caller() {
         event: Event::OperationEnded { outcome: Outcome::Done },
         ..entries[place].clone()
     });
-    let stage = FoldedRun::of(&answered);
-    let caller = entries[place].actor.as_deref().and_then(|caller| stage.lane(caller));
-    let mark = current_mark(&stage, &look(1_200.0)).expect("a step");
+    let folded = FoldedRun::of(&answered);
+    let caller = entries[place].actor.as_deref().and_then(|caller| folded.lane(caller));
+    let mark = current_mark(&folded, &look(1_200.0)).expect("a step");
     assert_eq!((mark.kind, mark.row_lane), (MarkKind::Done, caller));
 }
 
@@ -199,11 +201,11 @@ fn dual_write() -> Vec<Entry> {
 
 #[test]
 fn publish_arrow_bypasses_the_database() {
-    let stage = FoldedRun::of(&dual_write());
+    let folded = FoldedRun::of(&dual_write());
     for width in [360.0, 1_200.0] {
-        let frames = layout_of(&stage, &look(width)).frames;
+        let frames = layout_of(&folded, &look(width)).frames;
         let [service, orders, broker] =
-            ["service-1", "orders", "partition 0"].map(|name| frames[stage.lane(name).expect("its lane")]);
+            ["service-1", "orders", "partition 0"].map(|name| frames[folded.lane(name).expect("its lane")]);
         let (from, to) = (service.edge(&broker), broker.edge(&service));
         for share in (0..=100).map(|step| f64::from(step) / 100.0) {
             let (x, y) = (from.0 + (to.0 - from.0) * share, from.1 + (to.1 - from.1) * share);
@@ -216,8 +218,8 @@ fn publish_arrow_bypasses_the_database() {
 
 #[test]
 fn every_heading_has_a_box() {
-    let stage = FoldedRun::of(&dual_write()[..1]);
-    let Layout { frames, headings, vacant, .. } = layout_of(&stage, &look(1_200.0));
+    let folded = FoldedRun::of(&dual_write()[..1]);
+    let Layout { frames, headings, vacant, .. } = layout_of(&folded, &look(1_200.0));
     assert!(!vacant.is_empty());
     for ((x, _), column) in headings {
         assert!(frames.iter().chain(&vacant).any(|frame| frame.x == x), "{column:?}");
@@ -226,10 +228,10 @@ fn every_heading_has_a_box() {
 
 #[test]
 fn final_read_highlights_a_row_without_arrow() {
-    let stage = FoldedRun::of(&golden("unprotected-sqlite", 13));
+    let folded = FoldedRun::of(&golden("unprotected-sqlite", 13));
     let look = DiagramOptions { lit: vec![9, 11, 13], ..look(1_200.0) };
-    assert_eq!(finally_read_row(&stage, &look), stage.lane("stock sku-001"));
-    assert!(!draw(&stage, &look).shapes.iter().any(|shape| matches!(shape, Shape::Arrow { .. })));
+    assert_eq!(finally_read_row(&folded, &look), folded.lane("stock sku-001"));
+    assert!(!draw(&folded, &look).shapes.iter().any(|shape| matches!(shape, Shape::Arrow { .. })));
 }
 
 /// Returns the folded state of a run with two buyers after these events.
@@ -244,8 +246,8 @@ fn after(events: &[(Option<&str>, serde_json::Value)]) -> FoldedRun {
     FoldedRun::of(&entries)
 }
 
-fn shows_text(stage: &FoldedRun, text: &str) -> bool {
-    let shapes = draw(stage, &look(1_200.0)).shapes;
+fn shows_text(folded: &FoldedRun, text: &str) -> bool {
+    let shapes = draw(folded, &look(1_200.0)).shapes;
     shapes.iter().any(|shape| matches!(shape, Shape::Text { words, .. } if words == text))
 }
 
@@ -256,12 +258,12 @@ fn granted(buyer: &str, token: u64) -> (Option<&str>, serde_json::Value) {
 #[test]
 fn lease_has_an_arrow_and_shows_its_loss() {
     assert!(!shows_text(&after(&[]), "lock service"));
-    let stage = after(&[granted("buyer-1", 1), granted("buyer-2", 2)]);
-    assert!(shows_text(&stage, "buyer-2 has lease 2") && shows_text(&stage, "lease 1 is gone"));
-    let frames = layout_of(&stage, &look(1_200.0)).frames;
-    let (service, buyer) = (frames[stage.lanes.len()], frames[stage.lane("buyer-2").expect("a buyer")]);
+    let folded = after(&[granted("buyer-1", 1), granted("buyer-2", 2)]);
+    assert!(shows_text(&folded, "buyer-2 has lease 2") && shows_text(&folded, "lease 1 is gone"));
+    let frames = layout_of(&folded, &look(1_200.0)).frames;
+    let (service, buyer) = (frames[folded.lanes.len()], frames[folded.lane("buyer-2").expect("a buyer")]);
     let is_it = |shape: &Shape| matches!(shape, Shape::Arrow { from, .. } if *from == service.edge(&buyer));
-    assert!(draw(&stage, &look(1_200.0)).shapes.iter().any(is_it));
+    assert!(draw(&folded, &look(1_200.0)).shapes.iter().any(is_it));
 }
 
 #[test]
@@ -288,11 +290,11 @@ fn outage_is_labelled_while_it_lasts() {
 
 #[test]
 fn final_read_has_no_actor() {
-    let stage = FoldedRun::of(&golden("unprotected-sqlite", 13));
-    assert!(has_no_actor(&stage, &DiagramOptions { now: stage.closing, ..look(1_200.0) }));
+    let folded = FoldedRun::of(&golden("unprotected-sqlite", 13));
+    assert!(has_no_actor(&folded, &DiagramOptions { now: folded.closing, ..look(1_200.0) }));
     assert!(!has_no_actor(
-        &stage,
-        &DiagramOptions { now: stage.closing, selected: Some(9), ..look(1_200.0) }
+        &folded,
+        &DiagramOptions { now: folded.closing, selected: Some(9), ..look(1_200.0) }
     ));
 }
 
@@ -309,13 +311,13 @@ fn step_label_wraps_or_moves_below() {
 
 #[test]
 fn published_message_is_not_crossed_out() {
-    let stage = FoldedRun::of(&dual_write());
-    let seq_of = |kind| stage.marks.iter().find(|mark| mark.kind == kind).expect("such a mark").seq;
+    let folded = FoldedRun::of(&dual_write());
+    let seq_of = |kind| folded.marks.iter().find(|mark| mark.kind == kind).expect("such a mark").seq;
     let lost = Violation { seq: seq_of(MarkKind::Write), words: Vec::new(), is_unsent: true, origin: None };
     let is_crossed = |kind| {
         let look =
             DiagramOptions { selected: Some(seq_of(kind)), breaches: vec![lost.clone()], ..look(1_200.0) };
-        let shapes = draw(&stage, &look).shapes;
+        let shapes = draw(&folded, &look).shapes;
         shapes.iter().any(|shape| matches!(shape, Shape::Text { words, .. } if words == "never sent"))
     };
     assert!(is_crossed(MarkKind::Write) && !is_crossed(MarkKind::Publish));

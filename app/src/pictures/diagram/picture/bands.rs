@@ -19,10 +19,10 @@ const WIDTH_MIN: f64 = 3.0;
 
 impl Drawing<'_> {
     pub(super) fn bands(&mut self) {
-        let end = (self.stage.seq, self.stage.end_us);
+        let end = (self.folded.seq, self.folded.end_us);
         // The right end of the labels on each line.
         let mut lines: Vec<f64> = Vec::new();
-        for outage in &self.stage.outages {
+        for outage in &self.folded.outages {
             let x = |(seq, at_us)| self.scale.at(seq, at_us);
             let (from, to) = (x(outage.from), x(outage.until.unwrap_or(end)));
             if !self.scale.shows(from, to) {
@@ -47,17 +47,17 @@ impl Drawing<'_> {
             );
         }
         // If one outage ends during another, no band's edge shows that, so draw a line.
-        for outage in &self.stage.outages {
+        for outage in &self.folded.outages {
             let Some((seq, at_us)) = outage.until else { continue };
             let goes_on =
                 |other: &Outage| other.from.0 < seq && other.until.is_none_or(|until| until.0 > seq);
             let x = self.scale.at(seq, at_us);
-            if self.stage.outages.iter().any(goes_on) && (self.scale.left..=self.scale.right).contains(&x) {
+            if self.folded.outages.iter().any(goes_on) && (self.scale.left..=self.scale.right).contains(&x) {
                 self.shapes.push(Shape::rule((x, self.top), (x, self.places.height), Ink::Done));
                 self.top_label(&mut lines, x, is_back(&outage_labels::port(outage.port)), Ink::Done);
             }
         }
-        for ((seq, at_us), load) in &self.stage.loads {
+        for ((seq, at_us), load) in &self.folded.loads {
             let x = self.scale.at(*seq, *at_us);
             if (self.scale.left..=self.scale.right).contains(&x) {
                 self.shapes.push(Shape::rule((x, self.top), (x, self.places.height), Ink::Faint));

@@ -18,7 +18,7 @@ impl Drawing<'_> {
 
     pub(super) fn clock(&mut self) {
         let (bottom, mut free_from) = (self.places.height, f64::MIN);
-        for (at_us, x) in self.scale.clock(self.stage) {
+        for (at_us, x) in self.scale.clock(self.folded) {
             self.shapes.push(Shape::rule((x, self.top), (x, bottom - HEIGHT), Ink::Grid));
             // Grid lines are close together where few entries fall into a long time.
             if x >= free_from {

@@ -134,14 +134,14 @@ impl HistogramExtent {
 
 impl Columns {
     /// Counts the visible marks. Returns nothing if they can be told apart without a histogram.
-    pub fn of(stage: &FoldedRun, scale: &Scale) -> Option<Self> {
-        if stage.seq <= SPACED_MAX as u64 || scale.entry_px(stage) >= APART_PX {
+    pub fn of(folded: &FoldedRun, scale: &Scale) -> Option<Self> {
+        if folded.seq <= SPACED_MAX as u64 || scale.entry_px(folded) >= APART_PX {
             return None;
         }
-        let (slices, has_messages) = (scale.slices(COLUMN_PX), stage.has_messages());
-        let mut all = vec![Column::default(); stage.lanes.len() * slices.count];
-        let mut on_lane = vec![0_u32; stage.lanes.len()];
-        for mark in stage.marks.iter().filter(|mark| stage.lanes[mark.lane].kind == LaneKind::Actor) {
+        let (slices, has_messages) = (scale.slices(COLUMN_PX), folded.has_messages());
+        let mut all = vec![Column::default(); folded.lanes.len() * slices.count];
+        let mut on_lane = vec![0_u32; folded.lanes.len()];
+        for mark in folded.marks.iter().filter(|mark| folded.lanes[mark.lane].kind == LaneKind::Actor) {
             let Some(slice) = slices.of(mark) else { continue };
             let (column, category) =
                 (&mut all[mark.lane * slices.count + slice], Category::of(mark.kind, has_messages));

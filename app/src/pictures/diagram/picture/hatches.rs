@@ -26,9 +26,9 @@ impl Drawing<'_> {
     /// Draws one write. Its transaction first wrote this row in the entry `first_seq`.
     fn uncommitted(&mut self, place: LaneBounds, lane: &Lane, span: &Span, first_seq: u64) {
         let levels = &lane.levels;
-        let (mut from, to) = self.scale.span(span, self.stage);
+        let (mut from, to) = self.scale.span(span, self.folded);
         // A row is drawn a little beyond the latest entry, and that must not look committed.
-        let to = if span.to_seq.is_none() { to + self.scale.entry_px(self.stage) / 2.0 } else { to };
+        let to = if span.to_seq.is_none() { to + self.scale.entry_px(self.folded) / 2.0 } else { to };
         if to.min(self.scale.right) - from.max(self.scale.left) < HATCH_PX {
             return;
         }

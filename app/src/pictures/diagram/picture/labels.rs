@@ -39,14 +39,14 @@ impl Drawing<'_> {
     /// Creates empty lines for each lane. Labels go above a transaction's outline, which would strike through them,
     /// unless leases use that space.
     pub(super) fn lines(&self) -> Vec<Lines> {
-        let lanes = self.stage.lanes.iter().zip(&self.places.lanes);
+        let lanes = self.folded.lanes.iter().zip(&self.places.lanes);
         let lines = lanes.map(|(lane, place)| {
             let is_outlined = lane.spans.iter().any(|span| span.kind == SpanKind::Transaction);
-            let is_lifted = is_outlined && place.height >= TWO_LINES_PX && !self.stage.leases.is_used;
+            let is_lifted = is_outlined && place.height >= TWO_LINES_PX && !self.folded.leases.is_used;
             let lift = if is_lifted { half(place.height) + OUTLINE_PX - ABOVE_PX } else { 0.0 };
             // A lease runs between the two lines, because a label on it would hide its end.
             let over_leases = leases::above(place.height) + OVER_LEASE_PX - ABOVE_PX;
-            let apart = if self.stage.leases.is_used { over_leases } else { WORDS_LINE_PX };
+            let apart = if self.folded.leases.is_used { over_leases } else { WORDS_LINE_PX };
             Lines { right_ends: [f64::MIN; 2], lift, apart }
         });
         lines.collect()
@@ -55,23 +55,23 @@ impl Drawing<'_> {
     /// Returns the label of the mark with this index at `x`, and the distance by which it is raised.
     pub(super) fn label_of(&self, number: usize, x: f64, above: &mut Lines) -> Option<(String, f64)> {
         let Lines { right_ends, lift, apart } = above;
-        let (mark, entry_px) = (&self.stage.marks[number], self.scale.entry_px(self.stage));
+        let (mark, entry_px) = (&self.folded.marks[number], self.scale.entry_px(self.folded));
         // A highlighted mark is labelled later, above the veil.
         if self.look.lit.contains(&mark.seq) {
             return None;
         }
         // Once a pause has ended, its bar has the label.
-        if mark.label == PAUSED_LABEL && self.stage.lanes[mark.lane].last_seq != mark.seq {
+        if mark.label == PAUSED_LABEL && self.folded.lanes[mark.lane].last_seq != mark.seq {
             return None;
         }
         let spelled = self.spelled_out(mark, entry_px);
-        let gap = if spelled.is_some() && self.stage.has_messages() { NAME_GAP_PX } else { AMOUNT_GAP_PX };
+        let gap = if spelled.is_some() && self.folded.has_messages() { NAME_GAP_PX } else { AMOUNT_GAP_PX };
         let words = spelled.or_else(|| marks::words(mark, entry_px).map(str::to_owned))?;
         // A crash's label is above both lines.
         if mark.kind == MarkKind::Crash {
             return Some((words, 0.0));
         }
-        let is_on_row = self.stage.lanes[mark.lane].kind == LaneKind::Row;
+        let is_on_row = self.folded.lanes[mark.lane].kind == LaneKind::Row;
         let lines = if self.places.lanes[mark.lane].height >= TWO_LINES_PX && !is_on_row { 2 } else { 1 };
         let half = marks::half_width(&words, self.look.large);
         // Flags reach as high as the first line.
@@ -92,8 +92,8 @@ impl Drawing<'_> {
             MarkKind::Idle if is_wide && mark.label.is_empty() => return Some("finds nothing".into()),
             _ => {}
         }
-        if !self.stage.has_messages() {
-            let leases = &self.stage.leases;
+        if !self.folded.has_messages() {
+            let leases = &self.folded.leases;
             return marks::spelled_out(
                 mark,
                 entry_px,
@@ -101,7 +101,7 @@ impl Drawing<'_> {
                 leases.is_used || leases.has_fences(),
             );
         }
-        let table = &self.stage.lanes[mark.row_lane.filter(|_| entry_px >= WORDS_PX)?].name;
+        let table = &self.folded.lanes[mark.row_lane.filter(|_| entry_px >= WORDS_PX)?].name;
         let is_count = mark.label.starts_with(|letter: char| letter.is_ascii_digit());
         match mark.kind {
             MarkKind::Write if mark.label.is_empty() && entry_px >= NAMED_PX => Some(table.to_string()),

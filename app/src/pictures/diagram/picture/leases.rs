@@ -22,10 +22,11 @@ pub(super) fn above(lane_px: f64) -> f64 {
 
 impl Drawing<'_> {
     pub(super) fn lease(&mut self, lane: usize, lease: &Span, (from, to): (f64, f64)) {
-        let (stage, place) = (self.stage, self.places.lanes[lane]);
-        let is_between = self.look.axis == Axis::Entries && stage.leases.ran_out(lease);
-        let to = if is_between { to + self.scale.entry_px(stage) / 2.0 } else { to };
-        let doubt = stage.doubt(lane, lease).map(|stall| self.scale.span(&stall, stage).0.max(from).min(to));
+        let (folded, place) = (self.folded, self.places.lanes[lane]);
+        let is_between = self.look.axis == Axis::Entries && folded.leases.ran_out(lease);
+        let to = if is_between { to + self.scale.entry_px(folded) / 2.0 } else { to };
+        let doubt =
+            folded.doubt(lane, lease).map(|stall| self.scale.span(&stall, folded).0.max(from).min(to));
         let (y, ink) = (place.middle() - above(place.height), Ink::Transaction);
         let w = (doubt.unwrap_or(to) - from).max(2.0);
         self.shapes.push(Shape::Bar { x: from, y, w, h: HEIGHT_PX, ink, fill: Fill::Solid });
@@ -33,7 +34,7 @@ impl Drawing<'_> {
             let points = vec![(doubt, y + HEIGHT_PX / 2.0), (to, y + HEIGHT_PX / 2.0)];
             self.shapes.push(Shape::Line { points, ink, width: HEIGHT_PX / 2.0, dashed: true });
         }
-        let of = lease.label.rsplit(' ').next().filter(|_| stage.leases.are_several());
+        let of = lease.label.rsplit(' ').next().filter(|_| folded.leases.are_several());
         let whole = [labels::lease(lease.attempt), labels::short_lease(lease.attempt)];
         let named = of.into_iter().flat_map(|of| whole.iter().map(move |lease| of_text(lease, of)));
         let fits = |words: &String| to - from >= words.len() as f64 * LETTER_PX;

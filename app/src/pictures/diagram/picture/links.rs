@@ -41,14 +41,14 @@ fn is_flag(kind: MarkKind) -> bool {
 
 impl Drawing<'_> {
     pub(super) fn marks(&mut self) {
-        let entry_px = self.scale.entry_px(self.stage);
+        let entry_px = self.scale.entry_px(self.folded);
         // The last cell drawn for each lane and kind. Marks are in order, so an earlier cell never comes again.
-        let mut drawn = vec![i64::MIN; self.stage.lanes.len() * MarkKind::COUNT];
+        let mut drawn = vec![i64::MIN; self.folded.lanes.len() * MarkKind::COUNT];
         let mut lines = self.lines();
         let mut on_top = Vec::new();
-        for (number, mark) in self.stage.marks.iter().enumerate() {
+        for (number, mark) in self.folded.marks.iter().enumerate() {
             // Beside leases, a bare number would look like a fencing token.
-            let is_bare = mark.kind == MarkKind::Retry && entry_px < RETRY_PX && self.stage.leases.is_used;
+            let is_bare = mark.kind == MarkKind::Retry && entry_px < RETRY_PX && self.folded.leases.is_used;
             if is_bare || self.is_in_a_column(mark) {
                 continue;
             }
@@ -70,7 +70,7 @@ impl Drawing<'_> {
                 self.line_to_row(mark, at, is_emphasized);
             }
             let room = self.room(mark, entry_px);
-            let is_on_row = self.stage.lanes[mark.lane].kind == LaneKind::Row;
+            let is_on_row = self.folded.lanes[mark.lane].kind == LaneKind::Row;
             if is_on_row && mark.kind == MarkKind::Lost {
                 // The broker had the message, and lost it on the way out of the partition.
                 let points = vec![(x - LOST_PX / 2.0, self.queue_position(mark.lane, mark).1), at];
@@ -91,7 +91,7 @@ impl Drawing<'_> {
 
     fn is_in_a_column(&self, mark: &Mark) -> bool {
         self.has_histograms
-            && self.stage.lanes[mark.lane].kind == LaneKind::Actor
+            && self.folded.lanes[mark.lane].kind == LaneKind::Actor
             && !stands_alone(mark.kind)
             && !self.is_emphasized(mark.seq)
     }
@@ -109,8 +109,8 @@ impl Drawing<'_> {
         self.shapes.push(Shape::Bar { x, y: 0.0, w, h, ink: Ink::Veil, fill: Fill::Solid });
         self.shapes.append(&mut self.proven);
         self.flights(true);
-        let entry_px = self.scale.entry_px(self.stage);
-        for mark in self.look.lit.iter().filter_map(|&seq| self.stage.mark_of(seq)) {
+        let entry_px = self.scale.entry_px(self.folded);
+        for mark in self.look.lit.iter().filter_map(|&seq| self.folded.mark_of(seq)) {
             let at = (self.scale.x_of(mark), self.places.middle(mark.lane));
             if self.scale.shows(at.0, at.0) {
                 self.line_to_row(mark, at, true);
@@ -126,7 +126,7 @@ impl Drawing<'_> {
 
     /// Draws the rows' totals above the veil, once the final read is highlighted.
     fn highlight_totals(&mut self) {
-        let done = self.stage.marks.last().map_or(0, |mark| mark.seq);
+        let done = self.folded.marks.last().map_or(0, |mark| mark.seq);
         if self.look.lit.iter().any(|&seq| seq > done) {
             let ends = std::mem::take(&mut self.ends);
             self.shapes.extend(ends);
@@ -135,8 +135,8 @@ impl Drawing<'_> {
 
     /// Returns the next mark on the same lane, if it is near.
     fn next_on_lane(&self, number: usize) -> Option<&Mark> {
-        let lane = self.stage.marks[number].lane;
-        self.stage.marks[number + 1..].iter().take(SCANNED_MARKS_MAX).find(|mark| mark.lane == lane)
+        let lane = self.folded.marks[number].lane;
+        self.folded.marks[number + 1..].iter().take(SCANNED_MARKS_MAX).find(|mark| mark.lane == lane)
     }
 
     /// Whether a label that ends at `end` would overlap a flag that follows on its lane.
@@ -157,13 +157,13 @@ impl Drawing<'_> {
     fn line_to_row(&mut self, mark: &Mark, (x, y): Point, is_emphasized: bool) {
         let Some(row) = mark.row_lane else { return };
         let place = self.places.lanes[row];
-        let levels = &self.stage.lanes[row].levels;
+        let levels = &self.folded.lanes[row].levels;
         let after = levels.partition_point(|level| level.seq <= mark.seq);
         // A read sees the committed amount or its snapshot, whereas the row's line shows the latest write.
         let is_of_amount =
-            mark.kind == MarkKind::Read && self.stage.rows.contains_key(&self.stage.lanes[row].name);
+            mark.kind == MarkKind::Read && self.folded.rows.contains_key(&self.folded.lanes[row].name);
         let found = mark.label.parse().ok().filter(|_| is_of_amount);
-        let level = match self.stage.lanes[row].kind {
+        let level = match self.folded.lanes[row].kind {
             LaneKind::Row => {
                 place.level(found.or_else(|| Some(levels[after.checked_sub(1)?].amount)).unwrap_or(0))
             }
@@ -182,7 +182,7 @@ impl Drawing<'_> {
         self.shapes.push(Shape::rule((x, y), (x, level), line_ink));
         self.shapes.push(Shape::Circle { at: (x, level), r: 3.5, ink, fill });
         self.dots.push((mark.seq, (x, level)));
-        if let Some(token) = self.stage.leases.fence(mark.seq) {
+        if let Some(token) = self.folded.leases.fence(mark.seq) {
             // The label goes inside the row's band, or above the line if that is at zero. The amount is to its right.
             let y =
                 if level + FENCE_PX <= place.ground() { level + FENCE_PX } else { level - FENCE_PX / 2.0 };
@@ -197,9 +197,10 @@ impl Drawing<'_> {
     /// order.
     pub(super) fn flights(&mut self, only_emphasized: bool) {
         let is_crowd = only_emphasized
-            || self.scale.entry_px(self.stage) < CROWD_PX && self.stage.flights.len() > FLIGHTS_MAX;
-        for flight in &self.stage.flights {
-            let (Some(from), Some(to)) = (self.stage.marks.get(flight.from), self.stage.marks.get(flight.to))
+            || self.scale.entry_px(self.folded) < CROWD_PX && self.folded.flights.len() > FLIGHTS_MAX;
+        for flight in &self.folded.flights {
+            let (Some(from), Some(to)) =
+                (self.folded.marks.get(flight.from), self.folded.marks.get(flight.to))
             else {
                 continue;
             };
@@ -223,21 +224,21 @@ impl Drawing<'_> {
 
     /// A message's position in its partition just before its delivery.
     fn queue_position(&self, queue: usize, to: &Mark) -> Point {
-        let levels = &self.stage.lanes[queue].levels;
+        let levels = &self.folded.lanes[queue].levels;
         let before = levels.partition_point(|level| level.seq < to.seq).checked_sub(1);
         let amount = before.map_or(0, |last| levels[last].amount);
-        let back = REDELIVERY_PX.min(self.scale.entry_px(self.stage) * PASS_SHARE);
+        let back = REDELIVERY_PX.min(self.scale.entry_px(self.folded) * PASS_SHARE);
         (self.scale.x_of(to) - back, self.places.lanes[queue].level(amount))
     }
 
     /// Draws an arc from each blind write or conflict to the write that it replaced or lost against. Without a veil,
     /// arcs are inserted at the index `below_words`, so that they do not cut through labels.
     pub(super) fn arcs(&mut self, below_words: usize) {
-        let is_crowd = !self.look.lit.is_empty() || self.stage.arcs.len() > ARCS_MAX;
+        let is_crowd = !self.look.lit.is_empty() || self.folded.arcs.len() > ARCS_MAX;
         // The explanation of a finished run starts with the first arc.
-        let shown = if self.stage.is_over { 0 } else { self.stage.arcs.len().saturating_sub(1) };
-        for (number, arc) in self.stage.arcs.iter().enumerate() {
-            let (Some(from), Some(to)) = (self.stage.marks.get(arc.from), self.stage.marks.get(arc.to))
+        let shown = if self.folded.is_over { 0 } else { self.folded.arcs.len().saturating_sub(1) };
+        for (number, arc) in self.folded.arcs.iter().enumerate() {
+            let (Some(from), Some(to)) = (self.folded.marks.get(arc.from), self.folded.marks.get(arc.to))
             else {
                 continue;
             };
@@ -273,7 +274,7 @@ impl Drawing<'_> {
 
     /// Crosses out a write that was lost.
     fn lost(&mut self, (x, y): Point, is_emphasized: bool) {
-        let entry_px = self.scale.entry_px(self.stage);
+        let entry_px = self.scale.entry_px(self.folded);
         if entry_px < CROWD_PX || !self.scale.shows(x, x) {
             return;
         }
@@ -285,9 +286,9 @@ impl Drawing<'_> {
 
     /// A message's path, around the marks of other actors; a line through them would suggest that they processed it.
     fn message_path(&self, flight: &Arc, [from, to]: [Point; 2]) -> Vec<Point> {
-        let marks = self.stage.marks.get(flight.from..=flight.to).unwrap_or_default();
+        let marks = self.folded.marks.get(flight.from..=flight.to).unwrap_or_default();
         let (mut message_path, pass) =
-            (vec![from], PASS_PX.min(self.scale.entry_px(self.stage) * PASS_SHARE));
+            (vec![from], PASS_PX.min(self.scale.entry_px(self.folded) * PASS_SHARE));
         let lanes = marks.first().map_or(0, |mark| mark.lane)..marks.last().map_or(0, |mark| mark.lane);
         for lane in lanes.skip(1).filter(|_| marks.len() <= SCANNED_MARKS_MAX) {
             let y = self.places.middle(lane);

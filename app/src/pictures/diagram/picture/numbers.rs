@@ -22,7 +22,7 @@ const LEAST_PX: f64 = 8.0;
 impl Drawing<'_> {
     /// Highlighted evidence has its own numbers, and between close marks a number would be ambiguous.
     pub(super) fn numbers(&mut self) {
-        let entry_px = self.scale.entry_px(self.stage);
+        let entry_px = self.scale.entry_px(self.folded);
         // The labels of several protections already mark these steps, and leave no room between close marks.
         let is_crowded = self.look.saves.len() > 1 && entry_px < BESIDE_PX;
         if !self.look.lit.is_empty() || self.has_histograms || entry_px < LEAST_PX || is_crowded {
@@ -30,7 +30,7 @@ impl Drawing<'_> {
         }
         for seq in &self.look.cited {
             // A crash's zigzag reaches down to the number's position.
-            let is_crash = self.stage.mark_of(*seq).is_some_and(|mark| mark.kind == MarkKind::Crash);
+            let is_crash = self.folded.mark_of(*seq).is_some_and(|mark| mark.kind == MarkKind::Crash);
             let (left, anchor) = if entry_px < BESIDE_PX && !is_crash {
                 (0.0, Anchor::Middle)
             } else {

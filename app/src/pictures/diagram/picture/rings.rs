@@ -43,7 +43,7 @@ impl Drawing<'_> {
         // Ring the current entry. A finished run has a label at its violation instead.
         let now = self.now();
         let spot = self.spots.iter().rev().find(|(seq, _)| *seq == now);
-        if let Some((_, at)) = spot.filter(|_| !self.stage.is_over) {
+        if let Some((_, at)) = spot.filter(|_| !self.folded.is_over) {
             self.ring(*at, BOLD_PX);
         }
         if let Some((x, y)) = self.look.selected.and_then(|seq| self.position_of(seq)) {
@@ -65,15 +65,15 @@ impl Drawing<'_> {
         if let Some((_, at)) = self.spots.iter().rev().find(|(spot, _)| *spot == seq) {
             return Some(*at);
         }
-        let lit = self.look.lit.iter().rev().filter_map(|lit| self.stage.mark_of(*lit)?.row_lane);
+        let lit = self.look.lit.iter().rev().filter_map(|lit| self.folded.mark_of(*lit)?.row_lane);
         let is_row = |lane: &LaneKind| *lane == LaneKind::Row;
-        let row = lit.chain(self.stage.lanes.iter().position(|lane| is_row(&lane.kind))).next()?;
-        if seq > self.stage.seq || self.stage.mark_of(seq).is_some() {
+        let row = lit.chain(self.folded.lanes.iter().position(|lane| is_row(&lane.kind))).next()?;
+        if seq > self.folded.seq || self.folded.mark_of(seq).is_some() {
             return None;
         }
-        let before = self.stage.marks.first().is_none_or(|mark| seq < mark.seq);
-        let at_us = if before { 0 } else { self.stage.end_us };
-        let levels = &self.stage.lanes[row].levels;
+        let before = self.folded.marks.first().is_none_or(|mark| seq < mark.seq);
+        let at_us = if before { 0 } else { self.folded.end_us };
+        let levels = &self.folded.lanes[row].levels;
         let after = levels.partition_point(|level| level.seq <= seq);
         let amount = levels.get(after.saturating_sub(1)).map_or(0, |level| level.amount);
         Some((self.scale.at(seq, at_us), self.places.lanes[row].level(amount)))

@@ -24,18 +24,18 @@ const BETWEEN_PX: [f64; 2] = [8.0, 56.0];
 
 /// Returns the width of the sales total of the largest stock. It is reserved from the start, so that the axis does not
 /// jump when the run ends.
-pub(super) fn totals_width(stage: &FoldedRun, large: bool) -> f64 {
-    let stocks = stage.lanes.iter().filter(|lane| lane.name.starts_with(STOCK));
+pub(super) fn totals_width(folded: &FoldedRun, large: bool) -> f64 {
+    let stocks = folded.lanes.iter().filter(|lane| lane.name.starts_with(STOCK));
     let first = stocks.filter_map(|lane| lane.levels.first()).map(|level| level.amount);
-    let most = first.chain(stage.sold.values().copied()).fold(0, i64::max);
+    let most = first.chain(folded.sold.values().copied()).fold(0, i64::max);
     2.0 * half_width(&sold_yet_left(most, most, most)[1], large)
 }
 
 impl Drawing<'_> {
     /// Draws the amount of each row as a stepped band.
     pub(super) fn rows(&mut self) {
-        let stage = self.stage;
-        for (number, (place, lane)) in self.places.lanes.clone().iter().zip(&stage.lanes).enumerate() {
+        let folded = self.folded;
+        for (number, (place, lane)) in self.places.lanes.clone().iter().zip(&folded.lanes).enumerate() {
             let (left, right) = (self.scale.left, self.scale.right);
             // A table's background exists before its first row, so that the first write has something to point to.
             if lane.kind == LaneKind::Row {
@@ -47,10 +47,10 @@ impl Drawing<'_> {
                 self.empty(*place, lane);
                 continue;
             };
-            let end = self.scale.at(self.stage.seq, self.stage.end_us);
+            let end = self.scale.at(self.folded.seq, self.folded.end_us);
             // Extend the line, so that the latest change is visible, and in a finished run to the right edge.
-            let latest = (end + self.scale.entry_px(self.stage) / 2.0).min(right);
-            let now = if self.stage.is_over { right } else { latest };
+            let latest = (end + self.scale.entry_px(self.folded) / 2.0).min(right);
+            let now = if self.folded.is_over { right } else { latest };
             if self.is_rolled_back(lane) && end <= right + 1.0 {
                 let gone = words.pop().map(|(at, _)| (at.0 + 2.0, at.1));
                 let label = |at| Shape::Text {
@@ -67,7 +67,7 @@ impl Drawing<'_> {
             let first = self.shapes.len();
             self.band(line, place.ground(), map::is_partition(&lane.name));
             self.hatches(*place, lane);
-            let mut others = stage.lanes.iter().zip(&self.places.lanes);
+            let mut others = folded.lanes.iter().zip(&self.places.lanes);
             let is_under_a_lock = others.any(|(lane, other)| lane.has_locks && other.top < place.top);
             self.amounts(words, if is_under_a_lock { place.top } else { f64::MIN });
             self.copy_if_in_evidence(number, first);
@@ -83,7 +83,7 @@ impl Drawing<'_> {
     /// In a finished run, shows 0 for a table to which nothing was committed, because that may be the point.
     fn empty(&mut self, place: LaneBounds, lane: &Lane) {
         let is_table = lane.kind == LaneKind::Row && !lane.name.contains(' ');
-        if is_table && self.stage.is_over && self.scale.part.1 >= 1.0 {
+        if is_table && self.folded.is_over && self.scale.part.1 >= 1.0 {
             let (right, y) = (self.scale.right, place.ground());
             self.band(vec![(self.scale.left, y), (right, y)], y, false);
             self.amounts(vec![((right - 4.0 - self.amount_px(0), y - 4.0), 0)], f64::MIN);
@@ -93,7 +93,7 @@ impl Drawing<'_> {
 
     /// Whether a row's insert was rolled back. Such a row does not exist, so it must not show 0.
     fn is_rolled_back(&self, lane: &Lane) -> bool {
-        super::counted(self.stage, &lane.name) == labels::VALUE && !self.stage.rows.contains_key(&lane.name)
+        super::counted(self.folded, &lane.name) == labels::VALUE && !self.folded.rows.contains_key(&lane.name)
     }
 
     /// Returns the visible part of a row's line, and the amounts that have space for a label.
@@ -148,7 +148,7 @@ impl Drawing<'_> {
             .look
             .lit
             .iter()
-            .any(|seq| self.stage.mark_of(*seq).is_some_and(|mark| mark.row_lane == Some(row)))
+            .any(|seq| self.folded.mark_of(*seq).is_some_and(|mark| mark.row_lane == Some(row)))
         {
             let is_said = |shape: &&Shape| matches!(shape, Shape::Line { .. } | Shape::Text { .. });
             self.proven.extend(self.shapes[first..].iter().filter(is_said).cloned());
@@ -157,16 +157,16 @@ impl Drawing<'_> {
 
     /// Draws the number of recorded sales after a stock's row, because an empty row may have been sold twice.
     fn sold(&mut self, row: &str, (x, y): Point) {
-        let sold = row.strip_prefix(STOCK).and_then(|key| self.stage.sold.get(key.trim_start()));
-        let (Some(&sold), Some(lane)) = (sold, self.stage.lane(row)) else { return };
-        let of = self.stage.lanes[lane].levels.first().map_or(0, |level| level.amount);
-        let left = self.stage.lanes[lane].levels.last().map_or(0, |level| level.amount);
+        let sold = row.strip_prefix(STOCK).and_then(|key| self.folded.sold.get(key.trim_start()));
+        let (Some(&sold), Some(lane)) = (sold, self.folded.lane(row)) else { return };
+        let of = self.folded.lanes[lane].levels.first().map_or(0, |level| level.amount);
+        let left = self.folded.lanes[lane].levels.last().map_or(0, |level| level.amount);
         let is_too_much_left = sold <= of && sold + left > of;
         let ink = if sold > of || is_too_much_left { Ink::Trouble } else { Ink::Faint };
         let lines: &[String] =
             if is_too_much_left { &sold_yet_left(sold, of, left) } else { &sold_text(sold, of) };
         let place = self.places.lanes[lane];
-        let rows = self.stage.lanes.iter().filter(|lane| lane.kind == LaneKind::Row).count();
+        let rows = self.folded.lanes.iter().filter(|lane| lane.kind == LaneKind::Row).count();
         // A second line beside another row would seem to belong to that row.
         if rows > 1 && place.height < LINE_PX * lines.len() as f64 {
             return self.draw_total((x, place.ground()), &lines[..1], ink);
@@ -176,8 +176,8 @@ impl Drawing<'_> {
 
     /// In a finished run, draws the sum of two accounts. Either may be negative as long as the other covers it.
     fn together(&mut self, row: &str, (x, y): Point) {
-        let Some(person) = row.strip_suffix(".b").filter(|_| self.stage.is_over) else { return };
-        let balance = |name: &str| Some(self.stage.lanes[self.stage.lane(name)?].levels.last()?.amount);
+        let Some(person) = row.strip_suffix(".b").filter(|_| self.folded.is_over) else { return };
+        let balance = |name: &str| Some(self.folded.lanes[self.folded.lane(name)?].levels.last()?.amount);
         let (Some(a), Some(b)) = (balance(&format!("{person}.a")), balance(row)) else { return };
         let sum = a.saturating_add(b);
         self.draw_total(
@@ -190,24 +190,25 @@ impl Drawing<'_> {
     /// Draws the number of steps that a view has counted. Its line shows the version, which may be right while the
     /// count is wrong.
     fn counted(&mut self, row: &str, (x, y): Point) {
-        let Some(&steps) = row.strip_prefix(VIEW).and_then(|key| self.stage.steps.get(key.trim_start()))
+        let Some(&steps) = row.strip_prefix(VIEW).and_then(|key| self.folded.steps.get(key.trim_start()))
         else {
             return;
         };
-        let ink = if steps == self.stage.steps_told { Ink::Faint } else { Ink::Trouble };
-        self.draw_total((x, y + 4.0), &steps_text(steps, self.stage.steps_told), ink);
+        let ink = if steps == self.folded.steps_told { Ink::Faint } else { Ink::Trouble };
+        self.draw_total((x, y + 4.0), &steps_text(steps, self.folded.steps_told), ink);
     }
 
     /// In a finished run, draws the number of charges: if there are too many, if there are none and that is a
     /// violation, or if a protection kept it right.
     fn charged(&mut self, table: &str, charges: i64, (x, y): Point) {
-        if !self.stage.is_over || !matches!(table, LEDGER | PROVIDER) {
+        if !self.folded.is_over || !matches!(table, LEDGER | PROVIDER) {
             return;
         }
-        let asked = self.stage.published() as i64;
+        let asked = self.folded.published() as i64;
         // An extra and a missing charge would cancel out, and some strategies charge in a second table.
-        let is_right = charges == asked && !self.look.saves.is_empty() && self.stage.lane(PAYMENTS).is_none();
-        let is_none = charges == 0 && !self.look.breaches.is_empty() && self.stage.lane(PAYMENTS).is_none();
+        let is_right =
+            charges == asked && !self.look.saves.is_empty() && self.folded.lane(PAYMENTS).is_none();
+        let is_none = charges == 0 && !self.look.breaches.is_empty() && self.folded.lane(PAYMENTS).is_none();
         let is_wrong = asked > 0 && (charges > asked || is_none);
         if is_wrong || is_right {
             let ink = if is_wrong { Ink::Trouble } else { Ink::Faint };
@@ -321,8 +322,8 @@ mod tests {
     use super::*;
     use crate::pictures::diagram::axis::Zoom;
 
-    fn shows_text(stage: &FoldedRun, look: &DiagramOptions, label: &str) -> bool {
-        Picture::of(stage, look)
+    fn shows_text(folded: &FoldedRun, look: &DiagramOptions, label: &str) -> bool {
+        Picture::of(folded, look)
             .shapes
             .iter()
             .any(|shape| matches!(shape, Shape::Text { words, .. } if words == label))
@@ -330,29 +331,29 @@ mod tests {
 
     #[test]
     fn unchanged_row_shows_its_amount() {
-        let mut stage = lost_update();
-        stage.seq = 100;
-        assert!(shows_text(&stage, &DiagramOptions { zoom: Zoom::Part(0.5, 1.0), ..look(900.0) }, "0"));
+        let mut folded = lost_update();
+        folded.seq = 100;
+        assert!(shows_text(&folded, &DiagramOptions { zoom: Zoom::Part(0.5, 1.0), ..look(900.0) }, "0"));
     }
 
     #[test]
     fn row_shows_stock_that_contradicts_its_sales() {
-        let mut stage = lost_update();
-        stage.lanes[2].levels.iter_mut().for_each(|level| level.amount += 9);
+        let mut folded = lost_update();
+        folded.lanes[2].levels.iter_mut().for_each(|level| level.amount += 9);
         for (sold, is_wrong) in [(1, false), (2, true)] {
-            stage.sold.insert("sku-1".into(), sold);
-            assert_eq!(shows_text(&stage, &look(900.0), "9 left"), is_wrong);
+            folded.sold.insert("sku-1".into(), sold);
+            assert_eq!(shows_text(&folded, &look(900.0), "9 left"), is_wrong);
         }
     }
 
     #[test]
     fn low_rows_show_sales_on_one_line() {
-        let mut stage = lost_update();
-        stage.lanes[2].levels.iter_mut().for_each(|level| level.amount += 9);
-        stage.sold.insert("sku-1".into(), 2);
-        stage.lanes.push(model::view::fold::Lane { name: "stock sku-2".into(), ..stage.lanes[2].clone() });
-        assert!(shows_text(&stage, &look(900.0), "9 left"));
+        let mut folded = lost_update();
+        folded.lanes[2].levels.iter_mut().for_each(|level| level.amount += 9);
+        folded.sold.insert("sku-1".into(), 2);
+        folded.lanes.push(model::view::fold::Lane { name: "stock sku-2".into(), ..folded.lanes[2].clone() });
+        assert!(shows_text(&folded, &look(900.0), "9 left"));
         let low = DiagramOptions { room: Some(100.0), ..look(900.0) };
-        assert!(shows_text(&stage, &low, "2 sold") && !shows_text(&stage, &low, "9 left"));
+        assert!(shows_text(&folded, &low, "2 sold") && !shows_text(&folded, &low, "9 left"));
     }
 }

@@ -25,13 +25,13 @@ impl Drawing<'_> {
             // The total width for which a row was locked since its last bar.
             let mut locked = 0.0;
             let mut waits_to = f64::MIN;
-            let standstill = self.stage.standstill(lane);
-            for span in self.stage.lanes[lane].spans.iter().chain(&standstill) {
+            let standstill = self.folded.standstill(lane);
+            for span in self.folded.lanes[lane].spans.iter().chain(&standstill) {
                 let is_work = matches!(span.kind, SpanKind::Operation | SpanKind::Transaction);
                 if self.has_histograms && is_work || span.kind == SpanKind::Uncommitted {
                     continue;
                 }
-                let (from, to) = self.scale.span(span, self.stage);
+                let (from, to) = self.scale.span(span, self.folded);
                 let is_brief = self.has_histograms
                     && matches!(span.kind, SpanKind::Wait | SpanKind::Pause)
                     && to - from < BESIDE_COLUMNS_PX;
@@ -65,7 +65,7 @@ impl Drawing<'_> {
                     // A pause starts at the previous mark, so it is selected at its middle.
                     let x = if span.kind == SpanKind::Pause { f64::midpoint(from, to) } else { from };
                     self.spots
-                        .extend((span.seq <= self.stage.seq).then_some((span.seq, (x, place.middle()))));
+                        .extend((span.seq <= self.folded.seq).then_some((span.seq, (x, place.middle()))));
                     match span.kind {
                         SpanKind::Lease => self.lease(lane, span, (from, to)),
                         SpanKind::Wait => self.wait(span, (from, to), *place, &mut waits_to),
@@ -111,7 +111,7 @@ impl Drawing<'_> {
                 // A transaction that has just begun would otherwise look like a commit's stroke.
                 let (y, w, h) = (
                     middle - half - 3.0,
-                    width.max(self.scale.entry_px(self.stage).min(OPENED_PX)),
+                    width.max(self.scale.entry_px(self.folded).min(OPENED_PX)),
                     2.0 * half + 6.0,
                 );
                 self.shapes.push(Shape::Bar { x: from, y, w, h, ink: Ink::Transaction, fill: Fill::Outline });

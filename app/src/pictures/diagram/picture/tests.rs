@@ -165,11 +165,11 @@ fn outage_band_spans_its_duration() {
         entry(4, None, Event::OutageEnded(OutageEnded { port: OutageTarget::Node1, manual: true })),
         entry(5, Some("buyer-1"), Event::NothingThere),
     ];
-    let stage = FoldedRun::of(&entries);
+    let folded = FoldedRun::of(&entries);
     let untils: Vec<Option<u64>> =
-        stage.outages.iter().map(|outage| outage.until.map(|(seq, _)| seq)).collect();
+        folded.outages.iter().map(|outage| outage.until.map(|(seq, _)| seq)).collect();
     assert_eq!(untils, [Some(4), None]);
-    let picture = Picture::of(&stage, &look(900.0));
+    let picture = Picture::of(&folded, &look(900.0));
     let bands: Vec<f64> = picture
         .shapes
         .iter()
@@ -260,10 +260,10 @@ fn long_run_shows_its_end_then_its_violation() {
     let breaches =
         vec![Violation { seq: 40, words: vec!["lost update".into()], is_unsent: false, origin: None }];
     let look = DiagramOptions { breaches, ..look(340.0) };
-    let mut stage = FoldedRun::of(&entries);
+    let mut folded = FoldedRun::of(&entries);
     let mut shows = |is_over| {
-        stage.is_over = is_over;
-        let picture = Picture::of(&stage, &look);
+        folded.is_over = is_over;
+        let picture = Picture::of(&folded, &look);
         [40, 150].map(|wanted| picture.spots.iter().any(|(seq, _)| *seq == wanted))
     };
     assert_eq!((shows(false), shows(true)), ([false, true], [true, false]));
@@ -295,10 +295,10 @@ fn violation_label_covers_no_mark() {
 
 #[test]
 fn manual_action_is_labelled_below_the_counts() {
-    let mut stage = two_messages();
+    let mut folded = two_messages();
     let held = serde_json::json!({ "type": "tray", "act": "hold", "card": "paid", "message": "paid" });
-    stage.see(&entry(6, None, serde_json::from_value(held).expect("a move")));
-    let picture = Picture::of(&stage, &look(360.0));
+    folded.see(&entry(6, None, serde_json::from_value(held).expect("a move")));
+    let picture = Picture::of(&folded, &look(360.0));
     let y_of = |wanted: &str| {
         let said = picture.shapes.iter().filter_map(|shape| match shape {
             Shape::Text { at, words, .. } if words == wanted => Some(at.1),

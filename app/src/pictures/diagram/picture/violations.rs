@@ -141,13 +141,13 @@ impl Badge {
 impl<'a> Drawing<'a> {
     /// Returns an entry's mark, if it is visible.
     fn shown_mark(&self, seq: u64) -> Option<&'a Mark> {
-        self.stage.mark_of(seq).filter(|mark| self.scale.shows(self.scale.x_of(mark), self.scale.x_of(mark)))
+        self.folded.mark_of(seq).filter(|mark| self.scale.shows(self.scale.x_of(mark), self.scale.x_of(mark)))
     }
 
     /// Draws the path that a message never took, to the last actor. Returns its end point and its width with the label.
     fn never_sent(&mut self, (x, y): Point) -> Option<(Point, f64)> {
-        let to = self.stage.lanes.iter().rposition(|lane| lane.kind == LaneKind::Actor);
-        let entry_px = self.scale.entry_px(self.stage);
+        let to = self.folded.lanes.iter().rposition(|lane| lane.kind == LaneKind::Actor);
+        let entry_px = self.scale.entry_px(self.folded);
         let right = UNSENT_PX.min(entry_px * UNSENT_ENTRIES);
         let (to_x, to_y) = (x + right, self.places.middle(to.unwrap_or_default()));
         if to_y <= y {
@@ -198,7 +198,7 @@ impl<'a> Drawing<'a> {
         }
         let mut taken = Vec::new();
         // If marks are close, several labels would push each other onto other lanes.
-        let most = if self.scale.entry_px(self.stage) < WORDS_PX { 1 } else { self.look.saves.len() };
+        let most = if self.scale.entry_px(self.folded) < WORDS_PX { 1 } else { self.look.saves.len() };
         for (seq, words) in self.look.saves.iter().take(most) {
             if let Some(mark) = self.shown_mark(*seq) {
                 self.place_label(std::slice::from_ref(words), mark, Ink::Done, &mut taken);

@@ -27,13 +27,13 @@ pub struct Key {
 impl Key {
     pub(in crate::pictures::diagram::picture) fn of(
         columns: &Columns,
-        stage: &FoldedRun,
+        folded: &FoldedRun,
         look: &DiagramOptions,
     ) -> Self {
         let scale = columns_text(columns.slices.length, look.axis == Axis::Time, columns.reach.highest());
         let mut key = Self { shapes: Vec::new(), height: LINE_PX };
         let mut x = key.append_text(0.0, &scale, look);
-        for (counted, meaning) in Category::ALL.into_iter().zip(labels::counted(stage.has_messages())) {
+        for (counted, meaning) in Category::ALL.into_iter().zip(labels::counted(folded.has_messages())) {
             if !columns.has(counted) {
                 continue;
             }

@@ -37,9 +37,9 @@ fn whole() -> DiagramOptions {
 
 #[test]
 fn each_mark_is_counted_once() {
-    let stage = crowd();
+    let folded = crowd();
     for axis in [Axis::Time, Axis::Entries] {
-        let columns = Columns::of(&stage, &Scale::of(&stage, axis, Zoom::Whole, None, (100.0, 900.0)))
+        let columns = Columns::of(&folded, &Scale::of(&folded, axis, Zoom::Whole, None, (100.0, 900.0)))
             .expect("a crowd");
         let sum = |counted| {
             columns.all.iter().map(|column| u64::from(column.counts[counted as usize])).sum::<u64>()
@@ -59,12 +59,12 @@ fn legend_has_the_scale_and_present_kinds() {
 
 #[test]
 fn click_finds_one_refusal_among_many_writes() {
-    let stage = crowd();
-    let picture = Picture::of(&stage, &whole());
+    let folded = crowd();
+    let picture = Picture::of(&folded, &whole());
     let (_, at) = picture.dots.iter().find(|(seq, _)| *seq == REFUSED_AT).expect("its column");
     assert_eq!(picture.hit(*at), Some(REFUSED_AT));
-    let zoom = Zoom::around(&stage, Axis::Time, REFUSED_AT, 900.0);
-    let near = Picture::of(&stage, &DiagramOptions { zoom, ..whole() });
+    let zoom = Zoom::around(&folded, Axis::Time, REFUSED_AT, 900.0);
+    let near = Picture::of(&folded, &DiagramOptions { zoom, ..whole() });
     assert!(near.spots.iter().any(|(seq, _)| *seq == REFUSED_AT + 1));
 }
 

@@ -99,7 +99,7 @@ fn session(stepped: &Stepped, index: usize, is_busy: bool) -> AnyView {
     let blocked = interleaving.steps.iter().find(|step| step.session == *name && !step.finished);
     let idle = blocked
         .and_then(|step| step.waits_for.as_deref())
-        .map_or_else(|| "no step to take".to_owned(), words::waits);
+        .map_or_else(|| "no step to take".to_owned(), step_view::waits);
     let describe = |next: Option<&Move>| match next {
         Some(next) => {
             view! { <p class="test-next"><code>{text::shortened(&next.text)}</code></p> }.into_any()
