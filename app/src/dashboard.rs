@@ -2,20 +2,20 @@
 //!
 //! Its modules are layers, in the order that `crates/model/tests/layers.rs` has.
 
-pub mod banners;
-pub mod console;
-pub mod cost_bars;
-pub mod damage;
-pub mod dialogs;
+mod banners;
+mod console;
+pub(crate) mod cost_bars;
+pub(crate) mod damage;
+mod dialogs;
 pub mod ideas;
-pub mod sale;
-pub mod scene;
-pub mod scene_link;
-pub mod session;
-pub mod setup;
-pub mod stage;
-pub mod state;
-pub mod testids;
+mod sale;
+mod scene;
+pub(crate) mod scene_link;
+mod session;
+mod setup;
+pub(crate) mod stage;
+mod state;
+mod testids;
 pub mod text;
 
 use leptos::prelude::*;

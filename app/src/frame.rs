@@ -1,8 +1,8 @@
 //! Renders the header and footer around every page.
 
-pub mod header;
-pub mod keys;
-pub mod location;
+mod header;
+pub(crate) mod keys;
+mod location;
 #[cfg(feature = "ssr")]
 pub mod postgres_notice;
 
@@ -89,7 +89,7 @@ pub fn Footer(
     children: Option<Children>,
 ) -> impl IntoView {
     let links = [
-        (labs::PAGE, "to-labs", crate::reference::search::LABS),
+        (labs::PAGE, "to-labs", labs::TITLE),
         (links::PAGE, testids::CHALLENGES, crate::learn::challenges::TITLE),
         (Section::Symptoms.address(), Section::Symptoms.testid(), Section::Symptoms.title()),
         (recipes::PAGE, "to-recipes", crate::reference::recipes::content::TITLE),
@@ -111,7 +111,7 @@ pub fn Footer(
 }
 
 /// Sets the document's title on the server. The browser keeps that title.
-pub fn set_title(title: impl FnOnce() -> String) {
+pub(crate) fn set_title(title: impl FnOnce() -> String) {
     #[cfg(feature = "ssr")]
     {
         // `leptos_meta` does not escape the title, which may come from a teacher's file.

@@ -1,9 +1,9 @@
 //! Renders the home page: the tour, three ways on, and the labs, or in a static site an animation and the scenes.
 
-pub mod animation;
-pub mod doors;
-pub mod install;
-pub mod tour;
+mod animation;
+mod doors;
+pub(crate) mod install;
+pub(crate) mod tour;
 
 use leptos::prelude::*;
 use model::shop::scenes::SceneSpec;

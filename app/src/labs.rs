@@ -1,18 +1,18 @@
 //! Renders the list of labs on the server, and a lab's card, which the home page has too.
 
-pub mod compare;
-pub mod controls;
+pub(crate) mod compare;
+mod controls;
 #[cfg(feature = "ssr")]
 pub mod export;
 pub mod panels;
-pub mod play;
+pub(crate) mod play;
 pub mod predict;
 pub mod recording;
-pub mod run;
-pub mod runs;
+pub(crate) mod run;
+pub(crate) mod runs;
 pub mod state;
 pub mod summary;
-pub mod workbench;
+pub(crate) mod workbench;
 
 use leptos::prelude::*;
 use model::spec::catalog::{Catalog, LabCard, ScenarioCard};
@@ -22,9 +22,10 @@ use self::state::draft::START_KEY;
 use crate::frame::set_title;
 use crate::pictures::run_timeline::{Focus, RunPicture};
 use crate::platform::reactive::{Each, fixed};
-use crate::reference::search;
 use crate::routes::page_data::{EmbeddedRun, PageData};
 
+/// The title of the list.
+pub(crate) const TITLE: &str = "Labs";
 /// Shown until there is a run to draw.
 const NO_PICTURE: &str = "Press \u{201c}Break it\u{201d} to draw a run here.";
 
@@ -33,7 +34,7 @@ pub const PAGE: &str = "/labs";
 
 /// Every lab with its scenarios.
 pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
-    set_title(|| crate::ui::labels::titled(search::LABS));
+    set_title(|| crate::ui::labels::titled(TITLE));
     let labs = catalog.labs.iter().map(|lab| {
         let scenarios =
             scenarios_of(lab, &catalog).enumerate().map(|(index, it)| scenario(it, index == 0, &catalog));
@@ -44,7 +45,7 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
     view! {
         <div class="home">
             <div class="home-head">
-                <h1>{search::LABS}</h1>
+                <h1>{TITLE}</h1>
                 <p>"Each lab replays one failure on a real database, and then the same race with a fix."</p>
             </div>
             {labs.each()}
@@ -109,7 +110,7 @@ fn scenario(card: &ScenarioCard, is_first: bool, catalog: &Catalog) -> AnyView {
     view! {
         <div class="lab-scenario small-links" data-testid="lab-scenario">
             <h3 class:visually-hidden=is_first>{card.title.clone()}</h3>
-            <a class:button=is_first class:primary=is_first href=started(workbench_address(&card.example, catalog))>{search::BREAK}</a>
+            <a class:button=is_first class:primary=is_first href=started(workbench_address(&card.example, catalog))>"Break it"</a>
             {compare}
         </div>
     }

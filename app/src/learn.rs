@@ -1,11 +1,11 @@
 //! Groups the pages under Learn: the path, lessons, challenges, exercises and incidents.
 
-pub mod challenge;
+pub(crate) mod challenge;
 pub mod challenges;
-pub mod exercises;
-pub mod incidents;
+pub(crate) mod exercises;
+pub(crate) mod incidents;
 pub mod lesson;
 pub mod lessons;
 pub mod outline;
 pub mod path;
-pub mod subject;
+pub(crate) mod subject;

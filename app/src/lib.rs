@@ -6,11 +6,12 @@
 
 // Views are deeply nested types.
 #![recursion_limit = "512"]
+#![cfg_attr(not(feature = "ssr"), allow(dead_code, reason = "only the server renders every page"))]
 
-pub mod client;
+mod client;
 pub mod dashboard;
 pub mod frame;
-pub mod home;
+mod home;
 pub mod labs;
 pub mod learn;
 pub mod pictures;
@@ -18,20 +19,17 @@ pub mod platform;
 pub mod playground;
 pub mod reference;
 pub mod routes;
-pub mod testids;
+mod testids;
 pub mod ui;
 
 use leptos::prelude::*;
 #[cfg(feature = "ssr")]
 use leptos_meta::{HashedStylesheet, MetaTags, provide_meta_context};
 
-use crate::dashboard::ideas;
-use crate::frame::{Frame, postgres_notice};
+use crate::frame::Frame;
 use crate::home::install;
-use crate::labs::{recording, runs, workbench};
-use crate::learn::lesson::plan;
-use crate::learn::outline;
-use crate::learn::path::{self, summary};
+use crate::labs::{runs, workbench};
+use crate::learn::path::summary;
 use crate::platform::reactive;
 #[cfg(feature = "ssr")]
 use crate::platform::{embedded, scripts};
@@ -46,11 +44,11 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
     provide_meta_context();
     provide_context(frame::Location::At(visit.route));
     let embedded = [
-        embedded::script::<ideas::IdeaMenu>(),
-        embedded::script::<outline::Outline>(),
-        embedded::script::<path::LearningPath>(),
-        embedded::script::<plan::LessonPage>(),
-        embedded::script::<plan::Recording>(),
+        embedded::script::<dashboard::ideas::IdeaMenu>(),
+        embedded::script::<learn::outline::Outline>(),
+        embedded::script::<learn::path::LearningPath>(),
+        embedded::script::<learn::lesson::plan::LessonPage>(),
+        embedded::script::<learn::lesson::plan::Recording>(),
         embedded::script::<model::shop::TourRecording>(),
     ];
     let has_teachers_shop = use_context::<dashboard::TeachersShop>().is_some();
@@ -84,12 +82,12 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
                 {class_scripts}
                 {embedded}
                 <MetaTags />
-                {recording::scripts()}
+                {labs::recording::scripts()}
             </head>
             <body>
                 <Frame page=Some(page(visit)) />
                 <script type="application/json" id=routes::page_data::VISIT_ELEMENT nonce=leptos::nonce::use_nonce() inner_html=visit_json></script>
-                {postgres_notice::empty_notice()}
+                {frame::postgres_notice::empty_notice()}
             </body>
         </html>
     }

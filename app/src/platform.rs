@@ -1,6 +1,6 @@
 //! Wraps the browser and the reactive framework for the layers above.
 
-pub mod browser;
+pub(crate) mod browser;
 pub(crate) mod clipboard;
 pub(crate) mod embedded;
 pub mod reactive;

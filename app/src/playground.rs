@@ -1,19 +1,19 @@
 //! Lays out the SQL playground: examples, an editor, and the interleaving that breaks a script.
 
-pub mod commands;
-pub mod editor;
-pub mod example_link;
-pub mod gallery;
+mod commands;
+pub(crate) mod editor;
+pub(crate) mod example_link;
+mod gallery;
 pub mod labels;
-pub mod link;
-pub mod manual;
-pub mod notes;
-pub mod results;
-pub mod shown;
-pub mod snapshots;
-pub mod state;
-pub mod trace;
-pub mod wrap;
+mod link;
+pub(crate) mod manual;
+pub(crate) mod notes;
+pub(crate) mod results;
+pub(crate) mod shown;
+mod snapshots;
+mod state;
+pub(crate) mod trace;
+mod wrap;
 
 use leptos::prelude::*;
 

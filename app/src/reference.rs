@@ -3,5 +3,5 @@
 pub mod glossary;
 pub mod recipes;
 pub mod search;
-pub mod services;
+pub(crate) mod services;
 pub mod symptoms;

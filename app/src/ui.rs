@@ -1,10 +1,10 @@
 //! Declares the small components and the labels that several features share.
 
-pub mod highlight;
-pub mod icon;
+pub(crate) mod highlight;
+pub(crate) mod icon;
 pub mod labels;
 pub mod result_side;
-pub mod switch;
-pub mod tile;
-pub mod units;
-pub mod widgets;
+pub(crate) mod switch;
+pub(crate) mod tile;
+pub(crate) mod units;
+pub(crate) mod widgets;

@@ -2,7 +2,7 @@
 //!
 //! The comparison may be in progress or recorded. The style is `style/parts/cost-bars.css`.
 
-pub mod sentences;
+pub(crate) mod sentences;
 
 use leptos::prelude::*;
 use model::shop::Stock;

@@ -1,7 +1,7 @@
 //! Groups the dialogs that open over a shop's page.
 
-pub mod costs;
-pub mod rows;
-pub mod settings;
-pub mod steps;
-pub mod why;
+pub(crate) mod costs;
+pub(crate) mod rows;
+pub(crate) mod settings;
+pub(crate) mod steps;
+pub(crate) mod why;

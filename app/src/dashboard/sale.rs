@@ -1,6 +1,6 @@
 //! Runs a flash sale and shows who holds its tickets.
 
-pub(super) mod buy;
+pub(crate) mod buy;
 mod simulated;
 
 use std::ops::RangeInclusive;

@@ -5,24 +5,24 @@
 //! `flow` shows all orders of a live shop instead. Only the last four modules below need a browser.
 //! The style is in `style/parts/shop-*.css`.
 
-pub mod backdrop;
-pub mod close_up;
-pub mod flow;
-pub mod frames;
-pub mod head;
-pub mod labels;
-pub mod layer;
-pub mod layout;
-pub mod moments;
-pub mod overview;
-pub mod picture;
-pub mod player;
-pub mod scene;
-pub mod script;
-pub mod sentences;
-pub mod sprite;
-pub mod surroundings;
-pub mod triggers;
+mod backdrop;
+mod close_up;
+pub(crate) mod flow;
+mod frames;
+pub(crate) mod head;
+pub(crate) mod labels;
+mod layer;
+mod layout;
+mod moments;
+mod overview;
+mod picture;
+mod player;
+mod scene;
+mod script;
+pub(crate) mod sentences;
+mod sprite;
+mod surroundings;
+pub(crate) mod triggers;
 
 use std::sync::Arc;
 

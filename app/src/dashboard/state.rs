@@ -2,22 +2,22 @@
 //!
 //! Views read the parts' [`ReadOnly`] signals, and change them only through the parts' methods.
 
-pub mod commands;
+pub(crate) mod commands;
 mod connection;
-pub mod damage;
-pub mod history;
+mod damage;
+pub(crate) mod history;
 mod measurements;
-pub mod notices;
-pub mod offer;
-pub mod pair;
+pub(crate) mod notices;
+pub(crate) mod offer;
+pub(crate) mod pair;
 mod playlist;
 mod read_only;
 mod results;
 mod screen;
 mod status;
-pub mod storage;
+pub(crate) mod storage;
 mod surroundings;
-pub mod tour;
+pub(crate) mod tour;
 
 use leptos::prelude::*;
 use model::shop::{

@@ -1,12 +1,12 @@
 //! Holds the text that several of the dashboard's views share, and formats their numbers.
 
-pub mod cards;
+pub(crate) mod cards;
 pub mod integrity;
-pub mod protections;
-pub mod race;
-pub mod repairs;
-pub mod scenes;
-pub mod verdicts;
+pub(crate) mod protections;
+pub(crate) mod race;
+pub(crate) mod repairs;
+pub(crate) mod scenes;
+pub(crate) mod verdicts;
 
 use std::ops::RangeInclusive;
 
@@ -40,7 +40,7 @@ pub fn number(value: f64) -> String {
 }
 
 /// A count with thousands separators, and its noun.
-fn many(count: u64, one: &str, several: &str) -> String {
+pub(crate) fn many(count: u64, one: &str, several: &str) -> String {
     format!("{} {}", number(count as f64), if count == 1 { one } else { several })
 }
 
@@ -56,17 +56,17 @@ pub fn engines(names: &EngineNames) -> String {
 }
 
 /// The error for an invalid value in the URL.
-pub fn ignored(key: &str, value: &str, expected: &str) -> String {
+pub(crate) fn ignored(key: &str, value: &str, expected: &str) -> String {
     format!("{key}={value} in the address was ignored: it must be {expected}.")
 }
 
 /// Describes the valid values of a number.
-pub fn number_in(range: &RangeInclusive<u64>) -> String {
+pub(crate) fn number_in(range: &RangeInclusive<u64>) -> String {
     format!("a whole number from {} to {}", range.start(), range.end())
 }
 
 /// The label of a duration in a select.
-pub fn milliseconds(value: &str) -> String {
+pub(crate) fn milliseconds(value: &str) -> String {
     format!("{value} ms")
 }
 

@@ -1,26 +1,26 @@
 //! Lays out a run's panels for both the workbench and the run's own page.
 
-pub mod connection;
-pub mod crash_points;
-pub mod diagram;
-pub mod entries;
+mod connection;
+mod crash_points;
+pub(crate) mod diagram;
+mod entries;
 pub mod explanation;
-pub mod fault_links;
-pub mod guarantees;
-pub mod in_flight;
-pub mod inspector;
-pub mod key_sql;
-pub mod live_metrics;
-pub mod load_sliders;
-pub mod manual;
-pub mod metrics;
-pub mod outages;
-pub mod outbox;
-pub mod replay_bar;
-pub mod source;
-pub mod tables;
-pub mod verdict;
-pub mod wait_graph;
+mod fault_links;
+mod guarantees;
+mod in_flight;
+mod inspector;
+mod key_sql;
+mod live_metrics;
+mod load_sliders;
+mod manual;
+pub(crate) mod metrics;
+mod outages;
+mod outbox;
+pub(crate) mod replay_bar;
+mod source;
+mod tables;
+pub(crate) mod verdict;
+mod wait_graph;
 
 use leptos::prelude::*;
 use model::journal::wire::RunState;
@@ -206,7 +206,7 @@ fn StrategyFacts(card: StrategyCard, scenario: String, catalog: CatalogHandle) -
 }
 
 /// The word for `data-run-state`.
-pub fn run_state(replay: Replay) -> &'static str {
+pub(crate) fn run_state(replay: Replay) -> &'static str {
     match replay.state.get() {
         None => "idle",
         Some(RunState::Queued | RunState::Running) => "running",

@@ -1,12 +1,12 @@
 //! Holds the state behind the labs: the form, and the run that is replayed or stepped manually.
 
 pub mod draft;
-pub mod explanation;
-pub mod feed;
-pub mod form;
-pub mod journal;
-pub mod manual;
-pub mod replay;
+pub(crate) mod explanation;
+pub(crate) mod feed;
+pub(crate) mod form;
+mod journal;
+pub(crate) mod manual;
+pub(crate) mod replay;
 
 use leptos::prelude::StoredValue;
 use model::spec::catalog::Catalog;

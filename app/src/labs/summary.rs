@@ -16,12 +16,12 @@ use crate::ui::units::count;
 const SIZE_SETTINGS: usize = 4;
 
 /// The lines of [`spec`] that give the size of the run.
-pub fn size(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
+pub(crate) fn size(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     let settings = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.settings);
     let counts = |setting: &&Setting| spec.setting(&setting.name) > 0 && !setting.unit.is_empty();
     let size: Vec<&str> =
         settings.iter().filter(counts).take(SIZE_SETTINGS).map(|setting| setting.label.as_str()).collect();
-    let mut lines = spec(spec, catalog);
+    let mut lines = self::spec(spec, catalog);
     lines.retain(|(label, _)| size.contains(&label.as_str()));
     lines
 }
@@ -33,10 +33,10 @@ pub fn facts(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     for setting in settings {
         plain.workload.insert(setting.name.clone(), setting.default);
     }
-    let (plain, size) = (spec(&plain, catalog), size(spec, catalog));
+    let (plain, size) = (self::spec(&plain, catalog), size(spec, catalog));
     // A scenario's only parameter is always listed.
     let is_all = |label: &str| matches!(settings, [only] if only.label == label);
-    let mut facts = spec(spec, catalog);
+    let mut facts = self::spec(spec, catalog);
     facts
         .retain(|line| line.0 == DATABASE || is_all(&line.0) || size.contains(line) || !plain.contains(line));
     facts

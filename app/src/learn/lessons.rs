@@ -1,7 +1,7 @@
 //! Renders the learning path: the topics by lab, each with its lesson, challenges and exercises, and this browser's progress.
 
-pub mod essentials;
-pub mod provided;
+mod essentials;
+pub(crate) mod provided;
 
 use leptos::prelude::*;
 use model::shop::incidents::INCIDENTS;
@@ -108,7 +108,7 @@ fn Topics(catalog: CatalogHandle) -> impl IntoView {
     });
     let labs = labs.collect_view();
     let lists = [
-        (labs::PAGE, crate::reference::search::LABS),
+        (labs::PAGE, labs::TITLE),
         (links::PAGE, challenges::TITLE),
         (EXERCISES, "Exercises"),
         (runs::PAGE, crate::labs::runs::TITLE),

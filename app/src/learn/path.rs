@@ -2,12 +2,12 @@
 //!
 //! A topic's other steps are extra. From each of them, Next leads back onto the path.
 
-pub mod content;
-pub mod ending;
-pub mod links;
-pub mod progress;
+pub(crate) mod content;
+pub(crate) mod ending;
+pub(crate) mod links;
+pub(crate) mod progress;
 pub mod summary;
-pub mod track;
+mod track;
 
 use model::shop::incidents::{self, INCIDENTS};
 use model::shop::scenes::SceneSpec;

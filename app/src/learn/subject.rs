@@ -2,7 +2,7 @@
 //!
 //! A page that several subjects share belongs to the first of them, unless its address names another.
 
-pub mod list;
+mod list;
 
 use leptos::prelude::*;
 use model::shop::scenes::SceneSpec;

@@ -3,13 +3,13 @@
 //! [`picture`] turns the folded state into shapes and does not depend on a canvas. [`svg`] renders the shapes on the
 //! server, for readers without JavaScript, and [`paint`] renders the same shapes on the canvas.
 
-pub mod axis;
-pub mod labels;
-pub mod lanes;
-pub mod map;
-pub mod marks;
-pub mod paint;
-pub mod picture;
-pub mod plot;
-pub mod shape;
-pub mod svg;
+pub(crate) mod axis;
+pub(crate) mod labels;
+pub(crate) mod lanes;
+pub(crate) mod map;
+pub(crate) mod marks;
+pub(crate) mod paint;
+pub(crate) mod picture;
+pub(crate) mod plot;
+pub(crate) mod shape;
+pub(crate) mod svg;

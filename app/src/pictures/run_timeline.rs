@@ -3,10 +3,10 @@
 //! `chips` chooses and joins the steps, `gauges` reads the values, and a [`Focus`] says what a question needs. The
 //! labels are in `labels`, and the style is in `style/parts/run-picture.css`.
 
-pub mod chips;
-pub mod focus;
-pub mod gauges;
-pub mod labels;
+mod chips;
+mod focus;
+mod gauges;
+pub(crate) mod labels;
 #[cfg(test)]
 mod tests;
 

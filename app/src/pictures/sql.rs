@@ -4,7 +4,7 @@ use model::journal::event::{Sql, Value};
 
 /// The command that makes psql listen like a relay. No entry has it, because the relay's driver sends it on a separate
 /// connection. The channel is named after the run's schema.
-pub const LISTEN: &str = "select format('listen %I', current_schema() || '.outbox') \\gexec";
+pub(crate) const LISTEN: &str = "select format('listen %I', current_schema() || '.outbox') \\gexec";
 
 /// The importance of a fragment of SQL for the lesson.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -71,7 +71,7 @@ const FRAGMENTS: [(&str, &[&str], Weight); 25] = [
 ];
 
 /// Splits a step's statements into weighted fragments, with their values filled in.
-pub fn weighted_fragments(statements: &[Sql]) -> Vec<(Weight, String)> {
+pub(crate) fn weighted_fragments(statements: &[Sql]) -> Vec<(Weight, String)> {
     if matches!(statements, [only] if only.text == BEGIN_IMMEDIATE) {
         return vec![(Weight::Decides, BEGIN_IMMEDIATE.to_owned())];
     }

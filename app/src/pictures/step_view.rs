@@ -79,7 +79,7 @@ pub(crate) fn folded(steps: usize) -> String {
 pub const FINAL_ROWS: &str = "Final rows";
 
 /// The latest step, for screen readers and manual mode.
-pub fn step_summary(number: usize, session: &str, sql: &str, outcome: &str) -> String {
+pub(crate) fn step_summary(number: usize, session: &str, sql: &str, outcome: &str) -> String {
     let sql: String = sql.chars().take(200).collect();
     let arrow = if outcome.is_empty() { "" } else { " \u{2192} " };
     format!("Step {number}, {session}: {sql}{arrow}{outcome}")

@@ -4,14 +4,14 @@
 //! actors. Its steps are radio buttons, so a step can be selected in a page without scripts.
 //! Its style is `style/parts/timeline.css`.
 
-pub mod chips;
+mod chips;
 pub mod labels;
-pub mod layout;
-pub mod levels;
-pub mod statements;
+mod layout;
+mod levels;
+mod statements;
 #[cfg(test)]
 mod tests;
-pub mod view;
+mod view;
 
 use serde::{Deserialize, Serialize};
 

@@ -8,7 +8,7 @@ use model::spec::dice::SEED_MAX;
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlDialogElement, HtmlElement};
 
-mod focus;
+pub(crate) mod focus;
 mod storage;
 
 pub use focus::{blur_button, focus, focused, is_typing, move_keyboard_focus};
@@ -274,6 +274,7 @@ fn has_root_attribute(attribute: &str) -> bool {
 }
 
 /// Marks the document as hydrated; browser tests wait for that.
+#[cfg(feature = "hydrate")]
 pub fn mark_hydrated() {
     if let Some(body) = document().body() {
         let _ = body.set_attribute("data-hydrated", "true");
@@ -312,6 +313,7 @@ pub async fn drawn() {
 }
 
 /// Shows the notice that the page's wasm failed.
+#[cfg(feature = "hydrate")]
 pub fn show_wasm_failure() {
     if let Some(notice) = element::<HtmlElement>(WASM_FAILED) {
         let _ = notice.remove_attribute("hidden");

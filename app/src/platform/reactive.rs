@@ -40,13 +40,13 @@ pub fn flag(read: impl Fn() -> bool + Send + Sync + 'static) -> Live<bool> {
 }
 
 /// Creates a reactive fragment.
-pub fn piece<V: IntoView + 'static>(build: impl Fn() -> V + Send + 'static) -> Piece {
+pub(crate) fn piece<V: IntoView + 'static>(build: impl Fn() -> V + Send + 'static) -> Piece {
     Box::new(move || build().into_any())
 }
 
 /// Creates a fragment that exists only while a condition holds. A change of the condition's inputs rebuilds it only if
 /// the result changes.
-pub fn piece_when<V: IntoView + 'static>(
+pub(crate) fn piece_when<V: IntoView + 'static>(
     condition: impl Fn() -> bool + Send + Sync + 'static,
     build: impl Fn() -> V + Send + 'static,
 ) -> Piece {
@@ -60,7 +60,7 @@ fn when(condition: Box<dyn Fn() -> bool + Send + Sync>, build: Box<dyn Fn() -> A
 
 /// A part of the page that is not visible at first. Unless it `is_needed`, it is built in a later task, so that a phone
 /// stays responsive.
-pub fn soon(is_needed: bool, build: impl FnOnce() -> AnyView + Send + 'static) -> AnyView {
+pub(crate) fn soon(is_needed: bool, build: impl FnOnce() -> AnyView + Send + 'static) -> AnyView {
     deferred(is_needed, Box::new(build))
 }
 
@@ -102,7 +102,7 @@ pub fn rows(keys: Live<Vec<Row>>, build: Arc<dyn Fn(Row) -> AnyView + Send + Syn
 }
 
 /// Clears a signal's subscribers, including those that have left the page. The remaining ones run again and resubscribe.
-pub fn clear_subscribers(signal: &dyn Source) {
+pub(crate) fn clear_subscribers(signal: &dyn Source) {
     signal.mark_dirty();
     signal.clear_subscribers();
 }
@@ -110,7 +110,7 @@ pub fn clear_subscribers(signal: &dyn Source) {
 /// A placeholder for an element whose server-rendered content stays. The browser neither renders nor hydrates that
 /// content.
 #[cfg(not(feature = "ssr"))]
-pub fn as_drawn(class: &'static str) -> AnyView {
+pub(crate) fn as_drawn(class: &'static str) -> AnyView {
     view! { <div class=class inner_html=String::new()></div> }.into_any()
 }
 
@@ -127,7 +127,7 @@ pub fn fixed(class: &'static str, _: impl FnOnce() -> AnyView) -> AnyView {
 }
 
 /// Runs `act`, and runs it again whenever a signal that it reads changes. Does nothing on the server.
-pub fn effect(act: impl FnMut() + 'static) {
+pub(crate) fn effect(act: impl FnMut() + 'static) {
     boxed_effect(Box::new(act));
 }
 
@@ -152,6 +152,6 @@ where
 }
 
 /// Creates a click handler that ignores the event.
-pub fn press(act: impl Fn() + 'static) -> Press {
+pub(crate) fn press(act: impl Fn() + 'static) -> Press {
     Box::new(move |_| act())
 }

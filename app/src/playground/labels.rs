@@ -1,5 +1,7 @@
 //! Holds the labels that the playground shares with exercises, incidents and the reports of `interleave test`.
 
+#![expect(missing_docs, reason = "a label says what it is")]
+
 use crate::ui::units::count;
 
 pub(crate) const TITLE: &str = "SQL playground";
@@ -26,7 +28,7 @@ pub const ERRORS: &str = "Errors in all interleavings";
 pub const COVERAGE: &str = "What this result covers";
 
 /// The databases, by name and title.
-pub const DATABASES: [(&str, &str); 3] =
+pub(crate) const DATABASES: [(&str, &str); 3] =
     [("sqlite", "SQLite"), ("postgres", "PostgreSQL"), ("mysql", "MySQL")];
 
 /// A database's title.
@@ -35,19 +37,13 @@ pub fn database(name: &str) -> &str {
 }
 
 /// A database in a list.
-pub fn database_option(name: &str, is_available: bool) -> String {
+pub(crate) fn database_option(name: &str, is_available: bool) -> String {
     [database(name), if is_available { "" } else { " (not available)" }].concat()
 }
 
 /// A number of interleavings.
-pub fn interleavings(runs: u64) -> String {
+pub(crate) fn interleavings(runs: u64) -> String {
     count(runs, "interleaving", "interleavings")
-}
-
-/// The invariants that do not hold.
-pub fn violated(names: &[String]) -> String {
-    let names: Vec<String> = names.iter().map(|name| format!("\u{201c}{name}\u{201d}")).collect();
-    format!("Violated: {}.", names.join(", "))
 }
 
 /// A reason not to trust the runs, with its advice.
@@ -55,13 +51,8 @@ pub fn doubt(line: usize, message: &str) -> String {
     format!("Line {line}: {}.", message.trim_end_matches('.'))
 }
 
-/// Below a table that is cut off.
-pub fn more_rows(shown: usize) -> String {
-    format!("Only the first {shown} rows are shown.")
-}
-
 /// A session's button in manual mode.
-pub fn session_button(name: &str, can_move: bool, is_waiting: bool) -> String {
+pub(crate) fn session_button(name: &str, can_move: bool, is_waiting: bool) -> String {
     match (can_move, is_waiting) {
         (true, _) => format!("Step {name}"),
         (false, true) => format!("{name} is waiting"),

@@ -1,7 +1,7 @@
 //! Renders the list of recipes and each recipe on the server.
 
 pub mod content;
-pub mod highlight;
+mod highlight;
 pub mod links;
 
 use leptos::prelude::*;

@@ -2,10 +2,10 @@
 
 pub mod index;
 pub mod rank;
-pub mod related;
-pub mod scores;
-pub mod terms;
-pub mod vocabulary;
+mod related;
+mod scores;
+mod terms;
+mod vocabulary;
 
 use std::sync::Arc;
 
@@ -36,17 +36,13 @@ const EXAMPLES: [&str; 7] = [
 pub(crate) const TERM: &str = "Glossary";
 /// The kind of a lesson hit.
 pub(crate) const LESSON: &str = "Lesson";
-/// The title of the list of labs.
-pub(crate) const LABS: &str = "Labs";
-/// Opens a scenario and runs its classic failure.
-pub(crate) const BREAK: &str = "Break it";
 
 /// The address of this page.
 pub const PAGE: &str = "/search";
 /// The key of the query in its address.
-pub const QUERY_KEY: &str = "q";
+pub(crate) const QUERY_KEY: &str = "q";
 /// The longest query, in characters; the rest is ignored.
-pub const QUERY_CHARS_MAX: usize = 200;
+pub(crate) const QUERY_CHARS_MAX: usize = 200;
 /// The most results on the page.
 const RESULTS_MAX: usize = 30;
 /// The test id of each result.

@@ -36,12 +36,12 @@ pub fn query() -> Pairs {
 }
 
 /// Returns the value that a key had when the page was opened.
-pub fn initial_value(key: &str) -> Option<String> {
+pub(crate) fn initial_value(key: &str) -> Option<String> {
     value(&query(), key)
 }
 
 /// Whether the page was opened with `detail=all`, so that everything that can be collapsed starts open.
-pub fn opens_all() -> bool {
+pub(crate) fn opens_all() -> bool {
     initial_value(DETAIL_KEY).as_deref() == Some(ALL_DETAIL)
 }
 
@@ -57,7 +57,7 @@ pub fn value(pairs: &[(String, String)], key: &str) -> Option<String> {
 }
 
 /// Parses the view of a run from a query.
-pub fn parse_view(pairs: &[(String, String)]) -> ViewState {
+pub(crate) fn parse_view(pairs: &[(String, String)]) -> ViewState {
     let number = |key| value(pairs, key)?.parse().ok();
     let picture = View::named(&value(pairs, PICTURE_KEY).unwrap_or_default());
     ViewState { shown: number(SHOWN_KEY), picked: number(PICKED_KEY), lit: Vec::new(), picture }
@@ -76,7 +76,7 @@ pub fn pairs(look: &ViewState, is_presented: bool) -> Pairs {
 
 /// Keeps the URL up to date. A change of `subject`, which says what the page shows, is applied at once; changes of
 /// `view` are throttled.
-pub fn keep_updated(subject: LivePairs, view: LivePairs) {
+pub(crate) fn keep_updated(subject: LivePairs, view: LivePairs) {
     let update_trigger = RwSignal::new(());
     let is_due = StoredValue::new(false);
     let schedule_update = move || {

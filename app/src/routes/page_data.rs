@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 /// The most runs in a comparison. Each needs a diagram that is still readable.
 pub const COMPARED_MAX: usize = 6;
 /// The id of the script element that holds the [`super::route::Visit`].
-pub const VISIT_ELEMENT: &str = "visit";
+pub(crate) const VISIT_ELEMENT: &str = "visit";
 
 /// The data that a page shows.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

@@ -8,7 +8,7 @@ use crate::routes::address::Pairs;
 /// The path of the list of exercises. An exercise's path adds its name.
 pub const EXERCISES: &str = "/exercises";
 /// The path of the page about testing a service.
-pub const SERVICES: &str = "/services";
+pub(crate) const SERVICES: &str = "/services";
 
 /// The kinds of page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,8 +1,5 @@
 //! Checks the rules that clippy does not have, by reading the sources as text: headers, imports, registries and paths.
 
-#[path = "house_rules/texts.rs"]
-mod texts;
-
 use std::fs;
 use std::path::{Path, PathBuf};
 

@@ -86,9 +86,9 @@ fn side(dialogs: Dialogs, result: &ActionResult, is_latest: bool) -> AnyView {
     let (guards, is_fixed) = (guards(result), is_fixed(result));
     let (outcome, verdict) = triggers::verdict(result);
     let outcome = match outcome {
-        OrdersState::Broken => result_side::OrdersState::Broken,
-        OrdersState::Intact => result_side::OrdersState::Intact,
-        OrdersState::Waiting => result_side::OrdersState::Waiting,
+        OrdersState::Broken => result_side::Outcome::Broken,
+        OrdersState::Intact => result_side::Outcome::Intact,
+        OrdersState::Waiting => result_side::Outcome::Waiting,
     };
     let why = |id| Button::new(testids::RESULT_WHY, WHY).on_press(move || why::open(dialogs, id)).into_any();
     let button = result.evidence.first().copied().map(why);

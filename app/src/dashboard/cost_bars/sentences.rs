@@ -1,7 +1,7 @@
 //! Holds the texts of Compare locks. A conclusion states only what the comparison's rows show.
 
 use model::shop::Stock;
-use model::shop::comparison::{CHECK_MS, CLIENTS, CONTENDED, Comparison, Measurement, Pace, Reason, SPREAD};
+use model::shop::comparison::{CHECK_MS, CLIENTS, CONTENDED, Comparison, Pace, Reason, SPREAD};
 
 use crate::dashboard::text::{many, protections};
 
@@ -93,6 +93,8 @@ fn against_row_lock(comparison: &Comparison, stock: Stock, products: u64, pace: 
 
 #[cfg(test)]
 mod tests {
+    use model::shop::comparison::Measurement;
+
     use model::shop::comparison::{STOCKS, WORKLOADS};
 
     use super::*;

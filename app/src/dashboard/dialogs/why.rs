@@ -1,6 +1,6 @@
 //! Explains one anomaly in a dialog, and offers the fix.
 
-pub mod afterwards;
+pub(crate) mod afterwards;
 mod evidence;
 
 use leptos::prelude::*;

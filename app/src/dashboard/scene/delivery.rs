@@ -2,10 +2,10 @@
 //!
 //! The style is `style/pages/delivery.css`.
 
-pub mod control;
-pub mod picture;
-pub mod record;
-pub mod sentences;
+mod control;
+mod picture;
+mod record;
+mod sentences;
 
 use leptos::prelude::*;
 

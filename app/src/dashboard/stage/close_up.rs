@@ -6,19 +6,19 @@ mod grid;
 mod order;
 mod shapes;
 
-pub mod buyers;
-pub mod copies;
-pub mod dead_letter;
-pub mod dual_write;
-pub mod lock_service;
-pub mod outage;
-pub mod overtaking;
-pub mod payment;
-pub mod race;
-pub mod read_back;
-pub mod replay;
-pub mod retry;
-pub mod writers;
+pub(crate) mod buyers;
+pub(crate) mod copies;
+pub(crate) mod dead_letter;
+pub(crate) mod dual_write;
+pub(crate) mod lock_service;
+pub(crate) mod outage;
+pub(crate) mod overtaking;
+pub(crate) mod payment;
+pub(crate) mod race;
+pub(crate) mod read_back;
+pub(crate) mod replay;
+pub(crate) mod retry;
+pub(crate) mod writers;
 
 use model::shop::StepKind;
 

@@ -19,6 +19,7 @@ pub(crate) const WAITED: &str = "waited";
 
 pub(crate) const LOCK_SERVICE: &str = "lock service";
 
+pub(crate) const REPAIRED: &str = "repaired";
 pub(crate) const APPLIED: &str = "applied";
 
 pub(crate) const NEW_ID: &str = "id is new";

@@ -57,7 +57,7 @@ pub const fn status(version: u8) -> &'static str {
     }
 }
 
-fn quoted(version: u8) -> String {
+pub(crate) fn quoted(version: u8) -> String {
     format!("\u{201c}{}\u{201d}", status(version))
 }
 
@@ -90,11 +90,11 @@ pub struct Caption {
 }
 
 impl Caption {
-    fn about(self, order: u64) -> Self {
+    pub(crate) fn about(self, order: u64) -> Self {
         Self { order: Some(order), ..self }
     }
 
-    fn running(self) -> Self {
+    pub(crate) fn running(self) -> Self {
         Self { is_running: true, ..self }
     }
 }
@@ -118,11 +118,11 @@ impl EventName {
         Self { order, version: step.version.unwrap_or(1), is_cancelled: step.cancelled }
     }
 
-    const fn status(self) -> &'static str {
+    pub(crate) const fn status(self) -> &'static str {
         if self.is_cancelled { "cancelled" } else { status(self.version) }
     }
 
-    fn quoted(self) -> String {
+    pub(crate) fn quoted(self) -> String {
         format!("\u{201c}{}\u{201d}", self.status())
     }
 

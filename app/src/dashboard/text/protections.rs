@@ -4,12 +4,7 @@ use model::shop::{Protection, Stock};
 
 use crate::ui::units::count;
 
-pub(crate) const RELAY: &str = "Relay";
-pub(crate) const RESULTS: &str = "Results";
-
-pub(crate) const ORDERS: &str = "orders";
 pub(crate) const UNSENT: &str = "waiting";
-pub(crate) const LAG: &str = "lag";
 
 pub(crate) const UNREACHABLE: &str = "Unreachable";
 pub(crate) const IS_DRAINING: &str = "Draining";

@@ -29,7 +29,7 @@ pub fn outage(result: &ActionResult, link: Link) -> String {
     format!("the {} is {}", link.name(), if result.ongoing { "unreachable" } else { "back" })
 }
 
-const fn position(is_on: bool) -> &'static str {
+pub(crate) const fn position(is_on: bool) -> &'static str {
     if is_on { "on" } else { "off" }
 }
 

@@ -21,7 +21,9 @@ pub use self::canvas::Painter;
 use self::canvas::{LivePicture, watch};
 use self::caption::Caption;
 use self::code::Code;
-pub use self::legend::{Legend, LegendItems};
+pub use self::legend::Legend;
+#[cfg(feature = "ssr")]
+pub use self::legend::LegendItems;
 use self::overview::Overview;
 pub(crate) use self::overview::small_picture;
 pub use self::screen_reader::Spoken;

@@ -1,7 +1,7 @@
 //! Shows the journal's entries as a virtual list that renders only the visible rows.
 
-pub(crate) mod filter;
-pub mod rows;
+mod filter;
+mod rows;
 
 use std::sync::Arc;
 use std::time::Duration;

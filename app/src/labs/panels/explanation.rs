@@ -70,12 +70,12 @@ pub fn next(replay: Replay) -> Vec<(String, Spec)> {
 }
 
 /// Returns the HTML about invariants that held in this run but are known to break (tracked).
-pub fn luck(replay: Replay) -> String {
+pub(crate) fn luck(replay: Replay) -> String {
     part(replay, 3).unwrap_or_default()
 }
 
 /// Returns the entries at which a protection took effect, each with a short label (tracked).
-pub fn saves(replay: Replay) -> Vec<(u64, String)> {
+pub(crate) fn saves(replay: Replay) -> Vec<(u64, String)> {
     let saved = |line: &str| {
         line.split_once(' ').and_then(|(seq, words)| Some((seq.parse().ok()?, words.to_owned())))
     };
@@ -88,12 +88,12 @@ pub(crate) fn doubt(replay: Replay) -> Option<String> {
 }
 
 /// Whether an invariant held in this run but is known to break (tracked).
-pub fn was_luck(replay: Replay, invariant: &str) -> bool {
+pub(crate) fn was_luck(replay: Replay, invariant: &str) -> bool {
     luck(replay).contains(&[" ", invariant, " "].concat())
 }
 
 /// Whether the explanation says that this run lacked a condition for breaking the invariant (tracked).
-pub fn takes_more(replay: Replay, invariant: &str) -> bool {
+pub(crate) fn takes_more(replay: Replay, invariant: &str) -> bool {
     let name = [" ", invariant, " "].concat();
     luck(replay)
         .split("</p>")

@@ -1,6 +1,6 @@
 //! Shows a run's metrics.
 
-pub mod labels;
+pub(crate) mod labels;
 
 use leptos::prelude::*;
 use model::journal::metrics::Metrics;

@@ -1,7 +1,6 @@
 //! Shows the outbox's rows and the status of each.
 
 use leptos::prelude::*;
-use model::journal::event::Record;
 use model::view::fold::{FoldedRun, Outbox, OutboxRow, OutboxRowStatus};
 
 use crate::labs::state::replay::Replay;

@@ -33,11 +33,11 @@ pub const RUN_KEY: &str = "run";
 /// Sent by a form that is submitted before hydration; the run then starts as soon as the page is hydrated.
 pub const START_KEY: &str = "start";
 /// The key that opens a page as a presentation.
-pub const PRESENT_KEY: &str = "present";
+pub(crate) const PRESENT_KEY: &str = "present";
 /// The key of the number of entries that are shown.
-pub const SHOWN_KEY: &str = "shown";
+pub(crate) const SHOWN_KEY: &str = "shown";
 /// The key of the selected entry.
-pub const PICKED_KEY: &str = "picked";
+pub(crate) const PICKED_KEY: &str = "picked";
 /// The key of the kind of diagram.
 pub const PICTURE_KEY: &str = "picture";
 /// Names a challenge in a lab's address. The server redirects to that challenge's page.
@@ -47,11 +47,11 @@ pub(crate) const SYMPTOM_KEY: &str = "symptom";
 /// Names the subject whose strip a page shows. It is not part of a spec either.
 pub(crate) const SUBJECT_KEY: &str = "subject";
 /// Names the section of a lab that is open at first.
-pub const SECTION_KEY: &str = "section";
+pub(crate) const SECTION_KEY: &str = "section";
 /// With the value [`ALL_DETAIL`], a lab opens every group of settings and every section.
-pub const DETAIL_KEY: &str = "detail";
+pub(crate) const DETAIL_KEY: &str = "detail";
 /// The only value of [`DETAIL_KEY`] that has an effect.
-pub const ALL_DETAIL: &str = "all";
+pub(crate) const ALL_DETAIL: &str = "all";
 
 /// The most rounds in which invalid values are removed from a query before all of it is discarded. Removing one value
 /// can make another invalid.
@@ -186,7 +186,7 @@ impl Draft {
 }
 
 /// Returns the query key of the field that an error names.
-pub fn key_of(fault: &FieldError) -> &str {
+pub(crate) fn key_of(fault: &FieldError) -> &str {
     match fault.field.as_str() {
         "schedule.kind" => "schedule",
         field if field.starts_with("schedule.choices") => "choices",

@@ -105,11 +105,6 @@ impl Journal {
         self.entries.len()
     }
 
-    /// Whether no entry is loaded.
-    pub fn is_empty(&self) -> bool {
-        self.entries.is_empty()
-    }
-
     /// Returns all loaded entries.
     pub fn entries(&self) -> &[Entry] {
         &self.entries

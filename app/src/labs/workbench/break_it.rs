@@ -9,7 +9,6 @@ use crate::labs::state::draft::START_KEY;
 use crate::labs::state::replay::PICKED;
 use crate::platform::browser;
 use crate::platform::reactive::piece;
-use crate::reference::search;
 
 /// The recording of the scenario's classic failure.
 #[component]
@@ -47,7 +46,7 @@ pub fn BreakIt(workbench: Workbench) -> impl IntoView {
         Some(view! {
             <div class="break-it">
                 <a class="button primary" href=format!("{address}&{START_KEY}=1") data-testid="break-it" on:click=start>
-                    {search::BREAK}
+                    "Break it"
                 </a>
                 <p>"Watch this lab's failure, then replay it with the fix."</p>
             </div>

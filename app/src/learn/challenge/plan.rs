@@ -3,7 +3,7 @@
 //! The steps come from real runs, so the list cannot differ from the strategy's code.
 
 use leptos::prelude::*;
-use model::journal::event::{Effect, Entry, Event, Sql};
+use model::journal::event::{self, Entry, Event, Sql};
 use model::spec::names::RESERVATIONS;
 
 use super::board::{Actor, Board};
@@ -181,7 +181,7 @@ fn result_text(executions: &[&Entry]) -> Option<String> {
         Event::Looked { .. }
         | Event::Conflict { .. }
         | Event::Fenced { .. }
-        | Event::Stored { effect: Effect::Unchanged, .. } => "0 rows".to_owned(),
+        | Event::Stored { effect: event::Effect::Unchanged, .. } => "0 rows".to_owned(),
         Event::Blocked { .. } | Event::Queued { .. } => "waits".to_owned(),
         Event::LeaseRefused { .. } => "refused".to_owned(),
         Event::EngineRefused { code, .. } => format!("error {code}"),

@@ -13,7 +13,7 @@ pub fn play_address(name: &str) -> String {
 }
 
 /// Returns an invariant's title.
-pub fn invariant_title(invariant: &str, catalog: CatalogHandle) -> String {
+pub(crate) fn invariant_title(invariant: &str, catalog: CatalogHandle) -> String {
     let title = |card: &model::spec::catalog::InvariantCard| card.title.clone();
     catalog.with_value(|catalog| catalog.invariant(invariant).map_or_else(|| invariant.to_owned(), title))
 }

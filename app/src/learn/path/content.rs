@@ -1,7 +1,7 @@
 //! Holds the texts that lead along the learning path.
 
-pub mod predictions;
-pub mod summary;
+pub(crate) mod predictions;
+pub(crate) mod summary;
 
 pub const SCENE: &str = "Scene";
 

@@ -30,8 +30,6 @@ pub const LEASE_EXPIRES: &str = "lease expires";
 pub const TIME_PASSES: &str = "time passes";
 /// A listener gets a notification.
 pub const IS_NOTIFIED: &str = "is notified";
-/// What a level counts.
-pub const ROWS: &str = "rows";
 /// What it counts if the earlier rows are not known.
 pub const NEW_ROWS: &str = "new rows";
 /// Stands for an anomaly without a name.

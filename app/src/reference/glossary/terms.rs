@@ -26,7 +26,7 @@ pub struct Term {
 }
 
 /// The sections, each with its heading.
-pub const SECTIONS_OF_TERMS: [(&str, &[Term]); 3] = [
+pub(crate) const SECTIONS_OF_TERMS: [(&str, &[Term]); 3] = [
     ("Transactions and locks", concurrency::TERMS),
     ("Messages, duplicates and the outbox", messaging::TERMS),
     ("Interleave", lab::TERMS),

@@ -14,9 +14,9 @@ pub const TITLE: &str = "Recipes";
 pub const ABOUT: &str = "The fixes from the labs, as code for your own service: a PostgreSQL schema, the SQL, and a short \
     handler in TypeScript, Python, Java and Go.";
 /// The link from a strategy or a lesson.
-pub const TAKE_HOME: &str = "Recipe in four languages";
+pub(crate) const TAKE_HOME: &str = "Recipe in four languages";
 /// The kind of a search hit.
-pub const KIND: &str = "Recipe";
+pub(crate) const KIND: &str = "Recipe";
 
 /// Each level, with the result that `app/recipes/tests/test_recipes.py` requires of every recipe in every language.
 pub(crate) const LEVEL_RESULTS: [(&str, &str); 3] =
@@ -28,7 +28,7 @@ pub(crate) const OWN_LEVELS: [(&str, &str); 2] = [
     ("idempotency-keys", "The transaction that records the charge sets READ COMMITTED itself."),
 ];
 /// The button beside a file.
-pub const COPY: &str = "Copy";
+pub(crate) const COPY: &str = "Copy";
 
 /// The link to a recipe, and its page's title.
 pub fn named(title: &str) -> String {
@@ -46,7 +46,7 @@ pub(crate) fn scene(title: &str) -> String {
 }
 
 /// The accessible name of a file's button.
-pub fn copy(file: &str) -> String {
+pub(crate) fn copy(file: &str) -> String {
     format!("{COPY} {file}")
 }
 

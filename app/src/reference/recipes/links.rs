@@ -27,7 +27,7 @@ pub const STRATEGIES: &[(&str, &str)] = &[
 ];
 
 /// The name of a strategy's recipe.
-pub fn of_strategy(scenario: &str, strategy: &str) -> Option<&'static str> {
+pub(crate) fn of_strategy(scenario: &str, strategy: &str) -> Option<&'static str> {
     let found = STRATEGIES.iter().find(|(path, _)| path.split_once('/') == Some((scenario, strategy)));
     found.map(|(_, recipe)| *recipe)
 }

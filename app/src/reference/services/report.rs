@@ -60,7 +60,7 @@ struct ChangedCell {
 }
 
 /// Renders only the verdict, with a link to its fix.
-pub(in crate::routes) fn verdict() -> AnyView {
+pub(crate) fn verdict() -> AnyView {
     let Ok(Report { summary, .. }) = serde_json::from_str(SAVED) else { return ().into_any() };
     view! {
         <p class="quiet" data-testid="report-verdict">
@@ -72,7 +72,7 @@ pub(in crate::routes) fn verdict() -> AnyView {
 }
 
 /// Renders the command, the verdict with its cause and fix, and the steps.
-pub(in crate::routes) fn show() -> AnyView {
+pub(crate) fn show() -> AnyView {
     // A unit test reads the file too, so a build that passes its tests always has a report.
     let Ok(Report { summary, changes }) = serde_json::from_str(SAVED) else { return ().into_any() };
     let mut trace = Trace { lanes: summary.lanes, ..Trace::default() };

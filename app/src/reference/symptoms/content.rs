@@ -19,10 +19,10 @@ pub const INVITATION: &str = "Debugging an incident? ";
 pub const ABOUT: &str = "Find what you saw in production. Each symptom has a likely cause and a fix. Most have a run \
     that reproduces it on a real database, and code to take home.";
 /// The kind of a search hit.
-pub const KIND: &str = "Symptom";
+pub(crate) const KIND: &str = "Symptom";
 
 /// Says that this server lacks the database of a symptom's runs.
-pub fn needs(database: &str, remedy: &str) -> String {
+pub(crate) fn needs(database: &str, remedy: &str) -> String {
     format!("These runs need {database}. {remedy}")
 }
 

@@ -4,7 +4,7 @@ use model::shop::{StepKind, TraceStep};
 
 use crate::dashboard::stage::sentences::status;
 
-fn quoted(version: u8) -> String {
+pub(super) fn quoted(version: u8) -> String {
     format!("\u{201c}{}\u{201d}", status(version))
 }
 

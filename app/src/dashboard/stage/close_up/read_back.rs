@@ -13,7 +13,6 @@ use crate::dashboard::stage::picture::{Picture, Place};
 use crate::dashboard::stage::scene::{OrderStep, Scene};
 use crate::dashboard::stage::sentences::{self, Tone};
 use crate::dashboard::stage::sprite::Sprite;
-use crate::dashboard::text::repairs::labels;
 
 const PLACED: u8 = 1;
 
@@ -44,14 +43,14 @@ fn draw(scene: &Scene, picture: &Picture, is_cut: bool) -> Vec<Sprite> {
     let [write, between, read] = Grid::WHOLE.rows([Size::TRAIL.titled(), Size::RETURN, Size::TRAIL.titled()]);
     let (source, view, queue, consumer) =
         (tables.at(write), tables.at(read), transport.at(write), transport.at(read));
-    sheet.part(buyer.at(write.to(read)), labels::BUYER);
+    sheet.part(buyer.at(write.to(read)), "buyer");
     sheet.table(source, Tone::Plain, ORDERS);
     sheet.table(view, Tone::Plain, VIEW);
-    sheet.lane(queue, Tone::Plain, labels::ON_ITS_WAY);
+    sheet.lane(queue, Tone::Plain, "on its way");
     sheet.part(consumer, CONSUMER);
     if scene.is_unplayed(picture) {
         sheet.plan(&[(buyer.at(write), ORDER), (call.at(write), WRITE)], source.entry());
-        sheet.plan(&[(buyer.at(read), labels::MY_ORDERS), (call.at(read), READ)], view.entry());
+        sheet.plan(&[(buyer.at(read), "My orders"), (call.at(read), READ)], view.entry());
         sheet.plan(&[(queue, sentences::EVENT)], consumer.top());
         sheet.no_rows(source);
         sheet.no_rows(view);
@@ -68,7 +67,7 @@ fn draw(scene: &Scene, picture: &Picture, is_cut: bool) -> Vec<Sprite> {
     };
     let name = chip.name().chip(true);
     sheet.trail(Tone::Good, buyer.at(write).exit(), source.entry());
-    sheet.mark(call.at(write), Tone::Good, labels::WRITES);
+    sheet.mark(call.at(write), Tone::Good, "1. writes");
     sheet.row(source, format!("order-{order}"), order, &name, false);
     sheet.dashed_trail(Tone::Plain, source.exit(), queue.entry());
 
@@ -77,20 +76,20 @@ fn draw(scene: &Scene, picture: &Picture, is_cut: bool) -> Vec<Sprite> {
         sheet.imprint(queue, order, &name);
         sheet.dashed_trail(Tone::Plain, queue.bottom(), consumer.top());
     } else if is_cut && chip.place.is_unpublished() {
-        sheet.mark(transport.at(between), Tone::Bad, labels::BROKER_DOWN);
+        sheet.mark(transport.at(between), Tone::Bad, "broker down");
     }
     if chip.place == Place::Applied {
         sheet.event(view, chip, &name);
         sheet.dashed_trail(Tone::Plain, consumer.entry(), view.exit());
         let is_late = picture.read.as_ref().is_some_and(|read| read.kind == StepKind::ViewMissed);
-        sheet.station(consumer, if is_late { labels::APPLIES_LATE } else { labels::APPLIES });
+        sheet.station(consumer, if is_late { "3. too late" } else { "3. applies it" });
         if is_late {
-            sheet.note(view.below(), Tone::Bad, labels::AFTER_THE_READ);
+            sheet.note(view.below(), Tone::Bad, "after the read");
         }
         order::view_row(&mut sheet, view, picture, order, true);
     } else {
         sheet.event(if is_delivered { consumer } else { queue }, chip, &name);
-        sheet.note(view, Tone::Plain, labels::NO_ROW);
+        sheet.note(view, Tone::Plain, "no row");
     }
     draw_read(&mut sheet, picture, buyer.at(read), call.at(read));
     sheet.sprites
@@ -99,15 +98,15 @@ fn draw(scene: &Scene, picture: &Picture, is_cut: bool) -> Vec<Sprite> {
 /// Draws the read's trail, and the answer on the buyer's screen.
 fn draw_read(sheet: &mut Sheet, picture: &Picture, screen: Cell, call: Cell) {
     let Some(read) = &picture.read else { return };
-    let waited = labels::waited(read.wait_ms.unwrap_or(0));
+    let waited = format!("2. waited {:.1} s", f64::from(read.wait_ms.unwrap_or(0)) / 1_000.0);
     let (tone, step, answer) = match read.kind {
-        StepKind::ViewMissed => (Tone::Bad, labels::READS_NOTHING, labels::NO_ORDERS),
-        StepKind::ViewFound => (Tone::Good, waited.as_str(), labels::ONE_ORDER),
-        StepKind::ViewTimedOut => (Tone::Plain, waited.as_str(), labels::TRY_LATER),
-        _ => (Tone::Plain, labels::WAITS, labels::LOADING),
+        StepKind::ViewMissed => (Tone::Bad, "2. reads: no row", "No orders yet"),
+        StepKind::ViewFound => (Tone::Good, waited.as_str(), "1 order"),
+        StepKind::ViewTimedOut => (Tone::Plain, waited.as_str(), "503: try later"),
+        _ => (Tone::Plain, "2. waits for v1", "Loading\u{2026}"),
     };
     sheet.trail(tone, call.exit(), screen.exit());
     sheet.mark(call, tone, step);
-    sheet.note(screen.above(), Tone::Plain, labels::MY_ORDERS);
+    sheet.note(screen.above(), Tone::Plain, "My orders");
     sheet.mark(screen, tone, answer);
 }

@@ -7,13 +7,14 @@ use super::CloseUp;
 use super::grid::{Cell, Grid, Size};
 use super::order::{self, select_main};
 use super::shapes::Sheet;
+use crate::dashboard::stage::labels::REPAIRED;
 use crate::dashboard::stage::labels::{APPLIED, CONSUMER, SHIPS_AGAIN};
 use crate::dashboard::stage::layout::Zone;
 use crate::dashboard::stage::picture::{EventChip, LAST_VERSION, Picture, Place};
 use crate::dashboard::stage::scene::Scene;
 use crate::dashboard::stage::sentences::{self, Tone};
 use crate::dashboard::stage::sprite::Sprite;
-use crate::dashboard::text::repairs::labels;
+use crate::dashboard::text::many;
 
 pub const INTO_CONSUMERS: CloseUp = CloseUp {
     zones: &[Zone::Outbox, Zone::Consumers, Zone::Results],
@@ -43,7 +44,7 @@ fn draw(scene: &Scene, picture: &Picture, is_view_only: bool) -> Vec<Sprite> {
     let rows = events.split(LAST_VERSION.into());
     let (view, shipments) = (tables.at(events), tables.at(foot));
     let (title, has_gate, gate_name) = match (is_view_only, scene.protections.is_on(Protection::Dedup)) {
-        (true, _) => (labels::VIEW_HANDLER, true, sentences::VERSION_GATE),
+        (true, _) => ("view handler", true, sentences::VERSION_GATE),
         (false, true) => (CONSUMER, true, sentences::INBOX_GATE),
         (false, false) => (CONSUMER, false, sentences::NO_INBOX),
     };
@@ -82,7 +83,7 @@ fn draw(scene: &Scene, picture: &Picture, is_view_only: bool) -> Vec<Sprite> {
                 sheet.note(
                     handling.below(),
                     Tone::Plain,
-                    if is_view_only { labels::NOT_NEWER } else { sentences::DROPPED },
+                    if is_view_only { "not newer" } else { sentences::DROPPED },
                 );
                 handling
             }
@@ -103,16 +104,16 @@ fn draw_tables(sheet: &mut Sheet, picture: &Picture, order: u64, view: Cell, shi
     let tone = if parcels > 1 { Tone::Bad } else { Tone::Plain };
     sheet.table(shipments, tone, SHIPMENTS);
     if parcels > 0 {
-        sheet.mark(shipments, tone.max(Tone::Good), &labels::parcels(parcels));
+        sheet.mark(shipments, tone.max(Tone::Good), &many(parcels as u64, "parcel", "parcels"));
     }
 
     sheet.table(view, Tone::Plain, VIEW);
     order::view_row(sheet, view, picture, order, false);
     let has_ended = replayed(picture, order, LAST_VERSION).is_some_and(|chip| chip.place.is_handled());
     match (picture.tables.view_of(order).is_some_and(|row| row.is_wrong()), has_ended) {
-        (true, false) => sheet.mark(view.below(), Tone::Bad, labels::STALE),
-        (true, true) => sheet.mark(view.below(), Tone::Bad, labels::STILL_STALE),
-        (false, true) => sheet.mark(view.below(), Tone::Good, labels::REPAIRED),
+        (true, false) => sheet.mark(view.below(), Tone::Bad, "stale"),
+        (true, true) => sheet.mark(view.below(), Tone::Bad, "still stale"),
+        (false, true) => sheet.mark(view.below(), Tone::Good, REPAIRED),
         (false, false) => {}
     }
 }

@@ -1,11 +1,11 @@
 //! Draws the shapes of which all close-ups are composed: box, lane, gate, table and trail, with their chips and labels.
 
 use super::grid::{Cell, Row};
+use crate::dashboard::stage::labels::REPAIRED;
 use crate::dashboard::stage::layout::{Both, Point};
 use crate::dashboard::stage::picture::{EventChip, StockLine};
 use crate::dashboard::stage::sentences::{self, Tone};
 use crate::dashboard::stage::sprite::Sprite;
-use crate::dashboard::text::repairs::labels::REPAIRED;
 
 /// The stock row with which the shop begins a scene. A browser test compares it with a played one.
 const STARTING_PRODUCT: &str = "console";

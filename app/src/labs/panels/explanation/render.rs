@@ -241,7 +241,7 @@ fn sentence_item(sentence: &Sentence) -> AnyView {
 }
 
 /// Splits a sentence into entry numbers (`Ok`) and the texts between them (`Err`).
-pub fn pieces(text: &str) -> impl Iterator<Item = Result<u64, &str>> {
+pub(crate) fn pieces(text: &str) -> impl Iterator<Item = Result<u64, &str>> {
     text.split(['[', ']']).enumerate().filter(|(_, part)| !part.is_empty()).map(|(index, part)| {
         let seq = part.parse().ok().filter(|_| index % 2 == 1);
         seq.ok_or(part)

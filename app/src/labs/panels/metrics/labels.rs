@@ -1,7 +1,5 @@
 //! Texts for a run's metrics.
 
-use model::journal::metrics::Metrics;
-
 use crate::ui::units::count;
 
 /// The heading.
