@@ -140,7 +140,9 @@ fn WorkbenchBody(
 fn Head(workbench: Workbench, title: String) -> impl IntoView {
     let catalog = workbench.form.catalog;
     let comparison = attribute(move || {
-        workbench.to_compare().map(|spec| catalog.with_value(|catalog| compare::address_of(&spec, catalog)))
+        workbench
+            .spec_to_compare()
+            .map(|spec| catalog.with_value(|catalog| compare::address_of(&spec, catalog)))
     });
     view! {
         <div class="page-head">

@@ -98,7 +98,7 @@ pub(crate) fn weighted_fragments(statements: &[Sql]) -> Vec<(Weight, String)> {
     fragments
 }
 
-/// Like [`weighted_fragments`], but replaces each stretch of bookkeeping with an ellipsis.
+/// Like `weighted_fragments`, but replaces each stretch of bookkeeping with an ellipsis.
 pub fn shortened(statements: &[Sql]) -> Vec<(Weight, String)> {
     let mut fragments = weighted_fragments(statements);
     fragments.dedup_by(|next, last| {

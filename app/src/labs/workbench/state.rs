@@ -375,7 +375,7 @@ impl Workbench {
 
     /// The form's spec for the comparison, with the recorded steps of a manual run or of a live run with manual faults
     /// (tracked).
-    pub fn to_compare(&self) -> Option<Spec> {
+    pub fn spec_to_compare(&self) -> Option<Spec> {
         let spec = self.form.spec.get().ok()?;
         if let Some((_, repeated)) = self.live_replay.get().filter(|(live, _)| *live == spec) {
             return Some(repeated);

@@ -22,7 +22,7 @@ const STAGES: usize = 3;
 const PUNCTUATION: [char; 5] = ['.', ',', ';', ':', ')'];
 
 /// Renders the explanation as separated parts: the sentence above the diagram, the full text, the suggested runs for
-/// [`super::next`], the invariants that held by chance, the protections, the doubt about a run that held, and the name
+/// `next`, the invariants that held by chance, the protections, the doubt about a run that held, and the name
 /// and cause of each further violation.
 pub fn html(explanation: &Explanation) -> String {
     // Views need a reactive owner even if nothing in them changes.
