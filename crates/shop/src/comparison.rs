@@ -15,7 +15,7 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use self::workload::ScratchShop;
-use super::state::SERVICE_CONNECTIONS;
+use super::parts::SERVICE_CONNECTIONS;
 use super::{Registry, ShopError};
 use lab_runner::runs::Priority;
 

@@ -1,13 +1,15 @@
 //! Handles events: keeps `order_view` at the latest version, ships an order, and compensates a cancelled one.
 
 use std::sync::Arc;
+use std::time::Duration;
 
-use model::journal::event::{Effect, Event, Message, Record, UNREADABLE};
-use model::shop::{NoticeKind, Ordering, Process};
+use model::journal::event::{Effect, Event, Message, Record, Text, UNREADABLE};
+use model::shop::{Dedup, NoticeKind, Ordering, Process, Traffic};
 use model::spec::names::SHIPMENTS;
-use tokio::time::sleep;
+use smol_str::format_smolstr;
+use tokio::time::{Instant, sleep};
 
-use super::network::POISON;
+use super::network::{CARRIER_REFUSED, POISON};
 use super::orders::event;
 use super::protections::saga::Saga;
 use super::protections::{buffer, inbox, saga, version_check};
@@ -15,7 +17,8 @@ use super::schema::{LAST_VERSION, count, locking, order_of, row, stored, text};
 use super::triggers::{rebalance, slow_consumer};
 use super::workers::{RECONNECT_EVERY, recover};
 use super::{
-    Breakpoints, Feed, Health, Point, Progress, Results, ShopNetwork, Switches, TargetedFault, Wiring,
+    Breakpoints, Feed, Health, Journal, Mark, Point, Progress, Results, ShopNetwork, Switches, TargetedFault,
+    Wiring,
 };
 use lab_runner::backends::broker::Broker;
 use lab_runner::backends::store::StatementResult;
@@ -28,9 +31,23 @@ enum Source {
     Buffer { id: u64 },
 }
 
+/// The end of one try.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Handling {
+    Committed,
+    /// The transaction was rolled back, with the inbox's row.
+    CarrierRefused,
+}
+
+/// The name of a consumer in the journal. Consumers count from 0, and their names from 1.
+pub(crate) fn actor(consumer: u64) -> Text {
+    format_smolstr!("consumer-{}", consumer + 1)
+}
+
 /// The consumers of one shop.
 pub(crate) struct Consumers {
     flush: buffer::Flush,
+    retention: inbox::Retention,
     saga: Saga,
     network: Arc<ShopNetwork>,
     switches: Arc<Switches>,
@@ -38,14 +55,33 @@ pub(crate) struct Consumers {
     health: Arc<Health>,
     breakpoints: Arc<Breakpoints>,
     results: Arc<Results>,
+    journal: Arc<Journal>,
     feed: Arc<Feed>,
 }
 
 impl Consumers {
     pub(crate) fn new(wiring: &Wiring, saga: Saga) -> Self {
-        let Wiring { network, switches, progress, health, breakpoints, results, feed, .. } = wiring.clone();
-        let flush = buffer::Flush::default();
-        Self { flush, saga, network, switches, progress, health, breakpoints, results, feed }
+        let (flush, retention) = (buffer::Flush::default(), inbox::Retention::new(wiring));
+        let Wiring { network, switches, progress, health, breakpoints, results, journal, feed, .. } =
+            wiring.clone();
+        Self {
+            flush,
+            retention,
+            saga,
+            network,
+            switches,
+            progress,
+            health,
+            breakpoints,
+            results,
+            journal,
+            feed,
+        }
+    }
+
+    /// Has the inbox pruned at regular times, for as long as the shop runs.
+    pub(crate) async fn keep_pruning(self: Arc<Self>) {
+        self.retention.keep_time().await;
     }
 
     /// Has one consumer apply all buffered events, without waiting for the missing ones.
@@ -57,7 +93,12 @@ impl Consumers {
         loop {
             tokio::select! {
                 () = self.network.wait(consumer) => {}
-                _work = self.flush.requested() => {
+                () = self.retention.until_due() => {
+                    self.retention.prune(&mut ctx).await;
+                    continue;
+                }
+                // The first consumer is the one that never leaves.
+                _work = self.flush.requested(), if consumer == 0 => {
                     for waiting in buffer::all(&mut ctx).await {
                         self.handle_buffered(&mut ctx, &waiting).await;
                         self.results.read_again(count(&waiting, "order_id"));
@@ -77,24 +118,27 @@ impl Consumers {
         let event = &delivery.message;
         let order = order_of(&event.key).unwrap_or(0);
         if event.body.contains_key(POISON) {
-            while ctx.nack(delivery, UNREADABLE).await.is_err() {
-                sleep(RECONNECT_EVERY).await;
-            }
-            return;
+            return reject(ctx, delivery, UNREADABLE).await;
         }
+        // The work comes before the transaction. Inside it, SQLite's write lock would make the consumers take turns.
+        let began = Instant::now();
+        self.switches.sleep_until(|traffic| began + Duration::from_millis(traffic.handler_ms)).await;
         self.breakpoints.pass(order, Point::BeforeHandling(event.version)).await;
         if event.version == LAST_VERSION - 1 && self.progress.take_fault(order, TargetedFault::Stall) {
             slow_consumer::stall(&self.health, ctx, consumer, order).await;
         }
         if event.version == LAST_VERSION && self.progress.take_fault(order, TargetedFault::Rebalance) {
             self.network.topic.stall(consumer, delivery);
-            rebalance::stall(&self.health, &self.progress, ctx, consumer, order).await;
+            rebalance::stall(&self.health, &self.progress, &self.switches, ctx, consumer, order).await;
             // The consumer goes on as if the event were still its own.
-            self.handle_to_end(ctx, order, event).await;
-            self.acknowledge(ctx, consumer, order, delivery).await;
+            if self.handle_to_end(ctx, consumer, order, delivery).await {
+                self.acknowledge(ctx, consumer, order, delivery).await;
+            }
             return self.network.topic.rejoin(consumer);
         }
-        self.handle_to_end(ctx, order, event).await;
+        if !self.handle_to_end(ctx, consumer, order, delivery).await {
+            return;
+        }
         if event.version == LAST_VERSION && self.progress.take_fault(order, TargetedFault::CrashConsumer) {
             if let Err(halt) = ctx.crash_before("ack").await {
                 recover(ctx, &halt).await;
@@ -124,15 +168,41 @@ impl Consumers {
         }
     }
 
-    /// Handles a delivered event, and the buffered ones that have waited for it.
-    async fn handle_to_end(&self, ctx: &mut ActorContext, order: u64, event: &Message) {
-        self.handle_from(ctx, order, event, Source::Broker).await;
+    /// Handles a delivered event, and the buffered ones that have waited for it. False if it has become a dead letter.
+    async fn handle_to_end(
+        &self,
+        ctx: &mut ActorContext,
+        consumer: u64,
+        order: u64,
+        delivery: &Delivery,
+    ) -> bool {
+        let (event, mut tries) = (&delivery.message, 1);
+        while self.handle_from(ctx, order, event, Source::Broker).await == Handling::CarrierRefused {
+            let Traffic { handler_attempts, handler_retry_ms, .. } = self.switches.traffic();
+            let wait_ms = u32::try_from(handler_retry_ms).ok().filter(|_| tries < handler_attempts);
+            self.results.add_to_carrier_outage(order);
+            self.journal
+                .mark_event(actor(consumer), event.id.clone(), Mark::CarrierRefused { wait_ms })
+                .await;
+            if wait_ms.is_none() {
+                reject(ctx, &Delivery { attempt: tries, ..delivery.clone() }, CARRIER_REFUSED).await;
+                return false;
+            }
+            // The consumer waits in its own process, so its partition waits with it.
+            self.network.topic.keep(delivery);
+            let failed = Instant::now();
+            self.switches
+                .sleep_until(|traffic| failed + Duration::from_millis(traffic.handler_retry_ms))
+                .await;
+            tries += 1;
+        }
         if self.switches.protections().ordering == Ordering::Buffer {
             while let Some(due) = buffer::next_due(ctx, order).await {
                 self.handle_buffered(ctx, &due).await;
                 ctx.work_on(event.id.clone());
             }
         }
+        true
     }
 
     async fn handle_buffered(&self, ctx: &mut ActorContext, waiting: &Record) {
@@ -140,14 +210,27 @@ impl Consumers {
         let event = event(order, count(waiting, "version"), waiting.text("status"));
         ctx.work_on(event.id.clone());
         self.progress.opened(order);
-        self.handle_from(ctx, order, &event, Source::Buffer { id: count(waiting, "id") }).await;
+        // The broker has forgotten a buffered event, so it cannot become a dead letter, and waits for the carrier.
+        let source = Source::Buffer { id: count(waiting, "id") };
+        while self.handle_from(ctx, order, &event, source).await == Handling::CarrierRefused {
+            sleep(RECONNECT_EVERY).await;
+        }
         self.progress.closed(order, None);
     }
 
-    /// Handles one event, across any outage.
-    async fn handle_from(&self, ctx: &mut ActorContext, order: u64, event: &Message, source: Source) {
-        while let Err(halt) = self.try_to_handle(ctx, order, event, source).await {
-            recover(ctx, &halt).await;
+    /// Tries one event, across any outage of the database.
+    async fn handle_from(
+        &self,
+        ctx: &mut ActorContext,
+        order: u64,
+        event: &Message,
+        source: Source,
+    ) -> Handling {
+        loop {
+            match self.try_to_handle(ctx, order, event, source).await {
+                Ok(handling) => return handling,
+                Err(halt) => recover(ctx, &halt).await,
+            }
         }
     }
 
@@ -157,7 +240,7 @@ impl Consumers {
         order: u64,
         event: &Message,
         source: Source,
-    ) -> Result<(), Halt> {
+    ) -> Result<Handling, Halt> {
         let undo = self.saga.prepare(ctx, order, event).await?;
         let committed = self.commit_effects(ctx, order, event, source, undo.as_ref()).await;
         if let Some(undo) = undo {
@@ -174,7 +257,7 @@ impl Consumers {
         event: &Message,
         source: Source,
         undo: Option<&saga::Undo>,
-    ) -> Result<(), Halt> {
+    ) -> Result<Handling, Halt> {
         let pinned = self.switches.pin_consumers().await;
         let ordering = match source {
             Source::Broker => pinned.protections.ordering,
@@ -190,6 +273,9 @@ impl Consumers {
                         && buffer::keep_if_early(ctx, order, event, handled).await?)
             }
         };
+        if is_due && event.version == LAST_VERSION && self.health.is_carrier_down() {
+            return ctx.rollback().await.map(|()| Handling::CarrierRefused);
+        }
         if is_due {
             version_check::update_view(ctx, order, event, ordering).await?;
             if event.version == LAST_VERSION {
@@ -199,7 +285,19 @@ impl Consumers {
                 undo.return_unit(ctx, order, event).await?;
             }
         }
-        ctx.commit().await
+        ctx.commit().await?;
+        let has_effect = is_due && (event.version == LAST_VERSION || undo.is_some());
+        if has_effect && pinned.protections.dedup == Dedup::Inbox {
+            self.progress.note_remembered(order, self.retention.applied_s());
+        }
+        Ok(Handling::Committed)
+    }
+}
+
+/// Gives a delivery back as failed, across any outage.
+async fn reject(ctx: &mut ActorContext, delivery: &Delivery, reason: &str) {
+    while ctx.nack(delivery, reason).await.is_err() {
+        sleep(RECONNECT_EVERY).await;
     }
 }
 

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 
 use model::journal::event::{Entry, Event, Outcome, Text};
 use model::journal::manual::InFlightActionKind;
-use model::shop::{AnomalyKind, Evidence, Protection};
+use model::shop::{AnomalyKind, Evidence, Protection, Setting};
 use smol_str::format_smolstr;
 
+use super::Mark;
 use super::orders::SERVICE_ACTOR;
 use super::schema::{event_id, order_name, order_of};
 
@@ -43,6 +44,14 @@ impl EvidenceLog {
             && trail
                 .last()
                 .is_some_and(|last| last.event == entry.event && last.operation == entry.operation);
+        // Of very many tries, the first and the last are kept.
+        if trail.len() > ENTRIES_MAX / 2
+            && ends_try(&entry)
+            && let Some(previous) =
+                trail.iter().rposition(|it| ends_try(it) && it.operation == entry.operation)
+        {
+            trail.truncate(previous);
+        }
         if trail.len() < ENTRIES_MAX && !is_repeat {
             trail.push(entry);
         }
@@ -161,6 +170,28 @@ impl EvidenceLog {
         protections.extend(is_race.then_some(Protection::Routing));
         evidence(AnomalyKind::StaleViews, text, protections, vec![order], entries)
     }
+}
+
+/// Whether an entry ends a failed try of a request or of a consumer.
+fn ends_try(entry: &Entry) -> bool {
+    matches!(entry.event, Event::RetryPlanned { .. })
+        || matches!(Mark::of(entry), Some(Mark::CarrierRefused { .. }))
+}
+
+/// Names the inbox's retention as the cause, if the inbox was on and had forgotten the event's id.
+pub(crate) fn blame_retention(evidence: Evidence, forgotten_after_s: Option<u16>) -> Evidence {
+    let Some(keeps_s) = forgotten_after_s else { return evidence };
+    let text =
+        format!("{} The inbox keeps ids for {keeps_s} s, and the event came again later.", evidence.text);
+    Evidence { text, protections: Vec::new(), setting: Some(Setting::InboxKeepsS), ..evidence }
+}
+
+/// Names the customers' timeout as the cause, if it made the customer send the request again.
+pub(crate) fn blame_timeout(evidence: Evidence, resent_after_ms: Option<u32>) -> Evidence {
+    let Some(after_ms) = resent_after_ms else { return evidence };
+    let text =
+        format!("{} The customer had no response within {after_ms} ms, and sent it again.", evidence.text);
+    Evidence { text, setting: Some(Setting::ClientTimeoutMs), ..evidence }
 }
 
 /// Whether two events were published once each, in order and to one partition,

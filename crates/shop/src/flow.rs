@@ -193,6 +193,7 @@ fn mark_of(step: &TraceStep, trace: &[TraceStep], actor: &str, order: u64, at_ms
         |kind| trace.iter().filter(|other| other.kind == kind && other.version == step.version).count();
     let mut mark = FlowMark::new(MarkKind::Step(step.kind), at_ms, Some(order));
     (mark.version, mark.partition, mark.consumer) = (step.version, step.partition, step.consumer);
+    mark.wait_ms = step.wait_ms.filter(|_| matches!(step.kind, StepKind::Retry | StepKind::CarrierRefused));
     match step.kind {
         _ if step.version.is_none() => mark.product = trace.first().and_then(|first| first.product.clone()),
         StepKind::Committed => mark.no_outbox = !step.in_outbox,

@@ -1,10 +1,10 @@
 //! Tracks which links, engines and processes of a shop are down.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::time::Duration;
 
-use model::shop::{Down, Link, NoticeKind, Process};
+use model::shop::{CARRIER, Down, Link, NoticeKind, Process};
 use parking_lot::Mutex;
 
 use super::{Feed, ShopError};
@@ -18,12 +18,19 @@ pub(crate) struct Health {
     down: Mutex<Down>,
     /// Whether the broker's cut is a random fault. It is read and written under the lock of `down`.
     is_cut_random: AtomicBool,
+    /// The outages of the carrier in progress. It is written under the lock of `down`.
+    carrier_outages: AtomicI64,
     feed: Arc<Feed>,
 }
 
 impl Health {
     pub(crate) fn new(feed: Arc<Feed>) -> Self {
-        Self { down: Mutex::default(), is_cut_random: AtomicBool::new(false), feed }
+        Self {
+            down: Mutex::default(),
+            is_cut_random: AtomicBool::new(false),
+            carrier_outages: AtomicI64::new(0),
+            feed,
+        }
     }
 
     pub(crate) fn down(&self) -> Down {
@@ -107,6 +114,26 @@ impl Health {
         if let Some(index) = down.crashed.iter().position(|other| *other == process) {
             down.crashed.remove(index);
         }
+    }
+
+    pub(crate) fn is_carrier_down(&self) -> bool {
+        self.down.lock().carrier
+    }
+
+    /// Has the carrier refuse shipments, and returns when this outage is over.
+    pub(crate) async fn stop_carrier(&self, length: Duration) {
+        self.count_carrier_outage(1);
+        tokio::time::sleep(length).await;
+        if !self.count_carrier_outage(-1) {
+            self.feed.notice(NoticeKind::Fault, CARRIER, "The carrier takes shipments again.".into());
+        }
+    }
+
+    /// Returns whether the carrier is down afterwards.
+    fn count_carrier_outage(&self, change: i64) -> bool {
+        let mut down = self.down.lock();
+        down.carrier = self.carrier_outages.fetch_add(change, Ordering::Relaxed) + change > 0;
+        down.carrier
     }
 
     /// Announces that a consumer stalls, and shows it as stalled until `pause` ends.

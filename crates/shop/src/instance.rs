@@ -20,8 +20,8 @@ use super::audience::Audience;
 use super::budget::{Budget, Claim};
 use super::comparison::{Comparisons, Plan};
 use super::feed::{Wanted, Watcher};
+use super::parts::{CONNECTIONS, Parts, Resources};
 use super::scenes::{Plays, SCENE_LEASE_MS};
-use super::state::{CONNECTIONS, Parts, Resources};
 use super::{Feed, Limits, Registry, ShopError, Switches, Tempo, detached, validation};
 use lab_runner::StartError;
 use lab_runner::runs::Priority;
@@ -84,7 +84,7 @@ impl Shop {
         let (switches, feed) = (Arc::new(Switches::new(protections, traffic)), Arc::new(Feed::new()));
         let resources = Resources {
             shop_id: id.clone(),
-            shops: AtomicU64::new(0),
+            topics: AtomicU64::new(0),
             engines,
             engine_names,
             switches: switches.clone(),
@@ -187,7 +187,7 @@ impl Shop {
         } else {
             // The first steps are sent while the trigger's first order is still being placed.
             self.changed();
-            self.running_shop().await?.trigger(action).await?
+            self.running_parts().await?.trigger(action).await?
         };
         Ok(Accepted { action: number, status: self.changed() })
     }
@@ -200,7 +200,7 @@ impl Shop {
         validation::order(&request, key.as_deref())?;
         self.0.plays.interrupt("an order").await;
         self.0.tempo.hurry();
-        let parts = self.running_shop().await?;
+        let parts = self.running_parts().await?;
         let placing = parts.intake().submit(request, key);
         if matches!(placing, Err(ShopError::Busy(_))) {
             tokio::time::sleep(BUSY_DELAY).await;
@@ -235,7 +235,7 @@ impl Shop {
         before: Option<u64>,
         limit: u64,
     ) -> Result<MarkedRows, ShopError> {
-        self.running_shop().await?.audit().pages().page(name, filter, before, limit).await
+        self.running_parts().await?.audit().pages().page(name, filter, before, limit).await
     }
 
     /// Runs the query that finds one kind of anomaly in the tables.
@@ -243,7 +243,7 @@ impl Shop {
     /// # Errors
     /// When too many reads are in progress, or the database is down.
     pub async fn check(&self, kind: AnomalyKind) -> Result<Check, ShopError> {
-        self.running_shop().await?.read(move |reader| async move { reader.check(kind).await }).await
+        self.running_parts().await?.read(move |reader| async move { reader.check(kind).await }).await
     }
 
     /// An order's row of the view, if it has one. With `min_version`, the read waits for that version.
@@ -255,7 +255,7 @@ impl Shop {
         order: u64,
         min_version: Option<u64>,
     ) -> Result<Option<OrderView>, ShopError> {
-        self.running_shop()
+        self.running_parts()
             .await?
             .read(move |reader| async move { reader.read(order, min_version).await })
             .await
@@ -318,8 +318,10 @@ impl Shop {
     pub fn open_scene(&self, request: &SceneRequest) -> Result<ScenePlay, ShopError> {
         let (scene, index) = validation::scene(request)?;
         let side = &scene.sides[index];
-        if let Some(need) =
-            side.presses.iter().find_map(|press| press.needs(side.protections, &self.0.engine))
+        if let Some(need) = side
+            .presses
+            .iter()
+            .find_map(|press| press.needs(side.protections, &traffic_of(side), &self.0.engine))
         {
             return Err(ShopError::NotNow(need.reason.into()));
         }
@@ -425,7 +427,7 @@ impl Shop {
 
     async fn remove_resources(&self) {
         if let Some(resources) = self.0.resources.lock().await.take() {
-            // A reset may have opened another shop meanwhile.
+            // A reset may have built other parts meanwhile.
             let removal = async {
                 self.parts().close().await;
                 resources.engines.tear_down().await;
@@ -474,15 +476,15 @@ impl Shop {
         self.0.parts.lock().clone()
     }
 
-    /// The shop, after any reset in progress.
-    async fn running_shop(&self) -> Result<Arc<Parts>, ShopError> {
+    /// The parts, after any reset in progress.
+    async fn running_parts(&self) -> Result<Arc<Parts>, ShopError> {
         if self.parts().is_closed() {
             drop(self.0.resources.lock().await);
         }
         if self.0.stopped.is_cancelled() { Err(ShopError::Stopped) } else { Ok(self.parts()) }
     }
 
-    /// Returns a shop with the first rows and a side's settings. An untouched shop needs no reset.
+    /// Returns parts with the first rows and a side's settings. An untouched shop needs no reset.
     pub(crate) async fn prepare(&self, side: &SideSpec) -> Result<Arc<Parts>, ShopError> {
         let (resources, parts) = (self.0.resources.lock().await, self.parts());
         let lease_ms = self.lease_ms(Some(side))?;
@@ -493,7 +495,7 @@ impl Shop {
         self.reset(Some(side)).await.map(|_| self.parts())
     }
 
-    /// The lease of the next shop. Only the lease table can shorten it; a lock service keeps the one from its start.
+    /// The lease after the next reset. Only the lease table can shorten it; a lock service keeps the one from its start.
     fn lease_ms(&self, side: Option<&SideSpec>) -> Result<u64, ShopError> {
         let expires = side.is_some_and(|side| side.presses.iter().any(|it| it.description().expires_lease()));
         let is_short = expires && self.0.engine.locks == model::spec::LEASE_TABLE;
@@ -504,11 +506,11 @@ impl Shop {
         self.0.registry.upgrade().ok_or(ShopError::Stopped)
     }
 
-    /// Replaces the shop. The new one has the settings of `side`, or else those of the old one.
+    /// Replaces the parts. The new ones have the settings of `side`, or else those of the old ones.
     async fn reset(&self, side: Option<&SideSpec>) -> Result<u64, ShopError> {
         let mut guard = self.0.resources.lock().await;
         let (resources, old) = (guard.as_mut().ok_or(ShopError::Stopped)?, self.parts());
-        // The old shop runs on if an engine is down.
+        // The old parts run on if an engine is down.
         old.reach_database().await?;
         // The server is asked, and not the topic, which NATS may have lost with its store.
         if let Some(nats) = &resources.engines.nats {

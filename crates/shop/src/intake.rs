@@ -1,31 +1,26 @@
-//! Admits orders to the order service's queue, and places background orders at an even rate.
+//! Admits orders to the order service's queue.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use model::shop::{OrderPlaced, OrderRequest};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinHandle;
-use tokio::time::{Instant, timeout};
 
 use super::progress::Work;
 use super::race::Races;
-use super::random_faults::{OrderFault, RandomFaults};
-use super::{
-    Audit, Health, Journal, Limits, OrderService, Progress, Request, ShopError, Switches, Tasks, Wiring,
-};
+use super::{Audit, Health, Journal, Limits, OrderService, Progress, Request, ShopError, Tasks, Wiring};
 
-/// The generator wakes at most this often.
-const TICK_MIN: Duration = Duration::from_millis(2);
-/// After a delay, the orders of at most this much time are made up for.
-const CATCH_UP_MAX: Duration = Duration::from_millis(250);
-/// Background orders are skipped while this many orders wait, which leaves the queue to callers.
+/// Background customers stay away while this many orders wait, which leaves the queue to callers.
 const WAITING_MAX: usize = 64;
+/// They also stay away while the consumers are this many events behind.
+const LAG_MAX: u64 = 30_000;
+/// Resends and spikes leave one in this many places of the queue to callers.
+const KEPT_FOR_CALLERS: usize = 6;
 /// The most orders whose last version is not yet written.
 const UNFINISHED_MAX: usize = 4_096;
 
 /// A place in the order service's queue.
-struct Queued {
+pub(crate) struct Queued {
     _place: OwnedSemaphorePermit,
     _work: Work,
 }
@@ -36,9 +31,7 @@ pub(crate) struct Intake {
     queue: Arc<Semaphore>,
     orders: Arc<OrderService>,
     audit: Arc<Audit>,
-    random_faults: Arc<RandomFaults>,
     limits: Limits,
-    switches: Arc<Switches>,
     progress: Arc<Progress>,
     health: Arc<Health>,
     journal: Arc<Journal>,
@@ -47,27 +40,10 @@ pub(crate) struct Intake {
 }
 
 impl Intake {
-    pub(crate) fn new(
-        wiring: &Wiring,
-        orders: Arc<OrderService>,
-        audit: Arc<Audit>,
-        random_faults: Arc<RandomFaults>,
-    ) -> Self {
-        let Wiring { limits, switches, progress, health, journal, tasks, races, .. } = wiring.clone();
+    pub(crate) fn new(wiring: &Wiring, orders: Arc<OrderService>, audit: Arc<Audit>) -> Self {
+        let Wiring { limits, progress, health, journal, tasks, races, .. } = wiring.clone();
         let queue = Arc::new(Semaphore::new(limits.orders_in_flight));
-        Self {
-            queue,
-            orders,
-            audit,
-            random_faults,
-            limits,
-            switches,
-            progress,
-            health,
-            journal,
-            tasks,
-            races,
-        }
+        Self { queue, orders, audit, limits, progress, health, journal, tasks, races }
     }
 
     /// Queues a caller's order. The task yields the response, or `None` if the shop stops first.
@@ -109,8 +85,20 @@ impl Intake {
         placed.ok().flatten().ok_or(ShopError::Stopped)?
     }
 
+    /// Whether so much waits that no new background customer is let in.
+    pub(crate) fn is_backed_up(&self) -> bool {
+        self.limits.orders_in_flight - self.queue.available_permits() >= WAITING_MAX
+            || self.audit.findings().gauges.consumer_lag >= LAG_MAX
+    }
+
+    /// Takes a place even in a queue that is backed up, because that is when customers send again.
+    pub(crate) fn enqueue_resend(&self) -> Option<Queued> {
+        let has_room = self.queue.available_permits() > self.limits.orders_in_flight / KEPT_FOR_CALLERS;
+        has_room.then(|| self.enqueue().ok()).flatten()
+    }
+
     /// Takes a place in the queue, unless the shop is overloaded or its database is down.
-    fn enqueue(&self) -> Result<Queued, ShopError> {
+    pub(crate) fn enqueue(&self) -> Result<Queued, ShopError> {
         self.try_enqueue().inspect_err(|_| self.journal.count_refusal())
     }
 
@@ -130,50 +118,5 @@ impl Intake {
             ))
         })?;
         Ok(Queued { _place: place, _work: self.progress.work() })
-    }
-
-    pub(crate) async fn generate_traffic(self: Arc<Self>) {
-        let orders_per_s = || self.switches.orders_per_min() as f64 / 60.0;
-        let (mut due, mut last) = (0.0, Instant::now());
-        loop {
-            let rate = orders_per_s();
-            if rate == 0.0 {
-                self.switches.until_rate_changes().await;
-                last = Instant::now();
-                continue;
-            }
-            let wait = Duration::from_secs_f64((1.0 - due) / rate).max(TICK_MIN);
-            let _ = timeout(wait, self.switches.until_rate_changes()).await;
-            // Held until the orders are queued, so that the shop is not idle between a rate of 0 and its last order.
-            let _work = self.progress.work();
-            let now = Instant::now();
-            let elapsed = (now - std::mem::replace(&mut last, now)).min(wait + CATCH_UP_MAX);
-            due += rate.min(orders_per_s()) * elapsed.as_secs_f64();
-            while due >= 1.0 {
-                let fault = self.random_faults.draw();
-                due -= f64::from(fault.map_or(1, OrderFault::orders));
-                self.place_background_order(fault);
-            }
-        }
-    }
-
-    fn place_background_order(&self, fault: Option<OrderFault>) {
-        if self.limits.orders_in_flight - self.queue.available_permits() >= WAITING_MAX
-            || self.races.pauses_traffic()
-        {
-            return;
-        }
-        let (Ok(queued), orders) = (self.enqueue(), self.orders.clone()) else { return };
-        let random_faults = self.random_faults.clone();
-        self.tasks.spawn(async move {
-            // The journal counts refusals.
-            if let Ok(request) = orders.own_request(None).await {
-                let _ = match fault {
-                    Some(fault) => random_faults.strike(fault, request).await,
-                    None => orders.order(&request).await.map(drop),
-                };
-            }
-            drop(queued);
-        });
     }
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::journal::event::{Entry, Event, RowRef, Sql};
+use model::journal::event::{Entry, Event, RowRef, Sql, Text};
 use model::shop::{Action, Counters, Latency, NoticeKind};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, watch};
@@ -14,6 +14,7 @@ use super::flow::{Flow, counted_step};
 use super::meter::{Meter, NoticeDraft};
 use super::orders::actor;
 use super::schema::order_name;
+use super::timings::Timings;
 use super::tracer::Tracer;
 use super::{Feed, Mark, Results};
 use lab_runner::journal::recorder::{Draft, QUEUE_MAX, Recorder};
@@ -25,6 +26,7 @@ const READ_EVERY: Duration = Duration::from_millis(2);
 pub(crate) struct Journal {
     recorder: Recorder,
     meter: Mutex<Meter>,
+    timings: Mutex<Timings>,
     flow: Mutex<Flow>,
     tracer: Mutex<Tracer>,
     evidence: Mutex<EvidenceLog>,
@@ -36,9 +38,9 @@ pub(crate) struct Journal {
 
 impl Journal {
     pub(crate) fn new(recorder: Recorder, results: Arc<Results>, feed: Arc<Feed>) -> Self {
-        let (meter, tracer, evidence, last_read) = Default::default();
+        let (meter, timings, tracer, evidence, last_read) = Default::default();
         let flow = Mutex::new(Flow::new(feed.clone(), recorder.elapsed_us()));
-        Self { recorder, meter, flow, tracer, evidence, last_read, results, feed }
+        Self { recorder, meter, timings, flow, tracer, evidence, last_read, results, feed }
     }
 
     /// The time on the journal's clock.
@@ -75,9 +77,23 @@ impl Journal {
         let _ = self.recorder.write(Draft { actor, operation, ..draft }).await;
     }
 
+    /// Records a consumer's step that needs no connection.
+    pub(crate) async fn mark_event(&self, consumer: Text, event: Text, mark: Mark) {
+        // The write fails only when the shop stops.
+        let _ = self
+            .recorder
+            .write(Draft { actor: Some(consumer), operation: Some(event), ..mark.draft() })
+            .await;
+    }
+
+    /// Counts something that has no entry of its own.
+    pub(crate) fn count(&self, raise: impl FnOnce(&mut Counters)) {
+        raise(&mut self.meter.lock().counters);
+    }
+
     /// Counts an order that was refused before it could write an entry.
     pub(crate) fn count_refusal(&self) {
-        self.meter.lock().counters.refused += 1;
+        self.count(|counters| counters.refused += 1);
         self.results.count_failure();
     }
 
@@ -97,7 +113,11 @@ impl Journal {
     }
 
     pub(crate) fn latency(&self) -> Latency {
-        self.meter.lock().latency(self.now_us())
+        self.timings.lock().response(self.now_us())
+    }
+
+    pub(crate) fn handling(&self, relay_poll_ms: Option<u64>) -> Option<Latency> {
+        self.timings.lock().handling(self.now_us(), relay_poll_ms)
     }
 
     pub(crate) fn evidence(&self) -> MutexGuard<'_, EvidenceLog> {
@@ -123,11 +143,12 @@ impl Journal {
         let _ = self.last_read.subscribe().wait_for(|read| *read >= written).await.map(drop);
     }
 
-    /// Adds entries to the counters and the flow, and returns the notices that they deserve.
-    fn count(&self, entries: &[Entry]) -> Vec<NoticeDraft> {
-        let (mut flow, mut meter) = (self.flow(), self.meter.lock());
+    /// Adds entries to the counters, the timings and the flow, and returns the notices that they deserve.
+    fn measure(&self, entries: &[Entry]) -> Vec<NoticeDraft> {
+        let (mut flow, mut meter, mut timings) = (self.flow(), self.meter.lock(), self.timings.lock());
         let mut notices = Vec::new();
         for entry in entries {
+            timings.see(entry);
             let before = meter.counters;
             notices.extend(meter.see(entry, |order| self.results.is_left_to_random_faults(order)));
             flow.see(entry, counted_step(&before, &meter.counters));
@@ -140,7 +161,7 @@ impl Journal {
         let mut entries = Vec::new();
         while journal.recv_many(&mut entries, QUEUE_MAX).await > 0 {
             let last = entries.last().map_or(0, |entry| entry.seq);
-            let notices = self.count(&entries);
+            let notices = self.measure(&entries);
             self.results.count(&entries);
             {
                 let wants_background = self.feed.has_trace_watchers();

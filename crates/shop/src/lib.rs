@@ -1,10 +1,11 @@
-//! Runs the dashboard's standing shops, which take orders and triggers until they are stopped.
+//! Runs the dashboard's shops, which take orders and triggers until they are stopped.
 //!
-//! A shop uses the labs' adapters and context steps. Its entries feed counters, evidence and traces and are then dropped, and
-//! its anomalies come from an audit of its tables.
+//! A shop uses the labs' backends and steps. Its entries feed counters, evidence and traces and are then dropped, and its
+//! anomalies come from an audit of its tables.
 //!
-//! A shop consists of parts that own their state: `orders` behind its `intake`, `messaging` and `consumer`, `audit`, and
-//! the `journal` that supplies the `feed`. `state` builds them, and `triggers` gives each trigger the parts that it needs.
+//! A shop consists of parts that own their state: `customers` and `intake` in front of `orders`, `messaging` and
+//! `consumer`, `audit`, and the `journal` that supplies the `feed`. `parts` builds them, and `triggers` gives each trigger
+//! those that it needs.
 
 mod audience;
 mod audit;
@@ -12,6 +13,7 @@ mod breakpoints;
 mod budget;
 mod comparison;
 mod consumer;
+mod customers;
 mod evidence;
 mod feed;
 mod flow;
@@ -26,6 +28,7 @@ mod messaging;
 mod meter;
 mod network;
 mod orders;
+mod parts;
 mod products;
 mod progress;
 mod protections;
@@ -35,10 +38,10 @@ mod reader;
 mod results;
 mod scenes;
 mod schema;
-mod state;
 mod switches;
 mod tables;
 mod tempo;
+mod timings;
 mod tour;
 mod tracer;
 mod triggers;
@@ -51,7 +54,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use model::shop::{Engines, ORDERS_PER_S, Settings, Traffic};
+use model::shop::{Engines, PARTITIONS, Setting, Settings, Traffic};
 use model::spec::FieldError;
 use parking_lot::{Mutex, MutexGuard};
 use tokio_util::sync::CancellationToken;
@@ -89,8 +92,6 @@ pub const ORDERS_IN_FLIGHT_MAX: usize = 192;
 pub const OUTBOX_DEPTH_MAX: u64 = 100_000;
 /// Settled orders beyond this many are pruned.
 pub(crate) const ORDERS_KEPT: usize = 50_000;
-/// The number of consumers, and of partitions until one is added.
-pub const PARTITIONS: u64 = 4;
 /// A shop without a watcher or a request for this long is stopped.
 pub const UNWATCHED_MAX: Duration = Duration::from_mins(10);
 
@@ -201,7 +202,7 @@ impl Shops {
 
     /// Creates an empty registry with other limits.
     pub fn with_limits(lab: LabRunner, limits: Limits) -> Self {
-        Self::with_lease(lab, limits, state::LEASE_MS)
+        Self::with_lease(lab, limits, parts::LEASE_MS)
     }
 
     fn with_lease(lab: LabRunner, limits: Limits, lease_ms: u64) -> Self {
@@ -309,7 +310,7 @@ impl Registry {
 
 fn check_traffic(places: &BTreeMap<String, Slot>, id: &str, wanted: u64) -> Result<(), ShopError> {
     let others: u64 = places.iter().filter(|(other, _)| *other != id).map(|(_, it)| it.orders_per_s).sum();
-    let most = *ORDERS_PER_S.end();
+    let most = Setting::OrdersPerS.max();
     if others + wanted <= most {
         return Ok(());
     }

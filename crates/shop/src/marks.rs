@@ -48,6 +48,13 @@ pub(crate) enum Mark {
         outcome: ReadOutcome,
         wait_ms: u32,
     },
+    Resent {
+        after_ms: u32,
+    },
+    /// `wait_ms` is the wait before the next try, if there is one.
+    CarrierRefused {
+        wait_ms: Option<u32>,
+    },
 }
 
 impl Mark {
@@ -75,6 +82,13 @@ impl Mark {
                 format!("Joins the queue of writer {} at position {}.", writer + 1, ahead + 1)
             }
             Self::FenceSeen { fence } => format!("The row has seen token {fence}."),
+            Self::Resent { after_ms } => {
+                format!("The customer had no response within {after_ms} ms, and has sent the request again.")
+            }
+            Self::CarrierRefused { wait_ms: Some(wait_ms) } => {
+                format!("The carrier refuses the shipment. The next try is in {wait_ms} ms.")
+            }
+            Self::CarrierRefused { wait_ms: None } => "The carrier refuses the last try.".into(),
             Self::PaymentDeclined => "The payment is declined.".into(),
             Self::ReplayBegan => "The order's events are replayed.".into(),
             Self::Projected { version, .. } => format!("Replays version {version} into the view."),

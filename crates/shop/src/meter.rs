@@ -1,18 +1,14 @@
-//! Counts conflicts, retries, dropped duplicates and latency from a shop's journal entries.
+//! Counts conflicts, retries and dropped duplicates from a shop's journal entries.
 
-use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
-use model::journal::event::{Effect, Entry, Event, Outcome, Text};
-use model::shop::{BUFFER, COMPENSATIONS, Counters, Latency, NoticeKind};
+use model::journal::event::{Effect, Entry, Event, Outcome, Reason, Text};
+use model::shop::{BUFFER, COMPENSATIONS, Counters, NoticeKind};
 use model::spec::names::{INBOX, VIEW};
 
 use super::marks::Mark;
 use super::schema::order_of;
 
-/// Latency is taken over the orders of this last stretch, in microseconds.
-const LATENCY_WINDOW_US: u64 = 5_000_000;
-/// It is taken over at most this many orders.
-const LATENCIES_MAX: usize = 1_024;
 /// Two notices about one counter are at least this far apart, in microseconds.
 const NOTICES_APART_US: u64 = 400_000;
 /// The notices about random faults, which strike all the time, are this far apart for each counter.
@@ -26,8 +22,6 @@ pub(crate) type NoticeDraft = (NoticeKind, &'static str, String);
 #[derive(Clone, Default)]
 pub(crate) struct Meter {
     pub counters: Counters,
-    /// When each recent order was answered, and how long it took.
-    latencies: VecDeque<(u64, u64)>,
     /// Requests that are asking for a lease again; their wait counts once.
     waiting: HashSet<Text>,
     /// The newest events that reached the view, by order and id.
@@ -86,11 +80,12 @@ impl Meter {
                 format!("The version check kept a late event out of the view of order {order}."),
             ),
             Event::DeadLettered(letter) => {
-                let times = letter.deliveries;
-                (
-                    NoticeKind::Fault,
-                    format!("An event of order {order} failed {times} times and is a dead letter."),
-                )
+                let times = if letter.deliveries == 1 {
+                    "once".into()
+                } else {
+                    format!("{} times", letter.deliveries)
+                };
+                (NoticeKind::Fault, format!("An event of order {order} failed {times} and is a dead letter."))
             }
             _ => return None,
         };
@@ -150,30 +145,13 @@ impl Meter {
             Event::DeadLettered(_) => return Some("dead_letters"),
             Event::OperationEnded { outcome } => {
                 self.waiting.remove(&operation);
-                self.end_request(entry, outcome);
+                counters.refused += u64::from(*outcome != Outcome::Done);
+                counters.gave_up += u64::from(*outcome == Outcome::Refused(Reason::GaveUp));
                 return None;
             }
             _ => return None,
         };
         *counter += 1;
         name
-    }
-
-    fn end_request(&mut self, entry: &Entry, outcome: &Outcome) {
-        self.counters.refused += u64::from(*outcome != Outcome::Done);
-        if self.latencies.len() >= LATENCIES_MAX {
-            self.latencies.pop_front();
-        }
-        self.latencies
-            .extend(entry.began_us.map(|began_us| (entry.at_us, entry.at_us.saturating_sub(began_us))));
-    }
-
-    pub(crate) fn latency(&self, now_us: u64) -> Latency {
-        let recent = self.latencies.iter().filter(|(at_us, _)| at_us + LATENCY_WINDOW_US >= now_us);
-        let mut recent: Vec<u64> = recent.map(|(_, took_us)| *took_us).collect();
-        recent.sort_unstable();
-        let rank = |percent: usize| (recent.len() * percent).div_ceil(100).saturating_sub(1);
-        let percentile = |percent| recent.get(rank(percent)).copied().unwrap_or(0);
-        Latency { p50_us: percentile(50), p95_us: percentile(95) }
     }
 }

@@ -2,6 +2,8 @@
 //!
 //! What the broker can do itself, it does: see its [`Abilities`](lab_runner::backends::broker::standing::Abilities).
 
+mod dead_letters;
+
 use std::collections::{BTreeSet, HashMap};
 use std::pin::pin;
 use std::sync::Arc;
@@ -11,11 +13,13 @@ use std::time::{Duration, Instant};
 use futures::future::{BoxFuture, ready};
 use model::journal::event::{Event, InFlightAction, Message, Value};
 use model::journal::manual::{InFlightActionKind, NETWORK};
+use model::shop::{PARTITIONS, Traffic};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
-use super::PARTITIONS;
+use self::dead_letters::DeadLetters;
+use super::Switches;
 use super::held::HeldEvents;
 use super::progress::{Progress, TargetedFault};
 use super::schema::{LAST_VERSION, order_of};
@@ -30,6 +34,10 @@ use lab_runner::journal::recorder::{Draft, Recorder};
 
 /// The field that makes a message unreadable.
 pub(crate) const POISON: &str = "poison";
+/// The reason of a consumer that has used up its own tries. Its event is not delivered again.
+pub(crate) const CARRIER_REFUSED: &str = "the carrier refused the shipment";
+/// Random faults add no copy while the network has this many deliveries of its own.
+const EXTRAS_MAX: usize = 500;
 /// A failed publish is reported for this long, unless a later one succeeds.
 const PUBLISH_ERROR_SHOWN: Duration = Duration::from_secs(10);
 /// A delayed event goes on after this, even if the event that should overtake it never came.
@@ -48,6 +56,7 @@ pub(crate) struct ShopNetwork {
     pub held: Mutex<HeldEvents>,
     arrivals: Arc<Notify>,
     progress: Arc<Progress>,
+    switches: Arc<Switches>,
     recorder: Recorder,
     is_cut: AtomicBool,
     /// The partitions over which publishers spread the keys. They learn of a new one after the broker has added it.
@@ -70,7 +79,7 @@ struct State {
     /// By [`identity`], why the broker refused an ack, until the delivery's consumer asks.
     refusals: HashMap<(MessagePosition, u64, u64), String>,
     publish_error: Option<(Instant, String)>,
-    dead_letters: Vec<DeadLetter>,
+    dead_letters: DeadLetters,
     /// Orders with a publish that was sent and not confirmed.
     in_doubt: BTreeSet<u64>,
     /// The held events that were delivered so far.
@@ -79,10 +88,41 @@ struct State {
     awaited: HashMap<u64, oneshot::Sender<()>>,
 }
 
+impl State {
+    /// Tells the caller who has delivered a held event that its consumer is done with it.
+    fn end_manual_delivery(&mut self, delivery: &Delivery) {
+        if let Some(handled) = self.awaited.remove(&delivery.card) {
+            // It fails only if the caller has stopped waiting.
+            let _ = handled.send(());
+        }
+    }
+}
+
 /// A delayed or duplicated delivery. It is due once its order's last event has been handled, or is lost.
 struct ExtraDelivery {
     delivery: Delivery,
+    /// It is never due before this.
+    from: Instant,
+    /// It is always due from this on.
     until: Instant,
+}
+
+impl ExtraDelivery {
+    fn now(delivery: Delivery) -> Self {
+        let now = Instant::now();
+        Self { delivery, from: now, until: now }
+    }
+
+    /// A delivery that follows its order's last event, and is at least this late.
+    fn behind(delivery: Delivery, late: Duration) -> Self {
+        let from = Instant::now() + late;
+        Self { delivery, from, until: from + DELAY_MAX }
+    }
+}
+
+/// Whether only the network has a delivery.
+const fn is_extra(delivery: &Delivery) -> bool {
+    delivery.card != 1
 }
 
 fn order(message: &Message) -> u64 {
@@ -104,6 +144,7 @@ impl ShopNetwork {
         topic: Arc<dyn Topic>,
         arrivals: Arc<Notify>,
         progress: Arc<Progress>,
+        switches: Arc<Switches>,
         recorder: Recorder,
     ) -> Self {
         Self {
@@ -111,6 +152,7 @@ impl ShopNetwork {
             held: Mutex::default(),
             arrivals,
             progress,
+            switches,
             recorder,
             is_cut: AtomicBool::new(false),
             partitions: AtomicU64::new(PARTITIONS),
@@ -137,32 +179,18 @@ impl ShopNetwork {
         self.partitions.store(partitions, Ordering::SeqCst);
     }
 
-    pub(crate) fn dead_letter_count(&self) -> u64 {
-        self.state.lock().dead_letters.len() as u64
-    }
-
-    /// Takes note of the broker's new dead letters. RabbitMQ also makes one of a message that crashes have requeued too often.
-    pub(crate) fn adopt_dead_letters(&self) {
-        let mut state = self.state.lock();
-        for letter in self.topic.dead_letters().unwrap_or_default() {
-            if state.dead_letters.iter().all(|known| known.place != letter.place) {
-                self.park(&mut state, letter);
-            }
-        }
-    }
-
-    fn park(&self, state: &mut State, letter: DeadLetter) {
-        let id = order(&letter.message);
-        self.progress.park(id, 1);
-        self.progress.stored(id, letter.message.version, -1);
-        state.publications.remove(&letter.place);
-        state.dead_letters.push(letter);
-    }
-
     /// Why the latest publish failed, if it did so lately.
     pub(crate) fn publish_error(&self) -> Option<String> {
         let error = self.state.lock().publish_error.clone();
         error.filter(|(at, _)| at.elapsed() < PUBLISH_ERROR_SHOWN).map(|(_, error)| error)
+    }
+
+    /// Changes the number of consumers.
+    pub(crate) fn set_consumers(&self, consumers: u64) {
+        self.topic.set_consumers(consumers);
+        // An event that was set aside would keep its queue from moving, and so wait in vain to be overtaken.
+        self.state.lock().set_aside.iter_mut().for_each(|extra| extra.until = Instant::now());
+        self.arrivals.notify_waiters();
     }
 
     /// Waits until there is a message for this consumer.
@@ -174,18 +202,25 @@ impl ShopNetwork {
                 return;
             }
             let wait = if self.progress.is_settled() { IDLE_POLL_EVERY } else { POLL_EVERY };
-            let _ = tokio::time::timeout(wait, arrival).await;
+            let is_member = |traffic: &Traffic| consumer < traffic.consumers;
+            if is_member(&self.switches.traffic()) {
+                let _ = timeout(wait, arrival).await;
+            } else {
+                // A consumer that has left still settles what the broker had sent it.
+                let _ = timeout(IDLE_POLL_EVERY, self.switches.until(is_member)).await;
+            }
         }
     }
 
     fn due_extra(&self, state: &State, consumer: u64) -> Option<usize> {
-        state
-            .extras
-            .iter()
-            .position(|extra| extra.delivery.place.partition % PARTITIONS == consumer && self.is_due(extra))
+        let is_own = |extra: &ExtraDelivery| {
+            extra.delivery.place.partition % self.switches.traffic().consumers == consumer
+        };
+        let now = Instant::now();
+        state.extras.iter().position(|extra| extra.from <= now && is_own(extra) && self.is_due(extra))
     }
 
-    fn is_due(&self, ExtraDelivery { delivery, until }: &ExtraDelivery) -> bool {
+    fn is_due(&self, ExtraDelivery { delivery, until, .. }: &ExtraDelivery) -> bool {
         let id = order(&delivery.message);
         self.progress.handled(id) == LAST_VERSION
             || self.progress.has_lost_last_event(id)
@@ -213,9 +248,21 @@ impl ShopNetwork {
         self.progress.closed(order(&delivery.message), handled);
     }
 
+    /// Whether the broker makes a duplicate itself. It cannot delay one without holding up the events behind it.
+    fn broker_repeats(&self) -> bool {
+        self.topic.abilities().repeats && self.switches.traffic().duplicate_delay_s == 0
+    }
+
+    /// Whether the network is to copy the order's last event. Only the first call says so.
+    fn takes_copy(&self, id: u64) -> bool {
+        self.progress.take_fault(id, TargetedFault::Duplicate)
+            && (self.state.lock().extras.len() < EXTRAS_MAX || !self.progress.has_random_fault(id))
+    }
+
     /// Has the broker deliver a handled event again, if a duplicate is aimed at it. False if it is to be acknowledged.
     pub(crate) async fn repeat(&self, delivery: &Delivery) -> bool {
         let is_meant = self.topic.abilities().repeats
+            && !is_extra(delivery)
             && delivery.message.version == LAST_VERSION
             && self.progress.take_fault(order(&delivery.message), TargetedFault::Duplicate);
         if is_meant {
@@ -304,15 +351,10 @@ impl ShopNetwork {
         if is_wanted || self.has_manual_delivery(id) {
             return self.hold(delivery).await;
         }
-        let abilities = self.topic.abilities();
-        if version == LAST_VERSION
-            && !abilities.repeats
-            && self.progress.take_fault(id, TargetedFault::Duplicate)
-        {
-            self.add_extra(
-                Delivery { copy: true, number: 2, ..delivery.clone() },
-                InFlightActionKind::Double,
-            );
+        if version == LAST_VERSION && !self.broker_repeats() && self.takes_copy(id) {
+            let late = Duration::from_secs(self.switches.traffic().duplicate_delay_s);
+            let copy = Delivery { copy: true, number: 2, ..delivery.clone() };
+            self.add_extra(copy, InFlightActionKind::Double, late);
         }
         if version == LAST_VERSION - 1 && self.progress.take_fault(id, TargetedFault::Reorder) {
             return self.delay(delivery).await;
@@ -324,14 +366,14 @@ impl ShopNetwork {
     async fn delay(&self, delivery: Delivery) -> Option<Delivery> {
         if self.topic.abilities().reorders {
             self.record(&delivery, InFlightActionKind::Hold);
-            self.state.lock().set_aside.push(ExtraDelivery { delivery, until: Instant::now() + DELAY_MAX });
+            self.state.lock().set_aside.push(ExtraDelivery::behind(delivery, Duration::ZERO));
             self.delivery_set_aside.notify_one();
             return None;
         }
         // The broker counts it as delivered, so the partition goes on with the next event.
         let id = order(&delivery.message);
         match self.remove(&delivery).await {
-            Ok(Ack::Accepted) => self.add_extra(delivery, InFlightActionKind::Hold),
+            Ok(Ack::Accepted) => self.add_extra(delivery, InFlightActionKind::Hold, Duration::ZERO),
             Ok(Ack::Refused(_)) => {}
             Err(_) => return Some(delivery),
         }
@@ -360,7 +402,7 @@ impl ShopNetwork {
         if !held.wants(id, delivery.message.version) || !held.hold(id, &delivery) {
             // Its order was released meanwhile, and it must not overtake the events that were held before it.
             let delivery = Delivery { card: EXTRA_CARD, ..delivery };
-            self.state.lock().extras.push(ExtraDelivery { delivery, until: Instant::now() });
+            self.state.lock().extras.push(ExtraDelivery::now(delivery));
             return None;
         }
         self.record(&delivery, InFlightActionKind::Hold);
@@ -383,7 +425,7 @@ impl ShopNetwork {
         state.manual_deliveries += 1;
         let card = EXTRA_CARD + state.manual_deliveries;
         state.awaited.insert(card, handled);
-        state.extras.push(ExtraDelivery { delivery: Delivery { card, ..delivery }, until: Instant::now() });
+        state.extras.push(ExtraDelivery::now(Delivery { card, ..delivery }));
         self.arrivals.notify_waiters();
         signal
     }
@@ -404,19 +446,16 @@ impl ShopNetwork {
         });
     }
 
-    fn add_extra(&self, delivery: Delivery, act: InFlightActionKind) {
+    fn add_extra(&self, delivery: Delivery, act: InFlightActionKind, late: Duration) {
         self.progress.opened(order(&delivery.message));
         self.record(&delivery, act);
-        let extra = ExtraDelivery {
-            delivery: Delivery { card: EXTRA_CARD, seq: delivery.seq.max(UNKNOWN_SEQ), ..delivery },
-            until: Instant::now() + DELAY_MAX,
-        };
-        self.state.lock().extras.push(extra);
+        let delivery = Delivery { card: EXTRA_CARD, seq: delivery.seq.max(UNKNOWN_SEQ), ..delivery };
+        self.state.lock().extras.push(ExtraDelivery::behind(delivery, late));
     }
 
     /// Acknowledges a delivery in the broker, unless only the network has it.
     async fn remove(&self, delivery: &Delivery) -> Result<Ack, BackendError> {
-        if delivery.card != 1 {
+        if is_extra(delivery) {
             return Ok(Ack::Accepted);
         }
         let ack = self.topic.acknowledge(delivery).await?;
@@ -493,7 +532,11 @@ impl Broker for ShopNetwork {
     }
 
     fn double(&self, delivery: &Delivery, _: u64) {
-        self.add_extra(Delivery { copy: true, ..delivery.clone() }, InFlightActionKind::Double);
+        self.add_extra(
+            Delivery { copy: true, ..delivery.clone() },
+            InFlightActionKind::Double,
+            Duration::ZERO,
+        );
     }
 
     fn ack<'a>(&'a self, deliveries: &'a [Delivery]) -> BoxFuture<'a, Result<(), BackendError>> {
@@ -504,12 +547,7 @@ impl Broker for ShopNetwork {
                     return Err(BackendError::Lost(why));
                 }
                 self.progress.closed(order(&delivery.message), Some(delivery.message.version));
-                if delivery.card > EXTRA_CARD
-                    && let Some(handled) = self.state.lock().awaited.remove(&delivery.card)
-                {
-                    // It fails only if the caller has stopped waiting.
-                    let _ = handled.send(());
-                }
+                self.state.lock().end_manual_delivery(delivery);
             }
             self.arrivals.notify_waiters();
             Ok(())
@@ -523,28 +561,18 @@ impl Broker for ShopNetwork {
         reason: &'a str,
     ) -> BoxFuture<'a, Result<Option<DeadLetter>, BackendError>> {
         Box::pin(async move {
-            let Delivery { message, place, number, .. } = delivery.clone();
-            let id = order(&message);
-            if number < DELIVERIES_MAX {
-                let delay = Duration::from_micros(again_us.saturating_sub(self.recorder.elapsed_us()));
-                self.topic.reject(delivery, delay).await?;
-                self.progress.closed(id, None);
-                return Ok(None);
+            if reason == CARRIER_REFUSED || delivery.number >= DELIVERIES_MAX {
+                return self.dead_letter(delivery, delivery.attempt, reason).await.map(Some);
             }
-            self.topic.dead_letter(delivery).await?;
-            let letter =
-                DeadLetter { message, place, deliveries: number, reason: reason.into(), redriven: false };
-            // A letter that the broker keeps counts once it has been seen there.
-            if self.topic.dead_letters().is_none() {
-                self.park(&mut self.state.lock(), letter.clone());
-            }
-            self.progress.closed(id, None);
-            Ok(Some(letter))
+            let delay = Duration::from_micros(again_us.saturating_sub(self.recorder.elapsed_us()));
+            self.topic.reject(delivery, delay).await?;
+            self.progress.closed(order(&delivery.message), None);
+            Ok(None)
         })
     }
 
     fn dead_letters(&self) -> BoxFuture<'_, Result<Vec<DeadLetter>, BackendError>> {
-        Box::pin(ready(Ok(self.state.lock().dead_letters.clone())))
+        Box::pin(ready(Ok(self.state.lock().dead_letters.waiting.clone())))
     }
 
     fn redrive<'a>(
@@ -552,16 +580,7 @@ impl Broker for ShopNetwork {
         letter: &'a DeadLetter,
         _: u64,
     ) -> BoxFuture<'a, Result<MessagePosition, BackendError>> {
-        Box::pin(async move {
-            let mut message = letter.message.clone();
-            message.body.remove(POISON);
-            let place = self.append(&message, letter.place.partition).await?;
-            self.published_as(place, UNKNOWN_SEQ);
-            self.topic.remove_dead_letter(letter.place).await?;
-            self.state.lock().dead_letters.retain(|other| other.place != letter.place);
-            self.progress.park(order(&message), -1);
-            Ok(place)
-        })
+        Box::pin(self.publish_again(letter))
     }
 
     fn settled(&self) -> BoxFuture<'_, Result<(), BackendError>> {

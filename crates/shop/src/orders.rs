@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use model::journal::event::{Effect, Event, Message, Outcome, Reason, Text};
-use model::shop::{Compensation, Engines, OrderPlaced, OrderRequest, Process, Publishing};
+use model::shop::{Compensation, Engines, HOT_PRODUCT, OrderPlaced, OrderRequest, Process, Publishing};
 use model::spec::dice::NamedRng;
 use model::spec::names::ORDERS;
 use smol_str::format_smolstr;
@@ -15,13 +15,13 @@ use tokio::time::sleep;
 use uuid::Uuid;
 
 use self::placement::{Overlap, Placement};
+use super::parts::Scope;
 use super::products::REGULAR;
 use super::protections::{StockLocks, replica_of};
 use super::race::Races;
 use super::schema::{
     CANCELLED, LAST_VERSION, STATUSES, event_id, locking, order_name, row, status, stored, text,
 };
-use super::state::Scope;
 use super::workers::{Pool, Worker, recover};
 use super::{
     Breakpoints, Health, Inventory, Journal, Mark, Messaging, Pinned, Point, Product, Products, Progress,
@@ -53,6 +53,22 @@ pub(crate) struct Request {
     pub id: Option<u64>,
     /// The client's number in a burst. Clients go to the replicas in turn, and other orders by their ids.
     pub client: Option<u64>,
+    pub sender: Sender,
+}
+
+/// The source of a request.
+#[derive(Clone, Copy)]
+pub(crate) enum Sender {
+    /// A caller, a trigger or a scene.
+    Caller,
+    /// A background customer, who may have sent it before.
+    Customer(Option<Resend>),
+}
+
+/// Says that a request repeats one that had no response in time.
+#[derive(Clone, Copy)]
+pub(crate) struct Resend {
+    pub after_ms: u32,
 }
 
 pub(crate) fn actor(order: u64) -> Text {
@@ -156,10 +172,14 @@ impl OrderService {
         format!("key-{:04x}-{}", self.key_prefix, self.next_number())
     }
 
-    /// A regular product for an order that names none.
-    async fn pick_product(&self) -> Result<Arc<Product>, ShopError> {
-        let draw = self.dice.below(&["product", &self.next_number().to_string()], REGULAR.len() as u64);
-        let (before, from_draw) = REGULAR.split_at(usize::try_from(draw).unwrap_or(0));
+    /// A regular product for an order that names none: in `hot_share` percent of all cases the hot one.
+    async fn pick_product(&self, hot_share: u64) -> Result<Arc<Product>, ShopError> {
+        let (number, products) = (self.next_number().to_string(), REGULAR.len() as u64);
+        // The even draw gives the hot product its usual share, so only the rest of `hot_share` is added.
+        let added = (hot_share * products).saturating_sub(100);
+        let is_hot = added > 0 && self.dice.below(&["hot", &number], 100 * (products - 1)) < added;
+        let even = usize::try_from(self.dice.below(&["product", &number], products)).unwrap_or(0);
+        let (before, from_draw) = REGULAR.split_at(if is_hot { HOT_PRODUCT } else { even });
         let free = from_draw.iter().chain(before).find(|name| !self.races.reserves(name));
         self.inventory.regular_product(free.unwrap_or(&from_draw[0])).await
     }
@@ -168,6 +188,14 @@ impl OrderService {
     pub(crate) async fn own_request(&self, product: Option<&str>) -> Result<Request, ShopError> {
         let body = OrderRequest { product: product.map(str::to_owned), customer: None };
         self.request(body, Some(self.new_key())).await
+    }
+
+    /// The request of a background customer.
+    pub(crate) async fn background_request(&self) -> Result<Request, ShopError> {
+        let key = self.new_key();
+        let product = self.pick_product(self.switches.traffic().hot_share).await?;
+        let request = self.request_for(product, OrderRequest::default(), Some(key));
+        Ok(Request { sender: Sender::Customer(None), ..request })
     }
 
     /// Has a request's payment declined and its unit returned, even while the saga is off. The request must be placed.
@@ -186,11 +214,15 @@ impl OrderService {
     ) -> Result<Request, ShopError> {
         let product = match &body.product {
             Some(name) => self.products.named(name)?,
-            None => self.pick_product().await?,
+            None => self.pick_product(0).await?,
         };
+        Ok(self.request_for(product, body, key))
+    }
+
+    fn request_for(&self, product: Arc<Product>, body: OrderRequest, key: Option<String>) -> Request {
         let check = self.inventory.payment_check(&product);
         let (payment_check, not_on_sale) = (check.unwrap_or_default(), check.err());
-        Ok(Request {
+        Request {
             body,
             key,
             product,
@@ -201,7 +233,8 @@ impl OrderService {
             action: None,
             id: None,
             client: None,
-        })
+            sender: Sender::Caller,
+        }
     }
 
     /// Waits for a connection, and pins the protections for one operation on it. An operation that still waits lets a
@@ -251,6 +284,10 @@ impl OrderService {
         let replicas = self.switches.traffic().replicas;
         let replica = (replicas > 1).then(|| replica_of(request.client.unwrap_or(id), replicas));
         self.journal.begin_request(id, row, replica).await;
+        if let Sender::Customer(Some(Resend { after_ms })) = request.sender {
+            self.progress.note_resend(id, after_ms);
+            self.journal.mark(id, Mark::Resent { after_ms }).await;
+        }
         let result = match self.admit(request) {
             Ok(()) => self.commit_order(request, id).await,
             Err(refusal) => {

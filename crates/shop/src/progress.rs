@@ -96,6 +96,12 @@ pub(crate) struct Order {
     pub found: OrderFindings,
     /// Whether an earlier order has the same request key.
     pub is_duplicate: bool,
+    /// The customer's timeout in milliseconds, if the request repeats one that had no response by then.
+    resent_after_ms: Option<u32>,
+    /// Whether the inbox has taken the id of the event that ships the order or returns its unit.
+    is_remembered: bool,
+    /// The inbox's retention in seconds, if it had forgotten that id when the event came again.
+    pub forgotten_after_s: Option<u16>,
 }
 
 /// The state of an order, as a trigger's result sees it.
@@ -307,6 +313,23 @@ impl Progress {
     /// The order has one publish with an unknown outcome more, or one less.
     pub(crate) fn in_doubt(&self, id: u64, change: i16) {
         self.change_order(id, |order| order.in_doubt = order.in_doubt.saturating_add_signed(change));
+    }
+
+    pub(crate) fn note_resend(&self, id: u64, after_ms: u32) {
+        self.change_order(id, |order| order.resent_after_ms = Some(after_ms));
+    }
+
+    pub(crate) fn resent_after_ms(&self, id: u64) -> Option<u32> {
+        self.0.lock().orders.get(&id)?.resent_after_ms
+    }
+
+    /// The inbox has taken the id of the order's last event. It does so twice only if it has forgotten the id.
+    pub(crate) fn note_remembered(&self, id: u64, keeps_s: u64) {
+        self.change_order(id, |order| {
+            if std::mem::replace(&mut order.is_remembered, true) && keeps_s > 0 {
+                order.forgotten_after_s = u16::try_from(keeps_s).ok();
+            }
+        });
     }
 
     pub(crate) fn begin_saga(&self, id: u64) {

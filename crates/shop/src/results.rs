@@ -44,10 +44,10 @@ impl Results {
 
     /// Starts the result of a trigger that was accepted.
     pub(crate) fn begin(&self, action: u64, trigger: &Action) {
-        let (protections, replicas) = (self.switches.protections(), self.switches.traffic().replicas);
+        let (protections, traffic) = (self.switches.protections(), self.switches.traffic());
         let mut records = self.records.lock();
         let mut record = Record::new(ActionResult::new(action, trigger.clone(), protections));
-        record.result.replicas = replicas;
+        (record.result.replicas, record.result.inbox_keeps_s) = (traffic.replicas, traffic.inbox_keeps_s);
         // A second cut of a link, or a second sale, takes over from the first.
         let ends = |other: &Action| match (trigger, other) {
             (Action::Cut { target }, Action::Cut { target: cut }) => target == cut,
@@ -111,6 +111,11 @@ impl Results {
     /// Adds an order to the broker outage, if there is one.
     pub(crate) fn add_to_outage(&self, order: u64) {
         self.add_bystanders(|record| record.is_outage_of(Link::Broker), [order]);
+    }
+
+    /// Adds an order whose shipment the carrier has refused to that outage.
+    pub(crate) fn add_to_carrier_outage(&self, order: u64) {
+        self.add_bystanders(|record| record.result.trigger == Action::CarrierDown {}, [order]);
     }
 
     /// Adds the orders in flight to a trigger's result.
@@ -207,6 +212,14 @@ impl Results {
     pub(crate) fn switch(&self, now: Protections, replicas: u64, changed: &[Protection]) {
         for record in self.records.lock().iter_mut().filter(|record| record.result.is_open()) {
             record.switch(now, replicas, changed);
+        }
+    }
+
+    /// Notes in the results that have not settled that the inbox forgets its ids.
+    pub(crate) fn note_retention(&self, keeps_s: u64) {
+        for record in self.records.lock().iter_mut().filter(|record| record.result.is_open()) {
+            let shortest = record.result.inbox_keeps_s.map_or(keeps_s, |known| known.min(keeps_s));
+            (record.result.inbox_keeps_s, record.is_unsent) = (Some(shortest), true);
         }
     }
 

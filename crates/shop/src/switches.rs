@@ -7,7 +7,7 @@ use model::shop::load::Throttle;
 use model::shop::{Ordering, Protection, Protections, Routing, Traffic};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, OwnedRwLockReadGuard, RwLock, watch};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout, timeout_at};
 
 use super::ShopError;
 use lab_runner::backends::broker::standing::Topic;
@@ -21,6 +21,8 @@ pub(crate) struct Switches {
     throttle: Mutex<Option<Throttle>>,
     /// Wakes the generator of the background orders.
     rate_changed: Notify,
+    /// Wakes the actors whose waits depend on the settings.
+    changed: watch::Sender<()>,
     /// Each operation of the order service holds this for reading, and a switch for writing.
     service: Arc<RwLock<()>>,
     /// The consumers' counterpart of `service`.
@@ -42,6 +44,7 @@ impl Switches {
             settings: Mutex::new((protections, traffic)),
             throttle: Mutex::default(),
             rate_changed: Notify::new(),
+            changed: watch::Sender::new(()),
             service: Arc::default(),
             consumers: Arc::default(),
             is_service_awaited: watch::Sender::new(false),
@@ -80,7 +83,23 @@ impl Switches {
         self.rate_changed.notified().await;
     }
 
-    /// Replaces the settings between two shops, when no operation is in flight.
+    /// Returns when the settings meet a condition.
+    pub(crate) async fn until(&self, holds: impl Fn(&Traffic) -> bool) {
+        let _ = self.changed.subscribe().wait_for(|()| holds(&self.traffic())).await.map(drop);
+    }
+
+    /// Sleeps until a time that depends on the settings, and follows their changes meanwhile.
+    pub(crate) async fn sleep_until(&self, end: impl Fn(&Traffic) -> Instant) {
+        let mut changed = self.changed.subscribe();
+        loop {
+            let end = end(&self.traffic());
+            if end <= Instant::now() || timeout_at(end, changed.changed()).await.is_err() {
+                return;
+            }
+        }
+    }
+
+    /// Replaces the settings in a reset, when no operation is in flight.
     pub(crate) fn replace(&self, protections: Protections, traffic: Traffic) {
         *self.settings.lock() = (protections, traffic);
     }
@@ -139,6 +158,7 @@ impl Switches {
         }
         *self.settings.lock() = (new, traffic);
         self.rate_changed.notify_one();
+        self.changed.send_replace(());
         Ok(changed)
     }
 }

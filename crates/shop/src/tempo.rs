@@ -1,4 +1,4 @@
-//! Decides how often a shop samples, audits and relays: at once for a press, and in batches for background traffic.
+//! Decides how often a shop samples and audits: at once for a press, and in batches for background traffic.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

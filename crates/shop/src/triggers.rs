@@ -2,6 +2,7 @@
 
 mod add_partition;
 mod burst;
+mod carrier_down;
 mod crash;
 mod damage;
 mod decline_payment;
@@ -23,6 +24,7 @@ mod replay;
 mod restock;
 mod sale;
 pub(crate) mod slow_consumer;
+mod spike;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -40,6 +42,7 @@ use self::press::Press;
 use self::read_back::Buyer;
 use self::repair::Repairer;
 use self::replay::Replayer;
+use super::customers::Customers;
 use super::random_faults::RandomFaults;
 use super::reader::{Reader, interrupted};
 use super::{Audit, Health, Inventory, Messaging, OrderService, ShopError, Switches, TargetedFault, Wiring};
@@ -53,6 +56,7 @@ const FIRST_ORDER_WAIT_MAX: Duration = Duration::from_secs(5);
 const REGISTRY: [(Trigger, Start); Trigger::ALL.len()] = [
     (Trigger::Burst, Checked(|it, action| burst::strike(action, it.inventory, it.wiring.journal))),
     (Trigger::LoseResponse, Plain(|it| lose_response::strike(it.wiring.journal))),
+    (Trigger::Spike, Plain(|it| spike::strike(it.customers))),
     (Trigger::HotKey, Plain(|it| hot_key::strike(it.turns.hot_key, it.inventory, it.wiring.journal))),
     (
         Trigger::PauseHolder,
@@ -63,6 +67,7 @@ const REGISTRY: [(Trigger, Start); Trigger::ALL.len()] = [
     (Trigger::CutBroker, Plain(|it| outage::cut(Link::Broker, Links::new(&it.wiring)))),
     (Trigger::RestoreBroker, Plain(|it| outage::restore(Link::Broker, Links::new(&it.wiring)))),
     (Trigger::SlowConsumer, Plain(|it| slow_consumer::strike(it.turns.next_stall))),
+    (Trigger::CarrierDown, Checked(|it, _| carrier_down::strike(&it.wiring.network, it.wiring.health))),
     (
         Trigger::AddPartition,
         Checked(|it, _| add_partition::strike(it.turns.rebalance, KeyMove::new(&it.wiring))),
@@ -217,6 +222,7 @@ pub(crate) struct Triggers {
     audit: Arc<Audit>,
     reader: Arc<Reader>,
     random_faults: Arc<RandomFaults>,
+    customers: Arc<Customers>,
 }
 
 impl Triggers {
@@ -227,6 +233,7 @@ impl Triggers {
         messaging: Arc<Messaging>,
         audit: Arc<Audit>,
         random_faults: Arc<RandomFaults>,
+        customers: Arc<Customers>,
     ) -> Self {
         let places = Arc::new(Semaphore::new(TRIGGERS_MAX));
         let reader = Arc::new(Reader::new(wiring));
@@ -240,6 +247,7 @@ impl Triggers {
             audit,
             reader,
             random_faults,
+            customers,
         }
     }
 
@@ -337,7 +345,7 @@ impl Triggers {
 
 /// Refuses a trigger that lacks a setting.
 fn check_settings(action: &Action, switches: &Switches, engines: &Engines) -> Result<(), ShopError> {
-    let need = action.needs(switches.protections(), engines);
+    let need = action.needs(switches.protections(), &switches.traffic(), engines);
     need.map_or(Ok(()), |need| Err(ShopError::NotNow(need.reason.into())))
 }
 

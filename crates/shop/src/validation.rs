@@ -4,8 +4,8 @@ use std::ops::RangeInclusive;
 
 use model::shop::scenes::SceneSpec;
 use model::shop::{
-    CUSTOMER_CHARS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, KAFKA, ORDERS_PER_S, OrderRequest, PAYMENT_CHECK_MS,
-    RABBITMQ, RELAY_LIMIT_PER_S, REPLICAS, SceneRequest, Settings, TrafficPatch,
+    CUSTOMER_CHARS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, KAFKA, OrderRequest, RABBITMQ, SceneRequest, Setting,
+    Settings, TrafficPatch,
 };
 use model::spec::{FieldError, LEASE_TABLE, RAFT, ZOOKEEPER};
 
@@ -22,10 +22,10 @@ pub(crate) fn settings(settings: &Settings) -> Result<(), ShopError> {
 }
 
 pub(crate) fn traffic(traffic: TrafficPatch) -> Result<(), ShopError> {
-    within("traffic.orders_per_s", traffic.orders_per_s, ORDERS_PER_S)?;
-    within("traffic.replicas", traffic.replicas, REPLICAS)?;
-    within("traffic.payment_check_ms", traffic.payment_check_ms, PAYMENT_CHECK_MS)?;
-    within("traffic.relay_limit_per_s", traffic.relay_limit_per_s.flatten(), RELAY_LIMIT_PER_S)
+    let check = |setting: &Setting| {
+        within(&format!("traffic.{}", setting.name()), traffic.number(*setting), setting.range())
+    };
+    Setting::ALL.iter().try_for_each(check)
 }
 
 pub(crate) fn order(request: &OrderRequest, key: Option<&str>) -> Result<(), ShopError> {

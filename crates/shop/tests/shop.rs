@@ -35,6 +35,8 @@ mod scale_out;
 mod scenes;
 #[path = "shop/sequences.rs"]
 mod sequences;
+#[path = "shop/settings.rs"]
+mod settings;
 #[path = "shop/traces.rs"]
 mod traces;
 #[path = "shop/triggers.rs"]

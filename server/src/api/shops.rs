@@ -189,7 +189,7 @@ async fn act(
 ) -> Result<Response, ApiError> {
     let action: Action = body::read(request, &body::ACTION).await?;
     let status = shop.report();
-    if let Some(need) = action.needs(status.protections, &status.engine) {
+    if let Some(need) = action.needs(status.protections, &status.traffic, &status.engine) {
         return Ok(ShopProblem::needs(need));
     }
     let is_sale = matches!(action, Action::FlashSale { .. });

@@ -34,7 +34,7 @@ pub struct StandingSettings {
     pub broker: Arc<dyn Broker>,
     /// `None` where leases are rows of the database.
     pub locks: Option<Arc<dyn LockService>>,
-    /// The number of the broker's partitions, and of consumers.
+    /// The number of the broker's partitions.
     pub partitions: u64,
     /// The length of a lease.
     pub lease_ms: u64,

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::settings::{Engines, Protections, named};
 use super::trigger::{Description, Need, Trigger};
-use super::{AnomalyKind, ReplayTarget};
+use super::{AnomalyKind, ReplayTarget, Traffic};
 
 /// Concurrent orders in a burst.
 pub const BURST_CLIENTS: RangeInclusive<u64> = 2..=64;
@@ -14,6 +14,12 @@ pub const BURST_CLIENTS: RangeInclusive<u64> = 2..=64;
 pub const BURST_CLIENTS_DEFAULT: u64 = 16;
 /// The orders that `hot-key` places for its one product.
 pub const HOT_KEY_ORDERS: u64 = 24;
+/// The customers of a `spike`.
+pub const SPIKE_CUSTOMERS: u64 = 16;
+/// The length of a `carrier-down`, in seconds.
+pub const CARRIER_DOWN_S: u64 = 3;
+/// The partitions of a new topic.
+pub const PARTITIONS: u64 = 4;
 /// `add-partition` adds one partition at a time, up to this many.
 pub const PARTITIONS_MAX: u64 = 6;
 /// Units added by one restock.
@@ -174,6 +180,10 @@ pub enum Action {
         #[serde(default)]
         outage: bool,
     },
+    /// Sixteen more background customers arrive at once.
+    Spike {},
+    /// The simulated carrier refuses every shipment for 3 s.
+    CarrierDown {},
 }
 
 impl Action {
@@ -207,6 +217,8 @@ impl Action {
         "repair",
         "replay",
         "read-back",
+        "spike",
+        "carrier-down",
     ];
 
     /// The action's `kind` in JSON.
@@ -254,6 +266,8 @@ impl Action {
             Self::Hold {} => Trigger::Hold,
             Self::Deliver { .. } => Trigger::Deliver,
             Self::Release {} => Trigger::Release,
+            Self::Spike {} => Trigger::Spike,
+            Self::CarrierDown {} => Trigger::CarrierDown,
         }
     }
 
@@ -272,9 +286,8 @@ impl Action {
     }
 
     /// The setting that this trigger lacks, if any.
-    pub fn needs(&self, protections: Protections, engines: &Engines) -> Option<Need> {
-        let requirement = self.description().requirement?;
-        (!(requirement.is_met)(protections, engines)).then_some(requirement.need)
+    pub fn needs(&self, protections: Protections, traffic: &Traffic, engines: &Engines) -> Option<Need> {
+        self.description().needs.iter().copied().find(|need| !(need.is_met)(protections, traffic, engines))
     }
 }
 

@@ -13,6 +13,9 @@ pub const REGULAR_PRODUCTS: [&str; 16] = [
     "monitor", "mouse", "mug", "notebook", "speaker", "webcam",
 ];
 
+/// The place among them of the product that `hot_share` favours.
+pub const HOT_PRODUCT: usize = 6;
+
 /// The kind of a trace's step, or `damage`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemMarkKind"))]
@@ -57,6 +60,9 @@ pub struct FlowMark {
     /// Whether the event was delayed or overtaken.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub late: bool,
+    /// The wait before the next try, in milliseconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wait_ms: Option<u32>,
     /// The anomaly of a `damage`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub anomaly: Option<AnomalyKind>,
@@ -76,6 +82,7 @@ impl FlowMark {
             no_outbox: false,
             copy: false,
             late: false,
+            wait_ms: None,
             anomaly: None,
         }
     }

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::load::Throttle;
-use super::settings::{Engines, Protection, Protections, Traffic, named};
-use super::{DEAD_LETTERS, FrameDetails, Link, Process};
+use super::settings::{Engines, Protection, Protections, named};
+use super::{DEAD_LETTERS, FrameDetails, Link, Process, Setting, Traffic};
 use crate::journal::event::{Entry, Value};
 
 /// The tables that can be read. The dead letters are read like one.
@@ -30,6 +30,8 @@ pub const BUFFER: &str = "buffer";
 pub const COMPENSATIONS: &str = "compensations";
 /// The most rows in one page of a table.
 pub const TABLE_ROWS_MAX: u64 = 1_000;
+/// The name of the notice that the carrier takes shipments again.
+pub const CARRIER: &str = "carrier";
 /// The name of the notice that random faults were switched.
 pub const RANDOM_FAULTS: &str = "random_faults";
 /// The name of the notice that a random fault has cut the link to the broker.
@@ -90,7 +92,7 @@ named! {
     NoticeKind as "SystemNoticeKind" {
         /// A trigger was accepted; `name` is its kind.
         Trigger = "trigger",
-        /// A protection was switched; `name` is its key.
+        /// A protection was switched, or a setting was changed; `name` is its key.
         Switch = "switch",
         /// The audit found a problem; `name` is the anomaly's kind.
         Anomaly = "anomaly",
@@ -161,6 +163,18 @@ pub struct Counters {
     pub compensations: u64,
     /// Events that came early and were put into the buffer.
     pub events_buffered: u64,
+    /// Orders that used up their attempts. They also count as refused.
+    pub gave_up: u64,
+    /// Background customers who stayed away, because 64 orders or 30,000 events were waiting.
+    pub skipped_orders: u64,
+    /// Requests that background customers sent again after their timeout.
+    pub resends: u64,
+    /// Background customers whose order was confirmed within their timeout.
+    pub answered_in_time: u64,
+    /// Background customers who left without a response. Their orders may have been placed.
+    pub timed_out: u64,
+    /// The relay's reads of the outbox.
+    pub relay_queries: u64,
 }
 
 /// The sizes of the backlogs at one moment.
@@ -183,6 +197,8 @@ pub struct Gauges {
     pub buffer_depth: u64,
     /// The orders at each writer, including the one that it works on.
     pub writer_backlog: Vec<u64>,
+    /// The ids in the inbox, counted once a second.
+    pub inbox_rows: u64,
 }
 
 /// The totals of the anomalies that the audit has found.
@@ -242,7 +258,7 @@ impl Anomalies {
     }
 }
 
-/// The time that recent orders took from request to response; 0 without any.
+/// The times that recent orders or events took: those of the 1.5 s before the newest.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemLatency"))]
 pub struct Latency {
@@ -264,8 +280,10 @@ pub struct Sample {
     pub gauges: Gauges,
     /// The audit's totals.
     pub anomalies: Anomalies,
-    /// Order latency over the last five seconds.
+    /// The time from a request to its response; 0 if there was none in the last five seconds.
     pub latency: Latency,
+    /// The time from an event's commit to its first handling; null if nothing was handled lately.
+    pub handling: Option<Latency>,
 }
 
 /// The parts of a shop that are down at the moment.
@@ -278,8 +296,10 @@ pub struct Down {
     pub unreachable: BTreeMap<String, String>,
     /// Processes that have crashed and not yet restarted.
     pub crashed: Vec<Process>,
-    /// Consumers that stall, from 0. Consumer N owns partition N, except around a rebalance.
+    /// Consumers that stall, from 0.
     pub stalled: Vec<u64>,
+    /// Whether the carrier refuses shipments.
+    pub carrier: bool,
 }
 
 /// A flash sale.
@@ -423,6 +443,9 @@ pub struct Evidence {
     pub text: String,
     /// The protections that were off, each of which would have prevented it.
     pub protections: Vec<Protection>,
+    /// The setting that let it happen, if one did.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub setting: Option<Setting>,
     /// The orders involved.
     pub orders: Vec<u64>,
     /// The journal entries behind the anomaly, with the SQL that ran, numbered from 1 and timed from 0. Empty if a
@@ -433,7 +456,7 @@ pub struct Evidence {
 impl Evidence {
     /// Evidence that has no notice yet, and names the usual protection against its kind.
     pub fn new(kind: AnomalyKind, text: String, orders: Vec<u64>, entries: Vec<Entry>) -> Self {
-        Self { id: 0, kind, text, protections: vec![kind.protection()], orders, entries }
+        Self { id: 0, kind, text, protections: vec![kind.protection()], setting: None, orders, entries }
     }
 }
 

@@ -104,6 +104,9 @@ pub struct ActionResult {
     pub protections: Protections,
     /// The replicas of the order service when it struck.
     pub replicas: u64,
+    /// How long the inbox kept its ids, in seconds, if it forgot them while the result was open.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inbox_keeps_s: Option<u64>,
     /// The protections that were switched after it struck and before it settled.
     pub switched: Vec<Protection>,
     /// The ids of its orders, oldest first: at most 2,000. Refused orders have no row and are not listed.
@@ -144,6 +147,7 @@ impl ActionResult {
             kind: trigger.kind().to_owned(),
             trigger,
             replicas: 1,
+            inbox_keeps_s: None,
             settled: false,
             ongoing: false,
             protections,

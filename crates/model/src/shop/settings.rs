@@ -1,18 +1,9 @@
-//! The settings of a standing shop: protections, traffic and engines.
-
-use std::ops::RangeInclusive;
+//! Defines the protections and engines of a shop, and the bodies that set them.
 
 use serde::{Deserialize, Serialize};
 
-/// Background orders a second. The upper end also limits the sum over all shops.
-pub const ORDERS_PER_S: RangeInclusive<u64> = 0..=2_000;
-/// The wait between reading the stock and writing it, in milliseconds.
-pub const PAYMENT_CHECK_MS: RangeInclusive<u64> = 0..=2_000;
-/// The relay's speed limit in events a second; 0 switches it off.
-pub const RELAY_LIMIT_PER_S: RangeInclusive<u64> = 0..=100_000;
+use super::TrafficPatch;
 
-/// The replicas of the order service.
-pub const REPLICAS: RangeInclusive<u64> = 1..=2;
 /// The writers among which `single-writer` divides the products.
 pub const WRITERS: u8 = 4;
 
@@ -328,103 +319,6 @@ impl From<Protections> for ProtectionsPatch {
             compensation: Some(all.compensation),
         }
     }
-}
-
-/// The load on the shop.
-#[derive(Debug, Clone, Copy, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemTraffic"))]
-pub struct Traffic {
-    /// Background orders a second. Each order makes three events.
-    pub orders_per_s: u64,
-    /// Whether the rate is the default, which a busy server may lower. Setting `orders_per_s` ends that.
-    #[serde(default)]
-    pub automatic: bool,
-    /// A simulated wait between reading the stock and writing it, in milliseconds.
-    pub payment_check_ms: u64,
-    /// The relay's speed limit in events a second: 0 for none, null for three times the event rate.
-    pub relay_limit_per_s: Option<u64>,
-    /// The simulated replicas of the order service. They share everything but their mutexes.
-    pub replicas: u64,
-    /// Whether random faults strike the background orders: contention, duplicates, reorderings, lost responses, and
-    /// short outages of the broker.
-    #[serde(default)]
-    pub random_faults: bool,
-}
-
-/// `automatic` counts only at the default rate, so that a caller may change just the rate of [`Traffic::DEFAULT`].
-impl PartialEq for Traffic {
-    fn eq(&self, other: &Self) -> bool {
-        let Self { orders_per_s, automatic, payment_check_ms, relay_limit_per_s, replicas, random_faults } =
-            *self;
-        orders_per_s == other.orders_per_s
-            && (automatic == other.automatic || orders_per_s != Self::DEFAULT.orders_per_s)
-            && payment_check_ms == other.payment_check_ms
-            && relay_limit_per_s == other.relay_limit_per_s
-            && replicas == other.replicas
-            && random_faults == other.random_faults
-    }
-}
-
-impl Traffic {
-    /// The load of a new shop.
-    pub const DEFAULT: Self = Self {
-        orders_per_s: 20,
-        automatic: true,
-        payment_check_ms: 5,
-        relay_limit_per_s: None,
-        replicas: 1,
-        random_faults: false,
-    };
-
-    /// This load with a patch applied.
-    pub fn with(self, patch: TrafficPatch) -> Self {
-        let automatic = patch.automatic.unwrap_or(self.automatic && patch.orders_per_s.is_none());
-        let default = Self::DEFAULT.orders_per_s;
-        let orders_per_s = patch.orders_per_s.unwrap_or(if automatic { default } else { self.orders_per_s });
-        Self {
-            orders_per_s,
-            // A client may send back the traffic that it has read, with another rate.
-            automatic: automatic && orders_per_s == default,
-            payment_check_ms: patch.payment_check_ms.unwrap_or(self.payment_check_ms),
-            relay_limit_per_s: patch.relay_limit_per_s.unwrap_or(self.relay_limit_per_s),
-            replicas: patch.replicas.unwrap_or(self.replicas),
-            random_faults: patch.random_faults.unwrap_or(self.random_faults),
-        }
-    }
-}
-
-/// New values for some of the load's settings.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemTrafficPatch"))]
-#[serde(default, deny_unknown_fields)]
-pub struct TrafficPatch {
-    /// Background orders a second.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "schema", schemars(range(max = 2_000)))]
-    pub orders_per_s: Option<u64>,
-    /// True returns to the default rate, which a busy server may lower. Another `orders_per_s` overrides it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub automatic: Option<bool>,
-    /// A simulated wait between reading the stock and writing it, in milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "schema", schemars(range(max = 2_000)))]
-    pub payment_check_ms: Option<u64>,
-    /// The relay's speed limit in events a second: 0 for none, null for three times the event rate.
-    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "present")]
-    #[cfg_attr(feature = "schema", schemars(with = "Option<u64>", range(max = 100_000)))]
-    pub relay_limit_per_s: Option<Option<u64>>,
-    /// The simulated replicas of the order service.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "schema", schemars(range(min = 1, max = 2)))]
-    pub replicas: Option<u64>,
-    /// Whether random faults strike the background orders. They need `orders_per_s` above 0.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub random_faults: Option<bool>,
-}
-
-/// Distinguishes a null from a missing field.
-fn present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<Option<u64>>, D::Error> {
-    Option::deserialize(deserializer).map(Some)
 }
 
 /// The engines that a shop runs on, named as in a spec.

@@ -87,6 +87,10 @@ pub enum StepKind {
     ViewFound,
     /// A read gave up after `wait_ms`.
     ViewTimedOut,
+    /// The request repeats one whose customer had no response within `wait_ms`.
+    Resent,
+    /// The carrier refused the shipment, and the consumer rolled back. With `wait_ms`, it tries again after that.
+    CarrierRefused,
 }
 
 /// A stock row as a statement returned it.

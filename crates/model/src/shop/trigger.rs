@@ -1,10 +1,10 @@
 //! Describes each trigger once, for the server and the page: what it needs, what it harms, and what protects against it.
 
-use super::DEAD_LETTERS;
 use super::report::{AnomalyKind, BUFFER, COMPENSATIONS, Metric};
 use super::settings::{
     Engines, Ordering, Protection, Protections, ProtectionsPatch, Publishing, Routing, Stock, named,
 };
+use super::{DEAD_LETTERS, Patch, Setting, Traffic, TrafficPatch};
 use crate::spec::names::{INBOX, ORDERS, OUTBOX, SHIPMENTS, STOCK, VIEW};
 
 named! {
@@ -14,6 +14,8 @@ named! {
         Burst = "burst",
         /// A lost response, and the retry.
         LoseResponse = "lose-response",
+        /// Many background customers at once.
+        Spike = "spike",
         /// Many orders at one writer.
         HotKey = "hot-key",
         /// A pause that outlasts a lease.
@@ -28,6 +30,8 @@ named! {
         RestoreBroker = "restore-broker",
         /// A consumer that stalls.
         SlowConsumer = "slow-consumer",
+        /// A short outage of the carrier.
+        CarrierDown = "carrier-down",
         /// A key that moves to a new partition.
         AddPartition = "add-partition",
         /// A second delivery.
@@ -78,40 +82,36 @@ named! {
 }
 
 /// A setting without which a trigger has no meaning. The server refuses the trigger, and the page offers the setting.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy)]
 pub struct Need {
-    /// The name of a switch, or `engine.store`.
+    /// The name of a switch, a key of `traffic`, or `engine.store`.
     pub setting: &'static str,
     /// A value with which the trigger applies.
     pub value: &'static str,
     /// The sentence of the API's refusal.
     pub reason: &'static str,
+    /// The end of the page's sentence "The trigger needs".
+    pub summary: &'static str,
+    /// The label of the button that makes the setting.
+    pub offer: &'static str,
+    pub(super) is_met: fn(Protections, &Traffic, &Engines) -> bool,
 }
 
 impl Need {
     /// The patch that makes the setting; `None` for an engine, which only a new shop can have.
-    pub fn patch(self) -> Option<ProtectionsPatch> {
-        ProtectionsPatch::of(Protection::named(self.setting)?, self.value)
+    pub fn patch(self) -> Option<Patch> {
+        if let Some(setting) = Setting::named(self.setting) {
+            return Some(TrafficPatch::default().and(setting, setting.parse(self.value)).into());
+        }
+        ProtectionsPatch::of(Protection::named(self.setting)?, self.value).map(Patch::from)
     }
-}
-
-/// A trigger's [`Need`], with its test and the words of the page's offer.
-#[derive(Debug, Clone, Copy)]
-pub struct Requirement {
-    /// The setting.
-    pub need: Need,
-    /// The end of the sentence "The trigger needs".
-    pub summary: &'static str,
-    /// The label of the button that makes the setting.
-    pub offer: &'static str,
-    pub(super) is_met: fn(Protections, &Engines) -> bool,
 }
 
 /// The facts about one trigger.
 #[derive(Debug, Clone, Copy)]
 pub struct Description {
-    /// The setting that the trigger needs.
-    pub requirement: Option<Requirement>,
+    /// The settings that the trigger needs.
+    pub needs: &'static [Need],
     /// The protections against the trigger. Each is enough, but held events need both of theirs.
     pub protections: &'static [Protection],
     /// The anomalies that the trigger causes without a protection.
@@ -144,7 +144,7 @@ impl Description {
 
     /// Whether the trigger lets a lease expire. No other trigger defeats an unfenced lock.
     pub fn expires_lease(&self) -> bool {
-        self.requirement.is_some_and(|required| required.need.value == Stock::UnfencedLock.name())
+        self.needs.iter().any(|need| need.value == Stock::UnfencedLock.name())
     }
 }
 
@@ -157,6 +157,10 @@ impl Trigger {
             Self::HoldWrites => Description { is_ongoing: true, ..STEP },
             Self::Step => STEP,
             Self::LoseResponse => LOSE_RESPONSE,
+            Self::Spike => Description { has_card: false, has_frames: false, ..LOSE_RESPONSE },
+            Self::CarrierDown => {
+                Description { strikes_traffic: true, has_card: false, has_frames: false, ..POISON }
+            }
             Self::HotKey => HOT_KEY,
             Self::PauseHolder => PAUSE_HOLDER,
             Self::DeclinePayment => DECLINE_PAYMENT,
@@ -201,7 +205,7 @@ impl Protection {
     /// The lesson on this protection: that of the first trigger that needs no setting, and lists this protection first.
     pub fn lesson(self, all: Protections) -> Option<&'static str> {
         let triggers = Trigger::ALL.iter().map(|trigger| trigger.description());
-        let mut plain = triggers.filter(|trigger| trigger.requirement.is_none());
+        let mut plain = triggers.filter(|trigger| trigger.needs.is_empty());
         (plain.find(|trigger| trigger.protections.first() == Some(&self))?.lesson)(all)
     }
 }
@@ -212,7 +216,7 @@ fn if_on(all: Protections, protection: Protection, metric: Metric) -> Option<Met
 }
 
 const HARMLESS: Description = Description {
-    requirement: None,
+    needs: &[],
     protections: &[],
     anomalies: &[],
     tables: &[STOCK],
@@ -258,16 +262,14 @@ const LOSE_RESPONSE: Description = Description {
 };
 
 const HOT_KEY: Description = Description {
-    requirement: Some(Requirement {
-        need: Need {
-            setting: Protection::Stock.name(),
-            value: Stock::SingleWriter.name(),
-            reason: "There is no writer to overload; set stock to single-writer first.",
-        },
+    needs: &[Need {
+        setting: Protection::Stock.name(),
+        value: Stock::SingleWriter.name(),
+        reason: "There is no writer to overload; set stock to single-writer first.",
         summary: "a single writer for each product",
         offer: "Use single writers and run it",
-        is_met: |all, _| all.stock == Stock::SingleWriter,
-    }),
+        is_met: |all, _, _| all.stock == Stock::SingleWriter,
+    }],
     tables: &[ORDERS, VIEW],
     metric: |_| Some(Metric::Writers),
     lesson: |_| Some("in-line"),
@@ -275,16 +277,14 @@ const HOT_KEY: Description = Description {
 };
 
 const PAUSE_HOLDER: Description = Description {
-    requirement: Some(Requirement {
-        need: Need {
-            setting: Protection::Stock.name(),
-            value: Stock::UnfencedLock.name(),
-            reason: "No order holds a lease; set stock to unfenced-lock or distributed-lock first.",
-        },
+    needs: &[Need {
+        setting: Protection::Stock.name(),
+        value: Stock::UnfencedLock.name(),
+        reason: "No order holds a lease; set stock to unfenced-lock or distributed-lock first.",
         summary: "a lock that can expire",
         offer: "Use an unfenced lock and run it",
-        is_met: |all, _| all.stock.takes_lease(),
-    }),
+        is_met: |all, _, _| all.stock.takes_lease(),
+    }],
     anomalies: &[AnomalyKind::LostUpdates],
     metric: |all| (all.stock == Stock::DistributedLock).then_some(Metric::Fenced),
     lesson: |_| Some("leases"),
@@ -310,16 +310,14 @@ const CUT_BROKER: Description = Description {
 };
 
 const CUT_DATABASE: Description = Description {
-    requirement: Some(Requirement {
-        need: Need {
-            setting: "engine.store",
-            value: "postgres",
-            reason: "SQLite runs inside this process and has no link to cut; use a shop on PostgreSQL (engine.store).",
-        },
+    needs: &[Need {
+        setting: "engine.store",
+        value: "postgres",
+        reason: "SQLite runs inside this process and has no link to cut; use a shop on PostgreSQL (engine.store).",
         summary: "PostgreSQL: SQLite has no connection to cut",
         offer: "Choose the database",
-        is_met: |_, engines| engines.store == "postgres",
-    }),
+        is_met: |_, _, engines| engines.store == "postgres",
+    }],
     tables: CUT_BROKER.tables,
     ..HARMLESS
 };
@@ -337,7 +335,17 @@ const REORDER: Description = Description {
     ..HARMLESS
 };
 
+const TWO_CONSUMERS: Need = Need {
+    setting: Setting::Consumers.name(),
+    value: "2",
+    reason: "No other consumer could overtake the only one, or take over from it; set consumers to 2 or more first.",
+    summary: "a second consumer",
+    offer: "Add one and run it",
+    is_met: |_, traffic, _| traffic.consumers > 1,
+};
+
 const SLOW_CONSUMER: Description = Description {
+    needs: &[TWO_CONSUMERS],
     protections: &[Protection::Routing, Protection::Ordering],
     metric: |_| Some(Metric::Lag),
     lesson: |_| Some("in-line"),
@@ -345,16 +353,17 @@ const SLOW_CONSUMER: Description = Description {
 };
 
 const ADD_PARTITION: Description = Description {
-    requirement: Some(Requirement {
-        need: Need {
+    needs: &[
+        Need {
             setting: Protection::Routing.name(),
             value: Routing::PartitionByKey.name(),
             reason: "A shared queue has no keys to move; set routing to partition-by-key first.",
+            summary: "partitioning by key",
+            offer: "Switch it on and run",
+            is_met: |all, _, _| all.routing == Routing::PartitionByKey,
         },
-        summary: "partitioning by key",
-        offer: "Switch it on and run",
-        is_met: |all, _| all.routing == Routing::PartitionByKey,
-    }),
+        TWO_CONSUMERS,
+    ],
     lesson: |_| Some("kafka"),
     ..REORDER
 };
@@ -368,20 +377,22 @@ const DUPLICATE: Description = Description {
     ..HARMLESS
 };
 
-const REBALANCE: Description =
-    Description { metric: |_| Some(Metric::Lag), lesson: |_| Some("ack-timeout"), ..DUPLICATE };
+const REBALANCE: Description = Description {
+    needs: &[TWO_CONSUMERS],
+    metric: |_| Some(Metric::Lag),
+    lesson: |_| Some("ack-timeout"),
+    ..DUPLICATE
+};
 
 const CRASH_RELAY: Description = Description {
-    requirement: Some(Requirement {
-        need: Need {
-            setting: Protection::Publishing.name(),
-            value: Publishing::Outbox.name(),
-            reason: "Without the outbox there is no relay to crash; set publishing to outbox first.",
-        },
+    needs: &[Need {
+        setting: Protection::Publishing.name(),
+        value: Publishing::Outbox.name(),
+        reason: "Without the outbox there is no relay to crash; set publishing to outbox first.",
         summary: "the outbox: without it there is no relay",
         offer: "Switch it on and run",
-        is_met: |all, _| all.publishing == Publishing::Outbox,
-    }),
+        is_met: |all, _, _| all.publishing == Publishing::Outbox,
+    }],
     metric: |_| None,
     lesson: |_| Some("relay"),
     strikes_traffic: true,

@@ -12,7 +12,7 @@ use tokio::time::sleep;
 use super::Findings;
 use super::newest_rows::NewestRows;
 use super::stock::StockAudit;
-use crate::evidence::EvidenceLog;
+use crate::evidence::{EvidenceLog, blame_retention, blame_timeout};
 use crate::progress::{Order, OrderFindings};
 use crate::schema::{CANCELLED, LAST_VERSION, count, order_of, query, status};
 use crate::{Audit, PARTITIONS, Tempo};
@@ -27,6 +27,8 @@ const IDLE_AUDIT_EVERY: Duration = Duration::from_secs(1);
 const ORDERS_MAX: usize = 2_000;
 /// The most anomalies of orders that one audit announces; the totals count all of them.
 const ANNOUNCED_MAX: usize = 5;
+/// The inbox can have many rows, so a busy shop counts them only this often.
+const INBOX_COUNT_EVERY: Duration = Duration::from_secs(1);
 /// The order rate is measured over this long.
 const RATE_WINDOW: Duration = Duration::from_secs(1);
 
@@ -38,13 +40,20 @@ struct Rounds<'a> {
     announced: usize,
     /// When the rate's window began, and the orders by then.
     window: (Instant, u64),
+    inbox_counted: Instant,
 }
 
 pub(super) async fn run(audit: &Audit, tempo: &Tempo) {
     let mut findings = Findings::default();
     findings.gauges.partition_lag = (0..PARTITIONS).map(|_| 0).collect();
-    let mut rounds =
-        Rounds { audit, findings, rows: NewestRows::default(), announced: 0, window: (Instant::now(), 0) };
+    let mut rounds = Rounds {
+        audit,
+        findings,
+        rows: NewestRows::default(),
+        announced: 0,
+        window: (Instant::now(), 0),
+        inbox_counted: Instant::now(),
+    };
     loop {
         rounds.once().await;
         let began = Instant::now();
@@ -112,6 +121,7 @@ impl Rounds<'_> {
             self.read_buffer().await?;
         }
         self.settle_orders().await?;
+        self.count_inbox().await?;
         // First, so that the totals are never behind a result that has settled.
         *audit.findings.lock() = self.findings.clone();
         audit
@@ -135,6 +145,16 @@ impl Rounds<'_> {
             rows.first().and_then(queued_ms).map(|at_ms| self.audit.feed.now_ms().saturating_sub(at_ms));
         self.findings.gauges.outbox_depth = rows.first().map_or(0, |row| count(row, "depth"));
         self.findings.gauges.outbox_oldest_ms = oldest_ms.unwrap_or(0);
+        Ok(())
+    }
+
+    async fn count_inbox(&mut self) -> Result<(), BackendError> {
+        let progress = &self.audit.progress;
+        if self.inbox_counted.elapsed() >= INBOX_COUNT_EVERY || progress.is_quiet_since(progress.revision()) {
+            let rows = self.audit.inspector.run(query("select count(*) as ids from inbox", [])).await?;
+            self.findings.gauges.inbox_rows = rows.first().map_or(0, |row| count(row, "ids"));
+            self.inbox_counted = Instant::now();
+        }
         Ok(())
     }
 
@@ -177,7 +197,9 @@ impl Rounds<'_> {
                 self.rows.list(AnomalyKind::DuplicateOrders, id);
                 self.audit.journal.flow().add_damage(AnomalyKind::DuplicateOrders, 1, Some(id), None);
                 let text = format!("One request placed two orders: {first} and {id}.");
-                self.announce(|trails| trails.of_duplicate_order(first, id, text));
+                // A resend may have overtaken the request that it repeats.
+                let resent = [id, first].into_iter().find_map(|it| self.audit.progress.resent_after_ms(it));
+                self.announce(|trails| blame_timeout(trails.of_duplicate_order(first, id, text), resent));
             }
         }
         stock.counted_up_to = up_to;
@@ -258,7 +280,9 @@ impl Rounds<'_> {
         if found.surplus_shipments > before.surplus_shipments {
             let times = if shipments == 2 { "twice".to_owned() } else { format!("{shipments} times") };
             self.announce(|trails| {
-                trails.of_double_shipment(id, LAST_VERSION, format!("Order {id} shipped {times}."))
+                let evidence =
+                    trails.of_double_shipment(id, LAST_VERSION, format!("Order {id} shipped {times}."));
+                blame_retention(evidence, seen.forgotten_after_s)
             });
         }
         if found.is_stale && !before.is_stale {
@@ -282,7 +306,9 @@ impl Rounds<'_> {
         if found.surplus_compensations > before.surplus_compensations {
             let text = format!("Order {id} took one unit of {product}, and {compensations} were returned.");
             self.announce(|trails| {
-                trails.of_cancellation(AnomalyKind::DoubleCompensations, Protection::Dedup, id, text)
+                let evidence =
+                    trails.of_cancellation(AnomalyKind::DoubleCompensations, Protection::Dedup, id, text);
+                blame_retention(evidence, seen.forgotten_after_s)
             });
         }
         self.audit.journal.evidence().settle(id);

@@ -18,9 +18,9 @@ use uuid::Uuid;
 
 use super::tally::{Tally, engine_failure};
 use crate::instance::TEAR_DOWN_MAX;
+use crate::parts::{Parts, Resources, SERVICE_CONNECTIONS};
 use crate::products::REGULAR;
 use crate::schema::{count, query};
-use crate::state::{Parts, Resources, SERVICE_CONNECTIONS};
 use crate::tables::unavailable;
 use crate::{
     Feed, Inspector, Inventory, Journal, OrderService, Registry, ShopError, ShopNetwork, Switches, Tasks,
@@ -52,7 +52,7 @@ impl ScratchShop {
         let resources = Resources {
             engines: registry.lab.scratch_engines(&id, &engine_names, CONNECTIONS, lease).await?,
             shop_id: id,
-            shops: AtomicU64::new(0),
+            topics: AtomicU64::new(0),
             engine_names,
             tempo: Arc::new(Tempo::new(switches.clone())),
             switches,

@@ -32,6 +32,10 @@ impl Topic for Unconfirming {
         })
     }
 
+    fn set_consumers(&self, consumers: u64) {
+        self.topic.set_consumers(consumers);
+    }
+
     fn is_ready(&self, consumer: u64) -> bool {
         self.topic.is_ready(consumer)
     }
@@ -78,8 +82,14 @@ async fn an_unconfirmed_event_is_neither_lost_nor_slow() {
     let topic =
         Arc::new(Unconfirming { topic: MemoryTopic::new(1, arrivals.clone()), consumed: Semaphore::new(0) });
     let (entries, _journal) = mpsc::channel(1);
-    let network =
-        Arc::new(ShopNetwork::new(topic, arrivals, progress.clone(), Recorder::open_ended(entries)));
+    let switches = Arc::new(Switches::new(model::shop::Protections::ON, Traffic::DEFAULT));
+    let network = Arc::new(ShopNetwork::new(
+        topic,
+        arrivals,
+        progress.clone(),
+        switches,
+        Recorder::open_ended(entries),
+    ));
     let mut resolving = pin!(network.clone().resolve_doubts());
     let id = progress.begin(None);
     progress.end_placing(id, true);

@@ -5,7 +5,7 @@ mod stock;
 use std::time::Duration;
 
 use model::journal::event::{Effect, Event, Value};
-use model::shop::{OrderPlaced, Protections};
+use model::shop::{OrderPlaced, Protections, Stock, Traffic};
 use model::spec::names::ORDERS;
 use model::spec::retry::{Policy, Retry};
 
@@ -19,7 +19,7 @@ use lab_runner::context::{ActorContext, Halt, integer};
 
 pub(crate) use stock::{Overlap, Write};
 
-/// Enough attempts for every client of a burst to get a unit or to find none left.
+/// The retries after a fenced write, a lease that was not granted, or an error of the database.
 const RETRY: Retry = Retry { policy: Policy::ExponentialJitter, attempts_max: 12, base_ms: 5 };
 /// The longest wait before a retry.
 const RETRY_WAIT_MAX: Duration = Duration::from_millis(200);
@@ -151,7 +151,14 @@ impl<'a> Placement<'a> {
     /// Waits before the next attempt; false when there is none.
     async fn back_off(&mut self) -> bool {
         let name = ["retry", &order_name(self.id), &self.attempt.to_string()];
-        let Some(wait_us) = RETRY.wait_us(self.attempt, &self.service.dice, &name) else { return false };
+        let Traffic { attempts, backoff, backoff_ms, .. } = self.service.switches.traffic();
+        let retry = match self.protections.stock {
+            Stock::Optimistic => {
+                Retry { policy: backoff.into(), attempts_max: attempts, base_ms: backoff_ms }
+            }
+            _ => RETRY,
+        };
+        let Some(wait_us) = retry.wait_us(self.attempt, &self.service.dice, &name) else { return false };
         let wait = Duration::from_micros(wait_us).min(RETRY_WAIT_MAX);
         self.attempt += 1;
         (self.worker, self.pinned, self.permit) = (None, None, None);

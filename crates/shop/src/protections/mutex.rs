@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::shop::REPLICAS;
+use model::shop::Setting;
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
 use crate::orders::placement::{Attempt, Placement, Write};
@@ -11,7 +11,7 @@ use lab_runner::context::Halt;
 
 /// One product's mutex in each replica.
 #[derive(Default)]
-pub(crate) struct Mutexes([Arc<Mutex<()>>; *REPLICAS.end() as usize]);
+pub(crate) struct Mutexes([Arc<Mutex<()>>; Setting::Replicas.max() as usize]);
 
 /// Locks a product's mutex in one replica. The steps are recorded for `order`, if there is one.
 pub(crate) async fn lock(

@@ -1,7 +1,7 @@
 //! The transactional outbox: an event commits with its order, and a relay publishes each key's rows in order.
 //!
 //! Different keys go side by side, and a row is marked only once the broker has confirmed it. The relay has a speed
-//! limit, so that a backlog drains visibly.
+//! limit, so that a backlog drains visibly. Each commit wakes it, or else it polls, and takes one batch each time.
 
 mod batch;
 
@@ -11,20 +11,22 @@ use std::time::Duration;
 use model::journal::event::{Event, Message};
 use model::shop::{Process, Traffic};
 use tokio::sync::Notify;
-use tokio::time::{Instant, sleep, sleep_until, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use self::batch::Batch;
 use crate::schema::{LAST_VERSION, order_of};
 use crate::workers::{IDLE_POLL_EVERY, recover};
-use crate::{Audit, Feed, Health, Progress, Results, ShopNetwork, Switches, TargetedFault, Tempo, Wiring};
+use crate::{Audit, Feed, Health, Journal, Progress, Results, ShopNetwork, Switches, TargetedFault, Wiring};
 use lab_runner::context::{ActorContext, Halt, event_of};
 
 /// The automatic limit is this many times the event rate. A backlog of 10 s then drains in 5 s.
 const SPEED_FACTOR: u64 = 3;
 /// The automatic limit is never lower, in events a second.
 const SPEED_MIN: u64 = 100;
-/// The most rows read and marked at once.
+/// The most rows read and marked at once, unless `relay_batch` is set.
 const BATCH_MAX: u64 = 50;
+/// The same for a relay that polls, which takes what its speed limit allows between two polls.
+const POLLED_BATCH_MAX: u64 = 500;
 /// Under a limit, the relay sends this many batches a second, so that the backlog falls smoothly.
 const BATCHES_PER_S: u64 = 20;
 /// How often the relay looks when no commit wakes it, and how often it tries a broker that is down.
@@ -42,7 +44,7 @@ pub(crate) struct Outbox {
     written: Notify,
     audit: Arc<Audit>,
     network: Arc<ShopNetwork>,
-    tempo: Arc<Tempo>,
+    journal: Arc<Journal>,
     switches: Arc<Switches>,
     progress: Arc<Progress>,
     health: Arc<Health>,
@@ -52,8 +54,8 @@ pub(crate) struct Outbox {
 
 impl Outbox {
     pub(crate) fn new(wiring: &Wiring, audit: Arc<Audit>) -> Self {
-        let Wiring { network, tempo, switches, progress, health, results, feed, .. } = wiring.clone();
-        Self { written: Notify::new(), audit, network, tempo, switches, progress, health, results, feed }
+        let Wiring { network, journal, switches, progress, health, results, feed, .. } = wiring.clone();
+        Self { written: Notify::new(), audit, network, journal, switches, progress, health, results, feed }
     }
 
     /// Puts an event into the outbox, inside the order's transaction.
@@ -80,9 +82,8 @@ impl Outbox {
     }
 
     async fn relay_batch(&self, ctx: &mut ActorContext) -> Result<(), Halt> {
-        let (limit, began) =
-            (relay_limit(self.switches.traffic(), self.audit.findings().orders_per_s), Instant::now());
-        let size = if limit == 0 { BATCH_MAX } else { (limit / BATCHES_PER_S).clamp(1, BATCH_MAX) };
+        let (size, began) = (self.batch_size(), Instant::now());
+        self.journal.count(|counters| counters.relay_queries += 1);
         let events: Vec<Message> = ctx.unsent(size).await?.iter().map(event_of).collect();
         let confirmed = self.publish(ctx, &events).await?;
         let struck = confirmed.iter().find(|event| self.takes_crash(event));
@@ -97,17 +98,36 @@ impl Outbox {
             sleep(POLL_EVERY).await;
             return Ok(());
         }
-        // Background traffic waits as long as for a full batch, so that its events share a read and a mark.
-        let sent = events.len() as u64;
-        let paced = if sent > 0 && self.tempo.is_relaxed() { size } else { sent };
-        if let Some(lasts_us) = (paced * 1_000_000).checked_div(limit).filter(|lasts_us| *lasts_us > 0) {
-            sleep_until(began + Duration::from_micros(lasts_us)).await;
-        }
-        if sent < size {
+        self.rest(began, events.len() as u64, size).await;
+        Ok(())
+    }
+
+    fn limit(&self, traffic: &Traffic) -> u64 {
+        relay_limit(*traffic, self.audit.findings().orders_per_s)
+    }
+
+    /// The most rows of the next batch.
+    fn batch_size(&self) -> u64 {
+        let traffic = self.switches.traffic();
+        traffic.relay_batch.unwrap_or_else(|| match (self.limit(&traffic), traffic.relay_poll_ms) {
+            (0, None) => BATCH_MAX,
+            (limit, None) => (limit / BATCHES_PER_S).clamp(1, BATCH_MAX),
+            (0, Some(_)) => POLLED_BATCH_MAX,
+            (limit, Some(poll_ms)) => (limit * poll_ms).div_ceil(1_000).min(POLLED_BATCH_MAX),
+        })
+    }
+
+    /// Waits after a batch: for the speed limit, and then for the next poll or the next commit.
+    async fn rest(&self, began: Instant, sent: u64, size: u64) {
+        let next_batch = |traffic: &Traffic| {
+            let paced_us = (sent * 1_000_000).checked_div(self.limit(traffic)).unwrap_or(0);
+            began + Duration::from_micros(paced_us.max(traffic.relay_poll_ms.unwrap_or(0) * 1_000))
+        };
+        self.switches.sleep_until(next_batch).await;
+        if sent < size && self.switches.traffic().relay_poll_ms.is_none() {
             let wait = if self.progress.is_settled() { IDLE_POLL_EVERY } else { POLL_EVERY };
             let _ = timeout(wait, self.written.notified()).await;
         }
-        Ok(())
     }
 
     /// Publishes a batch, and returns the events that the broker has confirmed.

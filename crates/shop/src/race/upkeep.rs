@@ -10,8 +10,8 @@ use tokio::time::Instant;
 
 use super::buyers::Failure;
 use crate::held::UNATTENDED_MAX;
+use crate::parts::LEASE_MS;
 use crate::schema::{query, row, text};
-use crate::state::LEASE_MS;
 use crate::{Feed, Health, Inspector, Journal, Switches, Wiring};
 use lab_runner::context::integer;
 

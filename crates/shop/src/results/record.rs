@@ -186,7 +186,9 @@ impl Record {
             }
             _ => false,
         };
-        !self.result.protections.is_on(Protection::Dedup) && self.orders.iter().any(is_outdated)
+        let may_ship_again =
+            !self.result.protections.is_on(Protection::Dedup) || self.result.inbox_keeps_s.is_some();
+        may_ship_again && self.orders.iter().any(is_outdated)
     }
 
     /// At most `limit` of the result's orders: the wrong ones, then the oldest from the trigger's own on.

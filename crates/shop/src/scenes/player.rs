@@ -12,8 +12,8 @@ use crate::PARTITIONS;
 use crate::ShopError;
 use crate::health::engine_in_words;
 use crate::network::partition_of;
+use crate::parts::Parts;
 use crate::schema::{LAST_VERSION, order_name};
-use crate::state::Parts;
 
 /// The time limit of one player. Most scenes take a second or two, and a rebalance of Kafka much longer.
 const PLAY_MAX: Duration = Duration::from_mins(1);

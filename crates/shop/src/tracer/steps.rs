@@ -15,8 +15,10 @@ use crate::marks::Mark;
 use crate::orders::SERVICE_ACTOR;
 use crate::schema::order_of;
 
-/// The most steps of one order. Twelve attempts and every allowed copy of its events stay below it.
+/// The most steps of one order.
 const STEPS_MAX: usize = 256;
+/// Beyond this many steps, further attempts are left out, so that the order's end and its events have room.
+const ATTEMPT_STEPS_MAX: usize = 160;
 /// The most statements of one step. Only repeated failures in an outage would exceed it.
 const STATEMENTS_MAX: usize = 16;
 const CONSUMER_ACTOR: &str = "consumer-";
@@ -120,7 +122,8 @@ impl Steps {
         // A wait and a failed publish are recorded again with each try.
         let is_repeat = matches!(step.kind, StepKind::Waited | StepKind::PublishFailed)
             && self.has(step.kind, step.version);
-        if !is_repeat && self.done.len() < STEPS_MAX {
+        let is_attempt = matches!(step.kind, StepKind::Read | StepKind::Conflict | StepKind::Retry);
+        if !is_repeat && self.done.len() < if is_attempt { ATTEMPT_STEPS_MAX } else { STEPS_MAX } {
             step.sql = sql;
             step.cancelled = self.is_cancelled && step.version == Some(2);
             Access { replica: step.replica, token: step.token, writer: step.writer } = self.access;
@@ -239,6 +242,14 @@ impl Steps {
                 StepKind::Requested
             }
             Mark::ResponseLost => StepKind::ResponseLost,
+            Mark::Resent { after_ms } => {
+                step.wait_ms = Some(after_ms);
+                StepKind::Resent
+            }
+            Mark::CarrierRefused { wait_ms } => {
+                step.wait_ms = wait_ms;
+                StepKind::CarrierRefused
+            }
             Mark::MutexAwaited { replica } => {
                 self.access.replica = Some(replica);
                 StepKind::Waited
@@ -323,7 +334,7 @@ impl Steps {
     }
 
     fn of_consumer(
-        &self,
+        &mut self,
         entry: &Entry,
         version: Option<u8>,
         consumer: u8,
@@ -338,6 +349,7 @@ impl Steps {
                 step.was_held = is_first_message && self.has(StepKind::Held, version);
             }
             Event::Paused { .. } => step.kind = StepKind::Stalled,
+            Event::Note { .. } => self.read_mark(Mark::of(entry)?, &mut step),
             Event::Nacked { .. } => step.kind = StepKind::Rejected,
             Event::DeadLettered(_) => step.kind = StepKind::DeadLettered,
             Event::Crashed => (step.kind, step.process) = (StepKind::Crashed, Some(Process::Consumer)),

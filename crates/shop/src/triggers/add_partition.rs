@@ -10,9 +10,7 @@ use super::press::Press;
 use super::{Strike, Turn};
 use crate::network::partition_of;
 use crate::schema::{LAST_VERSION, order_name};
-use crate::{
-    Breakpoints, Health, Journal, Mark, PARTITIONS, Point, Progress, Request, ShopError, ShopNetwork, Wiring,
-};
+use crate::{Breakpoints, Health, Journal, Mark, Point, Progress, Request, ShopError, ShopNetwork, Wiring};
 
 /// How long the trigger waits for an event to be published, or to be handled.
 const EVENT_WAIT_MAX: Duration = Duration::from_secs(30);
@@ -72,10 +70,9 @@ impl KeyMove {
     async fn run(&self, press: &Press, partitions: u64) -> Result<(), ShopError> {
         let (request, to) = (press.request(None).await?, partitions - 1);
         let old_partition = |id| partition_of(&order_name(id), partitions - 1);
-        let changes_consumer = |id| {
-            partition_of(&order_name(id), partitions) == to
-                && old_partition(id) % PARTITIONS != to % PARTITIONS
-        };
+        // The partitions go to the consumers in turn, so two neighbours never have the same one.
+        let changes_consumer =
+            |id| partition_of(&order_name(id), partitions) == to && old_partition(id) + 1 == to;
         let id = self.progress.begin_where(None, changes_consumer);
         let old_consumer = self.breakpoints.set(id, Point::AfterAck(1));
         let shipping = self.breakpoints.set(id, Point::BeforeVersion(LAST_VERSION));

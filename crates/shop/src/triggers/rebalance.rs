@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep};
 use super::{Strike, Turn};
 use crate::schema::LAST_VERSION;
 use crate::workers::RECONNECT_EVERY;
-use crate::{Health, Progress, TargetedFault};
+use crate::{Health, Progress, Switches, TargetedFault};
 use lab_runner::context::ActorContext;
 
 /// A consumer that stalls for a rebalance goes on after this, even if no other has handled its event.
@@ -19,6 +19,7 @@ pub(super) fn strike(turn: Turn, progress: Arc<Progress>) -> Strike {
     Strike::new("Rebalance: a stalled consumer loses its partition", |press| async move {
         // If all consumers stalled at once, none could take over.
         let _alone = turn.lock().await;
+        press.check_settings()?;
         let order = press.aim(Some(TargetedFault::Rebalance)).await?;
         while progress.is_in_flight(order) {
             sleep(RECONNECT_EVERY).await;
@@ -32,6 +33,7 @@ pub(super) fn strike(turn: Turn, progress: Arc<Progress>) -> Strike {
 pub(crate) async fn stall(
     health: &Health,
     progress: &Progress,
+    switches: &Switches,
     ctx: &mut ActorContext,
     consumer: u64,
     order: u64,
@@ -40,7 +42,8 @@ pub(crate) async fn stall(
         format!("Consumer {} stalls with order {order} in hand, and is about to lose it.", consumer + 1);
     let until = Instant::now() + TAKEOVER_WAIT_MAX;
     let takeover = async {
-        while progress.handled(order) < LAST_VERSION && Instant::now() < until {
+        let can_come = || Instant::now() < until && switches.traffic().consumers > 1;
+        while progress.handled(order) < LAST_VERSION && can_come() {
             sleep(TAKEOVER_LOOK_EVERY).await;
         }
     };

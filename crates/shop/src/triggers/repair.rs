@@ -97,8 +97,8 @@ impl Repairer {
 
     /// Whether the switches allow this damage. A lost event also leaves a view behind, or strands a unit.
     fn has_cause(&self, kind: AnomalyKind) -> bool {
-        let (protections, replicas) = (self.switches.protections(), self.switches.traffic().replicas);
-        !protections.is_safe(kind.protection(), replicas)
+        let protections = self.switches.protections();
+        !self.switches.traffic().is_protected(protections, kind.protection())
             || kind != AnomalyKind::LostUpdates && !protections.is_on(Protection::Publishing)
     }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::shop::{Action, COUNTDOWN_S, PAYMENT_CHECK_MS, SALE_PAYMENT_CHECK_MS_DEFAULT, TICKETS};
+use model::shop::{Action, COUNTDOWN_S, SALE_PAYMENT_CHECK_MS_DEFAULT, Setting, TICKETS};
 
 use super::{Strike, misrouted};
 use crate::validation::within;
@@ -21,7 +21,7 @@ pub(super) fn open(
     };
     within("tickets", tickets, TICKETS)?;
     within("countdown_s", countdown_s, COUNTDOWN_S)?;
-    within("payment_check_ms", payment_check_ms, PAYMENT_CHECK_MS)?;
+    within("payment_check_ms", payment_check_ms, Setting::PaymentCheckMs.range())?;
     let tickets = tickets.unwrap_or(TICKETS_DEFAULT);
     let countdown_s = countdown_s.unwrap_or(COUNTDOWN_S_DEFAULT);
     let payment_check_ms = payment_check_ms.unwrap_or(SALE_PAYMENT_CHECK_MS_DEFAULT);

@@ -73,9 +73,9 @@ fn triggers(seed: u64) -> Vec<Action> {
 /// Makes the setting that a trigger needs, and starts it.
 async fn press(shop: &TestShop, action: Action, stays_safe: bool) {
     let now = shop.report();
-    if let Some(need) = action.needs(now.protections, &now.engine) {
+    if let Some(need) = action.needs(now.protections, &now.traffic, &now.engine) {
         let Some(patch) = need.patch() else { return };
-        let needed = now.protections.with(patch);
+        let needed = now.protections.with(patch.protections);
         let needed = if stays_safe { needed.all_on(now.traffic.replicas) } else { needed };
         shop.0.change(needed.into()).await.expect("it is switched");
     }

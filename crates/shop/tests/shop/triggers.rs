@@ -13,6 +13,7 @@ use crate::repairs::every_repair_heals_random_damage;
 use crate::scale_out::*;
 use crate::scenes::every_side_plays;
 use crate::sequences::*;
+use crate::settings::*;
 
 pub(crate) fn engines(name: &str) -> Json {
     match name {
@@ -275,13 +276,22 @@ on_all_engines!(
         a_compensation_is_safe_beside_every_protection,
         a_hot_key_delays_its_writers_other_products,
         an_added_partition_reorders_a_moved_key,
-        the_buffer_applies_every_version_or_waits;
+        the_buffer_applies_every_version_or_waits,
+        attempts_limit_optimistic_locking_and_nothing_else,
+        with_keys_customers_who_send_again_order_once,
+        quick_retries_make_dead_letters_of_a_short_outage,
+        a_copy_ships_again_only_after_the_inbox_has_forgotten;
     slow_on_servers:
         random_faults_move_every_curve,
         marks_agree_with_the_counters_and_the_tables,
         a_rebalance_ships_twice_without_the_inbox,
         each_stock_protection_prevents_oversell,
-        protections_survive_random_triggers;
+        protections_survive_random_triggers,
+        a_retry_storm_outlasts_its_spike_and_orders_twice,
+        consumers_beyond_the_partitions_get_nothing,
+        one_consumer_gets_the_copies_and_late_events_of_every_partition,
+        patient_retries_outlast_the_outage_and_keep_their_partition,
+        random_settings_and_outages_leave_no_wrong_row;
     slow:
         a_soak_of_random_faults_does_no_damage,
         a_minute_of_marks_agrees_with_the_counters_and_the_tables,

@@ -8,7 +8,7 @@ use super::Families;
 /// A family's name after `interleave_system_`, its help text, and its value.
 type Family = (&'static str, &'static str, fn(&Sample) -> u64);
 
-const COUNTERS: [Family; 13] = [
+const COUNTERS: [Family; 19] = [
     ("orders_total", "Orders committed.", |now| now.counters.orders),
     ("refused_total", "Orders refused: sold out, or out of retries.", |now| now.counters.refused),
     ("published_total", "Events that the broker accepted.", |now| now.counters.published),
@@ -30,9 +30,15 @@ const COUNTERS: [Family; 13] = [
     ("events_buffered_total", "Early events that were put into the buffer.", |now| {
         now.counters.events_buffered
     }),
+    ("gave_up_total", "Orders that used up their attempts.", |now| now.counters.gave_up),
+    ("skipped_orders_total", "Customers who stayed away in an overload.", |now| now.counters.skipped_orders),
+    ("resends_total", "Requests that customers sent again.", |now| now.counters.resends),
+    ("answered_in_time_total", "Customers with an order in time.", |now| now.counters.answered_in_time),
+    ("timed_out_total", "Customers who left without a response.", |now| now.counters.timed_out),
+    ("relay_queries_total", "The relay's reads of the outbox.", |now| now.counters.relay_queries),
 ];
 
-const GAUGES: [Family; 8] = [
+const GAUGES: [Family; 9] = [
     ("outbox_depth", "Unsent rows in the outbox.", |now| now.gauges.outbox_depth),
     ("outbox_oldest_ms", "The age of the oldest unsent row.", |now| now.gauges.outbox_oldest_ms),
     ("consumer_lag", "Messages in the broker that are not acknowledged.", |now| now.gauges.consumer_lag),
@@ -41,8 +47,9 @@ const GAUGES: [Family; 8] = [
     ("writer_backlog", "Orders at the busiest writer.", |now| {
         now.gauges.writer_backlog.iter().copied().max().unwrap_or(0)
     }),
-    ("latency_p50_us", "The median order latency over five seconds.", |now| now.latency.p50_us),
-    ("latency_p95_us", "The p95 order latency over five seconds.", |now| now.latency.p95_us),
+    ("inbox_rows", "Ids in the inbox.", |now| now.gauges.inbox_rows),
+    ("latency_p50_us", "The median latency of recent orders.", |now| now.latency.p50_us),
+    ("latency_p95_us", "The p95 latency of recent orders.", |now| now.latency.p95_us),
 ];
 
 const ANOMALIES: &str = "interleave_system_anomalies";

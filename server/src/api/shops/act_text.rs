@@ -15,9 +15,10 @@ pub(super) const ACT_TEXT: &Text = &{
     text.add(". A trigger places the orders that it needs. Some depend on a setting");
     let (mut triggers, mut separator) = (Trigger::ALL, ": ");
     while let [trigger, rest @ ..] = triggers {
-        if let Some(required) = trigger.description().requirement {
-            text.add(separator).add(trigger.name()).add(" on ").add(required.need.setting);
-            separator = ", ";
+        let mut needs = trigger.description().needs;
+        while let [need, others @ ..] = needs {
+            text.add(separator).add(trigger.name()).add(" on ").add(need.setting);
+            (separator, needs) = (", ", others);
         }
         triggers = rest;
     }

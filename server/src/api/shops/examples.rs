@@ -19,18 +19,23 @@ pub(super) const STATUS: &str = r#"{
   "id": "01997d3e-8f00-7000-8000-000000000002", "state": "running", "idle": false, "at_ms": 20600,
   "protections": { "stock": "optimistic", "requests": "idempotency-key", "publishing": "outbox",
     "routing": "partition-by-key", "dedup": "none", "ordering": "version-check", "compensation": "saga" },
-  "traffic": { "orders_per_s": 20, "payment_check_ms": 5, "relay_limit_per_s": null, "replicas": 1 },
+  "traffic": { "orders_per_s": 20, "hot_share": 0, "payment_check_ms": 5, "attempts": 12, "backoff": "exponential-jitter",
+    "backoff_ms": 5, "replicas": 1, "relay_poll_ms": null, "relay_batch": null, "relay_limit_per_s": null, "consumers": 4,
+    "handler_ms": 0, "handler_attempts": 3, "handler_retry_ms": 0, "inbox_keeps_s": null, "duplicate_delay_s": 0,
+    "client_timeout_ms": null },
   "engine": { "store": "sqlite", "broker": "embedded", "locks": "lease-table" },
   "versions": { "store": "SQLite 3.51.3", "broker": "embedded broker", "locks": "lease table" },
-  "down": { "cut": [], "unreachable": {}, "crashed": [], "stalled": [] }, "sale": null,
+  "down": { "cut": [], "unreachable": {}, "crashed": [], "stalled": [], "carrier": false }, "sale": null,
   "counters": { "orders": 412, "published": 1233, "conflicts": 3, "retries": 3, "lock_waits": 0, "requests_replayed": 0,
     "duplicates_dropped": 0, "stale_events_ignored": 0, "handled": 1233, "refused": 0, "writes_fenced": 0,
-    "compensations": 0, "events_buffered": 0 },
+    "compensations": 0, "events_buffered": 0, "gave_up": 0, "skipped_orders": 0, "resends": 0, "answered_in_time": 0,
+    "timed_out": 0, "relay_queries": 0 },
   "gauges": { "outbox_depth": 3, "outbox_oldest_ms": 12, "consumer_lag": 1, "dead_letters": 0,
-    "partition_lag": [0, 1, 0, 0], "relay_limit_per_s": 180, "buffer_depth": 0, "writer_backlog": [0, 0, 0, 0] },
+    "partition_lag": [0, 1, 0, 0], "relay_limit_per_s": 180, "buffer_depth": 0, "writer_backlog": [0, 0, 0, 0],
+    "inbox_rows": 1233 },
   "anomalies": { "lost_updates": 0, "oversold": 0, "duplicate_orders": 0, "lost_events": 0, "double_shipments": 1,
     "stale_views": 0, "stranded_units": 0, "double_compensations": 0 },
-  "latency": { "p50_us": 6800, "p95_us": 9100 }
+  "latency": { "p50_us": 6800, "p95_us": 9100 }, "handling": { "p50_us": 2900, "p95_us": 9800 }
 }"#;
 
 pub(super) const ROWS: &str = r#"{
@@ -48,7 +53,8 @@ pub(super) const RESULT: &str = r#"{
     "stale_views": 0, "stranded_units": 0, "double_compensations": 0 },
   "counters": { "orders": 1, "published": 3, "conflicts": 0, "retries": 0, "lock_waits": 0, "requests_replayed": 0,
     "duplicates_dropped": 0, "stale_events_ignored": 0, "handled": 4, "refused": 0, "writes_fenced": 0,
-    "compensations": 0, "events_buffered": 0 },
+    "compensations": 0, "events_buffered": 0, "gave_up": 0, "skipped_orders": 0, "resends": 0, "answered_in_time": 0,
+    "timed_out": 0, "relay_queries": 0 },
   "rows": { "shipments": [{ "id": 392, "order_id": 398, "event": "order-398.3" },
     { "id": 393, "order_id": 398, "event": "order-398.3" }] },
   "wrong": { "shipments": [{ "index": 0, "kind": "double_shipments" }, { "index": 1, "kind": "double_shipments" }] },

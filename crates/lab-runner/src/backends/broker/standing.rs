@@ -12,7 +12,7 @@ use model::shop::BrokerState;
 use super::{DeadLetter, Delivery, MessagePosition};
 use crate::backends::store::BackendError;
 pub use memory::MemoryTopic;
-pub(super) use model::shop::PARTITIONS_MAX;
+pub(super) use model::shop::{CONSUMERS_MAX, PARTITIONS_MAX};
 pub(super) use owners::Owners;
 
 /// After this many failed deliveries a message is a dead letter.
@@ -36,13 +36,15 @@ pub struct Abilities {
     pub reorders: bool,
     /// [`Topic::add_partition`] works.
     pub adds_partitions: bool,
+    /// The broker has a queue or a topic of dead letters.
+    pub keeps_dead_letters: bool,
 }
 
 /// A partitioned topic with at-least-once delivery.
 ///
-/// Consumer N owns partition N and gets one message of it at a time, unless the topic is shared: then any consumer
-/// gets the next message of any partition. A consumer keeps a message for as long as it lives, as with a heartbeat.
-/// Added partitions go to the same consumers in turn, starting with the first.
+/// The partitions go to the consumers in turn, and a consumer gets one message at a time. If the topic is shared, any
+/// consumer gets the next message of any partition. A consumer keeps a message for as long as it lives, as with a
+/// heartbeat. A new topic has one consumer for each partition.
 ///
 /// The shop settles a message by its [`Delivery`], because after a rebalance two consumers have the same position. The
 /// methods that take a position serve brokers that need no more than that.
@@ -67,6 +69,8 @@ pub trait Topic: Send + Sync {
     fn abandon(&self, place: MessagePosition);
     /// Switches between competing consumers and one consumer for each partition.
     fn share(&self, is_shared: bool) -> BoxFuture<'_, Result<(), BackendError>>;
+    /// Changes the number of consumers. One that has to leave still settles the messages that it has.
+    fn set_consumers(&self, consumers: u64);
     /// The unacknowledged messages of each partition.
     fn lag(&self) -> BoxFuture<'_, Result<Vec<u64>, BackendError>>;
     /// Checks, without a request, that the broker can be reached.
@@ -104,13 +108,15 @@ pub trait Topic: Send + Sync {
     ) -> BoxFuture<'a, Result<(), BackendError>> {
         self.nack(delivery.place, delay)
     }
-    /// Ends the last delivery of a message that has failed in all of them.
+    /// A consumer will try a delivery again by itself, however long that takes, and must not lose it meanwhile.
+    fn keep(&self, _delivery: &Delivery) {}
+    /// Ends the last delivery of a message that has failed for good.
     fn dead_letter<'a>(&'a self, delivery: &'a Delivery) -> BoxFuture<'a, Result<(), BackendError>> {
         self.ack(delivery.place)
     }
-    /// The dead letters that were last seen in the broker; `None` if it keeps none.
-    fn dead_letters(&self) -> Option<Vec<DeadLetter>> {
-        None
+    /// The dead letters that were last seen in the broker, if it keeps them.
+    fn dead_letters(&self) -> Vec<DeadLetter> {
+        Vec::new()
     }
     /// Removes a dead letter that was published again.
     fn remove_dead_letter(&self, _place: MessagePosition) -> BoxFuture<'_, Result<(), BackendError>> {
@@ -150,7 +156,7 @@ pub(super) fn one_more(partitions: u64) -> Result<u64, BackendError> {
     if partitions < PARTITIONS_MAX {
         return Ok(partitions + 1);
     }
-    Err(BackendError::Lost(format!("A topic has at most {PARTITIONS_MAX} partitions; reset the system.")))
+    Err(BackendError::Lost(format!("A topic has at most {PARTITIONS_MAX} partitions; reset the shop.")))
 }
 
 /// The `number`th delivery of a message.

@@ -8,9 +8,10 @@ use tokio::sync::{Barrier, watch};
 use tokio::time::{sleep, timeout};
 
 use super::{Attempt, Placement};
+use crate::orders::Sender;
+use crate::parts::LEASE_MS;
 use crate::protections::idempotency_key;
 use crate::schema::{counter, locking, order_name, query, text};
-use crate::state::LEASE_MS;
 use crate::{Mark, Point};
 use lab_runner::backends::store::{Custom, StatementResult};
 use lab_runner::context::{Halt, Isolation};
@@ -146,7 +147,12 @@ impl Placement<'_> {
     /// The simulated wait between the read and the write.
     pub(crate) async fn check_payment(&mut self) {
         self.pass(Point::BeforeWrite(self.attempt)).await;
-        let (wait, began_us) = (self.request.payment_check, self.service.journal.now_us());
+        // A queued customer gets the check that is set now, or a change would show only when the queue has drained.
+        let wait = match self.request.sender {
+            Sender::Customer(_) => Duration::from_millis(self.service.switches.traffic().payment_check_ms),
+            Sender::Caller => self.request.payment_check,
+        };
+        let began_us = self.service.journal.now_us();
         if !wait.is_zero() {
             sleep(wait).await;
             let for_us = self.service.journal.now_us() - began_us;

@@ -7,7 +7,7 @@ use model::journal::event::Message;
 use parking_lot::{Condvar, Mutex, MutexGuard};
 use tokio::sync::{Notify, oneshot};
 
-use crate::backends::broker::standing::{Ack, PARTITIONS_MAX, delivery};
+use crate::backends::broker::standing::{Ack, CONSUMERS_MAX, PARTITIONS_MAX, delivery};
 use crate::backends::broker::{Delivery, MessagePosition};
 
 /// The session of a consumer, if the broker allows one this short. A crash costs this long.
@@ -30,6 +30,8 @@ pub(super) enum Answer {
     /// The consumer must leave the group.
     Leave,
     NotYet,
+    /// The shop is between two tries of the record, so the consumer must keep its place in the group.
+    Retrying,
 }
 
 /// The one record that a consumer has polled.
@@ -38,8 +40,11 @@ enum Slot {
     #[default]
     Empty,
     Offered(Message, MessagePosition),
-    /// The number is the delivery's `generation`.
-    Taken(u64, MessagePosition),
+    Taken {
+        generation: u64,
+        place: MessagePosition,
+        is_retried: bool,
+    },
     Answered(Outcome, oneshot::Sender<Ack>),
 }
 
@@ -80,6 +85,7 @@ struct State {
     slots: Vec<Slot>,
     partitions: Vec<Partition>,
     taken: u64,
+    members: u64,
     is_cut: bool,
     is_closed: bool,
     /// Why a consumer cannot join.
@@ -87,6 +93,10 @@ struct State {
 }
 
 impl State {
+    fn must_leave(&self, consumer: u64) -> bool {
+        self.is_cut || self.is_closed || consumer >= self.members
+    }
+
     fn grow(&mut self, partitions: usize) {
         self.partitions.resize_with(partitions.max(self.partitions.len()), Partition::default);
     }
@@ -106,15 +116,16 @@ impl Group {
     ) -> Self {
         let session = shortest_session.max(SESSION_MIN);
         let state = State {
-            slots: (0..partitions).map(|_| Slot::Empty).collect(),
+            slots: (0..CONSUMERS_MAX).map(|_| Slot::Empty).collect(),
             partitions: vec![Partition::default(); index(partitions)],
             taken: 0,
+            members: partitions,
             is_cut: false,
             is_closed: false,
             refusal: None,
         };
         let (changed, poll_interval_max) =
-            ((0..partitions).map(|_| Condvar::new()).collect(), session.max(POLL_INTERVAL_MIN));
+            ((0..CONSUMERS_MAX).map(|_| Condvar::new()).collect(), session.max(POLL_INTERVAL_MIN));
         Self { name, session, poll_interval_max, state: Mutex::new(state), changed, arrivals }
     }
 
@@ -137,9 +148,21 @@ impl Group {
         self.state.lock().is_closed
     }
 
-    pub(crate) fn must_leave(&self) -> bool {
-        let state = self.state.lock();
-        state.is_cut || state.is_closed
+    pub(crate) fn set_members(&self, members: u64) {
+        self.change(|state| state.members = members);
+    }
+
+    /// Notes that the shop tries the record of this delivery again.
+    pub(crate) fn keep(&self, meant: u64) {
+        for slot in &mut self.state.lock().slots {
+            if let Slot::Taken { generation, is_retried, .. } = slot {
+                *is_retried |= *generation == meant;
+            }
+        }
+    }
+
+    pub(crate) fn must_leave(&self, consumer: u64) -> bool {
+        self.state.lock().must_leave(consumer)
     }
 
     pub(crate) fn partitions(&self) -> Vec<Partition> {
@@ -174,7 +197,7 @@ impl Group {
         let number = state.partitions.get_mut(index(place.partition))?.count_delivery(place.offset);
         state.taken += 1;
         let taken = Delivery { generation: state.taken, ..delivery(message.clone(), *place, number) };
-        *slot = Slot::Taken(taken.generation, taken.place);
+        *slot = Slot::Taken { generation: taken.generation, place: taken.place, is_retried: false };
         Some(taken)
     }
 
@@ -186,7 +209,7 @@ impl Group {
         outcome: Outcome,
     ) -> oneshot::Receiver<Ack> {
         let ((reply, receiver), mut state) = (oneshot::channel(), self.state.lock());
-        let is_meant = |slot: &Slot| matches!(slot, Slot::Taken(number, at) if *at == place && generation.is_none_or(|it| it == *number));
+        let is_meant = |slot: &Slot| matches!(slot, Slot::Taken { generation: number, place: at, .. } if *at == place && generation.is_none_or(|it| it == *number));
         if let Some(consumer) = state.slots.iter().position(is_meant) {
             state.slots[consumer] = Slot::Answered(outcome, reply);
             self.changed[consumer].notify_all();
@@ -228,12 +251,13 @@ impl Group {
     pub(crate) fn wait_for_answer(&self, consumer: u64, wait_max: Duration) -> Answer {
         let has_ended = |state: &State| match state.slots[index(consumer)] {
             Slot::Answered(..) => true,
-            Slot::Taken(..) => state.is_closed,
-            _ => state.is_closed || state.is_cut,
+            Slot::Taken { .. } => state.is_closed,
+            _ => state.must_leave(consumer),
         };
         let mut state = self.wait(consumer, wait_max, has_ended);
         if !has_ended(&state) {
-            return Answer::NotYet;
+            let is_retried = matches!(state.slots[index(consumer)], Slot::Taken { is_retried: true, .. });
+            return if is_retried { Answer::Retrying } else { Answer::NotYet };
         }
         match std::mem::take(&mut state.slots[index(consumer)]) {
             Slot::Answered(outcome, reply) => Answer::Given(outcome, reply),

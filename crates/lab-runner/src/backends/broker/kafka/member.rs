@@ -1,10 +1,12 @@
 //! Runs one member of a shop's consumer group: polls a record, waits until the shop has handled it, and commits.
 //!
 //! As in any poll loop, a member does not poll while its record is being handled, so a long stall costs it its partitions.
+//! Between two tries of a record it polls with its partitions paused, as Spring Kafka does.
 //! Members are static (`group.instance.id`): such a member closes without leaving, which is how a crash looks to Kafka.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
@@ -48,6 +50,10 @@ struct Member {
     group: Arc<Group>,
     number: u64,
     uncommitted: Mutex<Uncommitted>,
+    /// How often the member has given up its partitions.
+    revocations: AtomicU64,
+    /// By partition, the first record that a paused poll has returned.
+    skipped: Mutex<BTreeMap<i32, i64>>,
 }
 
 #[derive(Default)]
@@ -63,11 +69,11 @@ enum End {
     Crash,
 }
 
-/// Keeps one member in its group, except in a cut and after a crash, until the group closes.
+/// Keeps one member in its group, except in a cut, after a crash and while the group is smaller, until the group closes.
 pub(super) fn run(cluster: &Cluster, group: &Arc<Group>, number: u64) {
     while !group.is_closed() {
         let mut away = POLL_MAX;
-        if !group.must_leave() {
+        if !group.must_leave(number) {
             let partitions = group.partition_count();
             match join(cluster, group, number).map(|client| consume(&client, partitions)) {
                 Ok(End::Crash) => away = group.session + RESTART,
@@ -83,7 +89,7 @@ pub(super) fn run(cluster: &Cluster, group: &Arc<Group>, number: u64) {
 fn join(cluster: &Cluster, group: &Arc<Group>, number: u64) -> Result<BaseConsumer<Member>, BackendError> {
     let id = format!("consumer-{}", number + 1);
     let mut config = cluster.consumer_config(&id, &group.name);
-    // The assignor sorts static members by name, so in a full group consumer N owns partition N. The range assignor
+    // The assignor sorts static members by name, so the partitions go to them in turn. The range assignor
     // would also move the old partitions when one is added.
     config
         .set("group.instance.id", id)
@@ -92,7 +98,13 @@ fn join(cluster: &Cluster, group: &Arc<Group>, number: u64) -> Result<BaseConsum
     config.set("session.timeout.ms", group.session.as_millis().to_string());
     config.set("max.poll.interval.ms", group.poll_interval_max.as_millis().to_string());
     config.set("heartbeat.interval.ms", HEARTBEAT_MS).set("fetch.wait.max.ms", FETCH_WAIT_MS);
-    let member = Member { group: group.clone(), number, uncommitted: Mutex::default() };
+    let member = Member {
+        group: group.clone(),
+        number,
+        uncommitted: Mutex::default(),
+        revocations: AtomicU64::new(0),
+        skipped: Mutex::default(),
+    };
     let client: BaseConsumer<Member> = cluster.create(&config, member)?;
     client
         .subscribe(&[&group.name])
@@ -103,7 +115,7 @@ fn join(cluster: &Cluster, group: &Arc<Group>, number: u64) -> Result<BaseConsum
 fn consume(client: &BaseConsumer<Member>, mut known_partitions: usize) -> End {
     let member = &**client.context();
     let end = loop {
-        if member.group.must_leave() {
+        if member.group.must_leave(member.number) {
             break End::Leave;
         }
         // The client would notice a new partition only after minutes. A request for all topics makes it rejoin now.
@@ -144,14 +156,29 @@ impl Member {
         let place =
             MessagePosition { partition: partition.unsigned_abs().into(), offset: offset.unsigned_abs() };
         self.group.offer(self.number, message, place);
+        let (revocations, mut is_paused) = (self.revocations.load(Ordering::Relaxed), false);
         let (outcome, reply) = loop {
             match self.group.wait_for_answer(self.number, self.commit_if_due(client)) {
                 Answer::Given(outcome, reply) => break (outcome, reply),
                 Answer::Leave => return Some(End::Leave),
                 Answer::NotYet => {}
+                Answer::Retrying => {
+                    is_paused = true;
+                    self.poll_paused(client);
+                }
             }
         };
+        if is_paused && !self.resume(client) {
+            return Some(End::Leave);
+        }
         match outcome {
+            // The partition's next owner gets the record, and a late commit could take its offset back.
+            Outcome::Handled | Outcome::SeekBack(_)
+                if self.revocations.load(Ordering::Relaxed) != revocations =>
+            {
+                let _ = reply.send(Ack::Refused("the group had rebalanced".into()));
+                None
+            }
             Outcome::Handled => {
                 self.mark_handled(partition, offset);
                 let may_be_lost =
@@ -173,6 +200,30 @@ impl Member {
                 Some(End::Crash)
             }
         }
+    }
+
+    /// Keeps the member in its group, and takes no record.
+    fn poll_paused(&self, client: &BaseConsumer<Self>) {
+        if let Ok(assigned) = client.assignment() {
+            let _ = client.pause(&assigned);
+        }
+        // A rebalance can bring a partition that is not paused yet. Its record must come again.
+        if let Some(Ok(record)) = client.poll(Duration::ZERO) {
+            self.skipped.lock().entry(record.partition()).or_insert(record.offset());
+        }
+    }
+
+    /// Undoes [`Self::poll_paused`]. False if that fails: only a new connection then starts at the right offsets.
+    fn resume(&self, client: &BaseConsumer<Self>) -> bool {
+        // A partition stays paused through a rebalance, even one that has gone to another member.
+        let mut all = TopicPartitionList::new();
+        for partition in (0..).take(self.group.partition_count()) {
+            all.add_partition(&self.group.name, partition);
+        }
+        let seek = |(partition, offset)| {
+            client.seek(&self.group.name, partition, Offset::Offset(offset), ANSWER_MAX).is_ok()
+        };
+        client.resume(&all).is_ok() && std::mem::take(&mut *self.skipped.lock()).into_iter().all(seek)
     }
 
     fn mark_handled(&self, partition: i32, offset: i64) {
@@ -257,6 +308,8 @@ impl ConsumerContext for Member {
         // If this fails, the next owner handles those records again.
         let _ = self.commit(client);
         *self.uncommitted.lock() = Uncommitted::default();
+        self.skipped.lock().clear();
+        self.revocations.fetch_add(1, Ordering::Relaxed);
         self.group.revoke(self.number);
     }
 }

@@ -22,7 +22,7 @@ use super::dead_letters::{self, DeadLetters};
 use super::group::{Group, Outcome};
 use super::{InUse, member};
 use crate::backends::broker::shop_brokers::PREFIX;
-use crate::backends::broker::standing::{Abilities, Ack, Topic, one_more};
+use crate::backends::broker::standing::{Abilities, Ack, CONSUMERS_MAX, Topic, one_more};
 use crate::backends::broker::{DeadLetter, Delivery, MESSAGES_MAX, MessagePosition};
 use crate::backends::store::BackendError;
 
@@ -104,14 +104,14 @@ impl KafkaTopic {
             let _ = admin.delete_topics(&name).await;
             return Err(error);
         }
-        if let Err(error) = topic.start(partitions).await {
+        if let Err(error) = topic.start().await {
             let _ = topic.tear_down().await;
             return Err(error);
         }
         Ok(topic)
     }
 
-    async fn start(&self, members: u64) -> Result<(), BackendError> {
+    async fn start(&self) -> Result<(), BackendError> {
         let began = Instant::now();
         // A client that asks for the topic before every broker knows it would wait long before it asks again.
         while let Err(error) = self.read_offsets().await {
@@ -120,7 +120,7 @@ impl KafkaTopic {
             }
             sleep(LOOK_EVERY).await;
         }
-        self.start_threads(members)?;
+        self.start_threads()?;
         let (producer, name) = (self.producer()?, self.group.name.clone());
         // The producer connects now, so that the first order need not wait for that.
         blocking(move || Ok(producer.client().fetch_metadata(Some(&name), ANSWER_MAX).is_ok())).await?;
@@ -152,7 +152,7 @@ impl KafkaTopic {
         self.group.grow(partitions);
         // The partition exists, so a late rebalance is no failure: records wait for their consumer.
         let is_assigned = || self.group.partitions().iter().all(|it| it.owner.is_some());
-        while !is_assigned() && !self.group.must_leave() && began.elapsed() < ASSIGNMENT_MAX {
+        while !is_assigned() && !self.group.must_leave(0) && began.elapsed() < ASSIGNMENT_MAX {
             sleep(LOOK_EVERY).await;
         }
         Ok(())
@@ -172,7 +172,7 @@ impl KafkaTopic {
         .await
     }
 
-    fn start_threads(&self, members: u64) -> Result<(), BackendError> {
+    fn start_threads(&self) -> Result<(), BackendError> {
         let (reader, letters) =
             (dead_letters::subscribe(&self.cluster, &self.group)?, self.dead_letters.clone());
         let (group, running) = (self.group.clone(), self.threads.token());
@@ -180,7 +180,7 @@ impl KafkaTopic {
             letters.read(&reader, &group);
             drop((reader, running));
         })?;
-        (0..members).try_for_each(|number| {
+        (0..CONSUMERS_MAX).try_for_each(|number| {
             let (cluster, group, running) = (self.cluster.clone(), self.group.clone(), self.threads.token());
             spawn("kafka-consumer", move || {
                 member::run(&cluster, &group, number);
@@ -288,7 +288,7 @@ impl Topic for KafkaTopic {
     }
 
     fn abilities(&self) -> Abilities {
-        Abilities { repeats: true, reorders: false, adds_partitions: true }
+        Abilities { repeats: true, reorders: false, adds_partitions: true, keeps_dead_letters: true }
     }
 
     /// While the topic is shared, a record has no key, and an order's events go to one partition after the other.
@@ -363,8 +363,8 @@ impl Topic for KafkaTopic {
         })
     }
 
-    fn dead_letters(&self) -> Option<Vec<DeadLetter>> {
-        Some(self.dead_letters.list())
+    fn dead_letters(&self) -> Vec<DeadLetter> {
+        self.dead_letters.list()
     }
 
     fn remove_dead_letter(&self, place: MessagePosition) -> BoxFuture<'_, Result<(), BackendError>> {
@@ -389,6 +389,15 @@ impl Topic for KafkaTopic {
     fn share(&self, is_shared: bool) -> BoxFuture<'_, Result<(), BackendError>> {
         self.is_shared.store(is_shared, Ordering::Relaxed);
         Box::pin(ready(Ok(())))
+    }
+
+    /// Each change rebalances the whole group.
+    fn set_consumers(&self, consumers: u64) {
+        self.group.set_members(consumers);
+    }
+
+    fn keep(&self, delivery: &Delivery) {
+        self.group.keep(delivery.generation);
     }
 
     fn lag(&self) -> BoxFuture<'_, Result<Vec<u64>, BackendError>> {

@@ -139,7 +139,7 @@ impl NatsTopic {
 
     /// The partition that holds the consumer's next message.
     fn next_for(&self, consumer: u64) -> Option<&Partition> {
-        let is_shared = self.is_shared.load(Ordering::Relaxed);
+        let is_shared = self.is_shared.load(Ordering::Relaxed) && self.owners.lock().is_member(consumer);
         let is_mine = |number: u64| is_shared || self.owners.lock().owner(number) == Some(consumer);
         let mine = self.opened().into_iter().zip(0..).filter(|(_, number)| is_mine(*number));
         let waiting = mine.filter_map(|(it, _)| Some((it.next.lock().as_ref()?.place.offset, it)));
@@ -267,6 +267,10 @@ impl Topic for NatsTopic {
             self.arrivals.notify_waiters();
             Ok(())
         })
+    }
+
+    fn set_consumers(&self, consumers: u64) {
+        self.owners.lock().set_consumers(consumers);
     }
 
     fn lag(&self) -> BoxFuture<'_, Result<Vec<u64>, BackendError>> {

@@ -2,6 +2,8 @@
 //!
 //! A consumer has one connection. It subscribes to the shared queue, and to the queue of each partition that it owns. A
 //! partition's queue changes hands only when its old subscriber has settled all its messages or lost its connection.
+//! A consumer that has to leave cancels its subscriptions and settles its messages first, because each message that is
+//! requeued loses one of its few deliveries.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::pin::pin;
@@ -20,7 +22,7 @@ use tokio::time::sleep;
 use super::link::{Link, Server};
 use super::topology::{Queue, Topology, decode, header};
 use crate::backends::broker::Delivery;
-use crate::backends::broker::standing::{Owners, delivery};
+use crate::backends::broker::standing::{CONSUMERS_MAX, Owners, delivery};
 use crate::backends::store::BackendError;
 
 /// The unacknowledged messages of a partition's queue. More than one lets a later event overtake a requeued one.
@@ -70,6 +72,10 @@ struct Unacknowledged {
 type Arrival = (Queue, Option<lapin::Result<lapin::message::Delivery>>);
 
 impl Session {
+    fn is_empty(&self) -> bool {
+        self.prefetched.is_empty() && self.taken.is_empty()
+    }
+
     fn holds(&self, queue: Queue) -> usize {
         self.prefetched.iter().chain(&self.taken).filter(|it| it.queue == queue).count()
     }
@@ -83,7 +89,7 @@ impl State {
 
     fn may_connect(&mut self, consumer: u64) -> bool {
         let is_away = self.session(consumer).away_until.is_some_and(|until| Instant::now() < until);
-        !self.is_cut && !is_away && !self.owners.is_stalled(consumer)
+        !self.is_cut && !is_away && self.owners.is_member(consumer) && !self.owners.is_stalled(consumer)
     }
 
     /// Claims the partitions that the consumer owns and that no consumer has.
@@ -102,7 +108,7 @@ impl State {
 
 impl Consumers {
     pub(super) fn new(server: Server, topology: Topology, arrivals: Arc<Notify>) -> Self {
-        let sessions = (0..topology.partitions()).map(|_| Session::default()).collect();
+        let sessions = (0..CONSUMERS_MAX).map(|_| Session::default()).collect();
         let state =
             State { sessions, owners: Owners::new(topology.partitions()), is_cut: false, received: 0 };
         Self { server, topology, state: Mutex::new(state), changed: Notify::new(), arrivals }
@@ -110,8 +116,7 @@ impl Consumers {
 
     /// Runs all consumers, and never returns.
     pub(super) async fn run_all(&self) {
-        let consumers = self.state.lock().sessions.len() as u64;
-        futures::future::join_all((0..consumers).map(|consumer| self.run(consumer))).await;
+        futures::future::join_all((0..CONSUMERS_MAX).map(|consumer| self.run(consumer))).await;
     }
 
     async fn run(&self, consumer: u64) {
@@ -130,7 +135,7 @@ impl Consumers {
         let name = format!("{} consumer-{}", self.topology.exchange, consumer + 1);
         let link = Arc::new(self.server.connect(&name).await?);
         self.state.lock().session(consumer).link = Some(link.clone());
-        let (mut arrivals, mut subscribed) = (SelectAll::new(), BTreeSet::new());
+        let (mut arrivals, mut subscribed) = (SelectAll::new(), BTreeSet::from([Queue::Shared]));
         arrivals.push(self.subscribe(&link, Queue::Shared).await?);
         loop {
             let mut changed = pin!(self.changed.notified());
@@ -141,29 +146,36 @@ impl Consumers {
                     return Ok(());
                 }
                 // In a cut, the ack of the message in hand still goes out.
-                if state.is_cut && state.session(consumer).taken.is_empty() {
+                let is_cut_off = state.is_cut && state.session(consumer).taken.is_empty();
+                if is_cut_off || arrivals.is_empty() && state.session(consumer).is_empty() {
                     *state.session(consumer) = Session::default();
                     break;
                 }
-                let is_given_up = |partition: &u64| state.owners.owner(*partition) != Some(consumer);
-                let given_up: Vec<u64> = subscribed.extract_if(.., is_given_up).collect();
-                (state.claim(consumer, self.topology.partitions()), given_up)
+                let stays = state.owners.is_member(consumer) && subscribed.contains(&Queue::Shared);
+                let is_given_up = |queue: &Queue| match queue {
+                    Queue::Partition(partition) if stays => state.owners.owner(*partition) != Some(consumer),
+                    _ => !stays,
+                };
+                let given_up: Vec<Queue> = subscribed.extract_if(.., is_given_up).collect();
+                (if stays { state.claim(consumer, self.topology.partitions()) } else { Vec::new() }, given_up)
             };
             for partition in claimed {
                 arrivals.push(self.subscribe(&link, Queue::Partition(partition)).await?);
-                subscribed.insert(partition);
+                subscribed.insert(Queue::Partition(partition));
             }
-            for partition in given_up {
-                let tag = Queue::Partition(partition).routing_key().into();
+            for queue in given_up {
+                let tag = queue.routing_key().into();
                 self.server.call(link.channel.basic_cancel(tag, BasicCancelOptions::default())).await?;
             }
             tokio::select! {
-                arrival = arrivals.next() => match arrival {
-                    Some((queue, Some(message))) => self.receive(consumer, queue, message).await?,
-                    Some((Queue::Partition(partition), None)) if !subscribed.contains(&partition) => {
-                        self.state.lock().session(consumer).partitions.remove(&partition);
+                Some(arrival) = arrivals.next() => match arrival {
+                    (queue, Some(message)) => self.receive(consumer, queue, message).await?,
+                    (queue, None) if subscribed.contains(&queue) => {
+                        return Err(self.server.error("has cancelled a subscription"));
                     }
-                    _ => return Err(self.server.error("has cancelled a subscription")),
+                    (queue, None) => {
+                        self.state.lock().session(consumer).partitions.retain(|it| Queue::Partition(*it) != queue);
+                    }
                 },
                 () = changed => {}
                 () = sleep(LOOK_EVERY) => {}
@@ -263,6 +275,11 @@ impl Consumers {
 
     pub(crate) fn rejoin(&self, consumer: u64) {
         self.state.lock().owners.rejoin(consumer);
+        self.changed.notify_waiters();
+    }
+
+    pub(super) fn set_count(&self, consumers: u64) {
+        self.state.lock().owners.set_consumers(consumers);
         self.changed.notify_waiters();
     }
 

@@ -18,7 +18,7 @@ use super::dead_letters::DeadLetters;
 use super::link::{LazyLink, Server};
 use super::returns::{Confirm, Fate, Returns};
 use super::topology::{Queue, Topology, decode, properties};
-use crate::backends::broker::standing::{Abilities, Ack, Topic, one_more};
+use crate::backends::broker::standing::{Abilities, Ack, DELIVERIES_MAX, Topic, one_more};
 use crate::backends::broker::{DeadLetter, Delivery, MessagePosition};
 use crate::backends::store::BackendError;
 
@@ -58,6 +58,8 @@ enum Answer {
     Requeue,
     /// Counts towards the delivery limit in every version of RabbitMQ.
     Reject,
+    /// Sends the message to the queue of dead letters at once.
+    Discard,
 }
 
 impl RabbitTopic {
@@ -139,6 +141,7 @@ impl RabbitTopic {
                 Answer::Ack => acker.ack(BasicAckOptions::default()).await,
                 Answer::Requeue => acker.nack(BasicNackOptions { multiple: false, requeue: true }).await,
                 Answer::Reject => acker.reject(BasicRejectOptions { requeue: true }).await,
+                Answer::Discard => acker.reject(BasicRejectOptions { requeue: false }).await,
             }
         };
         let sent = self.server.call(sent).await;
@@ -218,7 +221,7 @@ impl Topic for RabbitTopic {
     }
 
     fn abilities(&self) -> Abilities {
-        Abilities { repeats: true, reorders: true, adds_partitions: true }
+        Abilities { repeats: true, reorders: true, adds_partitions: true, keeps_dead_letters: true }
     }
 
     fn append<'a>(
@@ -269,13 +272,14 @@ impl Topic for RabbitTopic {
         self.settle(same_as(delivery), Answer::Reject, delay)
     }
 
-    /// The queue's delivery limit does the rest.
+    /// At the last delivery, the queue's delivery limit does the rest.
     fn dead_letter<'a>(&'a self, delivery: &'a Delivery) -> BoxFuture<'a, Result<(), BackendError>> {
-        self.reject(delivery, Duration::ZERO)
+        let answer = if delivery.number < DELIVERIES_MAX { Answer::Discard } else { Answer::Reject };
+        self.settle(same_as(delivery), answer, Duration::ZERO)
     }
 
-    fn dead_letters(&self) -> Option<Vec<DeadLetter>> {
-        Some(self.dead_letters.list())
+    fn dead_letters(&self) -> Vec<DeadLetter> {
+        self.dead_letters.list()
     }
 
     fn remove_dead_letter(&self, place: MessagePosition) -> BoxFuture<'_, Result<(), BackendError>> {
@@ -307,6 +311,10 @@ impl Topic for RabbitTopic {
     fn share(&self, is_shared: bool) -> BoxFuture<'_, Result<(), BackendError>> {
         self.is_shared.store(is_shared, Ordering::Relaxed);
         Box::pin(ready(Ok(())))
+    }
+
+    fn set_consumers(&self, consumers: u64) {
+        self.consumers.set_count(consumers);
     }
 
     /// The shared queue counts as part of the first partition.

@@ -62,6 +62,9 @@ impl MemoryTopic {
 impl State {
     /// The partition and index of the consumer's next message.
     fn next(&self, consumer: u64) -> Option<(usize, usize)> {
+        if !self.owners.is_member(consumer) {
+            return None;
+        }
         let now = Instant::now();
         let is_due = |stored: &Stored| stored.due.is_some_and(|due| due <= now);
         let first = |(number, stored): (usize, &VecDeque<Stored>)| {
@@ -150,6 +153,10 @@ impl Topic for MemoryTopic {
     fn share(&self, is_shared: bool) -> BoxFuture<'_, Result<(), BackendError>> {
         self.state.lock().is_shared = is_shared;
         self.done()
+    }
+
+    fn set_consumers(&self, consumers: u64) {
+        self.state.lock().owners.set_consumers(consumers);
     }
 
     fn lag(&self) -> BoxFuture<'_, Result<Vec<u64>, BackendError>> {

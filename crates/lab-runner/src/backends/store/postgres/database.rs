@@ -74,8 +74,8 @@ pub struct Database {
 }
 
 impl Database {
-    /// The connections that one dashboard shop reserves: 12 for its actors, and those that every run needs.
-    pub const SHOP_CONNECTIONS: u32 = 12 + RUN_OVERHEAD;
+    /// The connections that one dashboard shop reserves: 14 for its actors, and those that every run needs.
+    pub const SHOP_CONNECTIONS: u32 = 14 + RUN_OVERHEAD;
 
     /// Connects, checks that the database is empty or ours, marks it, and drops what killed runs left behind.
     ///

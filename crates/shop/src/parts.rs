@@ -1,12 +1,12 @@
-//! Sets up one shop on a shop's engines, starts its actors, and stops them. A reset replaces the shop.
+//! Builds a shop's parts, starts their actors, and stops them. A reset replaces all parts.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use model::journal::event::{Entry, Text};
 use model::shop::{
-    Action, Down, Engines, FrameDetails, NoticeKind, Protection, Protections, RANDOM_FAULTS, Routing, Sale,
-    Status, Stock, Traffic,
+    Action, CONSUMERS_MAX, Down, Engines, FrameDetails, NoticeKind, Protection, Protections, RANDOM_FAULTS,
+    Routing, Sale, Status, Stock, Traffic,
 };
 use smol_str::format_smolstr;
 use tokio::sync::{Notify, mpsc};
@@ -14,7 +14,8 @@ use tokio::time::sleep;
 use uuid::Uuid;
 
 use super::comparison::Workload;
-use super::consumer::Consumers;
+use super::consumer::{self, Consumers};
+use super::customers::Customers;
 use super::health::LOCKS;
 use super::intake::Intake;
 use super::protections::StockLocks;
@@ -42,15 +43,15 @@ use lab_runner::schedule::live::LockWaitSampler;
 /// Connections of the order service.
 pub(crate) const SERVICE_CONNECTIONS: u64 = 6;
 /// All connections of a shop: the audit, the relay, the consumers and the service.
-pub(crate) const CONNECTIONS: u64 = 2 + PARTITIONS + SERVICE_CONNECTIONS;
+pub(crate) const CONNECTIONS: u64 = 2 + CONSUMERS_MAX + SERVICE_CONNECTIONS;
 /// A lease outlasts the longest payment check.
 pub(crate) const LEASE_MS: u64 = 5_000;
 
-/// The engines and shared state that a shop gives its shop, and that outlast a reset.
+/// A shop's engines and the state that outlasts a reset.
 pub(crate) struct Resources {
     pub shop_id: String,
-    /// The shops that the shop has opened so far.
-    pub shops: AtomicU64,
+    /// The topics that the shop has opened so far.
+    pub topics: AtomicU64,
     pub engines: StandingEngines,
     pub engine_names: model::spec::Engines,
     pub switches: Arc<Switches>,
@@ -72,6 +73,7 @@ pub(crate) enum Scope {
 pub(crate) struct Parts {
     wiring: Wiring,
     intake: Arc<Intake>,
+    customers: Arc<Customers>,
     orders: Arc<OrderService>,
     inventory: Arc<Inventory>,
     locks: Arc<StockLocks>,
@@ -112,7 +114,8 @@ impl Parts {
         }
         tasks.spawn(parts.audit.clone().run(resources.tempo.clone()));
         tasks.spawn(parts.messaging.clone().release_abandoned());
-        tasks.spawn(parts.intake.clone().generate_traffic());
+        tasks.spawn(parts.consumers.clone().keep_pruning());
+        tasks.spawn(parts.customers.clone().run());
         tasks.spawn(parts.random_faults.clone().run(resources.tempo.clone()));
         Ok(Arc::new(parts))
     }
@@ -137,7 +140,13 @@ impl Parts {
         let topic = open_topic(resources, arrivals.clone())
             .await
             .map_err(|error| ShopError::Unavailable(error.into_sentence()))?;
-        let network = Arc::new(ShopNetwork::new(topic.clone(), arrivals, progress.clone(), recorder.clone()));
+        let network = Arc::new(ShopNetwork::new(
+            topic.clone(),
+            arrivals,
+            progress.clone(),
+            resources.switches.clone(),
+            recorder.clone(),
+        ));
         let names = actor_names(scope);
         let flights = LockWaitSampler::new(names.len());
         let contexts = contexts(resources, &names, &network, &recorder, &flights).await;
@@ -146,7 +155,7 @@ impl Parts {
             Err(error) => return Err(remove_topic(&*topic, unavailable(error)).await),
         };
         let (relay, consumers) = match scope {
-            Scope::Whole => (contexts.next(), (0..PARTITIONS).zip(contexts.by_ref()).collect()),
+            Scope::Whole => (contexts.next(), (0..CONSUMERS_MAX).zip(contexts.by_ref()).collect()),
             Scope::OrderService => (None, Vec::new()),
         };
         let model::spec::Engines { store, broker, locks } = resources.engine_names.clone();
@@ -188,7 +197,9 @@ impl Parts {
             OrderService::new(&wiring, scope, pool, inventory.clone(), locks.clone(), messaging.clone());
         let orders = Arc::new(orders);
         let random_faults = Arc::new(RandomFaults::new(&wiring, orders.clone(), audit.clone()));
-        let intake = Arc::new(Intake::new(&wiring, orders.clone(), audit.clone(), random_faults.clone()));
+        let intake = Arc::new(Intake::new(&wiring, orders.clone(), audit.clone()));
+        let customers =
+            Arc::new(Customers::new(&wiring, intake.clone(), orders.clone(), random_faults.clone()));
         let triggers = Triggers::new(
             &wiring,
             orders.clone(),
@@ -196,10 +207,12 @@ impl Parts {
             messaging.clone(),
             audit.clone(),
             random_faults.clone(),
+            customers.clone(),
         );
         Self {
             wiring,
             intake,
+            customers,
             orders,
             inventory,
             locks,
@@ -284,6 +297,7 @@ impl Parts {
         status.idle = findings.idle_at == Some(progress.revision());
         status.protections = switches.protections();
         status.traffic = switches.traffic();
+        sample.handling = journal.handling(status.traffic.relay_poll_ms);
         status.throttle = switches.throttle();
         status.engine = engines.clone();
         (status.down, status.random_cut) = health.down_and_random_cut();
@@ -303,7 +317,7 @@ impl Parts {
 
     /// Changes the settings once the operations in flight have ended, and announces the change.
     pub(crate) async fn switch(&self, protections: Protections, traffic: Traffic) -> Result<(), ShopError> {
-        let Wiring { switches, feed, results, health, .. } = &self.wiring;
+        let Wiring { switches, feed, results, health, network, .. } = &self.wiring;
         let (old, before) = (switches.traffic(), switches.protections());
         if (protections, traffic.replicas) != (before, old.replicas) {
             self.races().interrupt("A switch ended the race.").await;
@@ -312,17 +326,25 @@ impl Parts {
         if before.ordering == model::shop::Ordering::Buffer && protections.ordering != before.ordering {
             self.consumers.flush_buffer();
         }
+        if traffic.consumers != old.consumers {
+            network.set_consumers(traffic.consumers);
+        }
+        for setting in traffic.differences(old) {
+            let text = format!("{}: {}", setting.label(), setting.describe(traffic.get(setting)));
+            feed.notice(NoticeKind::Switch, setting.name(), text);
+        }
+        if let Some(keeps_s) = traffic.inbox_keeps_s {
+            results.note_retention(keeps_s);
+        }
         let mut affected = switched.clone();
-        if traffic.replicas != old.replicas {
-            feed.notice(NoticeKind::Switch, "replicas", format!("Replicas: {}", traffic.replicas));
-            affected.extend((protections.stock == Stock::Mutex).then_some(Protection::Stock));
+        if traffic.replicas != old.replicas && protections.stock == Stock::Mutex {
+            affected.push(Protection::Stock);
         }
         if !affected.is_empty() {
             results.switch(protections, traffic.replicas, &affected);
         }
-        let is_fix = |it: &Protection| {
-            protections.is_safe(*it, traffic.replicas) && !before.is_safe(*it, old.replicas)
-        };
+        let is_fix =
+            |it: &Protection| traffic.is_protected(protections, *it) && !old.is_protected(before, *it);
         let fixes: Vec<Protection> = Protection::ALL.iter().copied().filter(is_fix).collect();
         if !fixes.is_empty() {
             self.audit.split_at_fix(fixes).await;
@@ -355,7 +377,7 @@ impl Parts {
         self.wiring.inspector.run(query("select 'up' as state", [])).await.map(drop).map_err(unavailable)
     }
 
-    /// Restarts the feed for this new shop, and returns the number of the reset's result.
+    /// Restarts the feed for these new parts, and returns the number of the reset's result.
     pub(crate) fn announce_reset(&self, snapshot: impl FnOnce() -> (Status, FrameDetails)) -> u64 {
         let _work = self.wiring.progress.work();
         self.journal().flow().between_frames(|| self.wiring.feed.restart(snapshot));
@@ -411,11 +433,12 @@ async fn open_topic(resources: &Resources, arrivals: Arc<Notify>) -> Result<Arc<
             Arc::new(nats.open_topic(&Uuid::now_v7().to_string(), PARTITIONS, arrivals).await?)
         }
         (None, Some(server)) => {
-            let name = topic_name(&resources.shop_id, resources.shops.fetch_add(1, Ordering::Relaxed));
+            let name = topic_name(&resources.shop_id, resources.topics.fetch_add(1, Ordering::Relaxed));
             server.open(name, PARTITIONS, arrivals).await?
         }
         (None, None) => Arc::new(MemoryTopic::new(PARTITIONS, arrivals)),
     };
+    topic.set_consumers(resources.switches.traffic().consumers);
     if resources.switches.protections().routing == Routing::SharedQueue
         && let Err(error) = topic.share(true).await
     {
@@ -427,14 +450,14 @@ async fn open_topic(resources: &Resources, arrivals: Arc<Notify>) -> Result<Arc<
 /// Removes a topic, and returns `cause` unchanged.
 async fn remove_topic<T>(topic: &dyn Topic, cause: T) -> T {
     if let Err(error) = topic.tear_down().await {
-        tracing::warn!(%error, "a system's topic was not removed");
+        tracing::warn!(%error, "a shop's topic was not removed");
     }
     cause
 }
 
 /// The name behind each connection, in the order of their numbers.
 fn actor_names(scope: Scope) -> Vec<Text> {
-    let consumers = (1..=PARTITIONS).map(|number| format_smolstr!("consumer-{number}"));
+    let consumers = (0..CONSUMERS_MAX).map(consumer::actor);
     let services = (1..=SERVICE_CONNECTIONS).map(|number| format_smolstr!("service-{number}"));
     match scope {
         Scope::Whole => {

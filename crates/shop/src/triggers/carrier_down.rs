@@ -1,0 +1,21 @@
+//! Has the simulated carrier refuse every shipment for a few seconds.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::shop::CARRIER_DOWN_S;
+
+use super::Strike;
+use crate::{Health, ShopError, ShopNetwork};
+
+pub(super) fn strike(network: &ShopNetwork, health: Arc<Health>) -> Result<Strike, ShopError> {
+    network.check_room_for_dead_letters()?;
+    let strike =
+        Strike::new(format!("Carrier down: no shipment for {CARRIER_DOWN_S} s"), |press| async move {
+            // One order meets the outage, even without traffic.
+            let (_, placed) =
+                tokio::join!(health.stop_carrier(Duration::from_secs(CARRIER_DOWN_S)), press.aim(None));
+            placed.map(drop)
+        });
+    Ok(strike.taking_long())
+}

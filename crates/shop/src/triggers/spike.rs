@@ -1,0 +1,16 @@
+//! Lets more background customers arrive at once.
+
+use std::sync::Arc;
+
+use futures::future::join_all;
+use model::shop::SPIKE_CUSTOMERS;
+
+use super::Strike;
+use crate::customers::Customers;
+
+pub(super) fn strike(customers: Arc<Customers>) -> Strike {
+    Strike::new(format!("Spike: {SPIKE_CUSTOMERS} more customers at once"), |press| async move {
+        join_all((0..SPIKE_CUSTOMERS).map(|_| customers.add(press.number))).await.into_iter().collect()
+    })
+    .taking_long()
+}
