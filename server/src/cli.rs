@@ -44,6 +44,7 @@ use clap::CommandFactory;
 use exit::{Exit, Failure};
 pub use invocation::Cli;
 use invocation::Command;
+use text::sanitize;
 
 use crate::support::engines::masked;
 
@@ -126,17 +127,6 @@ fn completions(shell: clap_complete::Shell) -> Exit {
     Exit::Fine
 }
 
-/// Replaces terminal control characters and bidirectional overrides, because a journal may come from anyone.
-fn sanitize(text: &str) -> String {
-    let is_unsafe = |character: char| {
-        character.is_control() && !matches!(character, '\n' | '\t')
-            || matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-    };
-    text.chars()
-        .map(|character| if is_unsafe(character) { char::REPLACEMENT_CHARACTER } else { character })
-        .collect()
-}
-
 /// Whether a file's name stands for stdin.
 fn is_stdin(path: &Path) -> bool {
     path == Path::new("-")
@@ -169,12 +159,4 @@ fn say_to_programs(text: &str) {
 /// Writes a sentence to stderr.
 fn warn(sentence: &str) {
     let _ = writeln!(std::io::stderr().lock(), "interleave: {}", sanitize(sentence));
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn control_characters_are_replaced() {
-        assert_eq!(super::sanitize("a\u{1b}[2Jb\n\tc\u{202e}d"), "a\u{fffd}[2Jb\n\tc\u{fffd}d");
-    }
 }

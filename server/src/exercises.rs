@@ -19,7 +19,7 @@ use sql_check::{Database, Failure, Options};
 use self::file::{Block, StartingState};
 pub(crate) use self::grade::BOUNDED_RUNS_MAX;
 pub use self::guard::{Handler, SQL_BYTES_MAX};
-use crate::support::{content_folder, text_file};
+use crate::support::content_folder;
 
 /// The size of an exercise's file.
 const FILE_BYTES_MAX: usize = 64 * 1024;
@@ -111,7 +111,8 @@ impl Library {
         let mut library = Self::default();
         for path in content_folder::files(folder, "sql", "exercise")? {
             let (name, shown) = (content_folder::name_of(&path)?, path.display());
-            let text = text_file::read(&path, FILE_BYTES_MAX).map_err(|error| format!("{shown} {error}."))?;
+            let text =
+                text::file::read(&path, FILE_BYTES_MAX).map_err(|error| format!("{shown} {error}."))?;
             let parsed = file::parse(&name, &text)
                 .and_then(file::check_scripts)
                 .map_err(|error| located(&path, error.line, &error.message))?;

@@ -11,7 +11,7 @@
 //! - `state` is shared by all handlers. It alone imports from above: the types of its fields.
 //! - [`exercises`] loads exercises and grades attempts.
 //! - [`http`] has connections, access control, headers and errors.
-//! - [`support`] has engine addresses, users' text files and shared limits.
+//! - [`support`] has engine addresses, readers of JSON and shared limits.
 //!
 //! This crate decides nothing about a run: it passes a spec to the engine and gets a journal back.
 

@@ -6,8 +6,6 @@ pub(crate) mod explanation;
 pub(crate) mod limited_read;
 pub mod limits;
 pub(crate) mod open_files;
+pub(crate) mod plain_json;
 pub(crate) mod strict_json;
 pub(crate) mod temp_folder;
-pub(crate) mod text_file;
-
-pub(crate) use text;

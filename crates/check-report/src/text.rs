@@ -1,4 +1,6 @@
-//! Shows a result's values, and finds what pasting does to users' SQL.
+//! Shows a result's values and steps, and finds what pasting does to users' SQL.
+
+pub mod transcript;
 
 mod pasted;
 mod spaces;

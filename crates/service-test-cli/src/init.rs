@@ -1,4 +1,4 @@
-//! `interleave test --init`: writes a commented test file to start from.
+//! `interleave test --init`: drafts a commented test file to start from.
 //!
 //! A project with a compose file or with only workers gets a test of its whole system, and any other a template for one
 //! service. Only files are read: no container and no build is started.
@@ -13,7 +13,7 @@ mod dockerfile;
 mod downloads;
 mod env;
 mod files;
-pub(super) mod hosts;
+pub mod hosts;
 mod package;
 mod process;
 mod programs;
@@ -31,12 +31,10 @@ mod workers_only;
 mod yaml;
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
-use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
-use text::one_line;
+use text::{one_line, sanitize};
 
 use self::compose::{Compose, Problem};
 use self::package::Package;
@@ -44,11 +42,7 @@ use self::system::System;
 use self::telemetry::NO_COLLECTOR;
 use self::watchers::without_watcher;
 use self::worker::Worker;
-use super::arguments::TestArguments;
-use super::outcome::folder_of;
-use super::project::Project;
-use crate::cli::exit::{Exit, Failure};
-use crate::cli::{is_stdin, sanitize, say, shown, warn};
+use crate::{Project, folder_of};
 
 const TEMPLATE: &str = include_str!("init/template.toml");
 const COPIES: &str = "\n# copies = 2";
@@ -60,72 +54,57 @@ const MIGRATION_WARNING: &str = "\
 # This migration is a guess, so it is commented out. If you need --no-guard, check it first: one that has the
 # address in a file of its own would then change the database that you develop with.";
 
-/// Never overwrites a file. `-` is stdout.
-pub(super) fn init(path: &Path, arguments: &TestArguments) -> Result<Exit, Failure> {
-    let name = if is_stdin(path) { "interleave.toml".to_owned() } else { shown(path) };
-    let unwritten =
-        |error| Failure { exit: Exit::Unwritten, sentence: format!("{name} cannot be written: {error}.") };
-    fs::create_dir_all(folder_of(path)).map_err(unwritten)?;
-    let folder = folder_of(path).canonicalize().map_err(unwritten)?;
+/// The compose files from which a test file is drafted.
+pub enum ComposeFiles {
+    /// None, for the test of one service.
+    Ignored,
+    /// The project's own, if it has any.
+    OfProject,
+    /// These absolute paths. A file overrides those before it.
+    Named(Vec<PathBuf>),
+}
+
+/// A test file to start from.
+pub struct Draft {
+    /// Its content.
+    pub text: String,
+    /// What was found in the project. It continues a sentence that ends with the file's name.
+    pub summary: String,
+    /// What the user must know or do before the first test.
+    pub notes: Vec<String>,
+}
+
+/// Drafts the test file at `path`. `folder` is its absolute folder, and `name` its name in messages.
+///
+/// # Errors
+/// A sentence about a compose file that cannot be read.
+pub fn draft(path: &Path, folder: &Path, name: &str, compose: ComposeFiles) -> Result<Draft, String> {
     let project = Project::of(path);
-    let compose = match &arguments.compose[..] {
-        _ if arguments.no_compose => None,
-        [] => Compose::find(&folder, project.as_ref().map(|project| &*project.folder)),
-        named => Some(Compose::of_files(
-            &folder,
-            named.iter().map(|file| absolute(file)).collect::<Result<_, _>>()?,
-        )),
+    let compose = match compose {
+        ComposeFiles::Ignored => None,
+        ComposeFiles::OfProject => Compose::find(folder, project.as_ref().map(|project| &*project.folder)),
+        ComposeFiles::Named(files) => Some(Compose::of_files(folder, files)),
     };
     let compose =
         compose.or_else(|| Some(Compose { root: project.as_ref()?.folder.clone(), files: Vec::new() }));
     let is_guarded = service_test::guard_obstacle().is_none();
-    let system = compose.as_ref().map(|compose| system::plan(compose, &folder, is_guarded)).transpose();
+    let system = compose.as_ref().map(|compose| system::plan(compose, folder, is_guarded)).transpose();
     let system = system.map_err(|Problem(place, message)| {
         let place = place.shown(&std::env::current_dir().unwrap_or_default());
-        Failure::usage(format!(
-            "{place}: {message}. --compose FILE reads another file, and --no-compose none."
-        ))
+        format!("{place}: {message}. --compose FILE reads another file, and --no-compose none.")
     })?;
-    let (text, summary, notes) = match system.flatten() {
-        Some(system) => (render::text(&system, &name, &folder), system_summary(&system), system.notes),
-        None => {
-            let mut notes = unsupported(path);
-            notes.extend(
-                project.as_ref().and_then(|project| Package::of(&project.folder).install_note(&folder)),
-            );
-            (text(&name, &folder, project.as_ref()), template_summary(project.as_ref()), notes)
-        }
-    };
-    if is_stdin(path) {
-        say(&text);
-        notes.iter().for_each(|note| warn(note));
-        return Ok(Exit::Fine);
+    if let Some(system) = system.flatten() {
+        let text = render::text(&system, name, folder);
+        return Ok(Draft { text, summary: system_summary(&system), notes: system.notes });
     }
-    let mut file = File::create_new(path).map_err(|error| match error.kind() {
-        ErrorKind::AlreadyExists => Failure::usage(format!(
-            "{name} exists already; choose another name, as in `interleave test --init second.toml`."
-        )),
-        _ => unwritten(error),
-    })?;
-    if let Err(error) = file.write_all(text.as_bytes()) {
-        // A part of the file would block the next attempt.
-        let _ = fs::remove_file(path);
-        return Err(unwritten(error));
-    }
-    let notes = String::from_iter(notes.iter().map(|note| format!("\n{note}")));
-    say(&format!(
-        "Wrote {name}{summary}{notes}\nChange the setup, the request and the invariant to yours, and run:\n\n  \
-         interleave test {name} --engine postgres=temporary\n"
-    ));
-    Ok(Exit::Fine)
-}
-
-fn absolute(file: &Path) -> Result<PathBuf, Failure> {
-    file.canonicalize().map_err(|error| Failure::usage(format!("{} cannot be read: {error}.", shown(file))))
+    let project = project.as_ref();
+    let mut notes = unsupported(path);
+    notes.extend(project.and_then(|project| Package::of(&project.folder).install_note(folder)));
+    Ok(Draft { text: text(name, folder, project), summary: template_summary(project), notes })
 }
 
 /// A sentence for each thing that the project of a test file uses and a test does not support.
-pub(super) fn unsupported(path: &Path) -> Vec<String> {
+pub fn unsupported(path: &Path) -> Vec<String> {
     let Ok(folder) = folder_of(path).canonicalize() else { return Vec::new() };
     let project = Project::of(path).map(|project| project.folder);
     let compose = Compose::find(&folder, project.as_deref());
@@ -278,6 +257,8 @@ fn worker_lines(project: Option<&Project>, variables: &BTreeMap<String, &str>) -
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use service_test::TestFile;
 
     use super::*;

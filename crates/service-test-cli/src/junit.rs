@@ -1,49 +1,47 @@
 //! `--junit`: the results as JUnit XML, with one test case for each file.
 
-use ::text::one_line;
+use text::{one_line, sanitize};
 
-use super::outcome::Outcome;
-use super::text;
-use crate::cli::sanitize;
+use crate::{FileResult, report};
 
 /// A broken file is a `failure`. One that is undecided or could not be tested is an `error`, so that it does not pass.
-pub(super) fn document(outcomes: &[Outcome]) -> String {
-    let count = |element| outcomes.iter().filter(|outcome| problem(outcome) == Some(element)).count();
-    let (tests, failures, errors) = (outcomes.len(), count("failure"), count("error"));
-    let time: f64 = outcomes.iter().map(|outcome| outcome.duration.as_secs_f64()).sum();
+pub fn document(files: &[FileResult]) -> String {
+    let count = |element| files.iter().filter(|file| problem(file) == Some(element)).count();
+    let (tests, failures, errors) = (files.len(), count("failure"), count("error"));
+    let time: f64 = files.iter().map(|file| file.duration.as_secs_f64()).sum();
     let totals = format!(
         r#"name="interleave" tests="{tests}" failures="{failures}" errors="{errors}" time="{time:.3}""#
     );
-    let cases: String = outcomes.iter().map(case).collect();
+    let cases: String = files.iter().map(case).collect();
     format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites {totals}>\n  <testsuite {totals} skipped=\"0\">\n\
          {cases}  </testsuite>\n</testsuites>\n"
     )
 }
 
-fn problem(outcome: &Outcome) -> Option<&'static str> {
-    match outcome.word() {
+fn problem(file: &FileResult) -> Option<&'static str> {
+    match file.word() {
         "holds" => None,
         "broken" => Some("failure"),
         _ => Some("error"),
     }
 }
 
-fn case(outcome: &Outcome) -> String {
-    let (message, report) = match &outcome.result {
-        Ok(tested) => (text::headline(tested), text::report(tested, &outcome.style())),
-        Err(failure) => {
-            (failure.sentence.lines().next().unwrap_or_default().to_owned(), failure.sentence.clone())
+fn case(file: &FileResult) -> String {
+    let (message, report) = match &file.result {
+        Ok(tested) => (report::headline(tested), report::text(tested, &file.style())),
+        Err(untested) => {
+            (untested.sentence.lines().next().unwrap_or_default().to_owned(), untested.sentence.clone())
         }
     };
-    let (name, message, report) = (xml(&one_line(&outcome.file)), xml(&one_line(&message)), xml(&report));
-    let content = match problem(outcome) {
+    let (name, message, report) = (xml(&one_line(&file.file)), xml(&one_line(&message)), xml(&report));
+    let content = match problem(file) {
         Some(element) => {
-            format!(r#"<{element} type="{}" message="{message}">{report}</{element}>"#, outcome.word())
+            format!(r#"<{element} type="{}" message="{message}">{report}</{element}>"#, file.word())
         }
         None => format!("<system-out>{report}</system-out>"),
     };
-    let time = outcome.duration.as_secs_f64();
+    let time = file.duration.as_secs_f64();
     format!(
         "    <testcase classname=\"interleave\" name=\"{name}\" file=\"{name}\" time=\"{time:.3}\">\n      {content}\n    \
          </testcase>\n"
@@ -61,11 +59,12 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::cli::exit::Failure;
+    use crate::Untested;
+    use crate::report::samples;
 
     #[test]
     fn failure_has_the_short_report() {
-        let document = document(&[text::tests::outcome(text::tests::lost_update())]);
+        let document = document(&[samples::file_result(samples::lost_update())]);
         assert!(
             document
                 .contains(r#"<failure type="broken" message="`allocated` is 1, expected 2 (lost update)">"#)
@@ -79,13 +78,13 @@ mod tests {
     #[test]
     fn users_text_cannot_break_the_xml() {
         let hostile = "</error><a b=\"c\">&]]>\0\u{1b}\u{ffff}\nsecond line";
-        let outcome = Outcome {
+        let file = FileResult {
             file: hostile.into(),
-            result: Err(Failure::usage(hostile)),
+            result: Err(Untested { sentence: hostile.into(), was_interrupted: false }),
             duration: Duration::ZERO,
             saved_to: None,
         };
-        let document = document(&[outcome]);
+        let document = document(&[file]);
         assert!(!document.contains(['\0', '\u{1b}', '\u{ffff}']) && !document.contains("]]>"), "{document}");
         assert_eq!(
             (document.matches("</error>").count(), document.matches('<').count()),

@@ -4,9 +4,6 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use super::outcome::folder_of;
-use crate::support::text_file;
-
 const MANIFEST_BYTES_MAX: usize = 1024 * 1024;
 /// How many folders above a test file are searched.
 const LEVELS_MAX: usize = 3;
@@ -61,24 +58,31 @@ const MIGRATION_SCRIPTS: [&str; 14] = [
     "db:migrate",
 ];
 
+/// The folder in which a test file's commands run.
+pub fn folder_of(path: &Path) -> &Path {
+    path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}
+
 /// The nearest folder, from a test file's own upwards, that holds a known kind of project.
-pub(super) struct Project {
+pub struct Project {
+    /// Its absolute path.
     pub folder: PathBuf,
     /// The file that it was recognised by.
-    pub marker: &'static str,
+    pub(crate) marker: &'static str,
     /// The command that starts the service, from the project's folder.
-    pub start: &'static str,
+    pub(crate) start: &'static str,
     /// How many folders it is above the test file's.
     levels: usize,
 }
 
 impl Project {
-    pub(super) fn of(test_file: &Path) -> Option<Self> {
+    /// The project around a test file, if there is one.
+    pub fn of(test_file: &Path) -> Option<Self> {
         let start = folder_of(test_file).canonicalize().ok()?;
         start.ancestors().take(LEVELS_MAX + 1).enumerate().find_map(|(levels, folder)| {
             let (marker, start) = KINDS.into_iter().find(|(marker, _)| folder.join(marker).is_file())?;
             let is_flask = || {
-                let manifest = text_file::read(&folder.join(marker), MANIFEST_BYTES_MAX)
+                let manifest = text::file::read(&folder.join(marker), MANIFEST_BYTES_MAX)
                     .unwrap_or_default()
                     .to_lowercase();
                 manifest.contains("flask") && !manifest.contains("uvicorn")
@@ -101,7 +105,7 @@ impl Project {
     }
 
     fn migrate_script(&self) -> Option<String> {
-        let text = text_file::read(&self.folder.join("package.json"), MANIFEST_BYTES_MAX).ok()?;
+        let text = text::file::read(&self.folder.join("package.json"), MANIFEST_BYTES_MAX).ok()?;
         let manifest: Value = serde_json::from_str(&text).ok()?;
         let name = MIGRATION_SCRIPTS.into_iter().find(|name| manifest["scripts"][name].is_string())?;
         Some(format!("npm run {name}"))

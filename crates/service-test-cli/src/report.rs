@@ -2,9 +2,11 @@
 
 mod full;
 mod lanes;
+#[cfg(test)]
+pub(crate) mod samples;
 mod short;
 #[cfg(test)]
-pub(super) mod tests;
+mod tests;
 
 use service_test::{
     EXIT_INVARIANT, Method, Replayed, STATUS_INVARIANT, STATUSES_INVARIANT, STUCK_INVARIANT, Summary, Tested,
@@ -12,14 +14,15 @@ use service_test::{
 use sql_check::{Progress, SERIAL_INVARIANT, Verdict};
 use text::{clip_middle, clip_to, counted, one_line};
 
-use super::outcome::Outcome;
+use crate::FileResult;
 
 const CHANGED_TABLES: &str = "Final rows of the tables that changed";
-pub(super) const NO_CAUSE: &str = "No single cause was established.";
+/// Stands in place of the cause of a violation.
+pub const NO_CAUSE: &str = "No single cause was established.";
 /// Where `interleave serve` has the recipes unless it is given another address.
 const RECIPES: &str = "http://127.0.0.1:3000/recipes";
 /// The address of a scene on the same server, up to the scene's name.
-pub(super) const SCENE: &str = "http://127.0.0.1:3000/dashboard?scene=";
+pub const SCENE: &str = "http://127.0.0.1:3000/dashboard?scene=";
 const PREEMPTION: &str = "A preemption is a switch away from a session that could have gone on.";
 /// The names of the invariants that the reader has not written.
 const BUILT_IN: [&str; 5] =
@@ -32,7 +35,7 @@ const NAMES_CHARACTERS_MAX: usize = 200;
 
 /// How much a report shows, and what its last line needs.
 #[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Style<'a> {
+pub struct Style<'a> {
     /// Show every step, the tables and the output.
     pub verbose: bool,
     /// The test file, as the user named it.
@@ -41,7 +44,8 @@ pub(super) struct Style<'a> {
     pub saved_to: Option<&'a str>,
 }
 
-pub(super) fn report(tested: &Tested, style: &Style) -> String {
+/// The whole report of one test file.
+pub fn text(tested: &Tested, style: &Style) -> String {
     let mut text = format!("{}: {}\n", word(tested.report.verdict), headline(tested));
     text.extend(answer(tested).into_iter().map(|line| line + "\n"));
     text += &match &tested.details.summary {
@@ -52,7 +56,8 @@ pub(super) fn report(tested: &Tested, style: &Style) -> String {
     text
 }
 
-pub(super) fn word(verdict: Verdict) -> &'static str {
+/// The verdict as the reports write it.
+pub fn word(verdict: Verdict) -> &'static str {
     match verdict {
         Verdict::Holds => "holds",
         Verdict::Broken => "broken",
@@ -61,7 +66,7 @@ pub(super) fn word(verdict: Verdict) -> &'static str {
 }
 
 /// What follows the verdict in the first line.
-pub(super) fn headline(tested: &Tested) -> String {
+pub fn headline(tested: &Tested) -> String {
     let mut result = result(tested);
     result.extend(tested.waited_ms.map(|waited| format!(", even after {} s", waited as f64 / 1_000.0)));
     result.extend(tested.caveats.iter().map(|caveat| format!(" {caveat}")));
@@ -108,7 +113,7 @@ fn result(tested: &Tested) -> String {
 }
 
 /// The wrong value and the anomaly, or else the broken invariants.
-pub(super) fn violation(tested: &Tested) -> String {
+pub fn violation(tested: &Tested) -> String {
     match &tested.details.summary {
         Some(Summary { headline, anomaly: Some(anomaly), .. }) => format!("{headline} ({anomaly})"),
         Some(summary) => summary.headline.clone(),
@@ -144,7 +149,7 @@ fn leading_doubt(tested: &Tested) -> Option<String> {
 }
 
 /// Names the broken invariants of the test file.
-pub(super) fn own_invariants(tested: &Tested) -> Option<String> {
+pub fn own_invariants(tested: &Tested) -> Option<String> {
     let names = tested.report.broken_invariants.iter().map(String::as_str);
     let names: Vec<&str> = names.filter(|name| !BUILT_IN.contains(name)).collect();
     let title = if names.len() == 1 { "Invariant" } else { "Invariants" };
@@ -153,7 +158,7 @@ pub(super) fn own_invariants(tested: &Tested) -> Option<String> {
 }
 
 /// How to run the counterexample again.
-pub(super) fn repetition(tested: &Tested, style: &Style) -> Option<String> {
+pub fn repetition(tested: &Tested, style: &Style) -> Option<String> {
     let file = shell_word(style.file);
     match style.saved_to {
         _ if tested.report.counterexample.is_empty() => None,
@@ -187,7 +192,7 @@ fn finding(name: &str) -> &str {
 }
 
 /// How far a replay or a search without a violation came.
-pub(super) fn coverage(tested: &Tested) -> Vec<String> {
+pub fn coverage(tested: &Tested) -> Vec<String> {
     if let Some(Replayed { followed, choices, .. }) = tested.replay {
         let saved = counted(choices, "saved choice");
         return vec![match followed < choices {
@@ -215,12 +220,13 @@ pub(super) fn coverage(tested: &Tested) -> Vec<String> {
 }
 
 /// Further findings, and warnings.
-pub(super) fn remarks(tested: &Tested) -> Vec<String> {
+pub fn remarks(tested: &Tested) -> Vec<String> {
     let findings = tested.also_broken.iter().map(|sentence| format!("Also broken: {sentence}"));
     findings.chain(tested.warnings.iter().map(|sentence| format!("Warning: {sentence}"))).collect()
 }
 
-pub(super) fn doubts(tested: &Tested) -> Vec<String> {
+/// The reasons not to trust the result, each with its line of the test file.
+pub fn doubts(tested: &Tested) -> Vec<String> {
     let doubts = tested.report.doubts.iter().map(|doubt| {
         let message = without_colours(doubt.message.trim_end());
         let stop = if message.contains('\n') || message.ends_with(['.', '?']) { "" } else { "." };
@@ -230,7 +236,7 @@ pub(super) fn doubts(tested: &Tested) -> Vec<String> {
 }
 
 /// What the verdict does not cover, and what the search took.
-pub(super) fn notes(tested: &Tested) -> Vec<String> {
+pub fn notes(tested: &Tested) -> Vec<String> {
     let report = &tested.report;
     let ignored = (!report.ignored_columns.is_empty()).then(|| {
         let columns = report.ignored_columns.join(", ");
@@ -255,7 +261,8 @@ fn effort(tested: &Tested) -> String {
     )
 }
 
-pub(super) fn progress(Progress { runs, pending, .. }: Progress) -> String {
+/// How far a running search is.
+pub fn progress(Progress { runs, pending, .. }: Progress) -> String {
     match (runs, pending) {
         (0, _) => "making the first run".into(),
         (_, 0) => format!("{}, making the last checks", counted(runs, "run")),
@@ -264,29 +271,30 @@ pub(super) fn progress(Progress { runs, pending, .. }: Progress) -> String {
 }
 
 /// One line for each file, and the totals.
-pub(super) fn summary(outcomes: &[Outcome]) -> String {
-    let lines = outcomes.iter().map(|outcome| format!("{:<9}  {}\n", outcome.word(), outcome.file));
-    format!("{}{}\n", lines.collect::<String>(), totals(outcomes))
+pub fn summary(files: &[FileResult]) -> String {
+    let lines = files.iter().map(|file| format!("{:<9}  {}\n", file.word(), file.file));
+    format!("{}{}\n", lines.collect::<String>(), totals(files))
 }
 
-pub(super) fn totals(outcomes: &[Outcome]) -> String {
+/// How many files have each verdict.
+pub fn totals(files: &[FileResult]) -> String {
     let labels =
         [("broken", "broken"), ("error", "not tested"), ("undecided", "undecided"), ("holds", "held")];
     let counts = labels.into_iter().filter_map(|(word, label)| {
-        let count = outcomes.iter().filter(|outcome| outcome.word() == word).count();
+        let count = files.iter().filter(|file| file.word() == word).count();
         (count > 0).then(|| format!("{count} {label}"))
     });
-    format!("{}: {}.", counted(outcomes.len(), "file"), counts.collect::<Vec<_>>().join(", "))
+    format!("{}: {}.", counted(files.len(), "file"), counts.collect::<Vec<_>>().join(", "))
 }
 
 /// A step's text on one line, without the middle if it is long.
-pub(super) fn shortened(text: &str) -> String {
+pub fn shortened(text: &str) -> String {
     let (head, tail) = STEP_ENDS;
     clip_middle(&one_line(text), head, tail)
 }
 
 /// Removes a terminal's colour codes and carriage returns from a program's output.
-pub(super) fn without_colours(text: &str) -> String {
+pub fn without_colours(text: &str) -> String {
     let mut pieces = text.split("\u{1b}[");
     let start = pieces.next().unwrap_or_default();
     let rest = pieces.map(|piece| {

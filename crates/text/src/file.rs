@@ -1,13 +1,10 @@
 //! Reads a user's text file, or stdin for `-`, within a limit. gzip and zstd are decompressed.
 
-mod json;
-
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Cursor, Read};
 use std::path::Path;
 
-pub(crate) use json::plain_json;
-use text::EncodingError;
+use crate::EncodingError;
 
 const GZIP_MAGIC: &[u8] = b"\x1f\x8b";
 const ZSTD_MAGIC: &[u8] = b"\x28\xb5\x2f\xfd";
@@ -16,7 +13,7 @@ const START_BYTES: u64 = 512;
 
 /// The reason why a file cannot be read as text. The message is meant to follow the file's name.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum TextError {
+pub enum TextError {
     /// The file cannot be opened or read.
     #[error("cannot be read: {0}")]
     Unreadable(#[from] io::Error),
@@ -32,16 +29,16 @@ pub(crate) enum TextError {
 ///
 /// # Errors
 /// See [`TextError`].
-pub(crate) fn read(path: &Path, bytes_max: usize) -> Result<String, TextError> {
-    read_with(path, bytes_max, text::decode)
+pub fn read(path: &Path, bytes_max: usize) -> Result<String, TextError> {
+    read_with(path, bytes_max, crate::decode)
 }
 
 /// Reads a `.env` that is only scanned, whatever its encoding.
 ///
 /// # Errors
 /// The file cannot be read, or is too large.
-pub(crate) fn read_lossy(path: &Path, bytes_max: usize) -> Result<String, TextError> {
-    read_with(path, bytes_max, |bytes| Ok(text::decode_lossy(bytes)))
+pub fn read_lossy(path: &Path, bytes_max: usize) -> Result<String, TextError> {
+    read_with(path, bytes_max, |bytes| Ok(crate::decode_lossy(bytes)))
 }
 
 fn read_with(
@@ -63,16 +60,16 @@ fn read_with(
 ///
 /// # Errors
 /// The file cannot be opened.
-pub(crate) fn stream(path: &Path) -> Result<impl BufRead + use<>, TextError> {
-    Ok(BufReader::new(text::decode_stream(open(path)?)))
+pub fn stream(path: &Path) -> Result<impl BufRead + use<>, TextError> {
+    Ok(BufReader::new(crate::decode_stream(open(path)?)))
 }
 
 /// The first bytes of a source as UTF-8; fewer or none if it cannot be read.
-pub(crate) fn start_of(source: impl Read + 'static) -> Vec<u8> {
+pub fn start_of(source: impl Read + 'static) -> Vec<u8> {
     let mut start = Vec::new();
     // The source may be only the beginning of a compressed stream.
     let _ = decompressed(source)
-        .and_then(|bytes| text::decode_stream(bytes).take(START_BYTES).read_to_end(&mut start));
+        .and_then(|bytes| crate::decode_stream(bytes).take(START_BYTES).read_to_end(&mut start));
     start
 }
 

@@ -7,8 +7,8 @@ use crate::http::json_body::body;
 use crate::http::problem::ApiError;
 use crate::state::AppState;
 use crate::support::limits::SPEC_BYTES_MAX;
+use crate::support::plain_json::plain_json;
 use crate::support::strict_json;
-use crate::support::text_file;
 
 /// The maximum size of a spec, in bytes. The longest recorded schedule fits, at about forty bytes a choice.
 pub(crate) const BYTES_MAX: usize = SPEC_BYTES_MAX;
@@ -25,8 +25,6 @@ impl FromRequest<AppState> for SpecBody {
             let message = format!("The spec {error}.");
             ApiError::BadSpec(FieldErrors(vec![FieldError { field: String::new(), message }]))
         })?;
-        strict_json::spec(&text_file::plain_json(&text), &state.lab.catalog())
-            .map(Self)
-            .map_err(ApiError::BadSpec)
+        strict_json::spec(&plain_json(&text), &state.lab.catalog()).map(Self).map_err(ApiError::BadSpec)
     }
 }

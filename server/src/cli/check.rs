@@ -3,8 +3,7 @@
 pub(super) mod arguments;
 mod default_database;
 mod journal;
-pub(super) mod summary;
-mod transcript;
+mod summary;
 
 use std::path::Path;
 use std::time::Duration;
@@ -18,7 +17,6 @@ use super::arguments::{CheckArguments, StatementArguments};
 use super::exit::{Exit, Failure};
 use super::{is_stdin, say, say_to_programs, shown, signals};
 use crate::support::engines::Engines;
-use crate::support::text_file;
 
 const SPINNER_TICK: Duration = Duration::from_millis(120);
 
@@ -86,7 +84,8 @@ pub(super) async fn check(arguments: CheckArguments) -> Result<Exit, Failure> {
 
 /// Reads a script or a spec.
 pub(super) fn read(path: &Path) -> Result<String, Failure> {
-    text_file::read(path, FILE_BYTES_MAX).map_err(|error| Failure::usage(format!("{} {error}.", shown(path))))
+    text::file::read(path, FILE_BYTES_MAX)
+        .map_err(|error| Failure::usage(format!("{} {error}.", shown(path))))
 }
 
 /// Reads the file that `\i` names: beside the script, or else in the working directory, as psql does.
@@ -94,7 +93,7 @@ fn include(script: &Path, name: &str) -> Result<String, String> {
     let beside = script.parent().unwrap_or(Path::new("")).join(name);
     let path = [beside, Path::new(".").join(name)].into_iter().find(|path| path.is_file());
     let path = path.ok_or("there is no such file beside the script or in the working directory")?;
-    text_file::read(&Path::new(".").join(path), FILE_BYTES_MAX).map_err(|error| format!("it {error}"))
+    text::file::read(&Path::new(".").join(path), FILE_BYTES_MAX).map_err(|error| format!("it {error}"))
 }
 
 /// Options that a signal cancels, so that the scratch database is still dropped.

@@ -13,7 +13,6 @@ use self::split::{OBJECT_BYTES_MAX, Objects};
 use super::exit::Failure;
 use super::shown;
 use super::single_line::warn;
-use crate::support::text_file;
 
 /// The maximum number of characters shown of a parser's error, which may list every event type or repeat a long value.
 const ERROR_CHARS_MAX: usize = 160;
@@ -21,7 +20,7 @@ const ERROR_CHARS_MAX: usize = 160;
 /// Calls `each` with every entry. An incomplete last entry is skipped with a warning.
 pub(super) fn read(path: &Path, mut each: impl FnMut(Entry)) -> Result<(), Failure> {
     let shown = shown(path);
-    let stream = text_file::stream(path).map_err(|error| Failure::usage(format!("{shown} {error}.")))?;
+    let stream = text::file::stream(path).map_err(|error| Failure::usage(format!("{shown} {error}.")))?;
     let (mut objects, mut object) = (Objects::new(stream), Vec::new());
     let (mut newer, mut has_verdict) = (None, false);
     for seq in 1_u64.. {

@@ -16,8 +16,8 @@ use super::exit::Failure;
 use super::headless::mask_passwords;
 use super::{doctor, warn};
 use crate::exercises::Library;
+use crate::support::content_folder;
 use crate::support::engines::Engines;
-use crate::support::{content_folder, text_file};
 
 /// The size of a lesson's file.
 const FILE_BYTES_MAX: usize = 128 * 1024;
@@ -108,7 +108,7 @@ impl Checked {
         exercises: Option<&Library>,
     ) -> Result<(), String> {
         let shown = path.display().to_string();
-        let text = text_file::read(path, FILE_BYTES_MAX).map_err(|error| format!("{shown} {error}."))?;
+        let text = text::file::read(path, FILE_BYTES_MAX).map_err(|error| format!("{shown} {error}."))?;
         // Text from a web page has no-break spaces, which TOML refuses outside a string.
         let text = text.replace(|character: char| character.is_whitespace() && !character.is_ascii(), " ");
         let lesson = parse::lesson(name, &text).map_err(|error| format!("{shown}, {error}"))?;

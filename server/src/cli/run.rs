@@ -15,8 +15,8 @@ use super::expectation::Expectation;
 use super::headless::Headless;
 use super::table::{RunDetails, report};
 use super::{is_stdin, shown, warn};
+use crate::support::plain_json::plain_json;
 use crate::support::strict_json;
-use crate::support::text_file;
 
 /// The maximum size of a spec file, in bytes. The longest recorded schedule fits.
 const SPEC_BYTES_MAX: usize = 16 * 1024 * 1024;
@@ -76,9 +76,9 @@ fn sets_pace(text: &str) -> bool {
 
 /// Reads a spec's text from a file or stdin.
 pub(super) fn read(path: &Path) -> Result<String, Failure> {
-    let text = text_file::read(path, SPEC_BYTES_MAX);
+    let text = text::file::read(path, SPEC_BYTES_MAX);
     let text = text.map_err(|error| Failure::usage(format!("The spec {} {error}.", shown(path))))?;
-    Ok(text_file::plain_json(&text))
+    Ok(plain_json(&text))
 }
 
 /// Parses a spec's text. `path` is used only in errors.

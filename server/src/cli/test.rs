@@ -3,12 +3,9 @@
 pub(super) mod arguments;
 mod html;
 mod init;
-mod junit;
-mod outcome;
+mod load;
 mod progress;
-mod project;
 mod reports;
-mod text;
 mod ui;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,10 +14,10 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use arguments::TestArguments;
-use init::hosts;
-use outcome::Outcome;
 use serde_json::Value;
 use service_test::{Options, Setups, TestFile, Tested};
+use service_test_cli::init::{hosts, unsupported};
+use service_test_cli::{FileResult, Untested, folder_of, report};
 use sql_check::{Progress, Verdict};
 use tokio_util::sync::CancellationToken;
 
@@ -32,6 +29,8 @@ const NO_POSTGRES: &str = "The test needs PostgreSQL; add --engine postgres=temp
     --engine postgres=postgres://user:password@host/database.";
 /// The words with which the error of a failed process introduces its output.
 const OUTPUT_OPENINGS: [&str; 2] = ["Its last output", "It printed nothing"];
+/// Exit codes, from the worst. A file that could not be tested may hide any verdict.
+const WORST_FIRST: [Exit; 5] = [Exit::Unwritten, Exit::NoEngine, Exit::BadSpec, Exit::Not, Exit::Undecided];
 
 pub(super) async fn test(mut arguments: TestArguments) -> Result<Exit, Failure> {
     if arguments.init {
@@ -42,10 +41,10 @@ pub(super) async fn test(mut arguments: TestArguments) -> Result<Exit, Failure> 
     }
     // A pipe can be read only once.
     if arguments.files.len() > 1 && arguments.files.iter().all(|path| path.is_file()) {
-        arguments.files = outcome::without_bases(&arguments.files);
+        arguments.files = load::without_bases(&arguments.files);
     }
-    let folders = BTreeMap::from_iter(arguments.files.iter().map(|path| (outcome::folder_of(path), path)));
-    let notices = BTreeSet::from_iter(folders.values().flat_map(|path| init::unsupported(path)));
+    let folders = BTreeMap::from_iter(arguments.files.iter().map(|path| (folder_of(path), path)));
+    let notices = BTreeSet::from_iter(folders.values().flat_map(|path| unsupported(path)));
     notices.iter().for_each(|notice| warn(notice));
     if arguments.ui {
         return ui::serve(arguments).await;
@@ -54,15 +53,15 @@ pub(super) async fn test(mut arguments: TestArguments) -> Result<Exit, Failure> 
         return Err(Failure::usage("--save and --replay take one test file."));
     }
     reports::check_destinations(&arguments)?;
-    let files: Vec<_> = arguments.files.iter().map(|path| outcome::load(path)).collect();
+    let files: Vec<_> = arguments.files.iter().map(|path| load::test_file(path)).collect();
     let server = match require_guard(&arguments) {
         Ok(()) if files.iter().any(Result::is_ok) => temporary::provide(&mut arguments.engines).await,
         guard => guard.map(|()| None),
     };
     let target = server.as_ref().map_err(Failure::clone).and_then(|_| Target::new(&arguments));
-    let outcomes = test_all(&arguments, files, &target).await;
+    let (results, exits) = test_all(&arguments, files, &target).await;
     temporary::remove(server.ok().flatten()).await;
-    Ok(conclude(&arguments, &outcomes))
+    Ok(conclude(&arguments, &results, exits))
 }
 
 /// Fails where connections cannot be guarded, unless the user has accepted that.
@@ -99,7 +98,7 @@ impl Target {
         options.max_runs = arguments.max_runs;
         options.max_time = arguments.max_time;
         options.grace = arguments.grace;
-        options.replay = arguments.replay.as_deref().map(outcome::load_saved_run).transpose()?;
+        options.replay = arguments.replay.as_deref().map(load::saved_run).transpose()?;
         signals::cancel(options.cancel.clone())?;
         Ok(Self { engines, options })
     }
@@ -122,7 +121,7 @@ impl Target {
             true => Err(sql_check::Failure::Cancelled),
             false => service_test::test(file, &options, progress).await,
         };
-        let mut result = result.map_err(|failure| outcome::failure(failure, path, &self.engines));
+        let mut result = result.map_err(|failure| load::failure(failure, path, &self.engines));
         advise_on_hosts(&mut result, path, service_test::guard_obstacle().is_none());
         result
     }
@@ -147,12 +146,12 @@ fn advise_on_hosts(result: &mut Result<Tested, Failure>, path: &Path, is_guarded
     }
 }
 
-/// Tests the files in turn, and prints the text of each as it ends.
+/// Tests the files in turn, and prints the text of each as it ends. Returns the result and the exit code of each.
 async fn test_all(
     arguments: &TestArguments,
     files: Vec<Result<TestFile, Failure>>,
     target: &Result<Target, Failure>,
-) -> Vec<Outcome> {
+) -> (Vec<FileResult>, Vec<Exit>) {
     // Mistakes in any file, and a missing database, show before the first search.
     files.iter().filter_map(|file| file.as_ref().err()).for_each(|failure| warn(&failure.sentence));
     match target {
@@ -160,7 +159,7 @@ async fn test_all(
         Ok(_) => warn(&service_test::guard_notice()),
         Err(failure) => warn(&failure.sentence),
     }
-    let mut outcomes = Vec::new();
+    let (mut results, mut exits) = (Vec::new(), Vec::new());
     for (path, file) in arguments.files.iter().zip(files) {
         let start = Instant::now();
         let saved_to = arguments.save.as_deref().or(arguments.replay.as_deref()).map(shown);
@@ -169,7 +168,7 @@ async fn test_all(
             (_, Err(failure)) => Err(failure.clone()),
             (Ok(file), Ok(target)) => {
                 let result = test_with_progress(target, path, &file).await;
-                let style = text::Style {
+                let style = report::Style {
                     verbose: arguments.verbose,
                     file: &shown(path),
                     saved_to: saved_to.as_deref(),
@@ -177,15 +176,29 @@ async fn test_all(
                 match &result {
                     Err(failure) => warn(&failure.sentence),
                     Ok(_) if arguments.json => {}
-                    Ok(tested) if arguments.files.len() == 1 => say(&text::report(tested, &style)),
-                    Ok(tested) => say(&format!("== {}\n{}\n", shown(path), text::report(tested, &style))),
+                    Ok(tested) if arguments.files.len() == 1 => say(&report::text(tested, &style)),
+                    Ok(tested) => say(&format!("== {}\n{}\n", shown(path), report::text(tested, &style))),
                 }
                 result
             }
         };
-        outcomes.push(Outcome { file: shown(path), result, duration: start.elapsed(), saved_to });
+        exits.push(exit_of(&result));
+        let result = result.map_err(|Failure { exit, sentence }| Untested {
+            sentence,
+            was_interrupted: exit == Exit::Undecided,
+        });
+        results.push(FileResult { file: shown(path), result, duration: start.elapsed(), saved_to });
     }
-    outcomes
+    (results, exits)
+}
+
+fn exit_of(result: &Result<Tested, Failure>) -> Exit {
+    match result.as_ref().map(|tested| tested.report.verdict) {
+        Ok(Verdict::Holds) => Exit::Fine,
+        Ok(Verdict::Broken) => Exit::Not,
+        Ok(Verdict::Undecided) => Exit::Undecided,
+        Err(failure) => failure.exit,
+    }
 }
 
 async fn test_with_progress(target: &Target, path: &Path, file: &TestFile) -> Result<Tested, Failure> {
@@ -196,19 +209,35 @@ async fn test_with_progress(target: &Target, path: &Path, file: &TestFile) -> Re
 }
 
 /// Writes what covers all files, and returns the worst exit code.
-fn conclude(arguments: &TestArguments, outcomes: &[Outcome]) -> Exit {
-    match (outcomes, arguments.json) {
+fn conclude(arguments: &TestArguments, results: &[FileResult], mut exits: Vec<Exit>) -> Exit {
+    match (results, arguments.json) {
         ([only], true) if only.result.is_ok() => say_to_programs(&format!("{:#}\n", only.json())),
         ([_], _) => {}
         (_, true) => {
-            say_to_programs(&format!("{:#}\n", outcomes.iter().map(Outcome::json).collect::<Value>()))
+            say_to_programs(&format!("{:#}\n", results.iter().map(FileResult::json).collect::<Value>()))
         }
-        (_, false) => say(&text::summary(outcomes)),
+        (_, false) => say(&report::summary(results)),
     }
-    let mut exits: Vec<Exit> = outcomes.iter().map(Outcome::exit).collect();
-    for failure in reports::write(arguments, outcomes) {
+    for failure in reports::write(arguments, results) {
         warn(&failure.sentence);
         exits.push(failure.exit);
     }
-    outcome::worst(&exits)
+    worst(&exits)
+}
+
+fn worst(exits: &[Exit]) -> Exit {
+    WORST_FIRST.into_iter().find(|exit| exits.contains(exit)).unwrap_or(Exit::Fine)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn errors_are_worse_than_verdicts() {
+        assert_eq!(worst(&[Exit::Fine, Exit::Undecided, Exit::Not]), Exit::Not);
+        assert_eq!(worst(&[Exit::Not, Exit::BadSpec, Exit::Fine]), Exit::BadSpec);
+        assert_eq!(worst(&[Exit::Fine, Exit::Undecided]), Exit::Undecided);
+        assert_eq!(worst(&[Exit::Fine]), Exit::Fine);
+    }
 }

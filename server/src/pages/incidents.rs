@@ -14,11 +14,11 @@ use futures::FutureExt;
 use futures::future::{BoxFuture, Shared};
 use model::shop::incidents::{Attempt, CASE_KEY, CaseFile, Incident, PAGE, RUNS, SEED_KEY, Seed};
 use shop::{ShopError, record_attempt, record_case, record_seeded_attempt, record_seeded_case};
+use text::clip;
 use tokio::sync::Semaphore;
 
 use crate::http::problem::ApiError;
 use crate::state::AppState;
-use crate::support::text::clip;
 
 /// The most shops that run cases at once. Each has a dozen connections, and mostly waits.
 const SHOPS_MAX: usize = 8;

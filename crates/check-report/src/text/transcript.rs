@@ -1,14 +1,17 @@
-//! An interleaving as a table with one column for each session.
+//! A run as `check` and `test` print it: its steps, with one column for each session, and its ending.
 
-use sql_check::text::row;
-use sql_check::{Step, is_folded};
 use text::{clip_to, counted, one_line, split_line};
+
+use super::row;
+use crate::{Cause, Ending, Explanation, Report, Step, Table, is_folded};
 
 /// The width that the columns share, unless `COLUMNS` gives another.
 const WIDTH: usize = 120;
 const COLUMN_WIDTH_MIN: usize = 18;
 /// Rows of a result that are printed.
 const ROWS_SHOWN: usize = 3;
+/// Rows of a final table that are printed. `--json` has more.
+const TABLE_ROWS_SHOWN: usize = 20;
 const STATEMENT_CHARACTERS_MAX: usize = 600;
 
 /// A row of the table: a step's number, and the paragraphs in its session's column.
@@ -18,8 +21,59 @@ struct Cell<'a> {
     paragraphs: Vec<String>,
 }
 
+/// An interleaving, with the steps of its cause marked.
+pub fn steps(sessions: &[String], steps: &[Step], cause: Option<&Cause>) -> String {
+    let table = table(sessions, steps, cause.map_or(&[], |cause| &cause.steps));
+    format!("\n{table}{}", if cause.is_some() { "* marks the steps of the cause.\n" } else { "" })
+}
+
+/// Rows under a title. Empty tables share one line, since a pasted schema has many.
+pub fn tables(title: &str, tables: Vec<&Table>) -> String {
+    if tables.is_empty() {
+        return String::new();
+    }
+    let (empty, filled): (Vec<&Table>, Vec<&Table>) =
+        tables.into_iter().partition(|table| table.rows.is_empty());
+    let mut text = format!("\n{title}:\n");
+    for table in filled {
+        text += &format!("  {}\n", table.name);
+        for cells in table.rows.iter().take(TABLE_ROWS_SHOWN) {
+            text += &format!("    {}\n", row(&table.columns, cells));
+        }
+        if table.rows.len() > TABLE_ROWS_SHOWN {
+            let at_least = if table.truncated { "over " } else { "" };
+            text += &format!("    and {at_least}{} more\n", table.rows.len() - TABLE_ROWS_SHOWN);
+        }
+    }
+    if !empty.is_empty() {
+        let names: Vec<&str> = empty.iter().map(|table| table.name.as_str()).collect();
+        text += &format!("  empty: {}\n", names.join(", "));
+    }
+    text
+}
+
+/// What each invariant returned, and the values that it compared.
+pub fn invariants(ending: &Ending, explanation: Option<&Explanation>) -> String {
+    let mut text = if ending.invariants.is_empty() { "" } else { "\nInvariants:\n" }.to_owned();
+    for invariant in &ending.invariants {
+        let found = explanation.and_then(|explanation| explanation.value_of(&invariant.name));
+        let found = found.map(|found| format!("; {found}")).unwrap_or_default();
+        text += &format!("  {}: {}{found}\n", invariant.name, invariant.returned);
+    }
+    text
+}
+
+/// The errors of all runs, counted.
+pub fn errors(report: &Report) -> String {
+    let mut text = if report.errors.is_empty() { "" } else { "\nErrors in all runs:\n" }.to_owned();
+    for error in &report.errors {
+        text += &format!("  {} × {}: {}\n", error.count, error.code, one_line(&error.message));
+    }
+    text
+}
+
 /// The steps at the indexes `marked` get an asterisk.
-pub(super) fn table(sessions: &[String], steps: &[Step], marked: &[usize]) -> String {
+fn table(sessions: &[String], steps: &[Step], marked: &[usize]) -> String {
     let total = std::env::var("COLUMNS").ok().and_then(|columns| columns.parse().ok()).unwrap_or(WIDTH);
     let cells = cells(steps, marked);
     let margin = cells.iter().map(|cell| cell.number.len()).fold(3, usize::max);

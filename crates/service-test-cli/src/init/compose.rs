@@ -10,7 +10,6 @@ use super::dockerfile;
 use super::env::{self, Env};
 use super::files::{self, pattern};
 use super::yaml::{self, Merge, Node, Value};
-use crate::support::text_file;
 
 /// In the order in which Compose prefers them.
 const NAMES: [&str; 4] = ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
@@ -147,7 +146,7 @@ struct Reader {
 impl Reader {
     fn document(&mut self, source: Source<'_>) -> Result<Node, Problem> {
         self.reads += 1;
-        let text = text_file::read(source.file, files::BYTES_MAX)
+        let text = text::file::read(source.file, files::BYTES_MAX)
             .map_err(|error| Problem(source.place(0), format!("it {error}")))?;
         let documents =
             yaml::documents(&text).map_err(|error| Problem(source.place(error.line), error.message))?;

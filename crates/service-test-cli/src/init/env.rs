@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use super::files::{self, pattern};
-use crate::support::text_file;
 
 pub(super) type Env = BTreeMap<String, String>;
 
@@ -37,7 +36,7 @@ pub(super) fn read(path: &Path, known: &Env) -> Env {
     );
     let is_example = is_example(&found);
     let mut env = Env::new();
-    let text = text_file::read_lossy(&found, files::BYTES_MAX).unwrap_or_default();
+    let text = text::file::read_lossy(&found, files::BYTES_MAX).unwrap_or_default();
     for parts in assignment.captures_iter(&text) {
         let filled = |text: &str| fill(text, &|name| env.get(name).or(known.get(name)).cloned());
         let value = match (parts.get(2), parts.get(3)) {

@@ -5,7 +5,6 @@ use std::path::{Component, Path, PathBuf};
 use walkdir::WalkDir;
 
 use super::variables::is_of_project;
-use crate::support::text_file;
 
 pub(super) const BYTES_MAX: usize = 1024 * 1024;
 const ENTRIES_MAX: usize = 20_000;
@@ -26,7 +25,7 @@ pub(super) use pattern;
 
 pub(super) fn read(path: &Path) -> String {
     // Opening a pipe would wait for its writer.
-    let text = path.is_file().then(|| text_file::read(path, BYTES_MAX).ok());
+    let text = path.is_file().then(|| text::file::read(path, BYTES_MAX).ok());
     text.flatten().unwrap_or_default().replace('\r', "\n")
 }
 

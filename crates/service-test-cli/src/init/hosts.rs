@@ -11,7 +11,7 @@ use regex::Regex;
 use super::compose::Compose;
 use super::container::Kind;
 use super::files::{self, pattern};
-use crate::cli::test::outcome::folder_of;
+use crate::folder_of;
 
 const HOSTS_FILE: &str = "/etc/hosts";
 /// The most files that are searched for a host name.
@@ -20,7 +20,7 @@ const FILES_MAX: usize = 2_000;
 const GUARDED: [Kind; 5] = [Kind::Postgres, Kind::Redis, Kind::Rabbit, Kind::Kafka, Kind::Sqs];
 
 /// Whether a process's output has the error of a resolver, in the words of a common runtime.
-pub(in crate::cli::test) fn has_lookup_error(output: &str) -> bool {
+pub fn has_lookup_error(output: &str) -> bool {
     pattern!(
         r"\bENOTFOUND|EAI_AGAIN|gaierror|UnknownHost|(?i:no such host|service not known|name resolution|nodename nor|nxdomain|translate host name|resolve host|lookup address|DNS (lookup|resolution) failed)|Failed to resolve '|tcp: lookup "
     )
@@ -28,7 +28,7 @@ pub(in crate::cli::test) fn has_lookup_error(output: &str) -> bool {
 }
 
 /// The remedy for a test whose process has failed with this `output`, if a host name may be the cause.
-pub(in crate::cli::test) fn advice(test_file: &Path, output: &str, is_guarded: bool) -> Option<String> {
+pub fn advice(test_file: &Path, output: &str, is_guarded: bool) -> Option<String> {
     let names = compose_hosts(test_file, output).unwrap_or_default();
     let (cause, names) = match Vec::from_iter(names).join(" ") {
         names if !names.is_empty() => {

@@ -6,7 +6,7 @@ use super::container::{Container, Kind};
 use super::env::{self, Env};
 use super::files::{self, pattern};
 use super::{spring, unsupported};
-use crate::cli::test::project::Project;
+use crate::Project;
 
 const DEPTH_MAX: usize = 6;
 const MODULES_MAX: usize = 64;

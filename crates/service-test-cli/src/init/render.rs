@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use text::one_line;
+use text::{one_line, sanitize};
 
 use super::MIGRATION_WARNING;
 use super::commands::BINARIES;
@@ -11,7 +11,6 @@ use super::files::{self, pattern, quoted};
 use super::system::{Capture, Process, Store, System};
 use super::tables::Sql;
 use super::telemetry::NO_COLLECTOR;
-use crate::cli::sanitize;
 
 /// A JVM on a busy machine.
 const SLOW_START_SECONDS: usize = 120;

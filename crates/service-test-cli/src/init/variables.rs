@@ -5,8 +5,6 @@ use std::path::Path;
 
 use walkdir::{DirEntry, WalkDir};
 
-use crate::support::text_file;
-
 const FILES_MAX: usize = 2_000;
 const ENTRIES_MAX: usize = 50_000;
 const FILE_BYTES_MAX: usize = 256 * 1024;
@@ -94,7 +92,7 @@ const LARAVEL: Variables = &[
 
 /// Those of its framework, and those that its code and its `.env*` files name.
 pub(super) fn of(folder: &Path) -> BTreeMap<String, &'static str> {
-    let read = |path: &Path| text_file::read(path, FILE_BYTES_MAX).unwrap_or_default();
+    let read = |path: &Path| text::file::read(path, FILE_BYTES_MAX).unwrap_or_default();
     let build = JAVA_MANIFESTS.map(|name| read(&folder.join(name))).concat();
     let of_java = JAVA.into_iter().filter(|(words, _)| words.iter().all(|word| build.contains(word)));
     let is_laravel = folder.join("artisan").is_file();
@@ -105,7 +103,7 @@ pub(super) fn of(folder: &Path) -> BTreeMap<String, &'static str> {
     let files = entries.flatten().take(ENTRIES_MAX).filter(|entry| entry.file_type().is_file());
     // Laravel's own configuration mentions every server that it could use.
     for file in files.filter(|file| is_dotenv(file) || is_source(file) && !is_laravel).take(FILES_MAX) {
-        let read = if is_dotenv(&file) { text_file::read_lossy } else { text_file::read };
+        let read = if is_dotenv(&file) { text::file::read_lossy } else { text::file::read };
         let content = read(file.path(), FILE_BYTES_MAX).unwrap_or_default();
         for line in content.lines().map(str::trim).filter(|line| !line.starts_with(['#', '/', '*'])) {
             let may_read = ["env", "ENV", "Env", "${", "config"].iter().any(|sign| line.contains(sign));

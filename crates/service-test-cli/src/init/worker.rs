@@ -8,7 +8,6 @@ use serde_json::Value;
 use super::brokers::{self, Broker};
 use super::files::{self, pattern};
 use super::tasks;
-use crate::support::text_file;
 
 const MANIFEST_BYTES_MAX: usize = 1024 * 1024;
 const PYTHON_MANIFESTS: [&str; 3] = ["requirements.txt", "pyproject.toml", "Pipfile"];
@@ -88,7 +87,7 @@ pub(super) struct Worker {
 
 impl Worker {
     pub(super) fn of(folder: &Path) -> Option<Self> {
-        let read = |name: &str| text_file::read(&folder.join(name), MANIFEST_BYTES_MAX).unwrap_or_default();
+        let read = |name: &str| text::file::read(&folder.join(name), MANIFEST_BYTES_MAX).unwrap_or_default();
         let node: Value = serde_json::from_str(&read("package.json")).unwrap_or_default();
         let python = PYTHON_MANIFESTS.map(read).join("\n");
         let library = Library::ALL.into_iter().find(|library| {

@@ -1,11 +1,11 @@
 //! The report without folding: that of `--verbose`, and that of a test without a violation.
 
 use service_test::{Output, Tested};
+use sql_check::text::transcript::{errors, invariants, steps, tables};
 use sql_check::{Ending, Explanation, Step, Table};
-use text::{counted, one_line};
+use text::counted;
 
 use super::{CHANGED_TABLES, coverage, doubts, notes, remarks, shortened, without_colours};
-use crate::cli::check::summary::{steps, tables};
 
 /// The last lines of each process's output that are printed. `--json` has more.
 const OUTPUT_LINES_SHOWN: usize = 30;
@@ -29,11 +29,8 @@ pub(super) fn body(tested: &Tested, is_verbose: bool) -> String {
     }
     text.extend(report.ending.iter().map(|ending| final_state(ending, explanation)));
     text.extend(tested.details.output.iter().map(output));
-    if is_verbose && !report.errors.is_empty() {
-        text += "\nErrors in all runs:\n";
-        for error in &report.errors {
-            text += &format!("  {} × {}: {}\n", error.count, error.code, one_line(&error.message));
-        }
+    if is_verbose {
+        text += &errors(report);
     }
     text.push('\n');
     text.extend(notes(tested).into_iter().map(|note| note + "\n"));
@@ -41,20 +38,10 @@ pub(super) fn body(tested: &Tested, is_verbose: bool) -> String {
 }
 
 fn final_state(ending: &Ending, explanation: Option<&Explanation>) -> String {
-    let section = |title: &str, all: &[Table]| {
-        if all.is_empty() { String::new() } else { format!("\n{title}:\n{}", tables(all.iter().collect())) }
-    };
+    let section = |title: &str, all: &[Table]| tables(title, all.iter().collect());
     let mut text = section(CHANGED_TABLES, &ending.tables);
     text.extend(ending.serial.iter().map(|serial| section("After a serial order", &serial.expected)));
-    if !ending.invariants.is_empty() {
-        text += "\nInvariants:\n";
-    }
-    for invariant in &ending.invariants {
-        let found = explanation.and_then(|explanation| explanation.value_of(&invariant.name));
-        let found = found.map(|found| format!("; {found}")).unwrap_or_default();
-        text += &format!("  {}: {}{found}\n", invariant.name, invariant.returned);
-    }
-    text
+    text + &invariants(ending, explanation)
 }
 
 fn output(output: &Output) -> String {

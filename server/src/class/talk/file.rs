@@ -11,7 +11,7 @@ use sql_check::text::paste_mistake;
 use super::{PAGES, STOPS_MAX, Stop, Talk};
 use crate::class::links::{LABS, LESSONS};
 use crate::class::plain::is_local_link;
-use crate::support::text_file;
+use crate::support::plain_json::plain_json;
 
 /// The maximum size of the file, in bytes.
 const BYTES_MAX: usize = 256 * 1024;
@@ -34,7 +34,7 @@ impl Talk {
         }
         let shown = file.display();
         let text =
-            text_file::read(file, BYTES_MAX).map_err(|error| format!("--playlist {shown} {error}."))?;
+            text::file::read(file, BYTES_MAX).map_err(|error| format!("--playlist {shown} {error}."))?;
         Self::parse(&text).map_err(|problem| format!("--playlist {shown}: {problem}"))
     }
 
@@ -49,7 +49,7 @@ impl Talk {
     }
 
     pub(super) fn parse(text: &str) -> Result<Self, String> {
-        let text = text_file::plain_json(text);
+        let text = plain_json(text);
         // A file that needs no leniency is parsed directly, which also rejects repeated fields.
         let mut talk = match serde_json::from_str::<Self>(&text) {
             Ok(talk) => talk,

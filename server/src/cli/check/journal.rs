@@ -13,19 +13,18 @@ use crate::cli::arguments::{JudgeArguments, ReplayArguments};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::{is_stdin, say, say_to_programs, shown, warn};
 use crate::support::engines::Engines;
-use crate::support::text_file;
 
 /// Looks at the start of a journal without consuming it. A named pipe cannot be read twice, so it counts as a lab's.
 pub(in crate::cli) fn is_journal(path: &Path) -> bool {
     if is_stdin(path) {
         let buffered = io::stdin().lock().fill_buf().map(<[u8]>::to_vec).unwrap_or_default();
-        return Journal::is_header(&text_file::start_of(io::Cursor::new(buffered)));
+        return Journal::is_header(&text::file::start_of(io::Cursor::new(buffered)));
     }
-    path.is_file() && File::open(path).is_ok_and(|file| Journal::is_header(&text_file::start_of(file)))
+    path.is_file() && File::open(path).is_ok_and(|file| Journal::is_header(&text::file::start_of(file)))
 }
 
 fn read(path: &Path) -> Result<Journal, Failure> {
-    let text = text_file::read(path, JOURNAL_BYTES_MAX)
+    let text = text::file::read(path, JOURNAL_BYTES_MAX)
         .map_err(|error| Failure::usage(format!("{} {error}.", shown(path))))?;
     Journal::from_lines(&text).map_err(|error| Failure::usage(format!("{}, {error}.", shown(path))))
 }

@@ -1,15 +1,8 @@
 //! The text that `check` and `judge` print about a script.
 
-use sql_check::text::row;
-use sql_check::{
-    Cause, ERROR_INVARIANT, Ending, ErrorExample, Explanation, Journal, Report, Step, Table, Verdict,
-};
+use sql_check::text::transcript::{errors, invariants, steps, tables};
+use sql_check::{Cause, ERROR_INVARIANT, Ending, ErrorExample, Explanation, Journal, Report, Table, Verdict};
 use text::{counted, one_line};
-
-use super::transcript;
-
-/// Rows of a final table that are printed. `--json` has more.
-const ROWS_SHOWN: usize = 20;
 
 /// `notice` follows the verdict.
 pub(super) fn of_check(report: &Report, notice: Option<&str>) -> String {
@@ -34,12 +27,7 @@ pub(super) fn of_check(report: &Report, notice: Option<&str>) -> String {
     {
         text += &error_example(report, example);
     }
-    if !report.errors.is_empty() {
-        text += "\nErrors in all runs:\n";
-        for error in &report.errors {
-            text += &format!("  {} × {}: {}\n", error.count, error.code, one_line(&error.message));
-        }
-    }
+    text += &errors(report);
     text.push('\n');
     if !report.ignored_columns.is_empty() {
         let columns = report.ignored_columns.join(", ");
@@ -106,48 +94,12 @@ pub(super) fn of_journal(journal: &Journal) -> String {
     format!("{heading}\n{}{}", steps(&journal.sessions, &journal.steps, None), final_state(ending, None))
 }
 
-pub(in crate::cli) fn steps(sessions: &[String], steps: &[Step], cause: Option<&Cause>) -> String {
-    let table = transcript::table(sessions, steps, cause.map_or(&[], |cause| &cause.steps));
-    format!("\n{table}{}", if cause.is_some() { "* marks the steps of the cause.\n" } else { "" })
-}
-
 /// With an explanation, only the tables that were written.
 fn final_state(ending: &Ending, explanation: Option<&Explanation>) -> String {
     let section = |title: &str, all: &[Table]| {
-        let shown = explanation.map_or(all.iter().collect(), |explanation| explanation.written(all));
-        if shown.is_empty() { String::new() } else { format!("\n{title}:\n{}", tables(shown)) }
+        tables(title, explanation.map_or(all.iter().collect(), |explanation| explanation.written(all)))
     };
     let mut text = section("Final rows", &ending.tables);
     text.extend(ending.serial.iter().map(|serial| section("After a serial order", &serial.expected)));
-    if !ending.invariants.is_empty() {
-        text += "\nInvariants:\n";
-    }
-    for invariant in &ending.invariants {
-        let found = explanation.and_then(|explanation| explanation.value_of(&invariant.name));
-        let found = found.map(|found| format!("; {found}")).unwrap_or_default();
-        text += &format!("  {}: {}{found}\n", invariant.name, invariant.returned);
-    }
-    text
-}
-
-/// Empty tables share one line, since a pasted schema has many.
-pub(in crate::cli) fn tables(tables: Vec<&Table>) -> String {
-    let (empty, filled): (Vec<&Table>, Vec<&Table>) =
-        tables.into_iter().partition(|table| table.rows.is_empty());
-    let mut text = String::new();
-    for table in filled {
-        text += &format!("  {}\n", table.name);
-        for cells in table.rows.iter().take(ROWS_SHOWN) {
-            text += &format!("    {}\n", row(&table.columns, cells));
-        }
-        if table.rows.len() > ROWS_SHOWN {
-            let at_least = if table.truncated { "over " } else { "" };
-            text += &format!("    and {at_least}{} more\n", table.rows.len() - ROWS_SHOWN);
-        }
-    }
-    if !empty.is_empty() {
-        let names: Vec<&str> = empty.iter().map(|table| table.name.as_str()).collect();
-        text += &format!("  empty: {}\n", names.join(", "));
-    }
-    text
+    text + &invariants(ending, explanation)
 }

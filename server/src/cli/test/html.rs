@@ -1,10 +1,12 @@
 //! `--html`: the results as one page without scripts. `--ui` shows the same views.
 
 pub(super) mod lanes;
+#[cfg(test)]
+#[path = "../../../../crates/service-test-cli/src/report/samples.rs"]
+mod samples;
 pub(super) mod summary;
 pub(super) mod timeline;
 
-use ::text::counted;
 use app::pictures::step_view;
 use app::pictures::step_view::{Headline, Rows, StepView, Trace, with_code, wrong_value};
 use app::pictures::timeline::{Timeline, TimelineView};
@@ -12,12 +14,9 @@ use app::playground::labels as words;
 use leptos::nonce::Nonce;
 use leptos::prelude::*;
 use service_test::{Output, Tested};
+use service_test_cli::{FileResult, report};
 use sql_check::{Cause, Verdict};
-
-use super::outcome::Outcome;
-use super::text;
-use crate::cli::exit::Failure;
-use crate::cli::sanitize;
+use text::{counted, sanitize};
 
 /// The parts of the app's style sheet that these pages use, and their own rules. The fonts are the system's.
 const STYLE: &str = concat!(
@@ -34,38 +33,42 @@ const STYLE: &str = concat!(
     include_str!("html/style.css"),
 );
 
-pub(super) fn document(outcomes: &[Outcome]) -> String {
-    let is_one = outcomes.len() == 1;
-    let section = |(index, outcome): (usize, &Outcome)| {
-        let name = (!is_one).then(|| view! { <h2 class="test-file">{outcome.file.clone()}</h2> });
-        let picture = outcome.result.as_ref().ok().and_then(timeline_of).map(picture);
-        let details = outcome.result.as_ref().ok().map(details);
+pub(super) fn document(files: &[FileResult]) -> String {
+    let is_one = files.len() == 1;
+    let section = |(index, file): (usize, &FileResult)| {
+        let name = (!is_one).then(|| view! { <h2 class="test-file">{file.file.clone()}</h2> });
+        let banner = match &file.result {
+            Ok(tested) => verdict(tested, None),
+            Err(untested) => failure(&untested.sentence),
+        };
+        let picture = file.result.as_ref().ok().and_then(timeline_of).map(picture);
+        let details = file.result.as_ref().ok().map(details);
         let repetition =
-            outcome.result.as_ref().ok().and_then(|tested| text::repetition(tested, &outcome.style()));
+            file.result.as_ref().ok().and_then(|tested| report::repetition(tested, &file.style()));
         let repetition = repetition.map(|line| view! { <pre data-testid="test-replay">{line}</pre> });
         view! {
             <section class="panel sql-result" id=format!("file-{index}")>
-                {name}{verdict(&outcome.result, None)}{picture}{details}{repetition}
+                {name}{banner}{picture}{details}{repetition}
             </section>
         }
         .into_any()
     };
-    let link = |(index, outcome): (usize, &Outcome)| {
+    let link = |(index, file): (usize, &FileResult)| {
         view! {
-            <li data-verdict=outcome.word()>
-                <b>{outcome.word()}</b>" "<a href=format!("#file-{index}")>{outcome.file.clone()}</a>
+            <li data-verdict=file.word()>
+                <b>{file.word()}</b>" "<a href=format!("#file-{index}")>{file.file.clone()}</a>
             </li>
         }
     };
     let links = (!is_one).then(|| {
-        let links = outcomes.iter().enumerate().map(link).collect_view();
+        let links = files.iter().enumerate().map(link).collect_view();
         view! { <ul class="panel sql-invariants">{links}</ul> }
     });
-    let title = match outcomes {
+    let title = match files {
         [only] => only.file.clone(),
-        _ => text::totals(outcomes),
+        _ => report::totals(files),
     };
-    let sections = outcomes.iter().enumerate().map(section).collect_view();
+    let sections = files.iter().enumerate().map(section).collect_view();
     page(&title, view! { {links}{sections} }.into_any())
 }
 
@@ -141,7 +144,7 @@ fn lanes_of(tested: &Tested) -> lanes::Lanes<'_> {
 pub(super) fn output(all: &[Output]) -> AnyView {
     let printed = all.iter().filter(|output| !output.text.trim().is_empty()).map(|output| {
         let title = format!("Output of the service ({})", output.process);
-        let text = text::without_colours(&output.text);
+        let text = report::without_colours(&output.text);
         view! { <details data-testid="test-output"><summary>{title}</summary><pre>{text}</pre></details> }
     });
     printed.collect_view().into_any()
@@ -149,7 +152,7 @@ pub(super) fn output(all: &[Output]) -> AnyView {
 
 /// The lines after the first are a program's output.
 pub(super) fn paragraph(text: &str) -> AnyView {
-    let text = text::without_colours(text);
+    let text = report::without_colours(text);
     let (first, rest) = text.split_once('\n').unwrap_or((&text, ""));
     let rest = (!rest.trim().is_empty()).then(|| view! { <pre>{rest.to_owned()}</pre> });
     view! { <p>{with_code(first)}</p>{rest} }.into_any()
@@ -159,16 +162,12 @@ pub(super) fn cause(cause: &Cause) -> AnyView {
     view! { <p class="sql-cause">{with_code(&cause.sentence)}</p> }.into_any()
 }
 
-pub(super) fn failure(failure: &Failure) -> AnyView {
-    banner("error", words::NO_RESULT, vec![paragraph(&failure.sentence)])
+pub(super) fn failure(sentence: &str) -> AnyView {
+    banner("error", words::NO_RESULT, vec![paragraph(sentence)])
 }
 
 /// With a `reservation`, a search that holds is not shown as a success.
-pub(super) fn verdict(result: &Result<Tested, Failure>, reservation: Option<&str>) -> AnyView {
-    let tested = match result {
-        Ok(tested) => tested,
-        Err(error) => return failure(error),
-    };
+pub(super) fn verdict(tested: &Tested, reservation: Option<&str>) -> AnyView {
     let verdict = tested.report.verdict;
     let title = match verdict {
         Verdict::Broken => "Broken",
@@ -180,22 +179,22 @@ pub(super) fn verdict(result: &Result<Tested, Failure>, reservation: Option<&str
         // The title has it.
         Verdict::Broken if has_summary => None,
         Verdict::Broken => Some(step_view::expected(&tested.report.broken_invariants)),
-        _ if !tested.is_confirmed => Some(format!("Unconfirmed: {}", text::violation(tested))),
-        _ => Some(format!("There was {}", text::headline(tested))),
+        _ if !tested.is_confirmed => Some(format!("Unconfirmed: {}", report::violation(tested))),
+        _ => Some(format!("There was {}", report::headline(tested))),
     };
     let mut content: Vec<AnyView> = first.iter().map(|text| paragraph(text)).collect();
     content.extend(tested.details.summary.as_ref().map(summary::answer));
-    let invariants = tested.details.summary.as_ref().and_then(|_| text::own_invariants(tested));
-    let more = invariants.into_iter().chain(text::coverage(tested)).chain(text::doubts(tested));
-    content.extend(more.chain(text::remarks(tested)).map(|text| paragraph(&text)));
+    let invariants = tested.details.summary.as_ref().and_then(|_| report::own_invariants(tested));
+    let more = invariants.into_iter().chain(report::coverage(tested)).chain(report::doubts(tested));
+    content.extend(more.chain(report::remarks(tested)).map(|text| paragraph(&text)));
     if verdict == Verdict::Broken {
         let found = || wrong_value(&tested.report.broken_invariants, tested.report.explanation.as_ref()?);
-        let value = if has_summary { Some(text::violation(tested)) } else { found() };
+        let value = if has_summary { Some(report::violation(tested)) } else { found() };
         return broken_banner(title, value, content);
     }
     let reservation = reservation.filter(|_| verdict == Verdict::Holds);
     let (kind, tone, value) =
-        (text::word(verdict), reservation.map(|_| "warning"), reservation.map(str::to_owned));
+        (report::word(verdict), reservation.map(|_| "warning"), reservation.map(str::to_owned));
     view! { <Headline testid="test-verdict" kind tone title value content /> }.into_any()
 }
 
@@ -207,7 +206,7 @@ pub(super) fn details(tested: &Tested) -> AnyView {
     let errors =
         report.errors.iter().map(|error| format!("{} × {}: {}", error.count, error.code, error.message));
     let limits =
-        view! { {notes(words::ERRORS, errors.collect())}{notes(words::COVERAGE, text::notes(tested))} };
+        view! { {notes(words::ERRORS, errors.collect())}{notes(words::COVERAGE, report::notes(tested))} };
     let Some(summary) = &tested.details.summary else {
         let title = (!report.counterexample.is_empty()).then(|| view! { <h3>"Counterexample"</h3> });
         let steps = (title.is_some() || ending.is_some()).then(|| steps(lanes.trace(), "test-lanes", ending));
@@ -243,6 +242,7 @@ fn notes(title: &'static str, lines: Vec<String>) -> Option<AnyView> {
 mod tests {
     use std::time::Duration;
 
+    use service_test_cli::Untested;
     use sql_check::{Ending, InvariantResult, Step, Table};
 
     use super::*;
@@ -259,19 +259,19 @@ mod tests {
 
     #[test]
     fn file_names_and_errors_stay_text() {
-        let outcome = || Outcome {
+        let file = || FileResult {
             file: HOSTILE.into(),
-            result: Err(Failure::usage(HOSTILE)),
+            result: Err(Untested { sentence: HOSTILE.into(), was_interrupted: false }),
             duration: Duration::ZERO,
             saved_to: None,
         };
-        assert_is_text(&document(&[outcome()]));
-        assert_is_text(&document(&[outcome(), outcome()]));
+        assert_is_text(&document(&[file()]));
+        assert_is_text(&document(&[file(), file()]));
     }
 
     #[test]
     fn summary_comes_first_and_the_rest_is_folded() {
-        let html = document(&[text::tests::outcome(text::tests::lost_update())]);
+        let html = document(&[samples::file_result(samples::lost_update())]);
         let (open, folded) = html.split_once("<details><summary>All").unwrap();
         assert!(open.contains("data-recipe=\"row-locks\"") && open.contains("row-locks/queries.sql"));
         assert!(open.contains("/dashboard?scene=lost-update\""), "{open}");
@@ -285,7 +285,7 @@ mod tests {
 
     #[test]
     fn summaries_stay_text() {
-        assert_is_text(&document(&[text::tests::outcome(text::tests::largest(HOSTILE))]));
+        assert_is_text(&document(&[samples::file_result(samples::largest(HOSTILE))]));
     }
 
     #[test]

@@ -4,11 +4,12 @@ use std::pin::pin;
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
+use service_test_cli::report;
 use sql_check::Progress;
+use text::sanitize;
 use tokio::time::{Instant, interval_at};
 
-use super::text;
-use crate::cli::{sanitize, warn};
+use crate::cli::warn;
 
 const REDRAW_EVERY: Duration = Duration::from_millis(120);
 const LINE_EVERY: Duration = Duration::from_secs(10);
@@ -27,7 +28,7 @@ impl Display {
     pub(super) fn update(&self, progress: Progress) {
         self.0.set_length(progress.runs + progress.pending);
         self.0.set_position(progress.runs);
-        self.0.set_message(text::progress(progress));
+        self.0.set_message(report::progress(progress));
     }
 
     pub(super) fn notice(&self, text: &str) {

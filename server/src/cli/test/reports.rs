@@ -3,9 +3,10 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use service_test_cli::{FileResult, folder_of, junit};
+
 use super::arguments::TestArguments;
-use super::outcome::{Outcome, folder_of};
-use super::{html, junit};
+use super::html;
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::{is_stdin, shown};
 
@@ -13,26 +14,26 @@ struct Report<'a> {
     flag: &'static str,
     path: &'a Path,
     /// None if there is nothing to write.
-    render: fn(&[Outcome]) -> Option<String>,
+    render: fn(&[FileResult]) -> Option<String>,
 }
 
 fn requested(arguments: &TestArguments) -> impl Iterator<Item = Report<'_>> {
     let junit = arguments.junit.as_deref().map(|path| Report {
         flag: "--junit",
         path,
-        render: |outcomes| Some(junit::document(outcomes)),
+        render: |files| Some(junit::document(files)),
     });
     let html = arguments.html.as_deref().map(|path| Report {
         flag: "--html",
         path,
-        render: |outcomes| Some(html::document(outcomes)),
+        render: |files| Some(html::document(files)),
     });
     let run = arguments.save.as_deref().map(|path| Report { flag: "--save", path, render: saved_run });
     junit.into_iter().chain(html).chain(run)
 }
 
-fn saved_run(outcomes: &[Outcome]) -> Option<String> {
-    outcomes.first()?.result.as_ref().ok()?.saved_run.clone()
+fn saved_run(files: &[FileResult]) -> Option<String> {
+    files.first()?.result.as_ref().ok()?.saved_run.clone()
 }
 
 /// Refuses before the searches what would fail, or destroy a test file, after them.
@@ -56,9 +57,9 @@ pub(super) fn check_destinations(arguments: &TestArguments) -> Result<(), Failur
 }
 
 /// Returns the failures.
-pub(super) fn write(arguments: &TestArguments, outcomes: &[Outcome]) -> Vec<Failure> {
+pub(super) fn write(arguments: &TestArguments, files: &[FileResult]) -> Vec<Failure> {
     let failures = requested(arguments).filter_map(|Report { path, render, .. }| {
-        std::fs::write(path, render(outcomes)?).err().map(|error| unwritten(path, &error))
+        std::fs::write(path, render(files)?).err().map(|error| unwritten(path, &error))
     });
     failures.collect()
 }

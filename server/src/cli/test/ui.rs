@@ -10,11 +10,11 @@ mod watch;
 use std::path::{Path, PathBuf};
 
 use controller::Controller;
+use service_test_cli::{Project, folder_of};
 use tokio::sync::mpsc;
 
 use super::arguments::TestArguments;
-use super::project::Project;
-use super::{Target, outcome};
+use super::{Target, load};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::{is_stdin, listen, say, shown, temporary, warn};
 use crate::http::connections::{ConnectionLimits, accept_loop};
@@ -36,7 +36,7 @@ pub(super) async fn serve(mut arguments: TestArguments) -> Result<Exit, Failure>
             "--listen is {address}, but --ui listens only on loopback, such as 127.0.0.1:0."
         )));
     }
-    paths.iter().try_for_each(|path| outcome::load(path).map(drop))?;
+    paths.iter().try_for_each(|path| load::test_file(path).map(drop))?;
     super::require_guard(&arguments)?;
     let folder = watched_folder(&paths, arguments.watch.as_deref())?;
     let title = Vec::from_iter(paths.iter().map(|path| shown(path))).join(", ");
@@ -80,8 +80,7 @@ fn watched_folder(paths: &[PathBuf], given: Option<&Path>) -> Result<PathBuf, Fa
 
 fn folder_of_project(path: &Path, given: Option<&Path>) -> Result<PathBuf, Failure> {
     let project = Project::of(path);
-    let folder =
-        given.or(project.as_ref().map(|project| &*project.folder)).unwrap_or(outcome::folder_of(path));
+    let folder = given.or(project.as_ref().map(|project| &*project.folder)).unwrap_or(folder_of(path));
     let readable = folder.read_dir().and_then(|_| folder.canonicalize());
     readable
         .map_err(|error| Failure::usage(format!("The folder {} cannot be watched: {error}.", shown(folder))))

@@ -8,6 +8,7 @@ use axum::extract::{Path, Query, Request, State};
 use model::shop::incidents::{Plan, QueryRequest, QueryResult, ScopeGrade};
 use shop::ShopError;
 use sql_check::{Failure, Options, ScriptError};
+use text::clip;
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
@@ -15,7 +16,6 @@ use super::{CaseShop, unknown_seed};
 use crate::http::json_body;
 use crate::http::problem::{ApiError, ScriptProblem};
 use crate::state::AppState;
-use crate::support::text::clip;
 
 const BODY_BYTES_MAX: usize = 16 * 1024;
 const QUERY_TIME_MAX: Duration = Duration::from_secs(1);

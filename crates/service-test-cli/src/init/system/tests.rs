@@ -5,7 +5,7 @@ use std::fs;
 use service_test::TestFile;
 
 use super::*;
-use crate::cli::test::init::render;
+use crate::init::render;
 
 type Files<'a> = &'a [(&'a str, &'a str)];
 

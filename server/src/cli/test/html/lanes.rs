@@ -2,9 +2,8 @@
 
 use app::pictures::step_view::{Cell, Grid, Kind, Rows, State, Trace};
 use service_test::{ChangedRow, StepKind, StepRole};
+use service_test_cli::report::shortened;
 use sql_check::{Ending, Explanation, Step};
-
-use crate::cli::test::text::shortened;
 
 pub(in crate::cli::test) struct Lanes<'a> {
     pub sessions: &'a [String],

@@ -3,9 +3,9 @@
 use app::pictures::step_view::{Kind, Line, Trace, with_code};
 use leptos::prelude::*;
 use service_test::{ChangedRow, Summary, SummaryLine};
+use service_test_cli::report::{NO_CAUSE, SCENE};
 
 use super::lanes;
-use crate::cli::test::text::{NO_CAUSE, SCENE};
 
 pub(super) fn answer(summary: &Summary) -> AnyView {
     let cause = match &summary.cause {

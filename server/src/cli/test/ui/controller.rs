@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use service_test::{Live, Request, Tested, Update};
+use service_test_cli::report;
 use sql_check::{ScriptError, Verdict};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
@@ -17,7 +18,7 @@ use super::screen::{Command, Focus, Phase, Screen, word_of};
 use super::views::{self, Frame, Part};
 use super::watch::{Watch, Writer};
 use crate::cli::exit::Failure;
-use crate::cli::test::{Target, outcome, text};
+use crate::cli::test::{Target, load};
 use crate::cli::{say, shown, warn};
 
 /// How long each picture of a run stays.
@@ -161,7 +162,7 @@ impl Controller {
         self.watch.reset().await;
         self.ready_since = None;
         self.writer = self.present_writer();
-        match outcome::load(&self.paths[self.screen.selected]) {
+        match load::test_file(&self.paths[self.screen.selected]) {
             Ok(file) => self.live = Some(Live::start(&file, &self.target.child().options)),
             Err(failure) => {
                 self.screen.fail(failure);
@@ -243,7 +244,7 @@ impl Controller {
             _ => {}
         }
         let (path, engines) = (&self.paths[self.screen.selected], &self.target.engines);
-        self.screen.take(update, |failure| outcome::failure(failure, path, engines));
+        self.screen.take(update, |failure| load::failure(failure, path, engines));
         if !had_steps {
             self.next_picture = Instant::now() + PACE;
         }
@@ -274,7 +275,7 @@ impl Controller {
         let name =
             if self.paths.len() > 1 { format!("{}: ", self.screen.files[index].name) } else { String::new() };
         match result {
-            Ok(tested) => say(&format!("{name}{}: {}\n", word_of(result), text::headline(tested))),
+            Ok(tested) => say(&format!("{name}{}: {}\n", word_of(result), report::headline(tested))),
             Err(failure) => warn(&failure.sentence),
         }
     }
@@ -288,7 +289,8 @@ impl Controller {
             let has_run = Arc::clone(&has_run);
             move |_| has_run.store(true, Ordering::Relaxed)
         };
-        let task = tokio::spawn(async move { target.test(&path, &outcome::load(&path)?, on_progress).await });
+        let task =
+            tokio::spawn(async move { target.test(&path, &load::test_file(&path)?, on_progress).await });
         self.other = Some(OtherSearch { index, cancel, task, has_run });
     }
 

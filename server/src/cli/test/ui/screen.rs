@@ -3,11 +3,11 @@
 use app::ui::result_side::Outcome;
 use serde::{Deserialize, Serialize};
 use service_test::{Flow, RunPlan, Tested, Trigger, TriggerKind, Update, Watched};
+use service_test_cli::report;
 use sql_check::{Progress, Verdict};
 
 use super::card::{Card, Side};
 use crate::cli::exit::Failure;
-use crate::cli::test::text;
 
 /// A run is shown in at most this many pictures, so a long one advances by several steps at a time.
 const PICTURES_MAX: usize = 32;
@@ -351,7 +351,7 @@ impl LastRun {
 }
 
 pub(super) fn word_of(result: &Result<Tested, Failure>) -> &'static str {
-    result.as_ref().map_or("error", |tested| text::word(tested.report.verdict))
+    result.as_ref().map_or("error", |tested| report::word(tested.report.verdict))
 }
 
 pub(super) fn name_of(kind: TriggerKind) -> &'static str {

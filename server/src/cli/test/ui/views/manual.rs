@@ -5,18 +5,18 @@ use app::pictures::step_view::{Headline, colour, wrong_value};
 use app::playground::labels as words;
 use leptos::prelude::*;
 use service_test::{Move, StepKind, Stepped, Watched};
+use service_test_cli::report;
 use sql_check::Verdict;
 
 use super::search::STARTING;
 use super::{button, steps};
 use crate::cli::test::html::{self, banner, paragraph};
-use crate::cli::test::text;
 use crate::cli::test::ui::card::LOST;
 use crate::cli::test::ui::screen::{Command, Manual, Screen};
 
 pub(super) fn status(screen: &Screen, manual: &Manual) -> AnyView {
     let played = match (&manual.failure, &manual.run) {
-        (Some(failure), _) => return html::failure(failure),
+        (Some(failure), _) => return html::failure(&failure.sentence),
         (_, Some(run)) => &run.stepped.played,
         _ => return banner("manual", words::CHOOSE, vec![paragraph(STARTING)]),
     };
@@ -50,7 +50,7 @@ pub(super) fn status(screen: &Screen, manual: &Manual) -> AnyView {
         return html::broken_banner(title, value, content);
     }
     // One run that passes proves nothing.
-    let kind = played.verdict.map_or("manual", text::word);
+    let kind = played.verdict.map_or("manual", report::word);
     let tone = (played.verdict == Some(Verdict::Holds) && screen.verdict() != Some(played.verdict))
         .then_some("neutral");
     view! { <Headline testid="test-verdict" kind tone title content /> }.into_any()
@@ -102,7 +102,7 @@ fn session(stepped: &Stepped, index: usize, is_busy: bool) -> AnyView {
         .map_or_else(|| "no step to take".to_owned(), step_view::waits);
     let describe = |next: Option<&Move>| match next {
         Some(next) => {
-            view! { <p class="test-next"><code>{text::shortened(&next.text)}</code></p> }.into_any()
+            view! { <p class="test-next"><code>{report::shortened(&next.text)}</code></p> }.into_any()
         }
         None => view! { <p class="test-next quiet">{idle.clone()}</p> }.into_any(),
     };

@@ -1,12 +1,12 @@
 //! Renders the search: its progress, its verdict, and what the watch for edits has passed over.
 
-use ::text::{clip_to, counted};
 use app::playground::labels as words;
 use leptos::prelude::*;
+use service_test_cli::report;
+use text::{clip_to, counted};
 
 use super::button;
 use crate::cli::test::html::{self, banner, paragraph};
-use crate::cli::test::text;
 use crate::cli::test::ui::screen::{Command, Focus, Screen, Search};
 use crate::cli::test::ui::watch::ENTRIES_MAX;
 
@@ -18,7 +18,7 @@ pub(super) fn progress(screen: &Screen) -> AnyView {
     let Search::Running(progress) = screen.search else { return ().into_any() };
     let value = progress.map(|progress| progress.runs.to_string());
     let max = progress.map(|progress| (progress.runs + progress.pending).max(1).to_string());
-    let text = progress.map_or_else(|| STARTING.to_owned(), text::progress);
+    let text = progress.map_or_else(|| STARTING.to_owned(), report::progress);
     view! { <p>{text}</p><progress aria-label="Runs" value=value max=max></progress> }.into_any()
 }
 
@@ -28,7 +28,12 @@ pub(super) fn status(screen: &Screen) -> AnyView {
         return banner("none", words::SEARCHING, cause);
     };
     let runs = result.as_ref().map(|tested| format!(", after {}", counted(tested.report.runs, "run")));
-    view! { <p class="live-label">{format!("The search{}", runs.unwrap_or_default())}</p>{html::verdict(result, screen.reservation())} }.into_any()
+    let verdict = match result {
+        Ok(tested) => html::verdict(tested, screen.reservation()),
+        Err(failure) => html::failure(&failure.sentence),
+    };
+    view! { <p class="live-label">{format!("The search{}", runs.unwrap_or_default())}</p>{verdict} }
+        .into_any()
 }
 
 pub(super) fn notes(screen: &Screen) -> AnyView {
