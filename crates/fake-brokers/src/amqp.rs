@@ -17,7 +17,7 @@ use crate::connection::{Codec, Progress, Refusal, Wire};
 use crate::limits::{AMQP_FRAME_BYTES_MAX, CHANNELS_MAX, REQUEST_BYTES_MAX};
 use crate::message::Envelope;
 use crate::model::{Command, Consumer, Delivery, Fate, Model, QueueId, Receipt, Source};
-use crate::{Act, Address, ConnectionId, Draft, Protocol, PublishError, Step};
+use crate::{Act, Address, BrokerStep, ConnectionId, Draft, Protocol, PublishError};
 
 const GREETING: &[u8] = b"AMQP\x00\x00\x09\x01";
 /// Every client accepts frames of 4,096 bytes, of which 8 are not the body.
@@ -291,7 +291,7 @@ impl Amqp {
         self.channels.iter().find(|(_, channel)| polls(channel)).map(|(number, _)| (*number, None))
     }
 
-    fn push(&mut self, delivery: &Delivery, wire: &mut Wire<'_>) -> Result<Option<Step>, Refusal> {
+    fn push(&mut self, delivery: &Delivery, wire: &mut Wire<'_>) -> Result<Option<BrokerStep>, Refusal> {
         let Some((number, consumer)) = self.receiver(wire.id, delivery, wire.model) else { return Ok(None) };
         let Some(channel) = self.channels.get_mut(&number) else { return Ok(None) };
         let has_auto_ack = match &consumer {
@@ -328,7 +328,7 @@ impl Amqp {
         send_basic(number, method, wire.output)?;
         send_content(number, properties::for_delivery(&taken), taken.message.draft.bytes(), wire.output)?;
         let act = if has_auto_ack { Act::ReceiveWithAutoAck } else { Act::Receive };
-        Ok(Some(Step { act, ..delivery.step.clone() }))
+        Ok(Some(BrokerStep { act, ..delivery.step.clone() }))
     }
 
     fn dismiss_polls(
@@ -525,7 +525,7 @@ impl Codec for Amqp {
         self.receiver(id, delivery, model).is_some()
     }
 
-    fn deliver(&mut self, batch: &[Delivery], wire: &mut Wire<'_>) -> Result<Vec<Step>, Refusal> {
+    fn deliver(&mut self, batch: &[Delivery], wire: &mut Wire<'_>) -> Result<Vec<BrokerStep>, Refusal> {
         batch.iter().filter_map(|delivery| self.push(delivery, wire).transpose()).collect()
     }
 

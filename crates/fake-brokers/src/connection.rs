@@ -6,7 +6,7 @@ use bytes::{Bytes, BytesMut};
 
 use crate::limits::BACKLOG_BYTES_MAX;
 use crate::model::{Command, Delivery, Model, Outcome};
-use crate::{ConnectionId, Draft, Process, Protocol, PublishError, Step, sqs};
+use crate::{BrokerStep, ConnectionId, Draft, Process, Protocol, PublishError, sqs};
 
 /// The first byte of a TLS handshake.
 const TLS_HELLO: [u8; 1] = [0x16];
@@ -45,7 +45,7 @@ pub(crate) trait Codec {
     fn can_deliver(&self, id: ConnectionId, delivery: &Delivery, model: &Model) -> bool;
 
     /// Sends one message, or several that can share a batch. Returns the steps of those that it has sent.
-    fn deliver(&mut self, batch: &[Delivery], wire: &mut Wire<'_>) -> Result<Vec<Step>, Refusal>;
+    fn deliver(&mut self, batch: &[Delivery], wire: &mut Wire<'_>) -> Result<Vec<BrokerStep>, Refusal>;
 
     /// Answers a parked poll as if there were no message.
     fn dismiss_poll(&mut self, wire: &mut Wire<'_>) -> Result<(), Refusal>;
@@ -63,7 +63,7 @@ pub(crate) trait Codec {
 enum State {
     Open,
     Held(Command, Answer, Option<PublishError>),
-    Applied(Step, Bytes),
+    Applied(BrokerStep, Bytes),
     /// An outage has ended the connection. The client gets these bytes as soon as it sends more.
     Lost(Bytes),
     Closed,
@@ -158,7 +158,7 @@ impl Connection {
         matches!(self.state, State::Held(..) | State::Applied(..)).then_some(self.steps)
     }
 
-    pub(crate) fn held(&self, model: &Model) -> Option<Step> {
+    pub(crate) fn held(&self, model: &Model) -> Option<BrokerStep> {
         match &self.state {
             State::Held(command, ..) => Some(model.describe(command)),
             State::Applied(step, _) => Some(step.clone()),
@@ -227,7 +227,7 @@ impl Connection {
         !self.is_closed() && self.codec.can_deliver(self.id, delivery, model)
     }
 
-    pub(crate) fn deliver(&mut self, batch: &[Delivery], model: &mut Model) -> Vec<Step> {
+    pub(crate) fn deliver(&mut self, batch: &[Delivery], model: &mut Model) -> Vec<BrokerStep> {
         let steps = self.with_wire(model, |codec, wire| codec.deliver(batch, wire));
         self.serve(model);
         steps.unwrap_or_default()

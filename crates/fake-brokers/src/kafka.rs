@@ -25,7 +25,7 @@ use tracing::debug;
 use crate::connection::{Codec, Progress, Refusal, Wire};
 use crate::limits::{DECLARATIONS_MAX, REQUEST_BYTES_MAX};
 use crate::model::{Delivery, Model, Outcome, PartitionId, Source};
-use crate::{Address, ConnectionId, Process, PublishError, Step};
+use crate::{Address, BrokerStep, ConnectionId, Process, PublishError};
 
 /// Each API with its versions. Later versions name topics by id, or several groups at once.
 const APIS: [(ApiKey, RangeInclusive<i16>); 16] = [
@@ -457,7 +457,7 @@ impl Codec for Kafka {
             && self.parked.as_ref().is_some_and(|fetch| fetch.asks_for(member, partition, model))
     }
 
-    fn deliver(&mut self, batch: &[Delivery], wire: &mut Wire<'_>) -> Result<Vec<Step>, Refusal> {
+    fn deliver(&mut self, batch: &[Delivery], wire: &mut Wire<'_>) -> Result<Vec<BrokerStep>, Refusal> {
         let Some(mut fetch) = self.parked.take() else { return Ok(Vec::new()) };
         let (mut records, mut steps) = (Vec::new(), Vec::new());
         for delivery in batch {

@@ -26,7 +26,7 @@ pub use message::{Address, Draft, Published};
 use model::Model;
 pub use model::{Deadline, Debt, Delivery};
 pub use outage::PublishError;
-pub use step::{Act, Step};
+pub use step::{Act, BrokerStep};
 
 /// The caller's number for a process, which stays the same when the process is restarted.
 pub type Process = usize;
@@ -58,7 +58,7 @@ impl Protocol {
 /// A message that failed, and succeeded only after other work was done.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Spared {
-    /// The message's number, as in [`Step::messages`].
+    /// The message's number, as in [`BrokerStep::messages`].
     pub message: usize,
     /// The broker that has it.
     pub protocol: Protocol,
@@ -158,7 +158,7 @@ impl Broker {
     }
 
     /// That step.
-    pub fn held(&self, id: ConnectionId) -> Option<Step> {
+    pub fn held(&self, id: ConnectionId) -> Option<BrokerStep> {
         self.connections.get(&id)?.held(&self.model)
     }
 
@@ -251,7 +251,7 @@ impl Broker {
     }
 
     /// Sends the messages if [`Self::can_deliver`], and returns a step for each.
-    pub fn deliver(&mut self, batch: &[Delivery]) -> Vec<Step> {
+    pub fn deliver(&mut self, batch: &[Delivery]) -> Vec<BrokerStep> {
         let steps = self
             .receiver(batch)
             .and_then(|id| self.with(id, |connection, model| connection.deliver(batch, model)));
@@ -426,7 +426,7 @@ impl Broker {
     }
 
     /// Gives the messages and partitions of a process back, and does not tell it.
-    pub fn expire(&mut self, process: Process) -> Option<Step> {
+    pub fn expire(&mut self, process: Process) -> Option<BrokerStep> {
         self.model.expire(process)
     }
 
@@ -461,7 +461,7 @@ impl Broker {
     }
 
     /// Commits all of those.
-    pub fn run_timer(&mut self, process: Process) -> Option<Step> {
+    pub fn run_timer(&mut self, process: Process) -> Option<BrokerStep> {
         self.model.logs.run_timer(process, model::Extent::All)
     }
 
@@ -471,7 +471,7 @@ impl Broker {
     }
 
     /// Commits that.
-    pub fn commit_before_crash(&mut self, process: Process) -> Option<Step> {
+    pub fn commit_before_crash(&mut self, process: Process) -> Option<BrokerStep> {
         self.model.logs.run_timer(process, model::Extent::BeforeCrash)
     }
 
@@ -481,7 +481,7 @@ impl Broker {
     }
 
     /// Commits what a process with a timer has asked for last. Call it when the process ends.
-    pub fn commit_at_close(&mut self, process: Process) -> Option<Step> {
+    pub fn commit_at_close(&mut self, process: Process) -> Option<BrokerStep> {
         self.model.logs.commit_dropped(process)
     }
 
@@ -505,7 +505,7 @@ impl Broker {
     }
 
     /// Advances the time, and returns a step for each message that has expired, arrived or become visible.
-    pub fn age(&mut self, by: Duration) -> Vec<Step> {
+    pub fn age(&mut self, by: Duration) -> Vec<BrokerStep> {
         self.model.age(by)
     }
 }
@@ -553,7 +553,7 @@ impl Broker {
     ///
     /// # Errors
     /// A limit was reached.
-    pub fn publish(&mut self, message: Draft) -> Result<Step, String> {
+    pub fn publish(&mut self, message: Draft) -> Result<BrokerStep, String> {
         if let Address::Topic { name, .. } = &message.address
             && message.size() > self.model.logs.size_limit(name)
         {

@@ -69,7 +69,7 @@ pub(crate) struct Message {
 /// A message that a process has published in a run.
 #[derive(Debug, Clone)]
 pub struct Published {
-    /// As in [`crate::Step::messages`].
+    /// As in [`crate::BrokerStep::messages`].
     pub number: usize,
     /// What was published.
     pub message: Draft,

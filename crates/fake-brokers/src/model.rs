@@ -22,7 +22,7 @@ use tracing::debug;
 use crate::amqp::properties::{dead_letter, is_in_a_cycle};
 use crate::limits::{DEADLINES_MAX, DOUBTS_MAX, HOPS_MAX, MESSAGES_BYTES_MAX, MESSAGES_MAX};
 use crate::message::{Envelope, Message};
-use crate::{Act, Address, ConnectionId, Draft, Process, Protocol, Published, Step};
+use crate::{Act, Address, BrokerStep, ConnectionId, Draft, Process, Protocol, Published};
 
 /// A step that a client asks for.
 pub(crate) enum Command {
@@ -55,7 +55,7 @@ pub(crate) struct Placement {
 #[derive(Debug, Clone)]
 pub struct Delivery {
     /// The step that it would be.
-    pub step: Step,
+    pub step: BrokerStep,
     /// Its name in the test file.
     pub name: Option<String>,
     /// It has failed twice, and nothing has changed since. Trying it at once could keep every other message waiting.
@@ -136,7 +136,7 @@ impl Model {
         }
     }
 
-    pub(crate) fn describe(&self, command: &Command) -> Step {
+    pub(crate) fn describe(&self, command: &Command) -> BrokerStep {
         match command {
             Command::Publish(drafts) => self.describe_publish(drafts),
             Command::Settle(receipts, fate) => self.queues.describe_settling(receipts, *fate),
@@ -144,7 +144,7 @@ impl Model {
         }
     }
 
-    fn describe_publish(&self, drafts: &[Draft]) -> Step {
+    fn describe_publish(&self, drafts: &[Draft]) -> BrokerStep {
         let messages = Vec::from_iter(self.count + 1..=self.count + drafts.len());
         let labels = Vec::from_iter(drafts.iter().zip(&messages).map(|(draft, number)| draft.label(*number)));
         let destinations = BTreeSet::from_iter(drafts.iter().map(|draft| draft.address.destination()));
@@ -153,12 +153,12 @@ impl Model {
             Address::Topic { .. } => vec![self.logs.partition_for(draft).to_string()],
             address => self.queues_for(address).iter().map(QueueId::to_string).collect(),
         };
-        Step {
+        BrokerStep {
             body: drafts.first().and_then(|draft| draft.body.clone()),
             places: drafts.iter().flat_map(places).collect(),
             messages,
             subject: subject.clone(),
-            ..Step::new(Act::Publish, format!("publishes {} to {subject}", labels.join(", ")))
+            ..BrokerStep::new(Act::Publish, format!("publishes {} to {subject}", labels.join(", ")))
         }
     }
 
@@ -226,7 +226,7 @@ impl Model {
     }
 
     /// Moves on the messages that were rejected, have failed too often or have expired. Returns a step for each expiry.
-    pub(crate) fn route_dead_letters(&mut self) -> Vec<Step> {
+    pub(crate) fn route_dead_letters(&mut self) -> Vec<BrokerStep> {
         for dead in self.queues.take_dead_letters() {
             self.route_dead_letter(dead);
         }
@@ -280,7 +280,7 @@ impl Model {
     }
 
     /// Goes from deadline to deadline, so that messages arrive in the order in which they are due.
-    pub(crate) fn age(&mut self, by: Duration) -> Vec<Step> {
+    pub(crate) fn age(&mut self, by: Duration) -> Vec<BrokerStep> {
         let end = self.queues.now().saturating_add(by);
         let mut steps = Vec::new();
         for _ in 0..DEADLINES_MAX {
@@ -338,8 +338,8 @@ impl Model {
         self.logs.note_effect(consumer);
     }
 
-    pub(crate) fn expire(&mut self, process: Process) -> Option<Step> {
-        let mut step = Step::new(Act::Lose, String::new());
+    pub(crate) fn expire(&mut self, process: Process) -> Option<BrokerStep> {
+        let mut step = BrokerStep::new(Act::Lose, String::new());
         let mut lost = self.queues.expire(process, &mut step);
         lost.extend(self.logs.expire(process, &mut step));
         self.route_dead_letters();

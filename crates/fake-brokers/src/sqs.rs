@@ -16,7 +16,7 @@ pub(crate) use self::http::unavailable;
 use crate::connection::{Codec, Progress, Refusal, Wire};
 use crate::limits::DECLARATIONS_MAX;
 use crate::model::{Command, DeadLetters, Delivery, Fate, Model, Order, Outcome, QueueId, Resource, Source};
-use crate::{ConnectionId, Protocol, PublishError, Step};
+use crate::{BrokerStep, ConnectionId, Protocol, PublishError};
 
 const ACCOUNT: &str = "000000000000";
 /// The attributes that a client can read back.
@@ -262,7 +262,7 @@ impl Codec for Sqs {
         self.parked.as_ref().is_some_and(|receive| receive.queue == *queue)
     }
 
-    fn deliver(&mut self, batch: &[Delivery], wire: &mut Wire<'_>) -> Result<Vec<Step>, Refusal> {
+    fn deliver(&mut self, batch: &[Delivery], wire: &mut Wire<'_>) -> Result<Vec<BrokerStep>, Refusal> {
         let Some(receive) = self.parked.take() else { return Ok(Vec::new()) };
         let (mut messages, mut steps) = (Vec::new(), Vec::new());
         for delivery in batch {

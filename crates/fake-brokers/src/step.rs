@@ -45,7 +45,7 @@ impl Act {
 
 /// A step of a producer or a consumer.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Step {
+pub struct BrokerStep {
     /// What it does.
     pub act: Act,
     /// For people, without the body: `acks "first credit"`.
@@ -64,7 +64,7 @@ pub struct Step {
     pub key: Option<Bytes>,
 }
 
-impl Step {
+impl BrokerStep {
     pub(crate) fn new(act: Act, title: String) -> Self {
         Self {
             act,

@@ -13,6 +13,7 @@ use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 use std::time::Duration;
 
+use fake_brokers::BrokerStep;
 use sql_check::StepError;
 use sql_check::external::Role;
 use text::{clip_to, one_line};
@@ -52,7 +53,7 @@ pub(crate) enum StepBody {
     /// The process sent a Redis command.
     Command(Box<Command>),
     /// A publish, a delivery, an ack or an offset commit.
-    Broker(Box<fake_brokers::Step>),
+    Broker(Box<BrokerStep>),
     /// The process called `{{outside}}`, and the call took effect.
     Call(Http),
     /// The process calls another service of the test.
@@ -120,7 +121,7 @@ pub(crate) enum Fault {
 pub(crate) enum Outage {
     /// A call to `{{outside}}` or to another service, and the number of its tries.
     Call(Http, CallError, u32),
-    Publish(fake_brokers::Step, fake_brokers::PublishError),
+    Publish(BrokerStep, fake_brokers::PublishError),
 }
 
 /// How a call fails in an outage. Code that handles one of these may still miss the other.
@@ -203,8 +204,8 @@ impl Outage {
     }
 }
 
-impl From<fake_brokers::Step> for StepBody {
-    fn from(step: fake_brokers::Step) -> Self {
+impl From<BrokerStep> for StepBody {
+    fn from(step: BrokerStep) -> Self {
         Self::Broker(Box::new(step))
     }
 }
@@ -259,7 +260,7 @@ impl StepBody {
 }
 
 impl Step {
-    pub(crate) fn broker(&self) -> Option<&fake_brokers::Step> {
+    pub(crate) fn broker(&self) -> Option<&BrokerStep> {
         match &self.body {
             StepBody::Broker(step) => Some(step),
             _ => None,

@@ -23,7 +23,7 @@ use rebalances::{Listener, Rebalance};
 use super::{Debt, Delivery, Logs, PartitionId, Source};
 use crate::limits::MESSAGES_MAX;
 use crate::message::Message;
-use crate::{Act, ConnectionId, Process, Protocol, Spared, Step};
+use crate::{Act, BrokerStep, ConnectionId, Process, Protocol, Spared};
 
 pub(crate) type Offsets = Vec<(PartitionId, i64)>;
 
@@ -263,13 +263,13 @@ impl Logs {
         let record = partition.records.get(index)?;
         let cursor = self.cursor(&member.group, partition_id);
         let source = format!("{partition_id} at offset {}", partition.offset_of(index));
-        let mut step = Step::receive(Act::Receive, record, index < cursor.delivered, &source);
+        let mut step = BrokerStep::receive(Act::Receive, record, index < cursor.delivered, &source);
         step.subject = partition_id.to_string();
         step.places = vec![partition_id.to_string()];
         step.topic = Some(partition_id.topic.clone());
         step.key.clone_from(&record.draft.key);
         if let Some(assignment) = self.assignment_step(member, partition_id) {
-            step = Step { messages: step.messages, ..assignment };
+            step = BrokerStep { messages: step.messages, ..assignment };
         }
         Some(Delivery {
             step,
@@ -408,7 +408,7 @@ impl Logs {
     }
 
     /// Returns the names of the partitions, and adds them to the step.
-    pub(crate) fn expire(&mut self, process: Process, step: &mut Step) -> Vec<String> {
+    pub(crate) fn expire(&mut self, process: Process, step: &mut BrokerStep) -> Vec<String> {
         let mut names = Vec::new();
         for id in self.ids_where(|member| member.process == process) {
             let lost = self.free_partitions(&id);
@@ -496,7 +496,7 @@ impl Logs {
         CommitKind::Dropped
     }
 
-    pub(crate) fn describe_commit(&self, id: &str, offsets: &Offsets) -> Step {
+    pub(crate) fn describe_commit(&self, id: &str, offsets: &Offsets) -> BrokerStep {
         let mut step = self.commit_step(Act::Commit, offsets);
         if self.members.get(id).is_none_or(|member| member.lost.is_some()) {
             step.title.push_str(", and is refused");
@@ -504,10 +504,10 @@ impl Logs {
         step
     }
 
-    fn commit_step(&self, act: Act, offsets: &Offsets) -> Step {
+    fn commit_step(&self, act: Act, offsets: &Offsets) -> BrokerStep {
         let word = if act == Act::AutoCommit { "auto-commits" } else { "commits" };
         let parts = offsets.iter().map(|(partition, offset)| format!("offset {offset} of {partition}"));
-        let mut step = Step::new(act, format!("{word} {}", Vec::from_iter(parts).join(", ")));
+        let mut step = BrokerStep::new(act, format!("{word} {}", Vec::from_iter(parts).join(", ")));
         for (id, offset) in offsets {
             let Some(partition) = self.partition(id) else { continue };
             let covered = partition.records.iter().take(partition.index_of(*offset));
@@ -588,7 +588,7 @@ impl Logs {
         self.members_of(process).filter_map(offsets_of).collect()
     }
 
-    pub(crate) fn run_timer(&mut self, process: Process, extent: Extent) -> Option<Step> {
+    pub(crate) fn run_timer(&mut self, process: Process, extent: Extent) -> Option<BrokerStep> {
         let mut all = Offsets::new();
         for (id, offsets) in self.timer_offsets(process, extent) {
             self.commit(&id, &offsets);
@@ -598,7 +598,7 @@ impl Logs {
     }
 
     /// Lets the last commits of a process take effect, which were dropped as a timer's.
-    pub(crate) fn commit_dropped(&mut self, process: Process) -> Option<Step> {
+    pub(crate) fn commit_dropped(&mut self, process: Process) -> Option<BrokerStep> {
         let (mut indexes, last_join) = (Vec::new(), self.joined);
         for (partition, cursor) in self.groups.values_mut().flat_map(|group| &mut group.cursors) {
             if cursor.dropped_by == Some(process) && cursor.dropped > cursor.committed.unwrap_or(0) {

@@ -16,7 +16,7 @@ pub use clock::Deadline;
 use super::{Debt, Delivery, Source};
 use crate::limits::DECLARATIONS_MAX;
 use crate::message::{Envelope, Message};
-use crate::{Act, ConnectionId, Process, Protocol, Spared, Step};
+use crate::{Act, BrokerStep, ConnectionId, Process, Protocol, Spared};
 
 /// Identifies one delivery of a message.
 pub(crate) type Receipt = u64;
@@ -438,7 +438,7 @@ impl Queues {
         Some(taken)
     }
 
-    pub(crate) fn describe_settling(&self, receipts: &[Receipt], fate: Fate) -> Step {
+    pub(crate) fn describe_settling(&self, receipts: &[Receipt], fate: Fate) -> BrokerStep {
         let leases = Vec::from_iter(receipts.iter().filter_map(|receipt| self.leases.get(receipt)));
         let is_sqs = leases.iter().any(|lease| lease.queue.protocol == Protocol::Sqs);
         let (act, word) = match fate {
@@ -450,7 +450,8 @@ impl Queues {
         let labels = Vec::from_iter(leases.iter().map(|lease| lease.message.label())).join(", ");
         let labels = if labels.is_empty() { "a message that it no longer holds" } else { &labels };
         let is_late = leases.iter().any(|lease| lease.is_expired);
-        let mut step = Step::new(act, format!("{word} {labels}{}", if is_late { ", too late" } else { "" }));
+        let mut step =
+            BrokerStep::new(act, format!("{word} {labels}{}", if is_late { ", too late" } else { "" }));
         for lease in leases {
             step.messages.push(lease.message.number);
             let order = self.queues.get(&lease.queue).map(|queue| queue.settings.order);
@@ -556,7 +557,7 @@ impl Queues {
     }
 
     /// Returns the labels of the messages, and adds them to the step.
-    pub(crate) fn expire(&mut self, process: Process, step: &mut Step) -> Vec<String> {
+    pub(crate) fn expire(&mut self, process: Process, step: &mut BrokerStep) -> Vec<String> {
         let mut expired = Vec::new();
         for (receipt, lease) in &mut self.leases {
             if lease.process == process && !std::mem::replace(&mut lease.is_expired, true) {
@@ -621,7 +622,7 @@ impl Queues {
 
 impl Queue {
     fn delivery(&self, id: &QueueId, entry: &Entry, act: Act, process: Process, now: Duration) -> Delivery {
-        let mut step = Step::receive(act, &entry.message, entry.deliveries > 0, &id.name);
+        let mut step = BrokerStep::receive(act, &entry.message, entry.deliveries > 0, &id.name);
         let is_private = self.settings.owner.is_some() || self.settings.is_auto_deleted;
         step.subject = if is_private { "a temporary queue".into() } else { id.to_string() };
         step.places = vec![id.to_string()];

@@ -9,7 +9,7 @@ mod sqs;
 
 use std::time::{Duration, Instant};
 
-use fake_brokers::{Broker, ConnectionId, Protocol, Step};
+use fake_brokers::{Broker, BrokerStep, ConnectionId, Protocol};
 use proptest::prelude::*;
 use proptest::sample::Index;
 
@@ -23,7 +23,7 @@ const PROCESS: usize = 0;
 struct Client {
     broker: Broker,
     id: ConnectionId,
-    steps: Vec<Step>,
+    steps: Vec<BrokerStep>,
 }
 
 impl Client {

@@ -9,7 +9,7 @@ mod writes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use fake_brokers::Act;
+use fake_brokers::{Act, BrokerStep};
 pub(crate) use roles::role_of;
 use typed_index_collections::TiVec;
 use writes::{Write, committed_writes};
@@ -273,7 +273,7 @@ impl FlowMap {
         self.add_node(NodeKind::Redis, "Redis", 1)
     }
 
-    fn add_places(&mut self, step: &fake_brokers::Step) -> Vec<NodeId> {
+    fn add_places(&mut self, step: &BrokerStep) -> Vec<NodeId> {
         let nodes = step.places.iter().filter_map(|place| self.add_place(place));
         nodes.map(|(node, _)| node).collect::<BTreeSet<_>>().into_iter().collect()
     }

@@ -8,7 +8,7 @@ mod wording;
 
 use std::collections::BTreeSet;
 
-use fake_brokers::Act;
+use fake_brokers::{Act, BrokerStep};
 pub(super) use order::Order;
 use typed_index_collections::{TiSlice, TiVec, ti_vec};
 
@@ -122,8 +122,7 @@ impl Survey<'_> {
 
     fn add_duplicates(&self, recipes: &mut Vec<Recipe>, points: &[Point]) {
         let kind = TriggerKind::Duplicate;
-        let settles =
-            |sent: &fake_brokers::Step| matches!(sent.act, Act::Ack | Act::Commit | Act::AutoCommit);
+        let settles = |sent: &BrokerStep| matches!(sent.act, Act::Ack | Act::Commit | Act::AutoCommit);
         for point in points.iter().copied().filter(|point| self.next(*point).broker().is_some_and(settles)) {
             let title = wording::redelivery(self.name(point), self.next(point));
             self.add_fault(recipes, kind, point, Action::Crash, title, Order::Serial);
@@ -282,7 +281,7 @@ impl Survey<'_> {
         if !is_worker || next.statement().is_none() || !self.has_lasting_effect(point.next) {
             return false;
         }
-        let is_delivery = |step: &Step| step.broker().is_some_and(fake_brokers::Step::is_delivery);
+        let is_delivery = |step: &Step| step.broker().is_some_and(BrokerStep::is_delivery);
         let mut job = self.record.steps().keys().filter(|index| is_same_job(&self.record.steps()[*index]));
         let mut lasting = job.clone().filter(|index| self.has_lasting_effect(*index));
         let (first, last) = (lasting.next(), lasting.next_back());

@@ -9,7 +9,7 @@
 
 use std::collections::BTreeMap;
 
-use fake_brokers::{Broker, Debt, Delivery, Step};
+use fake_brokers::{Broker, BrokerStep, Debt, Delivery};
 use tokio::time::Instant;
 
 use super::delays::Delay;
@@ -114,7 +114,8 @@ impl Deliveries {
         let own = state.record.steps().iter().filter(|step| step.actor == actor);
         let last = own.rev().find_map(|step| step.broker());
         // A Kafka client may leave its group and restart after several failures, even in a known state.
-        let must_poll = is_new || state.testbed.brokers.has_kafka() || last.is_some_and(Step::is_delivery);
+        let must_poll =
+            is_new || state.testbed.brokers.has_kafka() || last.is_some_and(BrokerStep::is_delivery);
         let has_ended = |testbed: &Testbed| {
             let has_polled = !must_poll || testbed.brokers.is_subscribed(process);
             let is_paid = testbed.brokers.debt(process).is_none_or(|debt| debt == Debt::Delete && !is_new);
@@ -217,7 +218,7 @@ pub(crate) async fn await_receiver(
 }
 
 /// Delivers a batch and returns its steps. In a stress run, also fills the consumer's prefetch capacity.
-pub(crate) fn hand_over(state: &mut RunState, actor: ActorId, batch: &[Delivery]) -> Vec<Step> {
+pub(crate) fn hand_over(state: &mut RunState, actor: ActorId, batch: &[Delivery]) -> Vec<BrokerStep> {
     let deliver = |batch: &[Delivery]| state.testbed.brokers.change(|broker| broker.deliver(batch));
     let mut steps = deliver(batch);
     if state.record.variation().floods_consumers {
@@ -288,7 +289,7 @@ pub(crate) async fn await_commit_timer(state: &mut RunState<'_>, actor: ActorId)
 pub(crate) fn auto_commit(
     state: &mut RunState,
     actor: ActorId,
-    commit: fn(&mut Broker, usize) -> Option<Step>,
+    commit: fn(&mut Broker, usize) -> Option<BrokerStep>,
 ) {
     if let Some(step) = state.testbed.brokers.change(|broker| commit(broker, state.process_of(actor).get())) {
         state.add_step(actor, step);

@@ -2,7 +2,7 @@
 //!
 //! The only writes made here restore timestamps that were backdated to simulate time.
 
-use fake_brokers::Act;
+use fake_brokers::{Act, BrokerStep};
 use serde_json::{Value as Json, json};
 use sql_check::Failure;
 
@@ -115,8 +115,7 @@ pub(crate) async fn invariants_with(
 /// Builds the rows of `interleave.published`, through which invariants see published messages.
 fn published(testbed: &Testbed, record: &Record) -> Vec<Json> {
     let publisher = |number: usize| {
-        let publishes =
-            |step: &fake_brokers::Step| step.act == Act::Publish && step.messages.contains(&number);
+        let publishes = |step: &BrokerStep| step.act == Act::Publish && step.messages.contains(&number);
         let step = record.steps().iter().find(|step| step.broker().is_some_and(publishes));
         step.map_or(BACKGROUND, |step| &record.actors()[step.actor].name)
     };

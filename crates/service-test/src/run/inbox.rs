@@ -3,7 +3,7 @@
 //! A consumer may commit a whole batch after its first message, and some clients run handlers concurrently
 //! only within a batch. So each pair of messages that can share a batch is offered too, in both orders.
 
-use fake_brokers::Delivery;
+use fake_brokers::{BrokerStep, Delivery};
 use typed_index_collections::{TiSlice, TiVec};
 
 use super::{Action, Choice, RunState};
@@ -115,8 +115,7 @@ impl<'s> Inbox<'s> {
 
 fn has_quick_retry_left(state: &RunState, next: &Delivery) -> bool {
     let Some(retries) = state.record.variation().quick_retries else { return false };
-    let delivers_it =
-        |step: &fake_brokers::Step| step.is_delivery() && step.messages.contains(&retries.message);
+    let delivers_it = |step: &BrokerStep| step.is_delivery() && step.messages.contains(&retries.message);
     let earlier = state.record.steps().iter().filter(|step| step.broker().is_some_and(delivers_it));
     delivers_it(&next.step) && earlier.count() < retries.attempts
 }

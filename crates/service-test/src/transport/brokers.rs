@@ -12,7 +12,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::{Buf, Bytes, BytesMut};
-use fake_brokers::{Act, Broker, ConnectionId, Protocol};
+use fake_brokers::{Act, Broker, BrokerStep, ConnectionId, Protocol};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::watch;
@@ -65,7 +65,7 @@ impl Brokers {
 }
 
 /// A hash that identifies a broker operation across runs. Omits the id-like parts of its destination.
-pub(crate) fn shape_of(step: &fake_brokers::Step) -> u64 {
+pub(crate) fn shape_of(step: &BrokerStep) -> u64 {
     let steady_parts: Vec<_> = step.subject.split(['.', '-', ':']).filter(|part| is_steady(part)).collect();
     hash(("broker", step.act, steady_parts))
 }

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 
 use super::{Extent, Group, Member};
 use crate::model::{Delivery, Logs, PartitionId, Source};
-use crate::{Act, Process, Step};
+use crate::{Act, BrokerStep, Process};
 
 /// What a group's rebalance listener is known to do.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -133,14 +133,14 @@ impl Logs {
     }
 
     /// The step in which a member is assigned a partition, if it needs one before it can get a record from there.
-    pub(super) fn assignment_step(&self, member: &Member, partition: &PartitionId) -> Option<Step> {
+    pub(super) fn assignment_step(&self, member: &Member, partition: &PartitionId) -> Option<BrokerStep> {
         let group = self.groups.get(&member.group)?;
         if group.listener != Listener::Active || !member.lacks(partition) {
             return None;
         }
         let places = Vec::from_iter(group.share_of(partition).iter().map(PartitionId::to_string));
         let title = format!("is assigned {} in a rebalance", places.join(", "));
-        Some(Step { subject: partition.to_string(), places, ..Step::new(Act::Assign, title) })
+        Some(BrokerStep { subject: partition.to_string(), places, ..BrokerStep::new(Act::Assign, title) })
     }
 
     /// Whether the delivery's partition has lost its owner since the member joined, and the member fetches it already.

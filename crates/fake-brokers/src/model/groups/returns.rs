@@ -10,7 +10,7 @@ use std::time::Duration;
 use super::rebalances::{Listener, Rebalance};
 use super::{Cursor, Member};
 use crate::model::{Delivery, Logs, PartitionId, Source};
-use crate::{Act, Process, Step};
+use crate::{Act, BrokerStep, Process};
 
 impl Cursor {
     pub(super) fn is_open_to(&self, process: Process) -> bool {
@@ -71,7 +71,7 @@ impl Logs {
             _ => format!("gives up {} in a rebalance", places.join(", ")),
         };
         Some(Delivery {
-            step: Step { subject: partition.to_string(), places, ..Step::new(act, title) },
+            step: BrokerStep { subject: partition.to_string(), places, ..BrokerStep::new(act, title) },
             name: None,
             is_deferred: false,
             delay: Duration::ZERO,

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::{DeadLetter, Entry, Queue, QueueId, Queues, Receipt};
 use crate::message::{Envelope, Message};
-use crate::{Act, Step};
+use crate::{Act, BrokerStep};
 
 /// Ordinary lag can exceed a delay of this length, so it guarantees no order.
 const SHORT_DELAY_MAX: Duration = Duration::from_secs(5);
@@ -38,7 +38,7 @@ impl Queues {
     }
 
     /// Sets the time, and returns a step for each message that has become visible.
-    pub(crate) fn advance_to(&mut self, now: Duration) -> Vec<Step> {
+    pub(crate) fn advance_to(&mut self, now: Duration) -> Vec<BrokerStep> {
         self.now = now;
         let mut steps = Vec::new();
         for (id, queue) in &mut self.queues {
@@ -57,7 +57,7 @@ impl Queues {
     ///
     /// A short TTL in a queue without consumers is a short delay, so its message leaves early. Before a run, the
     /// consumers may just not have started.
-    pub(crate) fn expire_messages(&mut self, is_running: bool) -> Vec<(DeadLetter, Step)> {
+    pub(crate) fn expire_messages(&mut self, is_running: bool) -> Vec<(DeadLetter, BrokerStep)> {
         let mut expired = Vec::new();
         for (id, queue) in &mut self.queues {
             let is_a_delay = is_running && !queue.was_consumed && queue.settings.dead_letters.is_some();
@@ -154,11 +154,11 @@ impl Entry {
     }
 }
 
-fn due_step(title: String, message: &Message, queue: &QueueId) -> Step {
-    Step {
+fn due_step(title: String, message: &Message, queue: &QueueId) -> BrokerStep {
+    BrokerStep {
         messages: vec![message.number],
         subject: queue.to_string(),
         places: vec![queue.to_string()],
-        ..Step::new(Act::Due, title)
+        ..BrokerStep::new(Act::Due, title)
     }
 }

@@ -1,6 +1,6 @@
 //! Finds the pairs of steps that conflict through a broker: those that change the order of one queue or partition.
 
-use fake_brokers::{Act, Step};
+use fake_brokers::{Act, BrokerStep};
 
 use super::conflicts::Pairs;
 use super::run::{Run, is_crash};
@@ -15,13 +15,13 @@ pub(super) fn find(run: &Run, pairs: &mut Pairs) {
         }
     }
     // A crash returns messages and partitions to the broker, so it conflicts with deliveries and rebalances.
-    let takes = |step: &Step| step.is_delivery() || step.act.is_rebalance();
+    let takes = |step: &BrokerStep| step.is_delivery() || step.act.is_rebalance();
     let deliveries: Vec<_> = all.iter().filter(|(_, step)| takes(step)).map(|(index, _)| *index).collect();
     pairs.add_each(&run.steps_where(|step| is_crash(&run.steps[step])), &deliveries);
 }
 
-fn conflict(one: &Step, other: &Step) -> bool {
-    let is_beside = |publish: &Step, delivery: &Step| {
+fn conflict(one: &BrokerStep, other: &BrokerStep) -> bool {
+    let is_beside = |publish: &BrokerStep, delivery: &BrokerStep| {
         publish.act == Act::Publish
             && delivery.is_delivery()
             && !delivery.messages.iter().any(|message| publish.messages.contains(message))

@@ -1,6 +1,6 @@
 //! Looks up what a broker did around a step: the message of its job, who published that, and when it was given up.
 
-use fake_brokers::Act;
+use fake_brokers::{Act, BrokerStep};
 
 use super::history::History;
 use crate::step::ActorKind;
@@ -25,7 +25,7 @@ pub(crate) fn message_of(history: &History, step: StepId) -> Option<MessageId> {
     Some(delivery_of(history, step)?.message)
 }
 
-fn first_message(step: &fake_brokers::Step) -> Option<MessageId> {
+fn first_message(step: &BrokerStep) -> Option<MessageId> {
     step.messages.first().copied().map(MessageId::new)
 }
 
@@ -46,8 +46,7 @@ pub(crate) fn is_of_poller(history: &History, step: StepId) -> bool {
 
 /// The step that published a message.
 pub(crate) fn publish_of(history: &History, message: MessageId) -> Option<StepId> {
-    let publishes =
-        |step: &fake_brokers::Step| step.act == Act::Publish && step.messages.contains(&message.get());
+    let publishes = |step: &BrokerStep| step.act == Act::Publish && step.messages.contains(&message.get());
     history.steps.position(|step| step.broker().is_some_and(publishes))
 }
 

@@ -1,5 +1,6 @@
 //! Collects the evidence that a report shows when it has no fix. A clue states a fact of the run, and claims no cause.
 
+use fake_brokers::BrokerStep;
 use sql_check::Cause;
 
 use super::effects::{Effect, EffectBody};
@@ -35,7 +36,7 @@ pub(super) fn of(history: &History, mask: Mask) -> Vec<Cause> {
 }
 
 /// Whether the step is a publish that matched no binding. Only an exchange of RabbitMQ can drop one.
-pub(crate) fn is_unrouted(step: &fake_brokers::Step) -> bool {
+pub(crate) fn is_unrouted(step: &BrokerStep) -> bool {
     step.act == fake_brokers::Act::Publish && step.places.is_empty()
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use fake_brokers::BrokerStep;
 use text::one_line;
 
 use super::relevance::{Relevance, changed_columns};
@@ -26,7 +27,7 @@ pub(super) struct Effect<'a> {
 pub(super) enum EffectBody<'a> {
     Write { sql: &'a str, changes: &'a [RowChange] },
     Call(&'a Http),
-    Publish(&'a fake_brokers::Step),
+    Publish(&'a BrokerStep),
 }
 
 /// Maps each committed transaction to the step that committed it.
@@ -73,7 +74,7 @@ pub(crate) fn shape_of_call(call: &Http) -> String {
     format!("{} {}", call.method, parts.collect::<Vec<_>>().join("/"))
 }
 
-pub(crate) fn shape_of_publish(publish: &fake_brokers::Step) -> String {
+pub(crate) fn shape_of_publish(publish: &BrokerStep) -> String {
     format!("publish {}", publish.subject.replace(|letter: char| letter.is_ascii_digit(), ""))
 }
 

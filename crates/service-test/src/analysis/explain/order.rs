@@ -1,5 +1,6 @@
 //! Explains a run whose work was right, but came in another order than in the serial run.
 
+use fake_brokers::BrokerStep;
 use sql_check::Cause;
 
 use super::brokers::{delivery_of, message_of, publish_of};
@@ -18,7 +19,7 @@ const VOLATILE_CHARACTERS: usize = 8;
 
 /// Whether the work of two requests or jobs was interleaved, or one job had several messages at once.
 pub(crate) fn has_overlap(steps: &Steps) -> bool {
-    let is_delivery = |step: &Step| step.broker().is_some_and(fake_brokers::Step::is_delivery);
+    let is_delivery = |step: &Step| step.broker().is_some_and(BrokerStep::is_delivery);
     let is_work = |step: &&Step| {
         is_delivery(step)
             || step.body.is_outgoing()

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fake_brokers::Act;
+use fake_brokers::{Act, BrokerStep};
 
 use super::{Events, FlowMap, Write};
 use crate::report::{FlowChange, NodeKind};
@@ -86,7 +86,7 @@ pub(super) fn of_brokers(map: &mut FlowMap, steps: &Steps, events: &mut Events) 
 }
 
 /// Each message of a step with its queue or partition. An exchange may copy a message to several queues.
-fn placed_messages(step: &fake_brokers::Step) -> Vec<(usize, &str)> {
+fn placed_messages(step: &BrokerStep) -> Vec<(usize, &str)> {
     let (messages, places) = (step.messages.iter().copied(), step.places.iter().map(String::as_str));
     if step.messages.len() == step.places.len() {
         return messages.zip(places).collect();

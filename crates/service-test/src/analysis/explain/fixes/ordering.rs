@@ -1,5 +1,6 @@
 //! Chooses the fix for messages that were handled out of order, by their partitions and by what they carry.
 
+use fake_brokers::BrokerStep;
 use sql_check::Cause;
 
 use super::registry::{self, Fix};
@@ -8,10 +9,7 @@ use crate::analysis::explain::history::History;
 use crate::analysis::explain::messages::carries_change;
 
 /// The two records of a cause, if they came from different partitions of one topic.
-fn split_records<'a>(
-    history: &History<'a>,
-    cause: &Cause,
-) -> Option<(&'a fake_brokers::Step, &'a fake_brokers::Step)> {
+fn split_records<'a>(history: &History<'a>, cause: &Cause) -> Option<(&'a BrokerStep, &'a BrokerStep)> {
     let steps = history.steps;
     let mut records =
         cause.marked().into_iter().filter_map(|step| steps[step].broker()).filter(|own| own.topic.is_some());

@@ -1,5 +1,6 @@
 //! Reordering, ignored row counts, changing keys and lost publishes are named, and their near misses are not.
 
+use fake_brokers::BrokerStep;
 use sql_check::CauseKind;
 
 use super::*;
@@ -15,7 +16,7 @@ fn anomaly(run: &Run) -> Option<String> {
 }
 
 /// Builds the publish and the delivery of message `number`. Only a simulated broker can construct such steps.
-fn broker_steps(number: usize, body: &str) -> [fake_brokers::Step; 2] {
+fn broker_steps(number: usize, body: &str) -> [BrokerStep; 2] {
     let mut broker = fake_brokers::Broker::default();
     let id = broker.connect(fake_brokers::Protocol::Sqs, 0, ([127, 0, 0, 1], 1).into());
     for operation in ["ReceiveMessage", "SendMessage"] {
