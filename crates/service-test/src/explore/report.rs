@@ -197,10 +197,12 @@ impl Stop {
             schedule_search::Reason::Disturbed => {
                 Self::Doubt(Reason::RunsDisturbed.at(world.cast.line_of_system()))
             }
-            schedule_search::Reason::Cancelled
-            | schedule_search::Reason::Stalled(_)
-            | schedule_search::Reason::Unfinished
-            | schedule_search::Reason::InvalidConflict => Self::Limit("it was interrupted".into()),
+            schedule_search::Reason::Cancelled => Self::Limit("it was interrupted".into()),
+            schedule_search::Reason::Stalled(_) => Self::Limit("some runs stalled".into()),
+            schedule_search::Reason::Unfinished => Self::Limit("it ended before all runs were made".into()),
+            schedule_search::Reason::InvalidConflict => {
+                Self::Limit("a run could not be analysed, which is a bug in Interleave".into())
+            }
         })
     }
 }
