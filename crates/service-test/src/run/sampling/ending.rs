@@ -1,5 +1,7 @@
 //! Decides when a sampled run is over, and whether its result is inconclusive.
 
+use std::time::Duration;
+
 use sql_check::Failure;
 
 use super::blockers::suspects;
@@ -15,6 +17,18 @@ const PATIENCES_MAX: u32 = 5;
 const FIRST_PATIENCES_MAX: u32 = 3;
 /// The step count at which the first run is checked early for a worker that spins on one row.
 const LOOP_STEPS_MAX: usize = 20_000;
+
+/// The state of a run in which nothing is in progress.
+enum Lull {
+    /// Some work is half done, or the run has not been quiet for long enough to tell.
+    TooShort,
+    /// The expected writes and calls have occurred.
+    WorkDone,
+    /// Some expected write or call has not occurred, and may still come.
+    WorkMissing,
+    /// The timeout for missing work has passed. The reason names what is missing, if anything is.
+    TimedOut(Option<Reason>),
+}
 
 impl Sampler<'_, '_> {
     /// Records a reason why a violation in this run might be a false positive.
@@ -88,40 +102,78 @@ impl Sampler<'_, '_> {
             self.note_news();
             return Ok(false);
         }
-        let (settle, is_patient) = (self.state.testbed.file.settle.unwrap_or_default(), quiet < patience);
-        let unfinished = self.trail.unfinished(&self.guide.usual, self.has_extra_effect());
-        let awaits_after = !self.state.testbed.file.after.is_empty() && self.effects_before_after.is_none();
-        let is_done =
-            self.has_done(if awaits_after { &self.guide.effects_before_after } else { &self.guide.effects });
-        let is_unknown =
-            self.plan == Plan::Serial || self.state.record.has_fault() && !self.has_extra_effect();
-        if is_patient && (unfinished.is_some() || is_unknown && quiet < LONG_QUIET.max(settle)) {
-            return Ok(false);
-        }
-        let missing = unfinished.map(|place| Reason::SampleUnfinished { place: Some(place) });
-        let missing = missing.or((!is_done).then_some(Reason::SampleUnfinished { place: None }));
-        if awaits_after {
-            if is_done || !is_patient {
-                if let Some(reason) = missing.filter(|_| self.plan != Plan::Serial) {
-                    self.excuse(reason);
-                }
-                self.effects_before_after = Some(self.changing_effects.clone());
-                self.note_news();
+        let lull = self.lull(quiet);
+        match lull {
+            Lull::TooShort => Ok(false),
+            _ if self.awaits_after() => {
+                self.begin_after(lull);
+                Ok(false)
             }
-            return Ok(false);
+            _ => {
+                self.last_reading = now;
+                self.ends_in(lull, quiet).await
+            }
         }
-        self.last_reading = now;
+    }
+
+    /// Whether the test file has `after` requests that have not begun.
+    fn awaits_after(&self) -> bool {
+        !self.state.testbed.file.after.is_empty() && self.effects_before_after.is_none()
+    }
+
+    fn settle(&self) -> Duration {
+        self.state.testbed.file.settle.unwrap_or_default()
+    }
+
+    /// What it means that nothing has happened for the time `quiet`.
+    fn lull(&self, quiet: Duration) -> Lull {
+        let unfinished = self.trail.unfinished(&self.guide.usual, self.has_extra_effect());
+        let usual = if self.awaits_after() { &self.guide.effects_before_after } else { &self.guide.effects };
+        let is_done = unfinished.is_none() && self.has_done(usual);
+        if quiet >= self.patience() {
+            return Lull::TimedOut((!is_done).then_some(Reason::SampleUnfinished { place: unfinished }));
+        }
+        // The first run has no model, and a fault may cause work that the first run did not have.
+        let may_do_more =
+            self.plan == Plan::Serial || self.state.record.has_fault() && !self.has_extra_effect();
+        if unfinished.is_some() || may_do_more && quiet < LONG_QUIET.max(self.settle()) {
+            Lull::TooShort
+        } else if is_done {
+            Lull::WorkDone
+        } else {
+            Lull::WorkMissing
+        }
+    }
+
+    /// Lets the `after` requests begin, unless work before them may still come.
+    fn begin_after(&mut self, lull: Lull) {
+        match lull {
+            Lull::TooShort | Lull::WorkMissing => return,
+            Lull::TimedOut(Some(missing)) if self.plan != Plan::Serial => self.excuse(missing),
+            Lull::TimedOut(_) | Lull::WorkDone => {}
+        }
+        self.effects_before_after = Some(self.changing_effects.clone());
+        self.note_news();
+    }
+
+    /// Reads the invariants, and decides whether this lull is the end of the run.
+    async fn ends_in(&mut self, lull: Lull, quiet: Duration) -> Result<bool, Failure> {
         let (results, _) = invariants(self.state.testbed, &self.state.record).await?;
-        let is_right = results.iter().all(|result| result.holds());
-        let has_ended = match self.plan {
-            _ if !is_patient => true,
-            Plan::Serial => is_done && is_right,
-            _ if is_right => is_done || quiet > LONG_QUIET,
-            _ => is_done && (!self.rests || quiet > REST.max(settle)),
+        let holds = results.iter().all(|result| result.holds());
+        let is_first = self.plan == Plan::Serial;
+        let missing = match lull {
+            Lull::TimedOut(missing) => missing,
+            Lull::WorkDone if holds => None,
+            // Background work may still repair the violation.
+            Lull::WorkDone if !is_first && (!self.rests || quiet > REST.max(self.settle())) => None,
+            Lull::WorkMissing if holds && !is_first && quiet > LONG_QUIET => {
+                Some(Reason::SampleUnfinished { place: None })
+            }
+            Lull::TooShort | Lull::WorkDone | Lull::WorkMissing => return Ok(false),
         };
-        if let Some(reason) = missing.filter(|_| has_ended) {
+        if let Some(reason) = missing {
             self.excuse(reason);
         }
-        Ok(has_ended)
+        Ok(true)
     }
 }
