@@ -9,15 +9,17 @@ mod checkout;
 pub(crate) mod order_placed;
 mod order_status;
 mod payments;
+mod setting_builder;
 mod shop;
 pub mod stock;
 mod transfer;
 
 use futures::future::BoxFuture;
 use model::journal::event::{CounterRow, Text};
-use model::spec::catalog::{Setting, SettingOption};
+use model::spec::catalog::Setting;
 use model::spec::{DATABASE_OUTAGE_SETTING, Spec};
 
+use self::setting_builder::setting;
 use crate::Error;
 use crate::backends::outages;
 use crate::backends::store::Table;
@@ -139,79 +141,40 @@ impl About {
     }
 }
 
-/// Defines a numeric parameter with its minimum, maximum and default.
-fn setting(name: &str, label: &str, help: &str, unit: &str, [min, max, default]: [u64; 3]) -> Setting {
-    Setting {
-        name: name.into(),
-        label: label.into(),
-        help: help.into(),
-        unit: unit.into(),
-        min,
-        max,
-        default,
-        words: Vec::new(),
-        zero: String::new(),
-    }
-}
-
-/// Gives a parameter a label for 0, where 0 has a special meaning.
-fn or_at_zero(zero: &str, setting: Setting) -> Setting {
-    Setting { zero: zero.into(), ..setting }
-}
-
-/// Defines a parameter with named values, each a name and a title. They count from 0, and the first is the
-/// default.
-fn named(name: &str, label: &str, help: &str, values: &[(&str, &str)]) -> Setting {
-    let word = |(name, title): &(&str, &str)| SettingOption { name: (*name).into(), title: (*title).into() };
-    let max = values.len().saturating_sub(1) as u64;
-    Setting { words: values.iter().map(word).collect(), ..setting(name, label, help, "", [0, max, 0]) }
-}
-
 /// The parameters of a broker outage.
 fn broker_outage() -> Vec<Setting> {
     vec![
-        setting(
-            "outage_ms",
-            "Broker outage duration",
-            "How long the simulated network blocks all traffic to the broker. 0 means no outage.",
-            "ms",
-            [0, 10_000, 0],
-        ),
-        setting(
-            "outage_at_ms",
-            "Broker outage start",
-            "When the broker becomes unreachable, in run time. Needs a duration above 0.",
-            "ms",
-            [0, 10_000, 0],
-        ),
+        setting("outage_ms", "Broker outage duration")
+            .help("How long the simulated network blocks all traffic to the broker. 0 means no outage.")
+            .range(0..=10_000, "ms")
+            .default(0),
+        setting("outage_at_ms", "Broker outage start")
+            .help("When the broker becomes unreachable, in run time. Needs a duration above 0.")
+            .range(0..=10_000, "ms")
+            .default(0),
     ]
 }
 
 /// The parameters of a database outage.
 fn database_outage() -> Vec<Setting> {
     vec![
-        setting(
-            DATABASE_OUTAGE_SETTING,
-            "Database outage duration",
-            "How long the database is unreachable. 0 means no outage. Not available on SQLite, which runs \
-             in this process.",
-            "ms",
-            [0, 10_000, 0],
-        ),
-        setting(
-            outages::DATABASE_AT_SETTING,
-            "Database outage start",
-            "When the database becomes unreachable, in run time. Needs a duration above 0.",
-            "ms",
-            [0, 10_000, 0],
-        ),
-        named(
-            outages::DATABASE_MANNER_SETTING,
-            "Database outage type",
-            "Disconnect: real TCP connections are closed and new ones are refused. Stall: connections stay \
-             open, but no data passes.",
-            &[("cut", "Disconnect"), ("stall", "Stall")],
-        ),
+        setting(DATABASE_OUTAGE_SETTING, "Database outage duration")
+            .help(
+                "How long the database is unreachable. 0 means no outage. Not available on SQLite, which \
+                 runs in this process.",
+            )
+            .range(0..=10_000, "ms")
+            .default(0),
+        setting(outages::DATABASE_AT_SETTING, "Database outage start")
+            .help("When the database becomes unreachable, in run time. Needs a duration above 0.")
+            .range(0..=10_000, "ms")
+            .default(0),
+        setting(outages::DATABASE_MANNER_SETTING, "Database outage type")
+            .help(
+                "Disconnect: real TCP connections are closed and new ones are refused. Stall: connections \
+                 stay open, but no data passes.",
+            )
+            .options(&[("cut", "Disconnect"), ("stall", "Stall")]),
     ]
 }
 

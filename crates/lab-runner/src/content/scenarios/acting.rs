@@ -7,7 +7,7 @@ use model::journal::event::Message;
 use model::spec::Spec;
 use model::spec::catalog::Setting;
 
-use super::{Actor, Role, named, setting};
+use super::{Actor, Role, setting};
 use crate::Error;
 use crate::backends::broker::forwarder;
 use crate::context::{ACKNOWLEDGED_SETTING, ActorContext, Delivery, Halt, Precheck, SECOND_HOP_SETTING};
@@ -22,27 +22,25 @@ pub(super) const OUTSIDER_SETTING: &str = model::spec::settings::OUTSIDER;
 
 /// The parameter for when consumers acknowledge.
 pub(super) fn acknowledged() -> Setting {
-    named(
-        ACKNOWLEDGED_SETTING,
-        "Ack timing",
-        "Whether a consumer acknowledges a message after handling it, or on receipt. Once the broker has \
-         the ack, it does not redeliver, even if the consumer crashes. A lost ack causes a redelivery. Here \
-         a failed or unreadable message is rejected before the early ack; a real auto-ack client would lose \
-         it.",
-        &[("after", "After handling"), ("before", "Before handling")],
-    )
+    setting(ACKNOWLEDGED_SETTING, "Ack timing")
+        .help(
+            "Whether a consumer acknowledges a message after handling it, or on receipt. Once the broker has \
+             the ack, it does not redeliver, even if the consumer crashes. A lost ack causes a redelivery. \
+             Here a failed or unreadable message is rejected before the early ack; a real auto-ack client \
+             would lose it.",
+        )
+        .options(&[("after", "After handling"), ("before", "Before handling")])
 }
 
 /// The parameter for the broker's ack timeout. Its maximum is the default of SQS and NATS.
 pub(super) fn ack_timeout() -> Setting {
-    setting(
-        model::spec::settings::ACK_TIMEOUT_MS,
-        "Ack timeout",
-        "How long the broker waits for an ack before it redelivers: the visibility timeout in SQS, ack wait in \
-         NATS, and max.poll.interval.ms in Kafka.",
-        "ms",
-        [100, 30_000, model::spec::settings::ACK_TIMEOUT_MS_DEFAULT],
-    )
+    setting(model::spec::settings::ACK_TIMEOUT_MS, "Ack timeout")
+        .help(
+            "How long the broker waits for an ack before it redelivers: the visibility timeout in SQS, ack \
+             wait in NATS, and max.poll.interval.ms in Kafka.",
+        )
+        .range(100..=30_000, "ms")
+        .default(model::spec::settings::ACK_TIMEOUT_MS_DEFAULT)
 }
 
 /// One publisher and the spec's consumers, plus a forwarder and an operator if enabled.

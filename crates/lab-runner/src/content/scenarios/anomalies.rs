@@ -11,7 +11,7 @@ use model::spec::catalog::Setting;
 use model::spec::dice::NamedRng;
 use model::spec::names::TEST;
 
-use super::{About, Actor, ActorTask, Role, SETUP, Scenario, named};
+use super::{About, Actor, ActorTask, Role, SETUP, Scenario, setting};
 use crate::Error;
 use crate::context::{ActorContext, Halt};
 use crate::strategies::{Open, Play, Strategy};
@@ -109,7 +109,7 @@ const DEFAULT: u64 = 7;
 
 fn settings() -> Vec<Setting> {
     let help = "The anomaly that the transactions try to produce.";
-    vec![Setting { default: DEFAULT, ..named("anomaly", "Anomaly", help, &ANOMALIES) }]
+    vec![Setting { default: DEFAULT, ..setting("anomaly", "Anomaly").help(help).options(&ANOMALIES) }]
 }
 
 fn rows(_: &Spec) -> Vec<CounterRow> {

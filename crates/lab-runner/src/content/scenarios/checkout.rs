@@ -67,69 +67,66 @@ fn about() -> About {
 }
 
 fn settings() -> Vec<Setting> {
-    let percent = |name, label, help, default| setting(name, label, help, "%", [0, 100, default]);
     vec![
-        setting(
-            "coordinators",
-            "Coordinators",
-            "Number of concurrent coordinators.",
-            "coordinators",
-            [1, 8, 1],
-        ),
-        setting("orders", "Orders each", "Orders that each coordinator processes.", "orders", [1, 100, 1]),
-        percent("sold_out", "Sold-out orders", "Share of orders that the warehouse cannot reserve.", 0),
-        percent("declined", "Declined payments", "Share of orders whose payment is declined.", 0),
-        percent("unshippable", "Unshippable orders", "Share of orders that the carrier rejects.", 0),
-        percent(
-            "unanswered",
-            "Lost requests",
-            "Share of calls that never reach their service. The coordinator follows the retry policy and \
-             gives the order up when no attempts are left. Cancellations are not affected; see Stuck \
-             reservations.",
-            0,
-        ),
-        percent(
-            "lost_answers",
-            "Lost responses",
-            "Share of calls that succeed but whose response is lost. The coordinator cannot tell them from \
-             lost requests. Cancellations are not affected.",
-            0,
-        ),
-        percent(
-            "stuck",
-            "Stuck reservations",
-            "Share of orders whose reservation the warehouse cannot release.",
-            0,
-        ),
-        setting(
-            "auditor",
-            "Auditor",
-            "Adds a reader that queries the services while the saga runs.",
-            "auditors",
-            [0, 1, 0],
-        ),
-        setting("crashes", "Crash rate", "Chance that a process crashes before a step.", "%", [0, 50, 0]),
-        setting(
-            "pauses",
-            "Process pause rate",
-            "Chance that a process pauses for a second before a step, without noticing.",
-            "%",
-            [0, 50, 0],
-        ),
-        setting(
-            OUTSIDER_SETTING,
-            "Unprotected writer",
-            "Adds a coordinator that keeps no log and never compensates.",
-            "unprotected writers",
-            [0, 1, 0],
-        ),
-        setting(
-            "supervisor",
-            "Supervisor",
-            "Adds a process that cancels orders whose coordinator makes no progress. Needs a saga log.",
-            "supervisors",
-            [0, 1, 0],
-        ),
+        setting("coordinators", "Coordinators")
+            .help("Number of concurrent coordinators.")
+            .range(1..=8, "coordinators")
+            .default(1),
+        setting("orders", "Orders each")
+            .help("Orders that each coordinator processes.")
+            .range(1..=100, "orders")
+            .default(1),
+        setting("sold_out", "Sold-out orders")
+            .help("Share of orders that the warehouse cannot reserve.")
+            .range(0..=100, "%")
+            .default(0),
+        setting("declined", "Declined payments")
+            .help("Share of orders whose payment is declined.")
+            .range(0..=100, "%")
+            .default(0),
+        setting("unshippable", "Unshippable orders")
+            .help("Share of orders that the carrier rejects.")
+            .range(0..=100, "%")
+            .default(0),
+        setting("unanswered", "Lost requests")
+            .help(
+                "Share of calls that never reach their service. The coordinator follows the retry policy and \
+                 gives the order up when no attempts are left. Cancellations are not affected; see Stuck \
+                 reservations.",
+            )
+            .range(0..=100, "%")
+            .default(0),
+        setting("lost_answers", "Lost responses")
+            .help(
+                "Share of calls that succeed but whose response is lost. The coordinator cannot tell them \
+                 from lost requests. Cancellations are not affected.",
+            )
+            .range(0..=100, "%")
+            .default(0),
+        setting("stuck", "Stuck reservations")
+            .help("Share of orders whose reservation the warehouse cannot release.")
+            .range(0..=100, "%")
+            .default(0),
+        setting("auditor", "Auditor")
+            .help("Adds a reader that queries the services while the saga runs.")
+            .range(0..=1, "auditors")
+            .default(0),
+        setting("crashes", "Crash rate")
+            .help("Chance that a process crashes before a step.")
+            .range(0..=50, "%")
+            .default(0),
+        setting("pauses", "Process pause rate")
+            .help("Chance that a process pauses for a second before a step, without noticing.")
+            .range(0..=50, "%")
+            .default(0),
+        setting(OUTSIDER_SETTING, "Unprotected writer")
+            .help("Adds a coordinator that keeps no log and never compensates.")
+            .range(0..=1, "unprotected writers")
+            .default(0),
+        setting("supervisor", "Supervisor")
+            .help("Adds a process that cancels orders whose coordinator makes no progress. Needs a saga log.")
+            .range(0..=1, "supervisors")
+            .default(0),
     ]
 }
 

@@ -12,10 +12,7 @@ use model::spec::settings::EFFECT;
 use smol_str::format_smolstr;
 
 use super::acting::OUTSIDER_SETTING;
-use super::{
-    About, Actor, ActorTask, Only, Role, Scenario, acting, database_outage, named, no_rows, or_at_zero,
-    setting,
-};
+use super::{About, Actor, ActorTask, Only, Role, Scenario, acting, database_outage, no_rows, setting};
 use crate::Error;
 use crate::backends::outages::{CUT_BROKER, CUT_DATABASE};
 use crate::backends::store::{Column, Table};
@@ -90,123 +87,98 @@ fn about() -> About {
 
 /// All parameters, in form order.
 fn settings() -> Vec<Setting> {
-    let percent =
-        |name: &str, label: &str, help: &str, max: u64| setting(name, label, help, "%", [0, max, 0]);
     let mut settings = vec![
-        named(
-            EFFECT,
-            "Charge type",
-            "A row in the consumer's own database, or an HTTP call to the built-in payment provider.",
-            &[("ledger-row", "Ledger row"), ("provider-call", "Provider call")],
-        ),
-        setting("payments", "Payments", "Number of payments requested.", "payments", [1, 200, 1]),
-        setting(
-            "consumers",
-            "Consumers",
-            "Number of consumers that receive payments.",
-            "consumers",
-            [1, 8, 1],
-        ),
-        percent(
-            "corrections",
-            "Corrections",
-            "Share of payments whose amount is raised by a second message.",
-            100,
-        ),
-        or_at_zero(
-            "forever",
-            setting(
-                RETENTION_SETTING,
-                "ID retention",
-                "How long the cache, broker, inbox or provider retains an ID. 0 means forever.",
-                "ms",
-                [0, 600_000, 0],
-            ),
-        ),
+        setting(EFFECT, "Charge type")
+            .help("A row in the consumer's own database, or an HTTP call to the built-in payment provider.")
+            .options(&[("ledger-row", "Ledger row"), ("provider-call", "Provider call")]),
+        setting("payments", "Payments")
+            .help("Number of payments requested.")
+            .range(1..=200, "payments")
+            .default(1),
+        setting("consumers", "Consumers")
+            .help("Number of consumers that receive payments.")
+            .range(1..=8, "consumers")
+            .default(1),
+        setting("corrections", "Corrections")
+            .help("Share of payments whose amount is raised by a second message.")
+            .range(0..=100, "%")
+            .default(0),
+        setting(RETENTION_SETTING, "ID retention")
+            .help("How long the cache, broker, inbox or provider retains an ID. 0 means forever.")
+            .range(0..=600_000, "ms")
+            .zero_means("forever")
+            .default(0),
         one_snapshot(),
         acting::acknowledged(),
         acting::ack_timeout(),
-        percent("lost_acks", "Lost acks", "Share of acks that the simulated network drops.", 100),
-        percent(
-            "lost_confirms",
-            "Lost publish confirmations",
-            "Share of publishes that reach the broker but are not confirmed to the publisher.",
-            100,
-        ),
-        percent(
-            "held_back",
-            "Delayed messages",
-            "Share of messages that the simulated network delays by 60 ms.",
-            100,
-        ),
-        percent(
-            "doubled",
-            "Duplicated messages",
-            "Share of messages that the simulated network delivers twice.",
-            100,
-        ),
-        percent(
-            "lost_messages",
-            "Lost messages",
-            "Share of messages whose first delivery the simulated network drops. The broker redelivers \
-             after the ack timeout.",
-            100,
-        ),
-        percent(
-            "lost_answers",
-            "Lost responses",
-            "Share of calls that the provider executes but whose response is lost.",
-            100,
-        ),
-        percent(
-            "late_answers",
-            "Late responses",
-            "Share of calls that the provider takes 600 ms to execute. If the ack timeout is shorter, a second \
-             consumer receives the message in the meantime.",
-            100,
-        ),
-        percent(
-            "provider_errors",
-            "Provider errors",
-            "Share of calls that the provider rejects with 429 or 503, without charging. From the fourth \
-             delivery of a message on, it accepts the call.",
-            100,
-        ),
-        percent(
-            "pauses",
-            "Process pause rate",
-            "Chance that a process pauses before a step for one second, without noticing.",
-            50,
-        ),
-        setting(
-            OUTSIDER_SETTING,
-            "Unprotected consumer",
-            "The last consumer runs an old release that ignores the strategy and charges for every \
-             delivery. Use at least two consumers.",
-            "",
-            [0, 1, 0],
-        ),
-        percent(
-            "crashes",
-            "Crash rate",
-            "Chance that a process, including the publisher, crashes before a step.",
-            50,
-        ),
+        setting("lost_acks", "Lost acks")
+            .help("Share of acks that the simulated network drops.")
+            .range(0..=100, "%")
+            .default(0),
+        setting("lost_confirms", "Lost publish confirmations")
+            .help("Share of publishes that reach the broker but are not confirmed to the publisher.")
+            .range(0..=100, "%")
+            .default(0),
+        setting("held_back", "Delayed messages")
+            .help("Share of messages that the simulated network delays by 60 ms.")
+            .range(0..=100, "%")
+            .default(0),
+        setting("doubled", "Duplicated messages")
+            .help("Share of messages that the simulated network delivers twice.")
+            .range(0..=100, "%")
+            .default(0),
+        setting("lost_messages", "Lost messages")
+            .help(
+                "Share of messages whose first delivery the simulated network drops. The broker redelivers \
+                 after the ack timeout.",
+            )
+            .range(0..=100, "%")
+            .default(0),
+        setting("lost_answers", "Lost responses")
+            .help("Share of calls that the provider executes but whose response is lost.")
+            .range(0..=100, "%")
+            .default(0),
+        setting("late_answers", "Late responses")
+            .help(
+                "Share of calls that the provider takes 600 ms to execute. If the ack timeout is shorter, a \
+                 second consumer receives the message in the meantime.",
+            )
+            .range(0..=100, "%")
+            .default(0),
+        setting("provider_errors", "Provider errors")
+            .help(
+                "Share of calls that the provider rejects with 429 or 503, without charging. From the fourth \
+                 delivery of a message on, it accepts the call.",
+            )
+            .range(0..=100, "%")
+            .default(0),
+        setting("pauses", "Process pause rate")
+            .help("Chance that a process pauses before a step for one second, without noticing.")
+            .range(0..=50, "%")
+            .default(0),
+        setting(OUTSIDER_SETTING, "Unprotected consumer")
+            .help(
+                "The last consumer runs an old release that ignores the strategy and charges for every \
+                 delivery. Use at least two consumers.",
+            )
+            .off_by_default(),
+        setting("crashes", "Crash rate")
+            .help("Chance that a process, including the publisher, crashes before a step.")
+            .range(0..=50, "%")
+            .default(0),
     ];
     settings.extend(database_outage());
     settings
 }
 
 fn one_snapshot() -> Setting {
-    setting(
-        ONE_SNAPSHOT_SETTING,
-        "Snapshot isolation",
-        "Run the inbox transaction at REPEATABLE READ. If two consumers handle the same message at once, \
-         PostgreSQL aborts the second instead of letting it find the ID, and the message is redelivered. \
-         SQLite transactions always read one snapshot.",
-        "",
-        [0, 1, 0],
-    )
+    setting(ONE_SNAPSHOT_SETTING, "Snapshot isolation")
+        .help(
+            "Run the inbox transaction at REPEATABLE READ. If two consumers handle the same message at once, \
+             PostgreSQL aborts the second instead of letting it find the ID, and the message is redelivered. \
+             SQLite transactions always read one snapshot.",
+        )
+        .off_by_default()
 }
 
 fn live(ctx: ActorContext, strategy: &'static Strategy, actor: Actor) -> ActorTask {

@@ -10,7 +10,7 @@ use model::spec::dice::NamedRng;
 use model::spec::names::STOCK;
 use smol_str::format_smolstr;
 
-use super::{About, Actor, ActorTask, Only, Role, SETUP, Scenario, acting, named, setting};
+use super::{About, Actor, ActorTask, Only, Role, SETUP, Scenario, acting, setting};
 use crate::Error;
 use crate::backends::outages::CUT_NODE;
 use crate::context::{
@@ -61,152 +61,123 @@ fn about() -> About {
 /// The parameters of the custom strategy.
 fn custom_strategy_settings() -> Vec<Setting> {
     vec![
-        named(
-            TRANSACTION_SETTING,
-            "Transaction",
-            "Whether the read and the write share one transaction, at the engine's default isolation level.",
-            &[("nothing", "None"), ("transaction", "One transaction")],
-        ),
-        named(
-            READING_SETTING,
-            "Read type",
-            "Whether the read locks the row (select … for update). SQLite has no row locks; it takes the \
-             database's write lock when the transaction begins.",
-            &[("plain", "Plain read"), ("locking", "Locking read")],
-        ),
-        named(
-            WRITING_SETTING,
-            "Write type",
-            "What the UPDATE sets, and under which condition. The computed value comes from the earlier \
-             read.",
-            &[
+        setting(TRANSACTION_SETTING, "Transaction")
+            .help(
+                "Whether the read and the write share one transaction, at the engine's default isolation \
+                 level.",
+            )
+            .options(&[("nothing", "None"), ("transaction", "One transaction")]),
+        setting(READING_SETTING, "Read type")
+            .help(
+                "Whether the read locks the row (select … for update). SQLite has no row locks; it takes the \
+                 database's write lock when the transaction begins.",
+            )
+            .options(&[("plain", "Plain read"), ("locking", "Locking read")]),
+        setting(WRITING_SETTING, "Write type")
+            .help(
+                "What the UPDATE sets, and under which condition. The computed value comes from the earlier \
+                 read.",
+            )
+            .options(&[
                 ("worked-out", "Set computed value"),
                 ("if-unchanged", "Set computed value if version matches"),
                 ("subtract", "Decrement"),
                 ("subtract-if-enough", "Decrement if enough stock"),
-            ],
-        ),
-        named(
-            NO_ROW_SETTING,
-            "Row count",
-            "An UPDATE whose condition is false succeeds with a row count of 0. A buyer that checks the \
-             count reads again, or reports that the product is sold out.",
-            &[("unnoticed", "Ignored"), ("noticed", "Checked")],
-        ),
+            ]),
+        setting(NO_ROW_SETTING, "Row count")
+            .help(
+                "An UPDATE whose condition is false succeeds with a row count of 0. A buyer that checks the \
+                 count reads again, or reports that the product is sold out.",
+            )
+            .options(&[("unnoticed", "Ignored"), ("noticed", "Checked")]),
     ]
 }
 
 fn settings() -> Vec<Setting> {
     vec![
-        setting(
-            "buyers",
-            "Buyers",
-            "Number of concurrent buyers, each with its own connection.",
-            "buyers",
-            [1, 64, 2],
-        ),
-        setting(
-            "purchases",
-            "Purchases each",
-            "Purchases that each buyer makes, one after another.",
-            "purchases",
-            [1, 1_000, 1],
-        ),
-        setting(
-            "products",
-            "Products",
-            "Number of products. Fewer products mean more contention.",
-            "products",
-            [1, 100, 1],
-        ),
-        setting("quantity", "Units in stock", "Initial stock of each product.", "units", [1, 1_000_000, 1]),
-        setting(
-            "think_ms",
-            "Think time",
-            "Average delay between a buyer's read and its write.",
-            "ms",
-            [0, 1_000, 20],
-        ),
-        setting(
-            LOCK_TIMEOUT_SETTING,
-            "Lock timeout",
-            "How long a buyer waits for one lock holder before PostgreSQL returns an error. Behind several \
-             holders, the total wait can be longer. Pausing a live run does not stop this timer.",
-            "ms",
-            [1, 1_000, 10],
-        ),
-        named(
-            OPENED_SETTING,
-            "Single-write transactions",
-            "How a write outside a larger transaction runs. Autocommit is one step. Explicit BEGIN and \
-             COMMIT are separate steps that you can interleave, and the lock is held until the commit.",
-            &[("one-step", "Autocommit"), ("opened", "Explicit BEGIN and COMMIT")],
-        ),
+        setting("buyers", "Buyers")
+            .help("Number of concurrent buyers, each with its own connection.")
+            .range(1..=64, "buyers")
+            .default(2),
+        setting("purchases", "Purchases each")
+            .help("Purchases that each buyer makes, one after another.")
+            .range(1..=1_000, "purchases")
+            .default(1),
+        setting("products", "Products")
+            .help("Number of products. Fewer products mean more contention.")
+            .range(1..=100, "products")
+            .default(1),
+        setting("quantity", "Units in stock")
+            .help("Initial stock of each product.")
+            .range(1..=1_000_000, "units")
+            .default(1),
+        setting("think_ms", "Think time")
+            .help("Average delay between a buyer's read and its write.")
+            .range(0..=1_000, "ms")
+            .default(20),
+        setting(LOCK_TIMEOUT_SETTING, "Lock timeout")
+            .help(
+                "How long a buyer waits for one lock holder before PostgreSQL returns an error. Behind \
+                 several holders, the total wait can be longer. Pausing a live run does not stop this timer.",
+            )
+            .range(1..=1_000, "ms")
+            .default(10),
+        setting(OPENED_SETTING, "Single-write transactions")
+            .help(
+                "How a write outside a larger transaction runs. Autocommit is one step. Explicit BEGIN and \
+                 COMMIT are separate steps that you can interleave, and the lock is held until the commit.",
+            )
+            .options(&[("one-step", "Autocommit"), ("opened", "Explicit BEGIN and COMMIT")]),
     ]
 }
 
 /// The fault parameters.
 fn fault_settings() -> Vec<Setting> {
     vec![
-        setting(
-            "outsider",
-            "Unprotected writer",
-            "Adds a buyer that reads and writes without the strategy's protection.",
-            "unprotected writers",
-            [0, 1, 0],
-        ),
-        setting(
-            "lease_ms",
-            "Lease duration",
-            "The lifetime of a distributed lock. A process pause lasts twice as long. The lease table never \
-             renews a lease. With ZooKeeper and Raft, the client renews it and loses it after this much \
-             silence (at least a second in a live run).",
-            "ms",
-            [20, 10_000, 200],
-        ),
-        setting(
-            "pauses",
-            "Process pause rate",
-            "Chance that a process pauses before a step for two lease durations, without noticing. The seed \
-             picks the steps, at most three per process.",
-            "%",
-            [0, 100, 0],
-        ),
-        setting(
-            "crashes",
-            "Crash rate",
-            "Chance that a process crashes before a step and restarts.",
-            "%",
-            [0, 50, 0],
-        ),
+        setting("outsider", "Unprotected writer")
+            .help("Adds a buyer that reads and writes without the strategy's protection.")
+            .range(0..=1, "unprotected writers")
+            .default(0),
+        setting("lease_ms", "Lease duration")
+            .help(
+                "The lifetime of a distributed lock. A process pause lasts twice as long. The lease table \
+                 never renews a lease. With ZooKeeper and Raft, the client renews it and loses it after this \
+                 much silence (at least a second in a live run).",
+            )
+            .range(20..=10_000, "ms")
+            .default(200),
+        setting("pauses", "Process pause rate")
+            .help(
+                "Chance that a process pauses before a step for two lease durations, without noticing. The \
+                 seed picks the steps, at most three per process.",
+            )
+            .range(0..=100, "%")
+            .default(0),
+        setting("crashes", "Crash rate")
+            .help("Chance that a process crashes before a step and restarts.")
+            .range(0..=50, "%")
+            .default(0),
     ]
 }
 
 /// The parameters of the single-writer strategies.
 fn single_writer_settings() -> Vec<Setting> {
     vec![
-        setting(
-            "consumers",
-            "Command consumers",
-            "Number of consumers that execute the buyers' commands. Single-writer strategies only.",
-            "consumers",
-            [1, 8, 2],
-        ),
-        setting(
-            "partitions",
-            "Partitions",
-            "Number of partitions for the commands. Single-writer strategies only.",
-            "partitions",
-            [1, 16, 2],
-        ),
+        setting("consumers", "Command consumers")
+            .help("Number of consumers that execute the buyers' commands. Single-writer strategies only.")
+            .range(1..=8, "consumers")
+            .default(2),
+        setting("partitions", "Partitions")
+            .help("Number of partitions for the commands. Single-writer strategies only.")
+            .range(1..=16, "partitions")
+            .default(2),
         acting::ack_timeout(),
-        setting(
-            "rebalance",
-            "Rebalance",
-            "Reassign a partition to the next consumer when its owner is silent for the ack timeout. Single-writer strategies only.",
-            "",
-            [0, 1, 0],
-        ),
+        setting("rebalance", "Rebalance")
+            .help(
+                "Reassign a partition to the next consumer when its owner is silent for the ack timeout. \
+                 Single-writer strategies only.",
+            )
+            .off_by_default(),
     ]
 }
 

@@ -12,7 +12,7 @@ use model::spec::names::ACCOUNTS;
 use model::spec::settings::ORDERS;
 use smol_str::format_smolstr;
 
-use super::{About, Actor, ActorTask, Role, SETUP, Scenario, named, setting};
+use super::{About, Actor, ActorTask, Role, SETUP, Scenario, setting};
 use crate::Error;
 use crate::context::{ActorContext, Halt, Transfer};
 use crate::strategies::{Play, Strategy};
@@ -60,57 +60,39 @@ fn about() -> About {
 
 fn settings() -> Vec<Setting> {
     vec![
-        setting(
-            "tellers",
-            "Tellers",
-            "Number of concurrent tellers, each with its own connection.",
-            "tellers",
-            [1, 64, 2],
-        ),
-        setting(
-            "transfers",
-            "Transfers each",
-            "Transfers that each teller makes, one after another.",
-            "transfers",
-            [1, 1_000, 1],
-        ),
+        setting("tellers", "Tellers")
+            .help("Number of concurrent tellers, each with its own connection.")
+            .range(1..=64, "tellers")
+            .default(2),
+        setting("transfers", "Transfers each")
+            .help("Transfers that each teller makes, one after another.")
+            .range(1..=1_000, "transfers")
+            .default(1),
         pattern(),
-        setting(
-            "pairs",
-            "Two-account customers",
-            "Number of customers with accounts a and b.",
-            "customers",
-            [1, 20, 1],
-        ),
-        setting(
-            "singles",
-            "One-account customers",
-            "Number of customers with a single account.",
-            "customers",
-            [2, 100, 2],
-        ),
-        setting(
-            "balance",
-            "Initial balance",
-            "The balance of each account at the start.",
-            "units",
-            [2, 1_000_000, 100],
-        ),
-        setting(
-            "think_ms",
-            "Think time",
-            "Average delay between a teller's reads and its writes.",
-            "ms",
-            [0, 1_000, 0],
-        ),
-        setting(
-            "outsider",
-            "Unprotected writer",
-            "Adds a teller that reads and writes without the strategy's protection.",
-            "unprotected writers",
-            [0, 1, 0],
-        ),
-        setting("crashes", "Crash rate", "Chance that a teller crashes before a step.", "%", [0, 50, 0]),
+        setting("pairs", "Two-account customers")
+            .help("Number of customers with accounts a and b.")
+            .range(1..=20, "customers")
+            .default(1),
+        setting("singles", "One-account customers")
+            .help("Number of customers with a single account.")
+            .range(2..=100, "customers")
+            .default(2),
+        setting("balance", "Initial balance")
+            .help("The balance of each account at the start.")
+            .range(2..=1_000_000, "units")
+            .default(100),
+        setting("think_ms", "Think time")
+            .help("Average delay between a teller's reads and its writes.")
+            .range(0..=1_000, "ms")
+            .default(0),
+        setting("outsider", "Unprotected writer")
+            .help("Adds a teller that reads and writes without the strategy's protection.")
+            .range(0..=1, "unprotected writers")
+            .default(0),
+        setting("crashes", "Crash rate")
+            .help("Chance that a teller crashes before a step.")
+            .range(0..=50, "%")
+            .default(0),
     ]
 }
 
@@ -124,7 +106,7 @@ fn pattern() -> Setting {
         ("single", "All from one account"),
         ("crossing", "In opposite directions"),
     ];
-    Setting { default: JOINT, ..named(ORDERS, "Transfer pattern", help, &patterns) }
+    Setting { default: JOINT, ..setting(ORDERS, "Transfer pattern").help(help).options(&patterns) }
 }
 
 fn rows(spec: &Spec) -> Vec<CounterRow> {
