@@ -2,4 +2,4 @@
 
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|text: &str| service_fuzz::read_file(text));
+libfuzzer_sys::fuzz_target!(|text: &str| service_test_fuzz::read_file(text));

@@ -2,4 +2,4 @@
 
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|stream: &[u8]| service_fuzz::read_frames(stream));
+libfuzzer_sys::fuzz_target!(|stream: &[u8]| service_test_fuzz::read_frames(stream));

@@ -1,13 +1,13 @@
-//! Compiles the two parsers of `service` alone. They are private there, and the rest would take minutes to instrument.
+//! Compiles the two parsers of `service-test` alone. They are private there, and the rest would take minutes to instrument.
 
 #![expect(dead_code, unused_imports, reason = "the targets only parse")]
 
-// They take only these few items from `script`.
-extern crate self as script;
+// They take only these few items from `sql-check`.
+extern crate self as sql_check;
 pub use check_report::{ScriptError, ScriptError as Failure, text};
 
 mod external {
-    /// Leaves SQL as it is, because the targets of `script` cover its tokenizer.
+    /// Leaves SQL as it is, because the targets of `sql-check` cover its tokenizer.
     pub fn plain_spaces(sql: &str) -> String {
         sql.to_owned()
     }
