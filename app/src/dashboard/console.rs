@@ -1,21 +1,20 @@
-//! Lays out the console: a running shop with triggers, protections, results, charts and an audit.
+//! Lays out the console: a running shop with its flow, a card for each subject, and an audit.
 
 mod cards;
-mod chart;
 mod curve;
 mod flow;
 mod head;
 mod integrity;
 mod interrupted;
 mod manual;
-mod metrics;
-mod more;
 mod offer;
 mod race;
 mod result;
+mod sliders;
 mod stage;
 mod switches;
-mod tips;
+mod tables;
+mod toolbar;
 mod tour;
 mod triggers;
 mod verdict;
@@ -25,10 +24,8 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 use model::journal::wire::ViewState;
-use model::shop::Metric;
 use model::spec::catalog::EngineCard;
 
-use self::result::ResultCard;
 use super::dialogs::costs::Costs;
 use super::dialogs::{rows, settings, steps, why};
 use super::scene::race::RaceControl;
@@ -37,7 +34,7 @@ use super::state::Shop;
 use super::{PAGE, banners, sale, scene, testids};
 use crate::frame::keys;
 use crate::labs::state::draft::{PRESENT_KEY, encode};
-use crate::platform::reactive::{flag, piece, text};
+use crate::platform::reactive::{flag, piece_when, text};
 use crate::routes::{address, following};
 
 /// Renders the console. `has_settings` says whether the address names protections or traffic.
@@ -70,19 +67,10 @@ pub fn page(shop: Shop, engines: Vec<EngineCard>, has_settings: bool) -> AnyView
                 {stage::diagram(shop, control)}
                 {cards::row(shop, control)}
             </div>
-            {head::tools(shop, costs)}
-            {more::panel(shop)}
-            {scene::list::invitation(shop.status)}
-            {tips::tips(shop)}
-            <div class="dash-bottom" class:has-sale=flag(move || shows_sale.get())>
-                <ResultCard shop />
-                {piece(move || {
-                    let shows_sale = shows_sale.get();
-                    untrack(|| if shows_sale { sale::panel(shop) } else { chart::panel(shop.measurements) })
-                })}
-                {metrics::tiles(shop.measurements, cards::other_metrics())}
-                {integrity::panel(shop)}
-            </div>
+            {toolbar::show(shop, costs)}
+            {piece_when(move || shows_sale.get(), move || untrack(|| sale::panel(shop)))}
+            {result::show(shop)}
+            {integrity::panels(shop)}
             {settings::footer(shop.connection)}
             {settings::dialog(shop, engines)}
             {why::dialog(shop)}
@@ -114,7 +102,7 @@ fn keep_address(shop: Shop) {
     address::keep_updated(Arc::new(pairs), Arc::new(Vec::new));
 }
 
-/// Followers get the shop, the selected tile (as `picked`) and `shown`: 0 while the page is frozen, or else the
+/// Followers get the shop, and `shown`: 0 while the page is frozen, or else the
 /// sentence at which the scene is paused, from 1.
 fn sync_followers(shop: Shop) {
     let player = shop.playlist.player;
@@ -124,19 +112,13 @@ fn sync_followers(shop: Shop) {
         if shop.layout.wants_sale.get() {
             pairs.push((SALE_KEY.to_owned(), "1".to_owned()));
         }
-        let picked = Some(shop.measurements.metric.get() as u64 + 1);
         // The end of a scene comes after its last sentence.
         let sentence = || player.sentence() as u64 + 1 + u64::from(player.has_ended());
         let shown =
             if shop.measurements.is_frozen.get() { Some(0) } else { player.is_paused().then(sentence) };
-        Some(([PAGE, &encode(&pairs)].concat(), ViewState { picked, shown, ..ViewState::default() }))
+        Some(([PAGE, &encode(&pairs)].concat(), ViewState { shown, ..ViewState::default() }))
     });
     following::follow_presenter(move |look| {
-        if let Some(metric) =
-            Metric::ALL.iter().copied().find(|metric| Some(*metric as u64 + 1) == look.picked)
-        {
-            shop.measurements.pick(metric);
-        }
         shop.measurements.freeze(look.shown == Some(0));
         match look.shown {
             None => player.pause(false),

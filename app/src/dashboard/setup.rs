@@ -1,10 +1,8 @@
 //! Reads a shop's settings from the page's address and writes them back.
 
-use std::ops::RangeInclusive;
-
 use model::shop::{
-    Engines, ORDERS_PER_S, Ordering, PAYMENT_CHECK_MS, Patch, Protection, Protections, ProtectionsPatch,
-    RELAY_LIMIT_PER_S, REPLICAS, Settings, Status, Stock, Traffic,
+    Engines, Ordering, Patch, Protection, Protections, ProtectionsPatch, Setting, Settings, Status, Stock,
+    Traffic, TrafficPatch,
 };
 
 use super::text;
@@ -22,10 +20,6 @@ pub const SHOP_KEY: &str = "system";
 pub const SALE_KEY: &str = "sale";
 /// Opens the customer's view.
 pub const BUY_KEY: &str = "buy";
-pub const ORDERS_KEY: &str = "orders_per_s";
-const PAYMENT_KEY: &str = "payment_check_ms";
-const RELAY_KEY: &str = "relay_limit_per_s";
-const REPLICAS_KEY: &str = "replicas";
 pub const RANDOM_FAULTS_KEY: &str = "random_faults";
 /// The keys of the engines, which are also their ports in the catalog.
 pub const PORTS: [&str; 3] = ["store", "broker", "locks"];
@@ -51,14 +45,16 @@ impl Setup {
 
     /// The patch that gives a running shop these protections and this traffic.
     pub fn patch(&self) -> Patch {
-        let mut patch = Patch::from(self.protections);
-        patch.traffic.orders_per_s = Some(self.traffic.orders_per_s);
-        patch.traffic.automatic = Some(self.traffic.automatic);
-        patch.traffic.payment_check_ms = Some(self.traffic.payment_check_ms);
-        patch.traffic.relay_limit_per_s = Some(self.traffic.relay_limit_per_s);
-        patch.traffic.replicas = Some(self.traffic.replicas);
-        patch.traffic.random_faults = Some(self.traffic.random_faults);
-        patch
+        Patch { protections: self.protections.into(), traffic: self.traffic.into() }
+    }
+
+    /// These settings with a patch applied.
+    pub fn with(self, patch: &Patch) -> Self {
+        Self {
+            protections: self.protections.with(patch.protections),
+            traffic: self.traffic.with(patch.traffic),
+            ..self
+        }
     }
 
     /// The body that creates such a shop.
@@ -98,16 +94,11 @@ impl Setup {
     fn all_pairs(&self) -> Pairs {
         let protections =
             Protection::ALL.iter().map(|key| (key.name(), self.protections.value(*key).to_owned()));
-        let Traffic { orders_per_s, automatic, payment_check_ms, relay_limit_per_s, replicas, .. } =
-            self.traffic;
-        let numbers = [
-            (ORDERS_KEY, (!automatic).then_some(orders_per_s)),
-            (PAYMENT_KEY, Some(payment_check_ms)),
-            (RELAY_KEY, relay_limit_per_s),
-            (REPLICAS_KEY, Some(replicas)),
-            (RANDOM_FAULTS_KEY, Some(self.traffic.random_faults.into())),
-        ];
-        let numbers = numbers.into_iter().filter_map(|(key, number)| Some((key, number?.to_string())));
+        let traffic = self.traffic;
+        let is_chosen = |setting: &&Setting| **setting != Setting::OrdersPerS || !traffic.automatic;
+        let pair = |setting: &Setting| Some((setting.name(), setting.format(traffic.get(*setting)?)));
+        let faults = (RANDOM_FAULTS_KEY, u8::from(traffic.random_faults).to_string());
+        let numbers = Setting::ALL.iter().filter(is_chosen).filter_map(pair).chain([faults]);
         let engines = PORTS.map(|port| (port, self.engine_at(port).to_owned()));
         protections.chain(numbers).chain(engines).map(|(key, value)| (key.to_owned(), value)).collect()
     }
@@ -144,17 +135,20 @@ impl PageRequest {
 
     /// Applies one pair, or returns a description of the valid values.
     fn take(&mut self, key: &str, value: &str) -> Result<(), String> {
-        let number = |range: RangeInclusive<u64>| {
-            value.parse().ok().filter(|number| range.contains(number)).ok_or_else(|| text::number_in(&range))
-        };
         let traffic = &mut self.setup.traffic;
         match key {
-            ORDERS_KEY => (traffic.orders_per_s, traffic.automatic) = (number(ORDERS_PER_S)?, false),
-            PAYMENT_KEY => traffic.payment_check_ms = number(PAYMENT_CHECK_MS)?,
-            RELAY_KEY => traffic.relay_limit_per_s = Some(number(RELAY_LIMIT_PER_S)?),
-            REPLICAS_KEY => traffic.replicas = number(REPLICAS)?,
+            _ if let Some(setting) = Setting::named(key) => {
+                let value = setting.parse(value).ok_or_else(|| setting.expected())?;
+                *traffic = traffic.with(TrafficPatch::default().and(setting, Some(value)));
+                self.has_settings = true;
+            }
             RANDOM_FAULTS_KEY => {
-                traffic.random_faults = value == "true" || value != "false" && number(0..=1)? == 1
+                traffic.random_faults = match value {
+                    "1" | "true" => true,
+                    "0" | "false" => false,
+                    _ => return Err("1 or 0".to_owned()),
+                };
+                self.has_settings = true;
             }
             SCENE_KEY => self.scene = Some(value.to_owned()),
             SALE_KEY => self.wants_sale = value != "0",
@@ -177,8 +171,6 @@ impl PageRequest {
                 self.has_settings = true;
             }
         }
-        self.has_settings |=
-            [ORDERS_KEY, PAYMENT_KEY, RELAY_KEY, REPLICAS_KEY, RANDOM_FAULTS_KEY].contains(&key);
         Ok(())
     }
 }
@@ -211,6 +203,9 @@ mod tests {
             relay_limit_per_s: Some(0),
             replicas: 2,
             random_faults: true,
+            backoff: model::shop::Backoff::Fixed,
+            inbox_keeps_s: Some(5),
+            ..Traffic::DEFAULT
         };
         let mut setup = Setup { protections: Protections::OFF, traffic, ..Setup::default() };
         setup.set_engine("store", "postgres".into());

@@ -29,7 +29,7 @@ use std::sync::Arc;
 use leptos::prelude::*;
 use model::shop::Race;
 
-pub use self::head::{Extras, Verdict, head, step_buttons};
+pub use self::head::{Extras, Verdict, head};
 pub use self::layer::LAYER;
 pub use self::layout::Zone;
 pub use self::player::{Player, change};

@@ -20,9 +20,7 @@ mod surroundings;
 pub(crate) mod tour;
 
 use leptos::prelude::*;
-use model::shop::{
-    Frame, FrameDetails, Lane, Link, Metric, Notice, NoticeKind, Protection, Sample, Status, Trigger,
-};
+use model::shop::{Frame, FrameDetails, Lane, Notice, Sample, Status};
 
 pub use self::commands::Commands;
 pub use self::connection::{Phase, ShopConnection};
@@ -35,7 +33,6 @@ pub use self::status::LiveStatus;
 pub use self::tour::TourProgress;
 use super::setup::PageRequest;
 use crate::dashboard::stage::flow::Flow;
-use crate::platform::reactive::effect;
 
 /// All parts of the page's state. A component takes only the parts that it needs.
 #[derive(Clone, Copy)]
@@ -57,7 +54,6 @@ impl Shop {
         let (connection, status) = (ShopConnection::new(request), LiveStatus::new(request));
         let (measurements, results, tour) =
             (Measurements::new(request.setup.protections), Results::default(), TourProgress::default());
-        chart_new_outages(status, measurements);
         Self {
             connection,
             status,
@@ -98,7 +94,9 @@ impl Shop {
                 self.apply_snapshot(&status, samples, events, *details);
             }
             Frame::Sample { status, details } => self.apply_sample(&status, *details),
-            Frame::Event(notice) => self.apply_notice(notice),
+            Frame::Event(notice) => {
+                self.measurements.add_notice(notice, self.tour.is_running.get_untracked())
+            }
             Frame::Stopped { reason } => self.connection.end(reason),
         }
     }
@@ -145,31 +143,6 @@ impl Shop {
             self.playlist.advance(&details.results);
         }
     }
-
-    fn apply_notice(self, notice: Notice) {
-        if notice.kind == NoticeKind::Trigger
-            && let Some(trigger) = Trigger::named(&notice.name)
-            && let Some(metric) = (trigger.description().metric)(untrack(|| self.status.protections()))
-        {
-            self.measurements.suggest(metric);
-        }
-        self.measurements.add_notice(notice, self.tour.is_running.get_untracked());
-    }
-}
-
-/// Suggests the metric in which an outage shows, whenever one begins.
-fn chart_new_outages(status: LiveStatus, measurements: Measurements) {
-    let mut known = Vec::new();
-    effect(move || {
-        let cut = status.cut_by_user();
-        let has_outbox = untrack(|| status.is_on(Protection::Publishing));
-        match cut.iter().find(|link| !known.contains(*link)) {
-            Some(Link::Broker) if has_outbox => measurements.suggest(Metric::Outbox),
-            Some(_) => measurements.suggest(Metric::Orders),
-            None => {}
-        }
-        known = cut;
-    });
 }
 
 fn lanes(details: &FrameDetails) -> Vec<Lane> {

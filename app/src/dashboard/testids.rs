@@ -1,8 +1,8 @@
 //! Names the dashboard's elements for browser tests.
 //!
-//! Triggers are `trigger-KIND` or `trigger-KIND-TARGET`, switches `protection-KEY`, tiles `tile-NAME`, the stage's parts
+//! Triggers are `trigger-KIND` or `trigger-KIND-TARGET`, switches `protection-KEY`, settings `setting-KEY`, the stage's parts
 //! `node-NAME`, tables `table-NAME`, the audit's totals `anomalies-KIND` and engine choices `engine-PORT`. The cards are
-//! `card-NAME`, each with its `curve-NAME` and `damage-NAME`.
+//! `card-NAME`, each with its `curve-NAME`, `cost-NAME` and `damage-NAME`.
 
 pub const DASHBOARD: &str = "dashboard";
 pub const STATUS: &str = "system-status";
@@ -36,8 +36,6 @@ pub const HOLD_RELEASE: &str = "hold-release";
 pub const REPLAY: &str = "stage-replay";
 pub const STEPS: &str = "stage-steps";
 pub const STEPS_DIALOG: &str = "steps-dialog";
-pub const CHART: &str = "chart";
-pub const CHART_SPAN: &str = "chart-span";
 pub const RESULT: &str = "result";
 pub const RESULT_OFF: &str = "result-off";
 pub const RESULT_ON: &str = "result-on";
@@ -56,9 +54,6 @@ pub const FILTER_ORDER: &str = "rows-order";
 pub const FILTER_PRODUCT: &str = "rows-product";
 pub const FILTER_WRONG: &str = "rows-wrong";
 pub const ROWS_REDRIVE: &str = "rows-redrive";
-pub const TIP: &str = "tip";
-pub const TIP_ACTION: &str = "tip-action";
-pub const TIP_DISMISS: &str = "tip-dismiss";
 pub const CURL: &str = "curl";
 pub const COPY: &str = "curl-copy";
 pub const SALE_OPEN: &str = "sale-open";

@@ -19,7 +19,6 @@ pub(crate) const TITLE: &str = "Dashboard";
 pub(crate) const NO_SCRIPT: &str = "The dashboard needs JavaScript to start a shop and follow it.";
 
 pub(crate) const RESET: &str = "Reset";
-pub(crate) const SETTINGS: &str = "Settings";
 pub(crate) const CLOSE: &str = "Close";
 pub(crate) const DISMISS: &str = "Dismiss";
 pub(crate) const LOADING: &str = "Loading\u{2026}";
@@ -63,11 +62,6 @@ pub(crate) fn ignored(key: &str, value: &str, expected: &str) -> String {
 /// Describes the valid values of a number.
 pub(crate) fn number_in(range: &RangeInclusive<u64>) -> String {
     format!("a whole number from {} to {}", range.start(), range.end())
-}
-
-/// The label of a duration in a select.
-pub(crate) fn milliseconds(value: &str) -> String {
-    format!("{value} ms")
 }
 
 /// Whether the shop runs on Kafka or RabbitMQ.

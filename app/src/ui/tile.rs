@@ -2,18 +2,10 @@
 
 use leptos::prelude::*;
 
-use crate::platform::reactive::{Live, press, text};
+use crate::platform::reactive::{Live, text};
 
 /// The height of a sparkline in its own units.
 const HEIGHT: f64 = 100.0;
-
-/// Makes a tile one of several that can be selected.
-pub struct Selectable {
-    /// Whether this tile is the selected one.
-    pub is_selected: Live<bool>,
-    /// Called when it is pressed.
-    pub select: Callback<()>,
-}
 
 /// A label, a value and a sparkline. Put tiles in an element of the class `tiles` to lay them out.
 #[component]
@@ -30,31 +22,20 @@ pub fn Tile(
     /// A few words beside the value.
     #[prop(optional)]
     detail: Option<Live<String>>,
-    /// Turns the tile into a button.
-    #[prop(optional)]
-    selectable: Option<Selectable>,
 ) -> impl IntoView {
     let line = Memo::new(move |_| sparkline(&series()));
-    let content = view! {
-        <span class="tile-label">{label}</span>
-        <span class="tile-numbers">
-            <span class="tile-value" data-testid=format!("{testid}-value")>{value}</span>
-            <span class="tile-detail">{detail}</span>
-        </span>
-        <svg class="sparkline" viewBox="0 -4 1000 108" preserveAspectRatio="none" aria-hidden="true">
-            <path class="sparkline-area" d=text(move || format!("M0,{HEIGHT}L{} 1000,{HEIGHT}", line.get()))></path>
-            <polyline points=text(move || line.get())></polyline>
-        </svg>
-    }
-    .into_any();
-    let Some(Selectable { is_selected, select }) = selectable else {
-        return view! { <div class="tile" data-testid=testid>{content}</div> }.into_any();
-    };
-    let pressed = text(move || is_selected().to_string());
     view! {
-        <button type="button" class="tile" data-testid=testid aria-pressed=pressed on:click=press(move || select.run(()))>
-            {content}
-        </button>
+        <div class="tile" data-testid=testid.clone()>
+            <span class="tile-label">{label}</span>
+            <span class="tile-numbers">
+                <span class="tile-value" data-testid=format!("{testid}-value")>{value}</span>
+                <span class="tile-detail">{detail}</span>
+            </span>
+            <svg class="sparkline" viewBox="0 -4 1000 108" preserveAspectRatio="none" aria-hidden="true">
+                <path class="sparkline-area" d=text(move || format!("M0,{HEIGHT}L{} 1000,{HEIGHT}", line.get()))></path>
+                <polyline points=text(move || line.get())></polyline>
+            </svg>
+        </div>
     }
     .into_any()
 }

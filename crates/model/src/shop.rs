@@ -35,8 +35,8 @@ pub use play::{CodeLine, Listing, PlayState, ScenePlay, SceneRequest};
 pub use race::{Buyer, BuyerState, BuyerStep, Race, RaceEvent};
 pub use report::{
     Anomalies, AnomalyKind, BUFFER, CARRIER, COMPENSATIONS, Counters, Down, EngineNames, Evidence, Frame,
-    Gauges, LEASES, Latency, Metric, Notice, NoticeKind, RANDOM_CUT, RANDOM_FAULTS, RANDOM_RESTORE, Rows,
-    Sale, Sample, State, Status, TABLE_ROWS_MAX, TABLES,
+    Gauges, LEASES, Latency, Notice, NoticeKind, RANDOM_CUT, RANDOM_FAULTS, RANDOM_RESTORE, Rows, Sale,
+    Sample, State, Status, TABLE_ROWS_MAX, TABLES,
 };
 pub use result::{
     Accepted, ActionResult, AuditSummary, DEAD_LETTERS, Finding, Fix, FrameDetails, MarkedRows,

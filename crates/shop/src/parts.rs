@@ -164,7 +164,6 @@ impl Parts {
             limits: resources.limits,
             engines: Engines { store, broker, locks },
             switches: resources.switches.clone(),
-            tempo: resources.tempo.clone(),
             feed: resources.feed.clone(),
             journal: Arc::new(Journal::new(recorder.clone(), results.clone(), resources.feed.clone())),
             results,

@@ -9,8 +9,7 @@ use tokio_util::task::TaskTracker;
 
 use super::race::Races;
 use super::{
-    Breakpoints, Feed, Health, Inspector, Journal, Limits, Products, Progress, Results, ShopNetwork,
-    Switches, Tempo,
+    Breakpoints, Feed, Health, Inspector, Journal, Limits, Products, Progress, Results, ShopNetwork, Switches,
 };
 
 /// The handles that several parts share. Only constructors take this; each part keeps the handles that it needs.
@@ -19,7 +18,6 @@ pub(crate) struct Wiring {
     pub limits: Limits,
     pub engines: Engines,
     pub switches: Arc<Switches>,
-    pub tempo: Arc<Tempo>,
     pub feed: Arc<Feed>,
     pub journal: Arc<Journal>,
     pub results: Arc<Results>,

@@ -6,7 +6,7 @@ use axum::extract::Query;
 use axum::http::Uri;
 use model::shop::incidents::{self, CASE_KEY, Incident, SEED_KEY, Seed};
 use model::shop::scenes::SceneSpec;
-use model::shop::{ORDERS_PER_S, Protection, Protections, ProtectionsPatch, REPLICAS, SHOP_BROKER_PORT};
+use model::shop::{Protection, Protections, ProtectionsPatch, SHOP_BROKER_PORT, Setting};
 use model::spec::Spec;
 use model::spec::catalog::{Catalog, EngineCard};
 use model::spec::query::workbench_address;
@@ -170,9 +170,9 @@ fn check_dashboard(link: &str, catalog: &Catalog) -> Result<(), String> {
                 let (off, on) = (Protections::OFF.value(protection), Protections::ON.value(protection));
                 return wrong(format!("a setting of that protection, such as {off} or {on}"));
             }
-        } else if key == "orders_per_s" {
-            if !value.parse::<u64>().is_ok_and(|rate| ORDERS_PER_S.contains(&rate)) {
-                return wrong(format!("a whole number from 0 to {}", ORDERS_PER_S.end()));
+        } else if let Some(setting) = Setting::named(key) {
+            if setting.parse(value).is_none() {
+                return wrong(setting.expected());
             }
         } else if key == "scene" {
             if !value.is_empty() && SceneSpec::named(value).is_none() {
@@ -180,10 +180,6 @@ fn check_dashboard(link: &str, catalog: &Catalog) -> Result<(), String> {
                     "one of {}",
                     Vec::from_iter(SceneSpec::all().map(|scene| scene.name)).join(", ")
                 ));
-            }
-        } else if key == "replicas" {
-            if !value.parse::<u64>().is_ok_and(|replicas| REPLICAS.contains(&replicas)) {
-                return wrong(format!("a whole number from 1 to {}", REPLICAS.end()));
             }
         } else if ["store", "broker", "locks"].contains(&key.as_str()) {
             let shop_brokers = catalog.engines_of(SHOP_BROKER_PORT).filter(|_| key == "broker");

@@ -1,27 +1,25 @@
 //! Shows the console's four cards. In each, a cause, its protection, its curve and its damage stand together.
+//! Below the first screen, a card goes on with its cost, its settings, and its other triggers and switches.
 //!
-//! The style is `style/pages/dashboard-cards.css`.
+//! The style is in `style/pages/dashboard-cards.css` and `dashboard-settings.css`.
 
+mod cost;
 mod graph;
+mod hints;
 mod list;
 
 use leptos::prelude::*;
 use model::shop::scenes::SceneSpec;
-use model::shop::{Metric, Protection, Stock};
+use model::shop::{Protection, Stock};
 
 use self::list::{CARDS, ConsoleCard, Figure};
-use super::{manual, metrics, race, switches, triggers};
+use super::{manual, race, switches, triggers};
 use crate::dashboard::scene::race::RaceControl;
 use crate::dashboard::scene_link::scene_address;
 use crate::dashboard::stage::triggers::{Concern, Group};
 use crate::dashboard::state::{LiveStatus, Measurements, Shop};
 use crate::dashboard::text::{cards, number, protections};
-use crate::platform::reactive::{Each, attribute, flag, press, text};
-
-/// The metrics whose tiles are in no card.
-pub fn other_metrics() -> impl Iterator<Item = Metric> {
-    Metric::ALL.iter().copied().filter(|metric| CARDS.iter().all(|card| !card.metrics.contains(metric)))
-}
+use crate::platform::reactive::{Each, attribute, flag, text};
 
 /// Renders all cards.
 pub fn row(shop: Shop, control: RaceControl) -> AnyView {
@@ -51,7 +49,7 @@ pub fn summary(shop: Shop) -> AnyView {
 }
 
 fn show(shop: Shop, control: RaceControl, card: &'static ConsoleCard) -> AnyView {
-    let Shop { connection, status, measurements, results, commands, .. } = shop;
+    let Shop { status, measurements, commands, .. } = shop;
     let count = move || measurements.damage.get().count(card.anomalies);
     let chapter =
         move || Some(scene_address(SceneSpec::named(card.scene)?, status.setup.get().engine_pairs()));
@@ -61,29 +59,28 @@ fn show(shop: Shop, control: RaceControl, card: &'static ConsoleCard) -> AnyView
         Concern::Outbox | Concern::Duplicates => None,
     };
     let switch = |protection: &Protection| switches::switch(status, measurements, commands, *protection);
+    let buffer =
+        (card.concern == Concern::Ordering).then(|| switches::buffer(status, measurements, commands));
     let buttons = |group| triggers::group(status, measurements, commands, group);
-    let rates = card
-        .metrics
-        .iter()
-        .filter(|metric| card.figures.iter().all(|figure| figure.metric != Some(**metric)));
     view! {
-        <section class="console-card" class:is-damaged=flag(move || count() > 0) aria-label=card.title data-testid=format!("card-{}", card.name)>
-            <div class="panel">
+        <section class="console-card panel" class:is-damaged=flag(move || count() > 0) aria-label=card.title data-testid=format!("card-{}", card.name)>
+            <div class="console-top">
                 <header>
                     <h2><a href=attribute(chapter) title="Open the scenes that explain this">{card.title}</a></h2>
                     <p class="console-damage" data-testid=format!("damage-{}", card.name) data-count=text(move || count().to_string())>
                         {text(move || cards::damage(&measurements.damage.get().open, card.anomalies).join(", "))}
                     </p>
                 </header>
-                {graph::show(connection, status, measurements, results, card)}
+                {graph::protection(shop, card)}
                 <div class="console-numbers">{card.figures.iter().map(|it| figure(status, measurements, it)).each()}</div>
                 <div class="console-controls is-triggers">{buttons(Group::Card(card.concern))}{hold}</div>
                 <div class="console-controls is-switches">{switch(&card.protections[0])}{warning(status, measurements, card)}</div>
             </div>
-            <div class="console-controls console-foot">
-                {buttons(Group::CardFoot(card.concern))}
-                {card.protections[1..].iter().map(switch).each()}
-                {rates.map(|metric| tile(measurements, *metric)).each()}
+            <div class="console-foot">
+                {cost::show(shop, card)}
+                {cost::settings(shop, card)}
+                <div class="console-controls">{buttons(Group::Below(card.concern))}</div>
+                <div class="console-controls">{card.protections[1..].iter().map(switch).each()}{buffer}</div>
             </div>
         </section>
     }
@@ -99,36 +96,15 @@ fn reading(
 }
 
 fn figure(status: LiveStatus, measurements: Measurements, figure: &'static Figure) -> AnyView {
-    if let Some(metric) = figure.metric {
-        return tile(measurements, metric);
-    }
     let reading = reading(status, measurements, figure);
     view! {
         <p class="console-figure" hidden=flag(move || reading.get() == (0, cards::BUFFERED))>
-            <b>{text(move || number(reading.get().0 as f64))}</b>" "{text(move || reading.get().1)}
-        </p>
-    }
-    .into_any()
-}
-
-/// Renders a live number, which also chooses the large chart.
-fn tile(measurements: Measurements, metric: Metric) -> AnyView {
-    let reading = metrics::reading(measurements, metric);
-    let age = (metric == Metric::Outbox).then(|| view! { " "<small>{text(move || reading.get().1)}</small> });
-    view! {
-        <button
-            type="button"
-            class="console-figure"
-            title="Show in the large chart below"
-            data-testid=format!("tile-{}", metric.name())
-            aria-pressed=text(move || (measurements.metric.get() == metric).to_string())
-            on:click=press(move || measurements.pick(metric))
-        >
-            <b data-testid=format!("tile-{}-value", metric.name())>{text(move || reading.get().0)}</b>
+            <b data-testid=figure.testid>{text(move || number(reading.get().0 as f64))}</b>
             " "
-            <span>{unit(metric)}</span>
-            {age}
-        </button>
+            {text(move || reading.get().1)}
+            " "
+            <small>{text(move || measurements.sample.with(figure.note))}</small>
+        </p>
     }
     .into_any()
 }
@@ -137,24 +113,17 @@ fn tile(measurements: Measurements, metric: Metric) -> AnyView {
 fn warning(status: LiveStatus, measurements: Measurements, card: &'static ConsoleCard) -> AnyView {
     let sentence = move || {
         let protection = card.protections.iter().copied().find(|protection| !status.is_safe(*protection))?;
+        if let (Protection::Dedup, true, Some(keeps_s)) =
+            (protection, status.is_on(protection), status.traffic().inbox_keeps_s)
+        {
+            return Some(protections::retention(keeps_s));
+        }
         let now_ms = measurements.sample.with(|sample| sample.at_ms);
         let since_ms = measurements.notices.with(|notices| notices.switched_ms(protection));
         let duration_ms = since_ms.map(|ms| now_ms.saturating_sub(ms));
         Some(unprotected(protection, status.protections().stock, duration_ms))
     };
     view! { <p class="console-warning">{text(move || sentence().unwrap_or_default())}</p> }.into_any()
-}
-
-/// The words after a card's number.
-const fn unit(metric: Metric) -> &'static str {
-    match metric {
-        Metric::Conflicts => "conflicts/s",
-        Metric::Retries => "retries/s",
-        Metric::Outbox => cards::UNSENT,
-        Metric::Stale => cards::LATE_IGNORED,
-        Metric::Duplicates => cards::DROPPED,
-        _ => metric.name(),
-    }
 }
 
 /// The word below a number of anomalies.

@@ -1,16 +1,21 @@
-//! Draws a rolling curve with its markers, for the cards and the large chart.
+//! Draws a rolling curve with its markers, and shows its value under the pointer.
 
 use std::fmt::Write;
 
 use leptos::prelude::*;
-use model::shop::{NoticeKind, RANDOM_RESTORE};
+use model::shop::RANDOM_RESTORE;
 
 use crate::dashboard::state::Measurements;
-use crate::dashboard::state::history::Series;
+use crate::dashboard::state::history::{KEPT_MS, Series};
 use crate::dashboard::state::notices::Marker;
+use crate::dashboard::text::number;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, piece, text};
 
+/// The time that a curve shows.
+pub const SPAN_MS: u64 = KEPT_MS;
+/// The time that one point of a curve covers.
+const PERIOD_MS: u64 = 1_000;
 /// The width and height of the plot in its own units.
 const SIZE: i64 = 10_000;
 /// The rows of labels above the plot. The style sheet leaves room for them.
@@ -57,7 +62,8 @@ pub struct Plot {
     second: Paths,
     damage: Paths,
     now_ms: u64,
-    span_ms: u64,
+    /// The points of the first series.
+    readings: Vec<Reading>,
     /// The value at the top edge.
     pub top: f64,
     /// The highest value of the first series.
@@ -65,22 +71,23 @@ pub struct Plot {
 }
 
 impl Plot {
-    /// Plots the last `span_ms`, with one point for each `period_ms` (tracked).
-    pub fn of(measurements: Measurements, lines: Lines, span_ms: u64, period_ms: u64) -> Self {
+    /// Plots the last minute (tracked).
+    pub fn of(measurements: Measurements, lines: Lines) -> Self {
         measurements.with_history(|history, now_ms| {
             let read =
-                |series| peaks(history.between(series, now_ms.saturating_sub(span_ms), now_ms), period_ms);
+                |series| peaks(history.between(series, now_ms.saturating_sub(SPAN_MS), now_ms), PERIOD_MS);
             let [first, second, damage] = [Some(lines.first), lines.second, lines.damage]
                 .map(|series| series.map(read).unwrap_or_default());
             let peak_of = |readings: &[Reading]| readings.iter().map(|it| it.value).fold(0.0, f64::max);
             let peak = peak_of(&first);
             let top = round_top(peak.max(peak_of(&second)).max(peak_of(&damage)));
-            let frame = Self { now_ms, span_ms, top, peak, ..Self::default() };
+            let frame = Self { now_ms, top, peak, ..Self::default() };
             Self {
                 first: frame.paths(&first, is_continuous),
                 second: frame.paths(&second, is_continuous),
                 damage: frame
                     .paths(&damage, |one, next| is_continuous(one, next) && one.value + next.value > 0.0),
+                readings: first,
                 ..frame
             }
         })
@@ -90,8 +97,15 @@ impl Plot {
         !self.damage.line.is_empty()
     }
 
+    /// The first series' value nearest to this share of the width, unless the curve has a gap there.
+    fn value_at(&self, share: f64) -> Option<f64> {
+        let at_ms = self.now_ms.checked_sub(((1.0 - share) * SPAN_MS as f64) as u64)?;
+        let nearest = self.readings.iter().min_by_key(|reading| reading.at_ms.abs_diff(at_ms))?;
+        (nearest.at_ms.abs_diff(at_ms) <= PERIOD_MS).then_some(nearest.value)
+    }
+
     fn paths(&self, readings: &[Reading], are_joined: fn(&Reading, &Reading) -> bool) -> Paths {
-        let x = |reading: &Reading| SIZE - (self.now_ms - reading.at_ms) as i64 * SIZE / self.span_ms as i64;
+        let x = |reading: &Reading| SIZE - (self.now_ms - reading.at_ms) as i64 * SIZE / SPAN_MS as i64;
         let mut paths = Paths::default();
         for stretch in readings.chunk_by(are_joined).filter(|stretch| stretch.len() > 1) {
             let mut line = String::new();
@@ -114,7 +128,7 @@ fn is_continuous(one: &Reading, next: &Reading) -> bool {
 /// Keeps the highest reading of each period, so that no spike is lost, and the newest reading.
 fn peaks(values: impl Iterator<Item = (u64, f64)>, period_ms: u64) -> Vec<Reading> {
     let (mut kept, mut newest) = (Vec::<Reading>::new(), None);
-    for (at_ms, value) in values {
+    for (at_ms, value) in values.filter(|(_, value)| !value.is_nan()) {
         let reading = Reading { at_ms, value };
         match kept.last_mut().filter(|peak| peak.at_ms / period_ms == at_ms / period_ms) {
             Some(peak) if peak.value <= value => *peak = reading,
@@ -129,13 +143,26 @@ fn peaks(values: impl Iterator<Item = (u64, f64)>, period_ms: u64) -> Vec<Readin
 }
 
 /// Renders a plot. It fills its place, and the markers' labels stand above it.
-pub fn show(plot: Memo<Plot>, markers: Memo<Vec<Marker>>) -> AnyView {
+pub fn show(plot: Memo<Plot>, markers: Memo<Vec<Marker>>, unit: &'static str) -> AnyView {
     let path = |read: fn(&Plot) -> &String| text(move || plot.with(|plot| read(plot).clone()));
-    let span_ms = Memo::new(move |_| plot.with(|plot| plot.span_ms));
     // Markers are placed by the style sheet from their own time and this clock, so they are built only when they change.
-    let clock = move || plot.with(|plot| format!("--now:{};--span:{}", plot.now_ms, plot.span_ms));
+    let clock = move || plot.with(|plot| format!("--now:{};--span:{SPAN_MS}", plot.now_ms));
+    let pointer = RwSignal::new(None);
+    let point_at = move |event: web_sys::PointerEvent| {
+        let width = event_target::<web_sys::Element>(&event).client_width().max(1);
+        pointer.set(Some(f64::from(event.offset_x()) / f64::from(width)));
+    };
+    let reading = move || {
+        let share = pointer.get()?;
+        let value = plot.with(|plot| plot.value_at(share))?;
+        let value = if value < 10.0 && value.fract() > 0.0 { format!("{value:.1}") } else { number(value) };
+        let class = if share < 0.5 { "dash-reading" } else { "dash-reading is-right" };
+        Some(
+            view! { <div class=class style=format!("--at:{share}")><b data-testid="curve-value">{value}{unit}</b></div> },
+        )
+    };
     view! {
-        <div class="dash-plot">
+        <div class="dash-plot" on:pointermove=point_at on:pointerleave=move |_| pointer.set(None)>
             <svg viewBox=format!("0 0 {SIZE} {SIZE}") preserveAspectRatio="none">
                 <path class="is-area" d=path(|plot| &plot.first.area)></path>
                 <path class="is-damage-area" d=path(|plot| &plot.damage.area)></path>
@@ -143,30 +170,27 @@ pub fn show(plot: Memo<Plot>, markers: Memo<Vec<Marker>>) -> AnyView {
                 <path class="is-first" d=path(|plot| &plot.first.line)></path>
                 <path class="is-damage" d=path(|plot| &plot.damage.line)></path>
             </svg>
-            <div class="dash-markers" style=text(clock)>{piece(move || draw_markers(markers.get(), span_ms.get()))}</div>
+            <div class="dash-markers" style=text(clock)>{piece(move || draw_markers(markers.get()))}</div>
+            {piece(reading)}
         </div>
     }
     .into_any()
 }
 
-/// Draws markers that are sorted newest first within their kind.
-fn draw_markers(markers: Vec<Marker>, span_ms: u64) -> Vec<AnyView> {
+/// Draws markers that are sorted newest first.
+fn draw_markers(markers: Vec<Marker>) -> Vec<AnyView> {
     if markers.is_empty() {
         return Vec::new();
     }
     let plot_px = (browser::width().min(PAGE_PX_MAX) * PLOT_SHARE_MIN).max(PLOT_PX_MIN) as u64;
     // The end of a random outage gets no label, which would crowd out those of the user's presses.
-    let (others, labelled): (Vec<_>, Vec<_>) =
-        markers.into_iter().partition(|it| it.kind == NoticeKind::Anomaly || it.name == RANDOM_RESTORE);
-    let ms_per_px = span_ms / plot_px;
+    let (unlabelled, labelled): (Vec<_>, Vec<_>) =
+        markers.into_iter().partition(|it| it.name == RANDOM_RESTORE);
+    let ms_per_px = SPAN_MS / plot_px;
     let rows = label_rows(labelled.iter().map(|it| (it.at_ms, it.label.len() as u64)), ms_per_px);
-    let others = others.into_iter().map(|marker| {
-        let row = (marker.kind == NoticeKind::Anomaly).then_some(0);
-        (marker, row)
-    });
-    let all = labelled.into_iter().zip(rows).chain(others);
+    let all = labelled.into_iter().zip(rows).chain(unlabelled.into_iter().map(|marker| (marker, None)));
     all.map(|(Marker { at_ms, kind, label, .. }, row)| {
-        let room_px = if kind == NoticeKind::Anomaly { 0 } else { label_px(label.len() as u64) + SCALE_PX };
+        let room_px = label_px(label.len() as u64) + SCALE_PX;
         let style = format!("--at:{at_ms};--row:{};--room:{}", row.unwrap_or(0), room_px * ms_per_px);
         view! {
             <div class="dash-marker" data-kind=kind.name() style=style>
@@ -210,9 +234,11 @@ mod tests {
 
     #[test]
     fn missing_samples_leave_a_gap() {
-        let readings = peaks([0, 1_000, 9_000, 10_000].map(|at_ms| (at_ms, 2.0)).into_iter(), 1);
-        let plot = Plot { now_ms: 10_000, span_ms: 10_000, top: 4.0, ..Plot::default() };
-        assert_eq!(plot.paths(&readings, is_continuous).line, "M0,5000L1000,5000M9000,5000L10000,5000");
+        let readings = peaks([0, 1_200, 58_800, 60_000].map(|at_ms| (at_ms, 2.0)).into_iter(), 1);
+        let plot = Plot { now_ms: 60_000, top: 4.0, ..Plot::default() };
+        assert_eq!(plot.paths(&readings, is_continuous).line, "M0,5000L200,5000M9800,5000L10000,5000");
+        let plot = Plot { readings, ..plot };
+        assert_eq!([0.0, 0.5].map(|share| plot.value_at(share)), [Some(2.0), None]);
     }
 
     #[test]

@@ -1,13 +1,14 @@
-//! Lists the anomalies that the audit found, split at the last fix, and below them the other activity.
+//! Lists the anomalies that the audit found, split at the last fix, and the other activity.
 
 use std::sync::Arc;
 
 use leptos::prelude::*;
-use model::shop::{Anomalies, AnomalyKind, DEAD_LETTERS, Finding, Notice, NoticeKind, RowFilter};
+use model::shop::{Anomalies, AnomalyKind, DEAD_LETTERS, Finding, Link, Notice, NoticeKind, RowFilter};
 
+use super::tables;
 use crate::dashboard::dialogs::rows::open as open_rows;
 use crate::dashboard::dialogs::why;
-use crate::dashboard::state::{Dialogs, Measurements, Phase, Shop, ShopConnection};
+use crate::dashboard::state::{Dialogs, Phase, Shop};
 use crate::dashboard::testids;
 use crate::dashboard::text::integrity::{self, WHY, anomaly_count, problems};
 use crate::dashboard::text::{cards, many};
@@ -17,12 +18,17 @@ use crate::ui::icon::{Icon, Sign};
 
 const PROBLEMS: &str = "Wrong rows, newest first";
 const ACTIVITY: &str = "Activity, newest first";
+/// While this many events wait, the audit is too far behind to call the tables right.
+const BACKLOG_MIN: u64 = 250;
 /// Stands in for the list of activity while that is empty.
 const NO_ACTIVITY: &str =
     "Each wrong row will be listed here with its SQL, and so will each fault that a protection stops.";
 
 /// Renders the open damage for the page's head. A press explains the newest finding.
-pub fn verdict(connection: ShopConnection, measurements: Measurements, dialogs: Dialogs) -> AnyView {
+pub fn verdict(Shop { connection, status, measurements, dialogs, .. }: Shop) -> AnyView {
+    // The audit judges an order only after its events. An outage has its own note.
+    let backlog = move || measurements.sample.with(|now| now.gauges.consumer_lag + now.gauges.outbox_depth);
+    let is_behind = move || backlog() >= BACKLOG_MIN && !status.is_down(Link::Broker);
     let open = move || measurements.damage.get().open;
     let newest = move || {
         let is_open = |finding: &&Finding| !finding.is_harmless && open().of(finding.kind) > 0;
@@ -38,6 +44,7 @@ pub fn verdict(connection: ShopConnection, measurements: Measurements, dialogs: 
     let state = Memo::new(move |_| match open() {
         open if open.total() > 0 => ("bad", ask_why(&open)),
         _ if dead_letters() > 0 => ("idle", awaits_redrive(dead_letters())),
+        _ if is_behind() => ("idle", format!("Audit: {} behind", many(backlog(), "event", "events"))),
         _ if connection.phase.get() == Phase::Live => ("good", "Audit: no wrong rows".to_owned()),
         _ => ("idle", "Audit: no data".to_owned()),
     });
@@ -49,8 +56,8 @@ pub fn verdict(connection: ShopConnection, measurements: Measurements, dialogs: 
     .into_any()
 }
 
-/// Renders the audit's verdict, the anomalies, the other activity and the totals.
-pub fn panel(shop: Shop) -> AnyView {
+/// Renders the totals and the tables, and beside them the findings and the other activity.
+pub fn panels(shop: Shop) -> AnyView {
     let anomalies = Memo::new(move |_| shop.measurements.sample.with(|sample| sample.anomalies));
     let damage = shop.measurements.damage;
     let total = |kind: &AnomalyKind| {
@@ -68,7 +75,7 @@ pub fn panel(shop: Shop) -> AnyView {
     let summary = move || {
         let orders = shop.measurements.sample.with(|sample| sample.counters.orders);
         audit.with(|audit| {
-            integrity::since_fix(audit, orders, shop.status.protections(), shop.status.replicas())
+            integrity::since_fix(audit, orders, shop.status.protections(), shop.status.traffic())
         })
     };
     let closed = text(move || damage.with(|damage| closed_text(&damage.repaired, &damage.harmless)));
@@ -80,27 +87,26 @@ pub fn panel(shop: Shop) -> AnyView {
     let key =
         move |seq, is_lit| Row { generation: shop.connection.generation(), seq, is_lit, is_picked: false };
     view! {
-        <section
-            class="dash-integrity panel"
-            class:is-clean=flag(is_clean)
-            aria-labelledby="integrity-title"
-            id=testids::INTEGRITY
-            data-testid=testids::INTEGRITY
-        >
-            <div class="dash-panel-head">
-                <h2 id="integrity-title">"Data integrity"</h2>
-                <span class="dash-status" data-tone=text(move || if is_clean() { "good" } else { "bad" })>
-                    {text(move || audit.with(integrity::status))}
-                </span>
-            </div>
-            <p class="dash-audit quiet" data-testid=testids::AUDIT>{text(summary)}</p>
-            <ul class="dash-totals">{AnomalyKind::ALL.iter().map(total).each()}</ul>
-            <p class="quiet" data-testid=testids::AUDIT_CLOSED>{closed}</p>
-            <div
-                class="dash-lists"
+        <div class="dash-audit-panels" id=testids::INTEGRITY data-testid=testids::INTEGRITY>
+            <section class="dash-integrity panel" class:is-clean=flag(is_clean) aria-labelledby="integrity-title">
+                <div class="dash-panel-head">
+                    <h2 id="integrity-title">"Wrong rows"</h2>
+                    <span class="dash-status" data-tone=text(move || if is_clean() { "good" } else { "bad" })>
+                        {text(move || audit.with(integrity::status))}
+                    </span>
+                </div>
+                <p class="dash-audit quiet" data-testid=testids::AUDIT>{text(summary)}</p>
+                <ul class="dash-totals">{AnomalyKind::ALL.iter().map(total).each()}</ul>
+                <p class="quiet" data-testid=testids::AUDIT_CLOSED>{closed}</p>
+                {tables::show(shop)}
+            </section>
+            <section
+                class="dash-lists panel"
+                aria-labelledby="activity-title"
                 on:pointerenter=move |_| is_pointed_at.set(true)
                 on:pointerleave=move |_| is_pointed_at.set(false)
             >
+                <div class="dash-panel-head"><h2 id="activity-title">"What happened"</h2></div>
                 <ul class="dash-notices dash-problems" aria-label=PROBLEMS data-testid=testids::PROBLEMS>
                     {list(findings, move |it: &Finding| key(it.id, it.is_new), move |it| problem(shop.dialogs, it))}
                 </ul>
@@ -108,9 +114,9 @@ pub fn panel(shop: Shop) -> AnyView {
                 <ul class="dash-notices dash-activity" tabindex="0" aria-label=ACTIVITY data-testid=testids::ACTIVITY>
                     {list(activity, move |it: &Notice| key(it.id, false), notice)}
                 </ul>
-            </div>
+            </section>
             <p class="visually-hidden" aria-live="polite">{text(move || shop.measurements.announcement.get())}</p>
-        </section>
+        </div>
     }
     .into_any()
 }

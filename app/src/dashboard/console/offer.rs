@@ -5,6 +5,7 @@ use model::shop::{Action, PARTITIONS_MAX, Patch};
 
 use super::triggers;
 use crate::dashboard::dialogs::settings;
+use crate::dashboard::setup::Setup;
 use crate::dashboard::state::offer::{Offer, Remedy};
 use crate::dashboard::state::{Commands, Measurements};
 use crate::dashboard::text::DISMISS;
@@ -13,19 +14,27 @@ use crate::platform::browser;
 use crate::platform::reactive::piece;
 use crate::ui::widgets::{self, Button};
 
-fn remedy(
+/// The offer for a trigger that cannot run, even after these patches.
+fn offer(
     measurements: Measurements,
     commands: Commands,
     patches: &[Patch],
     trigger: &Action,
-) -> Option<Remedy> {
-    let setup = commands.expected_setup();
-    let protections = patches.iter().fold(setup.protections, |all, patch| all.with(patch.protections));
-    if let Some(need) = trigger.needs(protections, &setup.engine) {
-        return Some(need.patch().map_or(Remedy::ChooseEngine, Remedy::Switch));
-    }
+) -> Option<Offer> {
+    let setup = patches.iter().fold(commands.expected_setup(), Setup::with);
     let partitions = measurements.sample.with_untracked(|sample| sample.gauges.partition_lag.len() as u64);
-    (*trigger == Action::AddPartition {} && partitions >= PARTITIONS_MAX).then_some(Remedy::Reset)
+    let (remedy, sentence, label) = match trigger.needs(setup.protections, &setup.traffic, &setup.engine) {
+        Some(need) => (
+            need.patch().map_or(Remedy::ChooseEngine, |patch| Remedy::Change(Box::new(patch))),
+            format!("{} needs {}.", stage::triggers::of(trigger).label, need.summary),
+            need.offer,
+        ),
+        None if *trigger == (Action::AddPartition {}) && partitions >= PARTITIONS_MAX => {
+            (Remedy::Reset, no_more_partitions(), "Reset the shop and add one")
+        }
+        None => return None,
+    };
+    Some(Offer { patches: patches.to_vec(), trigger: trigger.clone(), remedy, sentence, label })
 }
 
 /// Queues a trigger if the settings allow it, and otherwise shows the offer.
@@ -40,11 +49,11 @@ pub fn switch_and_send(measurements: Measurements, commands: Commands, patches: 
     }
     // The user's own switches count, and not the tour's.
     commands.end_tour();
-    let Some(remedy) = remedy(measurements, commands, &patches, &trigger) else {
+    let Some(offer) = offer(measurements, commands, &patches, &trigger) else {
         patches.into_iter().for_each(|patch| commands.change(patch));
         return commands.act(trigger);
     };
-    commands.show_offer(Offer { patches, trigger, remedy });
+    commands.show_offer(offer);
     request_animation_frame(|| browser::move_keyboard_focus(testids::OFFER_ACCEPT));
 }
 
@@ -57,10 +66,10 @@ pub fn close(commands: Commands) -> Option<Offer> {
 }
 
 fn accept(measurements: Measurements, commands: Commands) {
-    let Some(Offer { mut patches, trigger, remedy }) = close(commands) else { return };
+    let Some(Offer { mut patches, trigger, remedy, .. }) = close(commands) else { return };
     match remedy {
-        Remedy::Switch(patch) => {
-            patches.push(patch.into());
+        Remedy::Change(patch) => {
+            patches.push(*patch);
             switch_and_send(measurements, commands, patches, trigger);
         }
         Remedy::ChooseEngine => widgets::open(settings::DIALOG),
@@ -74,13 +83,7 @@ fn accept(measurements: Measurements, commands: Commands) {
 
 /// Renders the offer, while there is one.
 pub fn banner(measurements: Measurements, commands: Commands) -> AnyView {
-    let banner = move |Offer { trigger, remedy, .. }| {
-        let (sentence, label) = match trigger.description().requirement.filter(|_| remedy != Remedy::Reset) {
-            Some(required) => {
-                (need_text(stage::triggers::of(&trigger).label, required.summary), required.offer)
-            }
-            None => (no_more_partitions(), "Reset the shop and add one"),
-        };
+    let banner = move |Offer { sentence, label, .. }| {
         view! {
             <div class="dash-banner dash-offer" role="alert" data-testid=testids::OFFER>
                 <p>{sentence}</p>
@@ -97,9 +100,4 @@ fn no_more_partitions() -> String {
     format!(
         "The shop has its {PARTITIONS_MAX} partitions. A reset removes the added ones, and empties the tables."
     )
-}
-
-/// Says which setting a trigger needs.
-fn need_text(trigger: &str, setting: &str) -> String {
-    format!("{trigger} needs {setting}.")
 }

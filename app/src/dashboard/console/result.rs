@@ -14,19 +14,14 @@ use crate::dashboard::text::integrity::WHY;
 use crate::dashboard::text::protections;
 use crate::dashboard::text::verdicts::{self, OrdersState};
 use crate::dashboard::{scene_link, testids};
+use crate::platform::reactive::piece_when;
 use crate::ui::result_side::{self, ResultSide};
 use crate::ui::widgets::Button;
 
 const TITLE: &str = "Result";
-const AWAITING: &str = "What a trigger does to an order appears here, with its real rows.";
-const KEYS: &str = "On the keyboard: i switches the inbox, 3 presses Duplicate, and f fixes and repeats.";
 
-/// Renders the result card.
-#[component]
-pub fn ResultCard(
-    /// The page's state.
-    shop: Shop,
-) -> impl IntoView {
+/// Renders the result card, once a trigger has a result.
+pub fn show(shop: Shop) -> AnyView {
     let pair = Memo::new(move |_| {
         let pair = shop.results.recent.with(|results| Pair::of(results));
         if shop.playlist.is_unfinished() { pair.map(Pair::without_ending) } else { pair }
@@ -34,26 +29,25 @@ pub fn ResultCard(
     let lesson = Memo::new(move |_| pair.with(|pair| scene_link::lesson_of(&pair.as_ref()?.latest)));
     let of_latest =
         move |read: fn(&ActionResult) -> String| pair.with(|it| it.as_ref().map(|it| read(&it.latest)));
-    view! {
-        <section
-            class="dash-card panel"
-            aria-labelledby="result-title"
-            data-testid=testids::RESULT
-            data-action=move || of_latest(|latest| latest.action.to_string())
-            data-settled=move || of_latest(|latest| (!latest.is_open()).to_string())
-        >
-            <div class="dash-panel-head">
-                <h2 id="result-title">{move || of_latest(triggers::title).unwrap_or_else(|| TITLE.to_owned())}</h2>
-                {move || lesson.get().map(scene_link::lesson_link)}
-                {verdict::next_button(shop, move || !shop.playlist.shows_trigger())}
-            </div>
-            {move || pair.with(|it| it.as_ref().map_or_else(invitation, |it| sides(shop.dialogs, it)))}
-        </section>
-    }
-}
-
-fn invitation() -> AnyView {
-    view! { <p class="quiet">{AWAITING}" "<span class="dash-keys">{KEYS}</span></p> }.into_any()
+    let card = move || {
+        view! {
+            <section
+                class="dash-card panel"
+                aria-labelledby="result-title"
+                data-testid=testids::RESULT
+                data-action=move || of_latest(|latest| latest.action.to_string())
+                data-settled=move || of_latest(|latest| (!latest.is_open()).to_string())
+            >
+                <div class="dash-panel-head">
+                    <h2 id="result-title">{move || of_latest(triggers::title)}</h2>
+                    {move || lesson.get().map(scene_link::lesson_link)}
+                    {verdict::next_button(shop, move || !shop.playlist.shows_trigger())}
+                </div>
+                {move || pair.with(|it| it.as_ref().map(|it| sides(shop.dialogs, it)))}
+            </section>
+        }
+    };
+    piece_when(move || pair.with(Option::is_some), card).into_any()
 }
 
 fn sides(dialogs: Dialogs, pair: &Pair) -> AnyView {
@@ -113,6 +107,12 @@ fn side_text(result: &ActionResult, guards: &[Protection], is_fixed: bool) -> St
         }
         Protection::Stock if protections.stock == Stock::Mutex => {
             format!("{}, {}", protections::stock_name(Stock::Mutex), protections::replicas(*replicas))
+        }
+        Protection::Dedup
+            if protections.is_on(*guard)
+                && let Some(keeps_s) = result.inbox_keeps_s =>
+        {
+            format!("Inbox on, for copies up to {keeps_s} s late")
         }
         Protection::Stock => protections::stock_name(protections.stock).to_owned(),
         _ => {

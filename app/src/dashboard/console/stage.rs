@@ -17,7 +17,7 @@ use crate::platform::reactive::{effect, flag, piece, piece_when, text};
 use crate::ui::widgets::Button;
 
 const OUTRUN: &str =
-    "Orders make events faster than the relay publishes them. Raise its limit or lower the traffic.";
+    "Orders make events faster than the relay publishes them. Raise its batch or its speed limit.";
 const DRAINING: &str = "The relay is catching up.";
 
 /// The id of the element around the stage.
@@ -96,31 +96,17 @@ fn scene(shop: Shop) -> AnyView {
     (stage::head(playlist.player, Some(extras)), stage::scene_picture(playlist.player, around)).into_any()
 }
 
-/// Renders Replay and "Steps and SQL". In the flow, they fall back on the order that has its number in the picture.
-pub fn tools(shop: Shop) -> AnyView {
-    let Shop { playlist, flow, .. } = shop;
-    let replay = move || {
-        if !playlist.replay()
-            && let Some(tagged) = flow.tagged()
-        {
-            flow::follow(shop.connection, playlist, tagged);
-        }
-        reveal_stage();
-    };
-    let order = Memo::new(move |_| {
-        if playlist.shows_flow() {
-            Some(flow.tagged()?.order)
-        } else {
-            playlist.player.with_shown(|shown| shown.order)
-        }
-    });
+/// Renders Replay and "Steps and SQL".
+fn tools(shop: Shop) -> AnyView {
+    let playlist = shop.playlist;
+    let order = Memo::new(move |_| playlist.player.with_shown(|shown| shown.order));
     let show_steps = move || {
         if let Some(order) = order.get_untracked() {
             steps::open(shop.dialogs, order);
         }
     };
     view! {
-        {Button::new(testids::REPLAY, "Replay").class(TOOL).on_press(replay)}
+        {Button::new(testids::REPLAY, "Replay").class(TOOL).on_press(move || playlist.replay())}
         {Button::new(testids::STEPS, sentences::STEPS).class(TOOL).enabled(flag(move || order.get().is_some())).on_press(show_steps)}
     }
     .into_any()
@@ -134,7 +120,7 @@ fn note(status: LiveStatus, measurements: Measurements, playlist: Playlist) -> S
         return unreachable(engine, error);
     }
     let note = if down.cut.contains(&Link::Database) {
-        "The database is cut off, so orders fail. Restore it under More."
+        "The database is cut off, so orders fail. Restore it under More faults."
     } else if status.cut_by_user().contains(&Link::Broker) {
         measurements.around.with(|around| around.outage).unwrap_or_default()
     } else if measurements.with_history(|history, now_ms| history.is_relay_outrun(now_ms)) {

@@ -1,12 +1,12 @@
-//! Shows the protections, the replicas and the relay's speed limit, each with a line about its effect.
+//! Shows the protections' switches, each with a line about its effect.
 
 use leptos::prelude::*;
 use model::shop::load::BUFFER_DEPTH_MAX;
-use model::shop::{Ordering, Protection, Protections, ProtectionsPatch, REPLICAS, Sample, Stock};
+use model::shop::{Ordering, Patch, Protection, Protections, ProtectionsPatch, Sample, Stock};
 
 use crate::dashboard::state::{Commands, LiveStatus, Measurements};
 use crate::dashboard::testids;
-use crate::dashboard::text::{number, protections, with_key};
+use crate::dashboard::text::{protections, with_key};
 use crate::platform::reactive::{Live, attribute, flag, press, text};
 use crate::ui::units::count;
 use crate::ui::widgets::{Button, Choice, choice};
@@ -14,9 +14,6 @@ use crate::ui::widgets::{Button, Choice, choice};
 const RANDOM_FAULTS_HELP: &str = "Gives background orders simulated contention, duplicates, reorderings, lost responses and short broker outages.";
 /// Describes what the buffer does.
 const BUFFER_HELP: &str = "An early event waits in a table for the versions before it, so the view skips none. While 1,000 events wait, further ones skip their gaps.";
-
-/// The relay's speed limits that can be chosen, in events a second. The empty one is automatic, and 0 is no limit.
-const RELAY_LIMITS: [&str; 6] = ["", "30", "100", "300", "1000", "0"];
 
 /// The key that flips a switch.
 const fn key(protection: Protection) -> &'static str {
@@ -41,20 +38,20 @@ pub fn flip(status: LiveStatus, commands: Commands, protection: Protection) {
     commands.switch(protection, if is_on { Protections::OFF } else { Protections::ON });
 }
 
-pub fn all(status: LiveStatus, commands: Commands) -> AnyView {
+/// Renders All on and All off.
+pub fn all(commands: Commands) -> AnyView {
     let button = |testid, label| Button::new(testid, label).enabled(commands.allowed_flag());
     let all_on = move || {
         commands.end_tour();
         let setup = commands.expected_setup();
-        commands.set_protections(setup.protections.all_on(setup.traffic.replicas).into());
+        let mut patch = Patch::from(setup.protections.all_on(setup.traffic.replicas));
+        // An inbox that forgets is no full protection.
+        patch.traffic.inbox_keeps_s = Some(None);
+        commands.change(patch);
     };
-    let count = move || Protection::ALL.iter().filter(|protection| status.is_safe(**protection)).count();
     view! {
-        <div class="dash-all">
-            <span class="quiet">{text(move || protections_on(count()))}</span>
-            {button(testids::ALL_ON, "All on").on_press(all_on)}
-            {button(testids::ALL_OFF, "All off").on_press(move || commands.set_protections(Protections::OFF.into()))}
-        </div>
+        {button(testids::ALL_ON, "All on").on_press(all_on)}
+        {button(testids::ALL_OFF, "All off").on_press(move || commands.set_protections(Protections::OFF.into()))}
     }
     .into_any()
 }
@@ -194,38 +191,6 @@ fn stock(status: LiveStatus, measurements: Measurements, commands: Commands) -> 
     with_effect(status, measurements, Protection::Stock, select)
 }
 
-pub fn replicas(status: LiveStatus, commands: Commands) -> AnyView {
-    let choices =
-        REPLICAS.map(|count| Choice { value: count.to_string(), label: protections::replicas(count) });
-    let choose = Callback::new(move |count: String| {
-        commands.set_traffic(|traffic| traffic.replicas = count.parse().ok())
-    });
-    let (names, current) =
-        ((testids::REPLICAS, protections::REPLICAS), text(move || status.replicas().to_string()));
-    let select = choice(commands.allowed_flag(), names, choices.collect(), str::to_owned, current, choose);
-    view! { <div class="dash-control" data-state="plain">{select}</div> }.into_any()
-}
-
-/// Renders the select for the relay's speed limit.
-pub fn relay_limit(status: LiveStatus, measurements: Measurements, commands: Commands) -> AnyView {
-    let choices = RELAY_LIMITS.map(|value| Choice { value: value.into(), label: relay_limit_text(value) });
-    let limit = move || status.setup.with(|setup| setup.traffic.relay_limit_per_s);
-    let current = text(move || limit().map(|limit| limit.to_string()).unwrap_or_default());
-    let choose = Callback::new(move |value: String| {
-        commands.set_traffic(|traffic| traffic.relay_limit_per_s = Some(value.parse().ok()));
-    });
-    let names = (testids::RELAY_LIMIT, "Relay speed limit");
-    let select = choice(commands.allowed_flag(), names, choices.into(), relay_limit_text, current, choose);
-    let caption =
-        text(move || limit_in_force(measurements.sample.with(|sample| sample.gauges.relay_limit_per_s)));
-    captioned(select, caption, text(|| "plain"))
-}
-
-/// The number of protections that are on.
-fn protections_on(on: usize) -> String {
-    format!("{on} of {} protections on", Protection::ALL.len())
-}
-
 /// The line below the buffer's switch.
 fn buffer_effect(is_on: bool, buffered: u64) -> String {
     if is_on { count(buffered, "event buffered", "events buffered") } else { "Gaps are skipped".to_owned() }
@@ -272,21 +237,4 @@ fn switch_effect(protection: Protection, all: Protections, sample: &Sample, is_s
         }
     };
     fixed.to_owned()
-}
-
-/// The label of a speed limit in the select. The value is empty for the automatic limit, and 0 for none.
-fn relay_limit_text(value: &str) -> String {
-    match value {
-        "" => "Speed limit: auto".to_owned(),
-        "0" => "No speed limit".to_owned(),
-        limit => format!("Limit: {limit}/s"),
-    }
-}
-
-/// Describes the current speed limit.
-fn limit_in_force(per_s: u64) -> String {
-    match per_s {
-        0 => "As fast as it can".to_owned(),
-        _ => format!("At most {} events/s", number(per_s as f64)),
-    }
 }

@@ -1,8 +1,7 @@
-//! Shows the traffic slider and the buttons that inject faults.
+//! Shows the buttons that inject faults.
 
 use leptos::prelude::*;
 use model::shop::Action;
-use model::shop::load::Throttle;
 use wasm_bindgen::JsCast;
 
 use super::offer::send_or_offer;
@@ -11,17 +10,12 @@ use crate::dashboard::setup::TRIGGER_KEY;
 use crate::dashboard::stage::triggers::{self, Group, TriggerButton, all_buttons};
 use crate::dashboard::state::{Commands, LiveStatus, Measurements, Phase, ShopConnection};
 use crate::dashboard::testids;
-use crate::dashboard::text::{number, with_key};
+use crate::dashboard::text::with_key;
 use crate::platform::browser;
-use crate::platform::reactive::{Each, effect, flag, press, text};
+use crate::platform::reactive::{Each, attribute, effect, flag, press, text};
 use crate::routes::address;
 use crate::ui::widgets::Button;
 
-/// Describes the slider.
-const TRAFFIC_HELP: &str = "Background orders. A busy server lowers the default rate, so that presses stay fast. A rate that you set is kept.";
-
-/// The slider's positions, in orders a second.
-const RATES: [u64; 12] = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000];
 const MENU: &str = "trigger-menu";
 
 /// Renders the buttons of one group.
@@ -57,7 +51,7 @@ pub fn menu(status: LiveStatus, measurements: Measurements, commands: Commands) 
     close_menu_on_outside_press();
     view! {
         <details class="dash-menu" id=MENU>
-            <summary class="button" id=testids::MORE data-testid=testids::MORE>"More"</summary>
+            <summary class="button" id=testids::MORE data-testid=testids::MORE>"More faults"</summary>
             <ul>{items.each()}</ul>
         </details>
     }
@@ -110,8 +104,10 @@ fn trigger(
                 stage::reveal_stage();
                 close_menu();
             });
-    let is_restore = flag(move || current.with(|action| matches!(action, Action::Restore { .. })));
-    view! { <span class="dash-action" class:is-restore=is_restore title=title>{button}</span> }.into_any()
+    // The button keeps the id of its cut, and while it restores, the element around it has that trigger's id.
+    let restore_id =
+        move || current.with(|action| matches!(action, Action::Restore { .. }).then(|| testid(action)));
+    view! { <span class="dash-action" class:is-restore=flag(move || restore_id().is_some()) data-testid=attribute(restore_id) title=title>{button}</span> }.into_any()
 }
 
 /// Closes the menu, and says whether it was open.
@@ -138,41 +134,6 @@ fn close_menu_on_outside_press() {
     });
 }
 
-/// Renders the slider of the background orders.
-pub fn traffic(status: LiveStatus, commands: Commands) -> AnyView {
-    // While the slider is dragged it shows its own value; the server gets the one at which it is released.
-    let shown = RwSignal::new(status.setup.with_untracked(|setup| setup.traffic.orders_per_s));
-    effect(move || shown.set(status.setup.with(|setup| setup.traffic.orders_per_s)));
-    let position = move || RATES.partition_point(|rate| *rate < shown.get()).to_string();
-    let rate = |event: &web_sys::Event| RATES.get(event_target_value(event).parse::<usize>().ok()?).copied();
-    let is_dragged = move || shown.get() != status.setup.with(|setup| setup.traffic.orders_per_s);
-    let throttle = move || status.throttle.get().filter(|_| !is_dragged());
-    let label = move || throttle().map_or_else(|| rate_text(shown.get()), throttled_rate);
-    view! {
-        <div class="dash-traffic" title=TRAFFIC_HELP>
-            <label for=testids::TRAFFIC>"Traffic"</label>
-            <input
-                type="range"
-                id=testids::TRAFFIC
-                data-testid=testids::TRAFFIC
-                min="0"
-                max=(RATES.len() - 1).to_string()
-                value=untrack(position)
-                prop:value=text(position)
-                aria-valuetext=text(label)
-                disabled=flag(move || !commands.are_allowed())
-                on:input=move |event| shown.set(rate(&event).unwrap_or_default())
-                on:change=move |event| commands.set_traffic(|traffic| traffic.orders_per_s = rate(&event))
-            />
-            <span data-testid="traffic-rate">
-                <span aria-hidden="true">{text(label)}</span>
-                <small>{text(move || throttle().map(throttle_cause).unwrap_or_default())}</small>
-            </span>
-        </div>
-    }
-    .into_any()
-}
-
 /// Presses the trigger that the address names, once this browser's shop runs.
 pub fn press_named_trigger(connection: ShopConnection, measurements: Measurements, commands: Commands) {
     let mut due = address::initial_value(TRIGGER_KEY).and_then(|name| triggers::named(&name));
@@ -184,24 +145,4 @@ pub fn press_named_trigger(connection: ShopConnection, measurements: Measurement
             untrack(|| send_or_offer(measurements, commands, trigger));
         }
     });
-}
-
-/// The slider's value.
-fn rate_text(orders_per_s: u64) -> String {
-    format!("{} orders/s", number(orders_per_s as f64))
-}
-
-/// The rate in force while the server has lowered it.
-fn throttled_rate(throttle: Throttle) -> String {
-    let tenths = throttle.orders_per_min() / 6;
-    if (1..100).contains(&tenths) {
-        format!("{}.{} orders/s", tenths / 10, tenths % 10)
-    } else {
-        rate_text(tenths / 10)
-    }
-}
-
-/// The reason for a lowered rate.
-fn throttle_cause(throttle: Throttle) -> &'static str {
-    if throttle == Throttle::Unwatched { "page was hidden" } else { "server is busy" }
 }

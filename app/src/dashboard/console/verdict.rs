@@ -87,6 +87,7 @@ fn label(status: LiveStatus, pair: &Pair) -> String {
         FollowUp::ShowCost(trigger) => show_cost(triggers::of(&trigger).label),
         FollowUp::Choose(stock) => choose_and_repeat(stock),
         FollowUp::AddReplica => "Add a second replica and repeat".to_owned(),
+        FollowUp::KeepIds => "Keep ids for ever and repeat".to_owned(),
         FollowUp::Switch(protections, is_on) => {
             let is_switched = protections.iter().all(|it| status.is_on(*it) == is_on);
             switch_and_repeat(&protections, is_on, is_switched)
@@ -106,6 +107,7 @@ pub fn take_step(measurements: Measurements, results: Results, commands: Command
         }
         FollowUp::Choose(stock) => all.stock = stock,
         FollowUp::AddReplica => (all.stock, patch.traffic.replicas) = (Stock::Mutex, Some(2)),
+        FollowUp::KeepIds => patch.traffic.inbox_keeps_s = Some(None),
         FollowUp::Switch(protections, is_on) => {
             let wanted = if is_on { Protections::ON } else { Protections::OFF };
             for protection in protections {

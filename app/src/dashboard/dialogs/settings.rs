@@ -12,9 +12,7 @@ use crate::platform::clipboard;
 use crate::platform::reactive::{Each, effect, flag, piece, text};
 use crate::ui::widgets::{self, Button, Choice, choice};
 
-const PAYMENT_CHECK: &str = "Payment check (simulated)";
-const PAYMENT_CHECK_HELP: &str =
-    "A wait between reading the stock and writing it. A longer one makes more orders overlap.";
+pub const TITLE: &str = "Engines";
 const SIMULATED_TITLE: &str = "What is simulated?";
 const REAL: &str = "Every transaction runs on the database, and anomalies come from an audit of its tables. These parts are simulated:";
 /// The labels of the database, the broker and the lock service.
@@ -22,7 +20,7 @@ const PORTS_TEXT: [&str; 3] =
     [crate::ui::labels::DATABASE, crate::ui::labels::BROKER, crate::ui::labels::LOCK_SERVICE];
 /// The list of what is simulated.
 const SIMULATED: [&str; 6] = [
-    "Customers, and the payment check, which only waits.",
+    "Customers, with their timeouts and resends. The payment check and the handlers' time only wait.",
     "Duplicates and reordering. They are injected in the network behind the broker, so partitioning does not prevent them.",
     "A lost response and a broker outage. The network drops the messages; the broker keeps running.",
     "Crashes. The service, the relay and the consumers are tasks in the server, which lose their work in progress and restart.",
@@ -33,43 +31,29 @@ const OWN_CRASHES: &str = "Crashes of the service and the relay. They are tasks 
 const CAUSES: &str =
     "The causes of faults: a lost response, a consumer's stall or crash, and an event that cannot be read.";
 const HELD: &str = "Held events. They are acknowledged, and wait in the server's memory.";
-const ON_EVERY_BROKER: [&str; 3] = [
+const ON_EVERY_BROKER: [&str; 5] = [
+    "The carrier. While it is down, the handler of \u{201c}shipped\u{201d} fails, and its transaction really rolls back.",
+    "A copy that comes late. It waits in the server's memory, on every broker.",
     "Replicas and writers. They run in the server and share its connections: a replica has its own mutexes, and a writer its own queue.",
     "A declined payment, and the pause of a lock's holder. Its lease or session really expires.",
     "The backlog behind which an event waits while a partition is added. The partition is real.",
 ];
 
 pub const DIALOG: &str = "settings-dialog";
-/// The durations of the payment check that can be chosen, in milliseconds.
-const PAYMENT_CHECKS: [&str; 5] = ["0", "5", "20", "100", "500"];
 
-/// Renders the dialog of settings.
+/// Renders the dialog.
 pub fn dialog(shop: Shop, engines: Vec<EngineCard>) -> AnyView {
     let ports = PORTS.into_iter().zip(PORTS_TEXT).map(|(port, label)| engine(shop, &engines, port, label));
-    let choices =
-        PAYMENT_CHECKS.map(|value| Choice { value: value.into(), label: text::milliseconds(value) });
-    let current = text(move || shop.status.setup.with(|setup| setup.traffic.payment_check_ms.to_string()));
-    let choose = Callback::new(move |value: String| {
-        shop.commands.set_traffic(|traffic| traffic.payment_check_ms = value.parse().ok());
-    });
-    let names = (testids::PAYMENT_CHECK, PAYMENT_CHECK);
     let broker = Memo::new(move |_| shop.status.broker_name());
     let body = view! {
-        <div class="dash-fields">
-            {ports.each()}
-            <div class="field">
-                <label for=testids::PAYMENT_CHECK>{PAYMENT_CHECK}</label>
-                {choice(shop.connection.control_flag(), names, choices.into(), text::milliseconds, current, choose)}
-                <p class="help">{PAYMENT_CHECK_HELP}</p>
-            </div>
-        </div>
+        <div class="dash-fields">{ports.each()}</div>
         <p class="quiet">"Another engine starts a new shop with empty tables and the same settings."</p>
         <p class="fault">{text(move || shop.connection.problem.get().unwrap_or_default())}</p>
         <h3>{SIMULATED_TITLE}</h3>
         <p>{REAL}</p>
         {piece(move || broker.with(|broker| simulated_and_real(broker)))}
     };
-    widgets::dialog(DIALOG, text(|| text::SETTINGS), body.into_any())
+    widgets::dialog(DIALOG, text(|| TITLE), body.into_any())
 }
 
 fn simulated_and_real(broker: &str) -> AnyView {
@@ -178,7 +162,7 @@ fn real_text(broker: &str) -> &'static [&'static str] {
             "In a cut, the producer and the consumers disconnect. Kafka keeps running.",
         ],
         RABBITMQ => &[
-            "Four quorum queues with one consumer each, or one that all share, and publisher confirms.",
+            "Four quorum queues with one subscriber each, or one that all share, and publisher confirms.",
             "When a consumer crashes or stalls, the shop drops its connection, and RabbitMQ requeues its messages. In a stall, the shop subscribes the next consumer.",
             "Add partition declares one more queue. The shop maps keys to queues.",
             "A duplicate and a reordering are a nack with requeue.",

@@ -128,6 +128,12 @@ fn step_text(step: &TraceStep) -> String {
         StepKind::SoldOut => "It is refused: sold out.".to_owned(),
         StepKind::Failed => "It fails.".to_owned(),
         StepKind::ResponseLost => "The response is lost.".to_owned(),
+        StepKind::Resent => {
+            format!("It repeats a request that had no response within {} ms.", step.wait_ms.unwrap_or(0))
+        }
+        StepKind::CarrierRefused => {
+            format!("The carrier refuses the shipment, and consumer {consumer} rolls back.")
+        }
         StepKind::Replayed => {
             format!("It gets the stored response of order {}.", step.other_order.unwrap_or(0))
         }

@@ -7,7 +7,8 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 use model::journal::event::{Entry, Event};
 use model::shop::{
-    AnomalyKind, COMPENSATIONS, Evidence, MarkedRows, Protection, Protections, RowFilter, WrongRow,
+    AnomalyKind, COMPENSATIONS, Evidence, MarkedRows, Protection, Protections, RowFilter, Setting,
+    TrafficPatch, WrongRow,
 };
 use model::spec::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 
@@ -104,7 +105,7 @@ async fn load(id: &str, anomaly: u64) -> Result<(Evidence, Tables), Failure> {
 
 fn explanation(
     shop: Shop,
-    Evidence { kind, protections, entries, .. }: Evidence,
+    Evidence { kind, protections, setting, entries, .. }: Evidence,
     tables: &Tables,
 ) -> AnyView {
     let tables = tables.iter().map(|(name, found)| {
@@ -125,6 +126,7 @@ fn explanation(
         <p>{integrity::anomaly_cause(kind)}" "{shortcut}</p>
         <div class="dash-why-rows">{tables.each()}</div>
         {(kind.protection() == Protection::Stock).then(|| view! { <p class="quiet">{ROW_IS_NEWER}</p> })}
+        {setting.map(|setting| blamed_setting(shop.status, shop.commands, setting))}
         {fixes.each()}
         {evidence}
         {find_and_repair(shop.connection, shop.measurements, shop.results, kind)}
@@ -151,6 +153,32 @@ fn find_and_repair(
     view! { <section class="after-both" id=REPAIR_ID tabindex="-1" aria-label=FIND_AND_REPAIR>{panels}</section> }.into_any()
 }
 
+/// Names the setting that has caused an anomaly, and offers its default.
+fn blamed_setting(status: LiveStatus, commands: Commands, setting: Setting) -> AnyView {
+    let (advice, label) = match setting {
+        Setting::InboxKeepsS => (
+            "The inbox was on, but had deleted this event's id. It must keep an id for longer than the latest copy can \
+             take, and a crash or a replay can bring one much later.",
+            "Keep ids for ever",
+        ),
+        _ => (
+            "The customer stopped waiting, but the service went on and placed both orders. A longer timeout makes \
+             that rarer; only an idempotency key makes it harmless.",
+            "Let customers wait",
+        ),
+    };
+    let default = setting.default_value();
+    let button = Button::new(&format!("{}-{}", testids::FIX, setting.name()), label)
+        .enabled(flag(move || commands.are_allowed() && status.traffic().get(setting) != default))
+        .on_press(move || {
+            commands.change(TrafficPatch::default().and(setting, default).into());
+            widgets::close(testids::WHY_DIALOG);
+        });
+    let name = format!("The setting \u{201c}{}\u{201d} was too short.", setting.label());
+    view! { <div class="dash-fix" data-testid="why-setting"><p><b>{name}</b>" "{advice}</p>{button}</div> }
+        .into_any()
+}
+
 fn fix(status: LiveStatus, commands: Commands, protection: Protection) -> AnyView {
     let fixed = status.protections().all_on(status.replicas());
     // The stock has a lesson on the failure, and one on each fix.
@@ -158,16 +186,13 @@ fn fix(status: LiveStatus, commands: Commands, protection: Protection) -> AnyVie
         Vec::from_iter([Protections::OFF, fixed].into_iter().filter_map(|all| protection.lesson(all)));
     lessons.dedup();
     let link = |name: &&str| view! { <a href=format!("{LESSONS}/{name}")>{integrity::lesson(name)}</a> };
+    let is_fixed = move || status.protections().is_safe(protection, status.replicas());
     let label = text(move || {
-        if status.is_safe(protection) {
-            "It is on now".to_owned()
-        } else {
-            integrity::fix_label(protection, fixed.stock)
-        }
+        if is_fixed() { "It is on now".to_owned() } else { integrity::fix_label(protection, fixed.stock) }
     });
     let button = Button::changing(&format!("{}-{}", testids::FIX, protection.name()), label)
         .primary()
-        .enabled(flag(move || commands.are_allowed() && !status.is_safe(protection)))
+        .enabled(flag(move || commands.are_allowed() && !is_fixed()))
         .on_press(move || {
             commands.switch(protection, fixed);
             widgets::close(testids::WHY_DIALOG);

@@ -1,4 +1,4 @@
-//! Lists the scenes: beside a scene, on the full dashboard, and for an address that names none.
+//! Lists the scenes: beside a scene, and for an address that names none.
 
 use leptos::prelude::*;
 use model::shop::scenes::{CHAPTERS, Chapter, SceneSpec};
@@ -51,22 +51,6 @@ pub fn menu(playback: Playback) -> AnyView {
                 {scenes::LIST}
             </button>
             <div class="scene-chapters">{chapters(&link)}<a class="scene-all" href=dashboard>{ALL_CONTROLS}</a></div>
-        </nav>
-    }
-    .into_any()
-}
-
-/// Renders the full dashboard's line of links, one to each chapter.
-pub fn invitation(status: LiveStatus) -> AnyView {
-    let link = |chapter: &'static Chapter| {
-        let titles: Vec<&str> = chapter.scenes.iter().map(|scene| scene.title).collect();
-        view! { <a href=text(move || on_engines_of(status, chapter.scenes[0])) title=titles.join("\n")>{chapter.title}</a> }
-    };
-    view! {
-        <nav class="dash-scenes" aria-label=scenes::LIST data-testid=testids::SCENE_LIST>
-            <b>{scenes::LIST}</b>
-            <span>"One idea at a time:"</span>
-            {CHAPTERS.iter().map(link).each()}
         </nav>
     }
     .into_any()

@@ -6,7 +6,7 @@ mod control;
 
 use leptos::prelude::*;
 use model::shop::scenes::SceneSpec;
-use model::shop::{REPLICAS, Race, Stock};
+use model::shop::{Race, Setting, Stock};
 
 pub use self::control::RaceControl;
 use super::code::listing_at;
@@ -165,7 +165,10 @@ fn switches(control: RaceControl) -> AnyView {
     let replicas = choice(
         shop.connection.control_flag(),
         (testids::REPLICAS, protections::REPLICAS),
-        REPLICAS.map(|count| Choice { value: count.to_string(), label: race::servers(count) }).collect(),
+        Setting::Replicas
+            .range()
+            .map(|count| Choice { value: count.to_string(), label: race::servers(count) })
+            .collect(),
         str::to_owned,
         text(move || shop.status.replicas().to_string()),
         Callback::new(move |count: String| {

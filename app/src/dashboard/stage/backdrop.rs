@@ -4,7 +4,7 @@ use leptos::prelude::*;
 use model::shop::{Lane, Protection, Protections};
 use model::spec::names::{SHIPMENTS, VIEW};
 
-use super::layout::{CONSUMERS, Focus, OUTBOX_SLOTS, Part, Plan, Point, SIZE, Zone};
+use super::layout::{Focus, OUTBOX_SLOTS, Part, Plan, Point, SIZE, Zone};
 use super::player::Shown;
 use super::sentences;
 use super::surroundings::Surroundings;
@@ -13,7 +13,6 @@ use crate::pictures::system_flow::Trouble;
 use crate::platform::reactive::{Each, Live, attribute, flag, piece, text};
 
 /// The partitions are dealt out in turn to this many consumers.
-const CONSUMERS_TEXT: u8 = 4;
 const HELD: &str = "Held: drag to a consumer, or press";
 
 /// The most marks in a lane.
@@ -67,7 +66,8 @@ pub fn backdrop(around: Memo<Surroundings>, shown: RwSignal<Shown>) -> AnyView {
         }
     };
     let table = |part, name: &'static str| view! { <div class="shop-part shop-table" style=area_style(plan, part)>{name}</div> };
-    let consumer = |lane| view! { <div class="shop-part shop-consumer" style=area_style(plan, Part::Consumer(lane))>{text::consumer(lane)}</div> };
+    let consumers = Memo::new(move |_| plan.get().consumers);
+    let consumer = move |lane| view! { <div class="shop-part shop-consumer" style=area_style(plan, Part::Consumer(lane))>{text::consumer(lane)}</div> };
     view! {
         <div class="shop-backdrop" aria-hidden="true">
             {piece(move || wires(plan.get(), has_outbox.get(), partitions.get()))}
@@ -79,7 +79,7 @@ pub fn backdrop(around: Memo<Surroundings>, shown: RwSignal<Shown>) -> AnyView {
             </div>
             {piece(move || lanes(around, plan, partitions.get()))}
             <div class="shop-part shop-cut" style=area_style(plan, Part::Zone(Zone::Broker))><span>{sentences::CUT}</span></div>
-            {(0..CONSUMERS).map(consumer).each()}
+            {piece(move || (0..consumers.get()).map(consumer).each())}
             {gate(Part::InboxGate, Protection::Dedup, inbox_gate)}
             {gate(Part::VersionGate, Protection::Ordering, sentences::version_gate)}
             {table(Part::Views, VIEW)}
@@ -134,7 +134,8 @@ fn lanes(around: Memo<Surroundings>, plan: Memo<Plan>, partitions: Option<u8>) -
 
 /// One partition, or the shared queue.
 fn lane(around: Memo<Surroundings>, plan: Memo<Plan>, partition: Option<u8>) -> AnyView {
-    let is_moving = flag(move || around.with(|around| handover(&around.lane(partition)).is_some()));
+    let is_moving =
+        flag(move || around.with(|around| handover(&around.lane(partition), around.consumers()).is_some()));
     view! {
         <div class="shop-part shop-lane" class:is-moving=is_moving style=area_style(plan, Part::Lane(partition)) data-testid="lane">
             {lane_texts(around, partition)}
@@ -153,15 +154,15 @@ pub fn lane_texts(around: Memo<Surroundings>, partition: Option<u8>) -> AnyView 
     };
     view! {
         <span>{text(label)}" "<small>{text(move || own.with(figures))}</small></span>
-        <em>{text(move || own.with(handover).unwrap_or_default())}</em>
+        <em>{text(move || own.with(|own| handover(own, around.with(Surroundings::consumers))).unwrap_or_default())}</em>
     }
     .into_any()
 }
 
 fn wires(plan: Plan, has_outbox: bool, partitions: Option<u8>) -> AnyView {
     let (mut wide, mut narrow) = (String::new(), String::new());
-    for index in 0..partitions.unwrap_or(CONSUMERS) {
-        let wire = plan.wire(partitions.map(|_| index), index % CONSUMERS, has_outbox);
+    for index in 0..partitions.unwrap_or(plan.consumers) {
+        let wire = plan.wire(partitions.map(|_| index), index % plan.consumers, has_outbox);
         wide += &wire.wide;
         narrow += &wire.narrow;
     }
@@ -183,14 +184,14 @@ fn figures(lane: &Lane) -> String {
 }
 
 /// Says who has a partition, unless that is its usual consumer.
-fn handover(lane: &Lane) -> Option<String> {
+fn handover(lane: &Lane, consumers: u8) -> Option<String> {
     let seconds = lane.reassigned_in_ms.map(|ms| ms.div_ceil(1_000));
     Some(match (lane.partition?, lane.owner, seconds) {
         (_, None, None | Some(0)) => "no owner".to_owned(),
         (_, None, Some(seconds)) => format!("no owner: moves in {seconds} s"),
         (_, Some(_), Some(0)) => "stalled: rebalancing".to_owned(),
         (_, Some(_), Some(seconds)) => format!("stalled: moves in {seconds} s"),
-        (partition, Some(owner), None) if owner != partition % CONSUMERS_TEXT => {
+        (partition, Some(owner), None) if owner != partition % consumers => {
             format!("moved to {}", text::consumer(owner))
         }
         _ => return None,

@@ -31,7 +31,6 @@ pub struct Flow {
     tables: RwSignal<FlowTables>,
     labels: RwSignal<Labels>,
     tags: RwSignal<Vec<Tag>>,
-    tagged_order: RwSignal<Option<Followed>>,
     /// The last snapshot's counters, raised by the marks since.
     totals: RwSignal<Counters>,
     one_in: RwSignal<u64>,
@@ -59,7 +58,6 @@ impl Flow {
             tables: RwSignal::default(),
             labels: RwSignal::default(),
             tags: RwSignal::default(),
-            tagged_order: RwSignal::default(),
             totals: RwSignal::default(),
             one_in: RwSignal::new(1),
             newest_fault: RwSignal::default(),
@@ -97,7 +95,6 @@ impl Flow {
             change(self.tables, playback.tables());
             change(self.one_in, playback.one_in());
             change(self.newest_fault, playback.newest_fault());
-            change(self.tagged_order, playback.tagged_order());
             change(self.labels, playback.labels());
         }
         change(self.tags, playback.tags());
@@ -116,11 +113,6 @@ impl Flow {
     /// The order of the newest fault in the picture, while its steps are kept (tracked).
     pub fn newest_fault(self) -> Option<Followed> {
         self.newest_fault.get()
-    }
-
-    /// The order that has its number in the picture (tracked).
-    pub fn tagged(self) -> Option<Followed> {
-        self.tagged_order.get()
     }
 }
 

@@ -86,7 +86,7 @@ fn pause_button(player: Player) -> AnyView {
 }
 
 /// Renders Back, Next and Pause.
-pub fn step_buttons(player: Player) -> AnyView {
+fn step_buttons(player: Player) -> AnyView {
     let (has_earlier, has_later) =
         (flag(move || player.sentence.get() > 0), flag(move || !player.has_ended.get()));
     view! {

@@ -6,8 +6,8 @@ mod map;
 mod narrow;
 mod wide;
 
-/// The shop has this many consumers, and begins with a partition for each.
-pub const CONSUMERS: u8 = 4;
+/// A new shop has this many partitions, and as many consumers.
+pub const PARTITIONS: u8 = model::shop::PARTITIONS as u8;
 /// The lines for requests in the order service.
 pub const REQUEST_LINES: usize = 6;
 /// The rows that a table shows.
@@ -191,6 +191,7 @@ impl Focus {
 pub struct Plan {
     pub focus: Focus,
     pub partitions: u8,
+    pub consumers: u8,
     pub has_buffer: bool,
 }
 

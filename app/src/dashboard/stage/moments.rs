@@ -24,6 +24,7 @@ pub fn tell(cue: &Cue<'_>) -> Option<Caption> {
             Process::Consumer => consumer_crash(event),
         },
         StepKind::Delivered if cue.was_in(Place::Lost) => arrived_after_all(event),
+        StepKind::CarrierRefused => carrier_refused(event, step.wait_ms),
         StepKind::DeadLettered => dead_letter(event),
         StepKind::DuplicateDropped => dropped(event),
         StepKind::LateIgnored => late_ignored(event),
@@ -145,7 +146,14 @@ fn left_buffer(event: EventName) -> Caption {
 }
 
 fn dead_letter(event: EventName) -> Caption {
-    Tone::Plain.says("A dead letter", format!("{event} fails in every delivery, and becomes a dead letter."))
+    Tone::Plain.says("A dead letter", format!("{event} fails in every try, and becomes a dead letter."))
+}
+
+fn carrier_refused(event: EventName, wait_ms: Option<u32>) -> Caption {
+    let then = wait_ms
+        .map_or_else(|| "That was its last try.".to_owned(), |ms| format!("It tries again after {ms} ms."));
+    Tone::Plain
+        .says("The carrier is down", format!("The consumer cannot ship, and rolls {event} back. {then}"))
 }
 
 fn lost_update(order: u64, other: Option<u64>) -> Caption {

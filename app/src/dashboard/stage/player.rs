@@ -121,6 +121,11 @@ fn shown(Playback { scene, frames, index, .. }: &Playback) -> Shown {
             if scene.findings.switched.contains(&guard) {
                 return (switched(guard), false);
             }
+            if let Some(keeps_s) =
+                scene.inbox_keeps_s.filter(|_| guard == Protection::Dedup && scene.protections.is_on(guard))
+            {
+                return (format!("Inbox keeps ids {keeps_s} s"), scene.findings.damage.is_none());
+            }
             (
                 sentences::protection(guard, scene.protections, scene.replicas),
                 scene.protections.is_safe(guard, scene.replicas),

@@ -9,7 +9,7 @@ use model::shop::{
 };
 use model::spec::names::STOCK;
 
-use super::layout::{CONSUMERS, Focus, Plan};
+use super::layout::{Focus, PARTITIONS, Plan};
 use super::picture::{LAST_VERSION, Picture, Repaired, Request, StockLine, Tables};
 use super::script::{Script, Shot, Subject};
 use super::sentences::{Caption, Tone};
@@ -52,6 +52,9 @@ pub struct Scene {
     pub replicas: u64,
     /// The broker's partitions when the scene begins.
     pub partitions: u8,
+    pub consumers: u8,
+    /// The inbox's retention, if it forgets.
+    pub inbox_keeps_s: Option<u64>,
     /// Whether the broker has partitions even without a key, as Kafka does.
     pub is_always_partitioned: bool,
     pub is_broker_cut: bool,
@@ -79,7 +82,9 @@ impl Scene {
             script: triggers::idle(),
             protections,
             replicas: 1,
-            partitions: CONSUMERS,
+            partitions: PARTITIONS,
+            consumers: PARTITIONS,
+            inbox_keeps_s: None,
             is_always_partitioned: false,
             is_broker_cut: false,
             traces: Vec::new(),
@@ -96,7 +101,11 @@ impl Scene {
     /// The scene of an order that the user follows. Its trace is the last, after that of an order which it met.
     pub fn background(traces: Vec<Trace>, protections: Protections) -> Self {
         let script = match traces.as_slice() {
-            [_, retry] if count(retry, |step| step.other_order.is_some()) > 0 => {
+            // A customer who has timed out has lost no response.
+            [first, retry]
+                if count(first, |step| step.kind == StepKind::ResponseLost) > 0
+                    && count(retry, |step| step.other_order.is_some()) > 0 =>
+            {
                 Script { subject: Subject::Background, ..triggers::script(&Action::LoseResponse {}) }
             }
             _ => triggers::background(traces.last().map_or(0, |trace| trace.order_id)),
@@ -153,6 +162,7 @@ impl Scene {
         if self.subject() != Subject::Manual {
             // A sale gets its orders, and its protection, after it has begun.
             (self.protections, self.replicas) = (result.protections, result.replicas);
+            self.inbox_keeps_s = result.inbox_keeps_s;
             self.findings.orders = result.counters.orders + result.counters.refused;
             self.findings.refused = result.counters.refused;
             self.findings.switched.clone_from(&result.switched);
@@ -286,9 +296,15 @@ impl Scene {
         Plan {
             focus,
             partitions: at_first.max(used.unwrap_or(0).saturating_add(1)),
+            consumers: self.consumer_count(),
             has_buffer: focus == Focus::Delivery
                 && (is_buffered || self.protections.ordering == Ordering::Buffer),
         }
+    }
+
+    /// The consumers to draw. One may have left since it took a step.
+    pub fn consumer_count(&self) -> u8 {
+        self.all_steps().filter_map(|step| Some(step.consumer? + 1)).fold(self.consumers, u8::max)
     }
 
     /// Draws one of the scene's pictures.

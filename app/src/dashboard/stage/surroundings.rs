@@ -1,8 +1,8 @@
 //! Defines the state of the shop that the stage shows around its orders: gates, backlogs, figures and outages.
 
-use model::shop::{Lane, Protection, Protections};
+use model::shop::{Lane, Protection, Protections, Traffic};
 
-use super::layout::{CONSUMERS, Zone};
+use super::layout::{PARTITIONS, Zone};
 use super::player::Shown;
 use super::script::Subject;
 use super::sentences;
@@ -16,7 +16,7 @@ const OUTBOX_SCALE_MIN: u64 = 250;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Surroundings {
     pub protections: Protections,
-    pub replicas: u64,
+    pub traffic: Traffic,
     pub is_broker_cut: bool,
     /// The sentence about an outage of the broker.
     pub outage: Option<&'static str>,
@@ -26,6 +26,7 @@ pub struct Surroundings {
     /// The depth at which the outbox is drawn full.
     pub outbox_scale: u64,
     pub buffer_depth: u64,
+    pub dead_letters: u64,
     pub partition_lag: Vec<u64>,
     /// The broker's own view of its partitions or queues.
     pub lanes: Vec<Lane>,
@@ -57,13 +58,14 @@ impl Surroundings {
     pub fn quiet(protections: Protections) -> Self {
         Self {
             protections,
-            replicas: 1,
+            traffic: Traffic::DEFAULT,
             is_broker_cut: false,
             outage: None,
             has_traffic: false,
             outbox_depth: 0,
             outbox_scale: OUTBOX_SCALE_MIN,
             buffer_depth: 0,
+            dead_letters: 0,
             partition_lag: Vec::new(),
             lanes: Vec::new(),
             is_always_partitioned: false,
@@ -79,8 +81,12 @@ impl Surroundings {
 
     /// The number of the broker's lanes; `None` for one shared queue.
     pub fn partitions(&self) -> Option<u8> {
-        let count = u8::try_from(self.partition_lag.len()).unwrap_or(0).max(CONSUMERS);
+        let count = u8::try_from(self.partition_lag.len()).unwrap_or(0).max(PARTITIONS);
         (self.protections.is_on(Protection::Routing) || self.is_always_partitioned).then_some(count)
+    }
+
+    pub fn consumers(&self) -> u8 {
+        u8::try_from(self.traffic.consumers).unwrap_or(PARTITIONS)
     }
 
     /// The broker's view of a partition, or of the shared queue.

@@ -10,6 +10,7 @@ mod duplicate;
 mod hold;
 mod hot_key;
 mod lose_response;
+mod overload;
 mod pause_holder;
 mod poison;
 mod read_back;
@@ -30,6 +31,7 @@ use crate::dashboard::text::verdicts::{self, OrdersState};
 pub static ALL: [TriggerView; Trigger::ALL.len()] = [
     burst::BURST,
     lose_response::LOSE_RESPONSE,
+    overload::SPIKE,
     hot_key::HOT_KEY,
     pause_holder::PAUSE_HOLDER,
     decline_payment::DECLINE_PAYMENT,
@@ -37,6 +39,7 @@ pub static ALL: [TriggerView; Trigger::ALL.len()] = [
     cut_broker::CUT_BROKER,
     cut_broker::RESTORE_BROKER,
     slow_consumer::SLOW_CONSUMER,
+    overload::CARRIER_DOWN,
     add_partition::ADD_PARTITION,
     duplicate::DUPLICATE,
     reorder::REORDER,
@@ -97,9 +100,7 @@ pub struct TriggerButton {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Group {
     Card(Concern),
-    /// The line directly below a card, under the first screen.
-    CardFoot(Concern),
-    /// The further controls below a card.
+    /// The card's lower half, under the first screen.
     Below(Concern),
     Menu,
 }
@@ -191,7 +192,8 @@ fn counted(result: &ActionResult) -> impl Iterator<Item = String> {
     let refused =
         if is_race { ("order refused", "orders refused") } else { ("order failed", "orders failed") };
     let counts = [
-        (counters.refused, refused),
+        (counters.refused.saturating_sub(counters.gave_up), refused),
+        (counters.gave_up, ("order out of attempts", "orders out of attempts")),
         (if is_race { counters.conflicts } else { 0 }, ("conflict caught", "conflicts caught")),
         (counters.requests_replayed, ("response replayed", "responses replayed")),
         (counters.duplicates_dropped, ("duplicate dropped", "duplicates dropped")),

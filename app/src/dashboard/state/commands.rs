@@ -7,7 +7,7 @@ use leptos::task::spawn_local;
 use model::shop::{Action, Link, Patch, Protection, Protections, ProtectionsPatch, TrafficPatch};
 
 use super::offer::Offer;
-use super::tour::{Tour, chosen_rate};
+use super::tour::Tour;
 use super::{LiveStatus, Measurements, ReadOnly, Results, ShopConnection, TourProgress, storage};
 use crate::client::shops;
 use crate::dashboard::setup::Setup;
@@ -126,8 +126,7 @@ impl Commands {
         let mut setup = self.status.setup.get_untracked();
         for command in self.queue.get_value() {
             if let Command::Patch(patch) = command {
-                setup.protections = setup.protections.with(patch.protections);
-                setup.traffic = setup.traffic.with(patch.traffic);
+                setup = setup.with(&patch);
             }
         }
         setup
@@ -173,7 +172,7 @@ impl Commands {
         self.tour.begin(tour);
     }
 
-    /// Ends the tour, if there is one, and undoes its switches and its outage.
+    /// Ends the tour, if there is one, and undoes its settings and its outage.
     pub fn end_tour(self) {
         let Some(tour) = self.tour.end() else { return };
         if tour.has_cut_broker {
@@ -181,16 +180,8 @@ impl Commands {
         }
         self.enqueue(Command::Settle { after: tour.last_action });
         self.enqueue(Command::Patch(tour.protections.into()));
-        self.enqueue_traffic(chosen_rate(tour.traffic));
+        self.enqueue(Command::Patch(TrafficPatch::from(tour.traffic).into()));
         storage::set(storage::TOUR, "");
-    }
-
-    /// Sets a rate, or with `None` returns to automatic traffic.
-    pub fn enqueue_traffic(self, orders_per_s: Option<u64>) {
-        let mut patch = Patch::default();
-        patch.traffic.orders_per_s = orders_per_s;
-        patch.traffic.automatic = Some(orders_per_s.is_none());
-        self.enqueue(Command::Patch(patch));
     }
 
     async fn settle(self, after: u64) {

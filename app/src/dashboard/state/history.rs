@@ -1,13 +1,13 @@
-//! Keeps the last five minutes of samples and derives rates from their counters.
+//! Keeps the last minute of samples and derives rates from their counters.
 
 use std::collections::VecDeque;
 
 use model::shop::{Anomalies, AnomalyKind, Counters, Sample};
 
 /// The time for which samples are kept.
-pub const KEPT_MS: u64 = 300_000;
+pub const KEPT_MS: u64 = 60_000;
 /// The most samples kept. Five a second are regular; triggers and switches add more.
-const SAMPLES_MAX: usize = 2_500;
+const SAMPLES_MAX: usize = 1_500;
 /// An outbox whose oldest row has waited this long has a backlog.
 const BACKLOG_MS: u64 = 1_000;
 /// A backlog has drained when less than this part of it is left.
@@ -27,7 +27,7 @@ pub enum Series {
     Rate(fn(&Counters) -> u64),
     /// The anomalies of these kinds that the audit finds per second.
     Damage(&'static [AnomalyKind]),
-    /// A level.
+    /// A level, which is NaN while it is not known.
     Level(fn(&Sample) -> f64),
 }
 
@@ -107,17 +107,12 @@ impl History {
             .take_while(move |(at, _)| *at <= to_ms)
     }
 
-    /// The peak in each of the last `count` periods, oldest first. Periods are aligned to the shop's clock, so that a
-    /// sparkline keeps its shape as it moves.
-    pub fn peaks(&self, series: Series, now_ms: u64, period_ms: u64, count: u64) -> Vec<f64> {
-        let peak = |back: u64| {
-            let Some(from) = (now_ms / period_ms).checked_sub(back).map(|period| period * period_ms) else {
-                return 0.0;
-            };
-            let values = self.between(series, from, now_ms.min(from + period_ms - 1));
-            values.map(|(_, value)| value).reduce(f64::max).unwrap_or_else(|| self.value(series, from))
-        };
-        (0..count).rev().map(peak).collect()
+    /// A counter's mean increase per second over the time before a moment.
+    pub fn mean_rate(&self, read: fn(&Counters) -> u64, now_ms: u64, over_ms: u64) -> f64 {
+        let before = self.at(now_ms.saturating_sub(over_ms)).or(self.0.front().map(|point| &point.sample));
+        let Some((now, before)) = self.at(now_ms).zip(before) else { return 0.0 };
+        let rise = read(&now.counters).saturating_sub(read(&before.counters));
+        rise as f64 * 1e3 / now.at_ms.saturating_sub(before.at_ms).max(RATE_MS) as f64
     }
 
     /// Whether the outbox has a backlog that is shrinking.
@@ -164,7 +159,7 @@ mod tests {
     fn rate_is_the_increase_over_one_second() {
         let history = history(4, |sample| sample.counters.orders = sample.at_ms.min(2_000) / 50);
         assert_eq!([2_000, 2_600, 4_000].map(|ms| history.value(ORDERS, ms)), [20.0, 8.0, 0.0]);
-        assert_eq!(history.peaks(ORDERS, 4_000, 1_000, 6), [0.0, 16.0, 20.0, 20.0, 0.0, 0.0]);
+        assert_eq!(history.mean_rate(|all| all.orders, 4_000, 4_000), 10.0);
     }
 
     #[test]
@@ -178,9 +173,9 @@ mod tests {
     }
 
     #[test]
-    fn history_keeps_five_minutes() {
+    fn history_keeps_a_minute() {
         let history = history(3_600, |_| ());
-        assert!(history.at(3_300_000).is_some() && history.at(3_290_000).is_none());
+        assert!(history.at(3_540_000).is_some() && history.at(3_530_000).is_none());
     }
 
     #[test]

@@ -1,19 +1,18 @@
 //! Holds the shop's numbers, their history, its notices and the audit's findings, and can freeze them.
 
 use leptos::prelude::*;
-use model::shop::{AuditSummary, BrokerState, Lane, Metric, Notice, NoticeKind, Protections, Sample, Status};
+use model::shop::{AuditSummary, BrokerState, Lane, Notice, NoticeKind, Protections, Sample, Status};
 
 use super::damage::Damage;
 use super::history::{History, Series};
 use super::notices::{Notices, is_random_outage};
 use super::{ReadOnly, surroundings};
 use crate::dashboard::stage::Surroundings;
-use crate::routes::following;
 
 /// Screen readers hear of the audit's findings at most this often.
 const ANNOUNCE_MS: u64 = 10_000;
 
-/// The data behind the tiles, the curves and the audit. Copies share it.
+/// The data behind the figures, the curves and the audit. Copies share it.
 #[derive(Clone, Copy)]
 pub struct Measurements {
     /// The numbers on the screen.
@@ -29,9 +28,6 @@ pub struct Measurements {
     /// The next announcement for screen readers.
     pub announcement: ReadOnly<String>,
     announce_from_ms: StoredValue<u64>,
-    /// The metric in the large chart. It follows the triggers until the user picks a tile.
-    pub metric: ReadOnly<Metric>,
-    has_picked_metric: StoredValue<bool>,
     pub is_frozen: ReadOnly<bool>,
 }
 
@@ -47,8 +43,6 @@ impl Measurements {
             audit: ReadOnly::default(),
             announcement: ReadOnly::default(),
             announce_from_ms: StoredValue::default(),
-            metric: ReadOnly::new(Metric::Orders),
-            has_picked_metric: StoredValue::new(following::is_follower()),
             is_frozen: ReadOnly::default(),
         }
     }
@@ -76,19 +70,6 @@ impl Measurements {
             self.is_frozen.set(is_frozen);
             self.notices.notify();
             self.audit.notify();
-        }
-    }
-
-    /// Shows a metric in the large chart, which then no longer follows the triggers.
-    pub fn pick(self, metric: Metric) {
-        self.has_picked_metric.set_value(true);
-        self.metric.set(metric);
-    }
-
-    /// Shows a metric in the large chart, unless the user or the presenter has picked one.
-    pub(super) fn suggest(self, metric: Metric) {
-        if !self.has_picked_metric.get_value() {
-            self.metric.change(metric);
         }
     }
 

@@ -1,4 +1,4 @@
-//! Sorts a shop's notices into activity and chart markers, each with a limit.
+//! Sorts a shop's notices into activity and the curves' markers, each with a limit.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -8,10 +8,10 @@ use crate::dashboard::stage::sentences;
 
 const ACTIVITY_MAX: usize = 40;
 const MARKERS_MAX: usize = 100;
-/// Switches or anomalies that are closer together share a marker.
+/// Changes that are closer together share a marker.
 const MERGE_MS: u64 = 1_000;
 
-/// A moment to mark on the chart.
+/// A moment to mark on a curve.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Marker {
     /// The id of its notice, which for a trigger is the number of its result.
@@ -25,14 +25,13 @@ pub struct Marker {
 }
 
 impl Marker {
-    /// Makes this marker stand for another too, if both are switches or anomalies of about the same time.
-    fn absorb(&mut self, other: &Self) -> bool {
-        let can_merge =
-            self.kind == other.kind && matches!(self.kind, NoticeKind::Switch | NoticeKind::Anomaly);
-        let merges = can_merge && self.at_ms.abs_diff(other.at_ms) < MERGE_MS;
-        if merges {
+    /// Makes this marker stand for an older one too, if both are changes of about the same time.
+    fn absorb(&mut self, older: &Self) -> bool {
+        let are_changes = self.kind == NoticeKind::Switch && older.kind == NoticeKind::Switch;
+        let merges = are_changes && self.at_ms.abs_diff(older.at_ms) < MERGE_MS;
+        if merges && self.name != older.name {
             self.merged += 1;
-            self.label = merged_markers(self.kind, self.merged);
+            self.label = format!("{} changes", self.merged);
         }
         merges
     }
@@ -51,8 +50,6 @@ pub struct Notices {
     markers: VecDeque<Marker>,
     /// By the name of a switch, when it last moved.
     switched_ms: BTreeMap<String, u64>,
-    /// The markers of anomalies. They are separate, so that they do not push out the triggers that caused them.
-    pub anomaly_markers: VecDeque<Marker>,
 }
 
 impl Notices {
@@ -104,57 +101,52 @@ impl Notices {
 
     fn mark(&mut self, notice: &Notice) {
         let Notice { id, at_ms, kind, .. } = *notice;
-        let markers = match kind {
-            NoticeKind::Trigger | NoticeKind::Switch => &mut self.markers,
-            NoticeKind::Fault if is_random_outage(notice) => &mut self.markers,
-            NoticeKind::Anomaly => &mut self.anomaly_markers,
-            NoticeKind::Prevented | NoticeKind::Fault => return,
-        };
-        let marker =
-            Marker { id, name: notice.name.clone(), at_ms, kind, label: marker_text(notice), merged: 1 };
-        if kind != NoticeKind::Anomaly || !markers.front_mut().is_some_and(|last| last.absorb(&marker)) {
-            markers.push_front(marker);
-            markers.truncate(MARKERS_MAX);
+        if matches!(kind, NoticeKind::Trigger | NoticeKind::Switch) || is_random_outage(notice) {
+            let (name, label) = (notice.name.clone(), marker_text(notice));
+            self.markers.push_front(Marker { id, name, at_ms, kind, label, merged: 1 });
+            self.markers.truncate(MARKERS_MAX);
         }
     }
 }
 
-/// The label of a marker on the chart.
+/// The label of a marker on a curve.
 fn marker_text(notice: &Notice) -> String {
     match notice.kind {
-        // For instance "Inbox off", or "Stock protection on: row lock".
-        NoticeKind::Switch => notice.text.split(':').next().unwrap_or_default().to_owned(),
+        // "Stock protection on: row lock" becomes "Row lock", and "Poll: 200 ms" becomes "Poll 200 ms".
+        NoticeKind::Switch => match notice.text.split_once(": ") {
+            Some((_, lock)) if notice.name == Protection::Stock.name() => {
+                crate::ui::labels::capital(lock.to_owned())
+            }
+            _ => notice.text.replace(':', ""),
+        },
         _ => crate::ui::labels::capital(notice.name.replace(['-', '_'], " ")),
     }
-}
-
-/// The label of a marker that stands for several notices.
-fn merged_markers(kind: NoticeKind, count: u64) -> String {
-    format!("{count} {}", if kind == NoticeKind::Switch { "switches" } else { "anomalies" })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn notice(id: u64, at_ms: u64, kind: NoticeKind) -> Notice {
-        Notice { id, at_ms, kind, name: "burst".into(), text: String::new() }
+    fn change(at_ms: u64, name: &str, text: &str) -> Notice {
+        Notice { id: at_ms, at_ms, kind: NoticeKind::Switch, name: name.into(), text: text.into() }
     }
 
     #[test]
-    fn triggers_do_not_push_out_an_anomaly_marker() {
+    fn the_lists_have_their_limits() {
         let mut notices = Notices::default();
-        notices.push(notice(1, 0, NoticeKind::Anomaly));
-        (2..1_000).for_each(|id| notices.push(notice(id, id, NoticeKind::Trigger)));
+        (1..1_000).for_each(|at_ms| notices.push(change(at_ms, "dedup", "Inbox off")));
         assert_eq!((notices.activity.len(), notices.markers.len()), (ACTIVITY_MAX, MARKERS_MAX));
-        assert_eq!(notices.anomaly_markers.len(), 1);
     }
 
     #[test]
-    fn simultaneous_switches_share_a_marker() {
+    fn a_marker_has_the_new_value_or_the_number_of_changes() {
         let mut notices = Notices::default();
-        (1..=6).for_each(|id| notices.push(notice(id, id, NoticeKind::Switch)));
-        notices.push(notice(7, 5_000, NoticeKind::Switch));
-        assert_eq!(notices.markers(|_| true).iter().map(|marker| marker.merged).collect::<Vec<_>>(), [1, 6]);
+        notices.push(change(0, "dedup", "Inbox off"));
+        notices.push(change(1, "publishing", "Outbox off"));
+        notices.push(change(5_000, "relay_poll_ms", "Poll: 100 ms"));
+        notices.push(change(5_400, "relay_poll_ms", "Poll: 200 ms"));
+        notices.push(change(9_000, "stock", "Stock protection on: row lock"));
+        let labels: Vec<String> = notices.markers(|_| true).into_iter().map(|marker| marker.label).collect();
+        assert_eq!(labels, ["Row lock", "Poll 200 ms", "2 changes"]);
     }
 }

@@ -1,6 +1,6 @@
 //! Defines the offer to make a setting that a trigger needs.
 
-use model::shop::{Action, Patch, ProtectionsPatch};
+use model::shop::{Action, Patch};
 
 /// A trigger that cannot run yet, and what would let it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -9,11 +9,15 @@ pub struct Offer {
     pub patches: Vec<Patch>,
     pub trigger: Action,
     pub remedy: Remedy,
+    /// The sentence that says what is missing.
+    pub sentence: String,
+    /// The label of the button that applies the remedy.
+    pub label: &'static str,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Remedy {
-    Switch(ProtectionsPatch),
+    Change(Box<Patch>),
     /// Another engine means a new shop, so the user chooses it.
     ChooseEngine,
     /// Only a reset removes partitions.

@@ -20,6 +20,8 @@ pub enum FollowUp {
     Choose(Stock),
     /// Repeats the trigger with a mutex on two replicas.
     AddReplica,
+    /// Repeats the trigger with an inbox that never forgets.
+    KeepIds,
     /// Switches protections on (`true`) or off, and repeats the trigger.
     Switch(Vec<Protection>, bool),
 }
@@ -37,10 +39,17 @@ const fn is_about_dead_letters(trigger: &Action) -> bool {
     matches!(trigger, Action::Poison {} | Action::Redrive {})
 }
 
+/// Whether a copy got past an inbox that was on, but had a retention.
+fn has_forgotten(result: &ActionResult) -> bool {
+    let repeated = result.anomalies.double_shipments + result.anomalies.double_compensations;
+    repeated > 0 && result.inbox_keeps_s.is_some() && result.protections.is_on(Protection::Dedup)
+}
+
 /// Whether a switch was in a position that withstands the result's trigger. Only a pause defeats an unfenced lock.
 fn withstands(result: &ActionResult, guard: Protection) -> bool {
     let is_unfenced = guard == Protection::Stock && result.protections.stock == Stock::UnfencedLock;
     result.protections.is_safe(guard, result.replicas)
+        && !(guard == Protection::Dedup && has_forgotten(result))
         || is_unfenced && !result.trigger.description().expires_lease()
 }
 
@@ -72,9 +81,19 @@ impl Pair {
 
     /// Hides how the latest trigger ended, while the stage still plays it.
     pub fn without_ending(self) -> Self {
-        let ActionResult { action, trigger, protections, replicas, ongoing, orders, error, .. } = self.latest;
+        let ActionResult {
+            action,
+            trigger,
+            protections,
+            replicas,
+            inbox_keeps_s,
+            ongoing,
+            orders,
+            error,
+            ..
+        } = self.latest;
         let mut latest = ActionResult::new(action, trigger, protections);
-        latest.replicas = replicas;
+        (latest.replicas, latest.inbox_keeps_s) = (replicas, inbox_keeps_s);
         (latest.ongoing, latest.orders, latest.error) = (ongoing, orders, error);
         Self { latest, ..self }
     }
@@ -122,6 +141,7 @@ impl Pair {
             (_, Stock::Mutex) if guards == [Protection::Stock] && !is_fixed(latest) => {
                 FollowUp::Choose(Protections::ON.stock)
             }
+            _ if has_forgotten(latest) => FollowUp::KeepIds,
             _ if !missing.is_empty() => FollowUp::Switch(missing, true),
             _ if expires_lease => FollowUp::Choose(Stock::UnfencedLock),
             (_, Stock::Mutex) if guards == [Protection::Stock] => FollowUp::AddReplica,
@@ -177,6 +197,15 @@ mod tests {
             assert_eq!((is_fixed(&pair.latest), pair.next_step()), (holds, step));
             assert_eq!(is_fixed(&pair.untried()), !holds);
         }
+    }
+
+    #[test]
+    fn an_inbox_that_has_forgotten_is_no_fix() {
+        let mut pair = compare(&[(Action::Duplicate {}, Protections::ON)]);
+        pair.latest.inbox_keeps_s = Some(2);
+        assert!(is_fixed(&pair.latest));
+        pair.latest.anomalies.double_shipments = 1;
+        assert_eq!((is_fixed(&pair.latest), pair.next_step()), (false, FollowUp::KeepIds));
     }
 
     #[test]

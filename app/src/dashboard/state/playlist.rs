@@ -41,8 +41,6 @@ struct State {
     newest_action: u64,
     /// The orders that have held events.
     held: Vec<Trace>,
-    /// The scene of the latest trigger, once another has replaced it.
-    replaced: Option<Scene>,
     /// When a trigger's scene was last seen playing, on the shop's clock.
     played_ms: u64,
     /// Steps that arrive up to this time happened before the page connected, and are shown without being played.
@@ -99,7 +97,6 @@ impl Playlist {
 
     /// Takes the scene and its verdict off the stage. An outage that still lasts gets its place back.
     pub fn return_to_flow(self) {
-        self.put_scene_aside();
         let outage = self.results.recent.with_untracked(|results| {
             let cut = results.last().filter(|result| result.ongoing && plays_in_flow(&result.trigger))?;
             Some(Scene::of(cut.action, &cut.trigger, cut.protections))
@@ -119,13 +116,6 @@ impl Playlist {
         change(self.is_premiere, false);
         change(self.shows_flow, false);
         self.player.play(scene);
-    }
-
-    /// Keeps the scene for Replay.
-    fn put_scene_aside(self) {
-        if !self.shows_flow.get_untracked() {
-            self.state.update_value(|state| state.replaced = Some(self.player.with_scene(Scene::clone)));
-        }
     }
 
     /// Plays one order of the flow, with the gates that it met.
@@ -196,11 +186,9 @@ impl Playlist {
         });
     }
 
-    /// Plays the scene again, or in the flow the one before it; false if there is none.
-    pub fn replay(self) -> bool {
-        self.put_scene_aside();
-        let scene = self.state.try_update_value(|state| state.replaced.take()).flatten();
-        scene.map(|scene| self.show_scene(scene)).is_some()
+    /// Plays the scene again.
+    pub fn replay(self) {
+        self.show_scene(self.player.with_scene(Scene::clone));
     }
 
     /// Plays a trigger of the past from its whole traces, unless a newer one has been pressed.
@@ -269,7 +257,6 @@ impl Playlist {
         scene.is_brief = self.tour.is_running.get_untracked();
         // The tour has no other orders, so it keeps the outage's close-up.
         if plays_in_flow(&result.trigger) && !scene.is_brief {
-            self.put_scene_aside();
             self.state.update_value(|state| {
                 state.played_ms = self.status.clock_ms.get_untracked();
                 state.played_with = Some(untrack(|| self.status.protections()));
@@ -291,6 +278,8 @@ impl Playlist {
         scene.is_broker_cut =
             scene.subject() != Subject::Recovery && untrack(|| self.status.is_down(Link::Broker));
         self.sample.with_untracked(|sample| count_partitions(scene, sample));
+        scene.consumers =
+            u8::try_from(untrack(|| self.status.traffic().consumers)).unwrap_or(scene.consumers);
         scene.earlier = self.player.last_rows();
         self.player.with_scene(|before| scene.follow(before));
     }

@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 use model::shop::load::Throttle;
-use model::shop::{Down, EngineNames, KAFKA, Link, Protection, Protections, Sale, Status};
+use model::shop::{Down, EngineNames, KAFKA, Link, Protection, Protections, Sale, Status, Traffic};
 
 use super::ReadOnly;
 use crate::dashboard::setup::{PageRequest, Setup};
@@ -48,13 +48,17 @@ impl LiveStatus {
         self.protections().is_on(protection)
     }
 
+    pub fn traffic(self) -> Traffic {
+        self.setup.with(|setup| setup.traffic)
+    }
+
     pub fn replicas(self) -> u64 {
         self.setup.with(|setup| setup.traffic.replicas)
     }
 
     /// Whether a switch is on, and in a position that no trigger defeats.
     pub fn is_safe(self, protection: Protection) -> bool {
-        self.protections().is_safe(protection, self.replicas())
+        self.traffic().is_protected(self.protections(), protection)
     }
 
     pub fn is_on_sqlite(self) -> bool {

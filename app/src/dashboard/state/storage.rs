@@ -13,11 +13,9 @@ pub const TAB_SHOP: &str = "tab-system";
 pub const TAB_SCENE_SHOP: &str = "tab-scene-system";
 /// The trigger that the stage was playing when the page closed.
 pub const INTERRUPTED: &str = "interrupted-scene";
-/// The number of first-visit suggestions that are done.
-pub const TIPS: &str = "dashboard-tips";
 /// While a tour runs: its shop, and the switches before it.
 pub const TOUR: &str = "dashboard-tour";
-/// While a tour runs: the background orders a second before it.
+/// While a tour runs: the traffic and the settings before it.
 pub const TOUR_TRAFFIC: &str = "dashboard-tour-traffic";
 /// The customer's nickname.
 pub const NICKNAME: &str = "dashboard-nickname";

@@ -28,13 +28,14 @@ pub fn of(status: &Status, lanes: Vec<Lane>, history: &History) -> Surroundings 
     };
     Surroundings {
         protections: status.protections,
-        replicas: status.traffic.replicas,
+        traffic: status.traffic,
         is_broker_cut: is_down(status, Link::Broker),
         outage: is_down(status, Link::Broker).then(|| outage(status)),
         has_traffic: status.traffic.orders_per_s > 0,
         outbox_depth: gauges.outbox_depth,
         outbox_scale: Surroundings::outbox_scale_for(history.outbox_peak()),
         buffer_depth: gauges.buffer_depth,
+        dead_letters: gauges.dead_letters,
         figures: Zone::ALL.map(figure),
         troubles: Zone::ALL.map(|zone| trouble(status, history, zone)),
         partition_lag: gauges.partition_lag.clone(),
@@ -76,6 +77,7 @@ fn trouble(status: &Status, history: &History, zone: Zone) -> Option<Trouble> {
         Zone::Broker if is_down(status, Link::Broker) => Trouble::Down(protections::UNREACHABLE),
         Zone::Broker if gauges.dead_letters > 0 => Trouble::Behind("Dead letters"),
         Zone::Consumers if !status.down.stalled.is_empty() => Trouble::Behind("Stalled"),
+        Zone::Consumers if status.down.carrier => Trouble::Down("Carrier down"),
         Zone::Results => return wrong_rows(status),
         _ => return None,
     })
@@ -84,7 +86,7 @@ fn trouble(status: &Status, history: &History, zone: Zone) -> Option<Trouble> {
 /// Wrong rows are old once every protection against their kind is on.
 fn wrong_rows(status: &Status) -> Option<Trouble> {
     let open = status.open_damage();
-    let is_safe = |protection| status.protections.is_safe(protection, status.traffic.replicas);
+    let is_safe = |protection| status.traffic.is_protected(status.protections, protection);
     let can_grow = |kind: &AnomalyKind| open.of(*kind) > 0 && !is_safe(kind.protection());
     if AnomalyKind::ALL.iter().any(can_grow) {
         return Some(Trouble::Down("Wrong rows"));

@@ -62,8 +62,3 @@ impl TourProgress {
         self.played.set(0);
     }
 }
-
-/// The rate that the user has set; `None` for automatic traffic.
-pub fn chosen_rate(traffic: Traffic) -> Option<u64> {
-    (!traffic.automatic).then_some(traffic.orders_per_s)
-}

@@ -1,7 +1,7 @@
 //! Holds the texts of the dashboard's integrity feed and its explanations.
 
 use model::journal::event::{Effect, Entry, Event, Value};
-use model::shop::{AnomalyKind, AuditSummary, COMPENSATIONS, Protection, Protections, Stock};
+use model::shop::{AnomalyKind, AuditSummary, COMPENSATIONS, Protection, Protections, Stock, Traffic};
 use model::spec::names::{ORDERS, SHIPMENTS, VIEW};
 
 use super::cards::open_count;
@@ -30,11 +30,11 @@ pub(crate) fn since_fix(
     audit: &AuditSummary,
     orders: u64,
     protections: Protections,
-    replicas: u64,
+    traffic: Traffic,
 ) -> String {
     let Some(fix) = audit.fix.as_ref().filter(|_| audit.earlier.total() > 0) else { return AUDIT.to_owned() };
     let fixes: Vec<Protection> =
-        fix.protections.iter().copied().filter(|it| protections.is_safe(*it, replicas)).collect();
+        fix.protections.iter().copied().filter(|it| traffic.is_protected(protections, *it)).collect();
     let (own, others): (Vec<AnomalyKind>, Vec<AnomalyKind>) = AnomalyKind::ALL
         .iter()
         .filter(|kind| **kind != AnomalyKind::DoubleCompensations || audit.new.of(**kind) > 0)
@@ -57,6 +57,9 @@ pub(crate) fn since_fix(
                 format!("With {} off or unsafe: {count}.", protections::switch_name(Protection::Stock))
             }
             Protection::Compensation => format!("Not compensated: {count}."),
+            Protection::Dedup if protections.is_on(Protection::Dedup) => {
+                format!("With Inbox off or forgetting ids: {count}.")
+            }
             other => format!("With {} off: {count}.", protections::switch_name(other)),
         });
     }
@@ -139,7 +142,7 @@ pub(crate) const fn anomaly_cause(kind: AnomalyKind) -> &'static str {
             "The transaction committed, but its event never reached the broker. Nothing recorded that it still had to be sent."
         }
         AnomalyKind::DoubleShipments => {
-            "The same event was delivered more than once, and each delivery created a shipment. An inbox knows only the events that were handled while it was on."
+            "The same event was delivered more than once, and each delivery created a shipment. An inbox knows only the events that were handled while it was on, and only for as long as it keeps their ids."
         }
         AnomalyKind::StaleViews => {
             "An older event was handled after a newer one, and overwrote it in the view."
@@ -228,7 +231,7 @@ mod tests {
         let mut audit = AuditSummary { fix: Some(fix), ..AuditSummary::default() };
         audit.earlier.double_shipments = 1;
         audit.new.lost_updates = 22;
-        let text = since_fix(&audit, 30, Protections::ON.with_stock(Stock::None), 1);
+        let text = since_fix(&audit, 30, Protections::ON.with_stock(Stock::None), Traffic::DEFAULT);
         let sentences: Vec<&str> = text.split(". ").collect();
         assert!(sentences[0].contains("Inbox") && sentences[0].contains("0 double shipments"), "{text}");
         assert!(

@@ -79,6 +79,11 @@ pub(crate) const BUFFER: &str = "Buffer";
 /// The name of the select for the replicas.
 pub(crate) const REPLICAS: &str = "Replicas of the order service";
 
+/// Says which copies an inbox that forgets still drops.
+pub(crate) fn retention(keeps_s: u64) -> String {
+    format!("Drops only copies up to {keeps_s} s late")
+}
+
 /// A number of replicas.
 pub(crate) fn replicas(replicas: u64) -> String {
     count(replicas, "replica", "replicas")

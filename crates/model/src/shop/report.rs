@@ -103,36 +103,6 @@ named! {
     }
 }
 
-named! {
-    /// A metric that the dashboard charts.
-    Metric as "SystemMetric" {
-        /// Orders a second.
-        Orders = "orders",
-        /// Conflicts a second.
-        Conflicts = "conflicts",
-        /// Retries a second.
-        Retries = "retries",
-        /// Dropped deliveries and replayed responses.
-        Duplicates = "duplicates",
-        /// Ignored late events.
-        Stale = "stale",
-        /// Unsent rows.
-        Outbox = "outbox",
-        /// Unacknowledged messages.
-        Lag = "lag",
-        /// The time that orders take.
-        Latency = "latency",
-        /// Writes that a fence rejected.
-        Fenced = "fenced",
-        /// Returned units.
-        Compensations = "compensations",
-        /// Buffered early events.
-        Buffer = "buffer",
-        /// The writers' backlogs.
-        Writers = "writers",
-    }
-}
-
 /// Totals since the start or the last reset. `orders` is counted in the table, the others in the journal.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemCounters"))]
@@ -173,7 +143,7 @@ pub struct Counters {
     pub answered_in_time: u64,
     /// Background customers who left without a response. Their orders may have been placed.
     pub timed_out: u64,
-    /// The relay's reads of the outbox.
+    /// The relay's reads of the outbox. Those that only guard against a missed commit in an idle shop are left out.
     pub relay_queries: u64,
 }
 

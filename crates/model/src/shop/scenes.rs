@@ -46,10 +46,6 @@ pub static CHAPTERS: &[Chapter] = &[
 pub static TOUR: [&SceneSpec; 4] =
     [&writes::LOST_UPDATE, &outbox::BROKER_OUTAGE, &duplicates::SECOND_DELIVERY, &ordering::LATE_EVENT];
 
-/// The sides that the dashboard suggests on a first visit.
-pub static TIPS: [&SideSpec; 3] =
-    [&duplicates::SECOND_DELIVERY.sides[0], &writes::LOST_UPDATE.sides[0], &outbox::BROKER_OUTAGE.sides[1]];
-
 /// The scenes about one topic.
 #[derive(Debug)]
 pub struct Chapter {

@@ -262,6 +262,16 @@ impl Setting {
         }
     }
 
+    /// Describes the values that [`Self::parse`] takes.
+    pub fn expected(self) -> String {
+        match self {
+            Self::Backoff => {
+                format!("one of {}", Vec::from_iter(self.range().map(|it| self.format(it))).join(", "))
+            }
+            _ => format!("a whole number from {} to {}", self.min(), self.max()),
+        }
+    }
+
     /// Writes a value for an address.
     pub fn format(self, number: u64) -> String {
         match Backoff::from_number(Some(number)).filter(|_| self == Self::Backoff) {

@@ -1,8 +1,8 @@
 //! Describes each trigger once, for the server and the page: what it needs, what it harms, and what protects against it.
 
-use super::report::{AnomalyKind, BUFFER, COMPENSATIONS, Metric};
+use super::report::{AnomalyKind, BUFFER, COMPENSATIONS};
 use super::settings::{
-    Engines, Ordering, Protection, Protections, ProtectionsPatch, Publishing, Routing, Stock, named,
+    Engines, Protection, Protections, ProtectionsPatch, Publishing, Routing, Stock, named,
 };
 use super::{DEAD_LETTERS, Patch, Setting, Traffic, TrafficPatch};
 use crate::spec::names::{INBOX, ORDERS, OUTBOX, SHIPMENTS, STOCK, VIEW};
@@ -118,8 +118,6 @@ pub struct Description {
     pub anomalies: &'static [AnomalyKind],
     /// The tables that show the trigger's effect.
     pub tables: &'static [&'static str],
-    /// The metric that shows the effect best.
-    pub metric: fn(Protections) -> Option<Metric>,
     /// The lesson that explains the effect.
     pub lesson: fn(Protections) -> Option<&'static str>,
     /// The note in that lesson about the effect, as the end of an address; empty for the whole lesson.
@@ -153,7 +151,7 @@ impl Trigger {
     pub const fn description(self) -> Description {
         match self {
             Self::Burst => BURST,
-            Self::FlashSale => Description { metric: |_| None, is_ongoing: true, ..BURST },
+            Self::FlashSale => Description { is_ongoing: true, ..BURST },
             Self::HoldWrites => Description { is_ongoing: true, ..STEP },
             Self::Step => STEP,
             Self::LoseResponse => LOSE_RESPONSE,
@@ -173,11 +171,11 @@ impl Trigger {
             Self::Reorder => REORDER,
             Self::Rebalance => REBALANCE,
             Self::CrashRelay => CRASH_RELAY,
-            Self::CrashConsumer => Description { metric: |_| None, ..DUPLICATE },
+            Self::CrashConsumer => DUPLICATE,
             Self::CutDatabase => Description { is_ongoing: true, strikes_traffic: true, ..CUT_DATABASE },
             Self::RestoreDatabase => Description { has_card: false, ..CUT_DATABASE },
             Self::Poison => POISON,
-            Self::Redrive => Description { metric: |_| Some(Metric::Lag), ..POISON },
+            Self::Redrive => POISON,
             Self::Repair => Description { tables: &[ORDERS, VIEW], has_card: false, ..HARMLESS },
             Self::ReadBack => Description {
                 lesson: |_| Some("relay"),
@@ -210,17 +208,11 @@ impl Protection {
     }
 }
 
-/// The metric that a protection moves, or the orders while that protection is off.
-fn if_on(all: Protections, protection: Protection, metric: Metric) -> Option<Metric> {
-    Some(if all.is_on(protection) { metric } else { Metric::Orders })
-}
-
 const HARMLESS: Description = Description {
     needs: &[],
     protections: &[],
     anomalies: &[],
     tables: &[STOCK],
-    metric: |_| None,
     lesson: |_| None,
     lesson_anchor: "",
     is_ongoing: false,
@@ -234,11 +226,6 @@ const BURST: Description = Description {
     protections: &[Protection::Stock],
     anomalies: &[AnomalyKind::LostUpdates, AnomalyKind::Oversold],
     tables: &[STOCK, ORDERS],
-    metric: |all| match all.stock {
-        Stock::None | Stock::AtomicUpdate => Some(Metric::Orders),
-        Stock::SingleWriter => Some(Metric::Writers),
-        _ => Some(Metric::Conflicts),
-    },
     lesson: |all| match all.stock {
         Stock::Optimistic => Some("versions"),
         Stock::RowLock => Some("wait-your-turn"),
@@ -249,14 +236,12 @@ const BURST: Description = Description {
     ..HARMLESS
 };
 
-const STEP: Description =
-    Description { metric: |_| None, is_manual: true, has_card: false, has_frames: false, ..BURST };
+const STEP: Description = Description { is_manual: true, has_card: false, has_frames: false, ..BURST };
 
 const LOSE_RESPONSE: Description = Description {
     protections: &[Protection::Requests],
     anomalies: &[AnomalyKind::DuplicateOrders],
     tables: &[ORDERS, "requests"],
-    metric: |all| if_on(all, Protection::Requests, Metric::Duplicates),
     lesson: |_| Some("another-service"),
     ..HARMLESS
 };
@@ -271,7 +256,6 @@ const HOT_KEY: Description = Description {
         is_met: |all, _, _| all.stock == Stock::SingleWriter,
     }],
     tables: &[ORDERS, VIEW],
-    metric: |_| Some(Metric::Writers),
     lesson: |_| Some("in-line"),
     ..HARMLESS
 };
@@ -286,7 +270,6 @@ const PAUSE_HOLDER: Description = Description {
         is_met: |all, _, _| all.stock.takes_lease(),
     }],
     anomalies: &[AnomalyKind::LostUpdates],
-    metric: |all| (all.stock == Stock::DistributedLock).then_some(Metric::Fenced),
     lesson: |_| Some("leases"),
     ..BURST
 };
@@ -295,7 +278,6 @@ const DECLINE_PAYMENT: Description = Description {
     protections: &[Protection::Compensation],
     anomalies: &[AnomalyKind::StrandedUnits],
     tables: &[STOCK, ORDERS, COMPENSATIONS],
-    metric: |all| if_on(all, Protection::Compensation, Metric::Compensations),
     lesson: |_| Some("undo"),
     ..HARMLESS
 };
@@ -304,7 +286,6 @@ const CUT_BROKER: Description = Description {
     protections: &[Protection::Publishing],
     anomalies: &[AnomalyKind::LostEvents],
     tables: &[ORDERS, OUTBOX, VIEW, SHIPMENTS],
-    metric: |_| None,
     lesson: |_| Some("relay"),
     ..HARMLESS
 };
@@ -326,11 +307,6 @@ const REORDER: Description = Description {
     protections: &[Protection::Ordering],
     anomalies: &[AnomalyKind::StaleViews],
     tables: &[ORDERS, VIEW],
-    metric: |all| match all.ordering {
-        Ordering::LastWriteWins => Some(Metric::Orders),
-        Ordering::VersionCheck => Some(Metric::Stale),
-        Ordering::Buffer => Some(Metric::Buffer),
-    },
     lesson: |_| Some("out-of-order"),
     ..HARMLESS
 };
@@ -347,7 +323,6 @@ const TWO_CONSUMERS: Need = Need {
 const SLOW_CONSUMER: Description = Description {
     needs: &[TWO_CONSUMERS],
     protections: &[Protection::Routing, Protection::Ordering],
-    metric: |_| Some(Metric::Lag),
     lesson: |_| Some("in-line"),
     ..REORDER
 };
@@ -372,17 +347,12 @@ const DUPLICATE: Description = Description {
     protections: &[Protection::Dedup],
     anomalies: &[AnomalyKind::DoubleShipments],
     tables: &[SHIPMENTS, INBOX],
-    metric: |all| if_on(all, Protection::Dedup, Metric::Duplicates),
     lesson: |_| Some("once-more"),
     ..HARMLESS
 };
 
-const REBALANCE: Description = Description {
-    needs: &[TWO_CONSUMERS],
-    metric: |_| Some(Metric::Lag),
-    lesson: |_| Some("ack-timeout"),
-    ..DUPLICATE
-};
+const REBALANCE: Description =
+    Description { needs: &[TWO_CONSUMERS], lesson: |_| Some("ack-timeout"), ..DUPLICATE };
 
 const CRASH_RELAY: Description = Description {
     needs: &[Need {
@@ -393,7 +363,6 @@ const CRASH_RELAY: Description = Description {
         offer: "Switch it on and run",
         is_met: |all, _, _| all.publishing == Publishing::Outbox,
     }],
-    metric: |_| None,
     lesson: |_| Some("relay"),
     strikes_traffic: true,
     ..DUPLICATE
@@ -401,7 +370,6 @@ const CRASH_RELAY: Description = Description {
 
 const POISON: Description = Description {
     tables: &[DEAD_LETTERS, BUFFER, VIEW, SHIPMENTS],
-    metric: |all| Some(if all.ordering == Ordering::Buffer { Metric::Buffer } else { Metric::Lag }),
     lesson: |_| Some("dead-letters"),
     ..HARMLESS
 };
@@ -409,7 +377,6 @@ const POISON: Description = Description {
 const HOLD: Description = Description {
     protections: &[Protection::Dedup, Protection::Ordering],
     anomalies: &[AnomalyKind::DoubleShipments, AnomalyKind::StaleViews],
-    metric: |_| None,
     is_manual: true,
     ..REORDER
 };

@@ -83,7 +83,9 @@ impl Outbox {
 
     async fn relay_batch(&self, ctx: &mut ActorContext) -> Result<(), Halt> {
         let (size, began) = (self.batch_size(), Instant::now());
-        self.journal.count(|counters| counters.relay_queries += 1);
+        if self.switches.traffic().relay_poll_ms.is_some() || !self.progress.is_settled() {
+            self.journal.count(|counters| counters.relay_queries += 1);
+        }
         let events: Vec<Message> = ctx.unsent(size).await?.iter().map(event_of).collect();
         let confirmed = self.publish(ctx, &events).await?;
         let struck = confirmed.iter().find(|event| self.takes_crash(event));

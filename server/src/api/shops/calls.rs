@@ -3,8 +3,8 @@
 use axum::http::Method;
 use axum::routing::{delete, get, patch, post};
 use model::shop::{
-    CUSTOMER_CHARS_MAX, HELD_ORDERS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, ORDERS_PER_S, RESULT_ORDERS_MAX,
-    RESULTS_KEPT, TABLE_ROWS_MAX, TRACED_TRIGGERS,
+    CUSTOMER_CHARS_MAX, HELD_ORDERS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, RESULT_ORDERS_MAX, RESULTS_KEPT, Setting,
+    TABLE_ROWS_MAX, TRACED_TRIGGERS,
 };
 use shop::{ORDERS_IN_FLIGHT_MAX, OUTBOX_DEPTH_MAX, SHOPS_MAX, UNWATCHED_MAX};
 
@@ -28,7 +28,7 @@ const IS_OWNER: (&str, &str) =
 
 const ALL_TRAFFIC: Limit = Limit {
     name: "background orders a second over all systems",
-    max: *ORDERS_PER_S.end(),
+    max: Setting::OrdersPerS.max(),
     text: "More are refused: system-limit.",
 };
 const GUEST_TRAFFIC: Limit = Limit {

@@ -1,86 +1,125 @@
-//! Shows the last minute of a card: its protection at work in blue, its damage in red, and its markers.
+//! Shows the last minute of a card in two curves, with their markers: its protection at work, and its cost.
 
 use leptos::prelude::*;
-use model::shop::{ActionResult, NoticeKind, Protection};
+use model::shop::{ActionResult, NoticeKind, Protection, Setting};
 
-use super::list::ConsoleCard;
-use crate::dashboard::console::curve::{self, Lines, Plot};
-use crate::dashboard::console::metrics::{self, view_of};
+use super::list::{CARDS, ConsoleCard, Line};
+use crate::dashboard::console::curve::{self, Lines, Plot, SPAN_MS};
 use crate::dashboard::stage::triggers::{self, Concern, Group};
 use crate::dashboard::state::history::Series;
 use crate::dashboard::state::notices::Marker;
-use crate::dashboard::state::{LiveStatus, Measurements, Phase, Results, ShopConnection};
+use crate::dashboard::state::{Phase, Shop};
 use crate::dashboard::text::number;
-use crate::platform::reactive::{flag, text};
+use crate::platform::reactive::{Live, flag, text};
 
-const SPAN_MS: u64 = 60_000;
-/// The time that one point of the curve covers.
-const PERIOD_MS: u64 = 1_000;
 const REDRAW_MS: u64 = 400;
 
-/// Renders a card's curve with its legend.
-pub fn show(
-    connection: ShopConnection,
-    status: LiveStatus,
-    measurements: Measurements,
-    results: Results,
-    card: &'static ConsoleCard,
-) -> AnyView {
-    let main = view_of(card.metrics[0]);
-    let second = move || (card.second_line)(status.protections());
+/// One of a card's curves.
+struct Graph {
+    testid: String,
+    first: &'static Line,
+    second: Live<Option<&'static Line>>,
+    damage: Option<Line>,
+    /// The text after each value.
+    unit: &'static str,
+    /// Whether presses are marked too, and not only settings and switches.
+    marks_presses: bool,
+}
+
+/// Renders the curve of the card's protection at work in blue, and of its damage in red.
+pub fn protection(shop: Shop, card: &'static ConsoleCard) -> AnyView {
+    let graph = Graph {
+        testid: format!("curve-{}", card.name),
+        first: &card.line,
+        second: std::sync::Arc::new(move || (card.second_line)(shop.status.protections())),
+        damage: Some(Line { label: card.damage_legend, series: Series::Damage(card.anomalies) }),
+        unit: if matches!(card.line.series, Series::Level(_)) { "" } else { "/s" },
+        marks_presses: true,
+    };
+    show(shop, card, graph)
+}
+
+/// Renders the curve of the card's cost.
+pub fn cost(shop: Shop, card: &'static ConsoleCard) -> AnyView {
+    let graph = Graph {
+        testid: format!("cost-curve-{}", card.name),
+        first: &card.cost.line,
+        second: std::sync::Arc::new(|| card.cost.second_line.as_ref()),
+        damage: None,
+        unit: card.cost.unit,
+        marks_presses: false,
+    };
+    show(shop, card, graph)
+}
+
+fn show(shop: Shop, card: &'static ConsoleCard, graph: Graph) -> AnyView {
+    let Shop { connection, measurements, results, .. } = shop;
+    let Graph { testid, first, second, damage, unit, marks_presses } = graph;
+    let second_label = text({
+        let second = second.clone();
+        move || second().map_or("", |line| line.label)
+    });
     let redraw = measurements.every(REDRAW_MS);
     let plot = Memo::new(move |_| {
         let _ = redraw.get();
-        let damage = Some(Series::Damage(card.anomalies));
-        let lines = Lines { first: main.series.0, second: second().map(|line| line.series), damage };
-        untrack(|| Plot::of(measurements, lines, SPAN_MS, PERIOD_MS))
+        let series = |line: &Line| line.series;
+        let lines =
+            Lines { first: first.series, second: second().map(series), damage: damage.as_ref().map(series) };
+        untrack(|| Plot::of(measurements, lines))
     });
     let markers = Memo::new(move |_| {
-        results.recent.with(|results| {
-            measurements.notices.with(|notices| notices.markers(|it| belongs_to(card.concern, it, results)))
-        })
+        let is_wanted = |marker: &Marker, results: &[ActionResult]| {
+            let concern = concern_of(marker, results);
+            let is_marked = marks_presses || marker.kind == NoticeKind::Switch || has_lasting_cost(marker);
+            is_marked && concern.is_none_or(|concern| concern == card.concern)
+        };
+        results
+            .recent
+            .with(|results| measurements.notices.with(|all| all.markers(|it| is_wanted(it, results))))
     });
     let is_live = move || connection.phase.get() == Phase::Live;
-    let unit = if matches!(main.series.0, Series::Level(_)) { "" } else { "/s" };
+    let summary = move || {
+        format!("{}: the peak in view is {}{unit}.", first.label, number(plot.with(|plot| plot.peak)))
+    };
     view! {
-        <div
-            class="console-graph"
-            class:is-stale=flag(move || !is_live())
-            role="img"
-            aria-label=text(move || metrics::summary(main.names.chart, plot.with(|plot| plot.peak)))
-            data-testid=format!("curve-{}", card.name)
-        >
+        <div class="console-graph" class:is-stale=flag(move || !is_live()) role="img" aria-label=text(summary) data-testid=testid>
             <span class="console-scale">{text(move || number(plot.with(|plot| plot.top)) + unit)}</span>
-            {curve::show(plot, markers)}
+            {curve::show(plot, markers, unit)}
             <div class="console-axis">
-                <span>{metrics::ago(SPAN_MS)}</span>
+                <span>{format!("\u{2212}{} s", SPAN_MS / 1_000)}</span>
                 <p class="dash-legend">
-                    <span class="is-first">{card.legend}</span>
-                    <span class="is-second" hidden=flag(move || second().is_none())>{text(move || second().map_or("", |line| line.label))}</span>
-                    <span class="is-damage" hidden=flag(move || !plot.with(Plot::shows_damage))>{card.damage_legend}</span>
+                    <span class="is-first">{first.label}</span>
+                    <span class="is-second">{second_label}</span>
+                    <span class="is-damage" hidden=flag(move || !plot.with(Plot::shows_damage))>{damage.map(|line| line.label)}</span>
                 </p>
-                <span>{text(move || if is_live() { metrics::ago(0) } else { "no data".to_owned() })}</span>
+                <span>{text(move || if is_live() { "now" } else { "no data" })}</span>
             </div>
         </div>
     }
     .into_any()
 }
 
-/// Whether a card shows a marker. A press or a switch that belongs to no card shows on all of them.
-fn belongs_to(concern: Concern, marker: &Marker, results: &[ActionResult]) -> bool {
-    let is_own = |protection: Protection| Concern::of(protection) == concern;
+/// Whether a press explains a cost's curve as much as a setting does.
+fn has_lasting_cost(marker: &Marker) -> bool {
+    ["spike", "carrier-down", "cut", "restore"].contains(&marker.name.as_str())
+}
+
+/// The card to which a marker belongs. One that belongs to none shows on all of them.
+fn concern_of(marker: &Marker, results: &[ActionResult]) -> Option<Concern> {
     match marker.kind {
-        NoticeKind::Fault => concern == Concern::Outbox,
-        NoticeKind::Switch => Protection::named(&marker.name).is_none_or(is_own),
+        NoticeKind::Fault => Some(Concern::Outbox),
+        NoticeKind::Switch if let Some(setting) = Setting::named(&marker.name) => {
+            CARDS.iter().find(|card| card.settings.contains(&setting)).map(|card| card.concern)
+        }
+        NoticeKind::Switch => Protection::named(&marker.name).map(Concern::of),
+        // A spike's cost is the response time, which another card shows.
+        _ if marker.name == "spike" => None,
+        // A press's notice comes just before its result. The tour has no result.
         _ => {
-            // A press's notice comes just before its result. The tour has no result, and no name.
-            let Some(result) = results.iter().rfind(|result| result.action == marker.id) else {
-                return marker.name.is_empty();
-            };
-            let protections = result.trigger.description().protections;
-            match triggers::of(&result.trigger).button.as_ref().map(|button| button.group) {
-                Some(Group::Card(own) | Group::CardFoot(own) | Group::Below(own)) => own == concern,
-                _ => protections.is_empty() || protections.iter().copied().any(is_own),
+            let trigger = &results.iter().rfind(|result| result.action == marker.id)?.trigger;
+            match triggers::of(trigger).button.as_ref().map(|button| button.group) {
+                Some(Group::Card(own) | Group::Below(own)) => Some(own),
+                _ => trigger.description().protections.first().copied().map(Concern::of),
             }
         }
     }

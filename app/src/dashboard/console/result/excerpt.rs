@@ -3,14 +3,14 @@
 use leptos::prelude::*;
 use model::journal::event::Value;
 use model::shop::{
-    ActionResult, AnomalyKind, BUFFER, DEAD_LETTERS, Metric, RowFilter, TABLES, TableRow, WRITERS, writer_of,
+    Action, ActionResult, AnomalyKind, BUFFER, DEAD_LETTERS, RowFilter, TABLES, TableRow, WRITERS, writer_of,
 };
 use model::spec::names::{INBOX, ORDERS, OUTBOX, STOCK, VIEW};
 
 use crate::dashboard::damage;
 use crate::dashboard::dialogs::rows;
 use crate::dashboard::state::Dialogs;
-use crate::dashboard::text::{many, milliseconds};
+use crate::dashboard::text::many;
 use crate::platform::reactive::{Each, press};
 
 const SLOWEST: &str = "The slowest response for each product:";
@@ -37,9 +37,7 @@ fn columns_of(table: &str, anomalies: &[AnomalyKind]) -> &'static [&'static str]
 /// Renders the rows, by table. A table's name opens it at those rows.
 pub fn excerpt(dialogs: Dialogs, result: &ActionResult) -> AnyView {
     let description = result.trigger.description();
-    let is_about_waits =
-        description.anomalies.is_empty() && (description.metric)(result.protections) == Some(Metric::Writers);
-    if is_about_waits && !result.slowest_ms.is_empty() {
+    if matches!(result.trigger, Action::HotKey {}) && !result.slowest_ms.is_empty() {
         return waits(result);
     }
     let usual = description.tables;
@@ -57,7 +55,8 @@ pub fn excerpt(dialogs: Dialogs, result: &ActionResult) -> AnyView {
 fn waits(result: &ActionResult) -> AnyView {
     let line = |writer| {
         let own = result.slowest_ms.iter().filter(|(product, _)| writer_of(product) == writer);
-        let times = own.map(|(product, ms)| view! { <span>{product.clone()}" "<b>{milliseconds(&ms.to_string())}</b></span>" " });
+        let times = own
+            .map(|(product, ms)| view! { <span>{product.clone()}" "<b>{format!("{ms} ms")}</b></span>" " });
         view! { <div><dt>{writer_text(writer)}</dt><dd>{times.each()}</dd></div> }.into_any()
     };
     view! { <p class="quiet">{SLOWEST}</p><dl class="dash-excerpt">{(0..WRITERS).map(line).each()}</dl> }

@@ -1,16 +1,17 @@
 //! Runs the tour with real triggers, and puts the switches and the traffic back when it ends.
 //!
-//! Background orders stop meanwhile, so that the tour's missing protections harm only its own orders.
+//! Background orders stop meanwhile, so that the tour's missing protections harm only its own orders. The
+//! settings are the defaults, for which its scenes are written.
 
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 use model::shop::scenes::TOUR;
-use model::shop::{Action, Link, OrderRequest, ProtectionsPatch, TourStop};
+use model::shop::{Action, Link, OrderRequest, ProtectionsPatch, TourStop, Traffic, TrafficPatch};
 
 use crate::client::shops;
 use crate::dashboard::stage::sentences::Tone;
 use crate::dashboard::state::commands::{Command, RESTORE};
-use crate::dashboard::state::tour::{Tour, chosen_rate};
+use crate::dashboard::state::tour::Tour;
 use crate::dashboard::state::{Phase, Shop, storage};
 use crate::platform::browser::sleep;
 
@@ -28,9 +29,15 @@ pub fn start(shop: Shop) {
     shop.commands.begin_tour(Tour { number, protections, traffic, last_action, has_cut_broker: false });
     let undo = shop.connection.id.get_untracked().map(|id| (id, protections));
     storage::set(storage::TOUR, &serde_json::to_string(&undo).unwrap_or_default());
-    storage::set(storage::TOUR_TRAFFIC, &serde_json::to_string(&chosen_rate(traffic)).unwrap_or_default());
+    storage::set(storage::TOUR_TRAFFIC, &serde_json::to_string(&traffic).unwrap_or_default());
     shop.measurements.mark_tour(now_ms);
-    shop.commands.enqueue_traffic(Some(0));
+    let quiet = Traffic {
+        orders_per_s: 0,
+        automatic: false,
+        random_faults: traffic.random_faults,
+        ..Traffic::DEFAULT
+    };
+    shop.commands.enqueue(Command::Patch(TrafficPatch::from(quiet).into()));
     spawn_local(async move {
         let is_quiet = || {
             shop.commands.are_all_sent()
@@ -69,11 +76,9 @@ pub fn undo_abandoned(shop: Shop, keeps_switches: bool) {
     }
     if !keeps_switches {
         shop.commands.enqueue(Command::Patch(protections.into()));
-        if let Some(orders_per_s) =
-            storage::get(storage::TOUR_TRAFFIC).and_then(|rate| serde_json::from_str(&rate).ok())
-        {
-            shop.commands.enqueue_traffic(orders_per_s);
-        }
+        let stored = storage::get(storage::TOUR_TRAFFIC)
+            .and_then(|json| serde_json::from_str::<TrafficPatch>(&json).ok());
+        shop.commands.enqueue(Command::Patch(stored.unwrap_or(Traffic::DEFAULT.into()).into()));
     }
 }
 

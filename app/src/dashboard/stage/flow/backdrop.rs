@@ -1,7 +1,7 @@
 //! Draws the flow's stations with their gates, headings and labels, and the names on the tagged order's events.
 
 use leptos::prelude::*;
-use model::shop::{Ordering, Protection, Protections, REGULAR_PRODUCTS, Stock};
+use model::shop::{HOT_PRODUCT, Ordering, Protection, Protections, REGULAR_PRODUCTS, Stock};
 
 use super::faults::LabelZone;
 use super::layout::{self, Point, Station, at, style};
@@ -9,7 +9,6 @@ use super::legs::Goal;
 use super::playback::Tag;
 use super::{Flow, Host};
 use crate::dashboard::stage::backdrop::{heading_texts, lane_texts, names};
-use crate::dashboard::stage::layout::CONSUMERS;
 use crate::dashboard::stage::picture::LAST_VERSION;
 use crate::dashboard::stage::{Surroundings, Zone, sentences};
 use crate::dashboard::text::{self, number, protections};
@@ -23,18 +22,16 @@ const LANE_WIDTH: f64 = 11.0;
 pub fn parts(flow: Flow, host: Host) -> AnyView {
     let around = Memo::new(move |_| flow.with_shown(Surroundings::clone));
     let wiring = Memo::new(move |_| {
-        flow.with_shown(|around| (around.partitions(), around.protections.is_on(Protection::Publishing)))
+        flow.with_shown(|it| (it.partitions(), it.consumers(), it.protections.is_on(Protection::Publishing)))
     });
     let broker = piece(move || {
-        let (partitions, has_outbox) = wiring.get();
+        let (partitions, consumers, has_outbox) = wiring.get();
         let lanes = (0..partitions.unwrap_or(1)).map(|index| lane(around, index, partitions));
-        (wires(partitions, has_outbox), lanes.each())
+        let boxes = (0..consumers).map(|index| consumer(index, consumers, partitions));
+        (wires(partitions, consumers, has_outbox), lanes.each(), boxes.each())
     });
-    let consumer = |index: u8| {
-        let along = layout::CONSUMER.along - layout::CONSUMER_LENGTH / 2.0;
-        let place =
-            style(at(along, layout::consumer(index) - LANE_WIDTH / 2.0), layout::CONSUMER_LENGTH, LANE_WIDTH);
-        view! { <div class="live-part live-consumer" style=place><span>{text::consumer(index)}</span></div> }
+    let note = move |corner, class: &'static str, read: fn(&Surroundings) -> Option<String>| {
+        view! { <p class=class style=style(corner, 0.0, 0.0)>{text(move || around.with(read).unwrap_or_default())}</p> }
     };
     let cut = |station: Station| {
         view! { <div class="live-part live-cut" style=style(at(station.along, 0.0), 0.0, 100.0)><span>{sentences::CUT}</span></div> }
@@ -49,11 +46,12 @@ pub fn parts(flow: Flow, host: Host) -> AnyView {
         {above(Zone::Consumers, 720.0, 1_000.0)}
         <div aria-hidden="true">
             {broker}
-            <div class:is-protected=flag(move || flow.with_shown(|around| around.protections.stock.is_safe(around.replicas)))>
+            <div class:is-protected=flag(move || flow.with_shown(|around| around.protections.stock.is_safe(around.traffic.replicas)))>
                 {(0..layout::STOCK_ROWS).map(|index| stock_row(flow, host, index)).each()}
             </div>
             {tank(around)}
-            {(0..CONSUMERS).map(consumer).each()}
+            {note(layout::RELAY, "live-part live-relay-note", relay_note)}
+            {note(at(layout::DETOUR, 0.0), "live-part live-dead-letters", dead_letters)}
             {piece_when(move || flow.with_shown(|around| around.is_broker_cut), move || cut(layout::BROKER_ENTRY))}
             {piece_when(move || flow.stations.with(|stations| stations.is_delivery_cut), move || cut(layout::BROKER_EXIT))}
             {gate(around, host, layout::KEYS, Protection::Requests)}
@@ -82,16 +80,49 @@ pub fn heading(around: Memo<Surroundings>, zone: Zone, place: String) -> AnyView
     .into_any()
 }
 
+/// A consumer is idle if the partitions are too few to give it one.
+fn consumer(index: u8, consumers: u8, partitions: Option<u8>) -> AnyView {
+    let is_idle = partitions.is_some_and(|partitions| index >= partitions);
+    let along = layout::CONSUMER.along - layout::CONSUMER_LENGTH / 2.0;
+    let corner = at(along, layout::consumer(index, consumers) - LANE_WIDTH / 2.0);
+    view! {
+        <div class="live-part live-consumer" style=style(corner, layout::CONSUMER_LENGTH, LANE_WIDTH) data-testid="consumer" data-idle=is_idle.to_string()>
+            <span>{text::consumer(index)}</span>
+            {is_idle.then(|| view! { <em>"idle: no partition"</em> })}
+        </div>
+    }
+    .into_any()
+}
+
+/// The batches of a relay that polls.
+fn relay_note(around: &Surroundings) -> Option<String> {
+    let poll_ms =
+        around.traffic.relay_poll_ms.filter(|_| around.protections.is_on(Protection::Publishing))?;
+    let batch =
+        around.traffic.relay_batch.map_or_else(|| "a batch".to_owned(), |rows| format!("up to {rows}"));
+    Some(format!("{batch} every {poll_ms} ms"))
+}
+
+fn dead_letters(around: &Surroundings) -> Option<String> {
+    (around.dead_letters > 0).then(|| text::many(around.dead_letters, "dead letter", "dead letters"))
+}
+
 fn gate(around: Memo<Surroundings>, host: Host, station: Station, protection: Protection) -> AnyView {
     let state = Memo::new(move |_| {
         around.with(|around| {
-            let (all, replicas) = (around.protections, around.replicas);
+            let (all, replicas) = (around.protections, around.traffic.replicas);
             let note = match (protection, all.ordering) {
                 (Protection::Ordering, Ordering::VersionCheck) => "only for the view".to_owned(),
                 (Protection::Ordering, Ordering::Buffer) => waiting(around.buffer_depth),
+                (Protection::Dedup, _)
+                    if all.is_on(protection)
+                        && let Some(keeps_s) = around.traffic.inbox_keeps_s =>
+                {
+                    format!("forgets after {keeps_s} s")
+                }
                 _ => String::new(),
             };
-            let position = match (all.is_on(protection), all.is_safe(protection, replicas)) {
+            let position = match (all.is_on(protection), around.traffic.is_protected(all, protection)) {
                 (false, _) => "off",
                 (true, false) => "unsafe",
                 (true, true) => "on",
@@ -120,6 +151,7 @@ fn stock_row(flow: Flow, host: Host, index: usize) -> AnyView {
         <div
             class="live-part live-stock"
             class:is-wrong=flag(move || wrong.with(Option::is_some))
+            class:is-hot=flag(move || index == HOT_PRODUCT && flow.with_shown(|around| around.traffic.hot_share > 0))
             style=style(at(layout::STOCK.along + 5.0, index as f64 * width), layout::STOCK_LENGTH, width)
             on:click=press(move || host.open.run((model::spec::names::STOCK, wrong.get_untracked())))
         >
@@ -157,7 +189,7 @@ fn lane(around: Memo<Surroundings>, index: u8, partitions: Option<u8>) -> AnyVie
         .into_any()
 }
 
-fn wires(partitions: Option<u8>, has_outbox: bool) -> AnyView {
+fn wires(partitions: Option<u8>, consumers: u8, has_outbox: bool) -> AnyView {
     let line = |points: &[Point]| {
         let pairs: Vec<String> =
             points.iter().map(|point| format!("{},{}", point.along, point.across * 10.0)).collect();
@@ -169,8 +201,9 @@ fn wires(partitions: Option<u8>, has_outbox: bool) -> AnyView {
     } else {
         (line(&[layout::SERVICE_EXIT, layout::FAN_OUT]), layout::FAN_OUT)
     };
-    for index in 0..partitions.unwrap_or(CONSUMERS) {
-        let (lane, consumer) = (layout::lane(index, partitions), layout::consumer(index % CONSUMERS));
+    for index in 0..partitions.unwrap_or(consumers) {
+        let (lane, consumer) =
+            (layout::lane(index, partitions), layout::consumer(index % consumers, consumers));
         path += &line(&[
             sender,
             at(layout::BROKER_ENTRY.along, lane),

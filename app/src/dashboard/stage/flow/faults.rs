@@ -114,7 +114,9 @@ pub const LOST: Fault = Fault {
 };
 pub const DELAYED: Fault = seen(LabelZone::Delivery, Shape::Late, "an event is delayed");
 pub const COPY: Fault = seen(LabelZone::Delivery, Shape::EventCopy, "an event comes twice");
-pub const DEAD_LETTER: Fault = seen(LabelZone::Delivery, Shape::Lost, "unreadable: a dead letter");
+pub const DEAD_LETTER: Fault = seen(LabelZone::Delivery, Shape::Lost, "failed every try: a dead letter");
+pub const RETRY_WAITS: Fault = seen(LabelZone::Delivery, Shape::Event, "refused: waits to try again");
+pub const RESENT: Fault = seen(LabelZone::Keys, Shape::RequestCopy, "timed out: the customer sends again");
 pub const DROPPED: Fault =
     seen(LabelZone::Inbox, Shape::EventCopy, "second copy: dropped").stopped_by(Protection::Dedup);
 pub const SHIPPED_TWICE: Fault = DROPPED.got_through("second copy: ships again");

@@ -4,8 +4,6 @@
 
 use model::shop::REGULAR_PRODUCTS;
 
-use crate::dashboard::stage::layout::CONSUMERS;
-
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Point {
     pub along: f64,
@@ -66,8 +64,9 @@ pub fn lane(partition: u8, partitions: Option<u8>) -> f64 {
     partitions.map_or(50.0, |count| middle_of(partition.min(count - 1).into(), count.into()))
 }
 
-pub fn consumer(index: u8) -> f64 {
-    middle_of(index.into(), CONSUMERS.into())
+/// The middle of a consumer's row. One that has just left shares the last.
+pub fn consumer(index: u8, consumers: u8) -> f64 {
+    middle_of(index.min(consumers - 1).into(), consumers.into())
 }
 
 /// The surface of the outbox's pile. The scale is linear.

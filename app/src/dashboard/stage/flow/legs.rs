@@ -148,7 +148,9 @@ pub fn add(legs: &mut Vec<Leg>, mark: &FlowMark, around: &Surroundings) -> Optio
     let (leg, fault) = match (mark.version, mark.consumer) {
         (None, _) => builder.of_request(kind),
         (Some(_), None) => builder.of_transport(kind),
-        (Some(_), Some(consumer)) => builder.of_consumer(kind, layout::consumer(consumer)),
+        (Some(_), Some(consumer)) => {
+            builder.of_consumer(kind, layout::consumer(consumer, around.consumers()))
+        }
     }?;
     legs.push(leg);
     fault
@@ -237,7 +239,16 @@ impl Builder<'_> {
             StepKind::Conflict => (rebound.bounce(60.0, inwards), Some(faults::CONFLICT)),
             StepKind::Retry => {
                 let bounced = self.legs.pop_if(|leg| leg.goal == Goal::Customer)?;
-                (Leg { goal: Goal::Stock, ..bounced.then_within(BOUNCE_MS, at_row.point) }, None)
+                let (aside, wait_ms) = (bounced.last().point, f64::from(self.mark.wait_ms.unwrap_or(0)));
+                let leg = bounced.then_within(wait_ms, aside).then_within(BOUNCE_MS, at_row.point);
+                (Leg { goal: Goal::Stock, ..leg }, None)
+            }
+            StepKind::Resent => {
+                self.legs.clear();
+                (
+                    arrival.then(self.on(KEYS, entry)).then(at_row).faulty(Shape::RequestCopy),
+                    Some(faults::RESENT),
+                )
             }
             StepKind::Waited => {
                 let leg = rebound.then_within(BOUNCE_MS, at_row.point).resting(WAIT_MS_MAX);
@@ -304,7 +315,7 @@ impl Builder<'_> {
                 .or_else(|| self.leave(Goal::Lane, version, BROKER_EXIT))
                 .unwrap_or(self.on(BROKER_EXIT, self.lane()));
             return Some((
-                self.leg(Goal::Consumer, start).then(consumer),
+                self.leg(Goal::Consumer, start).then(consumer).resting(self.around.traffic.handler_ms as f64),
                 self.mark.copy.then_some(faults::COPY),
             ));
         }
@@ -339,6 +350,14 @@ impl Builder<'_> {
                 let leg = at_check(Goal::Buffer).faulty(Shape::Event).bounce(2.0, 8.0);
                 (leg.resting(WAIT_MS_MAX), Some(faults::BUFFERED))
             }
+            StepKind::CarrierRefused => {
+                // The mark waits beside its consumer, and each further try ends that wait.
+                let beside =
+                    self.stop(CONSUMER, at(CONSUMER.along + layout::CONSUMER_LENGTH / 2.0 + GAP, row));
+                let leg =
+                    self.leg(Goal::Consumer, beside).faulty(Shape::Event).resting(self.mark.wait_ms?.into());
+                (leg, (self.mark.wait_ms > Some(0)).then_some(faults::RETRY_WAITS))
+            }
             StepKind::DeadLettered => {
                 (stopped(self.leg(Goal::DeadLetter, consumer).faulty(Shape::Lost)), Some(faults::DEAD_LETTER))
             }
@@ -362,7 +381,8 @@ impl Builder<'_> {
                 return None;
             }
         };
-        for leg in self.legs.iter_mut().filter(|leg| leg.goal == goal && leg.shape == shape) {
+        let has_shape = |leg: &Leg| leg.shape == shape || leg.shape == fault.shape;
+        for leg in self.legs.iter_mut().filter(|leg| leg.goal == goal && has_shape(leg)) {
             (leg.tone, leg.shape) = (Tone::Wrong, fault.shape);
             if goal != Goal::Lost {
                 (leg.has_trail, leg.wrong_from) = (true, fault.zone.station().along);

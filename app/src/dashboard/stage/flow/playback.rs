@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use model::shop::{FlowFrame, FlowTables, MarkKind, Protections, StepKind};
+use model::shop::{FlowFrame, FlowTables, MarkKind, Protections, StepKind, Traffic};
 
 use super::faults::{Fault, Labelling, Labels, Shape};
 use super::layout::{self, Point, Station};
@@ -246,12 +246,22 @@ impl Playback {
 
     pub fn stations(&self) -> Stations {
         let (outbox, exit) = (self.at(layout::OUTBOX), self.at(layout::BROKER_EXIT));
+        let Traffic { hot_share, replicas, .. } = self.at(layout::STOCK).traffic;
+        let Traffic { relay_poll_ms, relay_batch, .. } = outbox.traffic;
         let around = Surroundings {
             protections: self.gates(),
             is_broker_cut: self.is_cut_at(layout::BROKER_ENTRY),
             has_traffic: self.moments.iter().any(|moment| moment.around.has_traffic),
             outbox_depth: outbox.outbox_depth,
             outbox_scale: outbox.outbox_scale,
+            traffic: Traffic {
+                hot_share,
+                replicas,
+                relay_poll_ms,
+                relay_batch,
+                ..self.at(layout::CONSUMER).traffic
+            },
+            dead_letters: self.at(layout::CONSUMER).dead_letters,
             buffer_depth: self.at(layout::VERSION_CHECK).buffer_depth,
             figures: Zone::ALL.map(|zone| self.at(station_of(zone)).figures[zone as usize].clone()),
             troubles: Zone::ALL.map(|zone| self.at(station_of(zone)).troubles[zone as usize]),
@@ -281,11 +291,6 @@ impl Playback {
 
     pub fn newest_fault(&self) -> Option<Followed> {
         self.newest_sighting.filter(|sighting| self.now_ms < sighting.at_ms + FOLLOWABLE_MS)?.followed
-    }
-
-    pub fn tagged_order(&self) -> Option<Followed> {
-        let order = Some(self.tagged_order).filter(|order| *order > 0)?;
-        Some(Followed { order, protections: self.journeys.get(&order)?.gates })
     }
 
     pub fn tags(&self) -> Vec<Tag> {

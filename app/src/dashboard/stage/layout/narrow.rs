@@ -1,7 +1,8 @@
 //! Arranges the shop from top to bottom, for a phone.
 
 use super::{
-    Area, CONSUMERS, Focus, OUTBOX_SLOTS, Part, Plan, Point, REQUEST_LINES, SIZE, Spot, TABLE_ROWS, Zone, nth,
+    Area, Focus, OUTBOX_SLOTS, PARTITIONS, Part, Plan, Point, REQUEST_LINES, SIZE, Spot, TABLE_ROWS, Zone,
+    nth,
 };
 
 const WIDTH: i32 = SIZE.narrow.x;
@@ -34,7 +35,7 @@ pub fn area(plan: Plan, part: Part) -> Area {
         Part::Lane(Some(lane)) => column(broker + 17, lane_height, lane, plan.partitions),
         Part::Lane(None) => column(broker + 17, lane_height, 1, 3),
         Part::InFlight => Area::new(0, consumers - 74, WIDTH, 74),
-        Part::Consumer(index) => column(consumers + 17, 26, index, CONSUMERS),
+        Part::Consumer(index) => column(consumers + 17, 26, index, plan.consumers),
         Part::InboxGate => Area::new(0, consumers + 53, WIDTH, 5),
         Part::VersionGate => {
             Area::new(0, 376, if plan.has_buffer { WIDTH } else { area(plan, Part::Views).width }, 5)
@@ -74,7 +75,7 @@ pub fn point(plan: Plan, spot: Spot) -> (i32, i32) {
         Spot::AtRelay => beside(Part::Zone(Zone::Relay), 0, 23),
         Spot::Lane(lane, index) => {
             // Where a chip is wider than its lane, it stands higher than its neighbours.
-            let is_raised = plan.partitions > CONSUMERS && lane.is_some_and(|lane| lane % 2 == 1);
+            let is_raised = plan.partitions > PARTITIONS && lane.is_some_and(|lane| lane % 2 == 1);
             let head = if is_raised { lane_head - 20 } else { lane_head };
             beside(Part::Lane(lane), 0, head - 22 * nth(index, 1) - 3 * (nth(index, 4) - 1).max(0))
         }

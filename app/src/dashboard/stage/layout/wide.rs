@@ -1,8 +1,6 @@
 //! Arranges the shop from left to right.
 
-use super::{
-    Area, CONSUMERS, Focus, OUTBOX_SLOTS, Part, Plan, Point, REQUEST_LINES, SIZE, Spot, TABLE_ROWS, Zone, nth,
-};
+use super::{Area, Focus, OUTBOX_SLOTS, Part, Plan, Point, REQUEST_LINES, SIZE, Spot, TABLE_ROWS, Zone, nth};
 
 /// The parts begin below their headings.
 const TOP: i32 = 24;
@@ -28,7 +26,7 @@ const fn column(focus: Focus, zone: Zone) -> Area {
 
 /// One of `count` rows in a column. A label fits above each.
 fn row(plan: Plan, column: Area, index: u8, count: u8) -> Area {
-    let room = if plan.has_buffer && count == CONSUMERS { HEIGHT - BUFFER_HEIGHT } else { HEIGHT } - 6;
+    let room = if plan.has_buffer && count > 1 { HEIGHT - BUFFER_HEIGHT } else { HEIGHT } - 6;
     let pitch = room / i32::from(count);
     let height = (pitch - 13).min(32);
     Area { top: TOP + pitch * i32::from(index) + (pitch + 10 - height) / 2, height, ..column }
@@ -50,7 +48,7 @@ pub fn area(plan: Plan, part: Part) -> Area {
         Part::Lane(None) => row(plan, broker, 0, 1),
         Part::InFlight => Area::new(broker.left - 20, TOP, broker.width + 28, 60),
         Part::Consumer(index) => {
-            Area { width: consumers.width * 46 / 100, ..row(plan, consumers, index, CONSUMERS) }
+            Area { width: consumers.width * 46 / 100, ..row(plan, consumers, index, plan.consumers) }
         }
         Part::InboxGate => Area::new(consumers.centre().x + 2, TOP + 14, 7, gate_height),
         // The buffer holds back all effects of an event. The version check guards only the view.

@@ -2,7 +2,7 @@
 
 use model::shop::{Routing, StepKind};
 
-use crate::dashboard::stage::layout::{Both, CONSUMERS, OUTBOX_SLOTS, Part, Plan, Point, Spot};
+use crate::dashboard::stage::layout::{Both, OUTBOX_SLOTS, Part, Plan, Point, Spot};
 use crate::dashboard::stage::picture::{EventChip, LAST_VERSION, Picture, Place};
 use crate::dashboard::stage::scene::Scene;
 use crate::dashboard::stage::script::Subject;
@@ -131,7 +131,7 @@ fn spot(scene: &Scene, picture: &Picture, chip: &EventChip) -> Spot {
         Place::AtInbox(consumer) => Spot::AtInbox(consumer),
         // The view and its gate lie behind the first half of the consumers.
         Place::AtVersionCheck(consumer) | Place::Ignored(consumer) => {
-            Spot::BetweenGates(consumer % (CONSUMERS / 2))
+            Spot::BetweenGates(consumer % scene.consumer_count().div_ceil(2))
         }
         Place::Dropped(consumer) => Spot::Dropped(consumer),
         // A copy that only shipped again goes to that row. Each comes to rest behind its row.

@@ -16,7 +16,7 @@ pub const CRASH_SERVICE: TriggerView = TriggerView {
     label: "Crash service",
     button: Some(TriggerButton {
         action: &Action::Crash { target: Process::Service },
-        group: Group::CardFoot(Concern::Outbox),
+        group: Group::Below(Concern::Outbox),
         key: Some("5"),
         help: |_| "Crash service: a simulated crash after the commit, before the event is published. Protection: outbox.",
     }),
@@ -34,7 +34,7 @@ pub const CRASH_RELAY: TriggerView = TriggerView {
     label: "Crash relay",
     button: Some(TriggerButton {
         action: &Action::Crash { target: Process::Relay },
-        group: Group::Menu,
+        group: Group::Below(Concern::Outbox),
         key: None,
         help: |_| "It dies after publishing an event, before marking it as sent.",
     }),

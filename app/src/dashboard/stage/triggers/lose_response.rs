@@ -13,7 +13,7 @@ pub const LOSE_RESPONSE: TriggerView = TriggerView {
     label: "Lose response",
     button: Some(TriggerButton {
         action: &Action::LoseResponse {},
-        group: Group::CardFoot(Concern::Duplicates),
+        group: Group::Below(Concern::Duplicates),
         key: Some("4"),
         help: |_| "Lose response: the simulated network drops a response, and the customer retries. Protection: idempotency key.",
     }),
@@ -34,6 +34,7 @@ fn script() -> Script {
 pub fn tell(cue: &Cue<'_>) -> Option<Caption> {
     match cue.step.kind {
         StepKind::ResponseLost => Some(response_lost(cue.order)),
+        StepKind::Resent => Some(resent(cue.step.wait_ms?)),
         StepKind::Replayed => Some(replayed(cue.step.other_order?)),
         StepKind::Committed => Some(second_order(cue.order, cue.step.other_order?)),
         _ => None,
@@ -45,6 +46,11 @@ fn response_lost(order: u64) -> Caption {
         "The response is lost",
         format!("The response to order {order} is lost, so the customer has to try again."),
     )
+}
+
+fn resent(after_ms: u32) -> Caption {
+    Tone::Plain
+        .says("Sent again", format!("The customer had no response within {after_ms} ms, and sends again."))
 }
 
 fn replayed(first: u64) -> Caption {

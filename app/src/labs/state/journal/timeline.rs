@@ -26,7 +26,7 @@ pub enum Incident {
 
 /// The SVG path, starting at the top of the track, and the class of each kind of incident.
 const SHAPES: [(&str, &str); 3] =
-    [("m0 6h2v4h-2z", "fault"), ("v10", "conflict"), ("m-2 0h4l-2 10z", "violation")];
+    [("m0 6h2v4h-2z", "injected"), ("v10", "conflict"), ("m-2 0h4l-2 10z", "violation")];
 
 impl Incident {
     /// The kind of problem that a mark shows, if any.

@@ -178,6 +178,7 @@ fn label_text(entry: &Entry, earlier: &[&Event]) -> Option<String> {
         Event::Note { .. } => match entry.raw.get("shop")?.trim_matches('"') {
             "response-lost" => "response\nis lost".to_owned(),
             "payment-declined" => "payment\nis declined".to_owned(),
+            mark if mark.starts_with("{\"resent\"") => "timed out:\nsent again".to_owned(),
             _ => return None,
         },
         _ => return None,
