@@ -3,8 +3,8 @@
 //! Its modules are layers, in the order that `crates/model/tests/layers.rs` has.
 
 mod banners;
+pub(crate) mod compare;
 mod console;
-pub(crate) mod cost_bars;
 pub(crate) mod damage;
 mod dialogs;
 pub mod ideas;

@@ -138,16 +138,6 @@ pub const VERDICT: &str = "verdict";
 pub const EVIDENCE: &str = "evidence";
 /// The table of all strategies of a scenario, where each cell plays its run.
 pub const GLANCE: &str = "glance";
-/// The button that measures throughput against contention.
-pub const SWEEP: &str = "sweep";
-/// The plot of throughput.
-pub const SWEEP_PLOT: &str = "sweep-plot";
-/// The plot of tail latency.
-pub const SWEEP_LATENCY: &str = "sweep-latency";
-/// The plot of violations.
-pub const SWEEP_BREACHES: &str = "sweep-breaches";
-/// The plot of operations that gave up.
-pub const SWEEP_GAVE_UP: &str = "sweep-gave-up";
 /// The table of all crash points in all designs.
 pub const MATRIX: &str = "matrix";
 /// The number of crash points that each design survives.

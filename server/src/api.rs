@@ -26,7 +26,6 @@ mod runs;
 pub mod scripts;
 pub mod shops;
 mod spec;
-mod sweep;
 mod token;
 
 use axum::Router;

@@ -61,7 +61,7 @@ pub struct AppState {
     pub room: Arc<Roster>,
     /// The rate limit of each session.
     pub rate_limiter: Arc<RateLimiter>,
-    /// The queue of requests that need many runs: matrices, sweeps and explorations.
+    /// The queue of requests that need many runs: matrices and explorations.
     pub trials: Arc<SearchQueue>,
     /// One permit for each websocket that may still be opened.
     pub feeds: Arc<Semaphore>,

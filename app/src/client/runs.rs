@@ -7,13 +7,11 @@ use model::journal::manual::{ManualMove, Offer};
 use model::journal::wire::{Followed, Problem, RunSummary};
 use model::search::explore::Reduced;
 use model::search::matrix::Matrix;
-use model::search::sweep::Sweep;
 use model::spec::{FieldError, Spec};
 use serde::de::DeserializeOwned;
 
 use super::transport::Method::{self, Delete, Get, Post, Put};
 use super::transport::{self, Failure, Response, json, send};
-use crate::platform::browser;
 
 const FOLLOW: &str = "/api/v1/follow";
 
@@ -44,29 +42,6 @@ pub async fn matrix(spec: &Spec) -> Result<Matrix, Problem> {
 /// As [`start`].
 pub async fn explore(spec: &Spec) -> Result<Reduced, Problem> {
     parse(&call(Post, "/api/v1/explore?reduce=true", json(spec)).await?)
-}
-
-/// Measures a spec under rising contention, and caches the result in this tab.
-///
-/// # Errors
-/// As [`start`].
-pub async fn sweep(spec: &Spec) -> Result<Sweep, Problem> {
-    let body = call(Post, "/api/v1/sweep", json(spec)).await?;
-    browser::save_in_tab(&sweep_key(spec), &(json(spec).unwrap_or_default() + &body));
-    parse(&body)
-}
-
-/// Returns the cached result of [`sweep`], if this spec was the strategy's latest in this tab.
-pub fn swept(spec: &Spec) -> Option<Sweep> {
-    if !cfg!(feature = "hydrate") {
-        return None;
-    }
-    serde_json::from_str(browser::load_from_tab(&sweep_key(spec))?.strip_prefix(&json(spec)?)?).ok()
-}
-
-/// The storage key of a strategy's latest sweep. Its value is the spec, followed by the result.
-fn sweep_key(spec: &Spec) -> String {
-    ["sweep ", &spec.strategy].concat()
 }
 
 /// Asks the server to stop a run.

@@ -1,9 +1,9 @@
 //! Calls the routes under `/api/v1/systems`.
 
-use model::shop::comparison::Comparison;
+use model::shop::comparison::{Comparison, Request};
 use model::shop::{
-    Accepted, Action, AnomalyKind, Check, Evidence, MarkedRows, OrderPlaced, OrderRequest, Patch, RowFilter,
-    ScenePlay, SceneRequest, Settings, Status, Trace,
+    Accepted, Action, AnomalyKind, Check, Evidence, Excerpt, MarkedRows, OrderPlaced, OrderRequest, Patch,
+    RowFilter, ScenePlay, SceneRequest, Settings, Status, Trace,
 };
 
 use super::transport::{Failure, Method, call, json, post_on_leaving};
@@ -86,7 +86,9 @@ pub async fn rows(id: &str, table: &str, filter: &RowFilter, limit: usize) -> Re
     let order = filter.order_id.map(|id| format!("&order_id={id}")).unwrap_or_default();
     let product =
         filter.product.as_deref().map(|name| format!("&product={}", js_sys::encode_uri_component(name)));
-    let query = format!("limit={limit}&wrong={}{order}{}", filter.is_wrong, product.unwrap_or_default());
+    let anomaly = filter.anomaly.map(|kind| format!("&anomaly={}", kind.name())).unwrap_or_default();
+    let query =
+        format!("limit={limit}{anomaly}&wrong={}{order}{}", filter.is_wrong, product.unwrap_or_default());
     call(Method::Get, &path(id, &format!("/tables/{table}?{query}")), None).await?.parse()
 }
 
@@ -95,14 +97,19 @@ pub async fn evidence(id: &str, anomaly: u64) -> Result<Evidence, Failure> {
     call(Method::Get, &path(id, &format!("/anomalies/{anomaly}")), None).await?.parse()
 }
 
-/// Starts a comparison of the stock's protections.
-pub async fn compare(id: &str) -> Result<Comparison, Failure> {
-    call(Method::Post, &path(id, "/comparisons"), None).await?.parse()
+/// Fetches the journal entries in which a trigger's orders met one kind of fault.
+pub(crate) async fn excerpt(id: &str, action: u64, kind: AnomalyKind) -> Result<Excerpt, Failure> {
+    call(Method::Get, &path(id, &format!("/actions/{action}/excerpts/{}", kind.name())), None).await?.parse()
 }
 
-/// Starts a comparison on the server's PostgreSQL, whichever database the shop has.
-pub(crate) async fn compare_on_postgres(id: &str) -> Result<Comparison, Failure> {
-    call(Method::Post, &path(id, "/comparisons?store=postgres"), None).await?.parse()
+/// Starts a comparison on a database.
+pub async fn compare(id: &str, request: &Request, store: &str) -> Result<Comparison, Failure> {
+    call(Method::Post, &path(id, &format!("/comparisons?store={store}")), json(request)).await?.parse()
+}
+
+/// Ends a comparison early.
+pub(crate) async fn cancel_comparison(id: &str, comparison: u64) -> Result<(), Failure> {
+    call(Method::Delete, &path(id, &format!("/comparisons/{comparison}")), None).await.map(drop)
 }
 
 /// Fetches a comparison, as far as it has come.

@@ -10,7 +10,8 @@ mod manual;
 mod offer;
 mod race;
 mod result;
-mod sliders;
+mod rewind;
+pub(super) mod sliders;
 mod stage;
 mod switches;
 mod tables;
@@ -26,7 +27,7 @@ use leptos::prelude::*;
 use model::journal::wire::ViewState;
 use model::spec::catalog::EngineCard;
 
-use super::dialogs::costs::Costs;
+use super::compare::Compare;
 use super::dialogs::{rows, settings, steps, why};
 use super::scene::race::RaceControl;
 use super::setup::{SALE_KEY, SHOP_KEY};
@@ -39,14 +40,14 @@ use crate::routes::{address, following};
 
 /// Renders the console. `has_settings` says whether the address names protections or traffic.
 pub fn page(shop: Shop, engines: Vec<EngineCard>, has_settings: bool) -> AnyView {
-    keep_address(shop);
+    let compare = Compare::new(shop, &engines);
+    keep_address(shop, compare);
     sync_followers(shop);
     interrupted::resume_and_remember(shop.connection, shop.results, shop.playlist);
     tour::prepare(shop, has_settings);
     triggers::press_named_trigger(shop.connection, shop.measurements, shop.commands);
     let control = RaceControl::new(shop);
     listen_to_keys(shop, control);
-    let costs = Costs::new(shop.connection, shop.status, &engines);
     let shows_sale =
         Memo::new(move |_| shop.layout.wants_sale.get() || shop.status.sale.with(Option::is_some));
     view! {
@@ -65,9 +66,9 @@ pub fn page(shop: Shop, engines: Vec<EngineCard>, has_settings: bool) -> AnyView
             <div class="console-first">
                 {cards::summary(shop)}
                 {stage::diagram(shop, control)}
-                {cards::row(shop, control)}
+                {cards::row(shop, control, compare)}
             </div>
-            {toolbar::show(shop, costs)}
+            {toolbar::show(shop)}
             {piece_when(move || shows_sale.get(), move || untrack(|| sale::panel(shop)))}
             {result::show(shop)}
             {integrity::panels(shop)}
@@ -76,14 +77,14 @@ pub fn page(shop: Shop, engines: Vec<EngineCard>, has_settings: bool) -> AnyView
             {why::dialog(shop)}
             {rows::dialog(shop)}
             {steps::dialog(shop.connection, shop.dialogs)}
-            {costs.dialog()}
+            {compare.dialog()}
         </div>
     }
     .into_any()
 }
 
 /// Keeps the settings in the address. A follower's address must stay the one that it was sent to.
-fn keep_address(shop: Shop) {
+fn keep_address(shop: Shop, compare: Compare) {
     if following::is_follower() {
         return;
     }
@@ -97,7 +98,7 @@ fn keep_address(shop: Shop) {
         if let Some(tour) = shop.tour.current().filter(|_| shop.tour.is_running.get()) {
             (setup.protections, setup.traffic) = (tour.protections, tour.traffic);
         }
-        named.into_iter().chain(setup.pairs()).chain(flags).collect()
+        named.into_iter().chain(setup.pairs()).chain(flags).chain(compare.pairs()).collect()
     };
     address::keep_updated(Arc::new(pairs), Arc::new(Vec::new));
 }
@@ -134,13 +135,18 @@ fn listen_to_keys(shop: Shop, control: RaceControl) {
             "p" => shop.layout.toggle_presenting(),
             " " => shop.measurements.freeze(!shop.measurements.is_frozen.get_untracked()),
             "Escape" if triggers::close_menu() || offer::close(shop.commands).is_some() => {}
-            "Escape" if untrack(|| control.is_shown()) => race::leave(control),
+            "Escape" if untrack(|| shop.playlist.shows_race()) => race::leave(control),
             "Escape" if untrack(|| shop.playlist.can_leave_scene()) => {
                 flow::come_back(shop.playlist, shop.measurements)
             }
+            "Escape" if untrack(|| shop.flow.moment()).is_some() => shop.flow.go_live(),
             "Escape" => shop.layout.stop_presenting(),
             // A held key would fill the queue of commands.
             _ if event.repeat() => return false,
+            // In a race by hand, the digits are the buyers' numbers.
+            key if let Some(buyer) = key.parse().ok().filter(|_| untrack(|| shop.playlist.shows_race())) => {
+                control.step(buyer)
+            }
             scene::NEXT_STEP_KEY => verdict::take_step(shop.measurements, shop.results, shop.commands),
             "ArrowLeft" | "ArrowRight" if untrack(|| shop.playlist.shows_flow()) => return false,
             "ArrowLeft" => shop.playlist.player.back(),

@@ -56,9 +56,9 @@ pub fn repair_panel(kind: AnomalyKind, statements: Memo<String>, run: AnyView) -
     .into_any()
 }
 
-/// Renders the reason why SQL cannot repair a kind of damage.
-pub fn no_repair(reason: &'static str) -> AnyView {
-    view! { <div class="after-panel" data-testid="repair"><p><b>{NO_REPAIR}</b></p><p>{reason}</p></div> }
+/// Renders the reason why SQL cannot repair a kind of damage, and the button of a way around that.
+pub fn no_repair(reason: &'static str, button: Option<AnyView>) -> AnyView {
+    view! { <div class="after-panel" data-testid="repair"><p><b>{NO_REPAIR}</b></p><p>{reason}</p>{button}</div> }
         .into_any()
 }
 

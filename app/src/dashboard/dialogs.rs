@@ -1,6 +1,5 @@
 //! Groups the dialogs that open over a shop's page.
 
-pub(crate) mod costs;
 pub(crate) mod rows;
 pub(crate) mod settings;
 pub(crate) mod steps;

@@ -28,7 +28,7 @@ pub use self::measurements::Measurements;
 pub use self::playlist::Playlist;
 use self::read_only::ReadOnly;
 pub use self::results::Results;
-pub use self::screen::{Dialogs, Layout};
+pub use self::screen::{Dialogs, Layout, WhySubject};
 pub use self::status::LiveStatus;
 pub use self::tour::TourProgress;
 use super::setup::PageRequest;
@@ -72,6 +72,7 @@ impl Shop {
     pub fn join(self, status: &Status, is_owner: bool) -> u64 {
         self.connection.join(status.id.clone(), is_owner);
         self.results.play.set(None);
+        self.flow.forget_past();
         self.status.clock_ms.set(0);
         self.status.apply(status);
         self.connection.generation()
@@ -109,6 +110,10 @@ impl Shop {
         details: FrameDetails,
     ) {
         let lanes = lanes(&details);
+        // A reset empties the samples, and uses the orders' ids again.
+        if samples.first().is_none_or(|first| first.at_ms > self.flow.newest_ms()) {
+            self.flow.forget_past();
+        }
         self.results.play.set(details.scene);
         self.status.tickets_left.change(details.tickets_left);
         self.results.race.change(details.race);

@@ -4,7 +4,6 @@ mod cards;
 mod divergence;
 mod outcomes;
 mod state;
-mod sweep;
 mod verdicts;
 
 use std::rc::Rc;
@@ -18,7 +17,6 @@ pub use self::state::address_of;
 use self::cards::{ClockBar, RunCards};
 use self::outcomes::Outcomes;
 use self::state::Comparison;
-use self::sweep::SweepPanel;
 use super::controls::not_on;
 use super::summary;
 use super::workbench::OtherFaults;
@@ -173,7 +171,6 @@ fn CompareBody(board: Comparison, catalog: CatalogHandle) -> impl IntoView {
                 {hidden_settings(board)}
             </form>
             <RunCards board catalog />
-            <SweepPanel board catalog />
         </div>
     }
 }
@@ -333,9 +330,4 @@ fn scenario_text(title: &str) -> String {
 /// An accessible name that includes the strategy.
 pub(crate) fn named(what: &str, strategy: &str) -> String {
     format!("{what}: {strategy}")
-}
-
-/// The name of a line whose runs violated an invariant.
-pub(crate) fn broke(strategy: &str) -> String {
-    format!("{strategy} (broke)")
 }

@@ -1,6 +1,7 @@
 //! Renders one lesson: its scene, its main questions, the way on, the notes and the other questions.
 
 mod comparison;
+mod cost_bars;
 pub(crate) mod opening;
 pub mod plan;
 pub(crate) mod prose;

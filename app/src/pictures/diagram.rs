@@ -10,6 +10,5 @@ pub(crate) mod map;
 pub(crate) mod marks;
 pub(crate) mod paint;
 pub(crate) mod picture;
-pub(crate) mod plot;
 pub(crate) mod shape;
 pub(crate) mod svg;

@@ -33,6 +33,11 @@ pub fn replace_address(path_and_query: &str) -> bool {
     history.replace_state_with_url(&wasm_bindgen::JsValue::NULL, "", Some(path_and_query)).is_ok()
 }
 
+/// Whether a dialog covers the page.
+pub fn has_open_dialog() -> bool {
+    document().query_selector("dialog[open]").is_ok_and(|dialog| dialog.is_some())
+}
+
 /// The path of this page, without the query.
 pub fn path() -> String {
     window().location().pathname().unwrap_or_default()

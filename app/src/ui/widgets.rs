@@ -123,6 +123,17 @@ pub fn option(value: String, label: String, is_selected: bool) -> AnyView {
 
 /// A modal dialog whose id is also its name for tests.
 pub fn dialog(id: &'static str, title: Live<String>, body: AnyView) -> AnyView {
+    dialog_with_end(id, title, body, || ())
+}
+
+/// A [`dialog`] that calls `on_close` however it is closed.
+pub fn dialog_with_end(
+    id: &'static str,
+    title: Live<String>,
+    body: AnyView,
+    on_close: impl Fn() + 'static,
+) -> AnyView {
+    let on_close: Box<dyn FnMut(web_sys::Event)> = Box::new(move |_| on_close());
     let title_id = format!("{id}-title");
     // Only a press on the backdrop has the dialog itself as its target.
     let on_click: Press = Box::new(move |event| {
@@ -131,7 +142,7 @@ pub fn dialog(id: &'static str, title: Live<String>, body: AnyView) -> AnyView {
         }
     });
     view! {
-        <dialog id=id class="dash-dialog" aria-labelledby=title_id.clone() data-testid=id on:click=on_click>
+        <dialog id=id class="dash-dialog" aria-labelledby=title_id.clone() data-testid=id on:click=on_click on:close=on_close>
             <div class="dash-dialog-content">
                 <form method="dialog" class="dash-dialog-head">
                     <h2 id=title_id.clone()>{title}</h2>

@@ -1,5 +1,4 @@
-//! Answers one question with many runs: all interleavings, all crash points, or rising contention.
+//! Answers one question with many runs: all interleavings, or all crash points.
 
 mod explore;
 pub mod matrix;
-mod sweep;

@@ -2,6 +2,5 @@
 
 pub mod explore;
 pub mod matrix;
-pub mod sweep;
 pub mod what_if;
 pub mod without;

@@ -34,17 +34,17 @@ pub use manual::{HELD_ORDERS_MAX, Held, HeldEvent};
 pub use play::{CodeLine, Listing, PlayState, ScenePlay, SceneRequest};
 pub use race::{Buyer, BuyerState, BuyerStep, Race, RaceEvent};
 pub use report::{
-    Anomalies, AnomalyKind, BUFFER, CARRIER, COMPENSATIONS, Counters, Down, EngineNames, Evidence, Frame,
-    Gauges, LEASES, Latency, Notice, NoticeKind, RANDOM_CUT, RANDOM_FAULTS, RANDOM_RESTORE, Rows, Sale,
-    Sample, State, Status, TABLE_ROWS_MAX, TABLES,
+    Anomalies, AnomalyKind, BUFFER, CARRIER, COMPENSATIONS, Counters, Down, EngineNames, Evidence, Excerpt,
+    Frame, Gauges, LEASES, Latency, Notice, NoticeKind, RANDOM_CUT, RANDOM_FAULTS, RANDOM_RESTORE, Rows,
+    Sale, Sample, State, Status, TABLE_ROWS_MAX, TABLES,
 };
 pub use result::{
-    Accepted, ActionResult, AuditSummary, DEAD_LETTERS, Finding, Fix, FrameDetails, MarkedRows,
-    RESULT_ORDERS_MAX, RESULTS_KEPT, RowFilter, TableRow, WrongRow, order_of_row,
+    Accepted, ActionResult, AuditSummary, DEAD_LETTERS, EXCERPTS_KEPT, Finding, Fix, FrameDetails,
+    MarkedRows, RESULT_ORDERS_MAX, RESULTS_KEPT, RowFilter, TableRow, WrongRow, order_of_row,
 };
 pub use settings::{
     Compensation, Dedup, Engines, Ordering, Patch, Protection, Protections, ProtectionsPatch, Publishing,
-    Requests, Routing, Settings, Stock, WRITERS, writer_of,
+    Requests, Routing, Settings, Stock, WRITERS, stock_name, switch_name, writer_of,
 };
 pub use tour::{TourRecording, TourStop};
 pub use trace::{StepKind, StockRow, TRACED_TRIGGERS, Trace, TraceFrame, TraceStep, ViewChange};

@@ -4,6 +4,7 @@ mod ledger;
 mod newest_rows;
 mod pages;
 mod pruning;
+mod recurrence;
 mod reopening;
 mod rounds;
 mod stock;
@@ -155,11 +156,19 @@ impl Audit {
         outcome
     }
 
-    /// Announces an anomaly on the feed, and returns the id of its evidence.
-    fn publish_anomaly(&self, mut evidence: Evidence) -> u64 {
+    /// The evidence of an anomaly, while it is among the newest, listed, or part of a result.
+    pub(crate) fn evidence(&self, id: u64) -> Option<Evidence> {
+        let listed = || self.ledger.lock().evidence(id).cloned();
+        self.feed.evidence(id).or_else(listed).or_else(|| self.results.evidence(id))
+    }
+
+    /// Announces an anomaly on the feed, and returns its complete evidence.
+    fn publish_anomaly(&self, evidence: Evidence) -> Evidence {
+        let struck_by = self.results.trigger_of(&evidence.orders);
+        let mut evidence = recurrence::add(evidence, struck_by);
         evidence.id = self.feed.anomaly(evidence.clone());
         self.results.keep_evidence(&evidence);
-        evidence.id
+        evidence
     }
 
     /// Makes all anomalies so far earlier ones, including those that the audit has yet to find.

@@ -100,8 +100,14 @@ impl Customers {
         self.switches.traffic().client_timeout_ms.map(Duration::from_millis)
     }
 
+    async fn order(&self, request: Request, queued: Queued) {
+        let began = Instant::now();
+        self.send_until_answered(request, queued).await;
+        self.journal.tally().iter_mut().for_each(|tally| tally.see_wait(began.elapsed()));
+    }
+
     /// Sends a request until it gets a response in time. The service works on, on the sends that the customer has left.
-    async fn order(&self, mut request: Request, mut queued: Queued) {
+    async fn send_until_answered(&self, mut request: Request, mut queued: Queued) {
         for send in 1.. {
             let (orders, sent) = (self.orders.clone(), request.clone());
             let placing = async move {

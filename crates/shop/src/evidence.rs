@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 
 use model::journal::event::{Entry, Event, Outcome, Text};
 use model::journal::manual::InFlightActionKind;
-use model::shop::{AnomalyKind, Evidence, Protection, Setting};
+use model::shop::{AnomalyKind, Evidence, Excerpt, Protection, Setting};
 use smol_str::format_smolstr;
 
 use super::Mark;
 use super::orders::SERVICE_ACTOR;
-use super::schema::{event_id, order_name, order_of};
+use super::schema::{LAST_VERSION, event_id, order_name, order_of};
 
 /// The entries of at most this many orders are kept; the oldest go first.
 const ORDERS_MAX: usize = 1_000;
@@ -130,7 +130,8 @@ impl EvidenceLog {
             overwrite.is_reported = true;
             (overwrite.orders.clone(), overwrite.entries.clone())
         });
-        evidence(kind, text, vec![Protection::Stock], orders, entries)
+        let product = Some(product.to_owned());
+        Evidence { product, ..evidence(kind, text, vec![Protection::Stock], orders, entries) }
     }
 
     pub(crate) fn of_duplicate_order(&self, first: u64, second: u64, text: String) -> Evidence {
@@ -172,6 +173,37 @@ impl EvidenceLog {
     }
 }
 
+/// Picks from the entries of a trigger's orders those that evidence for an anomaly of this kind would have.
+pub(crate) fn excerpt(kind: AnomalyKind, all: &[Entry], own_order: u64) -> Excerpt {
+    let (mut log, mut writers) = (EvidenceLog::default(), Vec::new());
+    for entry in all {
+        let Some(order) = entry.operation.as_deref().and_then(order_of) else { continue };
+        log.by_order.entry(order).or_default().push(entry.clone());
+        if matches!(entry.event, Event::Wrote { .. }) && !writers.contains(&order) {
+            writers.push(order);
+        }
+    }
+    let text = String::new();
+    let Evidence { orders, entries, .. } = match kind {
+        // The second to write is the first that has met a rival.
+        AnomalyKind::LostUpdates | AnomalyKind::Oversold => {
+            writers.truncate(2);
+            evidence(kind, text, Vec::new(), writers.clone(), log.requests(&writers))
+        }
+        AnomalyKind::DuplicateOrders => {
+            let retry = log.by_order.keys().last().copied().unwrap_or(own_order);
+            log.of_duplicate_order(own_order, retry, text)
+        }
+        AnomalyKind::LostEvents => log.of_lost_events(own_order, &[LAST_VERSION], text),
+        AnomalyKind::DoubleShipments => log.of_double_shipment(own_order, LAST_VERSION, text),
+        AnomalyKind::StaleViews => log.of_stale_view(own_order, 1, LAST_VERSION, text),
+        AnomalyKind::StrandedUnits | AnomalyKind::DoubleCompensations => {
+            log.of_cancellation(kind, kind.protection(), own_order, text)
+        }
+    };
+    Excerpt { orders, entries }
+}
+
 /// Whether an entry ends a failed try of a request or of a consumer.
 fn ends_try(entry: &Entry) -> bool {
     matches!(entry.event, Event::RetryPlanned { .. })
@@ -197,7 +229,7 @@ pub(crate) fn blame_timeout(evidence: Evidence, resent_after_ms: Option<u32>) ->
 /// Whether two events were published once each, in order and to one partition,
 /// and went to different consumers without a delay in the network.
 /// Only then would partitioning have kept their order.
-fn is_race_of_consumers(entries: &[Entry]) -> bool {
+pub(crate) fn is_race_of_consumers(entries: &[Entry]) -> bool {
     let (mut published, mut consumers) = (Vec::new(), Vec::new());
     for entry in entries {
         match &entry.event {

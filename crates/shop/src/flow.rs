@@ -14,12 +14,12 @@ use super::orders::SERVICE_ACTOR;
 use super::schema::order_of;
 use super::tracer::steps::{Steps, consumer_of, version_of};
 
-/// An order's steps are kept this long, so that a mark of a paused picture can still be followed.
-const KEPT_MS: u64 = 30_000;
+/// An order's steps are kept this long, so that a mark of a rewound picture can still be followed.
+const KEPT_MS: u64 = 65_000;
 /// The most orders whose steps are kept.
 const ORDERS_MAX: usize = 2_000;
 /// While more orders than this are kept, new ones keep no SQL. The default traffic stays below it.
-const WITH_SQL_MAX: usize = 800;
+const WITH_SQL_MAX: usize = 1_500;
 
 /// The flow of one shop. Its lock may be held while any other is taken.
 pub(crate) struct Flow {

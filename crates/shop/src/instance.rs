@@ -4,13 +4,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use model::shop::comparison::Comparison;
+use model::shop::comparison::{Comparison, Plan, Request};
 use model::shop::load::Throttle;
 use model::shop::scenes::SideSpec;
 use model::shop::{
     Accepted, Action, ActionResult, AnomalyKind, AuditSummary, BrokerState, Check, EngineNames, Engines,
-    Evidence, FrameDetails, Held, MarkedRows, OrderPlaced, OrderRequest, OrderView, Patch, PlayState,
-    Protections, RowFilter, Rows, ScenePlay, SceneRequest, Settings, State, Status, Trace, Traffic,
+    Evidence, Excerpt, FrameDetails, Held, MarkedRows, OrderPlaced, OrderRequest, OrderView, Patch,
+    PlayState, Protections, RowFilter, Rows, ScenePlay, SceneRequest, Settings, State, Status, Trace,
+    Traffic,
 };
 use parking_lot::Mutex;
 use tokio::time::timeout;
@@ -18,7 +19,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::audience::Audience;
 use super::budget::{Budget, Claim};
-use super::comparison::{Comparisons, Plan};
+use super::comparison::{Comparisons, Job, RunningComparison};
 use super::feed::{Wanted, Watcher};
 use super::parts::{CONNECTIONS, Parts, Resources};
 use super::scenes::{Plays, SCENE_LEASE_MS};
@@ -271,43 +272,46 @@ impl Shop {
         self.parts().audit().summary()
     }
 
-    /// The evidence of the anomaly whose notice has this id, while it is among the newest or belongs to a result.
+    /// The evidence of the anomaly whose notice has this id, while it is kept.
     pub fn anomaly(&self, id: u64) -> Option<Evidence> {
-        self.0.feed.evidence(id).or_else(|| self.parts().results().evidence(id))
+        self.parts().audit().evidence(id)
     }
 
-    /// Starts to compare the stock's safe protections in scratch tables, with clients that order for `row_time` in each
-    /// row. [`Priority::First`] ends a running comparison of lower rank.
+    /// The entries in which one of the newest triggers' orders met the fault behind a kind of anomaly.
+    pub fn excerpt(&self, action: u64, kind: AnomalyKind) -> Option<Excerpt> {
+        self.parts().results().excerpt(action, kind)
+    }
+
+    /// Starts a comparison in scratch shops, on the database `store` or else on this shop's. This shop's traffic pauses
+    /// meanwhile. [`Priority::First`] ends a running comparison of lower rank.
     ///
     /// # Errors
-    /// When another comparison runs on this server.
-    pub fn compare(&self, rank: Priority, row_time: Duration) -> Result<Comparison, ShopError> {
-        self.start_comparison(self.0.engine.clone(), rank, row_time)
-    }
-
-    /// Like [`Shop::compare`], but on the server's PostgreSQL, whichever database the shop has.
-    ///
-    /// # Errors
-    /// As [`Shop::compare`].
-    pub fn compare_on_postgres(&self, rank: Priority, row_time: Duration) -> Result<Comparison, ShopError> {
-        self.start_comparison(Engines { store: "postgres".into(), ..self.0.engine.clone() }, rank, row_time)
-    }
-
-    fn start_comparison(
+    /// When the request is invalid, or another comparison runs on this server.
+    pub fn compare(
         &self,
-        engines: Engines,
+        request: Request,
+        store: Option<&str>,
         rank: Priority,
-        row_time: Duration,
     ) -> Result<Comparison, ShopError> {
-        let owner_stopped = self.0.stopped.clone();
+        let (plan, owner_stopped) = (Plan::of(request).map_err(ShopError::Invalid)?, self.0.stopped.clone());
         let registry = self.0.registry.upgrade().filter(|_| !owner_stopped.is_cancelled());
         let registry = registry.ok_or(ShopError::Stopped)?;
-        self.0.comparisons.start(Plan { registry, engines, owner_stopped, rank, row_time })
+        let engines =
+            Engines { store: store.unwrap_or(&self.0.engine.store).into(), ..self.0.engine.clone() };
+        self.0
+            .comparisons
+            .start(Job { registry, engines, owner_stopped, rank, plan })
+            .inspect(|_| self.0.feed.wake())
+    }
+
+    /// Ends a comparison early, unless it has finished. Returns whether it is among this shop's newest.
+    pub fn cancel_comparison(&self, id: u64) -> bool {
+        self.0.comparisons.get(id).inspect(RunningComparison::cancel).is_some()
     }
 
     /// A comparison, while it is among this shop's newest.
     pub fn comparison(&self, id: u64) -> Option<Comparison> {
-        self.0.comparisons.get(id)
+        self.0.comparisons.get(id).map(|it| it.report())
     }
 
     /// Opens one side of a scene in place of the current play. In the background, the shop is reset, gets the side's
@@ -547,12 +551,18 @@ impl Shop {
         self.report()
     }
 
-    /// Pauses the traffic while it has no audience, and keeps automatic traffic within its share of the budget.
+    /// Pauses the traffic while it has no audience or a comparison runs, and keeps automatic traffic within its share of the budget.
     fn throttle_traffic(&self, claim: &mut Option<Claim>) {
         let Inner { budget, audience, switches, limits, rank, .. } = &*self.0;
         budget.update();
         let is_unwatched = audience.has_left_for(limits.pause_after());
-        let throttle = if switches.traffic().automatic && !is_unwatched {
+        let comparison = self.0.comparisons.running();
+        if let Some(comparison) = comparison.as_ref().filter(|_| is_unwatched) {
+            comparison.cancel();
+        }
+        let throttle = if comparison.is_some() {
+            Some(Throttle::Comparing)
+        } else if switches.traffic().automatic && !is_unwatched {
             claim.get_or_insert_with(|| budget.claim(*rank)).throttle()
         } else {
             *claim = None;

@@ -9,6 +9,7 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, watch};
 use tokio::time::sleep;
 
+use super::comparison::Tally;
 use super::evidence::EvidenceLog;
 use super::flow::{Flow, counted_step};
 use super::meter::{Meter, NoticeDraft};
@@ -27,6 +28,8 @@ pub(crate) struct Journal {
     recorder: Recorder,
     meter: Mutex<Meter>,
     timings: Mutex<Timings>,
+    /// `None` unless the shop is a comparison's.
+    tally: Mutex<Option<Tally>>,
     flow: Mutex<Flow>,
     tracer: Mutex<Tracer>,
     evidence: Mutex<EvidenceLog>,
@@ -38,9 +41,9 @@ pub(crate) struct Journal {
 
 impl Journal {
     pub(crate) fn new(recorder: Recorder, results: Arc<Results>, feed: Arc<Feed>) -> Self {
-        let (meter, timings, tracer, evidence, last_read) = Default::default();
+        let (meter, timings, tally, tracer, evidence, last_read) = Default::default();
         let flow = Mutex::new(Flow::new(feed.clone(), recorder.elapsed_us()));
-        Self { recorder, meter, timings, flow, tracer, evidence, last_read, results, feed }
+        Self { recorder, meter, timings, tally, flow, tracer, evidence, last_read, results, feed }
     }
 
     /// The time on the journal's clock.
@@ -124,6 +127,10 @@ impl Journal {
         self.evidence.lock()
     }
 
+    pub(crate) fn tally(&self) -> MutexGuard<'_, Option<Tally>> {
+        self.tally.lock()
+    }
+
     pub(crate) fn flow(&self) -> MutexGuard<'_, Flow> {
         self.flow.lock()
     }
@@ -146,9 +153,10 @@ impl Journal {
     /// Adds entries to the counters, the timings and the flow, and returns the notices that they deserve.
     fn measure(&self, entries: &[Entry]) -> Vec<NoticeDraft> {
         let (mut flow, mut meter, mut timings) = (self.flow(), self.meter.lock(), self.timings.lock());
-        let mut notices = Vec::new();
+        let (mut notices, mut tally) = (Vec::new(), self.tally());
         for entry in entries {
-            timings.see(entry);
+            let handling_us = timings.see(entry);
+            tally.iter_mut().for_each(|tally| tally.see(entry, handling_us));
             let before = meter.counters;
             notices.extend(meter.see(entry, |order| self.results.is_left_to_random_faults(order)));
             flow.see(entry, counted_step(&before, &meter.counters));

@@ -54,6 +54,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use model::shop::comparison::Plan;
 use model::shop::{Engines, PARTITIONS, Setting, Settings, Traffic};
 use model::spec::FieldError;
 use parking_lot::{Mutex, MutexGuard};
@@ -76,7 +77,7 @@ use self::switches::{Pinned, Switches};
 use self::tables::Inspector;
 use self::tempo::Tempo;
 use self::wiring::{Tasks, Wiring};
-pub use comparison::{COMPARISON_ROW_TIME, RunningComparison};
+pub use comparison::RunningComparison;
 pub use feed::Watcher;
 pub use incidents::{record_attempt, record_case, record_seeded_attempt, record_seeded_case};
 pub use instance::Shop;
@@ -241,14 +242,13 @@ impl Shops {
         .await
     }
 
-    /// Starts a comparison that belongs to no shop, and that ends early when `stop` is cancelled.
+    /// Starts a comparison of the locks that belongs to no shop, and that ends early when `stop` is cancelled.
     ///
     /// # Errors
     /// When another comparison runs on this server.
     pub fn compare(&self, engines: Engines, stop: CancellationToken) -> Result<RunningComparison, ShopError> {
         let (registry, rank) = (self.0.clone(), Priority::InTurn);
-        comparison::Plan { registry, engines, owner_stopped: stop, rank, row_time: COMPARISON_ROW_TIME }
-            .start(1)
+        comparison::Job { registry, engines, owner_stopped: stop, rank, plan: Plan::default() }.start(1)
     }
 
     /// The running shop with this id. The call counts as a request and keeps it running.

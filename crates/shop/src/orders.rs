@@ -15,7 +15,6 @@ use tokio::time::sleep;
 use uuid::Uuid;
 
 use self::placement::{Overlap, Placement};
-use super::parts::Scope;
 use super::products::REGULAR;
 use super::protections::{StockLocks, replica_of};
 use super::race::Races;
@@ -89,7 +88,6 @@ pub(crate) struct OrderService {
     key_prefix: u64,
     has_repeatable_keys: AtomicBool,
     last_number: AtomicU64,
-    scope: Scope,
     pool: Pool,
     inventory: Arc<Inventory>,
     locks: Arc<StockLocks>,
@@ -109,7 +107,6 @@ pub(crate) struct OrderService {
 impl OrderService {
     pub(crate) fn new(
         wiring: &Wiring,
-        scope: Scope,
         pool: Pool,
         inventory: Arc<Inventory>,
         locks: Arc<StockLocks>,
@@ -133,7 +130,6 @@ impl OrderService {
             key_prefix: Uuid::now_v7().as_u64_pair().1 & 0xffff,
             has_repeatable_keys: AtomicBool::new(false),
             last_number: AtomicU64::new(0),
-            scope,
             pool,
             inventory,
             locks,
@@ -323,7 +319,7 @@ impl OrderService {
             self.progress.begin_saga(id);
         }
         self.progress.end_placing(id, is_placed);
-        if is_placed && self.scope == Scope::Whole {
+        if is_placed {
             let publishing = placement.protections.publishing;
             self.messaging
                 .after_commit(placement.ctx().await, id, &event(id, 1, status(1)), publishing)

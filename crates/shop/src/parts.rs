@@ -61,14 +61,6 @@ pub(crate) struct Resources {
     pub lease_ms: u64,
 }
 
-/// How much of a shop runs.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Scope {
-    Whole,
-    /// Orders are placed, and nothing follows.
-    OrderService,
-}
-
 /// The parts of one shop. Each part owns its state, and none of them knows the shop.
 pub(crate) struct Parts {
     wiring: Wiring,
@@ -97,8 +89,8 @@ struct Actors {
 impl Parts {
     /// Creates empty tables and a topic, and starts the actors.
     pub(crate) async fn open(resources: &Resources) -> Result<Arc<Self>, ShopError> {
-        let (parts, actors) = Self::set_up(resources, Scope::Whole).await?;
-        let (run_database, names) = (resources.engines.run_database.clone(), actor_names(Scope::Whole));
+        let (parts, actors) = Self::set_up(resources).await?;
+        let (run_database, names) = (resources.engines.run_database.clone(), actor_names());
         let Wiring { tasks, journal, network, .. } = &parts.wiring;
         tasks.spawn(journal.clone().read(actors.entries));
         tasks.spawn(watch_locks(run_database, actors.flights, names, actors.recorder));
@@ -120,15 +112,7 @@ impl Parts {
         Ok(Arc::new(parts))
     }
 
-    /// Creates a shop that only places orders. The workload reads its journal.
-    pub(crate) async fn open_order_service(resources: &Resources) -> Result<(Self, Workload), ShopError> {
-        let (parts, actors) = Self::set_up(resources, Scope::OrderService).await?;
-        let workload =
-            Workload::new(&parts.wiring, parts.orders.clone(), parts.inventory.clone(), actors.entries);
-        Ok((parts, workload))
-    }
-
-    async fn set_up(resources: &Resources, scope: Scope) -> Result<(Self, Actors), ShopError> {
+    async fn set_up(resources: &Resources) -> Result<(Self, Actors), ShopError> {
         let is_postgres = resources.engine_names.store == "postgres";
         let inspector = Arc::new(Inspector::new(resources.engines.run_database.clone()));
         create_tables(&inspector, &*resources.engines.run_database, is_postgres)
@@ -147,17 +131,14 @@ impl Parts {
             resources.switches.clone(),
             recorder.clone(),
         ));
-        let names = actor_names(scope);
+        let names = actor_names();
         let flights = LockWaitSampler::new(names.len());
         let contexts = contexts(resources, &names, &network, &recorder, &flights).await;
         let mut contexts = match contexts {
             Ok(contexts) => contexts.into_iter(),
             Err(error) => return Err(remove_topic(&*topic, unavailable(error)).await),
         };
-        let (relay, consumers) = match scope {
-            Scope::Whole => (contexts.next(), (0..CONSUMERS_MAX).zip(contexts.by_ref()).collect()),
-            Scope::OrderService => (None, Vec::new()),
-        };
+        let (relay, consumers) = (contexts.next(), (0..CONSUMERS_MAX).zip(contexts.by_ref()).collect());
         let model::spec::Engines { store, broker, locks } = resources.engine_names.clone();
         let results = Arc::new(Results::new(progress.clone(), resources.switches.clone()));
         let wiring = Wiring {
@@ -177,7 +158,7 @@ impl Parts {
             tasks: Tasks::default(),
         };
         let pool = Pool::new(contexts.collect());
-        let parts = Self::assemble(wiring, scope, pool, resources.engines.locks.is_some());
+        let parts = Self::assemble(wiring, pool, resources.engines.locks.is_some());
         if let Err(error) = parts.inventory.add_first_products().await {
             return Err(remove_topic(&*topic, error).await);
         }
@@ -185,15 +166,14 @@ impl Parts {
     }
 
     /// Builds the parts. Each may use only those before it.
-    fn assemble(wiring: Wiring, scope: Scope, pool: Pool, has_lock_service: bool) -> Self {
+    fn assemble(wiring: Wiring, pool: Pool, has_lock_service: bool) -> Self {
         let audit = Arc::new(Audit::new(&wiring));
         let inventory = Arc::new(Inventory::new(&wiring, audit.clone()));
         let locks = Arc::new(StockLocks::new(&wiring, has_lock_service));
         let outbox = Arc::new(Outbox::new(&wiring, audit.clone()));
         let messaging = Arc::new(Messaging::new(&wiring, outbox.clone()));
         let consumers = Arc::new(Consumers::new(&wiring, Saga::new(&wiring, locks.clone())));
-        let orders =
-            OrderService::new(&wiring, scope, pool, inventory.clone(), locks.clone(), messaging.clone());
+        let orders = OrderService::new(&wiring, pool, inventory.clone(), locks.clone(), messaging.clone());
         let orders = Arc::new(orders);
         let random_faults = Arc::new(RandomFaults::new(&wiring, orders.clone(), audit.clone()));
         let intake = Arc::new(Intake::new(&wiring, orders.clone(), audit.clone()));
@@ -222,6 +202,11 @@ impl Parts {
             random_faults,
             triggers,
         }
+    }
+
+    /// The clients with which a comparison loads this shop.
+    pub(crate) fn workload(&self) -> Workload {
+        Workload::new(&self.wiring, self.orders.clone(), self.inventory.clone())
     }
 
     pub(crate) fn intake(&self) -> &Intake {
@@ -373,6 +358,11 @@ impl Parts {
     /// Restores the link to the database, and checks that the database answers.
     pub(crate) async fn reach_database(&self) -> Result<(), ShopError> {
         self.triggers.restore_database();
+        self.ask_database().await
+    }
+
+    /// Checks that the database answers.
+    pub(crate) async fn ask_database(&self) -> Result<(), ShopError> {
         self.wiring.inspector.run(query("select 'up' as state", [])).await.map(drop).map_err(unavailable)
     }
 
@@ -455,15 +445,10 @@ async fn remove_topic<T>(topic: &dyn Topic, cause: T) -> T {
 }
 
 /// The name behind each connection, in the order of their numbers.
-fn actor_names(scope: Scope) -> Vec<Text> {
+fn actor_names() -> Vec<Text> {
     let consumers = (0..CONSUMERS_MAX).map(consumer::actor);
     let services = (1..=SERVICE_CONNECTIONS).map(|number| format_smolstr!("service-{number}"));
-    match scope {
-        Scope::Whole => {
-            ["audit".into(), "relay".into()].into_iter().chain(consumers).chain(services).collect()
-        }
-        Scope::OrderService => std::iter::once("audit".into()).chain(services).collect(),
-    }
+    ["audit".into(), "relay".into()].into_iter().chain(consumers).chain(services).collect()
 }
 
 /// A context for each connection but the inspector's.

@@ -159,7 +159,7 @@ impl Inventory {
         self.scarce.lock().await
     }
 
-    /// A product with a few units. One that has lost updates holds units that do not exist, and selling them would
+    /// A product with [`SCARCE_UNITS`]. One that has lost updates holds units that do not exist, and selling them would
     /// oversell under any protection, so a protected burst gets a new product.
     pub(crate) async fn prepare_scarce(&self, current: &mut String) -> Result<Arc<Product>, ShopError> {
         let product = self.products.named(current)?;
@@ -168,7 +168,7 @@ impl Inventory {
         if level.deficit > 0 || level.lost_updates() > 0 && (is_protected || level.amount == 0) {
             return self.replace_scarce(current).await;
         }
-        if level.lost_updates() == 0 && level.amount < SCARCE_UNITS / 2 {
+        if level.lost_updates() == 0 && level.amount < SCARCE_UNITS {
             self.restock(&product, SCARCE_UNITS - level.amount).await?;
         }
         Ok(product)

@@ -128,8 +128,14 @@ impl Order {
         self.is_duplicate || self.found != OrderFindings::default()
     }
 
+    /// Whether an anomaly of this kind has left it with wrong rows.
+    pub(crate) fn has_wrong_rows(&self, kind: AnomalyKind) -> bool {
+        self.is_duplicate && kind == AnomalyKind::DuplicateOrders
+            || self.found.open_counts().iter().any(|(own, count)| *own == kind && *count > 0)
+    }
+
     /// The anomaly that its rows in a table are part of.
-    fn anomaly_in(&self, table: &str) -> Option<AnomalyKind> {
+    pub(crate) fn anomaly_in(&self, table: &str) -> Option<AnomalyKind> {
         let has_lost_events = self.found.lost_events > 0;
         match table {
             ORDERS if self.is_duplicate => Some(AnomalyKind::DuplicateOrders),
@@ -387,11 +393,16 @@ impl Progress {
         self.0.lock().orders.get(&id)?.anomaly_in(table)
     }
 
-    /// The newest orders among `ids` that have wrong rows in a table.
-    pub(crate) fn wrong_orders(&self, table: &str, ids: RangeInclusive<u64>, limit: usize) -> Vec<u64> {
+    /// The newest orders among `ids` that meet a condition.
+    pub(crate) fn newest_orders(
+        &self,
+        ids: RangeInclusive<u64>,
+        is_wanted: impl Fn(&Order) -> bool,
+        limit: usize,
+    ) -> Vec<u64> {
         let state = self.0.lock();
-        let wrong = state.orders.range(ids).rev().filter(|(_, order)| order.anomaly_in(table).is_some());
-        wrong.map(|(id, _)| *id).take(limit).collect()
+        let wanted = state.orders.range(ids).rev().filter(|(_, order)| is_wanted(order));
+        wanted.map(|(id, _)| *id).take(limit).collect()
     }
 
     /// Updates the states of some orders. One that was pruned stays as it was.

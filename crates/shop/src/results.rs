@@ -7,7 +7,10 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use model::journal::event::Entry;
-use model::shop::{Action, ActionResult, Evidence, Link, Protection, Protections, RESULTS_KEPT};
+use model::shop::{
+    Action, ActionResult, AnomalyKind, EXCERPTS_KEPT, Evidence, Excerpt, Link, Protection, Protections,
+    RESULTS_KEPT,
+};
 use parking_lot::Mutex;
 
 use self::record::Record;
@@ -59,6 +62,7 @@ impl Results {
         }
         record.result.ongoing = trigger.description().is_ongoing;
         records.push_back(record);
+        records.iter_mut().rev().skip(EXCERPTS_KEPT).for_each(|older| older.entries = None);
         if records.len() > RESULTS_KEPT {
             // An outage that lasts must go on collecting its orders.
             let oldest = records.iter().position(|record| !record.result.ongoing).unwrap_or(0);
@@ -254,6 +258,20 @@ impl Results {
             .flat_map(|record| &record.evidence)
             .find(|evidence| evidence.id == id)
             .cloned()
+    }
+
+    /// The newest trigger that has placed or struck one of these orders.
+    pub(crate) fn trigger_of(&self, orders: &[u64]) -> Option<Action> {
+        let records = self.records.lock();
+        let record = records.iter().rfind(|record| orders.iter().any(|order| record.has(*order)))?;
+        Some(record.result.trigger.clone())
+    }
+
+    /// The entries in which one of the newest triggers' orders met the fault behind a kind of anomaly.
+    pub(crate) fn excerpt(&self, action: u64, kind: AnomalyKind) -> Option<Excerpt> {
+        let records = self.records.lock();
+        let record = records.iter().find(|record| record.result.action == action)?;
+        Some(super::evidence::excerpt(kind, record.entries.as_ref()?, record.first_own?))
     }
 
     /// The complete result of one trigger.

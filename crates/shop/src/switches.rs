@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::shop::load::Throttle;
-use model::shop::{Ordering, Protection, Protections, Routing, Traffic};
+use model::shop::{Ordering, Protection, Protections, Routing, Traffic, switch_name};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, OwnedRwLockReadGuard, RwLock, watch};
 use tokio::time::{Instant, timeout, timeout_at};
@@ -63,7 +63,7 @@ impl Switches {
     pub(crate) fn throttle(&self) -> Option<Throttle> {
         let traffic = self.traffic();
         self.throttle.lock().filter(|throttle| match throttle {
-            Throttle::Unwatched => traffic.orders_per_s > 0,
+            Throttle::Unwatched | Throttle::Comparing => traffic.orders_per_s > 0,
             _ => traffic.automatic,
         })
     }
@@ -169,14 +169,8 @@ pub(crate) fn announcement(protections: Protections, switched: Protection) -> St
         Protection::Stock if protections.is_on(switched) => {
             return format!("Stock protection on: {}", protections.value(switched).replace('-', " "));
         }
-        Protection::Stock => "Stock protection",
-        Protection::Requests => "Idempotency key",
-        Protection::Publishing => "Outbox",
-        Protection::Routing => "Partition by key",
-        Protection::Dedup => "Inbox",
-        Protection::Compensation => "Compensation",
         Protection::Ordering if protections.ordering == Ordering::Buffer => "Buffer",
-        Protection::Ordering => "Version check",
+        _ => switch_name(switched),
     };
     format!("{name} {}", if protections.is_on(switched) { "on" } else { "off" })
 }

@@ -58,7 +58,8 @@ pub(crate) struct Timings {
 }
 
 impl Timings {
-    pub(crate) fn see(&mut self, entry: &Entry) {
+    /// Returns the time that an event has taken from its commit, if the entry is its first handling.
+    pub(crate) fn see(&mut self, entry: &Entry) -> Option<u64> {
         let actor = entry.actor.as_deref().unwrap_or_default();
         let event = || {
             let operation = entry.operation.as_deref()?;
@@ -83,10 +84,12 @@ impl Timings {
             Event::Committed if consumer_of(actor).is_some() => {
                 if let Some(committed_us) = event().and_then(|event| self.unhandled.remove(&event)) {
                     self.handling.add(committed_us, entry.at_us);
+                    return Some(entry.at_us.saturating_sub(committed_us));
                 }
             }
             _ => {}
         }
+        None
     }
 
     /// The time from a request to its response.

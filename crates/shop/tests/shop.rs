@@ -43,3 +43,5 @@ mod traces;
 mod triggers;
 #[path = "shop/twins.rs"]
 mod twins;
+#[path = "shop/wrong_rows.rs"]
+mod wrong_rows;

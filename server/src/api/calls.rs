@@ -9,7 +9,7 @@ use axum::routing::MethodRouter;
 
 use super::{
     catalog, docs, exercises, explanation, explore, export, feed, follow, health, journal, journal_schema,
-    manual, matrix, metrics, openapi, postgres, query, room, runs, scripts, shops, sweep,
+    manual, matrix, metrics, openapi, postgres, query, room, runs, scripts, shops,
 };
 use crate::state::AppState;
 
@@ -19,7 +19,6 @@ pub(super) const ALL: &[&Call] = &[
     &runs::CREATE,
     &matrix::MATRIX,
     &explore::EXPLORE,
-    &sweep::SWEEP,
     &runs::LIST,
     &runs::SHOW,
     &runs::CANCEL,
@@ -67,7 +66,9 @@ pub(super) const ALL: &[&Call] = &[
     &shops::BROKER,
     &shops::COMPARE,
     &shops::COMPARISON,
+    &shops::CANCEL_COMPARISON,
     &shops::CHECK,
+    &shops::EXCERPT,
     &shops::READ_ORDER,
     &shops::OPEN_SCENE,
     &shops::SCENE,

@@ -30,7 +30,7 @@ pub(super) const REFUSALS: [&str; 10] = [
 
 /// The queue limit.
 pub(super) const QUEUE_LIMIT: Limit = Limit {
-    name: "concurrent matrix, sweep and exploration requests",
+    name: "concurrent matrix and exploration requests",
     max: WAITING_MAX as u64,
     text: "They are processed one at a time. Further requests are rejected with queue-full.",
 };
@@ -44,7 +44,7 @@ pub(super) const BODY_LIMIT: Limit = Limit {
 
 /// The rate limit.
 pub(super) const RATE_LIMIT: Limit = Limit {
-    name: "runs, matrices, sweeps or explorations in one burst per session",
+    name: "runs, matrices or explorations in one burst per session",
     max: rate_limit::BURST as u64,
     text: "Further requests are rejected with flood. The allowance refills by one per second.",
 };
@@ -95,7 +95,7 @@ impl SearchQueue {
     async fn take(&self) -> Result<[SemaphorePermit<'_>; 2], ApiError> {
         let full = || {
             ApiError::QueueFull(format!(
-                "{WAITING_MAX} matrix, sweep or exploration requests are already queued; try again later."
+                "{WAITING_MAX} matrix or exploration requests are already queued; try again later."
             ))
         };
         let queue_slot = self.queue_slots.try_acquire().map_err(|_| full())?;

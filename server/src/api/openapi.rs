@@ -12,7 +12,6 @@ use model::journal::manual::{ManualMove, Offer};
 use model::journal::wire::{Followed, Frame, Problem, RunSummary};
 use model::search::explore::Reduced;
 use model::search::matrix::Matrix;
-use model::search::sweep::Sweep;
 use model::shop;
 use model::spec::Spec;
 use model::spec::catalog::Catalog;
@@ -293,7 +292,6 @@ fn schemas() -> Map<String, Value> {
     generator.subschema_for::<runs::Page>();
     generator.subschema_for::<Spec>();
     generator.subschema_for::<Explanation>();
-    generator.subschema_for::<Sweep>();
     generator.subschema_for::<shop::Accepted>();
     generator.subschema_for::<shop::Action>();
     generator.subschema_for::<shop::ActionResult>();
@@ -302,6 +300,8 @@ fn schemas() -> Map<String, Value> {
     generator.subschema_for::<shop::FrameDetails>();
     generator.subschema_for::<shop::BrokerState>();
     generator.subschema_for::<model::shop::comparison::Comparison>();
+    generator.subschema_for::<model::shop::comparison::Request>();
+    generator.subschema_for::<shop::Excerpt>();
     generator.subschema_for::<shop::Held>();
     generator.subschema_for::<shop::MarkedRows>();
     generator.subschema_for::<shop::OrderPlaced>();

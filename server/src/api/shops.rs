@@ -17,8 +17,8 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use lab_runner::Priority;
 use model::shop::{
-    Action, ActionResult, BrokerState, Evidence, Held, MarkedRows, OrderRequest, Patch, RESULTS_KEPT,
-    RowFilter, Settings, Status, TABLE_ROWS_MAX, TRACED_TRIGGERS, Trace, Traffic,
+    Action, ActionResult, AnomalyKind, BrokerState, Evidence, Held, MarkedRows, OrderRequest, Patch,
+    RESULTS_KEPT, RowFilter, Settings, Status, TABLE_ROWS_MAX, TRACED_TRIGGERS, Trace, Traffic,
 };
 use shop::Shop;
 use text::clip;
@@ -33,8 +33,8 @@ use crate::state::AppState;
 
 pub use self::calls::{ACT, CHANGE, CREATE, EVIDENCE, FEED, ORDER, RESULT, SHOW, STOP, TABLE};
 pub(super) use self::calls::{BROKER, HELD, TRACE};
-pub(super) use self::comparisons::{COMPARE, COMPARISON};
-pub(super) use self::reads::{CHECK, READ_ORDER};
+pub(super) use self::comparisons::{CANCEL_COMPARISON, COMPARE, COMPARISON};
+pub(super) use self::reads::{CHECK, EXCERPT, READ_ORDER};
 pub(super) use self::scenes::{OPEN_SCENE, SCENE};
 
 /// The path of all calls on shops.
@@ -53,6 +53,15 @@ const TABLE_ROWS_DEFAULT: u64 = 100;
 const ROW_NUMBER_MAX: u64 = i64::MAX.unsigned_abs();
 /// The values of the filter `wrong`; the first is the default.
 const WRONG_ONLY: &[&str] = &["false", "true"];
+/// The values of the filter `anomaly`; the first is the default.
+const ANOMALIES: &[&str] = &{
+    let (mut names, mut index) = (["any"; AnomalyKind::ALL.len() + 1], 0);
+    while index < AnomalyKind::ALL.len() {
+        names[index + 1] = AnomalyKind::ALL[index].name();
+        index += 1;
+    }
+    names
+};
 /// The values of `standby` and of the feed's `traces` and `flow`; the first is the default.
 const FLAG: &[&str] = &["0", "1"];
 
@@ -271,7 +280,7 @@ fn unquote(value: &str) -> Option<String> {
     Some(text)
 }
 
-/// `GET /systems/{id}/tables/{name}?limit=N&before=N&order_id=N&product=NAME&wrong=true`.
+/// `GET /systems/{id}/tables/{name}?limit=N&before=N&order_id=N&product=NAME&wrong=true&anomaly=KIND`.
 async fn table(
     Found(shop): Found,
     Path((_, name)): Path<(String, String)>,
@@ -283,6 +292,7 @@ async fn table(
         order_id: query.number_if_there("order_id", 0..=ROW_NUMBER_MAX),
         product: query.text("product"),
         is_wrong: query.name("wrong", WRONG_ONLY) == "true",
+        anomaly: AnomalyKind::named(query.name("anomaly", ANOMALIES)),
     };
     query.end()?;
     Ok(Json(shop.page(&name, &filter, before, limit).await?))

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use app::learn::lesson::plan::{COMPARISON, RECORDINGS};
 use futures::future::join_all;
-use model::shop::comparison::{Comparison, STOCKS, WORKLOADS};
+use model::shop::comparison::Comparison;
 use model::shop::scenes::SceneSpec;
 use model::spec::catalog::Catalog;
 use model::teaching::lesson_file::Lessons;
@@ -68,7 +68,7 @@ async fn comparison_is_measured_once_until_a_learner_asks_again() {
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
     let first = read().await;
-    assert_eq!((&first.error, first.rows.len()), (&None, STOCKS.len() * WORKLOADS.len()));
+    assert_eq!((&first.error, first.rows.len()), (&None, 10));
     assert_eq!(read().await, first);
     let again: Comparison = server.send(&format!("POST {COMPARISON}"), &[], b"").await.json();
     assert!(!again.finished && again.rows.is_empty());

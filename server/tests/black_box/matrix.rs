@@ -1,7 +1,6 @@
-//! Tests the crash-point table and the throughput sweep over HTTP.
+//! Tests the crash-point table over HTTP.
 
 use model::search::matrix::Matrix;
-use model::search::sweep::Sweep;
 use model::spec::Spec;
 use serde_json::{Value, json};
 
@@ -105,35 +104,6 @@ async fn unsupported_specs_name_the_field() {
     let answer = post_matrix(&server, "?act=relay", &orders("outbox-polling", 1)).await;
     assert_eq!(answer.problem().kind, "/problems/bad-query");
     assert!(server.journal_count().await == 0, "a matrix stores no run");
-}
-
-#[tokio::test]
-async fn sweep_measures_each_client_count() {
-    let server = Server::start().await;
-    let sweep = async |spec: &Value| {
-        server
-            .send("POST /api/v1/sweep", &[("Content-Type", "application/json")], spec.to_string().as_bytes())
-            .await
-    };
-    let spec = json!({ "strategy": "atomic-update", "workload": { "think_ms": 0 } });
-    let swept: Sweep = sweep(&spec).await.json();
-    let values: Vec<u64> = swept.points.iter().map(|point| point.value).collect();
-    assert_eq!(values, model::search::sweep::VALUES);
-    assert!(swept.points.iter().all(|point| point.holds && point.per_second > 0.0), "{swept:?}");
-    // Every event is duplicated, which violates an invariant even on a slow machine, where messages are seldom
-    // reordered.
-    let workload = json!({ "deltas": 1, "doubled": 100 });
-    let messages = json!({ "lab": "messages", "strategy": "arrival-order", "workload": workload });
-    let swept: Sweep = sweep(&messages).await.json();
-    assert!(swept.points.iter().all(|point| point.per_second > 0.0), "{swept:?}");
-    assert!(swept.points.iter().all(|point| !point.holds && point.breaches > 0), "{swept:?}");
-    let refused = sweep(&orders("outbox-polling", 1)).await;
-    assert_eq!(refused.status, 422, "{refused:?}");
-    assert!(
-        ["stock", "order-status"].iter().all(|name| refused.problem().detail.contains(name)),
-        "{refused:?}"
-    );
-    assert!(server.journal_count().await == 0, "a sweep stores no run");
 }
 
 #[tokio::test]

@@ -1,4 +1,4 @@
-//! The calls that start and show a comparison of the stock's protections.
+//! The calls that start, show and cancel a comparison.
 
 use std::time::Duration;
 
@@ -48,7 +48,9 @@ async fn one_comparison_runs_at_a_time_and_the_teachers_goes_first() {
     refused(429, "system-busy", &guest.call("POST", &of_guest, "").await);
     until(&guest, &teachers, |it| it["rows"][0]["stock"] == "optimistic").await;
 
-    expect(204, teacher.call("DELETE", &teachers, "").await);
+    refused(403, "not-yours", &guest.call("DELETE", &format!("{of_teacher}/1"), "").await);
+    expect(204, teacher.call("DELETE", &format!("{of_teacher}/1"), "").await);
+    until(&guest, &teachers, |it| it["finished"] == true).await;
     assert_eq!(expect(202, guest.call("POST", &of_guest, "").await).json::<Value>()["id"], json!(2));
 }
 
@@ -80,7 +82,14 @@ async fn a_wrong_body_or_number_is_refused() {
     let path = format!("{}/comparisons", teacher.create(QUIET).await);
     let sentence = refused(422, "bad-body", &teacher.call("POST", &path, r#"{"clients":4}"#).await);
     assert!(sentence.contains("clients"), "{sentence}");
+    for (body, allowed) in
+        [(r#"{"question":"pole"}"#, "polling"), (r#"{"question":"consumers","values":[1,7]}"#, "1 to 6")]
+    {
+        let sentence = refused(422, "bad-body", &teacher.call("POST", &path, body).await);
+        assert!(sentence.contains(allowed), "{sentence}");
+    }
     for number in ["1", "-1", "first"] {
+        refused(404, "no-such-path", &teacher.call("DELETE", &format!("{path}/{number}"), "").await);
         refused(404, "no-such-path", &teacher.call("GET", &format!("{path}/{number}"), "").await);
     }
 }

@@ -13,7 +13,8 @@ use model::shop::scenes::SceneSpec;
 use model::shop::{Protection, Stock};
 
 use self::list::{CARDS, ConsoleCard, Figure};
-use super::{manual, race, switches, triggers};
+use super::{integrity, manual, race, switches, triggers};
+use crate::dashboard::compare::Compare;
 use crate::dashboard::scene::race::RaceControl;
 use crate::dashboard::scene_link::scene_address;
 use crate::dashboard::stage::triggers::{Concern, Group};
@@ -22,8 +23,8 @@ use crate::dashboard::text::{cards, number, protections};
 use crate::platform::reactive::{Each, attribute, flag, text};
 
 /// Renders all cards.
-pub fn row(shop: Shop, control: RaceControl) -> AnyView {
-    view! { <div class="console-cards">{CARDS.iter().map(|card| show(shop, control, card)).each()}</div> }
+pub fn row(shop: Shop, control: RaceControl, compare: Compare) -> AnyView {
+    view! { <div class="console-cards">{CARDS.iter().map(|card| show(shop, control, compare, card)).each()}</div> }
         .into_any()
 }
 
@@ -48,7 +49,7 @@ pub fn summary(shop: Shop) -> AnyView {
         .into_any()
 }
 
-fn show(shop: Shop, control: RaceControl, card: &'static ConsoleCard) -> AnyView {
+fn show(shop: Shop, control: RaceControl, compare: Compare, card: &'static ConsoleCard) -> AnyView {
     let Shop { status, measurements, commands, .. } = shop;
     let count = move || measurements.damage.get().count(card.anomalies);
     let chapter =
@@ -68,7 +69,7 @@ fn show(shop: Shop, control: RaceControl, card: &'static ConsoleCard) -> AnyView
                 <header>
                     <h2><a href=attribute(chapter) title="Open the scenes that explain this">{card.title}</a></h2>
                     <p class="console-damage" data-testid=format!("damage-{}", card.name) data-count=text(move || count().to_string())>
-                        {text(move || cards::damage(&measurements.damage.get().open, card.anomalies).join(", "))}
+                        {integrity::count(shop, card.anomalies)}
                     </p>
                 </header>
                 {graph::protection(shop, card)}
@@ -81,6 +82,7 @@ fn show(shop: Shop, control: RaceControl, card: &'static ConsoleCard) -> AnyView
                 {cost::settings(shop, card)}
                 <div class="console-controls">{buttons(Group::Below(card.concern))}</div>
                 <div class="console-controls">{card.protections[1..].iter().map(switch).each()}{buffer}</div>
+                {compare.links(card.concern)}
             </div>
         </section>
     }
@@ -92,7 +94,10 @@ fn reading(
     measurements: Measurements,
     figure: &'static Figure,
 ) -> Memo<(u64, &'static str)> {
-    Memo::new(move |_| measurements.sample.with(|sample| (figure.read)(sample, status.protections())))
+    Memo::new(move |_| match measurements.sample.with(|sample| (figure.read)(sample, status.protections())) {
+        (1, unit) => (1, list::singular(unit)),
+        reading => reading,
+    })
 }
 
 fn figure(status: LiveStatus, measurements: Measurements, figure: &'static Figure) -> AnyView {

@@ -97,9 +97,14 @@ impl Plot {
         !self.damage.line.is_empty()
     }
 
+    /// The time at a share of the width, unless that is before the shop's start.
+    fn time_at(&self, share: f64) -> Option<u64> {
+        self.now_ms.checked_sub(((1.0 - share) * SPAN_MS as f64) as u64)
+    }
+
     /// The first series' value nearest to this share of the width, unless the curve has a gap there.
     fn value_at(&self, share: f64) -> Option<f64> {
-        let at_ms = self.now_ms.checked_sub(((1.0 - share) * SPAN_MS as f64) as u64)?;
+        let at_ms = self.time_at(share)?;
         let nearest = self.readings.iter().min_by_key(|reading| reading.at_ms.abs_diff(at_ms))?;
         (nearest.at_ms.abs_diff(at_ms) <= PERIOD_MS).then_some(nearest.value)
     }
@@ -142,16 +147,23 @@ fn peaks(values: impl Iterator<Item = (u64, f64)>, period_ms: u64) -> Vec<Readin
     kept
 }
 
-/// Renders a plot. It fills its place, and the markers' labels stand above it.
-pub fn show(plot: Memo<Plot>, markers: Memo<Vec<Marker>>, unit: &'static str) -> AnyView {
+/// Renders a plot. It fills its place, and the markers' labels stand above it. `on_press` gets the time under a press.
+pub fn show(
+    plot: Memo<Plot>,
+    markers: Memo<Vec<Marker>>,
+    unit: &'static str,
+    on_press: Callback<u64>,
+) -> AnyView {
     let path = |read: fn(&Plot) -> &String| text(move || plot.with(|plot| read(plot).clone()));
     // Markers are placed by the style sheet from their own time and this clock, so they are built only when they change.
     let clock = move || plot.with(|plot| format!("--now:{};--span:{SPAN_MS}", plot.now_ms));
     let pointer = RwSignal::new(None);
-    let point_at = move |event: web_sys::PointerEvent| {
-        let width = event_target::<web_sys::Element>(&event).client_width().max(1);
-        pointer.set(Some(f64::from(event.offset_x()) / f64::from(width)));
+    let share_of = |event: &web_sys::MouseEvent| {
+        f64::from(event.offset_x()) / f64::from(event_target::<web_sys::Element>(event).client_width().max(1))
     };
+    let point_at = move |event: web_sys::PointerEvent| pointer.set(Some(share_of(&event)));
+    let press =
+        move |event| on_press.run(plot.with_untracked(|plot| plot.time_at(share_of(&event))).unwrap_or(0));
     let reading = move || {
         let share = pointer.get()?;
         let value = plot.with(|plot| plot.value_at(share))?;
@@ -162,7 +174,7 @@ pub fn show(plot: Memo<Plot>, markers: Memo<Vec<Marker>>, unit: &'static str) ->
         )
     };
     view! {
-        <div class="dash-plot" on:pointermove=point_at on:pointerleave=move |_| pointer.set(None)>
+        <div class="dash-plot" on:click=press on:pointermove=point_at on:pointerleave=move |_| pointer.set(None)>
             <svg viewBox=format!("0 0 {SIZE} {SIZE}") preserveAspectRatio="none">
                 <path class="is-area" d=path(|plot| &plot.first.area)></path>
                 <path class="is-damage-area" d=path(|plot| &plot.damage.area)></path>

@@ -2,9 +2,10 @@
 
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use model::shop::load::Throttle;
 use model::shop::{FlowRow, RowFilter, Trace};
 
-use super::{switches, verdict};
+use super::{rewind, switches, verdict};
 use crate::client::shops;
 use crate::client::transport::Failure;
 use crate::dashboard::dialogs::{rows, why};
@@ -18,7 +19,7 @@ use crate::platform::browser;
 use crate::platform::reactive::{effect, flag, text};
 use crate::ui::widgets::Button;
 
-const EVERY_MARK: &str = "Every mark is a real order (\u{25cf}) or event (\u{25a0}), up to 4 s behind the cards. A dash is only passing through. Press a mark to follow it.";
+const EVERY_MARK: &str = "Every mark is a real order (\u{25cf}) or event (\u{25a0}), up to 4 s behind the cards. Press one to follow it.";
 const OLD_ROWS: &str =
     "The red rows are from before the fix. A protection does not repair data: press a row to see what does.";
 const FROZEN: &str =
@@ -35,21 +36,24 @@ pub fn picture(shop: Shop) -> AnyView {
         is_shown: Signal::derive(move || playlist.shows_flow()),
         is_paused: Signal::derive(move || playlist.player.is_paused()),
         follow: Callback::new(move |followed| follow(connection, playlist, followed)),
-        flip: Callback::new(move |protection| switches::flip(shop.status, shop.commands, protection)),
+        flip: Callback::new(move |protection| {
+            // A gate of the past may have moved since.
+            if untrack(|| shop.flow.moment()).is_none() {
+                switches::flip(shop.status, shop.commands, protection);
+            }
+        }),
         open: Callback::new(move |(table, wrong)| open(dialogs, table, wrong)),
     };
     flow::picture(shop.flow, host, text(move || measurements.damage.get().open.total().to_string()))
 }
 
-/// Opens Why? for a wrong row, or its table if the evidence is no longer kept.
+/// Opens Why? for a wrong row, and else the table.
 fn open(dialogs: Dialogs, table: &'static str, wrong: Option<FlowRow>) {
-    let row = wrong.unwrap_or_default();
-    if let Some(evidence) = row.evidence {
-        return why::open(dialogs, evidence);
-    }
-    let filter =
-        RowFilter { order_id: row.order_id, product: row.product.map(String::from), ..RowFilter::default() };
-    rows::open(dialogs, table, filter);
+    let Some(FlowRow { anomaly: Some(kind), evidence, order_id, product, .. }) = wrong else {
+        return rows::open(dialogs, table, RowFilter::default());
+    };
+    let row = RowFilter { order_id, product: product.map(String::from), ..RowFilter::default() };
+    why::open_row(dialogs, kind, evidence, row);
 }
 
 /// The order's trace, after that of the order whose request it repeats or whose write it replaces.
@@ -110,6 +114,9 @@ pub fn head(shop: Shop) -> AnyView {
     let Shop { connection, playlist, flow, .. } = shop;
     // The verdict waits until the picture has reached the cut, or its end.
     let verdict = Memo::new(move |shown: Option<&Option<Verdict>>| {
+        if flow.moment().is_some() {
+            return None;
+        }
         if shop.measurements.is_frozen.get() {
             return shown.cloned().flatten();
         }
@@ -124,6 +131,9 @@ pub fn head(shop: Shop) -> AnyView {
         Phase::Starting => Some("The flow begins when the shop runs."),
         Phase::Waiting | Phase::Gone(_) => Some("The shop is not running, so no marks move."),
         Phase::Live if shop.measurements.is_frozen.get() => Some(FROZEN),
+        Phase::Live if shop.status.throttle.get() == Some(Throttle::Comparing) => {
+            Some("The traffic pauses while Compare measures.")
+        }
         Phase::Live if playlist.player.is_paused() => {
             Some("The picture is paused, and the shop runs on. Press a mark to follow its order.")
         }
@@ -160,13 +170,14 @@ pub fn head(shop: Shop) -> AnyView {
         });
     view! {
         <div class="live-head" data-tone=text(tone)>
-            <p class:is-news=flag(move || news.get().is_some())>
+            <p class:is-news=flag(move || news.get().is_some() || flow.moment().is_some())>
                 <b data-testid="stage-verdict">{text(move || verdict.get().map(|verdict| verdict.sentence).unwrap_or_default())}</b>
                 " "
-                <span data-testid="stage-caption">{text(sentence)}</span>
+                <span data-testid="stage-caption">{text(move || rewind::sentence(shop).unwrap_or_else(|| sentence().to_owned()))}</span>
                 " "
                 <em>{text(move || one_in(flow.one_in()))}</em>
             </p>
+            {rewind::bar(shop)}
             {follow_fault}
             {verdict::stage_button(shop)}
         </div>
@@ -176,5 +187,5 @@ pub fn head(shop: Shop) -> AnyView {
 
 /// Says how many orders are drawn; empty if all are.
 fn one_in(orders: u64) -> String {
-    if orders > 1 { format!("1 in {orders} drawn, faults first") } else { String::new() }
+    if orders > 1 { format!("1 in {orders} orders is drawn.") } else { String::new() }
 }

@@ -5,15 +5,16 @@ use std::sync::Arc;
 use leptos::prelude::*;
 use model::shop::{Anomalies, AnomalyKind, DEAD_LETTERS, Finding, Link, Notice, NoticeKind, RowFilter};
 
-use super::tables;
+use super::{rewind, tables};
 use crate::dashboard::dialogs::rows::open as open_rows;
 use crate::dashboard::dialogs::why;
+use crate::dashboard::stage::flow::SPAN_MS;
 use crate::dashboard::state::{Dialogs, Phase, Shop};
 use crate::dashboard::testids;
 use crate::dashboard::text::integrity::{self, WHY, anomaly_count, problems};
 use crate::dashboard::text::{cards, many};
 use crate::platform::browser;
-use crate::platform::reactive::{Each, Piece, Row, flag, piece_when, press, rows, text};
+use crate::platform::reactive::{Each, Piece, Row, flag, piece, piece_when, press, rows, text};
 use crate::ui::icon::{Icon, Sign};
 
 const PROBLEMS: &str = "Wrong rows, newest first";
@@ -24,20 +25,23 @@ const BACKLOG_MIN: u64 = 250;
 const NO_ACTIVITY: &str =
     "Each wrong row will be listed here with its SQL, and so will each fault that a protection stops.";
 
-/// Renders the open damage for the page's head. A press explains the newest finding.
-pub fn verdict(Shop { connection, status, measurements, dialogs, .. }: Shop) -> AnyView {
+/// Renders the open damage for the page's head. A press opens the kind of the newest finding.
+pub fn verdict(shop: Shop) -> AnyView {
+    let Shop { connection, status, measurements, dialogs, .. } = shop;
     // The audit judges an order only after its events. An outage has its own note.
     let backlog = move || measurements.sample.with(|now| now.gauges.consumer_lag + now.gauges.outbox_depth);
     let is_behind = move || backlog() >= BACKLOG_MIN && !status.is_down(Link::Broker);
     let open = move || measurements.damage.get().open;
     let newest = move || {
         let is_open = |finding: &&Finding| !finding.is_harmless && open().of(finding.kind) > 0;
-        measurements.audit.with(|audit| audit.findings.iter().find(is_open).map(|finding| finding.id))
+        let listed =
+            measurements.audit.with(|audit| audit.findings.iter().find(is_open).map(|finding| finding.kind));
+        listed.or_else(|| AnomalyKind::ALL.iter().copied().find(|kind| open().of(*kind) > 0))
     };
     // The audit cannot judge an order while one of its events is a dead letter.
     let dead_letters = move || measurements.sample.with(|sample| sample.gauges.dead_letters);
     let explain = move || match untrack(newest) {
-        Some(anomaly) => why::open(dialogs, anomaly),
+        Some(kind) => why::open_kind(shop, kind),
         None if untrack(dead_letters) > 0 => open_rows(dialogs, DEAD_LETTERS, RowFilter::default()),
         None => browser::scroll_soon(testids::INTEGRITY, false),
     };
@@ -56,17 +60,29 @@ pub fn verdict(Shop { connection, status, measurements, dialogs, .. }: Shop) -> 
     .into_any()
 }
 
+/// Renders the number of wrong rows of some kinds. While there are any, it is a button that opens them.
+pub fn count(shop: Shop, kinds: &'static [AnomalyKind]) -> AnyView {
+    let open = move || shop.measurements.damage.get().open;
+    let first = Memo::new(move |_| kinds.iter().copied().find(|kind| open().of(*kind) > 0));
+    piece(move || {
+        let label = text(move || cards::damage(&open(), kinds).join(", "));
+        let Some(kind) = first.get() else { return label.into_any() };
+        view! { <button type="button" class="dash-count" on:click=press(move || why::open_kind(shop, kind))>{label}</button> }.into_any()
+    })
+    .into_any()
+}
+
 /// Renders the totals and the tables, and beside them the findings and the other activity.
 pub fn panels(shop: Shop) -> AnyView {
     let anomalies = Memo::new(move |_| shop.measurements.sample.with(|sample| sample.anomalies));
     let damage = shop.measurements.damage;
-    let total = |kind: &AnomalyKind| {
-        let kind = *kind;
-        let count = move || anomalies.get().of(kind);
+    let total = |own: &'static AnomalyKind| {
+        let kind = *own;
+        let total = move || anomalies.get().of(kind);
         let open = move || damage.get().open.of(kind);
         view! {
-            <li data-testid=format!("anomalies-{}", kind.name()) data-count=text(move || count().to_string()) data-open=text(move || open().to_string())>
-                {text(move || cards::open_count(kind, open()))}
+            <li data-testid=format!("anomalies-{}", kind.name()) data-count=text(move || total().to_string()) data-open=text(move || open().to_string())>
+                {count(shop, std::slice::from_ref(own))}
             </li>
         }
     };
@@ -91,7 +107,7 @@ pub fn panels(shop: Shop) -> AnyView {
             <section class="dash-integrity panel" class:is-clean=flag(is_clean) aria-labelledby="integrity-title">
                 <div class="dash-panel-head">
                     <h2 id="integrity-title">"Wrong rows"</h2>
-                    <span class="dash-status" data-tone=text(move || if is_clean() { "good" } else { "bad" })>
+                    <span class="dash-status" data-tone=text(move || match (is_clean(), damage.get().open.total()) { (false, _) => "bad", (true, 0) => "good", (true, _) => "idle" })>
                         {text(move || audit.with(integrity::status))}
                     </span>
                 </div>
@@ -112,7 +128,7 @@ pub fn panels(shop: Shop) -> AnyView {
                 </ul>
                 {piece_when(move || activity.with(Vec::is_empty), || view! { <p class="quiet">{NO_ACTIVITY}</p> })}
                 <ul class="dash-notices dash-activity" tabindex="0" aria-label=ACTIVITY data-testid=testids::ACTIVITY>
-                    {list(activity, move |it: &Notice| key(it.id, false), notice)}
+                    {list(activity, move |it: &Notice| key(it.id, false), move |it| notice(shop, it))}
                 </ul>
             </section>
             <p class="visually-hidden" aria-live="polite">{text(move || shop.measurements.announcement.get())}</p>
@@ -157,7 +173,7 @@ fn problem(dialogs: Dialogs, Finding { id, kind, text, is_new, .. }: Finding) ->
                 class="button"
                 data-testid=testids::WHY
                 aria-describedby=sentence_id.clone()
-                on:click=press(move || why::open(dialogs, id))
+                on:click=press(move || why::open(dialogs, kind, id))
             >
                 {integrity::WHY}
             </button>
@@ -166,7 +182,8 @@ fn problem(dialogs: Dialogs, Finding { id, kind, text, is_new, .. }: Finding) ->
     .into_any()
 }
 
-fn notice(Notice { at_ms, kind, name, text, .. }: Notice) -> AnyView {
+/// A press goes to the moment. The keyboard has the flow's own bar for that.
+fn notice(shop: Shop, Notice { at_ms, kind, name, text, .. }: Notice) -> AnyView {
     let icon = match kind {
         NoticeKind::Anomaly => Icon::Cross,
         NoticeKind::Prevented => Icon::Tick,
@@ -174,8 +191,16 @@ fn notice(Notice { at_ms, kind, name, text, .. }: Notice) -> AnyView {
         NoticeKind::Switch => Icon::Again,
         NoticeKind::Fault => Icon::Dash,
     };
+    let go_back = move || {
+        if shop.status.clock_ms.get_untracked() > at_ms + SPAN_MS {
+            return shop
+                .connection
+                .report_problem("That moment is gone: the page keeps the flow's last minute.".to_owned());
+        }
+        rewind::play_from(shop, at_ms);
+    };
     view! {
-        <li data-kind=kind.name() data-name=name>
+        <li data-kind=kind.name() data-name=name title="Rewind the flow to this moment" on:click=press(go_back)>
             <Sign icon />
             <span>{text}</span>
             <span class="dash-time">{integrity::clock(at_ms)}</span>

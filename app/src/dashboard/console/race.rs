@@ -37,6 +37,6 @@ pub fn on_dashboard(control: RaceControl) -> AnyView {
 /// Ends the race, and gives the stage back.
 pub fn leave(control: RaceControl) {
     control.finish();
-    control.hide();
+    control.shop.playlist.return_to_flow();
     browser::move_keyboard_focus(testids::HOLD_WRITES);
 }

@@ -3,7 +3,7 @@
 mod excerpt;
 
 use leptos::prelude::*;
-use model::shop::{Action, ActionResult, Ordering, Protection, Stock};
+use model::shop::{Action, ActionResult, AnomalyKind, Ordering, Protection, Stock};
 
 use super::verdict;
 use crate::dashboard::dialogs::why;
@@ -41,7 +41,7 @@ pub fn show(shop: Shop) -> AnyView {
                 <div class="dash-panel-head">
                     <h2 id="result-title">{move || of_latest(triggers::title)}</h2>
                     {move || lesson.get().map(scene_link::lesson_link)}
-                    {verdict::next_button(shop, move || !shop.playlist.shows_trigger())}
+                    {verdict::next_button(shop, move || !shop.playlist.shows_trigger() || shop.playlist.shows_repair())}
                 </div>
                 {move || pair.with(|it| it.as_ref().map(|it| sides(shop.dialogs, it)))}
             </section>
@@ -84,8 +84,10 @@ fn side(dialogs: Dialogs, result: &ActionResult, is_latest: bool) -> AnyView {
         OrdersState::Intact => result_side::Outcome::Intact,
         OrdersState::Waiting => result_side::Outcome::Waiting,
     };
-    let why = |id| Button::new(testids::RESULT_WHY, WHY).on_press(move || why::open(dialogs, id)).into_any();
-    let button = result.evidence.first().copied().map(why);
+    let why =
+        |(id, &kind)| Button::new(testids::RESULT_WHY, WHY).on_press(move || why::open(dialogs, kind, id));
+    let kind = AnomalyKind::ALL.iter().find(|kind| result.anomalies.of(**kind) > 0);
+    let button = result.evidence.first().copied().zip(kind).map(why);
     let switched = guards.iter().find(|guard| result.switched.contains(guard));
     let evidence = view! {
         {switched.map(|guard| view! { <p class="quiet">{switched_text(*guard)}</p> })}

@@ -51,7 +51,7 @@ impl Scale {
 }
 
 /// Each of a slider's positions, with the value that it stands for.
-fn positions(setting: Setting) -> Vec<(u64, Option<u64>)> {
+pub fn positions(setting: Setting) -> Vec<(u64, Option<u64>)> {
     let numbers = |stops: &'static [u64]| stops.iter().copied().map(Some);
     match Scale::of(setting) {
         Scale::Even(step) => setting.range().filter(|it| it % step == 0).map(|it| (it, Some(it))).collect(),
@@ -230,7 +230,11 @@ fn throttled_rate(throttle: Throttle) -> String {
 
 /// The reason for a lowered rate.
 fn throttle_cause(throttle: Throttle) -> &'static str {
-    if throttle == Throttle::Unwatched { "page was hidden" } else { "server is busy" }
+    match throttle {
+        Throttle::Busy { .. } => "server is busy",
+        Throttle::Unwatched => "page was hidden",
+        Throttle::Comparing => "Compare runs",
+    }
 }
 
 #[cfg(test)]

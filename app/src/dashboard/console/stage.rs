@@ -58,17 +58,17 @@ pub fn diagram(shop: Shop, control: RaceControl) -> AnyView {
         shop.playlist.shows_flow() && note.with(|note| note == DRAINING || Some(note.as_str()) == outage)
     });
     let head_or_scene = piece(move || {
-        let shows_flow = shop.playlist.shows_flow();
-        untrack(|| if shows_flow { flow::head(shop) } else { scene(shop) })
+        let shows_scene = shop.playlist.shows_scene();
+        untrack(|| if shows_scene { scene(shop) } else { flow::head(shop) })
     });
     let stage = view! {
-        {piece_when(move || control.is_shown(), move || race::on_dashboard(control))}
-        <div hidden=flag(move || control.is_shown() && !shop.playlist.has_held.get())>
+        {piece_when(move || shop.playlist.shows_race(), move || race::on_dashboard(control))}
+        <div hidden=flag(move || shop.playlist.shows_race())>
             {stage::frame(player, (head_or_scene, flow::picture(shop)).into_any())}
         </div>
     };
     view! {
-        <section class="dash-shop panel" aria-label="Order flow">
+        <section class="dash-shop panel" class:is-past=flag(move || shop.playlist.shows_flow() && shop.flow.moment().is_some()) aria-label="Order flow">
             {manual::around(shop, stage.into_any())}
             <div class="dash-note">
                 <p role="status" class:visually-hidden=is_told data-testid=testids::FLOW_NOTE>{text(move || note.get())}</p>

@@ -5,7 +5,6 @@ use model::shop::{Action, Setting, Traffic, TrafficPatch};
 
 use super::{sliders, switches, triggers};
 use crate::dashboard::banners::{self, QUIET};
-use crate::dashboard::dialogs::costs::Costs;
 use crate::dashboard::dialogs::settings;
 use crate::dashboard::state::{Commands, LiveStatus, Shop};
 use crate::dashboard::{sale, testids, text};
@@ -13,7 +12,7 @@ use crate::platform::reactive::{flag, piece_when, text};
 use crate::ui::widgets::{self, Button};
 
 /// Renders the toolbar.
-pub fn show(shop: Shop, costs: Costs) -> AnyView {
+pub fn show(shop: Shop) -> AnyView {
     let Shop { connection, status, measurements, commands, .. } = shop;
     let freeze = text(move || if measurements.is_frozen.get() { "Unfreeze" } else { "Freeze" });
     // A guest with their own shop needs a link back to the teacher's.
@@ -26,7 +25,6 @@ pub fn show(shop: Shop, costs: Costs) -> AnyView {
             {default_settings(status, commands)}
             {Button::new("trigger-reset", text::RESET).enabled(commands.allowed_flag()).on_press(move || commands.act(Action::Reset {}))}
             {triggers::menu(status, measurements, commands)}
-            {costs.button()}
             {Button::new(testids::SALE_OPEN, text::FLASH_SALE).enabled(commands.allowed_flag()).on_press(move || sale::open(shop.layout))}
             {Button::changing(testids::PAUSE, freeze).on_press(move || measurements.freeze(!measurements.is_frozen.get_untracked()))}
             {Button::new(testids::SETTINGS, settings::TITLE).on_press(|| widgets::open(settings::DIALOG))}

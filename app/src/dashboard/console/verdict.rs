@@ -42,10 +42,10 @@ pub fn stage_button(shop: Shop) -> AnyView {
     let offers_faults = move || {
         let is_idle =
             !shop.playlist.shows_trigger() && !shop.tour.is_running.get() && !shop.layout.wants_sale.get();
-        is_idle && !shop.status.has_random_faults()
+        is_idle && !shop.status.has_random_faults() && shop.flow.moment().is_none()
     };
     view! {
-        {next_button(shop, move || shop.playlist.shows_trigger())}
+        {next_button(shop, move || shop.playlist.shows_trigger() && !shop.playlist.shows_repair())}
         {piece_when(offers_faults, move || start_random_faults(shop.commands))}
     }
     .into_any()

@@ -3,7 +3,8 @@
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 use model::shop::{
-    Action, Anomalies, COMPENSATIONS, DEAD_LETTERS, MarkedRows, RowFilter, TABLES, TableRow, order_of_row,
+    Action, Anomalies, AnomalyKind, COMPENSATIONS, DEAD_LETTERS, MarkedRows, RowFilter, TABLES, TableRow,
+    order_of_row,
 };
 use model::spec::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 
@@ -33,7 +34,7 @@ pub fn open(dialogs: Dialogs, table: &'static str, filter: RowFilter) {
 pub fn open_at_problems(measurements: Measurements, dialogs: Dialogs, table: &'static str) {
     let found: Anomalies = measurements.damage.get_untracked().open;
     let is_wrong = match table {
-        STOCK => found.lost_updates > 0,
+        STOCK => found.lost_updates + found.oversold > 0,
         ORDERS => found.duplicate_orders + found.lost_events + found.stranded_units > 0,
         COMPENSATIONS => found.double_compensations > 0,
         SHIPMENTS => found.double_shipments > 0,
@@ -179,7 +180,7 @@ fn table_with_links(name: &'static str, marked: &MarkedRows, shop: Option<Shop>)
         view! {
             <tr data-wrong=kind.map(|kind| kind.name())>
                 {columns.iter().enumerate().map(|(index, column)| view! { <td>{content(index, cell(row.get(column)))}</td> }).each()}
-                {has_marks.then(|| view! { <td>{kind.map(integrity::anomaly_label)}</td> })}
+                {has_marks.then(|| view! { <td>{kind.map(|kind| if kind == AnomalyKind::Oversold { "oversold" } else { integrity::anomaly_label(kind) })}</td> })}
             </tr>
         }
     };

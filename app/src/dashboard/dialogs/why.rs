@@ -1,23 +1,22 @@
-//! Explains one anomaly in a dialog, and offers the fix.
+//! Shows wrong rows in a dialog: their cause, the fix, and the way to find and repair them.
 
 pub(crate) mod afterwards;
 mod evidence;
+mod replay;
+mod wrong_rows;
 
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 use model::journal::event::{Entry, Event};
 use model::shop::{
-    AnomalyKind, COMPENSATIONS, Evidence, MarkedRows, Protection, Protections, RowFilter, Setting,
-    TrafficPatch, WrongRow,
+    AnomalyKind, Evidence, Protection, Protections, RowFilter, Setting, TrafficPatch, switch_name,
 };
-use model::spec::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 
-use super::rows;
 use crate::client::shops;
-use crate::client::transport::Failure;
-use crate::dashboard::state::{Commands, Dialogs, LiveStatus, Measurements, Results, Shop, ShopConnection};
+use crate::dashboard::damage::note;
+use crate::dashboard::state::{Commands, Dialogs, LiveStatus, Shop, WhySubject};
 use crate::dashboard::testids;
-use crate::dashboard::text::{LOADING, integrity};
+use crate::dashboard::text::{LOADING, cards, integrity};
 use crate::learn::lessons::PAGE as LESSONS;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, piece, text};
@@ -28,122 +27,115 @@ const INBOX_ALTERNATIVE: &str = "An alternative, used in the labs: ship only whe
 const ROW_IS_NEWER: &str =
     "This is the row as it is now. The title has its numbers at the time of the anomaly.";
 
-/// The most rows of one order in one table.
-const ROWS_MAX: usize = 8;
 /// The id of the section with the check and the repair.
 const REPAIR_ID: &str = "why-repair";
 
-/// Tables by name, with the rows of an anomaly.
-type Tables = Vec<(&'static str, MarkedRows)>;
+/// Opens the dialog for one anomaly.
+pub fn open(dialogs: Dialogs, kind: AnomalyKind, anomaly: u64) {
+    show(dialogs, WhySubject { kind, evidence: Some(anomaly), rows: None });
+}
 
-/// Opens the dialog for an anomaly.
-pub fn open(dialogs: Dialogs, anomaly: u64) {
-    dialogs.explain(anomaly);
+/// Opens the dialog for one wrong row, whose evidence may be gone.
+pub fn open_row(dialogs: Dialogs, kind: AnomalyKind, evidence: Option<u64>, row: RowFilter) {
+    show(dialogs, WhySubject { kind, evidence, rows: Some(row) });
+}
+
+/// Opens the dialog for all wrong rows of a kind, with the newest evidence of it.
+pub fn open_kind(shop: Shop, kind: AnomalyKind) {
+    let newest = shop
+        .measurements
+        .audit
+        .with_untracked(|audit| audit.findings.iter().find(|it| it.is_about(kind)).map(|it| it.id));
+    open_row(shop.dialogs, kind, newest, RowFilter { anomaly: Some(kind), ..RowFilter::default() });
+}
+
+fn show(dialogs: Dialogs, subject: WhySubject) {
+    dialogs.explain(subject);
     widgets::open(testids::WHY_DIALOG);
 }
 
-/// Renders the dialog, which loads the evidence of the chosen anomaly.
+/// Renders the dialog, which loads the evidence of the chosen rows.
 pub fn dialog(shop: Shop) -> AnyView {
-    let loaded = RwSignal::new(None::<Result<(Evidence, Tables), Failure>>);
+    let loaded = RwSignal::new(None::<(WhySubject, Option<Evidence>)>);
     effect(move || {
-        let (Some(anomaly), Some(id)) = (shop.dialogs.why.get(), shop.connection.id.get_untracked()) else {
+        let (Some(subject), Some(id)) = (shop.dialogs.why.get(), shop.connection.id.get_untracked()) else {
             return;
         };
         loaded.set(None);
         spawn_local(async move {
-            let evidence = load(&id, anomaly).await;
-            if shop.dialogs.why.get_untracked() == Some(anomaly) {
-                loaded.set(Some(evidence));
+            let evidence = match subject.evidence {
+                Some(anomaly) => shops::evidence(&id, anomaly).await.ok(),
+                None => None,
+            };
+            if shop.dialogs.why.with_untracked(|now| now.as_ref() == Some(&subject)) {
+                loaded.set(Some((subject, evidence)));
             }
         });
     });
     let title = text(move || {
         loaded.with(|loaded| match loaded {
-            Some(Ok((evidence, _))) => evidence.text.clone(),
-            _ => integrity::WHY.to_owned(),
+            Some((subject, Some(evidence))) if !is_about_all(subject) => evidence.text.clone(),
+            Some((WhySubject { kind, .. }, _)) => {
+                cards::open_count(*kind, shop.measurements.damage.get().open.of(*kind))
+            }
+            None => integrity::WHY.to_owned(),
         })
     });
     let body = piece(move || match loaded.get() {
-        None => view! { <p class="quiet">{LOADING}</p> }.into_any(),
-        Some(Err(failure)) => view! { <p class="fault" role="alert">{failure.detail}</p> }.into_any(),
-        Some(Ok((evidence, tables))) => untrack(|| explanation(shop, evidence, &tables)),
+        None => note("quiet", LOADING),
+        Some((subject, evidence)) => untrack(|| explanation(shop, subject, evidence.as_ref())),
     });
     widgets::dialog(testids::WHY_DIALOG, title, body.into_any())
 }
 
-/// Fetches the evidence and its rows. Rows that were pruned, or that cannot be read in an outage, are left out.
-async fn load(id: &str, anomaly: u64) -> Result<(Evidence, Tables), Failure> {
-    let evidence = shops::evidence(id, anomaly).await?;
-    let names: &[&'static str] = match evidence.kind {
-        AnomalyKind::LostUpdates | AnomalyKind::Oversold => &[STOCK],
-        AnomalyKind::DuplicateOrders => &[ORDERS],
-        AnomalyKind::LostEvents | AnomalyKind::StaleViews => &[ORDERS, VIEW],
-        AnomalyKind::DoubleShipments => &[SHIPMENTS],
-        AnomalyKind::StrandedUnits | AnomalyKind::DoubleCompensations => &[ORDERS, STOCK, COMPENSATIONS],
-    };
-    let mut tables = Tables::new();
-    for name in names {
-        let mut all = MarkedRows::default();
-        // Both orders of a lost update have the same row of stock.
-        for order in evidence.orders.iter().take(if *name == STOCK { 1 } else { evidence.orders.len() }) {
-            let Ok(found) = shops::rows(id, name, &RowFilter::of_order(*order), ROWS_MAX).await else {
-                break;
-            };
-            let offset = all.page.rows.len();
-            all.wrong.extend(
-                found.wrong.iter().map(|mark| WrongRow { index: offset + mark.index, kind: mark.kind }),
-            );
-            all.page.rows.extend(found.page.rows);
-            all.page.columns = found.page.columns;
-        }
-        if !all.page.rows.is_empty() {
-            tables.push((*name, all));
-        }
-    }
-    Ok((evidence, tables))
+fn is_about_all(subject: &WhySubject) -> bool {
+    subject.rows.as_ref().is_some_and(|rows| rows.anomaly.is_some())
 }
 
-fn explanation(
-    shop: Shop,
-    Evidence { kind, protections, setting, entries, .. }: Evidence,
-    tables: &Tables,
-) -> AnyView {
-    let tables = tables.iter().map(|(name, found)| {
-        view! { <div class="dash-scroll dash-rows" tabindex="0" role="group" aria-label=*name>{rows::table(name, found)}</div> }
-    });
+fn explanation(shop: Shop, subject: WhySubject, evidence: Option<&Evidence>) -> AnyView {
+    let is_about_all = is_about_all(&subject);
+    let kind = evidence.filter(|_| !is_about_all).map_or(subject.kind, |evidence| evidence.kind);
+    let all = RowFilter { anomaly: Some(kind), ..RowFilter::default() };
+    let filters = match evidence.map(wrong_rows::of).filter(|own| !is_about_all && !own.is_empty()) {
+        Some(own) => own,
+        None => vec![subject.rows.unwrap_or(all)],
+    };
     let shortcut = Button::new("why-to-repair", FIND_AND_REPAIR)
         .class("link-button")
         .on_press(|| browser::focus(REPAIR_ID));
-    let fixes = protections.into_iter().map(|protection| fix(shop.status, shop.commands, protection));
+    let protections =
+        evidence.map_or_else(|| vec![kind.protection()], |evidence| evidence.protections.clone());
+    let fixes = protections
+        .into_iter()
+        .map(|protection| fix(shop.status, shop.commands, protection, evidence.is_some()));
+    let (replay, replayed) = evidence.and_then(|evidence| replay::parts(shop, evidence)).unzip();
     let alternative =
         (kind == AnomalyKind::DoubleShipments).then(|| view! { <p class="quiet">{INBOX_ALTERNATIVE}</p> });
-    let evidence = if entries.is_empty() {
-        view! { <p class="quiet">"The journal entries of this order are no longer in memory."</p> }.into_any()
-    } else {
-        evidence::show(kind, &entries)
+    let timeline = match evidence.filter(|evidence| !evidence.entries.is_empty()) {
+        Some(evidence) => evidence::show(evidence.kind, &evidence.entries),
+        None => note("quiet", "The journal entries behind these rows are no longer in memory."),
     };
+    let heading = evidence
+        .map(|it| if is_about_all { format!("The newest: {}", it.text) } else { "What happened".to_owned() });
+    let is_row_newer = kind.protection() == Protection::Stock && !is_about_all && evidence.is_some();
     view! {
         <p>{integrity::anomaly_cause(kind)}" "{shortcut}</p>
-        <div class="dash-why-rows">{tables.each()}</div>
-        {(kind.protection() == Protection::Stock).then(|| view! { <p class="quiet">{ROW_IS_NEWER}</p> })}
-        {setting.map(|setting| blamed_setting(shop.status, shop.commands, setting))}
+        {wrong_rows::show(shop, kind, filters)}
+        {is_row_newer.then(|| note("quiet", ROW_IS_NEWER))}
+        {evidence.and_then(|it| it.setting).map(|setting| blamed_setting(shop.status, shop.commands, setting))}
         {fixes.each()}
-        {evidence}
-        {find_and_repair(shop.connection, shop.measurements, shop.results, kind)}
+        {heading.map(|heading| view! { <div class="dash-method"><h3>{heading}</h3>{replay}</div> })}
+        {timeline}
+        {replayed}
+        {find_and_repair(shop, kind)}
         {alternative}
     }
     .into_any()
 }
 
 /// One finding covers a product's lost updates and the oversale that they have caused.
-fn find_and_repair(
-    connection: ShopConnection,
-    measurements: Measurements,
-    results: Results,
-    kind: AnomalyKind,
-) -> AnyView {
-    let is_oversold =
-        kind == AnomalyKind::LostUpdates && measurements.sample.with(|sample| sample.anomalies.oversold > 0);
+fn find_and_repair(Shop { connection, measurements, results, .. }: Shop, kind: AnomalyKind) -> AnyView {
+    let is_oversold = kind == AnomalyKind::LostUpdates && measurements.damage.get().open.oversold > 0;
     let kinds = std::iter::once(kind).chain(is_oversold.then_some(AnomalyKind::Oversold));
     let panels: Vec<AnyView> = kinds
         .flat_map(|kind| {
@@ -179,7 +171,8 @@ fn blamed_setting(status: LiveStatus, commands: Commands, setting: Setting) -> A
         .into_any()
 }
 
-fn fix(status: LiveStatus, commands: Commands, protection: Protection) -> AnyView {
+/// Offers a protection. Only evidence shows that it `was_off`.
+fn fix(status: LiveStatus, commands: Commands, protection: Protection, was_off: bool) -> AnyView {
     let fixed = status.protections().all_on(status.replicas());
     // The stock has a lesson on the failure, and one on each fix.
     let mut lessons =
@@ -191,7 +184,6 @@ fn fix(status: LiveStatus, commands: Commands, protection: Protection) -> AnyVie
         if is_fixed() { "It is on now".to_owned() } else { integrity::fix_label(protection, fixed.stock) }
     });
     let button = Button::changing(&format!("{}-{}", testids::FIX, protection.name()), label)
-        .primary()
         .enabled(flag(move || commands.are_allowed() && !is_fixed()))
         .on_press(move || {
             commands.switch(protection, fixed);
@@ -199,7 +191,7 @@ fn fix(status: LiveStatus, commands: Commands, protection: Protection) -> AnyVie
         });
     view! {
         <div class="dash-fix">
-            <p><b>{integrity::missing(protection)}</b>" "{integrity::prevention(protection, fixed.stock)}" "{lessons.iter().map(link).each()}</p>
+            <p><b>{if was_off { integrity::missing(protection) } else { format!("The usual fix: {}.", switch_name(protection)) }}</b>" "{integrity::prevention(protection, fixed.stock)}" "{lessons.iter().map(link).each()}</p>
             {button}
         </div>
     }

@@ -1,7 +1,7 @@
 //! Draws the flow, in which every order and event of the live shop is a mark.
 //!
 //! `legs` turns the feed's marks into moves through the `layout`, and `playback` says what each station shows at a
-//! moment. The marks are painted on a `canvas` over the `backdrop`. The style is `style/parts/shop-flow.css`.
+//! moment. A `recording` keeps the last minute. The marks are painted on a `canvas` over the `backdrop`. The style is `style/parts/shop-flow.css`.
 
 mod backdrop;
 mod canvas;
@@ -9,7 +9,10 @@ mod faults;
 mod layout;
 mod legs;
 mod playback;
+mod recording;
 mod tables;
+
+use std::ops::Range;
 
 use leptos::prelude::*;
 use model::shop::{
@@ -18,14 +21,25 @@ use model::shop::{
 
 use self::faults::Labels;
 pub use self::playback::Followed;
-use self::playback::{Playback, Stations, Tag};
+use self::playback::{Mark, Playback, Stations, Tag};
+use self::recording::{Past, Recording};
+pub use self::recording::{SPAN_MS, Stretch};
 use super::{Surroundings, change};
 use crate::platform::reactive::{Live, flag, piece_when, text};
+
+/// The oldest moment of the bar can be looked at for this long, in milliseconds.
+const OLDEST_STAYS_MS: u64 = 7_000;
+/// While the past plays, all but its marks move in steps of this many milliseconds.
+const STEP_MS: u64 = 100;
 
 /// The flow's state. Copies share it.
 #[derive(Clone, Copy)]
 pub struct Flow {
     playback: StoredValue<Playback>,
+    recording: StoredValue<Recording>,
+    /// The picture in place of the live one, while the user has rewound.
+    past: StoredValue<Option<Past>>,
+    moment: RwSignal<Option<Moment>>,
     /// The shop as the picture shows it: each station with its own delay.
     stations: RwSignal<Stations>,
     tables: RwSignal<FlowTables>,
@@ -35,6 +49,16 @@ pub struct Flow {
     totals: RwSignal<Counters>,
     one_in: RwSignal<u64>,
     newest_fault: RwSignal<Option<Followed>>,
+}
+
+/// The moment to which the flow is rewound.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Moment {
+    /// The time on the shop's clock. While the past plays, this follows it in steps.
+    pub at_ms: u64,
+    pub is_playing: bool,
+    /// The time at which the user rewound. The past plays up to there.
+    end_ms: u64,
 }
 
 /// The inputs that the flow gets from its page.
@@ -55,6 +79,9 @@ impl Flow {
         Self {
             stations: RwSignal::new(playback.stations()),
             playback: StoredValue::new(playback),
+            recording: StoredValue::default(),
+            past: StoredValue::default(),
+            moment: RwSignal::default(),
             tables: RwSignal::default(),
             labels: RwSignal::default(),
             tags: RwSignal::default(),
@@ -66,6 +93,7 @@ impl Flow {
 
     /// Clears the picture for a snapshot.
     pub fn restart(self, sample: &Sample, around: Surroundings) {
+        self.recording.write_value().add_moment(sample.at_ms, around.clone(), true);
         self.playback.set_value(Playback::new(sample.at_ms, around));
         self.totals.set(sample.counters);
         change(self.one_in, 1);
@@ -74,7 +102,54 @@ impl Flow {
 
     /// Takes the shop's state at a sample. The picture moves up to the newest sample, and no further.
     pub fn add_moment(self, at_ms: u64, around: Surroundings) {
+        self.recording.write_value().add_moment(at_ms, around.clone(), false);
         self.playback.update_value(|playback| playback.add_moment(at_ms, around));
+        // A moment that has left the bar is stale.
+        if self.moment.get_untracked().is_some_and(|moment| moment.at_ms + SPAN_MS + OLDEST_STAYS_MS < at_ms)
+        {
+            self.go_live();
+        }
+    }
+
+    /// Shows a moment of the last minute, or the first after it that was recorded.
+    pub fn rewind(self, at_ms: u64, is_playing: bool) {
+        let Some(past) = self.recording.read_value().open(at_ms) else { return };
+        self.moment.set(Some(Moment { at_ms: past.at_ms as u64, is_playing, end_ms: self.newest_ms() }));
+        self.show(&past.playback);
+        self.past.set_value(Some(past));
+    }
+
+    pub fn play_or_pause(self) {
+        self.moment.update(|moment| moment.iter_mut().for_each(|it| it.is_playing = !it.is_playing));
+    }
+
+    /// Leaves the past.
+    pub fn go_live(self) {
+        self.past.set_value(None);
+        change(self.moment, None);
+        self.playback.write_value().advance(0.0);
+        self.show(&self.playback.read_value());
+    }
+
+    /// Drops the recording, for another shop or after a reset.
+    pub fn forget_past(self) {
+        self.recording.set_value(Recording::default());
+        self.go_live();
+    }
+
+    /// The moment that the picture shows, unless it is live (tracked).
+    pub fn moment(self) -> Option<Moment> {
+        self.moment.get()
+    }
+
+    /// The time of the newest sample.
+    pub fn newest_ms(self) -> u64 {
+        self.recording.read_value().newest_ms()
+    }
+
+    /// The stretches of the last minute in which something was recorded, was cut, was switched or went wrong.
+    pub fn stretches(self) -> Vec<(Stretch, Range<u64>)> {
+        self.recording.read_value().stretches()
     }
 
     /// Takes a frame of the feed.
@@ -84,20 +159,52 @@ impl Flow {
         totals.duplicates_dropped += frame.count(MarkKind::Step(StepKind::DuplicateDropped));
         totals.stale_events_ignored += frame.count(MarkKind::Step(StepKind::LateIgnored));
         change(self.totals, totals);
-        self.playback.update_value(|playback| playback.add_frame(frame));
+        self.playback.write_value().add_frame(&frame);
+        self.recording.write_value().add_frame(frame);
     }
 
     /// Moves the picture on by this many milliseconds.
     fn advance(self, elapsed_ms: f64) {
-        let mut playback = self.playback.write_value();
-        if playback.advance(elapsed_ms) {
-            change(self.stations, playback.stations());
-            change(self.tables, playback.tables());
-            change(self.one_in, playback.one_in());
-            change(self.newest_fault, playback.newest_fault());
-            change(self.labels, playback.labels());
+        if let Some(moment) = self.moment.get_untracked() {
+            return self.advance_past(moment, elapsed_ms);
         }
+        let has_changed = self.playback.write_value().advance(elapsed_ms);
+        let playback = self.playback.read_value();
+        if has_changed { self.show(&playback) } else { change(self.tags, playback.tags()) }
+    }
+
+    /// Plays the past on, up to a gap or to the time at which the user rewound.
+    fn advance_past(self, moment: Moment, elapsed_ms: f64) {
+        let mut guard = self.past.write_value();
+        let Some(past) = guard.as_mut().filter(|_| moment.is_playing) else { return };
+        let is_playing = self.recording.read_value().play(past, past.at_ms + elapsed_ms);
+        let at_ms = past.at_ms as u64;
+        if !is_playing || at_ms >= moment.at_ms + STEP_MS {
+            self.moment.set(Some(Moment { at_ms, is_playing, ..moment }));
+            self.show(&past.playback);
+        }
+        change(self.tags, past.playback.tags());
+        drop(guard);
+        if at_ms >= moment.end_ms {
+            self.go_live();
+        }
+    }
+
+    /// Brings all but the marks up to date.
+    fn show(self, playback: &Playback) {
+        change(self.stations, playback.stations());
+        change(self.tables, playback.tables());
+        change(self.one_in, playback.one_in());
+        change(self.newest_fault, playback.newest_fault());
+        change(self.labels, playback.labels());
         change(self.tags, playback.tags());
+    }
+
+    /// The marks that are in the picture now.
+    fn marks(self) -> Vec<Mark> {
+        self.past.with_value(|past| {
+            past.as_ref().map_or_else(|| self.playback.read_value().marks(), |it| it.playback.marks())
+        })
     }
 
     /// Reads the shop as the picture shows it (tracked).

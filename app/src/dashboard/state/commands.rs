@@ -23,6 +23,7 @@ pub const RESTORE: Action = Action::Restore { target: Link::Broker };
 
 /// A request that changes the shop, or a wait between two.
 #[derive(Debug, Clone)]
+#[expect(clippy::large_enum_variant, reason = "only a few wait at a time")]
 pub enum Command {
     Patch(Patch),
     Act(Action),
@@ -204,7 +205,7 @@ impl Commands {
             _ if self.connection.id.get_untracked() != Some(id) => {}
             Ok(status) => self.status.apply(&status),
             Err(failure) => {
-                self.connection.report_problem(failure.detail);
+                self.connection.report_failure(failure);
                 self.status.reset_fields();
             }
         }

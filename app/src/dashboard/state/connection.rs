@@ -3,9 +3,12 @@
 use leptos::prelude::*;
 
 use super::ReadOnly;
+use crate::client::transport::Failure;
 use crate::dashboard::setup::{BUY_KEY, PageRequest};
 use crate::platform::reactive::{Live, flag};
 use crate::routes::{address, following};
+
+const NOT_SENT: &str = "The shop did not get that press: the connection to it is lost.";
 
 /// The state of the page's connection to its shop.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -136,21 +139,37 @@ impl ShopConnection {
     }
 
     pub fn go_live(self) {
+        if self.problem.with_untracked(|problem| problem.as_deref() == Some(NOT_SENT)) {
+            self.dismiss_problem();
+        }
         self.phase.change(Phase::Live);
     }
 
     pub fn begin_reconnect(self) {
         self.phase.change(Phase::Reconnecting);
+        self.dismiss_problem();
     }
 
     /// Leaves the page without a shop, and shows the reason.
     pub fn end(self, reason: String) {
+        if untrack(|| self.is_running()) {
+            self.dismiss_problem();
+        }
         self.phase.set(Phase::Gone(reason));
     }
 
     /// Shows an error in the page's banner.
     pub fn report_problem(self, problem: String) {
         self.problem.set(Some(problem));
+    }
+
+    /// Shows why a call has failed. Once the shop has gone, its own banner says all.
+    pub fn report_failure(self, failure: Failure) {
+        match self.phase.get_untracked() {
+            Phase::Gone(_) => {}
+            _ if failure.is_missing() || failure.status == 0 => self.report_problem(NOT_SENT.to_owned()),
+            _ => self.report_problem(failure.detail),
+        }
     }
 
     pub fn dismiss_problem(self) {

@@ -1,15 +1,20 @@
-//! Decides what the stage plays: the latest trigger, else the held events, else the flow or an order that the user follows.
+//! Decides what the stage shows: the latest trigger or race, else the held events, else the flow or an order that the user follows.
+//!
+//! Whatever has replaced the flow gives the stage back once it is finished, and has been seen for long enough.
 
 use leptos::prelude::*;
-use model::shop::{Action, ActionResult, Link, Protections, Sample, Status, Trace, TraceFrame, Trigger};
+use model::shop::{
+    Action, ActionResult, Link, Protections, Race, Sample, Status, Trace, TraceFrame, Trigger,
+};
 
 use super::{LiveStatus, ReadOnly, Results, TourProgress};
 use crate::dashboard::stage::sentences::{Caption, Tone};
 use crate::dashboard::stage::{Player, Scene, Subject, change, has_held_events};
+use crate::platform::browser;
 
 /// A trigger's last picture and its verdict stay this long before the flow returns, in milliseconds.
 const LINGER_MS: u64 = 30_000;
-/// The shorter stay under random faults, and for an order that was followed.
+/// The shorter stay under random faults, for a repair, and for an order that was followed.
 const LINGER_BRIEFLY_MS: u64 = 8_000;
 /// The stay before held events come back.
 const LINGER_BEFORE_HELD_MS: u64 = 2_500;
@@ -18,12 +23,22 @@ const CATCH_UP_MS: u64 = 1_000;
 /// The most frames between two samples. The server sends far fewer.
 const PENDING_MAX: usize = 512;
 
+/// The one thing that the stage shows.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Showing {
+    /// The player has an empty scene, which names an outage's trigger.
+    Flow,
+    /// The player's scene: a trigger, held events, or an order that the user follows.
+    Scene,
+    /// A race by hand. The player has an empty scene.
+    Race,
+}
+
 /// The stage's player, and what is needed to choose its scenes. Copies share it.
 #[derive(Clone, Copy)]
 pub struct Playlist {
     pub player: Player,
-    /// Whether the flow is the picture. The player then has an empty scene, which names an outage's trigger.
-    shows_flow: RwSignal<bool>,
+    showing: RwSignal<Showing>,
     /// Whether the scene is a trigger's, played for the first time.
     is_premiere: RwSignal<bool>,
     pub has_held: ReadOnly<bool>,
@@ -39,6 +54,8 @@ struct State {
     /// Frames wait for the next sample, which has their trigger.
     pending: Vec<TraceFrame>,
     newest_action: u64,
+    /// The number of the newest race that has had the stage, or that had ended before the page came.
+    newest_race: u64,
     /// The orders that have held events.
     held: Vec<Trace>,
     /// When a trigger's scene was last seen playing, on the shop's clock.
@@ -74,7 +91,7 @@ impl Playlist {
         let protections = untrack(|| status.protections());
         Self {
             player: Player::new(Scene::idle(protections)),
-            shows_flow: RwSignal::new(true),
+            showing: RwSignal::new(Showing::Flow),
             is_premiere: RwSignal::new(false),
             has_held: ReadOnly::new(false),
             state: StoredValue::default(),
@@ -87,12 +104,34 @@ impl Playlist {
 
     /// Whether the stage shows the flow (tracked).
     pub fn shows_flow(self) -> bool {
-        self.shows_flow.get()
+        self.showing.get() == Showing::Flow
+    }
+
+    /// Whether the stage shows the player's scene (tracked).
+    pub fn shows_scene(self) -> bool {
+        self.showing.get() == Showing::Scene
+    }
+
+    /// Whether the stage shows a race by hand (tracked).
+    pub fn shows_race(self) -> bool {
+        self.showing.get() == Showing::Race
+    }
+
+    /// Whether the scene is that of a repair, from which no step leads on (tracked).
+    pub fn shows_repair(self) -> bool {
+        let action = self.player.with_shown(|shown| shown.action);
+        self.results.recent.with(|all| {
+            all.iter().any(|it| Some(it.action) == action && it.trigger.trigger() == Trigger::Repair)
+        })
+    }
+
+    fn is_race_running(self) -> bool {
+        self.results.race.with_untracked(|race| race.as_ref().is_some_and(Race::is_running))
     }
 
     /// Whether the user may leave the scene for the flow (tracked). Held events must be delivered first.
     pub fn can_leave_scene(self) -> bool {
-        !self.shows_flow() && !self.has_held.get()
+        self.shows_scene() && !self.has_held.get()
     }
 
     /// Takes the scene and its verdict off the stage. An outage that still lasts gets its place back.
@@ -107,14 +146,14 @@ impl Playlist {
     fn show_flow(self, mut scene: Scene) {
         scene.script.drawn_max = 0;
         change(self.is_premiere, false);
-        change(self.shows_flow, true);
+        change(self.showing, Showing::Flow);
         self.player.rest_at(scene);
     }
 
     fn show_scene(self, scene: Scene) {
         self.state.update_value(|state| state.played_ms = self.status.clock_ms.get_untracked());
         change(self.is_premiere, false);
-        change(self.shows_flow, false);
+        change(self.showing, Showing::Scene);
         self.player.play(scene);
     }
 
@@ -158,6 +197,8 @@ impl Playlist {
         let newest_action = results.last().map_or(0, |result| result.action);
         let mut state =
             State { newest_action, had_random_faults: status.traffic.random_faults, ..State::default() };
+        state.newest_race =
+            self.results.race.get_untracked().filter(|race| !race.is_running()).map_or(0, |race| race.action);
         let mut scene = Scene::idle(status.protections);
         let ongoing =
             results.iter().rfind(|result| result.ongoing && !result.trigger.description().is_manual);
@@ -175,6 +216,7 @@ impl Playlist {
         } else {
             self.show_scene(scene);
         }
+        self.follow_race();
     }
 
     /// Takes a frame of the feed.
@@ -214,7 +256,7 @@ impl Playlist {
         frames.retain(
             |frame| if subject == Subject::Manual { is_manual(frame) } else { frame.action == action },
         );
-        if !frames.is_empty() && !self.shows_flow.get_untracked() {
+        if !frames.is_empty() && untrack(|| self.shows_scene()) {
             let is_catching_up = self
                 .state
                 .with_value(|state| self.status.clock_ms.get_untracked() < state.catches_up_until_ms);
@@ -225,6 +267,7 @@ impl Playlist {
                 }
             });
         }
+        self.follow_race();
         self.follow_switches();
         self.follow_random_faults();
         self.has_held.change(self.state.with_value(|state| !state.held.is_empty()));
@@ -236,7 +279,7 @@ impl Playlist {
             self.state.update_value(|state| state.newest_action = result.action);
             self.begin(result);
         }
-        if !self.shows_flow.get_untracked()
+        if untrack(|| self.shows_scene())
             && self.player.with_scene(|scene| scene.action == Some(result.action))
         {
             self.player.update(|scene| scene.take_findings(result));
@@ -250,8 +293,11 @@ impl Playlist {
             return;
         }
         if !result.trigger.description().has_frames {
-            // A race has its own picture, and must not end on the verdict of an earlier trigger.
-            return self.return_to_flow();
+            // A race may have the stage before its result has come.
+            if !untrack(|| self.shows_race()) {
+                self.return_to_flow();
+            }
+            return;
         }
         let mut scene = Scene::of(result.action, &result.trigger, result.protections);
         scene.is_brief = self.tour.is_running.get_untracked();
@@ -331,34 +377,50 @@ impl Playlist {
             .with_untracked(|all| all.iter().any(|it| Some(it.action) == action && it.is_open()))
     }
 
+    /// Gives the stage to a new race, and takes it from one that another trigger has ended.
+    fn follow_race(self) {
+        match self.results.race.with_untracked(|race| race.as_ref().map(|race| race.action)) {
+            Some(action) if action > self.state.with_value(|state| state.newest_race) => {
+                self.state.update_value(|state| state.newest_race = action);
+                self.return_to_flow();
+                self.showing.set(Showing::Race);
+            }
+            None if untrack(|| self.shows_race()) => self.return_to_flow(),
+            _ => {}
+        }
+    }
+
     /// Returns to the flow when random faults start.
     fn follow_random_faults(self) {
         let are_on = untrack(|| self.status.has_random_faults());
         let were_on = std::mem::replace(&mut self.state.write_value().had_random_faults, are_on);
-        if are_on && !were_on && !self.has_held.get_untracked() {
+        if are_on && !were_on && !self.has_held.get_untracked() && !self.is_race_running() {
             self.return_to_flow();
         }
     }
 
-    /// Once a scene has ended and its last picture was seen, shows the held events or the flow.
+    /// Once a scene or a race has ended and its last picture was seen, shows the held events or the flow.
     fn fill_pause(self) {
         let (player, now_ms) = (self.player, self.status.clock_ms.get_untracked());
-        let (subject, shows_flow) = (player.with_scene(Scene::subject), self.shows_flow.get_untracked());
+        let (subject, showing) = (player.with_scene(Scene::subject), self.showing.get_untracked());
         let held = self.state.with_value(|state| state.held.clone());
         let is_ongoing = match subject {
+            _ if showing == Showing::Race => self.is_race_running(),
             Subject::Outage | Subject::Recovery => self.awaits_result(),
             Subject::Race => self.status.sale.with_untracked(Option::is_some),
             Subject::Manual => !held.is_empty(),
             _ => false,
         };
-        let is_busy = untrack(|| !player.has_ended() || player.is_paused());
+        let is_busy = untrack(|| !player.has_ended() || player.is_paused()) || browser::has_open_dialog();
         if is_busy || is_ongoing || self.tour.is_running.get_untracked() {
             return self.state.update_value(|state| state.played_ms = now_ms);
         }
-        let is_idle = shows_flow && subject == Subject::Background;
+        let is_idle = showing == Showing::Flow && subject == Subject::Background;
         let rested_ms = now_ms.saturating_sub(self.state.with_value(|state| state.played_ms));
         let traffic = self.status.setup.with_untracked(|setup| setup.traffic);
-        let is_brief = traffic.random_faults || subject == Subject::Background;
+        let is_repair = untrack(|| self.shows_repair());
+        let is_followed = showing == Showing::Scene && subject == Subject::Background;
+        let is_brief = traffic.random_faults || is_followed || is_repair;
         let has_lingered = rested_ms >= if is_brief { LINGER_BRIEFLY_MS } else { LINGER_MS };
         if !held.is_empty() && (is_idle || rested_ms >= LINGER_BEFORE_HELD_MS) {
             let protections = untrack(|| self.status.protections());
@@ -366,7 +428,7 @@ impl Playlist {
             scene.resume(held);
             self.set_up(&mut scene);
             self.show_scene(scene);
-        } else if !is_idle && has_lingered && traffic.orders_per_s > 0 {
+        } else if !is_idle && has_lingered && (traffic.orders_per_s > 0 || is_repair) {
             self.return_to_flow();
         }
     }

@@ -1,6 +1,6 @@
 //! Holds what the user has chosen to see: the layout of the page, and the subjects of its dialogs.
 
-use model::shop::RowFilter;
+use model::shop::{AnomalyKind, RowFilter};
 
 use super::ReadOnly;
 use crate::dashboard::setup::PageRequest;
@@ -37,11 +37,20 @@ impl Layout {
     }
 }
 
+/// The wrong rows that Why? was last asked about.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct WhySubject {
+    pub kind: AnomalyKind,
+    /// The anomaly whose timeline is shown, while its evidence is kept.
+    pub evidence: Option<u64>,
+    /// The rows; `None` for those of the evidence.
+    pub rows: Option<RowFilter>,
+}
+
 /// The subjects of the dialogs. Copies share them.
 #[derive(Clone, Copy, Default)]
 pub struct Dialogs {
-    /// The anomaly whose evidence was last asked for.
-    pub why: ReadOnly<Option<u64>>,
+    pub why: ReadOnly<Option<WhySubject>>,
     /// The table whose rows were last asked for.
     pub table: ReadOnly<Option<&'static str>>,
     pub filter: ReadOnly<RowFilter>,
@@ -50,8 +59,8 @@ pub struct Dialogs {
 }
 
 impl Dialogs {
-    pub fn explain(self, anomaly: u64) {
-        self.why.set(Some(anomaly));
+    pub fn explain(self, subject: WhySubject) {
+        self.why.set(Some(subject));
     }
 
     pub fn choose_table(self, table: &'static str) {

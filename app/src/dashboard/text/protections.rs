@@ -1,6 +1,7 @@
 //! Names and describes the shop's protections and parts.
 
 use model::shop::{Protection, Stock};
+pub(crate) use model::shop::{stock_name, switch_name};
 
 use crate::ui::units::count;
 
@@ -9,19 +10,6 @@ pub(crate) const UNSENT: &str = "waiting";
 pub(crate) const UNREACHABLE: &str = "Unreachable";
 pub(crate) const IS_DRAINING: &str = "Draining";
 pub(crate) const EARLIER_ROWS: &str = "Old wrong rows";
-
-/// A switch's label.
-pub(crate) const fn switch_name(protection: Protection) -> &'static str {
-    match protection {
-        Protection::Stock => "Stock protection",
-        Protection::Requests => "Idempotency key",
-        Protection::Publishing => "Outbox",
-        Protection::Routing => "Partition by key",
-        Protection::Dedup => "Inbox",
-        Protection::Ordering => "Version check",
-        Protection::Compensation => "Compensation",
-    }
-}
 
 /// Describes what a protection does.
 pub(crate) const fn switch_help(protection: Protection) -> &'static str {
@@ -37,20 +25,6 @@ pub(crate) const fn switch_help(protection: Protection) -> &'static str {
         Protection::Compensation => {
             "A consumer of the event \u{201c}cancelled\u{201d} returns the unit in a second transaction."
         }
-    }
-}
-
-/// The label of a way to protect the stock.
-pub(crate) const fn stock_name(stock: Stock) -> &'static str {
-    match stock {
-        Stock::None => "Stock unprotected",
-        Stock::Optimistic => "Optimistic locking",
-        Stock::RowLock => "Row lock",
-        Stock::AtomicUpdate => "Atomic update",
-        Stock::DistributedLock => "Distributed lock",
-        Stock::Mutex => "Mutex in memory",
-        Stock::UnfencedLock => "Unfenced lock",
-        Stock::SingleWriter => "Single writer",
     }
 }
 

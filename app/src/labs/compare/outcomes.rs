@@ -8,7 +8,6 @@ use model::journal::verdict::{Judgement, Ruling, Verdict};
 
 use super::divergence::Divergences;
 use super::state::{ComparedRun, Comparison};
-use crate::labs::compare;
 use crate::labs::panels::explanation;
 use crate::labs::panels::metrics::labels::{
     CALLS, DELIVERIES, DONE, GAVE_UP, OUTBOX_WAIT, PARTITION_PEAK, REDELIVERIES, REFUSALS, REPLAYED, SAMPLED,
@@ -68,7 +67,7 @@ pub fn Outcomes(
             let titles: Vec<String> = judged.iter().map(|(strategy, _)| title(strategy)).collect();
             // Label broken runs, so that their throughput does not look like a merit.
             let measured = |(strategy, verdict): &(String, Verdict)| {
-                if verdict.is_broken() { compare::broke(&title(strategy)) } else { title(strategy) }
+                if verdict.is_broken() { format!("{} (broke)", title(strategy)) } else { title(strategy) }
             };
             let measured: Vec<String> = judged.iter().map(measured).collect();
             view! {

@@ -73,7 +73,7 @@ fn of_anomaly(kind: AnomalyKind, solution: Solution, has_editor: bool) -> (AnyVi
     });
     let find = view! { {warning}{find} }.into_any();
     if let Err(reason) = kind.remedy() {
-        return (find, damage::no_repair(reason));
+        return (find, damage::no_repair(reason, None));
     }
     let ran = solution.repair.as_ref().and_then(|result| result.repair.as_ref());
     let sql = damage::transaction(&ran.map(|repair| repair.statements.join(";\n")).unwrap_or_default());

@@ -2,11 +2,12 @@
 
 use leptos::prelude::*;
 use leptos::task::spawn_local;
-use model::shop::comparison::Comparison;
+use model::shop::comparison::{Comparison, QUESTIONS};
 
+use super::cost_bars::cost_bars;
 use super::plan::COMPARISON;
 use crate::client::transport::{Failure, Method, call};
-use crate::dashboard::cost_bars::{cost_bars, sentences};
+use crate::dashboard::compare;
 use crate::platform::browser::sleep;
 use crate::platform::reactive::{effect, flag, text};
 use crate::ui::widgets::Button;
@@ -29,14 +30,19 @@ pub fn show() -> AnyView {
         });
     };
     effect(move || load(Method::Get));
-    let again = Button::new("compare-again", sentences::AGAIN)
+    let again = Button::new("compare-again", "Measure again")
         .class("button live-only")
         .enabled(flag(move || comparison.with(|comparison| comparison.finished)))
         .on_press(move || load(Method::Post));
-    let method = text(move || comparison.with(|it| sentences::method(it, "a lease table")));
+    let method = text(move || {
+        comparison.with(|it| {
+            let (load, check_ms) = (it.plan.asks().load.describe(), it.plan.traffic.payment_check_ms);
+            format!("{load} Each payment check takes {check_ms} ms. {}", compare::method(&it.store))
+        })
+    });
     view! {
         <section class="lesson-comparison panel" aria-labelledby="comparison-title">
-            <h2 id="comparison-title">{sentences::QUESTION}</h2>
+            <h2 id="comparison-title">{QUESTIONS[0].title}</h2>
             {cost_bars(comparison.into())}
             <div class="dash-method"><p class="quiet">{method}</p>{again}</div>
         </section>
@@ -54,5 +60,5 @@ async fn follow(mut method: Method, comparison: RwSignal<Comparison>) -> Result<
         method = Method::Get;
         sleep(POLL_EVERY_MS).await;
     }
-    Err(Failure::new(sentences::TOO_SLOW.to_owned()))
+    Err(Failure::new("The comparison did not end in time.".to_owned()))
 }

@@ -98,7 +98,7 @@ impl LabRunner {
         .await
     }
 
-    /// Provides the named database and lock service for the scratch shop of a comparison, which uses no broker.
+    /// Provides the named database and lock service for the scratch shop of a comparison, which uses the embedded broker.
     pub async fn scratch_engines(
         &self,
         id: &str,

@@ -13,7 +13,7 @@ use crate::runs::LabRunner;
 /// The most runs of one matrix in progress at once.
 const AT_ONCE: usize = 4;
 
-/// The reason why a matrix, a sweep or an exploration failed.
+/// The reason why a matrix or an exploration failed.
 #[derive(Debug, thiserror::Error)]
 pub enum MatrixError {
     /// The spec is not suitable for it.

@@ -21,6 +21,8 @@ pub enum Throttle {
     },
     /// Every page of the shop is closed or hidden, and no program uses it. The traffic is paused.
     Unwatched,
+    /// A comparison of the shop runs, and needs the processor. The traffic is paused.
+    Comparing,
 }
 
 impl Throttle {
@@ -28,7 +30,7 @@ impl Throttle {
     pub const fn orders_per_min(self) -> u64 {
         match self {
             Self::Busy { orders_per_min } => orders_per_min,
-            Self::Unwatched => 0,
+            Self::Unwatched | Self::Comparing => 0,
         }
     }
 }

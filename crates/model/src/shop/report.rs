@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::load::Throttle;
 use super::settings::{Engines, Protection, Protections, named};
-use super::{DEAD_LETTERS, FrameDetails, Link, Process, Setting, Traffic};
+use super::{Action, DEAD_LETTERS, FrameDetails, Link, Patch, Process, ProtectionsPatch, Setting, Traffic};
 use crate::journal::event::{Entry, Value};
 
 /// The tables that can be read. The dead letters are read like one.
@@ -401,7 +401,7 @@ pub struct Notice {
     pub text: String,
 }
 
-/// The evidence for one anomaly. The newest 100 are kept.
+/// The evidence for one anomaly. The newest 100 are kept, and so is that of each of the audit's `findings`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemEvidence"))]
 pub struct Evidence {
@@ -416,6 +416,15 @@ pub struct Evidence {
     /// The setting that let it happen, if one did.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub setting: Option<Setting>,
+    /// The trigger that lets the same kind of fault strike a new order, if there is one. A `cut` needs its `restore`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trigger: Option<Action>,
+    /// The `duplicate_delay_s` that this trigger needs, if the copy came after the inbox had forgotten its id.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub duplicate_delay_s: Option<u64>,
+    /// The product, for an anomaly of the stock.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub product: Option<String>,
     /// The orders involved.
     pub orders: Vec<u64>,
     /// The journal entries behind the anomaly, with the SQL that ran, numbered from 1 and timed from 0. Empty if a
@@ -426,8 +435,31 @@ pub struct Evidence {
 impl Evidence {
     /// Evidence that has no notice yet, and names the usual protection against its kind.
     pub fn new(kind: AnomalyKind, text: String, orders: Vec<u64>, entries: Vec<Entry>) -> Self {
-        Self { id: 0, kind, text, protections: vec![kind.protection()], setting: None, orders, entries }
+        let protections = vec![kind.protection()];
+        let (setting, trigger, duplicate_delay_s, product) = Default::default();
+        Self { id: 0, kind, text, protections, setting, trigger, duplicate_delay_s, product, orders, entries }
     }
+
+    /// The change that keeps this anomaly from happening again in a shop with these settings.
+    pub fn fix(&self, now: Protections, replicas: u64) -> Patch {
+        let protection = self.kind.protection();
+        let protections = ProtectionsPatch::of(protection, now.all_on(replicas).value(protection));
+        let mut patch = Patch::from(protections.unwrap_or_default());
+        if protection == Protection::Dedup {
+            patch.traffic.inbox_keeps_s = Some(None);
+        }
+        patch
+    }
+}
+
+/// The journal entries in which a trigger's orders met one kind of fault.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemExcerpt"))]
+pub struct Excerpt {
+    /// One order, or two that met.
+    pub orders: Vec<u64>,
+    /// The entries, with the SQL that ran, numbered from 1 and timed from 0.
+    pub entries: Vec<Entry>,
 }
 
 /// One page of a table, newest first.

@@ -12,6 +12,8 @@ use crate::journal::event::Value;
 
 /// The results of this many triggers are kept.
 pub const RESULTS_KEPT: usize = 100;
+/// The journal entries of this many triggers are kept.
+pub const EXCERPTS_KEPT: usize = 4;
 /// The most orders that one result follows. Only an outage or a sale can reach more.
 pub const RESULT_ORDERS_MAX: usize = 2_000;
 /// The dead letters are read like a table under this name.
@@ -61,6 +63,8 @@ pub struct RowFilter {
     pub product: Option<String>,
     /// Only rows that are part of an anomaly.
     pub is_wrong: bool,
+    /// Only the rows of the orders or products that this kind of anomaly has left wrong.
+    pub anomaly: Option<AnomalyKind>,
 }
 
 impl RowFilter {
@@ -213,12 +217,20 @@ pub struct Finding {
     /// True for lost events that a later event has made up for.
     #[serde(default)]
     pub is_harmless: bool,
+    /// True for lost updates whose product is oversold too.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_oversold: bool,
 }
 
 impl Finding {
     /// Creates the line.
     pub const fn new(id: u64, kind: AnomalyKind, text: String, is_new: bool) -> Self {
-        Self { id, kind, text, is_new, is_harmless: false }
+        Self { id, kind, text, is_new, is_harmless: false, is_oversold: false }
+    }
+
+    /// Whether it tells of wrong rows of this kind.
+    pub fn is_about(&self, kind: AnomalyKind) -> bool {
+        !self.is_harmless && (self.kind == kind || self.is_oversold && kind == AnomalyKind::Oversold)
     }
 }
 
@@ -235,7 +247,7 @@ pub struct AuditSummary {
     /// The part of the status's `orders_missing_events` that is from before the fix, if there is any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub earlier_orders_missing_events: Option<u64>,
-    /// The latest findings, newest first.
+    /// The latest findings, newest first. The newest of each kind stays, however many others follow.
     pub findings: Vec<Finding>,
 }
 

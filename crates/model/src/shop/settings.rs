@@ -162,6 +162,33 @@ named! {
     }
 }
 
+/// A switch's label.
+pub const fn switch_name(protection: Protection) -> &'static str {
+    match protection {
+        Protection::Stock => "Stock protection",
+        Protection::Requests => "Idempotency key",
+        Protection::Publishing => "Outbox",
+        Protection::Routing => "Partition by key",
+        Protection::Dedup => "Inbox",
+        Protection::Ordering => "Version check",
+        Protection::Compensation => "Compensation",
+    }
+}
+
+/// The label of a way to protect the stock.
+pub const fn stock_name(stock: Stock) -> &'static str {
+    match stock {
+        Stock::None => "Stock unprotected",
+        Stock::Optimistic => "Optimistic locking",
+        Stock::RowLock => "Row lock",
+        Stock::AtomicUpdate => "Atomic update",
+        Stock::DistributedLock => "Distributed lock",
+        Stock::Mutex => "Mutex in memory",
+        Stock::UnfencedLock => "Unfenced lock",
+        Stock::SingleWriter => "Single writer",
+    }
+}
+
 /// The position of all switches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemProtections"))]

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use model::shop::{Anomalies, AnomalyKind, AuditSummary, Finding, Fix};
+use model::shop::{Anomalies, AnomalyKind, AuditSummary, Evidence, Finding, Fix};
 
 use crate::progress::OrderFindings;
 
@@ -24,7 +24,14 @@ pub(super) struct Ledger {
     /// The earlier order for which a replay has last repeated an effect. That damage is from after the fix.
     damaged_anew: Option<u64>,
     /// Newest first.
-    findings: VecDeque<(Finding, Subject)>,
+    findings: VecDeque<Line>,
+}
+
+/// A listed finding. Its evidence lasts as long as it does.
+struct Line {
+    finding: Finding,
+    subject: Subject,
+    evidence: Evidence,
 }
 
 /// The rows that a finding is about.
@@ -44,28 +51,38 @@ impl Ledger {
         if self.is_new(order) { &mut self.new } else { &mut self.earlier }
     }
 
-    pub(crate) fn list_for_order(&mut self, mut finding: Finding, order: u64) {
+    pub(crate) fn list_for_order(&mut self, mut finding: Finding, evidence: Evidence, order: u64) {
         finding.is_new |= self.damaged_anew == Some(order);
-        self.list(finding, Subject::Order(order));
+        self.list(Line { finding, subject: Subject::Order(order), evidence });
     }
 
     /// Replaces or removes the finding about a product.
-    pub(crate) fn list_for_product(&mut self, finding: Option<Finding>, product: &str) {
+    pub(crate) fn list_for_product(&mut self, finding: Option<(Finding, Evidence)>, product: &str) {
         let subject = Subject::Product(product.to_owned());
-        self.findings.retain(|(_, other)| *other != subject);
-        if let Some(finding) = finding {
-            self.list(finding, subject);
+        self.findings.retain(|line| line.subject != subject);
+        if let Some((finding, evidence)) = finding {
+            self.list(Line { finding, subject, evidence });
         }
     }
 
-    fn list(&mut self, finding: Finding, subject: Subject) {
-        self.findings.push_front((finding, subject));
-        self.findings.truncate(FINDINGS_MAX);
+    /// A full list drops its oldest line that is not the newest about some kind of anomaly.
+    fn list(&mut self, line: Line) {
+        if self.findings.len() >= FINDINGS_MAX {
+            let newest = |kind: &AnomalyKind| self.findings.iter().position(|it| it.finding.is_about(*kind));
+            let kept: Vec<usize> = AnomalyKind::ALL.iter().filter_map(newest).collect();
+            let oldest = (0..self.findings.len()).rfind(|index| !kept.contains(index));
+            self.findings.remove(oldest.unwrap_or(0));
+        }
+        self.findings.push_front(line);
+    }
+
+    pub(super) fn evidence(&self, id: u64) -> Option<&Evidence> {
+        self.findings.iter().map(|line| &line.evidence).find(|evidence| evidence.id == id)
     }
 
     /// Records whether an order's rows are right despite its lost events.
     pub(crate) fn set_lost_events_harmless(&mut self, order: u64, is_harmless: bool) {
-        for (finding, subject) in &mut self.findings {
+        for Line { finding, subject, .. } in &mut self.findings {
             if finding.kind == AnomalyKind::LostEvents && *subject == Subject::Order(order) {
                 finding.is_harmless = is_harmless;
             }
@@ -92,7 +109,7 @@ impl Ledger {
             }
             if new == 0 {
                 self.findings
-                    .retain(|(finding, subject)| finding.kind != kind || *subject != Subject::Order(order));
+                    .retain(|line| line.finding.kind != kind || line.subject != Subject::Order(order));
             }
         }
     }
@@ -104,7 +121,7 @@ impl Ledger {
             earlier: self.earlier,
             new: self.new,
             earlier_orders_missing_events: (earlier > 0).then_some(earlier),
-            findings: self.findings.iter().map(|(finding, _)| finding.clone()).collect(),
+            findings: self.findings.iter().map(|line| line.finding.clone()).collect(),
         }
     }
 
@@ -112,7 +129,7 @@ impl Ledger {
         for kind in AnomalyKind::ALL {
             *self.earlier.of_mut(*kind) += std::mem::take(self.new.of_mut(*kind));
         }
-        self.findings.iter_mut().for_each(|(finding, _)| finding.is_new = false);
+        self.findings.iter_mut().for_each(|line| line.finding.is_new = false);
         (self.fix, self.last_earlier_order) = (Some(fix), last_order);
     }
 }

@@ -76,7 +76,8 @@ impl NewestRows {
         let oldest_evidence = audit.feed.oldest_evidence();
         let FlowTables { order_view, shipments, orders, stock, .. } = &mut tables;
         for row in [order_view, shipments, orders, stock].into_iter().flatten() {
-            row.evidence.take_if(|id| Some(*id) < oldest_evidence);
+            row.evidence
+                .take_if(|id| Some(*id) < oldest_evidence && audit.ledger.lock().evidence(*id).is_none());
         }
         audit.journal.flow().set_tables(tables);
         Ok(())

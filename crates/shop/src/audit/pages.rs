@@ -8,6 +8,7 @@ use model::shop::{
 use model::spec::names::{INBOX, ORDERS, OUTBOX, STOCK};
 
 use super::stock::StockAudit;
+use crate::progress::Order;
 use crate::schema::{LAST_VERSION, count, event_id, order_of, query, text};
 use crate::tables::unavailable;
 use crate::{Inspector, Products, Progress, ShopError, ShopNetwork, validation};
@@ -16,6 +17,7 @@ use lab_runner::context::integer;
 
 /// The filter for wrong rows finds those of this many orders, the newest.
 const WRONG_ORDERS_MAX: usize = 1_000;
+const STOCK_ANOMALIES: [AnomalyKind; 2] = [AnomalyKind::LostUpdates, AnomalyKind::Oversold];
 /// The condition that no row matches.
 const NOTHING: &str = "1 = 0";
 
@@ -48,11 +50,19 @@ impl Pages<'_> {
     ) -> Result<MarkedRows, ShopError> {
         let (orders, product) = (filter.order_id.map(|id| vec![id]), filter.product.as_deref());
         let mut selection = Selection { orders, product, wrong_products: None };
-        if filter.is_wrong && table == STOCK {
-            selection.wrong_products = Some(self.stock.lock().await.wrong_products());
-        } else if filter.is_wrong {
+        let is_of_products = filter.anomaly.map_or(filter.is_wrong, |kind| STOCK_ANOMALIES.contains(&kind));
+        if table == STOCK && is_of_products {
+            let stock = self.stock.lock().await;
+            let kinds =
+                STOCK_ANOMALIES.into_iter().filter(|kind| filter.anomaly.is_none_or(|it| it == *kind));
+            selection.wrong_products = Some(kinds.flat_map(|kind| stock.wrong_products(kind)).collect());
+        } else if filter.is_wrong || filter.anomaly.is_some() {
             let orders = filter.order_id.map_or(0..=u64::MAX, |id| id..=id);
-            selection.orders = Some(self.progress.wrong_orders(table, orders, WRONG_ORDERS_MAX));
+            let is_wanted = |order: &Order| match filter.anomaly {
+                Some(kind) => order.has_wrong_rows(kind),
+                None => order.anomaly_in(table).is_some(),
+            };
+            selection.orders = Some(self.progress.newest_orders(orders, is_wanted, WRONG_ORDERS_MAX));
         }
         // A caller's text reaches the database only if it is a product's name.
         if product.is_some_and(|name| self.products.get(name).is_none()) {
@@ -106,13 +116,14 @@ impl Pages<'_> {
     }
 
     async fn marks(&self, table: &str, rows: &[TableRow]) -> Vec<WrongRow> {
-        let products = if table == STOCK { self.stock.lock().await.wrong_products() } else { Vec::new() };
+        let mut products = Vec::new();
+        for kind in STOCK_ANOMALIES.into_iter().filter(|_| table == STOCK) {
+            products
+                .extend(self.stock.lock().await.wrong_products(kind).iter().map(|name| (text(name), kind)));
+        }
         let kind = |row: &TableRow| match order_of_row(table, row) {
             Some(order) => self.progress.anomaly_in(table, order),
-            None => {
-                let is_wrong = products.iter().any(|name| row.get("product") == Some(&text(name)));
-                is_wrong.then_some(AnomalyKind::LostUpdates)
-            }
+            None => products.iter().find(|(name, _)| row.get("product") == Some(name)).map(|(_, kind)| *kind),
         };
         rows.iter()
             .enumerate()

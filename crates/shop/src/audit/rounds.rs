@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use model::journal::event::Record;
 use model::shop::load::BUFFER_DEPTH_MAX;
-use model::shop::{AnomalyKind, Evidence, Finding, Gauges, Link, NoticeKind, Protection};
+use model::shop::{Anomalies, AnomalyKind, Evidence, Finding, Gauges, Link, NoticeKind, Protection};
 use model::spec::names::WAITS;
 use tokio::time::sleep;
 
@@ -25,8 +25,8 @@ const AUDIT_EVERY: Duration = Duration::from_millis(80);
 const IDLE_AUDIT_EVERY: Duration = Duration::from_secs(1);
 /// The most orders that one audit settles, and the widest range of ids in one statement.
 const ORDERS_MAX: usize = 2_000;
-/// The most anomalies of orders that one audit announces; the totals count all of them.
-const ANNOUNCED_MAX: usize = 5;
+/// The most anomalies of one kind that one audit announces; the totals count all of them.
+const ANNOUNCED_MAX: u64 = 5;
 /// The inbox can have many rows, so a busy shop counts them only this often.
 const INBOX_COUNT_EVERY: Duration = Duration::from_secs(1);
 /// The order rate is measured over this long.
@@ -37,7 +37,7 @@ struct Rounds<'a> {
     audit: &'a Audit,
     findings: Findings,
     rows: NewestRows,
-    announced: usize,
+    announced: Anomalies,
     /// When the rate's window began, and the orders by then.
     window: (Instant, u64),
     inbox_counted: Instant,
@@ -50,7 +50,7 @@ pub(super) async fn run(audit: &Audit, tempo: &Tempo) {
         audit,
         findings,
         rows: NewestRows::default(),
-        announced: 0,
+        announced: Anomalies::default(),
         window: (Instant::now(), 0),
         inbox_counted: Instant::now(),
     };
@@ -106,7 +106,7 @@ impl Rounds<'_> {
     }
 
     async fn read_tables(&mut self) -> Result<(), BackendError> {
-        self.announced = 0;
+        self.announced = Anomalies::default();
         self.read_outbox().await?;
         let audit = self.audit;
         let mut stock = audit.stock.lock().await;
@@ -199,7 +199,9 @@ impl Rounds<'_> {
                 let text = format!("One request placed two orders: {first} and {id}.");
                 // A resend may have overtaken the request that it repeats.
                 let resent = [id, first].into_iter().find_map(|it| self.audit.progress.resent_after_ms(it));
-                self.announce(|trails| blame_timeout(trails.of_duplicate_order(first, id, text), resent));
+                self.announce(AnomalyKind::DuplicateOrders, |trails| {
+                    blame_timeout(trails.of_duplicate_order(first, id, text), resent)
+                });
             }
         }
         stock.counted_up_to = up_to;
@@ -272,14 +274,14 @@ impl Rounds<'_> {
             let outcome = if found.misses_events { "" } else { " A later event made up for it." };
             let text =
                 format!("{events} of order {id} never reached the broker: {}.{outcome}", names.join(", "));
-            self.announce(|trails| trails.of_lost_events(id, &lost, text));
+            self.announce(AnomalyKind::LostEvents, |trails| trails.of_lost_events(id, &lost, text));
         }
         if found.lost_events > 0 {
             self.audit.ledger.lock().set_lost_events_harmless(id, !found.misses_events);
         }
         if found.surplus_shipments > before.surplus_shipments {
             let times = if shipments == 2 { "twice".to_owned() } else { format!("{shipments} times") };
-            self.announce(|trails| {
+            self.announce(AnomalyKind::DoubleShipments, |trails| {
                 let evidence =
                     trails.of_double_shipment(id, LAST_VERSION, format!("Order {id} shipped {times}."));
                 blame_retention(evidence, seen.forgotten_after_s)
@@ -288,7 +290,7 @@ impl Rounds<'_> {
         if found.is_stale && !before.is_stale {
             let text =
                 format!("The view of order {id} went back from {} to {}.", status(handled), status(shown));
-            self.announce(|trails| trails.of_stale_view(id, shown, handled, text));
+            self.announce(AnomalyKind::StaleViews, |trails| trails.of_stale_view(id, shown, handled, text));
         }
         let product = row.text("product");
         if (found.is_stranded || found.surplus_compensations > 0)
@@ -301,11 +303,13 @@ impl Rounds<'_> {
             // With the saga, only a lost event strands a unit.
             let is_for_lost_event = self.audit.progress.has_saga(id) && !lost.is_empty();
             let missing = if is_for_lost_event { Protection::Publishing } else { Protection::Compensation };
-            self.announce(|trails| trails.of_cancellation(AnomalyKind::StrandedUnits, missing, id, text));
+            self.announce(AnomalyKind::StrandedUnits, |trails| {
+                trails.of_cancellation(AnomalyKind::StrandedUnits, missing, id, text)
+            });
         }
         if found.surplus_compensations > before.surplus_compensations {
             let text = format!("Order {id} took one unit of {product}, and {compensations} were returned.");
-            self.announce(|trails| {
+            self.announce(AnomalyKind::DoubleCompensations, |trails| {
                 let evidence =
                     trails.of_cancellation(AnomalyKind::DoubleCompensations, Protection::Dedup, id, text);
                 blame_retention(evidence, seen.forgotten_after_s)
@@ -337,16 +341,16 @@ impl Rounds<'_> {
         }
     }
 
-    fn announce(&mut self, evidence: impl FnOnce(&EvidenceLog) -> Evidence) {
-        if self.announced < ANNOUNCED_MAX {
-            self.announced += 1;
+    fn announce(&mut self, kind: AnomalyKind, evidence: impl FnOnce(&EvidenceLog) -> Evidence) {
+        if self.announced.of(kind) < ANNOUNCED_MAX {
+            *self.announced.of_mut(kind) += 1;
             let evidence = evidence(&self.audit.journal.evidence());
-            let (kind, text, order) = (evidence.kind, evidence.text.clone(), evidence.orders.last().copied());
-            let id = self.audit.publish_anomaly(evidence);
-            self.rows.set_evidence(kind, order.unwrap_or(0), id);
+            let evidence = self.audit.publish_anomaly(evidence);
+            let order = evidence.orders.last().copied().unwrap_or(0);
+            self.rows.set_evidence(kind, order, evidence.id);
             let mut ledger = self.audit.ledger.lock();
-            let is_new = ledger.is_new(order.unwrap_or(0));
-            ledger.list_for_order(Finding::new(id, kind, text, is_new), order.unwrap_or(0));
+            let finding = Finding::new(evidence.id, kind, evidence.text.clone(), ledger.is_new(order));
+            ledger.list_for_order(finding, evidence, order);
         }
     }
 

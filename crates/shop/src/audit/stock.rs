@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::atomic::Ordering;
 
 use model::journal::event::Record;
-use model::shop::{Anomalies, AnomalyKind, Finding, FlowRow};
+use model::shop::{Anomalies, AnomalyKind, Evidence, Finding, FlowRow};
 
 use crate::products::LOW_UNITS;
 use crate::schema::{count, query, text};
@@ -89,8 +89,8 @@ struct Account {
     postponed: u32,
     /// The lost updates that a recount has removed since the last audit.
     recounted: u64,
-    /// The id of the latest evidence for oversold units.
-    oversold_evidence: Option<u64>,
+    /// The latest evidence for oversold units.
+    oversold_evidence: Option<Evidence>,
     /// The id of the latest evidence for lost updates.
     lost_evidence: Option<u64>,
 }
@@ -132,13 +132,13 @@ impl StockAudit {
         self.products.values().any(|account| account.recounted > 0)
     }
 
-    /// The products that have lost updates.
-    pub(crate) fn wrong_products(&self) -> Vec<String> {
-        self.products
-            .iter()
-            .filter(|(_, account)| account.totals.0 > 0)
-            .map(|(name, _)| name.clone())
-            .collect()
+    /// The products that have lost updates, or else oversold units that no restock has covered.
+    pub(crate) fn wrong_products(&self, kind: AnomalyKind) -> Vec<String> {
+        let is_wrong = |account: &Account| match kind {
+            AnomalyKind::Oversold => account.totals.1 > account.covered,
+            _ => account.totals.0 > 0,
+        };
+        self.products.iter().filter(|(_, account)| is_wrong(account)).map(|(name, _)| name.clone()).collect()
     }
 
     /// The rows of the products that have lost updates or are oversold, for the flow.
@@ -148,7 +148,7 @@ impl StockAudit {
             let (kind, evidence) = match account.totals {
                 (1.., _) => (AnomalyKind::LostUpdates, account.lost_evidence),
                 (_, oversold) if oversold > account.covered => {
-                    (AnomalyKind::Oversold, account.oversold_evidence)
+                    (AnomalyKind::Oversold, account.oversold_evidence.as_ref().map(|it| it.id))
                 }
                 _ => continue,
             };
@@ -253,9 +253,9 @@ impl Account {
     /// Moves the lost updates to the repaired ones, so that the next is announced as new. Oversold units stay listed.
     fn close_recount(&mut self, audit: &Audit, product: &str, oversold: u64) {
         (self.totals.0, self.announced.0, self.before_fix.0) = (0, 0, 0);
-        let finding = self.oversold_evidence.filter(|_| oversold > 0).map(|id| {
+        let finding = self.oversold_evidence.clone().filter(|_| oversold > 0).map(|evidence| {
             let text = format!("{product} is recounted, and oversold by {oversold}.");
-            Finding::new(id, AnomalyKind::Oversold, text, oversold > self.before_fix.1)
+            (Finding::new(evidence.id, AnomalyKind::Oversold, text, oversold > self.before_fix.1), evidence)
         });
         let mut ledger = audit.ledger.lock();
         ledger.repaired.lost_updates += std::mem::take(&mut self.recounted);
@@ -289,15 +289,14 @@ impl Account {
                 audit.journal.flow().add_damage(kind, total - announced, None, Some(product));
             }
         }
-        self.lost_evidence = of_lost.or(self.lost_evidence);
-        self.oversold_evidence = of_oversold.or(self.oversold_evidence);
-        if let Some(id) = of_lost.or(of_oversold) {
+        self.lost_evidence = of_lost.as_ref().map(|it| it.id).or(self.lost_evidence);
+        self.oversold_evidence = of_oversold.clone().or(self.oversold_evidence.take());
+        if let Some(evidence) = of_lost.or(of_oversold) {
             let text = if oversold > 0 { format!("{lost_text} Oversold: {oversold}.") } else { lost_text };
             let is_new = lost > self.before_fix.0 || oversold > self.before_fix.1;
-            audit
-                .ledger
-                .lock()
-                .list_for_product(Some(Finding::new(id, AnomalyKind::LostUpdates, text, is_new)), product);
+            let finding = Finding::new(evidence.id, AnomalyKind::LostUpdates, text, is_new);
+            let finding = Finding { is_oversold: oversold > 0, ..finding };
+            audit.ledger.lock().list_for_product(Some((finding, evidence)), product);
         }
         self.announced = (self.announced.0.max(lost), self.announced.1.max(oversold));
     }

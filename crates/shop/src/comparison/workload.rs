@@ -1,208 +1,117 @@
-//! Places a comparison's orders through the order service of a scratch shop, one row after the other.
-//!
-//! The scratch shop has no relay and no consumers. Their work is the same under every protection, and would make the
-//! fast rows measure the processor.
+//! Places the orders of a comparison's clients, and presses its trigger.
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use futures::future::try_join_all;
-use model::journal::event::Entry;
-use model::shop::comparison::{CHECK_MS, CLIENTS, Comparison, Measurement, STOCKS, WORKLOADS};
-use model::shop::{Engines, OrderRequest, Protections, Traffic};
-use parking_lot::Mutex;
-use tokio::sync::mpsc;
-use tokio::time::timeout;
-use uuid::Uuid;
+use model::shop::Action;
+use model::shop::comparison::{CLIENTS, Load};
+use tokio::task::JoinHandle;
+use tokio::time::sleep;
 
-use super::tally::{Tally, engine_failure};
-use crate::instance::TEAR_DOWN_MAX;
-use crate::parts::{Parts, Resources, SERVICE_CONNECTIONS};
+use crate::orders::placement::Overlap;
+use crate::parts::Parts;
 use crate::products::REGULAR;
-use crate::schema::{count, query};
-use crate::tables::unavailable;
-use crate::{
-    Feed, Inspector, Inventory, Journal, OrderService, Registry, ShopError, ShopNetwork, Switches, Tasks,
-    Tempo, Wiring,
-};
-use lab_runner::StartError;
+use crate::{Inventory, Journal, OrderService, Request, ShopError, Tasks, Wiring};
 
-/// The order service's connections, and one that fills and checks the tables.
-const CONNECTIONS: u64 = SERVICE_CONNECTIONS + 1;
-/// More units of each product than a comparison can sell.
+/// More units of each product than the clients can buy.
 const UNITS: u64 = 1_000_000;
-/// How often the journal is read and the current row is updated.
-const COUNT_EVERY: Duration = Duration::from_millis(50);
-
-/// A shop with tables and locks of its own, on the engines of a shop.
-pub(super) struct ScratchShop {
-    resources: Resources,
-    parts: Parts,
-    workload: Workload,
-}
-
-impl ScratchShop {
-    pub(super) async fn open(registry: &Registry, engines: &Engines) -> Result<Self, ShopError> {
-        let (id, lease) = (Uuid::now_v7().to_string(), Duration::from_millis(registry.lease_ms));
-        let Engines { store, locks, .. } = engines.clone();
-        let engine_names = model::spec::Engines { store, locks, broker: Engines::default().broker };
-        let traffic = Traffic { payment_check_ms: CHECK_MS, ..Traffic::DEFAULT };
-        let switches = Arc::new(Switches::new(Protections::ON, traffic));
-        let resources = Resources {
-            engines: registry.lab.scratch_engines(&id, &engine_names, CONNECTIONS, lease).await?,
-            shop_id: id,
-            topics: AtomicU64::new(0),
-            engine_names,
-            tempo: Arc::new(Tempo::new(switches.clone())),
-            switches,
-            feed: Arc::new(Feed::new()),
-            limits: registry.limits,
-            lease_ms: registry.lease_ms,
-        };
-        match Parts::open_order_service(&resources).await {
-            Ok((parts, workload)) => Ok(Self { resources, parts, workload }),
-            Err(error) => {
-                resources.engines.tear_down().await;
-                Err(error)
-            }
-        }
-    }
-
-    /// Adds every row to the comparison, and checks that no engine has failed meanwhile.
-    pub(super) async fn measure(
-        &mut self,
-        row_time: Duration,
-        comparison: &Mutex<Comparison>,
-    ) -> Result<(), ShopError> {
-        self.workload.measure_all(row_time, comparison).await?;
-        if self.resources.engines.locks.as_ref().is_some_and(|locks| locks.was_interrupted()) {
-            return Err(voided_by("A connection to the lock service failed"));
-        }
-        Ok(())
-    }
-
-    /// Ends the orders in flight, and drops the tables and the locks.
-    pub(super) async fn close(self) {
-        let _ = timeout(TEAR_DOWN_MAX, self.parts.close()).await;
-        let _ = timeout(TEAR_DOWN_MAX, self.resources.engines.tear_down()).await;
-    }
-}
+/// The pause after a burst, in which its orders are paid and shipped.
+const BURSTS_APART: Duration = Duration::from_millis(400);
 
 /// The clients of a scratch shop.
+#[derive(Clone)]
 pub(crate) struct Workload {
     orders: Arc<OrderService>,
     inventory: Arc<Inventory>,
-    entries: mpsc::Receiver<Entry>,
-    switches: Arc<Switches>,
-    network: Arc<ShopNetwork>,
-    inspector: Arc<Inspector>,
     journal: Arc<Journal>,
     tasks: Tasks,
 }
 
 impl Workload {
-    pub(crate) fn new(
-        wiring: &Wiring,
-        orders: Arc<OrderService>,
-        inventory: Arc<Inventory>,
-        entries: mpsc::Receiver<Entry>,
-    ) -> Self {
-        let Wiring { switches, network, inspector, journal, tasks, .. } = wiring.clone();
-        Self { orders, inventory, entries, switches, network, inspector, journal, tasks }
+    pub(crate) fn new(wiring: &Wiring, orders: Arc<OrderService>, inventory: Arc<Inventory>) -> Self {
+        Self { orders, inventory, journal: wiring.journal.clone(), tasks: wiring.tasks.clone() }
     }
 
-    /// Adds every row to the comparison.
-    pub(crate) async fn measure_all(
-        &mut self,
-        row_time: Duration,
-        comparison: &Mutex<Comparison>,
-    ) -> Result<(), ShopError> {
-        for name in REGULAR {
-            let product = self.inventory.regular_product(name).await?;
-            self.inventory.restock(&product, UNITS).await?;
+    /// Fills the stock for clients that name their product, which the shop does not restock.
+    pub(super) async fn prepare(&self, load: &Load) -> Result<(), ShopError> {
+        for name in REGULAR.into_iter().filter(|_| matches!(load, Load::Clients { .. })) {
+            self.inventory.restock(&*self.inventory.regular_product(name).await?, UNITS).await?;
         }
-        for products in WORKLOADS {
-            for stock in STOCKS {
-                let index = comparison.lock().rows.len();
-                let show = |row| {
-                    let rows = &mut comparison.lock().rows;
-                    rows.truncate(index);
-                    rows.push(row);
-                };
-                let tally = self.measure(Measurement::new(stock, products), row_time, show).await?;
-                comparison.lock().overloaded |= tally.has_stalled();
-            }
-        }
-        let orders = comparison.lock().rows.iter().map(|row| row.orders).sum();
-        self.check_units_taken(orders).await
+        Ok(())
     }
 
-    /// Measures one row until its last order is answered, and shows the row as it grows.
-    async fn measure(
-        &mut self,
-        row: Measurement,
-        row_time: Duration,
-        show: impl Fn(Measurement),
-    ) -> Result<Tally, ShopError> {
-        let protections = Protections::ON.with_stock(row.stock);
-        self.switches.switch(protections, self.switches.traffic(), &*self.network.topic).await?;
-        let start_us = self.journal.now_us();
-        let end_us = start_us.saturating_add(u64::try_from(row_time.as_micros()).unwrap_or(u64::MAX));
-        let mut tally = Tally::new(row, start_us..end_us);
-        let clients = (0..CLIENTS).map(|client| {
-            let product = REGULAR[usize::try_from(client % row.products).unwrap_or(0)];
-            self.tasks.spawn(keep_ordering(self.orders.clone(), self.journal.clone(), product, end_us))
-        });
-        let mut clients = try_join_all(clients);
-        loop {
-            let ended = timeout(COUNT_EVERY, &mut clients).await;
-            while let Ok(entry) = self.entries.try_recv() {
-                if let Some(failure) = engine_failure(&entry.event) {
-                    return Err(voided_by(&failure));
+    /// Runs a load until `end_us` on the journal's clock, or until its last order is answered.
+    pub(super) fn start(
+        &self,
+        load: &'static Load,
+        products: u64,
+        end_us: u64,
+    ) -> JoinHandle<Option<Result<(), ShopError>>> {
+        let own = self.clone();
+        self.tasks.spawn(async move {
+            match *load {
+                Load::Clients { .. } => {
+                    let product = |client| REGULAR[usize::try_from(client % products).unwrap_or(0)];
+                    try_join_all((0..CLIENTS).map(|client| own.keep_ordering(product(client), end_us)))
+                        .await?;
                 }
-                tally.count(&entry.event, entry.began_us.unwrap_or(entry.at_us)..entry.at_us);
+                Load::Bursts { count } => {
+                    for _ in 0..count {
+                        own.burst().await?;
+                        sleep(BURSTS_APART).await;
+                    }
+                }
+                Load::Traffic { .. } => {
+                    sleep(Duration::from_micros(end_us.saturating_sub(own.journal.now_us()))).await
+                }
             }
-            show(tally.row(self.journal.now_us()));
-            if let Ok(ended) = ended {
-                let outcomes = ended.map_err(|error| StartError::Broken(error.to_string()))?;
-                return outcomes.into_iter().flatten().collect::<Result<(), _>>().map(|()| tally);
+            Ok(())
+        })
+    }
+
+    /// Presses a trigger without waiting for it. One that an overloaded shop refuses is left out.
+    pub(super) fn press(&self, parts: Arc<Parts>, action: Action) {
+        self.tasks.spawn(async move { parts.trigger(action).await });
+    }
+
+    /// One client, which orders at least once, and then until `end_us`.
+    async fn keep_ordering(&self, product: &str, end_us: u64) -> Result<(), ShopError> {
+        loop {
+            self.order(self.orders.own_request(Some(product)).await?).await?;
+            if self.journal.now_us() >= end_us {
+                return Ok(());
             }
         }
     }
 
-    /// Checks the journal's count against the stock table: a rate means nothing if updates were lost.
-    async fn check_units_taken(&self, orders: u64) -> Result<(), ShopError> {
-        let select = query("select supplied - amount as taken from stock", []);
-        let stock = self.inspector.run(select).await.map_err(unavailable)?;
-        let taken: u64 = stock.iter().map(|product| count(product, "taken")).sum();
-        if taken == orders {
-            return Ok(());
+    async fn burst(&self) -> Result<(), ShopError> {
+        let overlap =
+            Arc::new(Overlap::new(usize::try_from(CLIENTS).unwrap_or(0), self.journal.counters().lock_waits));
+        let mut requests = Vec::new();
+        for client in 0..CLIENTS {
+            let request = self.orders.own_request(Some(REGULAR[0])).await?;
+            requests.push(Request { overlap: Some(overlap.clone()), client: Some(client), ..request });
         }
-        Err(StartError::Broken(format!("the comparison's {orders} orders took {taken} units")).into())
+        let began_us = self.journal.now_us();
+        try_join_all(requests.into_iter().map(|request| self.order(request))).await?;
+        self.journal.tally().get_or_insert_default().bursts.push(began_us..self.journal.now_us());
+        Ok(())
     }
-}
 
-fn voided_by(failure: &str) -> ShopError {
-    ShopError::Unavailable(format!("{failure}, so this measurement is void. Measure again."))
-}
-
-/// One client, which orders at least once, and then until `end_us`.
-async fn keep_ordering(
-    orders: Arc<OrderService>,
-    journal: Arc<Journal>,
-    product: &'static str,
-    end_us: u64,
-) -> Result<(), ShopError> {
-    loop {
-        let body = OrderRequest { product: Some(product.into()), ..OrderRequest::default() };
-        match orders.order(&orders.request(body, None).await?).await {
-            // The journal counts both.
-            Ok(_) | Err(ShopError::OutOfRetries(_)) => {}
-            Err(error) => return Err(error),
-        }
-        if journal.now_us() >= end_us {
-            return Ok(());
+    /// Places one order in a task of its own. The journal counts one that is refused.
+    async fn order(&self, request: Request) -> Result<(), ShopError> {
+        let orders = self.orders.clone();
+        let response = self
+            .tasks
+            .spawn(async move { orders.order(&request).await })
+            .await
+            .ok()
+            .flatten()
+            .ok_or(ShopError::Stopped)?;
+        match response {
+            Ok(_) | Err(ShopError::OutOfRetries(_) | ShopError::SoldOut(_)) => Ok(()),
+            Err(error) => Err(error),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Chooses the marks of each frame, so that the flow's share of the feed stays small at any rate.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::shop::{FlowFrame, FlowMark, MarkKind, StepKind};
 
@@ -8,8 +8,10 @@ use model::shop::{FlowFrame, FlowMark, MarkKind, StepKind};
 const MARKS_PER_S: u64 = 330;
 /// Unused marks are saved up to this number, so that the backlog of a short outage is drawn whole.
 const SAVED_MAX: u64 = 1_000;
-/// Faults take at most this share of a crowded frame, so that some orders are still seen to get through.
-const FAULTS_PERCENT_MAX: u64 = 75;
+/// In crowded frames, each fault's mark needs this many healthy ones. Faults are larger, and stay for longer.
+const HEALTHY_FOR_EACH_FAULT: u64 = 2;
+/// The most healthy marks that a later frame's faults can count on.
+const CREDIT_MAX: u64 = 20;
 /// The most marks that wait for the next frame.
 const PENDING_MAX: usize = 20_000;
 /// The rates are smoothed over about this time.
@@ -21,6 +23,8 @@ pub(super) struct Selection {
     skipped: BTreeMap<MarkKind, u64>,
     /// The number of marks that may be sent now.
     saved: u64,
+    /// The healthy marks that were sent, and that no fault has used up.
+    credit: u64,
     taken_ms: u64,
     faults_per_s: u64,
     others_per_s: u64,
@@ -40,6 +44,7 @@ impl Selection {
             pending: Vec::new(),
             skipped: BTreeMap::new(),
             saved: SAVED_MAX,
+            credit: 0,
             taken_ms: 0,
             faults_per_s: 0,
             others_per_s: 0,
@@ -55,21 +60,15 @@ impl Selection {
         *self.skipped.entry(kind).or_default() += 1;
     }
 
-    /// Makes the next frame. If not all marks fit, it has the faults, and the other steps of every Nth order.
+    /// Makes the next frame. If not all marks fit, it has the healthy steps of every Nth order, and fewer faults.
     pub(super) fn take(&mut self, now_ms: u64) -> FlowFrame {
         let pending = std::mem::take(&mut self.pending);
         let faults = pending.iter().filter(|mark| is_fault(mark)).count() as u64;
         self.measure(now_ms, faults, pending.len() as u64 - faults);
         let mut frame = FlowFrame { one_in: self.one_in(), ..FlowFrame::default() };
-        let mut room_for_faults =
-            if self.is_crowded { faults.min(self.saved * FAULTS_PERCENT_MAX / 100) } else { faults };
-        let mut room_for_others = self.saved - room_for_faults;
-        for mark in pending {
-            let is_wanted =
-                is_fault(&mark) || mark.order_id.is_some_and(|id| id.is_multiple_of(frame.one_in));
-            let room = if is_fault(&mark) { &mut room_for_faults } else { &mut room_for_others };
-            if is_wanted && *room > 0 {
-                *room -= 1;
+        let chosen = self.is_crowded.then(|| self.choose(&pending, frame.one_in));
+        for (index, mark) in pending.into_iter().enumerate() {
+            if chosen.as_ref().is_none_or(|chosen| chosen.contains(&index)) {
                 frame.marks.push(mark);
             } else {
                 self.skip(mark.kind);
@@ -91,12 +90,29 @@ impl Selection {
         self.is_crowded = stays_crowded || faults + others > self.saved;
     }
 
+    /// The places of the marks that a crowded frame has. Wrong rows come first among the faults, and then the faults of
+    /// the orders that are drawn.
+    fn choose(&mut self, marks: &[FlowMark], one_in: u64) -> BTreeSet<usize> {
+        let is_drawn = |index: &usize| marks[*index].order_id.is_some_and(|id| id.is_multiple_of(one_in));
+        let (mut faults, mut healthy): (Vec<_>, Vec<_>) =
+            (0..marks.len()).partition(|index| is_fault(&marks[*index]));
+        let room_for_faults = (faults.len() as u64).min(self.saved / (HEALTHY_FOR_EACH_FAULT + 1));
+        healthy.retain(is_drawn);
+        healthy.truncate(usize::try_from(self.saved - room_for_faults).unwrap_or(0));
+        self.credit = self.credit.min(CREDIT_MAX) + healthy.len() as u64;
+        let room_for_faults = room_for_faults.min(self.credit / HEALTHY_FOR_EACH_FAULT);
+        self.credit -= room_for_faults * HEALTHY_FOR_EACH_FAULT;
+        faults.sort_by_key(|index| (marks[*index].kind != MarkKind::Damage, !is_drawn(index)));
+        faults.truncate(usize::try_from(room_for_faults).unwrap_or(0));
+        healthy.into_iter().chain(faults).collect()
+    }
+
     /// The result is a power of two, so that the same orders stay in the picture when it changes.
     fn one_in(&self) -> u64 {
         if !self.is_crowded {
             return 1;
         }
-        let room_per_s = MARKS_PER_S - self.faults_per_s.min(MARKS_PER_S * FAULTS_PERCENT_MAX / 100);
+        let room_per_s = MARKS_PER_S - self.faults_per_s.min(MARKS_PER_S / (HEALTHY_FOR_EACH_FAULT + 1));
         self.others_per_s.div_ceil(room_per_s).max(2).next_power_of_two()
     }
 }
@@ -129,6 +145,19 @@ mod tests {
             assert_eq!((frame.count(APPLIED), frame.count(CONFLICT)), (5_000, 10));
             assert!(frame.one_in > 1 && !frame.skipped.contains_key(&CONFLICT));
         }
+    }
+
+    #[test]
+    fn most_of_the_marks_that_are_drawn_are_healthy_however_many_faults_strike() {
+        let (mut selection, mut drawn) = (Selection::new(), Vec::new());
+        for frame in 1..=50 {
+            for order in 0..1_000 {
+                selection.add(FlowMark::new(if order % 3 == 0 { APPLIED } else { CONFLICT }, 0, Some(order)));
+            }
+            drawn = selection.take(frame * 200).marks;
+        }
+        let faults = drawn.iter().filter(|mark| is_fault(mark)).count();
+        assert!(faults > 0 && faults * 2 <= drawn.len(), "{faults} of {}", drawn.len());
     }
 
     #[test]

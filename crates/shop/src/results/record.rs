@@ -12,6 +12,11 @@ use model::shop::{
 use crate::meter::Meter;
 use crate::progress::{OrderState, Progress};
 
+/// A result keeps the entries of the orders with this many ids, from its first own order on.
+const ORDERS_WITH_ENTRIES: u64 = 24;
+/// The most entries that a result keeps.
+const ENTRIES_MAX: usize = 1_500;
+
 /// One trigger's result, and the state that is needed to complete it.
 #[derive(Clone)]
 pub(super) struct Record {
@@ -27,6 +32,8 @@ pub(super) struct Record {
     pub resumptions: u64,
     pub meter: Meter,
     pub evidence: Vec<Evidence>,
+    /// The first entries of its orders from `first_own` on; `None` once it is too old to keep them.
+    pub entries: Option<Vec<Entry>>,
     /// The product of a flash sale.
     pub ticket: Option<String>,
     /// The product whose stock row is read with the rows of the orders.
@@ -51,6 +58,7 @@ impl Record {
             resumptions: 0,
             meter: Meter::default(),
             evidence: Vec::new(),
+            entries: Some(Vec::new()),
             ticket: None,
             shown_product: None,
             requested: BTreeMap::new(),
@@ -87,6 +95,11 @@ impl Record {
     /// Counts a journal entry of one of the result's orders.
     pub(super) fn count(&mut self, order: u64, entry: &Entry) {
         self.meter.count(entry);
+        let is_among_first =
+            self.first_own.is_some_and(|first| (first..first + ORDERS_WITH_ENTRIES).contains(&order));
+        if let Some(entries) = self.entries.as_mut().filter(|it| is_among_first && it.len() < ENTRIES_MAX) {
+            entries.push(entry.clone());
+        }
         if let Event::OperationBegan { row, .. } = &entry.event {
             self.requested.insert(order, row.key.clone());
         } else if let (Event::OperationEnded { .. }, Some(began_us)) = (&entry.event, entry.began_us)
@@ -122,7 +135,7 @@ impl Record {
         (self.result.protections, self.result.switched, self.result.truncated) =
             (protections, switched, truncated);
         (self.orders, self.meter, self.evidence) = (outage.orders, outage.meter, outage.evidence);
-        self.first_own = outage.first_own;
+        (self.first_own, self.entries) = (outage.first_own, outage.entries);
         self.joined = self.orders.keys().copied().collect();
     }
 

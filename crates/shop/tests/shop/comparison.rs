@@ -1,11 +1,12 @@
-//! Tests a comparison of the stock's protections by the facts that hold on a machine of any speed.
+//! Tests comparisons by the facts that hold on a machine of any speed. `server/benches/compare.mjs` has the rest.
 
 use std::time::{Duration, Instant};
 
 use lab_runner::Priority;
-use model::shop::comparison::{CHECK_MS, CLIENTS, CONTENDED, Comparison, Reason, SPREAD, STOCKS, WORKLOADS};
+use model::shop::comparison::{CLIENTS, CONTENDED, Comparison, QUESTIONS, Reason, SPREAD};
+use model::shop::load::Throttle;
 use model::shop::{Engines, Stock};
-use serde_json::json;
+use serde_json::{Value, json};
 use shop::Limits;
 use sqlx::Connection;
 use sqlx::postgres::PgConnectOptions;
@@ -14,18 +15,38 @@ use tokio_util::sync::CancellationToken;
 
 use crate::harness::{Server, TestShop, WAIT_MAX};
 
-/// Compares with one order of each client for each row, and checks what holds on every engine.
-async fn compare(shop: &TestShop) -> Comparison {
-    let (before, stock) = (shop.idle().await, shop.rows("stock").await);
-    let id = shop.compare(Priority::InTurn, Duration::ZERO).expect("it starts").id;
+fn start(shop: &TestShop, request: Value, store: Option<&str>) -> u64 {
+    shop.compare(serde_json::from_value(request).expect("a request"), store, Priority::InTurn)
+        .expect("it starts")
+        .id
+}
+
+async fn finished(shop: &TestShop, id: u64) -> Comparison {
     shop.until("compared", |_| shop.comparison(id).is_some_and(|it| it.finished)).await;
-    let comparison = shop.comparison(id).expect("it is kept");
-    assert!(comparison.error.is_none() && comparison.conclusion.is_some(), "{comparison:#?}");
-    assert_eq!(comparison.rows.len(), STOCKS.len() * WORKLOADS.len());
+    shop.comparison(id).expect("it is kept")
+}
+
+/// Compares, and checks that the shop itself is untouched.
+async fn compare(shop: &TestShop, request: Value) -> Comparison {
+    let (before, stock) = (shop.idle().await, shop.rows("stock").await);
+    let comparison = finished(shop, start(shop, request, None)).await;
+    assert!(
+        comparison.error.is_none() && comparison.conclusion.is_some() != comparison.overloaded,
+        "{comparison:#?}"
+    );
+    assert_eq!(comparison.rows.len(), comparison.plan.rows().len());
+    let after = shop.audited().await;
+    assert_eq!((after.protections, after.sample.counters), (before.protections, before.sample.counters));
+    assert_eq!(shop.rows("stock").await, stock);
+    comparison
+}
+
+fn check_locks(comparison: &Comparison) {
     for row in &comparison.rows {
-        assert!(row.orders + row.refused == CLIENTS && row.p95_ms >= CHECK_MS, "{row:?}");
+        assert!(row.orders + row.refused >= CLIENTS && row.p95_ms >= 80, "{row:?}");
+        assert_eq!(row.wrong_rows > 0, (row.stock, row.products) == (Stock::None, CONTENDED), "{row:?}");
         let checks_max = match (row.stock, row.products) {
-            (Stock::Optimistic | Stock::AtomicUpdate, _) => CLIENTS,
+            (Stock::None | Stock::Optimistic | Stock::AtomicUpdate, _) => CLIENTS,
             (_, CONTENDED) => 1,
             (Stock::SingleWriter, _) => comparison.writers,
             _ => comparison.connections,
@@ -36,16 +57,13 @@ async fn compare(shop: &TestShop) -> Comparison {
             assert!(row.retries + row.refused >= row.checks_at_once - 1, "{row:?}");
         }
     }
-    let after = shop.audited().await;
-    assert_eq!((after.protections, after.sample.counters), (before.protections, before.sample.counters));
-    assert_eq!(shop.rows("stock").await, stock);
-    comparison
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn on_sqlite_a_row_lock_makes_all_products_take_turns() {
+async fn on_sqlite_a_row_lock_makes_all_products_take_turns_and_no_lock_loses_updates() {
     let server = Server::start(Limits::default()).await;
-    let comparison = compare(&server.shop(json!({ "protections": { "stock": "none" } })).await).await;
+    let comparison = compare(&server.shop(json!({})).await, json!({ "values": ["row-lock", "none"] })).await;
+    check_locks(&comparison);
     let row = comparison.row(Stock::RowLock, SPREAD).expect("a row");
     assert_eq!(comparison.reason(row), Some(Reason::DatabaseLocked));
     server.shops.close().await;
@@ -56,7 +74,60 @@ async fn on_sqlite_a_row_lock_makes_all_products_take_turns() {
 async fn a_comparison_runs_on_postgres_and_zookeeper() {
     let server = Server::start(Limits::default()).await;
     let shop = server.shop(json!({ "engine": { "store": "postgres", "locks": "zookeeper" } })).await;
-    assert_eq!(compare(&shop).await.store, "postgres");
+    let comparison = compare(&shop, json!({ "values": ["optimistic", "distributed-lock"] })).await;
+    check_locks(&comparison);
+    assert_eq!(comparison.store, "postgres");
+    server.shops.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_shops_traffic_pauses_until_the_comparison_is_cancelled() {
+    let server = Server::start(Limits::default()).await;
+    let shop = server.shop(json!({ "traffic": { "orders_per_s": 5 } })).await;
+    let id = start(&shop, json!({ "question": "storm" }), None);
+    shop.until("paused", |status| status.throttle == Some(Throttle::Comparing)).await;
+    assert!(shop.cancel_comparison(id) && !shop.cancel_comparison(id + 1));
+    let Comparison { error, conclusion, .. } = finished(&shop, id).await;
+    assert!(conclusion.is_none() && error.is_some_and(|it| it.contains("cancelled")));
+    let orders = shop.report().sample.counters.orders;
+    shop.until("running again", |status| {
+        status.throttle.is_none() && status.sample.counters.orders > orders + 2
+    })
+    .await;
+    start(&shop, json!({}), None);
+    server.shops.close().await;
+}
+
+/// The bounds of each row's result, from the arithmetic of the question's settings.
+fn oracle(question: &str) -> &'static [(f64, f64)] {
+    match question {
+        "backoff" => &[(60.0, 120.0), (15.0, 72.0)],
+        "polling" => &[(0.0, 60.0), (60.0, 200.0), (280.0, 600.0)],
+        "consumers" => &[(13.0, 21.0), (26.0, 42.0), (52.0, 84.0), (52.0, 84.0)],
+        "retries" => &[(45.0, 75.0), (3.0, 16.0), (0.0, 0.0)],
+        "retention" => &[(10.0, 21.0), (0.0, 0.0)],
+        "timeout" | "storm" => &[(0.0, 1.0), (5.5, 9.0)],
+        _ => &[],
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test full rust"]
+async fn each_question_agrees_with_its_oracle_or_gives_no_conclusion() {
+    let server = Server::start(Limits::default()).await;
+    for store in ["sqlite", "postgres"] {
+        let shop = server.shop(json!({ "engine": { "store": store } })).await;
+        for question in &QUESTIONS {
+            let comparison = compare(&shop, json!({ "question": question.name })).await;
+            if question.name == "locks" {
+                check_locks(&comparison);
+            }
+            for (row, (least, most)) in comparison.rows.iter().zip(oracle(question.name)) {
+                let is_right = row.result.is_some_and(|result| (*least..=*most).contains(&result));
+                assert!(is_right || comparison.overloaded, "{} on {store}: {row:?}", question.name);
+            }
+        }
+    }
     server.shops.close().await;
 }
 
@@ -66,7 +137,7 @@ async fn a_lost_connection_voids_a_comparison() {
     let postgres = tokio::task::block_in_place(|| OwnServer::start("postgres", &[]));
     let server = Server::on_postgres(Limits::default(), postgres.url.clone()).await;
     let shop = server.shop(json!({})).await;
-    let id = shop.compare_on_postgres(Priority::InTurn, Duration::from_secs(5)).expect("it starts").id;
+    let id = start(&shop, json!({}), Some("postgres"));
     let comparison = || shop.comparison(id).expect("it is kept");
     shop.until("an order", |_| comparison().rows.iter().any(|row| row.orders > 0)).await;
     let mut admin = sqlx::PgConnection::connect(&postgres.url).await.expect("a connection");

@@ -28,6 +28,7 @@ pub(super) static PATCH: LazyLock<Value> = LazyLock::new(schema::<Patch>);
 pub(super) static ACTION: LazyLock<Value> = LazyLock::new(schema::<Action>);
 pub(super) static ORDER: LazyLock<Value> = LazyLock::new(schema::<OrderRequest>);
 pub(super) static SCENE: LazyLock<Value> = LazyLock::new(schema::<SceneRequest>);
+pub(super) static COMPARISON: LazyLock<Value> = LazyLock::new(schema::<model::shop::comparison::Request>);
 
 fn schema<T: JsonSchema>() -> Value {
     let settings = SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
@@ -102,6 +103,8 @@ fn check(value: &Value, schema: &Value, field: &str, faults: &mut Vec<FieldError
         (value.is_boolean(), "true or false".to_owned())
     } else if is("string") {
         (value.is_string(), "a string".to_owned())
+    } else if is("array") {
+        (value.is_array(), "a list".to_owned())
     } else if let Some(object) = value.as_object() {
         return check_object(object, schema, field, faults);
     } else {

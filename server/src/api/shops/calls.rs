@@ -369,6 +369,11 @@ pub const TABLE: Call = Call {
             text: "Only the rows that are part of an anomaly, among those of the newest 1,000 wrong orders.",
             takes: ParameterType::Name(WRONG_ONLY),
         },
+        Parameter {
+            name: "anomaly",
+            text: "Only the rows of the orders or products that this kind of anomaly has left wrong.",
+            takes: ParameterType::Name(super::ANOMALIES),
+        },
     ],
     body: None,
     answers: &[ok("A page. `next` is null on the last one.", json("SystemMarkedRows", Some(examples::ROWS)))],

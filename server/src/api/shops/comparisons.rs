@@ -1,13 +1,12 @@
-//! Declares and handles the calls that compare the stock's protections on a shop's engines.
+//! Declares and handles the calls that measure a question on a shop's engines.
 
 use axum::Json;
 use axum::extract::{Path, Request, State};
 use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::response::IntoResponse;
-use axum::routing::{get, post};
+use axum::routing::{delete, get, post};
 use lab_runner::Priority;
-use model::shop::comparison::{Comparison, KEPT};
-use shop::COMPARISON_ROW_TIME;
+use model::shop::comparison::{Comparison, KEPT, ORDERS_PER_S_MAX};
 use text::clip;
 
 use super::calls::{json, ok};
@@ -18,29 +17,26 @@ use crate::http::problem::ApiError;
 use crate::state::AppState;
 
 /// The values of `store`; the first is the default.
-const STORES: &[&str] = &["own", "postgres"];
+const STORES: &[&str] = &["own", "postgres", "sqlite"];
 
-const EXAMPLE: &str = r#"{
-  "id": 1, "finished": false, "error": null, "conclusion": null, "overloaded": false,
-  "store": "sqlite", "connections": 6, "writers": 4,
-  "rows": [{ "stock": "optimistic", "products": 16, "orders": 272, "orders_per_s": 176, "noise_per_s": 8,
-    "p95_ms": 92, "retries": 0, "refused": 0, "checks_at_once": 16 }]
-}"#;
+const EXAMPLE: &str =
+    r#"{ "question": "polling", "values": [null, 200, 500], "traffic": { "orders_per_s": 50 } }"#;
 
 /// `POST /systems/{id}/comparisons`.
 pub(in crate::api) const COMPARE: Call = Call {
     id: "startSystemComparison",
     method: Method::POST,
     path: "/api/v1/systems/{id}/comparisons",
-    summary: "Measure the stock's safe protections, on 16 products and on one",
-    text: "The comparison takes about 25 seconds. It places orders in scratch tables on the system's database and lock \
-           service, and leaves the system's tables and switches alone.",
+    summary: "Measure a question with several values of a setting or a protection",
+    text: "Each value runs in a scratch shop of its own, on the system's database and lock service and the embedded broker. \
+           A question's own values take at most 30 seconds. The system keeps its tables and switches, and its background \
+           traffic pauses meanwhile. Without a body, the call compares the stock's safe protections.",
     query: &[Parameter {
         name: "store",
-        text: "With `postgres`, the comparison runs on the server's PostgreSQL instead of the system's own database.",
+        text: "The database to measure on, in place of the system's own.",
         takes: ParameterType::Name(STORES),
     }],
-    body: None,
+    body: Some(json("SystemComparisonRequest", Some(EXAMPLE))),
     answers: &[SuccessResponse {
         status: 202,
         text: "The comparison runs.",
@@ -56,11 +52,18 @@ pub(in crate::api) const COMPARE: Call = Call {
         "broken-body",
         "system-busy",
     ],
-    limits: &[Limit {
-        name: "comparisons at once on a server",
-        max: 1,
-        text: "Another is refused: system-busy. The teacher's ends a guest's instead.",
-    }],
+    limits: &[
+        Limit {
+            name: "comparisons at once on a server",
+            max: 1,
+            text: "Another is refused: system-busy. The teacher's ends a guest's instead.",
+        },
+        Limit {
+            name: "background orders a second in a comparison",
+            max: ORDERS_PER_S_MAX,
+            text: "More are refused: bad-body.",
+        },
+    ],
     handler: || post(start),
 };
 
@@ -70,10 +73,10 @@ pub(in crate::api) const COMPARISON: Call = Call {
     method: Method::GET,
     path: "/api/v1/systems/{id}/comparisons/{comparison}",
     summary: "A comparison's rows and conclusion",
-    text: "Poll until `finished` is true. The comparison then has a `conclusion` or an `error`.",
+    text: "Poll until `finished` is true. The comparison then has a `conclusion` or an `error`, or it is `overloaded`.",
     query: &[],
     body: None,
-    answers: &[ok("The comparison so far.", json("SystemComparison", Some(EXAMPLE)))],
+    answers: &[ok("The comparison so far.", json("SystemComparison", None))],
     refusals: &["no-such-system", "no-such-path"],
     limits: &[Limit {
         name: "comparisons of a system",
@@ -83,6 +86,21 @@ pub(in crate::api) const COMPARISON: Call = Call {
     handler: || get(show),
 };
 
+/// `DELETE /systems/{id}/comparisons/{comparison}`.
+pub(in crate::api) const CANCEL_COMPARISON: Call = Call {
+    id: "cancelSystemComparison",
+    method: Method::DELETE,
+    path: "/api/v1/systems/{id}/comparisons/{comparison}",
+    summary: "Cancel a comparison",
+    text: "The comparison is `finished`, with an `error`, once its scratch shop is gone.",
+    query: &[],
+    body: None,
+    answers: &[SuccessResponse { status: 204, text: "It ends, or has ended.", headers: &[], content: None }],
+    refusals: &["no-such-system", "not-yours", "no-such-path"],
+    limits: &[],
+    handler: || delete(cancel),
+};
+
 async fn start(
     State(state): State<AppState>,
     Owned(shop): Owned,
@@ -90,15 +108,11 @@ async fn start(
     mut query: Pairs,
     request: Request,
 ) -> Result<impl IntoResponse, ApiError> {
-    let wants_postgres = query.name("store", STORES) == "postgres";
+    let store = Some(query.name("store", STORES)).filter(|name| *name != STORES[0]);
     query.end()?;
-    body::read::<serde::de::IgnoredAny>(request, &serde_json::json!({ "type": "object" })).await?;
+    let request = body::read(request, &body::COMPARISON).await?;
     let rank = if state.is_teacher(&headers) { Priority::First } else { Priority::InTurn };
-    let comparison = if wants_postgres {
-        shop.compare_on_postgres(rank, COMPARISON_ROW_TIME)?
-    } else {
-        shop.compare(rank, COMPARISON_ROW_TIME)?
-    };
+    let comparison = shop.compare(request, store, rank)?;
     let location = format!("{SHOPS}/{}/comparisons/{}", shop.id(), comparison.id);
     Ok((StatusCode::ACCEPTED, [(header::LOCATION, location)], Json(comparison)))
 }
@@ -107,20 +121,40 @@ async fn show(
     Found(shop): Found,
     Path((_, number)): Path<(String, String)>,
 ) -> Result<Json<Comparison>, ApiError> {
-    number.parse().ok().and_then(|number| shop.comparison(number)).map(Json).ok_or_else(|| {
-        let (id, number) = (shop.id(), clip(&number));
-        ApiError::NoSuchPath(format!(
-            "{SHOPS}/{id}/comparisons/{number}: comparison {number} is not among this system's last {KEPT}"
-        ))
-    })
+    number
+        .parse()
+        .ok()
+        .and_then(|number| shop.comparison(number))
+        .map(Json)
+        .ok_or_else(|| unknown(shop.id(), &number))
+}
+
+async fn cancel(
+    Owned(shop): Owned,
+    Path((_, number)): Path<(String, String)>,
+) -> Result<StatusCode, ApiError> {
+    let is_known = number.parse().is_ok_and(|number| shop.cancel_comparison(number));
+    is_known.then_some(StatusCode::NO_CONTENT).ok_or_else(|| unknown(shop.id(), &number))
+}
+
+fn unknown(shop: &str, number: &str) -> ApiError {
+    let number = clip(number);
+    ApiError::NoSuchPath(format!(
+        "{SHOPS}/{shop}/comparisons/{number}: comparison {number} is not among this system's last {KEPT}"
+    ))
 }
 
 #[cfg(test)]
 mod tests {
+    use model::shop::comparison::Plan;
+
     use super::*;
 
     #[test]
-    fn the_example_parses() {
-        assert_eq!(serde_json::from_str::<Comparison>(EXAMPLE).expect("a comparison").rows.len(), 1);
+    fn the_example_is_a_valid_request() {
+        assert_eq!(
+            Plan::of(serde_json::from_str(EXAMPLE).expect("a request")).expect("a plan").values.len(),
+            3
+        );
     }
 }

@@ -4,7 +4,9 @@ use axum::Json;
 use axum::extract::Path;
 use axum::http::Method;
 use axum::routing::get;
-use model::shop::{AnomalyKind, Check, OrderView, READ_WAIT_MS_MAX, READS_MAX, TABLE_ROWS_MAX};
+use model::shop::{
+    AnomalyKind, Check, EXCERPTS_KEPT, Excerpt, OrderView, READ_WAIT_MS_MAX, READS_MAX, TABLE_ROWS_MAX,
+};
 use text::clip;
 
 use super::calls::{json, ok};
@@ -40,6 +42,25 @@ pub(in crate::api) const CHECK: Call = Call {
     handler: || get(check),
 };
 
+/// `GET /systems/{id}/actions/{action}/excerpts/{anomaly}`.
+pub(in crate::api) const EXCERPT: Call = Call {
+    id: "getSystemActionExcerpt",
+    method: Method::GET,
+    path: "/api/v1/systems/{id}/actions/{action}/excerpts/{anomaly}",
+    summary: "The journal entries in which a trigger's orders met one kind of fault",
+    text: "These are the entries that evidence for the anomaly would have, also when a protection has prevented it.",
+    query: &[],
+    body: None,
+    answers: &[ok("The entries so far.", json("SystemExcerpt", None))],
+    refusals: &["no-such-system", "no-such-path"],
+    limits: &[Limit {
+        name: "triggers with entries",
+        max: EXCERPTS_KEPT as u64,
+        text: "Older ones, and those without an order of their own, have none: no-such-path.",
+    }],
+    handler: || get(excerpt),
+};
+
 /// `GET /systems/{id}/orders/{order_id}`.
 pub(in crate::api) const READ_ORDER: Call = Call {
     id: "readOrder",
@@ -66,13 +87,30 @@ pub(in crate::api) const READ_ORDER: Call = Call {
     handler: || get(read_order),
 };
 
+fn anomaly_named(name: &str, below: &str) -> Result<AnomalyKind, ApiError> {
+    AnomalyKind::named(name).ok_or_else(|| {
+        let names = super::ANOMALIES[1..].join(", ");
+        ApiError::NoSuchPath(format!("{below}/{}: the anomalies are {names}", clip(name)))
+    })
+}
+
 async fn check(Found(shop): Found, Path((_, name)): Path<(String, String)>) -> Result<Json<Check>, ApiError> {
-    let kind = AnomalyKind::named(&name).ok_or_else(|| {
-        let names: Vec<&str> = AnomalyKind::ALL.iter().map(|kind| kind.name()).collect();
-        let (id, name) = (shop.id(), clip(&name));
-        ApiError::NoSuchPath(format!("{SHOPS}/{id}/checks/{name}: the anomalies are {}", names.join(", ")))
-    })?;
+    let kind = anomaly_named(&name, &format!("{SHOPS}/{}/checks", shop.id()))?;
     Ok(Json(shop.check(kind).await?))
+}
+
+async fn excerpt(
+    Found(shop): Found,
+    Path((_, action, name)): Path<(String, String, String)>,
+) -> Result<Json<Excerpt>, ApiError> {
+    let kind = anomaly_named(&name, &format!("{SHOPS}/{}/actions/{}/excerpts", shop.id(), clip(&action)))?;
+    action.parse().ok().and_then(|action| shop.excerpt(action, kind)).map(Json).ok_or_else(|| {
+        let (id, action) = (shop.id(), clip(&action));
+        ApiError::NoSuchPath(format!(
+            "{SHOPS}/{id}/actions/{action}/excerpts: action {action} has placed no order, or is not among the last \
+             {EXCERPTS_KEPT}"
+        ))
+    })
 }
 
 async fn read_order(

@@ -5,6 +5,7 @@ use model::shop::{ActionResult, NoticeKind, Protection, Setting};
 
 use super::list::{CARDS, ConsoleCard, Line};
 use crate::dashboard::console::curve::{self, Lines, Plot, SPAN_MS};
+use crate::dashboard::console::rewind;
 use crate::dashboard::stage::triggers::{self, Concern, Group};
 use crate::dashboard::state::history::Series;
 use crate::dashboard::state::notices::Marker;
@@ -84,7 +85,7 @@ fn show(shop: Shop, card: &'static ConsoleCard, graph: Graph) -> AnyView {
     view! {
         <div class="console-graph" class:is-stale=flag(move || !is_live()) role="img" aria-label=text(summary) data-testid=testid>
             <span class="console-scale">{text(move || number(plot.with(|plot| plot.top)) + unit)}</span>
-            {curve::show(plot, markers, unit)}
+            {curve::show(plot, markers, unit, Callback::new(move |at_ms| rewind::play_from(shop, at_ms)))}
             <div class="console-axis">
                 <span>{format!("\u{2212}{} s", SPAN_MS / 1_000)}</span>
                 <p class="dash-legend">

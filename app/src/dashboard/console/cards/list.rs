@@ -9,6 +9,7 @@ use crate::dashboard::text::cards;
 const CONFLICTS: &str = "conflicts";
 const RETRIES: &str = "retries";
 const LOCK_WAITS: &str = "lock waits";
+const REPLAYED: &str = "responses replayed";
 const WRONG: &str = "wrong";
 
 /// One line of a curve.
@@ -44,6 +45,20 @@ pub struct Cost {
 /// A time for a curve, which has a gap where nothing was measured.
 fn milliseconds(us: Option<u64>) -> f64 {
     us.filter(|us| *us > 0).map_or(f64::NAN, |us| us as f64 / 1e3)
+}
+
+/// A figure's unit after the number 1.
+pub fn singular(unit: &'static str) -> &'static str {
+    match unit {
+        CONFLICTS => "conflict",
+        RETRIES => "retry",
+        LOCK_WAITS => "lock wait",
+        REPLAYED => "response replayed",
+        cards::UNSENT => "unsent event",
+        cards::LATE_IGNORED => "late event ignored",
+        cards::DROPPED => "copy dropped",
+        _ => unit,
+    }
 }
 
 /// The age of the oldest unsent row, once it is worth a look.
@@ -193,7 +208,7 @@ pub static CARDS: [ConsoleCard; 4] = [
         scene: "retried-request",
         figures: &[
             Figure::of(|now, _| (now.counters.duplicates_dropped, cards::DROPPED)),
-            Figure::of(|now, _| (now.counters.requests_replayed, "responses replayed")),
+            Figure::of(|now, _| (now.counters.requests_replayed, REPLAYED)),
         ],
         line: Line { label: "events", series: Rate(|all| all.duplicates_dropped) },
         cost: Cost {

@@ -21,7 +21,7 @@ const INCOMPLETE: &str =
 
 /// Renders the timeline with the cause selected, and the list of all steps.
 pub fn show(kind: AnomalyKind, entries: &[Entry]) -> AnyView {
-    let steps = Steps::of(kind, entries);
+    let steps = Steps::of(kind, entries, false);
     let damage = damage::of(kind, &steps);
     let note = if damage.is_some() { scope(kind) } else { Some(INCOMPLETE) };
     let mut timeline = Timeline::new(steps.lanes, steps.moments);
@@ -31,6 +31,16 @@ pub fn show(kind: AnomalyKind, entries: &[Entry]) -> AnyView {
         timeline.level = levels.next();
         timeline.more_levels = levels.collect();
     }
+    picture_and_list(timeline, note, entries)
+}
+
+/// Renders the steps of an order that a protection has saved from this kind of anomaly.
+pub fn show_fixed(kind: AnomalyKind, entries: &[Entry]) -> AnyView {
+    let steps = Steps::of(kind, entries, true);
+    picture_and_list(Timeline::new(steps.lanes, steps.moments), None, entries)
+}
+
+fn picture_and_list(timeline: Timeline, note: Option<&'static str>, entries: &[Entry]) -> AnyView {
     let picture = (!timeline.moments.is_empty())
         .then(|| view! { <div class="run-picture why-picture"><TimelineView timeline /></div> });
     view! {

@@ -100,7 +100,7 @@ fn relay_note(around: &Surroundings) -> Option<String> {
         around.traffic.relay_poll_ms.filter(|_| around.protections.is_on(Protection::Publishing))?;
     let batch =
         around.traffic.relay_batch.map_or_else(|| "a batch".to_owned(), |rows| format!("up to {rows}"));
-    Some(format!("{batch} every {poll_ms} ms"))
+    Some(format!("{batch} every {poll_ms}\u{a0}ms"))
 }
 
 fn dead_letters(around: &Surroundings) -> Option<String> {

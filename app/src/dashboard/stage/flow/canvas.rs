@@ -79,6 +79,7 @@ struct Painted {
     surface: Option<Surface>,
     marks: Vec<Mark>,
     backlog: Vec<Point>,
+    is_past: bool,
     frame_ms: f64,
     measured_ms: f64,
 }
@@ -129,12 +130,15 @@ fn draw_frame(flow: Flow, host: Host, canvas: &HtmlCanvasElement, painted: &mut 
         (painted.surface, painted.measured_ms) = (surface, now_ms);
     }
     let Some(surface) = &painted.surface else { return };
-    if !host.is_paused.get_untracked() {
+    let moment = untrack(|| flow.moment());
+    // The past has its own pause. A live picture that is paused keeps the marks that it has.
+    if moment.is_some() || painted.is_past || !host.is_paused.get_untracked() {
         flow.advance(elapsed_ms);
-        let marks = if surface.is_still { Vec::new() } else { flow.playback.read_value().marks() };
+        let is_moving = moment.is_none_or(|moment| moment.is_playing);
+        let marks = if surface.is_still && is_moving { Vec::new() } else { flow.marks() };
         let backlog = flow.stations.with_untracked(backlog);
         has_changed |= marks != painted.marks || backlog != painted.backlog;
-        (painted.marks, painted.backlog) = (marks, backlog);
+        (painted.marks, painted.backlog, painted.is_past) = (marks, backlog, moment.is_some());
     }
     if has_changed {
         paint(canvas, surface, &painted.marks, &painted.backlog);

@@ -4,10 +4,10 @@ use model::shop::{Protection, Protections};
 
 use super::layout::{self, Station};
 
-/// A label stays at least this long before another takes its place, in milliseconds.
-const SHOWN_MS_MIN: f64 = 2_200.0;
-/// After that, a label goes this long after its fault was last seen.
-const STAYS_MS: f64 = 1_800.0;
+/// A label stands still while its fault keeps coming: no other takes its place until this long after it was last seen.
+const HOLDS_MS: f64 = 2_200.0;
+/// A label goes this long after its fault was last seen, in milliseconds.
+const STAYS_MS: f64 = 4_000.0;
 
 /// The shape of a mark. Requests are round, events are square, and a copy is hollow.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,21 +39,29 @@ pub enum LabelZone {
     Keys,
     Stock,
     Publishing,
+    Delay,
     Delivery,
     Inbox,
     VersionCheck,
 }
 
 impl LabelZone {
-    pub const ALL: [Self; 6] =
-        [Self::Keys, Self::Stock, Self::Publishing, Self::Delivery, Self::Inbox, Self::VersionCheck];
+    pub const ALL: [Self; 7] = [
+        Self::Keys,
+        Self::Stock,
+        Self::Publishing,
+        Self::Delay,
+        Self::Delivery,
+        Self::Inbox,
+        Self::VersionCheck,
+    ];
 
     pub const fn station(self) -> Station {
         match self {
             Self::Keys => layout::KEYS,
             Self::Stock => layout::STOCK,
             Self::Publishing => layout::BROKER_ENTRY,
-            Self::Delivery => layout::BROKER_EXIT,
+            Self::Delay | Self::Delivery => layout::BROKER_EXIT,
             Self::Inbox => layout::INBOX,
             Self::VersionCheck => layout::VERSION_CHECK,
         }
@@ -64,8 +72,9 @@ impl LabelZone {
         match self {
             Self::Keys => 0.0..122.0,
             Self::Stock => 135.0..285.0,
-            Self::Publishing => 425.0..575.0,
-            Self::Delivery => 620.0..745.0,
+            Self::Publishing => 350.0..500.0,
+            Self::Delay => 515.0..625.0,
+            Self::Delivery => 632.0..755.0,
             Self::Inbox => 768.0..880.0,
             Self::VersionCheck => 885.0..1_000.0,
         }
@@ -112,11 +121,11 @@ pub const LOST: Fault = Fault {
     is_wrong: true,
     ..seen(LabelZone::Publishing, Shape::Lost, "committed, but never published: lost")
 };
-pub const DELAYED: Fault = seen(LabelZone::Delivery, Shape::Late, "an event is delayed");
+pub const DELAYED: Fault = seen(LabelZone::Delay, Shape::Late, "an event is delayed");
 pub const COPY: Fault = seen(LabelZone::Delivery, Shape::EventCopy, "an event comes twice");
 pub const DEAD_LETTER: Fault = seen(LabelZone::Delivery, Shape::Lost, "failed every try: a dead letter");
 pub const RETRY_WAITS: Fault = seen(LabelZone::Delivery, Shape::Event, "refused: waits to try again");
-pub const RESENT: Fault = seen(LabelZone::Keys, Shape::RequestCopy, "timed out: the customer sends again");
+pub const RESENT: Fault = seen(LabelZone::Keys, Shape::RequestCopy, "timed out: sent again");
 pub const DROPPED: Fault =
     seen(LabelZone::Inbox, Shape::EventCopy, "second copy: dropped").stopped_by(Protection::Dedup);
 pub const SHIPPED_TWICE: Fault = DROPPED.got_through("second copy: ships again");
@@ -131,7 +140,6 @@ pub type Labels = [Option<Fault>; LabelZone::ALL.len()];
 #[derive(Clone, Copy)]
 struct Label {
     fault: Fault,
-    since_ms: f64,
     seen_ms: f64,
 }
 
@@ -142,16 +150,18 @@ pub struct Labelling([Option<Label>; LabelZone::ALL.len()]);
 impl Labelling {
     pub fn see(&mut self, fault: Fault, at_ms: f64) {
         match &mut self.0[fault.zone as usize] {
-            Some(label) if label.fault == fault && at_ms < label.seen_ms + STAYS_MS => label.seen_ms = at_ms,
-            Some(label) if at_ms < label.since_ms + SHOWN_MS_MIN => {}
-            place => *place = Some(Label { fault, since_ms: at_ms, seen_ms: at_ms }),
+            // Only a wrong row takes the place of a fault that keeps coming.
+            Some(label)
+                if label.fault != fault
+                    && at_ms < label.seen_ms + HOLDS_MS
+                    && (label.fault.is_wrong || !fault.is_wrong) => {}
+            place => *place = Some(Label { fault, seen_ms: at_ms }),
         }
     }
 
     pub fn shown(&self, now_ms: f64, gates: Protections) -> Labels {
         let is_true = |label: &Label| {
-            now_ms < (label.seen_ms + STAYS_MS).max(label.since_ms + SHOWN_MS_MIN)
-                && label.fault.gate.is_none_or(|gate| gates.is_on(gate))
+            now_ms < label.seen_ms + STAYS_MS && label.fault.gate.is_none_or(|gate| gates.is_on(gate))
         };
         self.0.map(|label| label.filter(is_true).map(|label| label.fault))
     }

@@ -159,7 +159,7 @@ impl Playback {
         self.sightings.retain(|sighting| sighting.at_ms > at_ms - BEHIND_MS_MAX);
     }
 
-    pub fn add_frame(&mut self, frame: FlowFrame) {
+    pub fn add_frame(&mut self, frame: &FlowFrame) {
         let around = &self.moments[self.moments.len() - 1].around;
         for mark in &frame.marks {
             let (order, at_ms) = (mark.order_id.unwrap_or(0), mark.at_ms as f64);
@@ -183,8 +183,8 @@ impl Playback {
             }
         }
         self.one_in = self.one_in.max(frame.one_in);
-        if let Some(tables) = frame.tables {
-            self.tables = Some(Arc::new(tables));
+        if let Some(tables) = &frame.tables {
+            self.tables = Some(Arc::new(tables.clone()));
         }
     }
 
@@ -201,6 +201,13 @@ impl Playback {
             return false;
         }
         self.steady_until_ms = self.next_change_ms();
+        self.go_to(self.now_ms);
+        true
+    }
+
+    /// Sets the picture's time, and names the faults that have reached their stations by then.
+    pub fn go_to(&mut self, now_ms: f64) {
+        self.now_ms = now_ms;
         for sighting in self.sightings.extract_if(.., |sighting| sighting.at_ms <= self.now_ms) {
             self.labelling.see(sighting.fault, self.now_ms);
             // A wrong row is more worth following than the faults that were stopped just after it.
@@ -211,7 +218,6 @@ impl Playback {
                 self.newest_sighting = Some(sighting);
             }
         }
-        true
     }
 
     /// While a switch or a cut passes through the stations, they follow at once. Otherwise they keep the samples' pace.

@@ -1,16 +1,18 @@
-//! Draws the conclusion from a comparison's rows, and gives a reason only where the rows show it.
+//! Draws the conclusion from a comparison's rows. It states what was measured, and takes a reason only from a counter.
+
+use std::cmp::Ordering;
 
 use serde::{Deserialize, Serialize};
+use text::counted;
 
-use super::{CHECK_MS, CLIENTS, CONTENDED, Comparison, Measurement, SPREAD, Stock};
+use super::{CONTENDED, CURVE_STEP_MS, Comparison, Load, Measurement, SPREAD, Source};
+use crate::shop::{PARTITIONS, Routing, Stock};
 
 /// A difference counts from this many standard errors.
-const STANDARD_ERRORS_MIN: u64 = 3;
-/// A difference must also exceed this share of the higher rate. Rows are measured one after another, and their
+const STANDARD_ERRORS_MIN: f64 = 3.0;
+/// A difference must also exceed this share of the higher value. Rows are measured one after another, and their
 /// standard errors do not show how the machine's load has changed in between.
-const DIFFERENCE_MIN_PERCENT: u64 = 30;
-/// The rate of clients that wait for nothing but the payment check. The atomic update comes close on an idle machine.
-const UNHINDERED_PER_S: u64 = CLIENTS * 1_000 / CHECK_MS;
+const DIFFERENCE_MIN: f64 = 0.3;
 
 /// One row's throughput against another's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,171 +27,214 @@ pub enum Pace {
     Slower,
 }
 
-/// How the protections without a lock fared against the row lock.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+/// One finding of a comparison.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemStatement"))]
+pub struct Statement {
+    /// What was measured.
+    pub claim: String,
+    /// What the counters add to that; it may be empty.
+    pub reason: String,
+}
+
+/// What a comparison's rows show. Only a comparison of the locks has the three paces, each against the row lock.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemConclusion"))]
 pub struct Conclusion {
+    /// The findings, as sentences.
+    pub statements: Vec<Statement>,
     /// Optimistic locking, on 16 products.
-    pub optimistic_spread: Pace,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub optimistic_spread: Option<Pace>,
     /// Optimistic locking, on one product.
-    pub optimistic_contended: Pace,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub optimistic_contended: Option<Pace>,
     /// The atomic update, on one product.
-    pub atomic_contended: Pace,
-}
-
-/// What explains a row's throughput.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Reason {
-    /// Nothing is held during the payment check, and no attempt met a conflict.
-    NoConflicts,
-    /// The checks overlap, but most attempts then meet a conflict and start again.
-    WastedAttempts,
-    /// The check runs before the one statement that locks the row. Not every rule allows that.
-    CheckOutsideLock,
-    /// An order keeps its connection during the check, and all connections were in use.
-    ConnectionsHeld,
-    /// SQLite locks the whole database, so orders for different products take turns too.
-    DatabaseLocked,
-    /// Each writer handles one order at a time, and all writers were busy.
-    WritersBusy,
-    /// The orders for one product take turns, at its lock or at its writer.
-    OneAtATime,
-}
-
-impl Measurement {
-    /// This row's throughput against another's.
-    pub fn pace(&self, other: &Self) -> Pace {
-        let square = |number: u64| number.saturating_mul(number);
-        let error = square(self.noise_per_s).saturating_add(square(other.noise_per_s)).isqrt();
-        let least = self.orders_per_s.max(other.orders_per_s).saturating_mul(DIFFERENCE_MIN_PERCENT) / 100;
-        if self.orders_per_s.abs_diff(other.orders_per_s) <= least.max(STANDARD_ERRORS_MIN * error) {
-            Pace::WithinNoise
-        } else if self.orders_per_s > other.orders_per_s {
-            Pace::Faster
-        } else {
-            Pace::Slower
-        }
-    }
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub atomic_contended: Option<Pace>,
 }
 
 impl Comparison {
-    /// The conclusion of a comparison that has finished without an error.
-    pub fn conclusion(&self) -> Option<Conclusion> {
-        if !self.finished || self.error.is_some() {
-            return None;
-        }
-        let pace =
-            |stock, products| Some(self.row(stock, products)?.pace(self.row(Stock::RowLock, products)?));
-        Some(Conclusion {
-            optimistic_spread: pace(Stock::Optimistic, SPREAD)?,
-            optimistic_contended: pace(Stock::Optimistic, CONTENDED)?,
-            atomic_contended: pace(Stock::AtomicUpdate, CONTENDED)?,
-        })
-    }
-
-    /// Ends the comparison, and judges its rows unless an error has cut them short.
+    /// Ends the comparison, and judges its rows unless an error or an overload has spoiled them.
     pub fn finish(&mut self, error: Option<String>) {
+        self.overloaded = error.is_none() && (self.overloaded || self.has_slow_atomic_update());
+        self.conclusion = (error.is_none() && !self.overloaded).then(|| self.conclude());
         (self.finished, self.error) = (true, error);
-        self.conclusion = self.conclusion();
-        let is_slow =
-            |row: &Measurement| row.stock == Stock::AtomicUpdate && row.orders_per_s < UNHINDERED_PER_S / 2;
-        self.overloaded = self.error.is_none() && (self.overloaded || self.rows.iter().any(is_slow));
     }
 
-    /// The reason for a row's throughput; `None` unless its retries and overlapping checks bear one out.
-    pub fn reason(&self, row: &Measurement) -> Option<Reason> {
-        let (at_once, is_spread) = (row.checks_at_once, row.products > CONTENDED);
-        let holds_nothing = at_once > self.connections && row.retries == 0;
-        Some(match row.stock {
-            Stock::Optimistic if holds_nothing => Reason::NoConflicts,
-            Stock::Optimistic if at_once > 1 && row.retries > row.orders => Reason::WastedAttempts,
-            Stock::AtomicUpdate if holds_nothing => Reason::CheckOutsideLock,
-            Stock::RowLock | Stock::DistributedLock | Stock::SingleWriter if !is_spread && at_once == 1 => {
-                Reason::OneAtATime
+    fn conclude(&self) -> Conclusion {
+        let against_row_lock =
+            [(Stock::Optimistic, SPREAD), (Stock::Optimistic, CONTENDED), (Stock::AtomicUpdate, CONTENDED)];
+        let locks = against_row_lock.map(|(stock, products)| self.against_row_lock(stock, products));
+        let [optimistic_spread, optimistic_contended, atomic_contended] =
+            locks.each_ref().map(|it| Some(it.as_ref()?.0));
+        let mut statements: Vec<Statement> =
+            locks.into_iter().flatten().map(|(_, statement)| statement).collect();
+        if statements.is_empty() {
+            let workloads = self.rows.chunks(self.plan.values.len().max(1));
+            statements
+                .extend(workloads.flat_map(|rows| rows.windows(2)).map(|pair| self.step(&pair[0], &pair[1])));
+        }
+        statements.extend(self.rows.iter().filter_map(|row| (self.plan.asks().explain)(self, row)));
+        statements.dedup();
+        Conclusion { statements, optimistic_spread, optimistic_contended, atomic_contended }
+    }
+
+    /// The order of two rows' results; `None` if the measurement cannot tell them apart.
+    pub fn order_of(&self, one: &Measurement, other: &Measurement) -> Option<Ordering> {
+        let (measure, first, second) = (&self.plan.asks().measure, one.result?, other.result?);
+        let mut least = measure.least_difference.max(first.max(second) * DIFFERENCE_MIN);
+        // A count of none has no noise: the thing did not happen.
+        if !matches!(measure.source, Source::Count(_)) || first.min(second) > 0.0 {
+            least = least.max(STANDARD_ERRORS_MIN * one.noise.hypot(other.noise));
+        }
+        (one.value != other.value && (first - second).abs() > least).then(|| first.total_cmp(&second))
+    }
+
+    /// Says what the step from one value to the next has changed.
+    fn step(&self, from: &Measurement, to: &Measurement) -> Statement {
+        let (question, key) = (self.plan.asks(), self.plan.vary);
+        let (name, [before, after]) =
+            (question.measure.name, [from, to].map(|row| question.measure.format(row.result)));
+        let change = match self.order_of(to, from) {
+            Some(Ordering::Greater) => format!("{name} rose from {before} to {after}"),
+            Some(_) => format!("{name} fell from {before} to {after}"),
+            None if from.result.is_none() || to.result.is_none() => {
+                format!("{name} could not be measured for both")
             }
-            _ if !is_spread => return None,
-            Stock::RowLock if at_once == 1 && self.store == "sqlite" => Reason::DatabaseLocked,
-            Stock::RowLock | Stock::DistributedLock if at_once == self.connections => Reason::ConnectionsHeld,
-            Stock::SingleWriter if at_once == self.writers => Reason::WritersBusy,
-            _ => return None,
-        })
+            None => format!("the difference in {name} is within the noise ({before} and {after})"),
+        };
+        let workload = match question.load {
+            Load::Clients { .. } => format!(", on {}", counted(to.products, "product")),
+            _ => String::new(),
+        };
+        let (values, costs) = (
+            [from, to].map(|row| key.describe(&row.value)),
+            [from, to].map(|row| question.cost.format(row.cost)),
+        );
+        Statement {
+            claim: format!("{}, {} \u{2192} {}{workload}: {change}.", key.label(), values[0], values[1]),
+            reason: format!("The cost, {}: {} \u{2192} {}.", question.cost.name, costs[0], costs[1]),
+        }
+    }
+
+    /// Names a row at the start of a sentence.
+    fn name_of(&self, row: &Measurement) -> String {
+        format!("{}, {}", self.plan.vary.label(), self.plan.vary.describe(&row.value))
     }
 }
 
+/// Says whether a shop that was healthy before a spike, and had resends after it, has recovered.
+pub(super) fn recovery(comparison: &Comparison, row: &Measurement) -> Option<Statement> {
+    let rate = comparison.plan.of_row(&row.value).traffic.orders_per_s as f64;
+    let spike = usize::try_from(comparison.plan.asks().load.press()?.at_ms / CURVE_STEP_MS).ok()?;
+    let (before, counters) = ((*row.curve.get(spike.checked_sub(1)?)?)?, row.counters);
+    if counters.resends == 0 || before <= rate * 0.7 {
+        return None;
+    }
+    let (name, seconds) = (comparison.name_of(row), (row.curve.len() - spike) as u64 * CURVE_STEP_MS / 1_000);
+    let claim = match row.result? / rate {
+        ..0.25 => format!("{name}: the shop did not recover in the {seconds} s after the spike."),
+        0.8.. => format!("{name}: the shop recovered."),
+        _ => return None,
+    };
+    let outcome = match counters.requests_replayed {
+        0 => format!("The shop placed {}", counted(row.anomalies.duplicate_orders, "duplicate order")),
+        replays => format!("{replays} got a stored response, which skips the payment check"),
+    };
+    Some(Statement {
+        claim,
+        reason: format!("Customers repeated {}. {outcome}.", counted(counters.resends, "request")),
+    })
+}
+
+pub(super) fn given_up(comparison: &Comparison, row: &Measurement) -> Option<Statement> {
+    let claim = format!("{}: {} gave up.", comparison.name_of(row), counted(row.counters.gave_up, "order"));
+    (row.counters.gave_up > 0).then(|| Statement { claim, reason: "Their attempts were used up.".to_owned() })
+}
+
+/// Warns of events that have waited too long to be in the measure.
+pub(super) fn backlog(comparison: &Comparison, row: &Measurement) -> Option<Statement> {
+    let traffic = comparison.plan.of_row(&row.value).traffic;
+    let usual = 3 * traffic.orders_per_s * (traffic.relay_poll_ms.unwrap_or(0) + 500) / 1_000;
+    let claim = format!("{}: the shop fell behind.", comparison.name_of(row));
+    let reason =
+        format!("{} still waited at the end, so the real times are longer.", counted(row.waiting, "event"));
+    (row.waiting > usual).then_some(Statement { claim, reason })
+}
+
+pub(super) fn idle_consumers(comparison: &Comparison, row: &Measurement) -> Option<Statement> {
+    let (plan, idle) = (comparison.plan.of_row(&row.value), row.cost? as u64);
+    let has_no_partition =
+        plan.protections.routing == Routing::PartitionByKey && plan.traffic.consumers == PARTITIONS + idle;
+    let claim = format!("{}: {} handled no event.", comparison.name_of(row), counted(idle, "consumer"));
+    let reason = format!("The topic has {PARTITIONS} partitions, and each has one consumer.");
+    (idle > 0 && has_no_partition).then_some(Statement { claim, reason })
+}
+
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
+    use super::super::{Key, Question};
     use super::*;
 
-    fn row(stock: Stock, products: u64, orders_per_s: u64) -> Measurement {
-        Measurement { orders_per_s, orders: 2 * orders_per_s, ..Measurement::new(stock, products) }
+    pub fn row(value: &str, products: u64, result: f64, noise: f64) -> Measurement {
+        Measurement {
+            value: Key::parse(value),
+            result: Some(result),
+            noise,
+            cost: Some(0.0),
+            wrong_rows: 0,
+            anomalies: Default::default(),
+            curve: Vec::new(),
+            counters: Default::default(),
+            waiting: 0,
+            handling_p95_ms: None,
+            stock: Stock::named(value).unwrap_or(Stock::Optimistic),
+            products,
+            orders: 2 * result as u64,
+            orders_per_s: result as u64,
+            noise_per_s: noise as u64,
+            p95_ms: 0,
+            retries: 0,
+            refused: 0,
+            checks_at_once: 0,
+        }
     }
 
-    fn on(store: &str, rows: Vec<Measurement>) -> Comparison {
+    fn of(question: &str, rows: [(&str, f64, f64); 2]) -> Comparison {
+        let rows = rows.map(|(value, result, noise)| row(value, SPREAD, result, noise)).to_vec();
         Comparison {
-            finished: true,
+            plan: Question::named(question).expect("a question").plan(),
             rows,
-            store: store.into(),
-            connections: 6,
-            writers: 4,
             ..Comparison::default()
         }
     }
 
     #[test]
-    fn a_small_or_unsteady_difference_is_within_the_noise() {
-        let rate = |rate, noise_per_s| Measurement { noise_per_s, ..row(Stock::RowLock, SPREAD, rate) };
-        assert_eq!(rate(19, 0).pace(&rate(23, 0)), Pace::WithinNoise);
-        assert_eq!(rate(0, 0).pace(&rate(0, 0)), Pace::WithinNoise);
-        assert_eq!(rate(275, 60).pace(&rate(121, 5)), Pace::WithinNoise);
-        assert_eq!(rate(275, 9).pace(&rate(121, 5)), Pace::Faster);
-        assert_eq!(rate(121, 5).pace(&rate(275, 9)), Pace::Slower);
-    }
-
-    #[test]
-    fn the_conclusion_follows_the_rows_and_needs_a_whole_comparison() {
-        let rows = vec![
-            row(Stock::Optimistic, SPREAD, 50),
-            row(Stock::RowLock, SPREAD, 120),
-            row(Stock::Optimistic, CONTENDED, 90),
-            row(Stock::RowLock, CONTENDED, 23),
-            row(Stock::AtomicUpdate, CONTENDED, 24),
-        ];
-        let whole = on("postgres", rows.clone());
-        let expected = Conclusion {
-            optimistic_spread: Pace::Slower,
-            optimistic_contended: Pace::Faster,
-            atomic_contended: Pace::WithinNoise,
-        };
-        assert_eq!(whole.conclusion(), Some(expected));
-        assert_eq!(on("postgres", rows[1..].to_vec()).conclusion(), None);
-        assert_eq!(Comparison { finished: false, ..whole.clone() }.conclusion(), None);
-        assert_eq!(Comparison { error: Some("stopped".into()), ..whole }.conclusion(), None);
-    }
-
-    #[test]
-    fn a_slow_atomic_update_reveals_an_overloaded_machine() {
-        for (rate, overloaded) in [(UNHINDERED_PER_S * 3 / 4, false), (UNHINDERED_PER_S / 4, true)] {
-            let mut comparison =
-                on("sqlite", vec![row(Stock::RowLock, SPREAD, 12), row(Stock::AtomicUpdate, SPREAD, rate)]);
+    fn only_a_large_and_steady_difference_between_two_values_counts() {
+        for (question, rows, expected) in [
+            ("consumers", [("1", 20.0, 1.0), ("2", 39.0, 1.0)], "rose from 20/s to 39/s"),
+            ("consumers", [("4", 70.0, 1.0), ("6", 78.0, 1.0)], "within the noise"),
+            ("consumers", [("1", 121.0, 5.0), ("2", 275.0, 60.0)], "within the noise"),
+            ("consumers", [("2", 20.0, 0.0), ("2", 90.0, 0.0)], "within the noise"),
+            ("polling", [("null", 2.0, 0.0), ("10", 7.0, 0.0)], "within the noise"),
+            ("retries", [("500", 8.0, 2.8), ("2000", 0.0, 0.0)], "fell from 8 to 0"),
+            ("retries", [("500", 8.0, 2.8), ("600", 4.0, 2.0)], "within the noise"),
+        ] {
+            let mut comparison = of(question, rows);
             comparison.finish(None);
-            assert_eq!(comparison.overloaded, overloaded);
+            let claim = &comparison.conclusion.as_ref().expect("a conclusion").statements[0].claim;
+            assert!(claim.contains(expected), "{claim}");
         }
     }
 
     #[test]
-    fn a_reason_needs_its_evidence() {
-        for (store, stock, products, checks_at_once, retries, expected) in [
-            ("sqlite", Stock::RowLock, SPREAD, 1, 0, Some(Reason::DatabaseLocked)),
-            ("postgres", Stock::RowLock, SPREAD, 1, 0, None),
-            ("postgres", Stock::RowLock, SPREAD, 6, 0, Some(Reason::ConnectionsHeld)),
-            ("postgres", Stock::RowLock, CONTENDED, 6, 0, None),
-            ("postgres", Stock::DistributedLock, SPREAD, 16, 0, None),
-            ("postgres", Stock::Optimistic, CONTENDED, 16, 300, Some(Reason::WastedAttempts)),
-            ("postgres", Stock::Optimistic, CONTENDED, 16, 3, None),
-            ("postgres", Stock::AtomicUpdate, CONTENDED, 1, 0, None),
-        ] {
-            let row = Measurement { checks_at_once, retries, ..row(stock, products, 20) };
-            assert_eq!(on(store, Vec::new()).reason(&row), expected, "{store}: {row:?}");
+    fn an_error_or_an_overload_leaves_no_conclusion() {
+        for (overloaded, error) in [(true, None), (false, Some("stopped".to_owned()))] {
+            let mut comparison =
+                Comparison { overloaded, ..of("consumers", [("1", 20.0, 1.0), ("2", 39.0, 1.0)]) };
+            comparison.finish(error);
+            assert_eq!(comparison.conclusion, None);
         }
     }
 }

@@ -4,8 +4,8 @@ use std::collections::HashMap;
 
 use model::journal::event::{Effect, Entry, Event};
 use model::journal::manual::InFlightActionKind;
-use model::shop::{AnomalyKind, COMPENSATIONS};
-use model::spec::names::{CANCELLED, COMMIT, ORDERS, SHIPMENTS, STOCK, VIEW};
+use model::shop::{AnomalyKind, BUFFER, COMPENSATIONS, Protection};
+use model::spec::names::{CANCELLED, COMMIT, INBOX, ORDERS, SHIPMENTS, STOCK, VIEW};
 
 use crate::dashboard::dialogs::why;
 use crate::pictures::run_timeline::labels::{AND_COMMITS, number, step_name, text};
@@ -33,11 +33,19 @@ pub(super) struct Write<'a> {
 }
 
 impl<'a> Steps<'a> {
-    pub fn of(kind: AnomalyKind, entries: &'a [Entry]) -> Self {
+    /// With `shows_fix`, the steps at which a protection acts get chips too.
+    pub fn of(kind: AnomalyKind, entries: &'a [Entry], shows_fix: bool) -> Self {
         let mut steps = Self::default();
         // Each actor's uncommitted write. Of a transaction's writes, only one is drawn.
         let mut open = HashMap::new();
-        for entry in entries.iter().filter(|entry| is_about(kind, &entry.event)) {
+        for entry in entries {
+            if let Some(label) = fix_label(kind, &entry.event).filter(|_| shows_fix) {
+                steps.push(entry, Action::Other(label.to_owned()));
+                continue;
+            }
+            if !is_about(kind, &entry.event) {
+                continue;
+            }
             match &entry.event {
                 Event::Committed => {
                     if let Some(written) = open.remove(&entry.actor) {
@@ -124,6 +132,28 @@ fn is_about(kind: AnomalyKind, event: &Event) -> bool {
         Event::Read { .. } | Event::Wrote { .. } | Event::LeaseGranted { .. } => tables.contains(&STOCK),
         _ => true,
     }
+}
+
+/// The chip of a step at which the protection against this kind of anomaly acts.
+fn fix_label(kind: AnomalyKind, event: &Event) -> Option<&'static str> {
+    Some(match (kind.protection(), event) {
+        (Protection::Stock, Event::Conflict { .. }) => "version differs:\nrolls back",
+        (Protection::Stock, Event::Fenced { .. }) => "old token:\nis refused",
+        (Protection::Stock, Event::Blocked { .. } | Event::LeaseRefused { .. }) => "waits for\na lock",
+        (Protection::Requests, Event::CallAnswered { replayed: true, .. }) => "key is known:\nsame response",
+        (Protection::Dedup, Event::Stored { row, effect: Effect::Unchanged, .. }) if row.table == INBOX => {
+            "id is in the inbox:\ndrops it"
+        }
+        (Protection::Ordering, Event::Stored { row, effect: Effect::Unchanged, .. }) if row.table == VIEW => {
+            "older version:\nignores it"
+        }
+        (Protection::Ordering, Event::Stored { row, effect: Effect::Inserted, .. })
+            if row.table == BUFFER =>
+        {
+            "too early:\nbuffers it"
+        }
+        _ => return None,
+    })
 }
 
 fn action(event: &Event, label: String) -> Action {

@@ -28,7 +28,7 @@ fn feed(playback: &mut Playback, marks: &[FlowMark], at_ms: u64, around: Surroun
             .collect(),
         ..FlowFrame::default()
     };
-    playback.add_frame(frame);
+    playback.add_frame(&frame);
     playback.add_moment(at_ms, around);
 }
 

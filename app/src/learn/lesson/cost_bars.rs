@@ -2,31 +2,25 @@
 //!
 //! The comparison may be in progress or recorded. The style is `style/parts/cost-bars.css`.
 
-pub(crate) mod sentences;
-
 use leptos::prelude::*;
 use model::shop::Stock;
 use model::shop::comparison::{
-    CHECK_MS, CLIENTS, CONTENDED, Comparison, Measurement, Reason, STOCKS, WORKLOADS,
+    CLIENTS, CONTENDED, Comparison, Key, Measurement, NO_ROW_LOCKS, Plan, Reason, SPREAD, Statement,
 };
 
-use self::sentences::Statement;
-use super::text::{many, protections};
+use crate::dashboard::compare::OVERLOADED;
+use crate::dashboard::text::{many, protections};
 use crate::platform::reactive::{Each, piece, text};
 
 const WAITING: &str = "Waiting for the database, or for another comparison to end\u{2026}";
-const OVERLOADED: &str =
-    "The machine or the database was too busy for a fair comparison. Measure again when it is idle.";
-
-/// The rate of a full bar: every client spends all its time in the payment check. A fixed scale lets no bar shrink
-/// when a faster one arrives.
-const FULL_PER_S: u64 = CLIENTS * 1_000 / CHECK_MS;
+const WORKLOADS: [u64; 2] = [SPREAD, CONTENDED];
 
 /// Renders the bars, and below them the progress, the conclusion or the error.
 pub fn cost_bars(comparison: Signal<Comparison>) -> AnyView {
+    let stocks = Plan::default().values.into_iter().filter_map(|value| Stock::named(&Key::format(&value)));
     let heading = |products| view! { <th scope="col">{workload(products)}</th> };
     let line = |stock| {
-        let is_database_lock = move || comparison.with(|it| sentences::is_database_lock(it, stock));
+        let is_database_lock = move || comparison.with(|it| it.is_database_lock(stock));
         let name =
             text(
                 move || {
@@ -34,11 +28,7 @@ pub fn cost_bars(comparison: Signal<Comparison>) -> AnyView {
                 },
             );
         let help =
-            text(
-                move || {
-                    if is_database_lock() { sentences::NO_ROW_LOCKS } else { protections::stock_help(stock) }
-                },
-            );
+            text(move || if is_database_lock() { NO_ROW_LOCKS } else { protections::stock_help(stock) });
         view! {
             <tr>
                 <th scope="row" title=help>{name}</th>
@@ -50,7 +40,7 @@ pub fn cost_bars(comparison: Signal<Comparison>) -> AnyView {
         <div class="cost-bars" data-testid="comparison" data-finished=text(move || comparison.with(|it| it.finished.to_string()))>
             <table>
                 <thead><tr><th scope="col">"Orders a second"</th>{WORKLOADS.map(heading).each()}</tr></thead>
-                <tbody>{STOCKS.map(line).each()}</tbody>
+                <tbody>{stocks.map(line).each()}</tbody>
             </table>
             <div
                 class="cost-conclusion"
@@ -67,10 +57,12 @@ pub fn cost_bars(comparison: Signal<Comparison>) -> AnyView {
 
 fn bar(comparison: Signal<Comparison>, stock: Stock, products: u64) -> AnyView {
     // The rows of a failed measurement may show the failure, and not the protection.
-    let row = move || comparison.with(|it| it.row(stock, products).copied().filter(|_| it.error.is_none()));
+    let row = move || comparison.with(|it| it.row(stock, products).cloned().filter(|_| it.error.is_none()));
     let rate = move || row().map(|row| row.orders_per_s);
     let details = move || row().map(|row| comparison.with(|it| details_text(it, &row)));
-    let share = move || format!("--share:{:.3}", rate().unwrap_or(0) as f64 / FULL_PER_S as f64);
+    // A full bar has every client in its payment check all the time. That fixed scale lets no bar shrink.
+    let full_per_s = CLIENTS * 1_000 / Plan::default().traffic.payment_check_ms;
+    let share = move || format!("--share:{:.3}", rate().unwrap_or(0) as f64 / full_per_s as f64);
     view! {
         <td data-stock=stock.name() data-products=products.to_string()>
             <div class="cost-bar">
@@ -91,7 +83,7 @@ fn ending(comparison: &Comparison) -> AnyView {
         return view! { <p class="quiet">{WAITING}</p> }.into_any();
     }
     if !comparison.finished {
-        let progress = progress_text(comparison.rows.len(), STOCKS.len() * WORKLOADS.len());
+        let progress = progress_text(comparison.rows.len(), comparison.plan.rows().len());
         return view! { <p class="quiet">{progress}</p> }.into_any();
     }
     // Load can reverse the ranking, so such a measurement teaches nothing.
@@ -99,7 +91,7 @@ fn ending(comparison: &Comparison) -> AnyView {
         return view! { <p class="fault">{OVERLOADED}</p> }.into_any();
     }
     let statement = |Statement { claim, reason }| view! { <p><b>{claim}</b>" "{reason}</p> };
-    sentences::conclusion(comparison).into_iter().map(statement).each().into_any()
+    comparison.conclusion.clone().into_iter().flat_map(|it| it.statements).map(statement).each().into_any()
 }
 
 /// Says how far the measurement has come.
@@ -121,7 +113,7 @@ fn details_text(comparison: &Comparison, row: &Measurement) -> String {
     parts.extend((row.retries > 0).then(|| many(row.retries, "retry", "retries")));
     parts.extend((row.refused > 0).then(|| format!("{} refused", row.refused)));
     // The last row may still change.
-    let is_final = comparison.conclusion().is_some() || comparison.rows.last() != Some(row);
+    let is_final = comparison.finished || comparison.rows.last() != Some(row);
     parts.extend(match comparison.reason(row).filter(|_| is_final) {
         Some(Reason::NoConflicts) => Some("no conflicts".to_owned()),
         Some(Reason::CheckOutsideLock) => Some("payment check outside the lock".to_owned()),

@@ -1,0 +1,53 @@
+//! Chooses the trigger that lets the fault behind an anomaly strike again.
+
+use model::journal::event::Event;
+use model::shop::{Action, AnomalyKind, Evidence, Link, Protection, Setting, Trigger};
+
+use crate::evidence::is_race_of_consumers;
+
+/// Adds the trigger to the evidence, if one can repeat its cause. `struck_by` is the newest trigger that has its orders.
+pub(super) fn add(evidence: Evidence, struck_by: Option<Action>) -> Evidence {
+    if evidence.setting == Some(Setting::InboxKeepsS) {
+        // A copy that comes at once would be dropped without any fix.
+        let duplicate_delay_s = delay_s(&evidence).filter(|_| evidence.kind == AnomalyKind::DoubleShipments);
+        return Evidence {
+            trigger: duplicate_delay_s.map(|_| Action::Duplicate {}),
+            duplicate_delay_s,
+            ..evidence
+        };
+    }
+    Evidence { trigger: trigger(&evidence, struck_by), ..evidence }
+}
+
+fn trigger(evidence: &Evidence, struck_by: Option<Action>) -> Option<Action> {
+    let own = struck_by.as_ref().map(Action::trigger);
+    Some(match (evidence.kind, own) {
+        (AnomalyKind::LostUpdates | AnomalyKind::Oversold, Some(Trigger::PauseHolder))
+        | (AnomalyKind::LostEvents, Some(Trigger::CrashService))
+        | (AnomalyKind::StaleViews, Some(Trigger::SlowConsumer | Trigger::AddPartition))
+        | (
+            AnomalyKind::DoubleShipments,
+            Some(Trigger::CrashRelay | Trigger::CrashConsumer | Trigger::Rebalance),
+        ) => struck_by?,
+        (_, Some(Trigger::Replay)) | (AnomalyKind::DoubleCompensations, _) => return None,
+        (AnomalyKind::LostUpdates | AnomalyKind::Oversold, _) => Action::Burst { clients: None },
+        (AnomalyKind::DuplicateOrders, _) => Action::LoseResponse {},
+        (AnomalyKind::LostEvents, _) => Action::Cut { target: Link::Broker },
+        (AnomalyKind::DoubleShipments, _) => Action::Duplicate {},
+        (AnomalyKind::StaleViews, _) if is_race_of_consumers(&evidence.entries) => Action::SlowConsumer {},
+        (AnomalyKind::StaleViews, _) => Action::Reorder {},
+        // No trigger loses the event "cancelled".
+        (AnomalyKind::StrandedUnits, _) if evidence.protections == [Protection::Publishing] => return None,
+        (AnomalyKind::StrandedUnits, _) => Action::DeclinePayment {},
+    })
+}
+
+/// The seconds between an event's last two deliveries, if an injected copy can be as late.
+fn delay_s(evidence: &Evidence) -> Option<u64> {
+    let mut deliveries =
+        evidence.entries.iter().rev().filter(|entry| matches!(entry.event, Event::Delivered { .. }));
+    let (copy, first) = (deliveries.next()?, deliveries.next()?);
+    // A copy with a delay of its own comes a little after its whole seconds.
+    let seconds = copy.at_us.saturating_sub(first.at_us).saturating_sub(200_000).div_ceil(1_000_000);
+    Setting::DuplicateDelayS.range().contains(&seconds).then_some(seconds)
+}
