@@ -6,6 +6,7 @@ use app::reference::glossary::terms as glossary;
 use app::reference::search::index::{Document, documents};
 use app::reference::search::rank::search;
 use lab_runner::content::catalog::{Missing, catalog};
+use model::shop::comparison::QUESTIONS;
 use regex::Regex;
 
 /// The least share of the reports, in per cent, whose symptom is the first result.
@@ -128,6 +129,24 @@ fn search_finds_sql_examples() {
 }
 
 #[test]
+fn search_finds_each_question_of_compare() {
+    let titles = QUESTIONS.iter().map(|question| (question.title, question.name));
+    for (query, name) in titles.chain([
+        ("optimistic vs pessimistic", "locks"),
+        ("backoff and jitter", "backoff"),
+        ("poll interval", "polling"),
+        ("how many consumers", "consumers"),
+        ("how many retries", "retries"),
+        ("dedup window", "retention"),
+        ("client timeout", "timeout"),
+        ("retry storm", "storm"),
+    ]) {
+        let found = found(query);
+        assert!(found[..3].contains(&format!("/dashboard?compare={name}")), "{query}: {found:#?}");
+    }
+}
+
+#[test]
 fn common_words_find_the_term_and_a_lesson() {
     let cases = [
         ("DLQ", "dead-letter-queue", "/lessons/dead-letters"),
@@ -198,6 +217,8 @@ fn everyday_reports_find_their_problem_first() {
         ("out-of-order processing due to the kafka worker pool", "/symptoms#threads-reorder-partition"),
         ("first group to claim an event blocks other groups", "/symptoms#shared-inbox-key"),
         ("retry storm", "/glossary#retry-storm"),
+        ("client timeouts and retries overload our server", "/symptoms#retry-storm"),
+        ("all retries used up while the database was down", "/symptoms#retries-exhausted"),
         ("cron on both pods", "/symptoms#two-lock-holders"),
         ("old value after a refresh", "/sql?example=stale-cache"),
     ] {

@@ -1,6 +1,7 @@
 //! Renders the search page on the server, so that it works without scripts.
 
 pub mod index;
+mod questions;
 pub mod rank;
 mod related;
 mod scores;

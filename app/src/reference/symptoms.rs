@@ -45,6 +45,11 @@ pub(crate) fn anchor(name: &str) -> String {
     format!("{PAGE}#{name}")
 }
 
+/// The address that opens a question of the dashboard's Compare.
+pub(crate) fn question_address(name: &str) -> String {
+    format!("{}?compare={name}", crate::dashboard::PAGE)
+}
+
 /// A symptom's name, and the name of its recipe or an empty text.
 pub(crate) type Names = (&'static str, &'static str);
 
@@ -172,7 +177,10 @@ fn sql_card(symptom: &SqlSymptom) -> AnyView {
             "Break it and fix it",
         )
     });
-    let links = links(symptom.name, examples.chain(exercise).collect(), symptom.recipe);
+    let question = content::question_of(symptom.name).map(|question| {
+        link(symptom.name, "button", "symptom-compare", question_address(question), "Measure it")
+    });
+    let links = links(symptom.name, examples.chain(exercise).chain(question).collect(), symptom.recipe);
     let SqlSymptom { name, title, source, cause, fix, .. } = *symptom;
     let is_error = !source.is_empty();
     let testid = if is_error { "symptom-error" } else { "symptom-in-sql" };

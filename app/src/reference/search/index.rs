@@ -1,4 +1,4 @@
-//! Lists everything that search can find: glossary terms, lessons, scenes, symptoms, recipes, SQL examples, labs, strategies, settings, challenges and exercises.
+//! Lists everything that search can find: glossary terms, lessons, scenes, symptoms, recipes, questions of Compare, SQL examples, labs, strategies, settings, challenges and exercises.
 
 use model::shop::incidents;
 use model::shop::scenes::SceneSpec;
@@ -128,6 +128,7 @@ pub fn documents(catalog: &Catalog) -> Vec<Document> {
         }
     }));
     all.extend(symptoms_and_recipes());
+    all.extend(super::questions::documents());
     all.extend(PAGES.map(|(address, title, summary)| document(PAGE, title, summary, address.into())));
     all.push(services());
     all.extend(scenes());

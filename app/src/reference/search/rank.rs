@@ -8,6 +8,7 @@ use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use super::index::Document;
+use super::questions;
 use super::scores::Texts;
 use super::terms::Dictionary;
 use crate::reference::recipes::content;
@@ -19,8 +20,8 @@ const QUERY_TERMS_MAX: usize = 40;
 /// A query with at least this many terms describes a trouble.
 const REPORT_TERMS_MIN: usize = 3;
 /// For such a query, the weights of the kinds of document that explain and fix a trouble. The others have 1.
-const REPORT_WEIGHTS: [(&str, f32); 3] =
-    [(symptoms_content::KIND, 1.4), (content::KIND, 1.4), (search::LESSON, 1.2)];
+const REPORT_WEIGHTS: [(&str, f32); 4] =
+    [(symptoms_content::KIND, 1.4), (content::KIND, 1.4), (search::LESSON, 1.2), (questions::KIND, 1.2)];
 /// The weights for a shorter query, which names a subject.
 const SUBJECT_WEIGHTS: [(&str, f32); 4] =
     [(search::TERM, 1.2), (search::LESSON, 1.2), (symptoms_content::KIND, 1.1), (content::KIND, 1.1)];

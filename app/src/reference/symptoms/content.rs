@@ -1,6 +1,7 @@
 //! Defines a symptom, which leads from an incident to its run, its fix and its recipe.
 
 mod errors;
+mod in_comparisons;
 mod in_scenes;
 mod in_sql;
 mod list;
@@ -67,13 +68,19 @@ pub(crate) fn all_without_lab() -> impl Iterator<Item = &'static SqlSymptom> {
 
 /// The symptoms that neither a lab nor the playground reproduces, each with its heading.
 fn without_example() -> impl Iterator<Item = &'static (&'static str, SqlSymptom)> {
-    in_scenes::SYMPTOMS.iter().chain(without_run::SYMPTOMS)
+    in_scenes::SYMPTOMS.iter().chain(in_comparisons::SYMPTOMS).chain(without_run::SYMPTOMS)
 }
 
 /// The name of the exercise that reproduces the symptom with this name.
 pub(crate) fn exercise_of(symptom: &str) -> Option<&'static str> {
     let (exercise, _) = without_run::EXERCISES.iter().find(|(_, symptoms)| symptoms.contains(&symptom))?;
     Some(*exercise)
+}
+
+/// The name of the question of Compare that reproduces the symptom with this name.
+pub(crate) fn question_of(symptom: &str) -> Option<&'static str> {
+    let (_, question) = in_comparisons::QUESTIONS.iter().find(|(name, _)| *name == symptom)?;
+    Some(*question)
 }
 
 /// The scene that shows the symptom with this name.
@@ -102,7 +109,16 @@ pub fn all() -> impl Iterator<Item = &'static Symptom> {
 
 #[cfg(test)]
 mod tests {
+    use model::shop::comparison::Question;
+
     use super::*;
+
+    #[test]
+    fn each_symptom_of_a_comparison_has_its_question() {
+        for (_, SqlSymptom { name, .. }) in in_comparisons::SYMPTOMS {
+            assert!(question_of(name).is_some_and(|question| Question::named(question).is_ok()), "{name}");
+        }
+    }
 
     #[test]
     fn scenes_and_their_symptoms_exist() {
