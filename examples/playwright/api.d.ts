@@ -31,7 +31,7 @@ export interface components {
             anomalies: components["schemas"]["SystemAnomalies"];
             /**
              * Format: uint64
-             * @description Milliseconds since the system was created.
+             * @description Milliseconds since the shop was created.
              */
             at_ms: number;
             /** @description The totals since the start or the last reset. */
@@ -42,6 +42,8 @@ export interface components {
             engine: components["schemas"]["SystemEngines"];
             /** @description The sizes of the backlogs. */
             gauges: components["schemas"]["SystemGauges"];
+            /** @description The time from an event's commit to its first handling; null if nothing was handled lately. */
+            handling?: components["schemas"]["SystemLatency"] | null;
             /**
              * @description The part of `anomalies` that has no wrong row now: lost events that a later event made up for, oversold units
              *     that a restock covered, and the anomalies of pruned orders.
@@ -57,11 +59,11 @@ export interface components {
              *     }
              */
             harmless?: components["schemas"]["SystemAnomalies"];
-            /** @description The system's id. */
+            /** @description The shop's id. */
             id: string;
             /** @description True when nothing is in flight, queued or unaudited. */
             idle: boolean;
-            /** @description Order latency over the last five seconds. */
+            /** @description The time from a request to its response; 0 if there was none in the last five seconds. */
             latency: components["schemas"]["SystemLatency"];
             /**
              * Format: uint64
@@ -257,6 +259,12 @@ export interface components {
              * @default false
              */
             wait?: boolean;
+        } | {
+            /** @constant */
+            kind: "spike";
+        } | {
+            /** @constant */
+            kind: "carrier-down";
         };
         /** @description The effect of one trigger on the orders that it placed or struck. */
         SystemActionResult: {
@@ -276,6 +284,11 @@ export interface components {
             error?: string | null;
             /** @description The evidence for the first anomaly of each kind, as ids for `/anomalies/{n}`. */
             evidence: number[];
+            /**
+             * Format: uint64
+             * @description How long the inbox kept its ids, in seconds, if it forgot them while the result was open.
+             */
+            inbox_keeps_s?: number | null;
             /** @description The trigger's kind. */
             kind: string;
             /** @description True while its outage or its sale lasts, or its events or writes are held. More orders can then join, and `settled` can turn false again. */
@@ -366,6 +379,8 @@ export interface components {
         };
         /** @description A kind of anomaly that the audit of the tables can find. */
         SystemAnomalyKind: "lost_updates" | "oversold" | "duplicate_orders" | "lost_events" | "double_shipments" | "stale_views" | "stranded_units" | "double_compensations";
+        /** @description The wait between two attempts of optimistic locking. No wait is longer than 200 ms. */
+        SystemBackoff: "immediate" | "fixed" | "exponential" | "exponential-jitter";
         /** @description One of the two buyers. */
         SystemBuyer: {
             /**
@@ -430,6 +445,11 @@ export interface components {
         SystemCounters: {
             /**
              * Format: uint64
+             * @description Background customers whose order was confirmed within their timeout.
+             */
+            answered_in_time: number;
+            /**
+             * Format: uint64
              * @description Units that a compensation returned to the stock.
              */
             compensations: number;
@@ -448,6 +468,11 @@ export interface components {
              * @description Events that came early and were put into the buffer.
              */
             events_buffered: number;
+            /**
+             * Format: uint64
+             * @description Orders that used up their attempts. They also count as refused.
+             */
+            gave_up: number;
             /**
              * Format: uint64
              * @description Deliveries that consumers acknowledged.
@@ -475,9 +500,19 @@ export interface components {
             refused: number;
             /**
              * Format: uint64
+             * @description The relay's reads of the outbox. Those that only guard against a missed commit in an idle shop are left out.
+             */
+            relay_queries: number;
+            /**
+             * Format: uint64
              * @description Repeated requests that got the stored response.
              */
             requests_replayed: number;
+            /**
+             * Format: uint64
+             * @description Requests that background customers sent again after their timeout.
+             */
+            resends: number;
             /**
              * Format: uint64
              * @description Attempts after the first.
@@ -485,9 +520,19 @@ export interface components {
             retries: number;
             /**
              * Format: uint64
+             * @description Background customers who stayed away, because 64 orders or 30,000 events were waiting.
+             */
+            skipped_orders: number;
+            /**
+             * Format: uint64
              * @description Late events that the version check kept out of the view. A second delivery of an event is not counted.
              */
             stale_events_ignored: number;
+            /**
+             * Format: uint64
+             * @description Background customers who left without a response. Their orders may have been placed.
+             */
+            timed_out: number;
             /**
              * Format: uint64
              * @description Writes that a fence rejected. They also count as conflicts.
@@ -496,13 +541,15 @@ export interface components {
         };
         /** @description Deduplication of events. */
         SystemDedup: "none" | "inbox";
-        /** @description The parts of a system that are down at the moment. */
+        /** @description The parts of a shop that are down at the moment. */
         SystemDown: {
+            /** @description Whether the carrier refuses shipments. */
+            carrier: boolean;
             /** @description Processes that have crashed and not yet restarted. */
             crashed: components["schemas"]["SystemProcess"][];
             /** @description Links that a trigger or a random fault has cut. */
             cut: components["schemas"]["SystemLink"][];
-            /** @description Consumers that stall, from 0. Consumer N owns partition N, except around a rebalance. */
+            /** @description Consumers that stall, from 0. */
             stalled: number[];
             /** @description Engines that do not answer although no trigger cut them: `database`, `broker` or `locks`, with the error. */
             unreachable: {
@@ -518,7 +565,7 @@ export interface components {
             /** @description For instance `SQLite 3.51.3`. */
             store: string;
         };
-        /** @description The engines that a system runs on, named as in a spec. */
+        /** @description The engines that a shop runs on, named as in a spec. */
         SystemEngines: {
             /**
              * @description `embedded`, `nats`, `kafka` or `rabbitmq`.
@@ -553,6 +600,11 @@ export interface components {
              * @description Messages that wait for a redrive.
              */
             dead_letters: number;
+            /**
+             * Format: uint64
+             * @description The ids in the inbox, counted once a second.
+             */
+            inbox_rows: number;
             /**
              * Format: uint64
              * @description Unsent rows in the outbox.
@@ -598,7 +650,7 @@ export interface components {
              */
             version: number;
         };
-        /** @description The time that recent orders took from request to response; 0 without any. */
+        /** @description The times that recent orders or events took: those of the 1.5 s before the newest. */
         SystemLatency: {
             /**
              * Format: uint64
@@ -782,7 +834,7 @@ export interface components {
             /** @description The steps of all the play's orders so far, without their SQL, by order. */
             traces: components["schemas"]["SystemTrace"][];
         };
-        /** @description The body that creates a system. Everything is optional. */
+        /** @description The body that creates a shop. Everything is optional. */
         SystemSettings: {
             /**
              * @description The engines.
@@ -804,15 +856,15 @@ export interface components {
              */
             traffic?: components["schemas"]["SystemTrafficPatch"];
         };
-        /** @description The state of a system. */
+        /** @description The state of a shop. */
         SystemState: "running" | "degraded" | "stopped";
-        /** @description Everything about a system at one moment. */
+        /** @description Everything about a shop at one moment. */
         SystemStatus: {
             /** @description The audit's totals. */
             anomalies: components["schemas"]["SystemAnomalies"];
             /**
              * Format: uint64
-             * @description Milliseconds since the system was created.
+             * @description Milliseconds since the shop was created.
              */
             at_ms: number;
             /** @description The totals since the start or the last reset. */
@@ -823,6 +875,8 @@ export interface components {
             engine: components["schemas"]["SystemEngines"];
             /** @description The sizes of the backlogs. */
             gauges: components["schemas"]["SystemGauges"];
+            /** @description The time from an event's commit to its first handling; null if nothing was handled lately. */
+            handling?: components["schemas"]["SystemLatency"] | null;
             /**
              * @description The part of `anomalies` that has no wrong row now: lost events that a later event made up for, oversold units
              *     that a restock covered, and the anomalies of pruned orders.
@@ -838,11 +892,11 @@ export interface components {
              *     }
              */
             harmless?: components["schemas"]["SystemAnomalies"];
-            /** @description The system's id. */
+            /** @description The shop's id. */
             id: string;
             /** @description True when nothing is in flight, queued or unaudited. */
             idle: boolean;
-            /** @description Order latency over the last five seconds. */
+            /** @description The time from a request to its response; 0 if there was none in the last five seconds. */
             latency: components["schemas"]["SystemLatency"];
             /**
              * Format: uint64
@@ -993,7 +1047,7 @@ export interface components {
             writer?: number | null;
         };
         /** @description The event of one step. */
-        SystemStepKind: "requested" | "waited" | "read" | "conflict" | "retry" | "committed" | "sold-out" | "failed" | "response-lost" | "replayed" | "published" | "publish-failed" | "crashed" | "delayed" | "duplicated" | "held" | "delivered" | "stalled" | "applied" | "duplicate-dropped" | "late-ignored" | "repeat-ignored" | "rejected" | "dead-lettered" | "locked" | "paused" | "resumed" | "queued" | "declined" | "compensated" | "partition-added" | "buffered" | "replay-began" | "view-awaited" | "view-missed" | "view-found" | "view-timed-out";
+        SystemStepKind: "requested" | "waited" | "read" | "conflict" | "retry" | "committed" | "sold-out" | "failed" | "response-lost" | "replayed" | "published" | "publish-failed" | "crashed" | "delayed" | "duplicated" | "held" | "delivered" | "stalled" | "applied" | "duplicate-dropped" | "late-ignored" | "repeat-ignored" | "rejected" | "dead-lettered" | "locked" | "paused" | "resumed" | "queued" | "declined" | "compensated" | "partition-added" | "buffered" | "replay-began" | "view-awaited" | "view-missed" | "view-found" | "view-timed-out" | "resent" | "carrier-refused";
         /** @description Concurrency control on the stock row. */
         SystemStock: "none" | "optimistic" | "row-lock" | "atomic-update" | "distributed-lock" | "mutex" | "unfenced-lock" | "single-writer";
         /** @description A stock row as a statement returned it. */
@@ -1021,6 +1075,9 @@ export interface components {
         } | {
             /** @constant */
             cause: "unwatched";
+        } | {
+            /** @constant */
+            cause: "comparing";
         };
         /** @description The steps of one order so far. */
         SystemTrace: {
@@ -1032,13 +1089,66 @@ export interface components {
             /** @description The order's steps, oldest first. */
             steps: components["schemas"]["SystemStep"][];
         };
-        /** @description The load on the shop. */
+        /** @description The load on the shop, and the values that tune it. */
         SystemTraffic: {
+            /**
+             * Format: uint64
+             * @description The most attempts of an order under optimistic locking.
+             */
+            attempts: number;
             /**
              * @description Whether the rate is the default, which a busy server may lower. Setting `orders_per_s` ends that.
              * @default false
              */
             automatic?: boolean;
+            /** @description The wait between two attempts of optimistic locking. */
+            backoff: components["schemas"]["SystemBackoff"];
+            /**
+             * Format: uint64
+             * @description The base of that wait, in milliseconds.
+             */
+            backoff_ms: number;
+            /**
+             * Format: uint64
+             * @description A background customer with no response after this many milliseconds sends again, three times in all. With
+             *     null, customers wait for ever.
+             */
+            client_timeout_ms?: number | null;
+            /**
+             * Format: uint64
+             * @description The number of consumers. Those beyond the number of partitions get none.
+             */
+            consumers: number;
+            /**
+             * Format: uint64
+             * @description How late an injected copy of an event comes, in seconds.
+             */
+            duplicate_delay_s: number;
+            /**
+             * Format: uint64
+             * @description How often a consumer tries an event that the carrier refuses, before it makes it a dead letter.
+             */
+            handler_attempts: number;
+            /**
+             * Format: uint64
+             * @description A consumer's simulated work for each event, in milliseconds.
+             */
+            handler_ms: number;
+            /**
+             * Format: uint64
+             * @description The wait between two of those tries, in milliseconds. The event's partition waits too.
+             */
+            handler_retry_ms: number;
+            /**
+             * Format: uint64
+             * @description The percentage of background orders that want one product. Up to 6, all 16 products are equally likely.
+             */
+            hot_share: number;
+            /**
+             * Format: uint64
+             * @description How long the inbox keeps an id, in seconds. With null, it keeps it as long as the order.
+             */
+            inbox_keeps_s?: number | null;
             /**
              * Format: uint64
              * @description Background orders a second. Each order makes three events.
@@ -1050,11 +1160,16 @@ export interface components {
              */
             payment_check_ms: number;
             /**
-             * @description Whether random faults strike the background orders: contention, duplicates, reorderings, lost responses, and
-             *     short outages of the broker.
+             * @description Whether random faults strike the background orders: contention, duplicates, reorderings, lost responses,
+             *     and short outages of the broker.
              * @default false
              */
             random_faults?: boolean;
+            /**
+             * Format: uint64
+             * @description The most rows that the relay takes at once. With null, its speed limit decides.
+             */
+            relay_batch?: number | null;
             /**
              * Format: uint64
              * @description The relay's speed limit in events a second: 0 for none, null for three times the event rate.
@@ -1062,17 +1177,75 @@ export interface components {
             relay_limit_per_s?: number | null;
             /**
              * Format: uint64
+             * @description The time between two polls of the relay, which takes one batch each time. With null, each commit wakes it.
+             */
+            relay_poll_ms?: number | null;
+            /**
+             * Format: uint64
              * @description The simulated replicas of the order service. They share everything but their mutexes.
              */
             replicas: number;
         };
-        /** @description New values for some of the load's settings. */
+        /** @description New values for some of the settings. */
         SystemTrafficPatch: {
-            /** @description True returns to the default rate, which a busy server may lower. Another `orders_per_s` overrides it. */
-            automatic?: boolean | null;
             /**
              * Format: uint64
-             * @description Background orders a second.
+             * @description The most attempts of an order under optimistic locking.
+             */
+            attempts?: number | null;
+            /** @description True returns to the default rate, which a busy server may lower. Another `orders_per_s` overrides it. */
+            automatic?: boolean | null;
+            /** @description The wait between two attempts of optimistic locking. */
+            backoff?: components["schemas"]["SystemBackoff"] | null;
+            /**
+             * Format: uint64
+             * @description The base of that wait, in milliseconds.
+             */
+            backoff_ms?: number | null;
+            /**
+             * Format: uint64
+             * @description A background customer with no response after this many milliseconds sends again, three times in all. With
+             *     null, customers wait for ever.
+             */
+            client_timeout_ms?: number | null;
+            /**
+             * Format: uint64
+             * @description The number of consumers. Those beyond the number of partitions get none.
+             */
+            consumers?: number | null;
+            /**
+             * Format: uint64
+             * @description How late an injected copy of an event comes, in seconds.
+             */
+            duplicate_delay_s?: number | null;
+            /**
+             * Format: uint64
+             * @description How often a consumer tries an event that the carrier refuses, before it makes it a dead letter.
+             */
+            handler_attempts?: number | null;
+            /**
+             * Format: uint64
+             * @description A consumer's simulated work for each event, in milliseconds.
+             */
+            handler_ms?: number | null;
+            /**
+             * Format: uint64
+             * @description The wait between two of those tries, in milliseconds. The event's partition waits too.
+             */
+            handler_retry_ms?: number | null;
+            /**
+             * Format: uint64
+             * @description The percentage of background orders that want one product. Up to 6, all 16 products are equally likely.
+             */
+            hot_share?: number | null;
+            /**
+             * Format: uint64
+             * @description How long the inbox keeps an id, in seconds. With null, it keeps it as long as the order.
+             */
+            inbox_keeps_s?: number | null;
+            /**
+             * Format: uint64
+             * @description Background orders a second. Each order makes three events.
              */
             orders_per_s?: number | null;
             /**
@@ -1084,12 +1257,22 @@ export interface components {
             random_faults?: boolean | null;
             /**
              * Format: uint64
+             * @description The most rows that the relay takes at once. With null, its speed limit decides.
+             */
+            relay_batch?: number | null;
+            /**
+             * Format: uint64
              * @description The relay's speed limit in events a second: 0 for none, null for three times the event rate.
              */
             relay_limit_per_s?: number | null;
             /**
              * Format: uint64
-             * @description The simulated replicas of the order service.
+             * @description The time between two polls of the relay, which takes one batch each time. With null, each commit wakes it.
+             */
+            relay_poll_ms?: number | null;
+            /**
+             * Format: uint64
+             * @description The simulated replicas of the order service. They share everything but their mutexes.
              */
             replicas?: number | null;
         };

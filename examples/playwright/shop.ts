@@ -1,6 +1,6 @@
 // The `shop` fixture: a running shop for one test, driven through Interleave's HTTP API.
 //
-// This file imports only types from Playwright, so that any project's `test` can be extended with it.
+// This file imports only types from Playwright, so that any project's `test` can be extended with it. `fixtures.ts` has a ready one.
 import { writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { APIResponse, Fixtures, Page, PlaywrightTestArgs, TestInfo } from '@playwright/test';
@@ -82,7 +82,7 @@ export class Shop {
     });
   }
 
-  /** Changes these settings of the traffic, such as `orders_per_s`, `replicas` or `random_faults`. */
+  /** Changes these settings, such as `orders_per_s`, `consumers`, `inbox_keeps_s` or `random_faults`. */
   async traffic(traffic: Traffic): Promise<void> {
     const status = await call<Status>(this.page, 'PATCH', this.path, { traffic });
     if (traffic.random_faults) warnOfRestingFaults(status);

@@ -1,8 +1,5 @@
-// Four things that happen to an event-driven shop, each checked in its tables and on its dashboard.
-import { expect, test as base } from '@playwright/test';
-import { shopFixtures, type ShopFixtures } from '../shop.js';
-
-const test = base.extend<ShopFixtures>(shopFixtures);
+// Five things that happen to an event-driven shop, each checked in its tables and on its dashboard.
+import { expect, test } from '../fixtures.js';
 
 test.beforeEach(({ shop }) => shop.open());
 
@@ -52,4 +49,16 @@ test('the outbox keeps events during a broker outage, and drains after it', asyn
   await shop.trigger({ kind: 'restore', target: 'broker' });
   expect(await shop.rows('shipments')).toHaveLength(1);
   await expect(page.getByTestId('tile-outbox-value')).toHaveText('0');
+});
+
+test('an inbox that forgets too early lets a late copy through', async ({ shop, page }) => {
+  await shop.traffic({ inbox_keeps_s: 1, duplicate_delay_s: 3 });
+  const broken = await shop.trigger({ kind: 'duplicate' });
+  expect(await shop.rows('shipments', { order_id: broken.orders[0] })).toHaveLength(2);
+  await expect(page.getByTestId('anomalies-double_shipments')).toHaveAttribute('data-count', '1');
+
+  await shop.traffic({ inbox_keeps_s: 60 });
+  const fixed = await shop.trigger({ kind: 'duplicate' });
+  expect(await shop.rows('shipments', { order_id: fixed.orders[0] })).toHaveLength(1);
+  expect((await shop.idle()).counters.duplicates_dropped).toBe(1);
 });
