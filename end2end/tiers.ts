@@ -42,8 +42,9 @@ const FAST: Record<string, string[]> = {
   'close-ups.hydrated': ['an unplayed scene', 'a repair is copied'],
   'code.hydrated': ['stand at the read'],
   'compare.hydrated': ['each strategy gets a run'],
+  'comparison.hydrated': ['measures nothing'],
   'console.hydrated': ['move all four curves', 'stay in place', 'after a repair'],
-  'dashboard-controls.hydrated': ['the sentences of a trigger', 'a mutex holds', 'Pause holder offers', 'a declined payment', 'a hot key', 'an added partition', 'Compare locks'],
+  'dashboard-controls.hydrated': ['the sentences of a trigger', 'a mutex holds', 'Pause holder offers', 'a declined payment', 'a hot key', 'an added partition'],
   'dashboard-results.hydrated': ['three keys ship'],
   'dashboard.hydrated': ['one click from home', 'breaks the data, Why? explains it', 'a dropped feed', 'five guests'],
   'delivery.hydrated': ['a duplicate ships twice'],
@@ -76,9 +77,12 @@ const FAST: Record<string, string[]> = {
   'raft.hydrated': ['a holder whose node is cut off'],
   'recipes.hydrated': ['one click on a symptom', 'Your code leads to the recipes'],
   'replay.hydrated': ['the scrubber and the steps'],
+  'rewind.hydrated': ['the bar goes back'],
   'scenes.hydrated': ['one button leads', 'a clicker leads', 'fast presses', 'has its answer', 'an unknown scene', 'a query finds', 'Edit and run'],
   'search.hydrated': ['the slash key'],
+  'settings.hydrated': ['a slider changes'],
   'simple.hydrated': ['after Break it', 'a fault is picked', 'marked as the earlier', 'replays the manual steps', 'stand beside the result'],
+  'stage-returns.hydrated': ['the digits step'],
   'stage-sentences.hydrated': ['a mutex on two replicas', 'an outbox', 'a buffer'],
   'stage.hydrated': ['is dragged before paid', 'the keyboard delivers', 'the tour breaks', 'a chip for each unsent row'],
   'story.hydrated': ['names both buyers'],
@@ -101,6 +105,7 @@ const FAST: Record<string, string[]> = {
   'what-if.hydrated': ['in the place of the scene', 'a late response', 'an unknown idea'],
   'why.hydrated': ['a lost update sells'],
   'workshop.hydrated': ['wanders off', 'runs a vote'],
+  'wrong-rows.hydrated': ['Replay with the fix'],
 };
 
 /** The spec files that only the full tier runs. The static site's tests wait for an export, and the whole wasm's for the builder. */

@@ -16,21 +16,21 @@ test('both buyers of the classic failure stand at the read before either writes'
   const run = await lab.run();
   await lab.at('view-3').click();
   await shows(lab, run, 'read', 'buyer-2');
-  await expect(standing(lab, 'bench.read(')).toHaveText(/buyer-2\s*buyer-1/);
+  await expect(standing(lab, 'ctx.read(')).toHaveText(/buyer-2\s*buyer-1/);
   await shows(lab, run, 'wrote', 'buyer-2');
-  await expect(standing(lab, 'bench.write(')).toHaveText('buyer-2');
-  await expect(line(lab, 'bench.write(')).toHaveId('code-now');
-  await expect(standing(lab, 'bench.read(')).toBeEmpty();
+  await expect(standing(lab, 'ctx.write(')).toHaveText('buyer-2');
+  await expect(line(lab, 'ctx.write(')).toHaveId('code-now');
+  await expect(standing(lab, 'ctx.read(')).toBeEmpty();
 });
 
 test('whoever chooses the moves sees at which line each buyer will go on', async ({ lab }) => {
   await lab.open(workbench({ strategy: 'unprotected', schedule: 'by-hand', think_ms: 0, picture: 'code' }));
   await lab.at('run').click();
-  await expect(standing(lab, 'bench.read(')).toHaveText(/buyer-1 next\s*buyer-2 next/);
+  await expect(standing(lab, 'ctx.read(')).toHaveText(/buyer-1 next\s*buyer-2 next/);
   await lab.at('choose-buyer-1').click();
   // Who has just moved is named at the marked line, too.
-  await expect(standing(lab, 'bench.read(')).toHaveText(/^buyer-1\s*buyer-2 next$/);
-  await expect(standing(lab, 'bench.write(')).toHaveText('buyer-1 next');
+  await expect(standing(lab, 'ctx.read(')).toHaveText(/^buyer-1\s*buyer-2 next$/);
+  await expect(standing(lab, 'ctx.write(')).toHaveText('buyer-1 next');
 });
 
 test('who waits for a lock is said to, at the line that asks for it', async ({ lab }) => {
@@ -39,7 +39,7 @@ test('who waits for a lock is said to, at the line that asks for it', async ({ l
   const run = await lab.run();
   await lab.at('view-3').click();
   await shows(lab, run, 'blocked', 'buyer-2');
-  await expect(standing(lab, 'bench.read_for_update(')).toContainText('buyer-2 waits');
+  await expect(standing(lab, 'ctx.read_for_update(')).toContainText('buyer-2 waits');
 });
 
 test('the condition of a guarded write stands out of its SQL, on both engines', async ({ lab }) => {

@@ -124,31 +124,6 @@ test('the workbench leads to its own workload side by side', async ({ lab }) => 
   expect(new URL(lab.page.url()).searchParams.get('lost_acks')).toBe('20');
 });
 
-test('throughput against contention is measured for each strategy that is chosen', async ({ lab }) => {
-  await lab.open(`/compare?${WORKLOAD}&think_ms=0&strategies=atomic-update,optimistic`);
-  await lab.at('sweep').click();
-  const plot = lab.at('sweep-plot').getByRole('img');
-  await expect(plot).toHaveAttribute('aria-label', /Atomic update.*; Optimistic/);
-  await expect(lab.at('sweep-latency').getByRole('img')).toHaveAttribute('aria-label', /^p95 latency.*Optimistic[^;]*: \d+(, \d+){4}$/);
-  await expect(lab.page.locator('.sweep .fault')).toBeEmpty();
-});
-
-test('plots fit a window that has changed, and are there again for whoever comes back to the same workload', async ({ lab }) => {
-  const address = `/compare?${WORKLOAD}&think_ms=0&strategies=atomic-update,optimistic`;
-  await lab.open(address);
-  await lab.at('sweep').click();
-  const plot = lab.at('sweep-plot').getByRole('img');
-  await expect(plot).toHaveAttribute('aria-label', /; Optimistic/);
-  const [figures, wide] = [await plot.getAttribute('aria-label'), await plot.getAttribute('viewBox')];
-  await lab.page.setViewportSize({ width: 390, height: 844 });
-  await expect(plot).not.toHaveAttribute('viewBox', wide ?? '');
-  await lab.open(address.replace('think_ms=0', 'think_ms=1'));
-  await expect(lab.at('sweep')).toBeVisible();
-  await expect(plot).toBeHidden();
-  await lab.page.goBack();
-  await expect(plot).toHaveAttribute('aria-label', figures ?? '');
-});
-
 test('a strategy without an outbox is not ticked for draining one, and the widest outcomes need no scrolling', async ({ lab }) => {
   await lab.open('/labs/whole');
   await lab.at('compare').click();

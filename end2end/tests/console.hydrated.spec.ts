@@ -5,11 +5,11 @@ import { isLive, open, status, stopShop, test, violations } from './shop.js';
 
 const CARDS = {
   writes: ['trigger-burst', 'hold-writes', 'protection-stock'],
-  outbox: ['tile-outbox', 'trigger-cut-broker', 'protection-publishing'],
-  ordering: ['tile-stale', 'trigger-reorder', 'hold', 'protection-ordering'],
-  duplicates: ['tile-duplicates', 'trigger-duplicate', 'protection-dedup'],
+  outbox: ['tile-outbox-value', 'trigger-cut-broker', 'protection-publishing'],
+  ordering: ['trigger-reorder', 'hold', 'protection-ordering'],
+  duplicates: ['trigger-duplicate', 'protection-dedup'],
 };
-const BELOW_CARDS = ['tile-conflicts', 'tile-retries', 'trigger-crash-service', 'protection-routing', 'trigger-lose-response', 'protection-requests', 'stage-pause'];
+const BELOW_CARDS = ['cost-writes', 'setting-consumers', 'trigger-crash-service', 'protection-routing', 'trigger-lose-response', 'protection-requests', 'all-on'];
 
 /** Whether a line of a card's curve leaves the axis, which lies at 10,000. */
 async function rises(lab: Lab, card: string, line: 'first' | 'damage'): Promise<boolean> {

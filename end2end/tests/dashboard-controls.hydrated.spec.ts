@@ -1,13 +1,10 @@
-// The controls around the stage: triggers, offers, the verdict's button, and Compare locks.
+// The controls around the stage: triggers, offers and the verdict's button.
 import type { Route } from '@playwright/test';
 import { expect, test, type Lab } from './lab.js';
-import { open, settled, status, stopShop, systemPath, violations } from './shop.js';
-
-type Measurement = { stock: string; products: number; orders_per_s: number };
+import { open, settled, status, stopShop } from './shop.js';
 
 const PAUSE_MS_MAX = 40_000;
 const TOUR_MS_MAX = 150_000;
-const COMPARISON_MS_MAX = 120_000;
 
 /** Steps through the scene, without waiting for it to play, until one side of the card has its outcome. */
 async function stepsTo(lab: Lab, side: 'off' | 'on', outcome: string): Promise<void> {
@@ -24,7 +21,7 @@ test.afterEach(({ page }) => stopShop(page));
 
 test('the sentences of a trigger stay, and lead back to their pictures', async ({ lab, page }) => {
   await open(lab, 'orders_per_s=0&dedup=none');
-  await expect(page.getByRole('button', { name: 'Pause', exact: true })).toHaveCount(1);
+  for (const id of ['stage-pause', 'result']) await expect(lab.at(id)).toHaveCount(0);
 
   await lab.at('trigger-duplicate').click();
   await stepsTo(lab, 'off', 'broken');
@@ -67,7 +64,7 @@ test('Pause holder offers a lock, fencing fixes it, and All on keeps it', async 
   await stepsTo(lab, 'off', 'broken');
   await lab.at('result-next').click();
   await stepsTo(lab, 'on', 'intact');
-  await expect(lab.at('tile-fenced-value')).toHaveText('1');
+  expect((await settled(page)).counters.writes_fenced).toBe(1);
   await lab.at('all-on').click();
   await expect(lab.at('protection-dedup')).toBeChecked();
   await expect(lab.at('protection-stock')).toHaveValue('distributed-lock');
@@ -81,7 +78,6 @@ test('a declined payment strands its unit, and a compensation returns it', async
   await lab.at('result-next').click();
   await stepsTo(lab, 'on', 'intact');
   await expect(lab.at('anomalies-stranded_units')).toHaveAttribute('data-count', '1');
-  await expect(lab.at('tile-compensations-value')).toHaveText('1');
   await lab.at('table-compensations').click();
   await expect(lab.at('rows-dialog').locator('tbody tr')).toHaveCount(1);
 });
@@ -93,7 +89,6 @@ test('single writers take a burst without a conflict, and a hot key shows their 
   await lab.at('result-next').click();
   await stepsTo(lab, 'off', 'intact');
   await expect(lab.at('result')).toContainText('Hot key');
-  await expect(lab.at('tile-writers')).toHaveAttribute('aria-pressed', 'true');
   expect((await settled(page)).counters).toMatchObject({ conflicts: 0, retries: 0 });
 });
 
@@ -104,42 +99,11 @@ test('an added partition reorders events, the buffer sorts them, and a seventh n
   await lab.at('protection-buffer').click();
   await lab.at('trigger-add-partition').click();
   await stepsTo(lab, 'on', 'intact');
-  await expect(lab.at('tile-buffer-value')).toHaveText('1');
+  await expect(lab.at('card-ordering').locator('.console-numbers')).toContainText('1 buffered');
   await lab.at('trigger-add-partition').click();
   await lab.at('offer-accept').click();
   await expect(lab.at('result-off')).toHaveAttribute('data-outcome', 'untried');
   await stepsTo(lab, 'on', 'intact');
-});
-
-test('Compare locks draws the rows of the API as they come, and concludes from them', async ({ lab, page }) => {
-  // The page waits for its turn while another test's lesson measures.
-  test.slow();
-  lab.watch.allow(/status of 429/);
-  await open(lab, 'orders_per_s=0');
-  await lab.at('compare-locks').click();
-  const comparison = lab.at('comparison');
-  await expect(comparison.and(page.locator('[data-finished="false"]')).locator('td b').first()).toHaveText(/\d/, { timeout: COMPARISON_MS_MAX });
-  await expect(comparison.getByRole('rowheader', { name: 'Whole-database lock' })).toBeVisible();
-  await expect(comparison).toHaveAttribute('data-finished', 'true', { timeout: COMPARISON_MS_MAX });
-  const answer = await page.request.get(`${await systemPath(page)}/comparisons/1`);
-  const { rows, overloaded }: { rows: Measurement[]; overloaded: boolean } = await answer.json();
-  await expect(comparison.locator('td')).toHaveCount(rows.length);
-  for (const { stock, products, orders_per_s: rate } of rows) {
-    await expect(comparison.locator(`[data-stock="${stock}"][data-products="${products}"] b`)).toHaveText(String(rate));
-    if (stock === 'optimistic') await expect(lab.at('comparison-conclusion')).toContainText(overloaded ? 'too busy' : `: ${rate} against`);
-  }
-  await expect(comparison).toBeInViewport({ ratio: 1 });
-  expect(await violations(page)).toEqual([]);
-});
-
-test('a shop on SQLite can compare real row locks on PostgreSQL', async ({ lab }) => {
-  test.slow();
-  lab.watch.allow(/status of 429/);
-  await open(lab, 'orders_per_s=0');
-  await lab.at('compare-locks').click();
-  await lab.at('compare-on-postgres').click({ timeout: COMPARISON_MS_MAX });
-  await expect(lab.page.getByRole('dialog')).toContainText('on PostgreSQL and', { timeout: COMPARISON_MS_MAX });
-  await expect(lab.at('comparison').getByRole('row', { name: /^Row lock/ })).toContainText('p95');
 });
 
 test('the traffic of a hidden page pauses, and resumes when the page is shown', async ({ lab, page }) => {
@@ -176,5 +140,5 @@ test('the tour harms no background order, mixes no settings, and puts the traffi
   // The outage loses the three events of each of its two orders.
   expect((await status(page)).anomalies).toMatchObject({ lost_updates: 1, double_shipments: 1, stale_views: 1, lost_events: 6 });
   await expect(lab.at('integrity')).toHaveClass(/is-clean/);
-  await expect(lab.at('chart').locator('[data-kind="trigger"]')).toHaveText(['Tour']);
+  await expect(lab.at('curve-writes').locator('[data-kind="trigger"]')).toHaveText(['Tour']);
 });

@@ -34,14 +34,12 @@ test('one click from home gives a running shop that fits the window and survives
   await lab.at('table-orders').click();
   await expect(lab.at('rows-dialog').getByRole('columnheader', { name: 'request_key' })).toBeVisible();
   await lab.page.keyboard.press('Escape');
-  await lab.at('tip-dismiss').click();
   await lab.at('protection-dedup').click();
   await expect(lab.page).toHaveURL(/\/dashboard\?dedup=none$/);
   await lab.page.reload();
   await isLive(lab.page);
   expect(await systemPath(lab.page)).toBe(path);
   await expect(lab.at('protection-dedup')).not.toBeChecked();
-  await expect(lab.at('tip')).toHaveCount(0);
 });
 
 for (const { trigger, key, off, anomaly, counter, sql, lesson } of JOURNEYS) {
@@ -69,22 +67,13 @@ for (const { trigger, key, off, anomaly, counter, sql, lesson } of JOURNEYS) {
   });
 }
 
-test('the suggestions move on when the card has fixed its failure', async ({ lab }) => {
-  await open(lab, 'orders_per_s=0');
-  await lab.at('tip-action').click();
-  await expect(lab.at('tip')).toContainText('1 of 3');
-  await lab.at('result-next').click();
-  await expect(lab.at('tip')).toContainText('2 of 3');
-});
-
 test('the outbox fills during a broker outage and drains after it', async ({ lab }) => {
   await open(lab, 'orders_per_s=20');
   const depth = (): Promise<number> => numberIn(lab.at('tile-outbox-value'));
   await lab.at('trigger-cut-broker').click();
   await expect(lab.at('node-broker')).toHaveAttribute('data-state', 'down');
-  await expect(lab.at('tile-outbox')).toHaveAttribute('aria-pressed', 'true');
   await expect.poll(depth).toBeGreaterThan(100);
-  await lab.page.getByRole('button', { name: 'Restore broker' }).click();
+  await lab.at('trigger-restore-broker').click();
   await expect.poll(depth).toBeLessThan(30);
   await lab.at('traffic').fill('0');
   expect(new Set(Object.values((await settled(lab.page)).anomalies))).toEqual(new Set([0]));
@@ -111,9 +100,9 @@ test('a dropped feed comes back without a hole, and a gone shop is replaced with
   await isLive(lab.page);
   await expect(lab.at('why')).toHaveCount(1);
   // The plot is 10,000 units for a minute, so the three seconds would be a step of 500.
-  const line = (await lab.at('chart').locator('path.is-first').getAttribute('d')) ?? '';
-  const xs: number[] = [...line.matchAll(/[ML](\d+),/g)].map((match) => Number(match[1]));
-  expect(xs.length).toBeGreaterThan(10);
+  const line = lab.at('curve-outbox').locator('path.is-first');
+  await expect(line).toHaveAttribute('d', /([ML][\d,]+){6}/);
+  const xs: number[] = [...(await line.getAttribute('d'))!.matchAll(/[ML](\d+),/g)].map((match) => Number(match[1]));
   expect(Math.max(...xs.slice(1).map((x, place) => x - xs[place]!))).toBeLessThan(400);
 
   await lab.page.request.delete(path);
@@ -125,7 +114,7 @@ test('a dropped feed comes back without a hole, and a gone shop is replaced with
   await expect(lab.at('why')).toHaveCount(0);
 });
 
-test('a follower sees the same shop, sentence, tile and pause, also after a change of engine', async ({ lab, browser, server }) => {
+test('a follower sees the same shop, sentence and pause, also after a change of engine', async ({ lab, browser, server }) => {
   await open(lab, 'orders_per_s=0&stock=hope');
   await expect(lab.at('system-problem')).toContainText('stock=hope');
   const context = await browser.newContext({ baseURL: server.url });
@@ -144,9 +133,7 @@ test('a follower sees the same shop, sentence, tile and pause, also after a chan
     await expect(follower.getByTestId('stage-verdict')).toContainText('shipped once');
     await lab.at('stage-sentences').getByRole('button').first().click();
     await expect(follower.getByTestId('stage-sentences').getByRole('button').first()).toHaveAttribute('aria-current', 'step');
-    await lab.at('tile-lag').click();
     await lab.at('dashboard-pause').click();
-    await expect(follower.getByTestId('tile-lag')).toHaveAttribute('aria-pressed', 'true');
     await expect(follower.getByTestId('system-status')).toContainText('paused');
   } finally {
     await context.close();

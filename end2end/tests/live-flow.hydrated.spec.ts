@@ -165,7 +165,7 @@ test('with reduced motion nothing travels, and the outbox is filled to scale', a
 
 test('heavy traffic is drawn in part, and the page still answers a press', async ({ lab }) => {
   await open(lab, 'orders_per_s=2000&random_faults=1');
-  await expect(lab.at('stage')).toContainText(/1 in \d+ drawn/);
+  await expect(lab.at('stage')).toContainText(/1 in \d+ orders is drawn/);
   await lab.at('protection-dedup').click();
   await expect(lab.at('protection-dedup')).not.toBeChecked();
 });

@@ -44,7 +44,8 @@ async function play(lab: Lab, [trigger, ending]: Press): Promise<void> {
     return settled || ongoing || (await Picture.of(lab.page)).isCut;
   }).toBe(true);
   await expect(async () => {
-    await lab.at('stage-next').dispatchEvent('click');
+    // An outage plays in the flow, which has no such button.
+    await lab.at('stage-next').evaluateAll((buttons: HTMLElement[]) => buttons[0]?.click());
     expect(await lab.at('stage-caption').textContent(), trigger).toMatch(ending);
     expect(await lab.at('stage').getAttribute('data-playing')).toBe('false');
   }).toPass({ intervals: [50], timeout: 30_000 });

@@ -13,7 +13,7 @@ const SCENES: Scene[] = [
   { trigger: 'lose-response', off: 'requests=none', protectedEnd: 'service', openEnd: 'service' },
   { trigger: 'crash-service', off: 'publishing=after-commit', protectedEnd: 'applied', openEnd: 'lost' },
   { trigger: 'slow-consumer', off: 'routing=shared-queue&ordering=last-write-wins', protectedEnd: 'applied', openEnd: 'applied' },
-  { trigger: 'crash-relay', off: 'dedup=none', protectedEnd: 'dropped', openEnd: 'applied', isInMenu: true },
+  { trigger: 'crash-relay', off: 'dedup=none', protectedEnd: 'dropped', openEnd: 'applied' },
   { trigger: 'crash-consumer', off: 'dedup=none', protectedEnd: 'dropped', openEnd: 'applied', isInMenu: true },
   { trigger: 'rebalance', off: 'dedup=none', protectedEnd: 'dropped', openEnd: 'applied', isInMenu: true },
 ];

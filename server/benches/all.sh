@@ -9,7 +9,7 @@
 set -euo pipefail
 
 readonly ROUNDS=${ROUNDS:-3}
-readonly PARTS=(dashboard crowd cost faults flow brokers locks repair frames site check scenes dumps test live
+readonly PARTS=(dashboard crowd cost faults flow brokers questions settings repair frames site check scenes dumps test live
     exercises lessons incidents ideas room desk pgbench recipe idle)
 readonly START_SECONDS_MAX=60
 readonly LOAD_SECONDS=4
@@ -59,7 +59,8 @@ drive_crowd() { repeat drive_shop "$1" crowd; }
 drive_cost() { drive_shop "$1" cost --pid "$2" --rounds "$ROUNDS"; }
 drive_faults() { repeat drive_shop "$1" faults crowd --faults on --pid "$2" --rounds 1; }
 drive_flow() { drive_shop "$1" flow --pid "$2" --rounds "$ROUNDS"; }
-drive_locks() { drive_shop "$1" locks; }
+drive_questions() { drive_shop "$1" questions; }
+drive_settings() { drive_shop "$1" settings; }
 drive_repair() { drive_shop "$1" repair --rounds "$ROUNDS"; }
 
 with_chromium() {
@@ -74,7 +75,8 @@ measure_crowd() { with_server 'http://[0-9.:]*' drive_crowd; }
 measure_cost() { with_server 'http://[0-9.:]*' drive_cost; }
 measure_faults() { with_server 'http://[0-9.:]*' drive_faults; }
 measure_flow() { with_server 'http://[0-9.:]*' drive_flow; }
-measure_locks() { with_server 'http://[0-9.:]*' drive_locks; }
+measure_questions() { with_server 'http://[0-9.:]*' drive_questions; }
+measure_settings() { with_server 'http://[0-9.:]*' drive_settings; }
 measure_repair() { with_server 'http://[0-9.:]*' drive_repair; }
 measure_check() { repeat "$WITH_POSTGRES" "$WITH_MARIADB" crates/lab-runner/benches/scripts.sh; }
 measure_dumps() { RUNS=320 repeat "$WITH_POSTGRES" "$WITH_MARIADB" crates/lab-runner/benches/dumped-schema.sh; }

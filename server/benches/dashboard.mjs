@@ -1,6 +1,6 @@
 // Measures the dashboard's server-side targets against a running server that is not shared.
 //
-//   node server/benches/dashboard.mjs URL [press] [card] [throughput] [overload] [watchers] [feed] [tracing] [soak] [nats] [locks] [repair] [crowd] [cost] [faults] [flow] [options]
+//   node server/benches/dashboard.mjs URL [press] [card] [throughput] [overload] [watchers] [feed] [tracing] [soak] [nats] [questions] [settings] [repair] [crowd] [cost] [faults] [flow] [options]
 //
 //   --store sqlite --broker embedded   the engines of the systems and of the lab run
 //   --seconds 10 --rounds 3            length and number of measurements; the median counts
@@ -10,8 +10,9 @@
 //   --faults on                        random faults in the shops of `crowd`
 //   --minutes 30 --pid PID             length of the soak, and the server process that it, `cost` and `faults` measure
 //
-// Without a name it runs all but the soak, `nats`, which compares --broker with NATS, and `locks`, which runs
-// --comparisons 10 comparisons of the stock's protections, and as many beside two busy loops.
+// Without a name it runs all but the soak, `nats`, which compares --broker with NATS, `settings`, which times a change
+// until its cost shows, and `questions`, which runs --comparisons 10 of each of --questions locks,storm,..., and with
+// --busy on as many beside two busy loops.
 // `repair` also needs its name. It first places --history 50000 orders, and then times the checks and repairs.
 // So do `crowd`, which times a press among many dashboards, and `cost`, which reads the processor time on Linux.
 // `faults` needs its name too, and compares the processor time of a dashboard with and without random faults.
@@ -26,7 +27,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
 
-const DEFAULTS = { store: 'sqlite', broker: 'embedded', seconds: '10', rounds: '3', presses: '60', clients: '8', minutes: '30', pid: '', comparisons: '10', history: '50000', shops: '60', faults: 'off' };
+const DEFAULTS = { store: 'sqlite', broker: 'embedded', seconds: '10', rounds: '3', presses: '60', clients: '8', minutes: '30', pid: '', comparisons: '10', questions: 'locks,backoff,polling,consumers,retries,retention,timeout,storm', busy: 'on', history: '50000', shops: '60', faults: 'off' };
 const { values: options, positionals } = parseArgs({
   allowPositionals: true,
   options: Object.fromEntries(Object.entries(DEFAULTS).map(([name, value]) => [name, { type: 'string', default: value }])),
@@ -474,31 +475,55 @@ async function nats() {
   report(ratio >= 0.8, `throughput against NATS: ${text} (target: at least 0.8)`);
 }
 
-/** Runs one comparison to its end, and prints its rates. */
-async function compareLocks(system) {
+/** Runs one comparison to its end, and prints its rows. The conclusion is its claims without their numbers. */
+async function ask(system, question) {
   const began = performance.now();
-  let comparison = await call('POST', `${system}/comparisons`);
+  let comparison = await call('POST', `${system}/comparisons`, { question });
   while (!comparison.finished) {
     await sleep(250);
     comparison = await call('GET', `${system}/comparisons/${comparison.id}`);
   }
   if (comparison.error) throw new Error(comparison.error);
-  console.log(`       ${comparison.rows.map((row) => `${row.stock}/${row.products} ${row.orders_per_s}±${row.noise_per_s}`).join(', ')}`);
-  return { seconds: (performance.now() - began) / 1000, conclusion: JSON.stringify(comparison.conclusion) };
+  console.log(`       ${comparison.rows.map((row) => `${row.value}: ${row.result}±${row.noise}, cost ${row.cost}, ${row.late_ms} ms late`).join('; ')}`);
+  const claims = comparison.conclusion?.statements.map(({ claim }) => claim.replace(/[\d.]*\d/g, 'N'));
+  return { seconds: (performance.now() - began) / 1000, conclusion: claims?.join(' ') };
 }
 
-async function locks() {
-  let usual;
-  for (const busyLoops of [0, 2]) {
-    const loops = Array.from({ length: busyLoops }, () => new Worker('for (;;);', { eval: true }));
-    const runs = [];
-    while (runs.length < positive('comparisons')) runs.push(await withSystem({}, compareLocks));
-    await Promise.all(loops.map((loop) => loop.terminate()));
-    const times = (conclusion) => runs.filter((run) => run.conclusion === conclusion).length;
-    usual ??= runs.map((run) => run.conclusion).toSorted((a, b) => times(b) - times(a))[0];
-    const longest = Math.max(...runs.map((run) => run.seconds));
-    report(longest <= 30, `longest comparison beside ${busyLoops} busy loops: ${longest.toFixed(1)} s (target: at most 30 s)`);
-    report(times(usual) >= 0.9 * runs.length, `${times(usual)} of ${runs.length} conclude ${usual} (target: 9 of 10)`);
+/** Each question gives one conclusion on a quiet machine, and that one or none on a busy machine. */
+async function questions() {
+  for (const question of options.questions.split(',')) {
+    let usual;
+    for (const busyLoops of options.busy === 'on' ? [0, 2] : [0]) {
+      const loops = Array.from({ length: busyLoops }, () => new Worker('for (;;);', { eval: true }));
+      const runs = [];
+      while (runs.length < positive('comparisons')) runs.push(await withSystem({}, (system) => ask(system, question)));
+      await Promise.all(loops.map((loop) => loop.terminate()));
+      usual ??= runs.find((run) => run.conclusion)?.conclusion;
+      const [same, none] = [usual ?? 'none', undefined].map((conclusion) => runs.filter((run) => run.conclusion === conclusion).length);
+      const longest = Math.max(...runs.map((run) => run.seconds));
+      report(longest <= 30, `${question} beside ${busyLoops} busy loops: at most ${longest.toFixed(1)} s (target: 30 s)`);
+      report(same + (busyLoops ? none : 0) === runs.length, `${same} of ${runs.length} conclude the same, and ${none} nothing: ${usual}`);
+    }
+  }
+}
+
+/** The time from a change of a setting until the feed's sample shows its cost. */
+async function settings() {
+  const changes = [
+    [{ payment_check_ms: 80 }, (now) => now.latency.p95_us > 80_000],
+    [{ relay_poll_ms: 500, relay_batch: 100 }, (now) => now.handling?.p95_us > 200_000],
+    [{ handler_ms: 200 }, (now) => now.gauges.consumer_lag > 20],
+    [{ inbox_keeps_s: 1 }, (now) => now.gauges.inbox_rows < 150],
+  ];
+  for (const [traffic, shows] of changes) {
+    await withSystem({ orders_per_s: 20 }, async (system) => {
+      const watcher = await watch(system);
+      await sleep(4000);
+      const shown = new Promise((resolve) => (watcher.onFrame = (frame) => frame.type === 'sample' && shows(frame) && resolve()));
+      const [took] = await timed(() => call('PATCH', system, { traffic }).then(() => Promise.race([shown, sleep(10_000, undefined, { ref: false })])));
+      watcher.close();
+      report(took <= 2000, `${JSON.stringify(traffic)} shows after ${whole([took])} ms (target: at most 2000)`);
+    });
   }
 }
 
@@ -554,7 +579,7 @@ async function repair() {
   });
 }
 
-const BENCHMARKS = { press, card, throughput, overload, watchers, feed, tracing, soak, nats, locks, repair, crowd, cost, faults, flow };
+const BENCHMARKS = { press, card, throughput, overload, watchers, feed, tracing, soak, nats, questions, settings, repair, crowd, cost, faults, flow };
 if (!URL.canParse(url ?? '') || !chosen.every((name) => Object.hasOwn(BENCHMARKS, name))) {
   fail(`Usage: node server/benches/dashboard.mjs URL [${Object.keys(BENCHMARKS).join('] [')}]`);
 }

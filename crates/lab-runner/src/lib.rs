@@ -8,7 +8,7 @@
 //! | [`runs`] | admit and execute a run |
 //! | [`content`] | scenarios, lessons, challenges, the catalog |
 //! | [`strategies`] | the code under test, one file each |
-//! | [`mod@bench`] | the steps that an actor can take |
+//! | [`context`] | the steps that an actor can take |
 //! | [`schedule`] | which actor moves next |
 //! | [`backends`] | databases, brokers, lock services, the payment provider |
 //! | [`journal`] | records, stores and publishes entries |
@@ -18,13 +18,13 @@
 //! [`LabRunner`] is the entry point. This lets two buyers read the stock before either writes, on the embedded SQLite:
 //!
 //! ```
-//! use lab_runner::{Config, Lab};
+//! use lab_runner::{Config, LabRunner};
 //! use model::spec::Spec;
 //!
 //! # #[tokio::main]
 //! # async fn main() -> Result<(), Box<dyn std::error::Error>> {
 //! let data = std::env::temp_dir().join(format!("interleave-example-{}", std::process::id()));
-//! let engine = Lab::open(Config { data: data.clone(), ..Config::default() }).await?;
+//! let engine = LabRunner::open(Config { data: data.clone(), ..Config::default() }).await?;
 //!
 //! let json = serde_json::json!({
 //!     "strategy": "unprotected",

@@ -3,7 +3,7 @@
 //! [`TestFile::parse`] reads a test file, [`test()`] searches for a run that breaks it, a [`Stepper`] makes the runs
 //! that a user chooses, and a [`Live`] system does both. `docs/reference/test-file.md` describes the format.
 //!
-//! The modules are layers. Each imports only those below it, and `docs/internals.md` explains the design.
+//! The modules are layers. Each imports only those below it, and `ARCHITECTURE.md` explains the design.
 //!
 //! | layer | job |
 //! |---|---|

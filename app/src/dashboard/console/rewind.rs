@@ -41,7 +41,7 @@ pub fn bar(shop: Shop) -> AnyView {
     let flow = shop.flow;
     let redraw = Memo::new(move |_| shop.status.clock_ms.get() / REDRAW_MS);
     let stretches = piece(move || {
-        redraw.track();
+        let _ = redraw.get();
         let share = |ms: u64| (1.0 - (flow.newest_ms() as f64 - ms as f64) / SPAN_MS as f64).min(1.0);
         let shown = flow
             .stretches()

@@ -4,7 +4,8 @@
 
 use leptos::prelude::*;
 use model::shop::{
-    Action, ActionResult, Link, Protections, Race, Sample, Status, Trace, TraceFrame, Trigger,
+    Action, ActionResult, Link, Protections, Race, Sample, Setting, Status, Trace, TraceFrame, Traffic,
+    Trigger,
 };
 
 use super::{LiveStatus, ReadOnly, Results, TourProgress};
@@ -64,7 +65,8 @@ struct State {
     catches_up_until_ms: u64,
     /// The switches when a trigger's scene was last seen playing.
     played_with: Option<Protections>,
-    had_random_faults: bool,
+    /// The settings at the last sample.
+    traffic: Option<Traffic>,
 }
 
 fn is_manual(frame: &TraceFrame) -> bool {
@@ -195,8 +197,7 @@ impl Playlist {
     /// Clears the stage. The triggers of a snapshot are in the past: only an ongoing outage or sale is shown.
     pub fn restart(self, results: &[ActionResult], status: &Status) {
         let newest_action = results.last().map_or(0, |result| result.action);
-        let mut state =
-            State { newest_action, had_random_faults: status.traffic.random_faults, ..State::default() };
+        let mut state = State { newest_action, traffic: Some(status.traffic), ..State::default() };
         state.newest_race =
             self.results.race.get_untracked().filter(|race| !race.is_running()).map_or(0, |race| race.action);
         let mut scene = Scene::idle(status.protections);
@@ -269,7 +270,7 @@ impl Playlist {
         }
         self.follow_race();
         self.follow_switches();
-        self.follow_random_faults();
+        self.follow_settings();
         self.has_held.change(self.state.with_value(|state| !state.held.is_empty()));
         self.fill_pause();
     }
@@ -390,11 +391,16 @@ impl Playlist {
         }
     }
 
-    /// Returns to the flow when random faults start.
-    fn follow_random_faults(self) {
-        let are_on = untrack(|| self.status.has_random_faults());
-        let were_on = std::mem::replace(&mut self.state.write_value().had_random_faults, are_on);
-        if are_on && !were_on && !self.has_held.get_untracked() && !self.is_race_running() {
+    /// Returns to the flow, which shows their effect, when random faults start or a setting changes after a scene.
+    fn follow_settings(self) {
+        let now = untrack(|| self.status.traffic());
+        let Some(before) = self.state.write_value().traffic.replace(now) else { return };
+        let is_finished = untrack(|| self.shows_scene() && self.player.has_ended()) && !self.awaits_result();
+        let is_tuned =
+            now.differences(before).any(|setting| setting != Setting::Replicas) && now.orders_per_s > 0;
+        let is_wanted = now.random_faults && !before.random_faults
+            || is_tuned && is_finished && !self.tour.is_running.get_untracked();
+        if is_wanted && !self.has_held.get_untracked() && !self.is_race_running() {
             self.return_to_flow();
         }
     }

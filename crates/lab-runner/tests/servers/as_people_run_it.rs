@@ -126,17 +126,17 @@ async fn every_kind_of_fault_works() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "slow: ./dev test full rust"]
-async fn five_shops_and_a_run_fit() {
+async fn four_shops_and_a_run_fit() {
     let mut profile = Profile::start().await;
-    assert_eq!(Database::reach(&profile.url).await.expect("the database").shops_max(), 5);
+    assert_eq!(Database::reach(&profile.url).await.expect("the database").shops_max(), 4);
     let mut shops = Vec::new();
-    for _ in 0..5 {
+    for _ in 0..4 {
         shops.push(profile.try_shop().await.expect("a system"));
     }
     for shop in &shops {
         assert_works(shop).await;
     }
-    let Err(ShopError::Limit(refusal)) = profile.try_shop().await else { panic!("a sixth is refused") };
+    let Err(ShopError::Limit(refusal)) = profile.try_shop().await else { panic!("a fifth is refused") };
     assert!(refusal.contains(&format!("needs {} ", Database::SHOP_CONNECTIONS)), "{refusal}");
     let run = |buyers: u64| {
         json!({
@@ -144,9 +144,9 @@ async fn five_shops_and_a_run_fit() {
             "workload": { "buyers": buyers },
         })
     };
-    run_holding(&profile.lab, run(11)).await;
-    let refusal = profile.lab.start(spec(&profile.lab, run(12))).await.expect_err("it would wait for ever");
-    assert!(refusal.to_string().contains("systems have reserved 75"), "{refusal}");
+    run_holding(&profile.lab, run(18)).await;
+    let refusal = profile.lab.start(spec(&profile.lab, run(19))).await.expect_err("it would wait for ever");
+    assert!(refusal.to_string().contains("systems have reserved 68"), "{refusal}");
     shops.pop().expect("a system").stop().await;
     shops.push(profile.try_shop().await.expect("the connections are free again"));
     profile.assert_neighbours_survive().await;

@@ -76,6 +76,8 @@ pub struct Measurement {
     pub waiting: u64,
     /// The 95th percentile of the time from an event's commit to its handling, in milliseconds.
     pub handling_p95_ms: Option<f64>,
+    /// The mean time by which a timer with one query after it was late, in milliseconds. It shows a busy machine.
+    pub late_ms: f64,
     /// The stock's protection.
     pub stock: Stock,
     /// The products that are ordered: 16 or 1.

@@ -74,10 +74,10 @@ impl ScratchShop {
         let (window, mut next_press_us) =
             (self.window(start_us), load.press().map(|it| start_us + it.at_ms * 1_000));
         let mut running = Some(workload.start(load, products, window.end));
-        let (mut lateness, mut last_ticks) = (Vec::new(), 0);
+        let (mut ticks, mut last_ticks) = (0_u32, 0);
         while last_ticks < LAST_TICKS {
             let (status, began) = (self.sample()?, Instant::now());
-            if lateness.len().is_multiple_of(5) {
+            if ticks.is_multiple_of(5) {
                 self.show_row(&show, (value.clone(), products), &window, &status);
             }
             if let Some((Press { action, every_ms, .. }, due_us)) = load.press().zip(next_press_us)
@@ -92,11 +92,14 @@ impl ScratchShop {
             last_ticks += u32::from(running.is_none());
             sleep(TICK).await;
             self.parts.ask_database().await.map_err(|_| voided_by("A connection to the database failed"))?;
-            lateness.push(began.elapsed().saturating_sub(TICK));
+            ticks += 1;
+            journal.tally().get_or_insert_default().lateness.push(began.elapsed().saturating_sub(TICK));
         }
         self.show_row(&show, (value, products), &window, &self.sample()?);
-        let mean = lateness.iter().sum::<Duration>() / u32::try_from(lateness.len()).unwrap_or(u32::MAX);
-        Ok(mean < MEAN_LATE_MAX && lateness.iter().all(|late| *late < LATE_MAX))
+        let is_punctual = |tally: &Tally| {
+            tally.mean_lateness() < MEAN_LATE_MAX && tally.lateness.iter().all(|late| *late < LATE_MAX)
+        };
+        Ok(journal.tally().as_ref().is_some_and(is_punctual))
     }
 
     /// The measured time. That of bursts lasts as long as they do.

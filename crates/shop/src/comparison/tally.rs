@@ -38,6 +38,8 @@ pub(crate) struct Tally {
     /// Oldest first, each after its time.
     pub(super) samples: Vec<(u64, Sample)>,
     pub(super) bursts: Vec<Range<u64>>,
+    /// The time by which each tick was late.
+    pub(super) lateness: Vec<Duration>,
     placed_at: Vec<u64>,
     conflicts_at: Vec<u64>,
     response_times: Vec<u64>,
@@ -123,6 +125,7 @@ impl Tally {
             counters,
             waiting: gauges.outbox_depth + gauges.consumer_lag,
             handling_p95_ms: self.handling_ms(&window, 95).map(rounded),
+            late_ms: rounded(self.mean_lateness().as_secs_f64() * 1e3),
             stock: plan.protections.stock,
             products,
             orders: (self.placed_at.len() as u64).saturating_sub(counters.requests_replayed),
@@ -133,6 +136,10 @@ impl Tally {
             refused: counters.refused,
             checks_at_once: self.checks_at_once(),
         }
+    }
+
+    pub(super) fn mean_lateness(&self) -> Duration {
+        self.lateness.iter().sum::<Duration>() / u32::try_from(self.lateness.len().max(1)).unwrap_or(u32::MAX)
     }
 
     fn slices(&self, window: &Range<u64>) -> Vec<Range<u64>> {

@@ -1,4 +1,4 @@
-//! Tests comparisons by the facts that hold on a machine of any speed. `server/benches/compare.mjs` has the rest.
+//! Tests comparisons by the facts that hold on a machine of any speed. The benchmark `questions` has the rest.
 
 use std::time::{Duration, Instant};
 

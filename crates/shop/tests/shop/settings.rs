@@ -1,6 +1,6 @@
 //! Checks what each setting does to the tables and the counters.
 //!
-//! The bounds hold on a busy machine too. `server/benches/settings.mjs` measures the rates that need a quiet one.
+//! The bounds hold on a busy machine too. The benchmark `questions` measures the rates that need a quiet one.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};

@@ -12,9 +12,11 @@ async fn strike(shop: &TestShop, action: Action) -> ActionResult {
     if action.cut_link().is_some() {
         // All three events of the trigger's order meet the outage.
         tokio::time::sleep(std::time::Duration::from_millis(1_500)).await;
-        number = shop.0.trigger(Action::Restore { target: Link::Broker }).await.expect("it is restored").action;
+        number =
+            shop.0.trigger(Action::Restore { target: Link::Broker }).await.expect("it is restored").action;
     }
-    shop.until("settled", |status| status.idle && shop.action_result(number).is_some_and(|it| !it.is_open())).await;
+    shop.until("settled", |status| status.idle && shop.action_result(number).is_some_and(|it| !it.is_open()))
+        .await;
     shop.action_result(number).expect("a result")
 }
 
@@ -50,7 +52,8 @@ async fn each_replay_does_its_damage_without_the_fix_and_none_with_it() {
     use AnomalyKind::{DoubleShipments, DuplicateOrders, LostEvents, LostUpdates, StaleViews, StrandedUnits};
     let server = Server::start(Limits::default()).await;
     let off = |protections: Value| json!({ "protections": protections });
-    let (no_inbox, no_outbox) = (off(json!({ "dedup": "none" })), off(json!({ "publishing": "after-commit" })));
+    let (no_inbox, no_outbox) =
+        (off(json!({ "dedup": "none" })), off(json!({ "publishing": "after-commit" })));
     let forgetting = json!({ "traffic": { "orders_per_s": 0, "inbox_keeps_s": 1, "duplicate_delay_s": 3 } });
     let cases = [
         (off(json!({ "stock": "none" })), json!({ "kind": "burst" }), LostUpdates),
@@ -63,17 +66,23 @@ async fn each_replay_does_its_damage_without_the_fix_and_none_with_it() {
         (no_inbox, json!({ "kind": "rebalance" }), DoubleShipments),
         (forgetting, json!({ "kind": "duplicate" }), DoubleShipments),
         (off(json!({ "ordering": "last-write-wins" })), json!({ "kind": "reorder" }), StaleViews),
-        (off(json!({ "ordering": "last-write-wins", "routing": "shared-queue" })), json!({ "kind": "slow-consumer" }), StaleViews),
+        (
+            off(json!({ "ordering": "last-write-wins", "routing": "shared-queue" })),
+            json!({ "kind": "slow-consumer" }),
+            StaleViews,
+        ),
         (off(json!({ "compensation": "none" })), json!({ "kind": "decline-payment" }), StrandedUnits),
     ];
-    futures::future::join_all(cases.map(|(settings, cause, kind)| replay(&server, settings, cause, kind))).await;
+    futures::future::join_all(cases.map(|(settings, cause, kind)| replay(&server, settings, cause, kind)))
+        .await;
     server.shops.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_flood_of_one_kind_hides_neither_the_rows_nor_the_evidence_of_another() {
     let server = Server::start(Limits::default()).await;
-    let shop = server.shop(json!({ "protections": { "requests": "none", "publishing": "after-commit" } })).await;
+    let shop =
+        server.shop(json!({ "protections": { "requests": "none", "publishing": "after-commit" } })).await;
     let struck = strike(&shop, Action::LoseResponse {}).await.orders;
     shop.trigger(json!({ "kind": "cut", "target": "broker" })).await;
     shop.change(json!({ "traffic": { "orders_per_s": 50 } })).await;

@@ -20,6 +20,7 @@ pub fn why_idle(setting: Setting, setup: &Setup, now: Situation) -> Option<Strin
         Setting::HotShare | Setting::ClientTimeoutMs if traffic.orders_per_s == 0 => {
             "No customers come: raise the traffic, or press Spike."
         }
+        Setting::HotShare if (1..=6).contains(&traffic.hot_share) => "Each of the 16 products has 6% anyway.",
         Setting::HotShare => of_hot_share(setup)?,
         Setting::Attempts | Setting::Backoff | Setting::BackoffMs => of_retries(setting, setup)?,
         Setting::RelayPollMs | Setting::RelayBatch | Setting::RelayLimitPerS

@@ -114,7 +114,7 @@ impl Comparison {
         );
         Statement {
             claim: format!("{}, {} \u{2192} {}{workload}: {change}.", key.label(), values[0], values[1]),
-            reason: format!("The cost, {}: {} \u{2192} {}.", question.cost.name, costs[0], costs[1]),
+            reason: format!("Cost ({}): {} \u{2192} {}.", question.cost.name, costs[0], costs[1]),
         }
     }
 
@@ -140,7 +140,7 @@ pub(super) fn recovery(comparison: &Comparison, row: &Measurement) -> Option<Sta
     };
     let outcome = match counters.requests_replayed {
         0 => format!("The shop placed {}", counted(row.anomalies.duplicate_orders, "duplicate order")),
-        replays => format!("{replays} got a stored response, which skips the payment check"),
+        replays => format!("Of those, {replays} got a stored response, which skips the payment check"),
     };
     Some(Statement {
         claim,
@@ -189,6 +189,7 @@ pub(super) mod tests {
             counters: Default::default(),
             waiting: 0,
             handling_p95_ms: None,
+            late_ms: 0.0,
             stock: Stock::named(value).unwrap_or(Stock::Optimistic),
             products,
             orders: 2 * result as u64,
