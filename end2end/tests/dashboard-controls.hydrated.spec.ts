@@ -139,6 +139,6 @@ test('the tour harms no background order, mixes no settings, and puts the traffi
   await expect.poll(async () => (await status(page)).traffic).toMatchObject({ orders_per_s: 20, automatic: true });
   // The outage loses the three events of each of its two orders.
   expect((await status(page)).anomalies).toMatchObject({ lost_updates: 1, double_shipments: 1, stale_views: 1, lost_events: 6 });
-  await expect(lab.at('integrity')).toHaveClass(/is-clean/);
+  await expect(lab.at('integrity').locator('.dash-integrity')).toHaveClass(/is-clean/);
   await expect(lab.at('curve-writes').locator('[data-kind="trigger"]')).toHaveText(['Tour']);
 });

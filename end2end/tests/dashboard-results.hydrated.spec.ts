@@ -48,7 +48,7 @@ test('three keys ship an order twice, fix it and repeat, within the first screen
   const on = await outcome(lab, 'on', 'intact');
   await expect(rowsOf(lab, 'on', 'shipments')).toHaveText([new RegExp(`order_id ${on.orders[0]}`)]);
   await expect(lab.at('protection-dedup')).toBeChecked();
-  await expect(lab.at('integrity')).toHaveClass(/is-clean/);
+  await expect(lab.at('integrity').locator('.dash-integrity')).toHaveClass(/is-clean/);
   await expect(lab.at('anomalies-double_shipments')).toHaveAttribute('data-count', '1');
   for (const testid of ['trigger-duplicate', 'protection-dedup', 'damage-duplicates', 'stage', 'result-next']) {
     await expect(lab.at(testid)).toBeInViewport({ ratio: 1 });

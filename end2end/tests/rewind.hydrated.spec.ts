@@ -1,0 +1,51 @@
+// Rewind: the flow shows a moment of the last minute, while the cards stay live.
+import { expect } from './lab.js';
+import { test, violations } from './shop.js';
+
+test.use({ viewport: { width: 1366, height: 650 }, contextOptions: { reducedMotion: 'reduce' } });
+
+test('the bar goes back to before a double shipment while the cards stay live, and a reset forgets the past', async ({ lab, page, shop }) => {
+  await shop.protect({ dedup: 'none' });
+  await shop.open();
+  const shipments = lab.at('live-flow').locator('[data-table="shipments"]');
+  await shop.trigger({ kind: 'duplicate' });
+  await lab.at('flow-back').click();
+  await expect(shipments).toContainText('2 parcels');
+  const wrong = page.locator('.live-stretches [data-kind="wrong"]');
+  await expect(wrong).toHaveCount(1);
+
+  await lab.at('rewind').fill('-60');
+  await expect(lab.at('stage-caption')).toContainText('The past');
+  await expect(shipments).toHaveText('shipments');
+  await expect(lab.at('damage-duplicates')).toHaveAttribute('data-count', '1');
+  await lab.at('rewind-live').click();
+  await expect(shipments).toContainText('2 parcels');
+  await expect(lab.at('rewind')).toHaveValue('0');
+
+  await lab.at('rewind').fill('-60');
+  await expect(lab.at('rewind-live')).toBeVisible();
+  await shop.trigger({ kind: 'reset' });
+  await expect(lab.at('rewind-live')).toHaveCount(0);
+  await expect(wrong).toHaveCount(0);
+});
+
+test('a line of the activity and a curve lead to their moment, and a gate of the past cannot be switched', async ({ lab, page, shop }) => {
+  await shop.open();
+  await lab.at('protection-publishing').click();
+  await expect(page.locator('.live-stretches [data-kind="switch"]')).toHaveCount(1);
+  await lab.at('activity').locator('[data-kind="switch"]').click();
+  await expect(lab.at('stage-caption')).toContainText('The past');
+  await lab.at('rewind-live').click();
+  await expect(lab.at('stage-caption')).not.toContainText('The past');
+
+  await lab.at('curve-outbox').locator('.dash-plot').click();
+  await expect(lab.at('stage-caption')).toContainText('The past');
+  await lab.at('rewind').fill('-60');
+  await lab.at('live-flow').locator('[data-gate="dedup"] span').click({ force: true });
+  expect(await violations(page)).toEqual([]);
+  // The page sends its commands in order, so the gate's would have arrived before this one.
+  await lab.at('protection-publishing').click();
+  await expect.poll(async () => (await shop.status()).protections).toMatchObject({ publishing: 'outbox', dedup: 'inbox' });
+  await page.keyboard.press('Escape');
+  await expect(lab.at('rewind-live')).toHaveCount(0);
+});
