@@ -15,6 +15,7 @@ mod session;
 mod setup;
 pub(crate) mod stage;
 mod state;
+mod stops;
 mod testids;
 pub mod text;
 

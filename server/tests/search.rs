@@ -142,7 +142,10 @@ fn search_finds_each_question_of_compare() {
         ("retry storm", "storm"),
     ]) {
         let found = found(query);
-        assert!(found[..3].contains(&format!("/dashboard?compare={name}")), "{query}: {found:#?}");
+        assert!(
+            found.iter().take(3).any(|path| *path == format!("/dashboard?compare={name}")),
+            "{query}: {found:#?}"
+        );
     }
 }
 

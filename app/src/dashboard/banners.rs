@@ -28,7 +28,7 @@ pub fn badge(connection: ShopConnection, status: LiveStatus, measurements: Measu
         Phase::Waiting => ("idle", "Waiting"),
         Phase::Reconnecting => ("bad", "Reconnecting"),
         Phase::Gone(_) => ("bad", "Stopped"),
-        Phase::Live if measurements.is_frozen.get() => ("idle", "Charts paused; the shop runs on"),
+        Phase::Live if measurements.is_frozen.get() => ("idle", "Frozen; the shop runs on"),
         Phase::Live
             if !status.cut_by_user().is_empty() || status.down.with(|down| !down.unreachable.is_empty()) =>
         {

@@ -97,6 +97,8 @@ impl Compare {
 
     pub fn dialog(self) -> AnyView {
         effect(move || {
+            // For a link, the dialog may be in the document only once the shop has started.
+            self.shop.connection.phase.track();
             if self.is_open.get() {
                 request_animation_frame(|| widgets::open(testids::COMPARE_DIALOG));
             }

@@ -11,7 +11,7 @@ mod offer;
 mod race;
 mod result;
 mod rewind;
-pub(super) mod sliders;
+mod sliders;
 mod stage;
 mod switches;
 mod tables;

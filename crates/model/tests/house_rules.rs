@@ -138,6 +138,7 @@ fn every_strategy_scenario_and_check_is_registered() {
             "meter",
             "shipments",
             "acting",
+            "setting_builder",
         ];
         for name in names_in(&folder).filter(|name| !shared.contains(&name.as_str())) {
             if !text.contains(&line.replace("{}", &name)) {

@@ -31,13 +31,13 @@ const DASHBOARD: [&str; 11] = [
     "console",
     "scene",
     "sale",
-    "dialogs",
+    "compare dialogs",
     "banners",
     "session",
     "state",
     "scene_link",
     "setup",
-    "cost_bars damage ideas",
+    "damage ideas stops",
     "stage text testids",
 ];
 

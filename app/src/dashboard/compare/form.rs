@@ -6,7 +6,7 @@ use model::shop::comparison::{Key, Plan, VALUES};
 
 use super::Compare;
 use super::draft::{Draft, STORES};
-use crate::dashboard::console::sliders;
+use crate::dashboard::stops;
 use crate::platform::reactive::{Each, Live, flag, piece, text};
 use crate::ui::widgets::{Button, Choice, choice};
 
@@ -136,7 +136,7 @@ fn keys(first: Option<&str>) -> Vec<Choice> {
 /// The positions of a protection, or the stops of a setting's slider.
 fn usual_values(key: Key) -> Vec<Value> {
     let Key::Setting(setting) = key else { return key.positions().into_iter().map(Key::parse).collect() };
-    let stops = sliders::positions(setting)
+    let stops = stops::positions(setting)
         .into_iter()
         .map(|(_, stop)| stop.map_or(Value::Null, |it| Key::parse(&setting.format(it))));
     stops.filter(|value| key.patch(value).is_ok()).collect()

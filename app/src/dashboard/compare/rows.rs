@@ -11,6 +11,7 @@ use model::shop::{Action, Patch, Traffic};
 use super::{Compare, report};
 use crate::dashboard::damage::note;
 use crate::dashboard::stage::triggers;
+use crate::dashboard::state::Phase;
 use crate::dashboard::testids;
 use crate::dashboard::text::COPIED;
 use crate::platform::clipboard;
@@ -18,6 +19,7 @@ use crate::platform::reactive::{Each, attribute, flag, piece, piece_when, text};
 use crate::ui::labels::capital;
 use crate::ui::widgets::{self, Button};
 
+const CUT_OFF: &str = "The connection to the server is lost. The page keeps trying.";
 /// The rate with which Watch stands in for clients that order without a break.
 const WATCHED_ORDERS_PER_S: u64 = 100;
 
@@ -44,6 +46,9 @@ pub fn show(compare: Compare) -> AnyView {
             <div class="compare-rows" class:is-paired=is_paired style=format!("--values:{}", plan.values.len())>{rows}</div>
         }
     });
+    let is_cut_off = Memo::new(move |_| {
+        compare.is_running() && compare.shop.connection.phase.get() == Phase::Reconnecting
+    });
     let method = move || {
         let draft = compare.draft.get();
         format!("{} {}", draft.plan.asks().advice, report::method(&draft.store))
@@ -52,7 +57,7 @@ pub fn show(compare: Compare) -> AnyView {
         <div class="compare-result" data-testid="comparison" data-finished=text(move || shown.with(|it| it.as_ref().is_some_and(|it| it.finished)).to_string())>
             {rows}
             <div class="compare-conclusion" role="status" aria-busy=text(move || compare.is_running().to_string()) data-testid="comparison-conclusion">
-                {piece(move || shown.with(|it| ending(it.as_ref())))}
+                {piece(move || if is_cut_off.get() { note("fault", CUT_OFF) } else { shown.with(|it| ending(it.as_ref())) })}
             </div>
             <p class="quiet">{text(method)}</p>
             {piece_when(has_rows, move || exports(compare, shown))}

@@ -5,7 +5,7 @@ use leptos::task::spawn_local;
 use model::shop::load::Throttle;
 use model::shop::{FlowRow, RowFilter, Trace};
 
-use super::{rewind, switches, verdict};
+use super::{rewind, stage, switches, verdict};
 use crate::client::shops;
 use crate::client::transport::Failure;
 use crate::dashboard::dialogs::{rows, why};
@@ -138,7 +138,10 @@ pub fn head(shop: Shop) -> AnyView {
             Some("The picture is paused, and the shop runs on. Press a mark to follow its order.")
         }
         Phase::Live => flow.with_shown(|around| {
-            around.outage.or(is_draining(around).then_some("The relay drains the outbox into the broker."))
+            around
+                .outage
+                .or_else(|| stage::overload(shop.measurements))
+                .or(is_draining(around).then_some("The relay drains the outbox into the broker."))
         }),
     });
     let has_only_old_rows = move || {

@@ -9,8 +9,8 @@ use crate::dashboard::scene::race::RaceControl;
 use crate::dashboard::stage::{self, Extras, Subject, Surroundings, TOOL, Zone, sentences};
 use crate::dashboard::state::history::History;
 use crate::dashboard::state::{LiveStatus, Measurements, Playlist, Shop};
-use crate::dashboard::testids;
 use crate::dashboard::text::protections;
+use crate::dashboard::{damage, testids};
 use crate::pictures::system_flow::Trouble;
 use crate::platform::browser;
 use crate::platform::reactive::{effect, flag, piece, piece_when, text};
@@ -18,6 +18,10 @@ use crate::ui::widgets::Button;
 
 const OUTRUN: &str =
     "Orders make events faster than the relay publishes them. Raise its batch or its speed limit.";
+const STORM: &str = "A retry storm: customers time out and send again faster than the shop serves them. \
+                     Let them wait longer, or lower the traffic.";
+/// A storm is judged over this long, in milliseconds.
+const STORM_MS: u64 = 3_000;
 const DRAINING: &str = "The relay is catching up.";
 
 /// The id of the element around the stage.
@@ -52,10 +56,13 @@ pub fn diagram(shop: Shop, control: RaceControl) -> AnyView {
         }
         note => note,
     });
-    // The flow's own sentence tells of an outage when the picture reaches it.
+    // The flow's own sentence tells of an overload, and of an outage when the picture reaches it.
     let is_told = flag(move || {
         let outage = shop.measurements.around.with(|around| around.outage);
-        shop.playlist.shows_flow() && note.with(|note| note == DRAINING || Some(note.as_str()) == outage)
+        shop.playlist.shows_flow()
+            && note.with(|note| {
+                [DRAINING, STORM, OUTRUN].contains(&note.as_str()) || Some(note.as_str()) == outage
+            })
     });
     let head_or_scene = piece(move || {
         let shows_scene = shop.playlist.shows_scene();
@@ -93,7 +100,16 @@ fn scene(shop: Shop) -> AnyView {
         tools: (tools(shop), piece_when(move || !playlist.has_held.get(), back)).into_any(),
     };
     let around = Memo::new(move |_| surroundings(status, measurements, playlist));
-    (stage::head(playlist.player, Some(extras)), stage::scene_picture(playlist.player, around)).into_any()
+    // A repair has no steps to draw, so its rows take the picture's place.
+    let repair = Memo::new(move |_| playlist.repair());
+    let is_repair = Memo::new(move |_| repair.with(Option::is_some));
+    let picture = piece(move || {
+        match is_repair.get() {
+        true => view! { <div class="dash-repaired after-panel" tabindex="0" role="group" aria-label="Repaired rows" data-testid="stage-repaired">{piece(move || repair.get().and_then(damage::outcome))}</div> }.into_any(),
+        false => untrack(|| stage::scene_picture(playlist.player, around)),
+    }
+    });
+    (stage::head(playlist.player, Some(extras)), picture).into_any()
 }
 
 /// Renders Replay and "Steps and SQL".
@@ -112,6 +128,15 @@ fn tools(shop: Shop) -> AnyView {
     .into_any()
 }
 
+/// Names the shop's overload, if it has one (tracked).
+pub fn overload(measurements: Measurements) -> Option<&'static str> {
+    measurements.with_history(|history, now_ms| {
+        let rate = |read| history.mean_rate(read, now_ms, STORM_MS);
+        let is_storm = rate(|all| all.timed_out) > 1.0 + 2.0 * rate(|all| all.answered_in_time);
+        is_storm.then_some(STORM).or_else(|| history.is_relay_outrun(now_ms).then_some(OUTRUN))
+    })
+}
+
 /// Returns the most important note about the flow, or an empty string. Screen readers announce it, so the
 /// frequent random outages get none.
 fn note(status: LiveStatus, measurements: Measurements, playlist: Playlist) -> String {
@@ -123,8 +148,8 @@ fn note(status: LiveStatus, measurements: Measurements, playlist: Playlist) -> S
         "The database is cut off, so orders fail. Restore it under More faults."
     } else if status.cut_by_user().contains(&Link::Broker) {
         measurements.around.with(|around| around.outage).unwrap_or_default()
-    } else if measurements.with_history(|history, now_ms| history.is_relay_outrun(now_ms)) {
-        OUTRUN
+    } else if let Some(overload) = overload(measurements) {
+        overload
     } else if !status.has_random_faults() && measurements.with_history(History::is_draining) {
         DRAINING
     } else if playlist.has_held.get() && playlist.player.with_shown(|shown| shown.subject != Subject::Manual)

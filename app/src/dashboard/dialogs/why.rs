@@ -121,6 +121,7 @@ fn explanation(shop: Shop, subject: WhySubject, evidence: Option<&Evidence>) -> 
     view! {
         <p>{integrity::anomaly_cause(kind)}" "{shortcut}</p>
         {wrong_rows::show(shop, kind, filters)}
+        {other_kinds(shop, kind)}
         {is_row_newer.then(|| note("quiet", ROW_IS_NEWER))}
         {evidence.and_then(|it| it.setting).map(|setting| blamed_setting(shop.status, shop.commands, setting))}
         {fixes.each()}
@@ -131,6 +132,25 @@ fn explanation(shop: Shop, subject: WhySubject, evidence: Option<&Evidence>) -> 
         {alternative}
     }
     .into_any()
+}
+
+/// Leads on to the other kinds of wrong rows, once this kind has none left.
+fn other_kinds(shop: Shop, kind: AnomalyKind) -> AnyView {
+    let open = move || shop.measurements.damage.get().open;
+    let others = Memo::new(move |_| {
+        Vec::from_iter(
+            AnomalyKind::ALL.iter().copied().filter(|it| open().of(kind) == 0 && open().of(*it) > 0),
+        )
+    });
+    let link = move |other| {
+        let label = text(move || cards::open_count(other, open().of(other)));
+        view! { " "{Button::changing("why-other", label).class("link-button").on_press(move || open_kind(shop, other))} }
+    };
+    let line = move || {
+        (!others.with(Vec::is_empty))
+            .then(|| view! { <p class="fault">"Still wrong:"{others.get().into_iter().map(link).each()}</p> })
+    };
+    piece(line).into_any()
 }
 
 /// One finding covers a product's lost updates and the oversale that they have caused.

@@ -121,9 +121,14 @@ impl Playlist {
 
     /// Whether the scene is that of a repair, from which no step leads on (tracked).
     pub fn shows_repair(self) -> bool {
-        let action = self.player.with_shown(|shown| shown.action);
+        self.repair().is_some()
+    }
+
+    /// The result of the repair whose scene this is (tracked).
+    pub fn repair(self) -> Option<ActionResult> {
+        let action = self.player.with_shown(|shown| shown.action)?;
         self.results.recent.with(|all| {
-            all.iter().any(|it| Some(it.action) == action && it.trigger.trigger() == Trigger::Repair)
+            all.iter().rfind(|it| it.action == action && it.trigger.trigger() == Trigger::Repair).cloned()
         })
     }
 

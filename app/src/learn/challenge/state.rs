@@ -301,10 +301,13 @@ impl Game {
         self.play(spec);
     }
 
-    /// Whether the player has selected another protection than the one that was played last (tracked).
+    /// Whether the player has selected another protection than that of the run on the screen (tracked).
     pub fn has_other_choice(self) -> bool {
         let (chosen, tried) = (self.chosen.get(), self.tried.get());
-        self.is_given() && (chosen.strategy != tried.strategy || chosen.workload != tried.workload)
+        // After Replay, the earlier run is shown until the new one arrives.
+        let shown = self.latest.with(|board| board.spec.as_ref().map(|spec| spec.strategy.clone()));
+        self.is_given()
+            && (chosen.strategy != shown.unwrap_or(tried.strategy) || chosen.workload != tried.workload)
     }
 
     /// Whether the challenge fixes the interleaving.

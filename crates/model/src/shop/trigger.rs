@@ -200,10 +200,11 @@ impl Trigger {
 }
 
 impl Protection {
-    /// The lesson on this protection: that of the first trigger that needs no setting, and lists this protection first.
+    /// The lesson on this protection: that of the first trigger that needs no other switch or engine, and lists this protection first.
     pub fn lesson(self, all: Protections) -> Option<&'static str> {
         let triggers = Trigger::ALL.iter().map(|trigger| trigger.description());
-        let mut plain = triggers.filter(|trigger| trigger.needs.is_empty());
+        let mut plain = triggers
+            .filter(|trigger| trigger.needs.iter().all(|need| Setting::named(need.setting).is_some()));
         (plain.find(|trigger| trigger.protections.first() == Some(&self))?.lesson)(all)
     }
 }

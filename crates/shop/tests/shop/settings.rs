@@ -190,7 +190,8 @@ pub(crate) async fn consumers_beyond_the_partitions_get_nothing(on: &str) {
         set(&shop, json!({ "handler_ms": 0, "orders_per_s": 0 })).await;
         let end = shop.audited().await.sample;
         let handlers = column(&shop.rows("inbox").await, "handled_by");
-        let handlers: BTreeSet<String> = handlers.into_iter().take(100).collect();
+        let own_rows = usize::try_from(end.counters.handled - before).expect("a small number");
+        let handlers: BTreeSet<String> = handlers.into_iter().take(own_rows).collect();
         assert_eq!(handlers, (1..=busy).map(|number| format!("consumer-{number}")).collect());
         assert_eq!((end.anomalies.total(), end.gauges.dead_letters), (0, 0));
     }

@@ -53,11 +53,11 @@ pub fn show(shop: Shop, kind: AnomalyKind, filters: Vec<RowFilter>) -> AnyView {
         Some(Err(failure)) => note("fault", &failure.detail),
         Some(Ok(tables)) => {
             let ending = match tables.iter().any(|(_, rows)| !rows.wrong.is_empty()) {
-                false => Some(note("after-good", "No row here is wrong now.")),
+                false => Some(note("after-good", "No row here has this anomaly now.")),
                 true => tables
                     .iter()
                     .any(|(_, rows)| rows.page.next.is_some())
-                    .then(|| note("quiet", "These are the newest. Find, below, has all.")),
+                    .then(|| note("quiet", "These are the newest. The query at the end finds all.")),
             };
             view! { {tables.iter().map(table).each()}{ending} }.into_any()
         }

@@ -29,7 +29,7 @@ pub const REPAIR: TriggerView = TriggerView {
     // The orders' traces show the old damage, and no statement of the repair.
     script: |_| Script {
         drawn_max: 0,
-        ..Script::new(Tone::Plain.says("Repair", "A repair runs on the shop's tables."))
+        ..Script::new(Tone::Plain.says("Repair", "A repair changes only the rows that are wrong."))
     },
 };
 

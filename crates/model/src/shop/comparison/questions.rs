@@ -236,7 +236,7 @@ pub static QUESTIONS: [Question; 8] = [
         load: Load::Traffic { ms: 5_000, warm_up_ms: 1_000, press: None },
         measure: Measure::new("the median from commit to consumer", " ms", 15.0, Source::HandlingMs),
         cost: Measure::new("the relay's queries", "/s", 0.0, Source::Rate(|now| now.counters.relay_queries)),
-        advice: "An event waits for half the interval on average, and one in twenty waits for nearly all of it.",
+        advice: "An event waits for half the interval on average, and one in twenty for nearly all of it. Then it waits for the events before it in its batch.",
         explain: conclusion::backlog,
     },
     Question {
