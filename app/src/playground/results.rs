@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use check_report::{ERROR_INVARIANT, Report, SERIAL_INVARIANT, Verdict};
+use check_report::{ERROR_INVARIANT, Report, SERIAL_INVARIANT, Verdict, is_serial};
 use leptos::prelude::*;
 
 use super::shown::Shown;
@@ -106,6 +106,10 @@ pub fn of_report(shown: &Shown) -> Banner {
     let Report { runs, server, broken_runs, verdict, .. } = report;
     let error = report.error_example.as_ref().map(|example| can_fail(&example.headline()));
     let (kind, title, summary) = match (verdict, &report.unfinished) {
+        // The search prefers a serial counterexample. One without choices ran without the scheduler.
+        (Verdict::Broken, _) if !report.choices.is_empty() && is_serial(&report.counterexample) => {
+            ("broken", "Broken in a serial order", broken(*broken_runs, *runs, server))
+        }
         (Verdict::Broken, _) => ("broken", "Race found", broken(*broken_runs, *runs, server)),
         (Verdict::Holds, _) if error.is_some() => ("holds", HOLDS_WITH_ERROR, holds(*runs, server)),
         (Verdict::Holds, _) => ("holds", labels::HOLDS, holds(*runs, server)),

@@ -15,5 +15,5 @@ pub use database::Database;
 pub use explained::{ErrorExample, Explanation, InvariantValue, Played, Unfinished};
 pub use report::{
     ERROR_INVARIANT, Ending, ErrorCount, Interleaving, InvariantResult, Progress, Report, SERIAL_INVARIANT,
-    ScriptError, SerialOrders, Step, StepError, Table, Verdict, is_folded,
+    ScriptError, SerialOrders, Step, StepError, Table, Verdict, is_folded, is_serial,
 };

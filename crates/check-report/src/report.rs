@@ -160,6 +160,12 @@ pub fn is_folded(steps: &[Step], index: usize) -> bool {
         && steps.iter().all(|step| step.resumed_after != Some(index - 1))
 }
 
+/// Whether each session made all its steps before the next began.
+pub fn is_serial(steps: &[Step]) -> bool {
+    let mut ended = std::collections::HashSet::new();
+    steps.chunk_by(|one, next| one.session == next.session).all(|own| ended.insert(&own[0].session))
+}
+
 /// The error of a step.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepError {

@@ -125,6 +125,30 @@ async fn a_deadlock_is_not_blamed_for_what_breaks_without_it() {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
+async fn a_refused_update_is_the_cause_and_not_the_read_before_it() {
+    let sessions = LOST_UPDATE.replace("x2", "x2\nbegin isolation level serializable;");
+    let script =
+        format!("{sessions}commit;\n-- @invariant both\nselect sum(n) = 2 from t;\n-- @database postgres");
+    let report = check(&script).await.report;
+    let cause = report.explanation.unwrap().cause.unwrap();
+    assert_eq!(cause.kind, Some(CauseKind::SerializationFailure));
+    assert!(cause.steps.iter().all(|step| report.counterexample[*step].error.is_some()), "{cause:?}");
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
+async fn a_serial_counterexample_is_preferred_to_a_shorter_race() {
+    let log = "\\if :n > 0\ninsert into log values (1);\n\\endif\n";
+    let is_serial = async |invariant: &str| {
+        let script = format!("{LOST_UPDATE}{log}-- @invariant rule\nselect {invariant} from t");
+        check_report::is_serial(&check(&script).await.report.counterexample)
+    };
+    assert!(is_serial("sum(n) = 0").await);
+    assert!(!is_serial("sum(n) = 2").await);
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn an_error_that_is_retried_is_no_example() {
     let checked =
         check(&DEADLOCK.replace("session a", "session a retry 2").replace("session b", "session b retry 2"))

@@ -190,7 +190,7 @@ impl Run<'_> {
         let has_commit = is_folded(self.steps, index + 1);
         let last = index + usize::from(has_commit);
         let previous = self.steps[..index].iter().rfind(|earlier| earlier.session == step.session);
-        let tag = if previous.map_or(1, |previous| previous.attempt) == step.attempt {
+        let tag = if step.attempt <= 1 || previous.is_some_and(|previous| previous.attempt == step.attempt) {
             step.implicit.then(|| "implicit".to_owned())
         } else {
             Some(attempt_text(step.attempt))

@@ -115,7 +115,7 @@ fn cells<'a>(steps: &'a [Step], marked: &[usize]) -> Vec<Cell<'a>> {
     for (index, step) in steps.iter().enumerate() {
         let mut paragraphs = Vec::new();
         let previous = steps[..index].iter().rfind(|earlier| earlier.session == step.session);
-        if previous.map_or(1, |previous| previous.attempt) != step.attempt {
+        if step.attempt > 1 && previous.is_none_or(|previous| previous.attempt != step.attempt) {
             paragraphs.push(format!("(attempt {})", step.attempt));
         }
         let sql = clip_to(&one_line(&step.sql), STATEMENT_CHARACTERS_MAX);

@@ -5,7 +5,7 @@
 //! the violation is gone; and if the violation stays when only the steps after the read are put off.
 
 use super::activity::target;
-use super::errors::DEADLOCKS;
+use super::errors::{DEADLOCKS, SERIALIZATION_FAILURES};
 use super::observed::{Finished, Uncaught, statement_of};
 use crate::failure::Place;
 use crate::harness::Harness;
@@ -30,11 +30,25 @@ pub(super) struct Suspect {
     is_direct: bool,
 }
 
-/// A deadlock that ended a session. It is the cause if [`without_deadlock`] has no violation.
-pub(super) fn deadlock(harness: &Harness<'_>, run: &Finished) -> Option<Cause> {
-    let is_deadlock = |uncaught: &&Uncaught| DEADLOCKS.contains(&uncaught.error.code.as_str());
-    let uncaught = run.uncaught.iter().find(is_deadlock).filter(|_| !run.choices.is_empty())?;
-    deadlock_at(harness, run, uncaught.step?)
+fn is_abort(uncaught: &&Uncaught) -> bool {
+    [DEADLOCKS, SERIALIZATION_FAILURES].concat().contains(&uncaught.error.code.as_str())
+}
+
+/// A deadlock or a serialization failure that ended a session. It is the cause if [`without_abort`] has no violation.
+pub(super) fn abort(harness: &Harness<'_>, run: &Finished) -> Option<Cause> {
+    let uncaught = run.uncaught.iter().find(is_abort).filter(|_| !run.choices.is_empty())?;
+    let (index, code) = (uncaught.step?, uncaught.error.code.as_str());
+    if DEADLOCKS.contains(&code) {
+        return deadlock_at(harness, run, index);
+    }
+    let (step, name) = (&run.steps[index], &run.steps[index].session);
+    let write = statement_of(harness.script, step).filter(|statement| statement.kind == Kind::Write);
+    let ending = if step.attempt > 1 { "had no attempt left" } else { "did not retry" };
+    let sentence = format!(
+        "{name}'s {} was refused with a serialization failure ({code}), and {name} {ending}.",
+        write.map_or("transaction", noun)
+    );
+    Some(Cause::new(sentence, vec![index]).with_kind(CauseKind::SerializationFailure))
 }
 
 /// The deadlock whose victim was this step.
@@ -57,9 +71,9 @@ pub(crate) fn deadlock_at(harness: &Harness<'_>, run: &Finished, index: usize) -
     })
 }
 
-/// Runs the interleaving again with the sessions that a deadlock ended put off until the others have ended.
-pub(crate) async fn without_deadlock(harness: &mut Harness<'_>, run: &Finished) -> Result<Finished, Failure> {
-    let victims = run.uncaught.iter().filter(|uncaught| DEADLOCKS.contains(&uncaught.error.code.as_str()));
+/// Runs the interleaving again with the aborted sessions put off until the others have ended.
+pub(crate) async fn without_abort(harness: &mut Harness<'_>, run: &Finished) -> Result<Finished, Failure> {
+    let victims = run.uncaught.iter().filter(is_abort);
     let victims: Vec<usize> = victims.map(|uncaught| uncaught.session).collect();
     let mut again = Run::begin(harness, Mode::Scheduled).await?;
     for session in

@@ -12,6 +12,8 @@ use crate::syntax::Parts;
 
 /// The codes of a deadlock, on PostgreSQL and on MySQL.
 pub(crate) const DEADLOCKS: [&str; 2] = ["40P01", "1213"];
+/// The codes of a serialization failure, on PostgreSQL and on MariaDB.
+pub(crate) const SERIALIZATION_FAILURES: [&str; 2] = ["40001", "1020"];
 /// A database raises these only if transactions overlap.
 const CONFLICTS: [&str; 4] = ["40001", "1020", "SQLITE_BUSY", "55P03"];
 

@@ -151,10 +151,10 @@ impl Judge {
         if let Some((index, _)) = run.deadlock().filter(|_| self.fails_on_deadlock) {
             return Ok(cause::deadlock_at(harness, run, index));
         }
-        if let Some(deadlock) = cause::deadlock(harness, run) {
-            let again = cause::without_deadlock(harness, run).await?;
+        if let Some(abort) = cause::abort(harness, run) {
+            let again = cause::without_abort(harness, run).await?;
             if is_fixed(&self.judge_last(harness, again).await?) {
-                return Ok(Some(deadlock));
+                return Ok(Some(abort));
             }
         }
         for suspect in cause::suspects(harness, run) {

@@ -103,11 +103,13 @@ impl Finished {
         session_of(self.choices[step])
     }
 
-    /// Smaller is easier to read: one that can be replayed, then few steps, then few context switches, then the usual victims.
-    pub(crate) fn length(&self) -> (bool, usize, usize, bool) {
+    /// Smaller is easier to read: one that can be replayed, then one that needs no race, then few steps, then few context
+    /// switches, then the usual victims.
+    pub(crate) fn length(&self) -> (bool, bool, usize, usize, bool) {
         let switches = self.steps.windows(2).filter(|pair| pair[0].session != pair[1].session).count();
         (
             self.choices.is_empty(),
+            !check_report::is_serial(&self.steps),
             self.steps.len(),
             switches,
             self.choices.iter().any(|choice| session_of(*choice) != *choice),
