@@ -197,7 +197,10 @@ fn files_may_be_utf16_with_crlf() {
 
 #[test]
 fn init_guesses_the_commands_and_never_overwrites() {
-    let folder = Folder::with(&[("package.json", r#"{"scripts": {"migrate": "knex migrate:latest"}}"#)]);
+    let folder = Folder::with(&[(
+        "package.json",
+        r#"{"scripts": {"start": "node a.js", "migrate": "knex migrate:latest"}}"#,
+    )]);
     assert_eq!(folder.run("test --init").code, Some(0));
     let text = folder.read("interleave.toml");
     assert!(

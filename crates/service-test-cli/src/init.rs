@@ -45,6 +45,9 @@ use self::worker::Worker;
 use crate::{Project, folder_of};
 
 const TEMPLATE: &str = include_str!("init/template.toml");
+/// Stands where no file shows a command. It says so, and fails, if a test runs it.
+const COMMAND_GAP: &str = "echo TODO: write the command that starts this program; false";
+const NO_COMMAND: &str = "No file shows the command that starts this program; replace the TODO.";
 const COPIES: &str = "\n# copies = 2";
 const EXAMPLE_BUILD: &str =
     "# build = \"make\"                       # runs once, before everything else; only it may download";
@@ -141,15 +144,11 @@ fn system_summary(system: &System) -> String {
 }
 
 fn template_summary(project: Option<&Project>) -> String {
-    let guess = match project {
-        Some(project) => {
-            format!(
-                "The command `{}` is a guess from {}.",
-                project.in_folder(&start_command(project)),
-                project.marker
-            )
+    let guess = match project.and_then(|project| Some((project, start_command(project)?))) {
+        Some((project, command)) => {
+            format!("The command `{}` is a guess from {}.", project.in_folder(&command), project.marker)
         }
-        None => "It needs the command that starts your service.".to_owned(),
+        None => NO_COMMAND.to_owned(),
     };
     let migration = project.and_then(Project::migrate_command).map(|command| {
         format!("\nThe migration `{command}` is commented out: check which database it changes, and then enable it.")
@@ -166,10 +165,8 @@ fn template_summary(project: Option<&Project>) -> String {
 }
 
 fn text(name: &str, folder: &Path, project: Option<&Project>) -> String {
-    let start = project.map_or_else(
-        || "./start-my-service --port {{port}}".to_owned(),
-        |project| project.in_folder(&start_command(project)),
-    );
+    let start = project.and_then(|project| Some(project.in_folder(&start_command(project)?)));
+    let start = start.unwrap_or_else(|| COMMAND_GAP.to_owned());
     let build = project.and_then(build_command);
     let build =
         build.map_or(EXAMPLE_BUILD.to_owned(), |command| format!("build = {}", render::string(&command)));
@@ -198,8 +195,8 @@ fn text(name: &str, folder: &Path, project: Option<&Project>) -> String {
 }
 
 /// The command that starts the service, from the project's folder.
-fn start_command(project: &Project) -> String {
-    without_watcher(project.start, &Package::of(&project.folder))
+fn start_command(project: &Project) -> Option<String> {
+    Some(without_watcher(&project.start_command()?, &Package::of(&project.folder)))
 }
 
 /// The command that prepares the service, and the worker and the migration that stand in comments.
@@ -207,7 +204,7 @@ fn build_command(project: &Project) -> Option<String> {
     let package = Package::of(&project.folder);
     let worker = Worker::of(&project.folder).map(|worker| without_watcher(&worker.command, &package));
     let commands =
-        Vec::from_iter([start_command(project)].into_iter().chain(worker).chain(project.migrate_command()));
+        Vec::from_iter(start_command(project).into_iter().chain(worker).chain(project.migrate_command()));
     Some(project.in_folder(&commands::build_for(&commands, &package)?))
 }
 
@@ -285,6 +282,18 @@ mod tests {
         for start in ["[[message]]", "[[worker]]", "faults = ", "extends = "] {
             assert!(whole.lines().any(|line| line.starts_with(start)), "{start}");
         }
+    }
+
+    #[test]
+    fn a_command_that_no_file_shows_is_a_marked_gap() {
+        let folder = tempfile::tempdir().unwrap();
+        let drafted = |file: &str| {
+            fs::write(folder.path().join(file), "").unwrap();
+            draft(&folder.path().join("a.toml"), folder.path(), "a.toml", ComposeFiles::Ignored).unwrap()
+        };
+        let gap = drafted("pyproject.toml");
+        assert!(gap.text.contains(COMMAND_GAP) && gap.summary.contains(NO_COMMAND), "{}", gap.text);
+        assert!(drafted("main.py").text.contains("uvicorn main:app"));
     }
 
     #[test]

@@ -9,6 +9,8 @@ const MANIFEST_BYTES_MAX: usize = 1024 * 1024;
 const LEVELS_MAX: usize = 3;
 const UVICORN: &str = "uvicorn main:app --port {{port}}";
 const FLASK: &str = "flask run --no-reload --port {{port}}";
+const NPM: &str = "npm start";
+const GO: &str = "go run .";
 const GRADLE: &str = "SERVER_PORT={{port}} java -jar build/libs/app.jar";
 
 /// A file that marks a project, and the command that starts such a project. A web framework's project often has a
@@ -19,10 +21,10 @@ const KINDS: [(&str, &str); 13] = [
     ("config.ru", "bundle exec rackup --port {{port}}"),
     ("artisan", "php artisan serve --no-reload --port {{port}}"),
     ("mix.exs", "mix phx.server"),
-    ("package.json", "npm start"),
+    ("package.json", NPM),
     ("pyproject.toml", UVICORN),
     ("requirements.txt", UVICORN),
-    ("go.mod", "go run ."),
+    ("go.mod", GO),
     ("Cargo.toml", "cargo run"),
     ("pom.xml", "SERVER_PORT={{port}} java -jar target/*.jar"),
     ("build.gradle", GRADLE),
@@ -70,7 +72,7 @@ pub struct Project {
     /// The file that it was recognised by.
     pub(crate) marker: &'static str,
     /// The command that starts the service, from the project's folder.
-    pub(crate) start: &'static str,
+    start: &'static str,
     /// How many folders it is above the test file's.
     levels: usize,
 }
@@ -92,9 +94,25 @@ impl Project {
         })
     }
 
-    /// The command that starts the service, from the test file's folder.
-    pub(crate) fn start_command(&self) -> String {
-        self.in_folder(self.start)
+    /// The command that starts the service, from the project's folder. None if the project lacks what it would run.
+    pub(crate) fn start_command(&self) -> Option<String> {
+        let read = |name: &str| text::file::read(&self.folder.join(name), MANIFEST_BYTES_MAX).ok();
+        let has = |names: &[&str]| names.iter().any(|name| self.folder.join(name).exists());
+        let is_found = match self.start {
+            UVICORN => {
+                let has_app = |module: &&str| read(&format!("{}.py", module.replace('.', "/"))).is_some();
+                let module = ["main", "app.main", "src.main"].into_iter().find(has_app)?;
+                return Some(UVICORN.replace("main", module));
+            }
+            FLASK => has(&["app.py", "wsgi.py", "app/__init__.py", ".flaskenv"]),
+            NPM => {
+                let manifest: Value = serde_json::from_str(&read(self.marker)?).ok()?;
+                manifest["scripts"]["start"].is_string() || has(&["server.js"])
+            }
+            GO => has(&["main.go"]),
+            _ => true,
+        };
+        is_found.then(|| self.start.to_owned())
     }
 
     /// The command that creates the tables, from the test file's folder.

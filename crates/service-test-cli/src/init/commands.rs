@@ -6,7 +6,7 @@ use super::container::Container;
 use super::downloads;
 use super::files::{self, in_folder, pattern, quoted, relative};
 use super::package::Package;
-use super::programs::{Program, Toolchain, go_build, project_in};
+use super::programs::{Program, Toolchain, go_build, project_in, stem};
 use super::watchers::without_watcher;
 
 /// Where programs in Go are built to, from the test file's folder.
@@ -76,7 +76,14 @@ fn go(program: &Program<'_>, from: &Path) -> Commands {
     let tags = program.container.and_then(go_build).and_then(|build| build.tags);
     let tags = tags.map(|tags| format!(" -tags {}", quoted(&tags))).unwrap_or_default();
     let last = steps.last().filter(|step| !pattern!(r"^(go|air|dlv|reflex|CompileDaemon)\b").is_match(step));
-    let arguments = last.and_then(|step| step.find(' ').map(|at| &step[at..])).unwrap_or_default();
+    // The command of an image that is built elsewhere follows an entry point, unless it names the program.
+    let is_unknown = program.container.is_some_and(|own| own.build.is_none() && own.entrypoint.is_none());
+    let is_program = |word: &str| {
+        !is_unknown || !word.starts_with('-') && (word.contains('/') || stem(word) == stem(&program.name))
+    };
+    let words = last.into_iter().flat_map(|step| step.split(' ')).enumerate();
+    let arguments = words.filter(|(index, word)| *index > 0 || !is_program(word));
+    let arguments = &String::from_iter(arguments.map(|(_, word)| format!(" {word}")));
     Commands {
         build: Some(in_folder(from, module, &format!("go build{tags} -o {binary} {package}"))),
         migrate: None,
@@ -103,7 +110,7 @@ fn script(program: &Program<'_>, serves_http: bool, from: &Path) -> Commands {
         (Some(last), Some(project)) if project.marker != "Cargo.toml" => {
             Some(for_test(&without_watcher(last, &package), program.port(), serves_http))
         }
-        (_, Some(project)) => Some(without_watcher(&project.start_command(), &package)),
+        (_, Some(project)) => project.start_command().map(|command| without_watcher(&command, &package)),
     };
     let build = build_for(&Vec::from_iter(start.iter().chain(&migrate).cloned()), &package);
     let here = |command: String| in_folder(from, folder, &command);

@@ -88,10 +88,8 @@ pub(super) fn plan(
         env.extend(switches.map(|(_, name)| ((*name).to_owned(), "false".to_owned())));
     }
     let command = start.unwrap_or_else(|| {
-        notes.push(
-            "The project's files do not show how it starts without its container; change the command.".into(),
-        );
-        "./start-my-service".into()
+        notes.push(super::NO_COMMAND.into());
+        super::COMMAND_GAP.into()
     });
     let hidden =
         Vec::from_iter(env.iter().filter(|(_, value)| env::is_hidden(value)).map(|(name, _)| &**name));
@@ -163,8 +161,7 @@ fn ports(program: &Program<'_>, settings: &Env, addresses: &Env, serves_http: bo
         };
         let is_port = pattern!(r"(?i)(PORT|ADDR|ADDRESS|LISTEN|BIND)$").is_match(name);
         let is_own = own.as_deref() == Some(&parts[2]) && is_port;
-        let is_second = is_port
-            && pattern!(r"(?i)METRICS|PROMETHEUS|MANAGEMENT|PPROF|HEALTH|ADMIN|DEBUG|PROBE").is_match(name);
+        let is_second = is_port && programs::is_side_port(name);
         let port = match serves_http {
             true if is_own => "{{port}}",
             false if is_own || programs::is_http_port(name) => "0",

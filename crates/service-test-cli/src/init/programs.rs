@@ -145,10 +145,22 @@ impl<'a> Program<'a> {
         let named = settings.iter().filter(|(name, _)| is_http_port(name));
         let named =
             Vec::from_iter(named.filter_map(|(_, value)| value.rsplit(':').next()?.parse::<u16>().ok()));
-        let declared =
+        let mut declared =
             self.container.map_or_else(Vec::new, |own| [&own.ports[..], &own.built.ports].concat());
-        let both = declared.iter().find(|port| named.contains(port));
-        both.or(declared.first()).or(named.first()).copied().or_else(|| self.port_in_code())
+        let sides = settings.iter().filter(|(name, _)| is_side_port(name));
+        let sides =
+            Vec::from_iter(sides.filter_map(|(_, value)| value.rsplit(':').next()?.parse::<u16>().ok()));
+        declared.retain(|port| named.contains(port) || !sides.contains(port));
+        let (in_code, command) =
+            (self.port_in_code(), self.container.map(Container::words).unwrap_or_default());
+        let is_in_command = |port: &&u16| {
+            command.iter().flat_map(|word| word.split([' ', ':', '='])).any(|part| part.parse() == Ok(**port))
+        };
+        let confirmed = declared.iter().find(|port| named.contains(port) || in_code == Some(**port));
+        // Of several ports, nothing says that the first is the one for requests.
+        let only = declared.first().filter(|first| declared.iter().all(|port| port == *first));
+        let found = confirmed.or(declared.iter().find(is_in_command)).or(only);
+        found.or(named.first()).copied().or(in_code)
     }
 
     fn port_in_code(&self) -> Option<u16> {
@@ -204,7 +216,33 @@ pub(super) fn is_http_port(name: &str) -> bool {
         r"(?i)^(\w+_)?(HTTP|SERVER|APP|API|WEB|REST|LISTEN|BIND|SERVICE)_(PORT|ADDR|ADDRESS)$|^(PORT|ADDR)$"
     )
     .is_match(name)
-        && !pattern!(r"(?i)MANAGEMENT|METRICS|GRPC").is_match(name)
+        && !pattern!(r"(?i)MANAGEMENT|METRICS|PROMETHEUS|GRPC").is_match(name)
+}
+
+/// Whether a variable is for a port beside that of the requests, as for metrics.
+pub(super) fn is_side_port(name: &str) -> bool {
+    pattern!(r"(?i)METRICS|PROMETHEUS|MANAGEMENT|PPROF|HEALTH|ADMIN|DEBUG|PROBE").is_match(name)
+}
+
+/// Gives a container the project's folder if its image is built elsewhere, and its command runs a file of the project.
+pub(super) fn mount_project(root: &Path, container: &mut Container) {
+    let line = container.words().join(" ");
+    let is_own_code = |word: &str| {
+        let module = word.split(':').next().unwrap_or_default().replace('.', "/");
+        let paths = [word.to_owned(), format!("{module}.py"), format!("{module}/__main__.py")];
+        let is_source = |path: PathBuf| path.starts_with(root) && path.is_file() && files::is_source(&path);
+        paths
+            .iter()
+            .any(|path| is_source(files::join(root, path)) || is_source(files::join(&root.join("src"), path)))
+    };
+    let is_foreign =
+        container.build.is_none() && container.kind() == Kind::Other && container.local(".").is_none();
+    // A plain word such as `server` is rather a subcommand.
+    let is_name = |word: &&str| word.contains(['.', ':']) || line.contains(&format!("-m {word}"));
+    if is_foreign && line.split_whitespace().filter(is_name).any(is_own_code) {
+        let workdir = container.workdir.get_or_insert_with(|| "/app".into());
+        container.mounts.push((root.to_owned(), workdir.as_str().into()));
+    }
 }
 
 /// The defaults in code such as `getenv("NAME", "value")`, `env.NAME || "value"` and the tags of Go.

@@ -153,7 +153,7 @@ fn process(process: &Process, is_guarded: bool) -> String {
     lines.push(format!("database = {}", process.database.as_deref().map_or_else(|| "false".into(), string)));
     if let Some(port) = process.fixed_port {
         let remark = if is_guarded { "the test moves it to a free one" } else { "it must be free" };
-        lines.push(format!("port = {port}  # the one in its code; {remark}"));
+        lines.push(format!("port = {port}  # from the project's files; {remark}"));
         if !is_guarded && process.serves_http {
             lines.push(
                 "processes = 1  # for replicas, have it listen on PORT, and remove these two keys".into(),

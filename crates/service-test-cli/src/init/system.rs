@@ -117,6 +117,7 @@ pub(super) struct Capture {
 /// None if the compose file only has the servers of one HTTP service, for which the plain template says more.
 pub(super) fn plan(compose: &Compose, from: &Path, is_guarded: bool) -> Result<Option<System>, Problem> {
     let mut containers = compose.containers()?;
+    containers.iter_mut().for_each(|container| programs::mount_project(&compose.root, container));
     let profile = choose_profile(&mut containers);
     containers
         .iter()
@@ -155,6 +156,12 @@ pub(super) fn plan(compose: &Compose, from: &Path, is_guarded: bool) -> Result<O
     planner.add_databases(&mut system);
     planner.add_programs(&mut system);
     system.double_relays();
+    if system.databases.is_empty() && network.postgres_servers().next().is_some() {
+        system.notes.push(
+            "No file shows which programs use PostgreSQL; remove `database = false` from those that do."
+                .into(),
+        );
+    }
     // The guard leads a migration to the test's database, wherever it takes its address from.
     system.databases.iter_mut().for_each(|store| store.is_doubtful &= !is_guarded);
     planner.add_tables(&mut system);
@@ -165,10 +172,12 @@ pub(super) fn plan(compose: &Compose, from: &Path, is_guarded: bool) -> Result<O
     Ok((!system.processes.is_empty()).then_some(system))
 }
 
-/// If no program would start, switches on the profile that builds the most, and returns its name.
+/// If no program would start, switches on the profile with the most of them, and returns its name.
 fn choose_profile(containers: &mut [Container]) -> Option<String> {
     let programs = Vec::from_iter(
-        containers.iter().filter(|container| container.build.is_some() && container.kind() == Kind::Other),
+        containers
+            .iter()
+            .filter(|own| (own.build.is_some() || own.local(".").is_some()) && own.kind() == Kind::Other),
     );
     if programs.iter().any(|program| !program.is_off) {
         return None;

@@ -1,4 +1,4 @@
-//! Finds what a project uses and a test cannot schedule: MongoDB, MySQL, and gRPC as a way in.
+//! Finds what a project uses and a test cannot schedule: MongoDB, MySQL, other brokers, and gRPC as a way in.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -25,6 +25,28 @@ enum Unsupported {
     Mongo,
     MySql,
     Grpc,
+    Broker(&'static str),
+}
+
+/// Brokers without a stand-in, each with the words that name its images and its clients.
+const BROKERS: [(&str, &[&str]); 8] = [
+    ("NATS", &["nats"]),
+    ("Pulsar", &["pulsar"]),
+    ("ActiveMQ", &["activemq", "starter-artemis"]),
+    ("MQTT", &["mqtt", "mosquitto", "emqx", "hivemq", "vernemq"]),
+    ("NSQ", &["nsq"]),
+    ("RocketMQ", &["rocketmq"]),
+    ("Google Pub/Sub", &["gcloud-pubsub", "cloud-pubsub", "cloud/pubsub", "go/pubsub", "pubsub-emulator"]),
+    ("Azure Service Bus", &["servicebus", "service-bus"]),
+];
+
+fn broker_in(name: &str) -> Option<Unsupported> {
+    let words = |text: &str| {
+        format!(" {} ", text.to_lowercase().replace(|letter: char| !letter.is_alphanumeric(), " "))
+    };
+    let name = words(name);
+    let found = BROKERS.iter().find(|(_, names)| names.iter().any(|known| name.contains(&words(known))));
+    found.map(|(broker, _)| Unsupported::Broker(broker))
 }
 
 /// A sentence for each, with the first place that shows it, as seen from `from`.
@@ -34,6 +56,7 @@ pub(super) fn notices(root: &Path, containers: &[Container], from: &Path) -> Vec
         let what = match container.kind() {
             Kind::Mongo => Unsupported::Mongo,
             Kind::MySql => Unsupported::MySql,
+            Kind::Other if let Some(broker) = broker_in(&container.image_name()) => broker,
             _ => continue,
         };
         found.entry(what).or_insert_with(|| container.place.clone());
@@ -54,6 +77,11 @@ pub(super) fn notices(root: &Path, containers: &[Container], from: &Path) -> Vec
         let store = match what {
             Unsupported::Mongo => "MongoDB",
             Unsupported::MySql => "MySQL",
+            Unsupported::Broker(name) => {
+                return format!(
+                    "{name} is not supported ({place}): a test follows only Kafka, RabbitMQ, SQS and Redis."
+                );
+            }
             Unsupported::Grpc => {
                 return format!(
                     "gRPC is not supported ({place}): a test sends only HTTP requests and messages."
@@ -88,7 +116,10 @@ fn client_in(line: &str) -> Option<Unsupported> {
         r#"(?i)"(mysql|mariadb)"\s*:|\b(mysql2|mysqlclient|pymysql|aiomysql|mysql-connector|mariadb-java-client|jdbc-mysql|driver/mysql)\b"#
     );
     let all = [(mongo, Unsupported::Mongo), (mysql, Unsupported::MySql)];
-    all.into_iter().find(|(client, _)| client.is_match(line)).map(|(_, what)| what)
+    all.into_iter()
+        .find(|(client, _)| client.is_match(line))
+        .map(|(_, what)| what)
+        .or_else(|| broker_in(line))
 }
 
 pub(super) fn starts_grpc_server(code: &str) -> Option<usize> {

@@ -620,6 +620,7 @@ fn flask_is_not_started_with_uvicorn() {
     let system = init(&[
         ("compose.yml", "services: { api: { build: ., ports: [80] } }"),
         ("requirements.txt", "Flask==3"),
+        ("app.py", ""),
     ]);
     assert!(system.process("api").command.starts_with("flask run"));
 }
@@ -656,4 +657,40 @@ fn a_project_without_an_http_server_gets_only_workers() {
         ]);
         assert!(try_init(&files).unwrap().is_none());
     }
+}
+
+#[test]
+fn the_command_of_an_image_that_is_built_elsewhere_is_kept() {
+    let compose = "services:\n  bus: { image: 'nats:2' }\n  shop: { image: a/shop, command: COMMAND }";
+    for (command, end) in
+        [("--config a", "shop --config a"), ("serve", "shop serve"), ("/bin/shop a", "shop a")]
+    {
+        let compose = compose.replace("COMMAND", command);
+        let system = init(&[("compose.yaml", &compose), ("shop/go.mod", ""), ("shop/main.go", GO_MAIN)]);
+        system.assert_has(&[&format!(".interleave/{end}\""), "NATS is not supported (compose.yaml, line 2)"]);
+    }
+    let compose = compose.replace("COMMAND", "python -m shop.server, profiles: [all]");
+    let system = init(&[("compose.yaml", &compose), ("pyproject.toml", ""), ("shop/server.py", "")]);
+    assert_eq!(system.process("shop").command, "python3 -m shop.server");
+}
+
+#[test]
+fn a_published_port_is_not_taken_for_that_of_the_requests() {
+    let with_code = |ports: &str, code: &str| {
+        let compose = format!("services:\n  shop: {{ build: ., command: python app.py, ports: {ports} }}");
+        init(&[
+            ("compose.yaml", &compose),
+            ("Dockerfile", "FROM a\nCOPY . ."),
+            ("requirements.txt", ""),
+            ("app.py", code),
+        ])
+    };
+    let metrics = with_code("['9393:9393']", "env.get('PORT', 3000), env.get('EXPORTER_METRICS_PORT', 9393)");
+    assert_eq!(
+        (metrics.env("shop", "PORT"), metrics.env("shop", "EXPORTER_METRICS_PORT")),
+        ("{{port}}", "0")
+    );
+    let unknown = with_code("['5678:5678', '8000:8000']", "");
+    assert_eq!(unknown.process("shop").fixed_port, None);
+    unknown.assert_has(&["add the key port"]);
 }
