@@ -158,6 +158,10 @@ impl Connection {
         matches!(self.state, State::Held(..) | State::Applied(..)).then_some(self.steps)
     }
 
+    pub(crate) fn held_drafts(&self) -> &[Draft] {
+        if let State::Held(Command::Publish(drafts), ..) = &self.state { drafts } else { &[] }
+    }
+
     pub(crate) fn held(&self, model: &Model) -> Option<BrokerStep> {
         match &self.state {
             State::Held(command, ..) => Some(model.describe(command)),

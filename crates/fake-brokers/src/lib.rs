@@ -162,6 +162,17 @@ impl Broker {
         self.connections.get(&id)?.held(&self.model)
     }
 
+    /// In how many ways the held publish can spread its Kafka records without a key over partitions.
+    pub fn spreads(&self, id: ConnectionId) -> usize {
+        let drafts = self.connections.get(&id).map_or(&[][..], Connection::held_drafts);
+        self.model.logs.spreads(drafts).unwrap_or(1)
+    }
+
+    /// Chooses one of those ways for the next publish. The default is 0.
+    pub fn choose_spread(&mut self, spread: usize) {
+        self.model.logs.next_spread = spread;
+    }
+
     /// Lets the held step take effect. The client is not told until [`Self::answer`].
     pub fn apply(&mut self, id: ConnectionId) {
         self.with(id, Connection::apply);

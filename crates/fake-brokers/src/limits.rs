@@ -20,6 +20,8 @@ pub(crate) const MESSAGES_BYTES_MAX: usize = 64 * 1024 * 1024;
 pub(crate) const DECLARATIONS_MAX: usize = 1_000;
 /// Partitions of one topic.
 pub const PARTITIONS_MAX: usize = 256;
+/// The most ways in which one publish may spread its records without a key over partitions.
+pub(crate) const SPREADS_MAX: usize = 32;
 /// Exchanges and dead-letter queues through which one message is routed.
 pub(crate) const HOPS_MAX: usize = 16;
 /// Deadlines at which one advance of the time stops.

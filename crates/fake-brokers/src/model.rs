@@ -150,6 +150,9 @@ impl Model {
         let destinations = BTreeSet::from_iter(drafts.iter().map(|draft| draft.address.destination()));
         let subject = Vec::from_iter(destinations).join(", ");
         let places = |draft: &Draft| match &draft.address {
+            Address::Topic { name, .. } if draft.key.is_none() => {
+                self.logs.partitions_of(name).map(|(id, _)| id.to_string()).collect()
+            }
             Address::Topic { .. } => vec![self.logs.partition_for(draft).to_string()],
             address => self.queues_for(address).iter().map(QueueId::to_string).collect(),
         };
@@ -176,7 +179,8 @@ impl Model {
                     MESSAGES_BYTES_MAX >> 20
                 ));
             }
-            Command::Publish(drafts) => {
+            Command::Publish(mut drafts) => {
+                self.logs.spread(&mut drafts);
                 for draft in drafts {
                     let placement = self.publish(draft.clone());
                     self.published.push(Published { number: placement.number, message: draft });

@@ -203,14 +203,7 @@ pub fn coverage(tested: &Tested) -> Vec<String> {
     match (tested.report.verdict, &tested.report.unfinished) {
         (Verdict::Holds, _) => vec![format!("{PREEMPTION} --preemptions raises the bound.")],
         (Verdict::Undecided, Some(unfinished)) if tested.is_confirmed => {
-            // With a doubt, the smaller bound would be undecided too.
-            let acceptable = unfinished
-                .preemptions_covered
-                .filter(|covered| tested.report.doubts.is_empty() && *covered < tested.bound.preemptions);
-            let advice = acceptable.map(|count| {
-                format!("To accept that bound, put `preemptions = {count}` at the top of the file.")
-            });
-            unfinished.coverage().into_iter().chain(advice).collect()
+            unfinished.coverage().into_iter().collect()
         }
         (Verdict::Undecided, Some(unfinished)) => {
             vec![format!("The test is incomplete, because {}.", unfinished.reason.trim_end_matches('.'))]

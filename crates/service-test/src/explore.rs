@@ -301,13 +301,21 @@ impl<'w> Explorer<'w> {
             return result;
         };
         self.replace_attempt(Attempt::default());
-        self.attempt.doubts.add(obstacle);
-        if let Some(record) = self.evaluator.runner.unacknowledged_run.take() {
+        if let Some(record) = self.evaluator.runner.unfinished_run.take() {
             self.budget.count_run();
-            let mut finding =
-                Finding::new(Judged::by_invariants(record), Violation::default(), self.budget.runs());
+            self.attempt.doubts.extend(record.stall().cloned());
+            // The rounds of a loop have repeated its violation.
+            let is_repeatable = record.round().is_some();
+            let violation = confirmation::rested_violation(&self.evaluator, &record, &[], None);
+            let violation = Violation { is_repeatable, ..violation };
+            let mut finding = Finding::new(Judged::by_invariants(record), violation, self.budget.runs());
             finding.cause = poison_message(&finding.evidence(None));
             self.attempt.keep(finding);
+        }
+        if self.attempt.findings.has_main() {
+            (self.attempt.doubts, self.attempt.is_over) = (Doubts::default(), true);
+        } else {
+            self.attempt.doubts.add(obstacle);
         }
         Ok(())
     }
@@ -402,13 +410,17 @@ impl<'w> Explorer<'w> {
             }
             let Some(search) = &mut self.attempt.search else { break };
             search.record(plan, outcome);
+            if self.attempt.observations.has_endless_retries() {
+                // Each further run that meets this loop would take as long.
+                search.stop(schedule_search::Reason::Stalled(String::new()));
+            }
             progress(self.budget.progress(search.pending()));
             self.name_slowest_wait();
             self.serve_requests().await?;
         }
-        // Skip stress runs after an unconfirmed serial violation, which they would only reproduce.
-        let is_in_doubt =
-            self.attempt.findings.shown().is_some_and(|finding| finding.judged.record.is_serial());
+        // Skip stress runs after a loop or an unconfirmed serial violation, which they would only reproduce.
+        let is_in_doubt = self.attempt.observations.has_endless_retries()
+            || self.attempt.findings.shown().is_some_and(|finding| finding.judged.record.is_serial());
         let has_finding = self.attempt.findings.confirmed().is_some();
         if !has_finding && self.attempt.has_diverged() {
             self.evaluator.runner.await_suspected_metrics().await?;

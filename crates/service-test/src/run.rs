@@ -35,6 +35,7 @@ mod delays;
 mod deliveries;
 mod doubts;
 mod ending;
+mod endless;
 mod faults;
 #[cfg(test)]
 mod fixture;
@@ -52,7 +53,6 @@ mod probes;
 mod reapers;
 pub(crate) mod record;
 mod recovery;
-mod repeated_calls;
 mod repeated_jobs;
 mod rest;
 mod retries;
@@ -78,6 +78,7 @@ use deadlocks::Deadlocks;
 use delays::Delay;
 use deliveries::Deliveries;
 pub(crate) use ending::Reading;
+use endless::LoopWatch;
 use fake_brokers::Broker;
 use inbox::Inbox;
 use keys::KeyLeases;
@@ -87,7 +88,6 @@ use moves::Moves;
 use outages::Downtime;
 pub(crate) use outages::OutageTrial;
 use record::Record;
-use repeated_calls::RepeatedCalls;
 use retries::Loops;
 use schedule_search::Offer;
 use sql_check::Failure;
@@ -139,8 +139,8 @@ pub(crate) struct Runner<'w> {
     pub horizon: Horizon,
     /// Timestamp columns that simulated time must not shift, because they are data and not deadlines.
     pub fixed_columns: BTreeSet<TableColumn>,
-    /// The first serial run, if it ended the test because a consumer did not acknowledge its message.
-    pub unacknowledged_run: Option<Record>,
+    /// The first serial run, if it ended the test because it looped, or left a message unacknowledged.
+    pub unfinished_run: Option<Record>,
 }
 
 /// Per-run overrides of the behaviour that the test file specifies.
@@ -189,7 +189,7 @@ pub(crate) struct Run<'r> {
     keys: KeyLeases,
     downtime: Option<Downtime>,
     backoff: Backoff,
-    repeated_calls: RepeatedCalls,
+    loop_watch: Option<LoopWatch>,
     /// The actor that moved last, ignoring forced moves such as receiving a response.
     last: Option<ActorId>,
     /// The deadline to advance to if the currently offered [`Action::PassTime`] is chosen.
@@ -208,7 +208,7 @@ impl<'w> Runner<'w> {
             horizon,
             timing: Timing::default(),
             fixed_columns: BTreeSet::new(),
-            unacknowledged_run: None,
+            unfinished_run: None,
         }
     }
 
@@ -261,7 +261,7 @@ impl<'w> Runner<'w> {
             keys: KeyLeases::default(),
             downtime: None,
             backoff: Backoff::default(),
-            repeated_calls: RepeatedCalls::default(),
+            loop_watch: None,
             last: None,
             offered_deadline: None,
             times_until_work: Vec::new(),
@@ -308,12 +308,14 @@ impl<'r> Run<'r> {
         self.state.set_place(actor, None);
         self.backoff.before(&mut self.state, &choice).await?;
         let action = self.downtime.as_mut().map_or(choice.action, |down| down.apply_to(&self.state, &choice));
-        let endless_call = self.repeated_calls.check(&self.state, actor, action);
+        if choice.spread > 0 {
+            self.state.testbed.brokers.change(|broker| broker.choose_spread(choice.spread));
+        }
         self.act(actor, action).await?;
         self.collect(cause).await?;
         self.backoff.after(&choice);
         self.restart_crashed().await?;
-        if let Some(stall) = endless_call {
+        if let Some(stall) = LoopWatch::check(&mut self.loop_watch, &self.state, &choice, action) {
             self.state.stall(actor, stall);
         } else if self.state.record.steps().len() >= STEPS_MAX {
             self.state.stall(actor, Stall::TooManySteps);
@@ -507,7 +509,7 @@ impl<'r> Run<'r> {
             };
             let doubt = reason.at(self.state.line_of(worker));
             self.state.record.add_doubts([doubt.clone()]);
-            self.state.record.add_excuses([doubt]);
+            self.state.record.note_endless(worker, doubt);
         }
         if self.workers.have_work_in_sight() {
             self.state.record.note_work_in_sight();

@@ -69,6 +69,11 @@ pub(crate) trait Channel {
         self.fail(error)
     }
 
+    /// In how many ways the held publish can spread its records over partitions.
+    fn spreads(&self) -> usize {
+        1
+    }
+
     /// The broker protocol that this connection speaks. `None` if it does not lead to a broker.
     fn protocol(&self) -> Option<fake_brokers::Protocol> {
         None

@@ -26,6 +26,11 @@ class Fix:
 FIXES = {name: Fix(**fix) for name, fix in INVENTORY["fixes"].items()}
 
 
+def advice(summary: Table) -> str:
+    """The printed fix, without the cost of a call under its lock."""
+    return str(summary["fix"]).split(" Cost: ")[0]
+
+
 def at_level(level: str, file: Table) -> Table:
     """The same test, whose scripted processes have this default level, and retry after error 40001."""
 
@@ -45,7 +50,7 @@ class FixCase(ScriptedCase):
     def assert_gets(self, name: str, broken: Table) -> Table:
         """The file must be broken, and get the registry's entry of this name. Returns the report's summary."""
         summary: Table = self.assert_broken(QUICK | broken, *LONG_SEARCH, invariant=None)["summary"]
-        self.assertEqual(Fix(summary["fix"], summary["recipe"], summary["scene"]), FIXES[name], json.dumps(summary))
+        self.assertEqual(Fix(advice(summary), summary["recipe"], summary["scene"]), FIXES[name], json.dumps(summary))
         return summary
 
     def assert_fixes(self, name: str, broken: Table, followed: Table, *other_ways: Table) -> Table:

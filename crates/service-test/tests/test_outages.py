@@ -176,7 +176,7 @@ class Calls(ScriptedCase):
         self.assertIn("repeat the call", self.assert_broken(file | OUTAGE)["summary"]["fix"])
 
     @full_tier
-    def test_call_that_is_retried_for_ever_is_named(self) -> None:
+    def test_call_that_is_retried_for_ever_is_broken(self) -> None:
         client = one(attempt(FOR_EVER, sleep(0.2), checked_call()))
         file = scripted(client, invariant=CALLED_ONCE, stub=[{"path": "/events", "status": 503}])
-        self.assert_refused(file, "still repeated the call `POST /events`")
+        self.assertIn("one round of a loop", self.assert_broken(file)["summary"]["cause"])

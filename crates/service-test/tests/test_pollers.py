@@ -81,8 +81,8 @@ class Sweepers(ScriptedCase):
         self.assert_holds(swept(ROLLS_BACK, "0", **race), *LONG_SEARCH)
 
     @full_tier
-    def test_sweeper_that_nothing_frees_is_refused(self) -> None:
-        self.assert_refused(swept(ROLLS_BACK, "61 minutes", one("select 1")), "sweeper", "40 jobs")
+    def test_sweeper_that_nothing_frees_is_undecided(self) -> None:
+        self.assert_undecided(swept(ROLLS_BACK, "61 minutes", one("select 1")), "sweeper", "40 jobs")
 
     @full_tier
     def test_claim_that_is_rolled_back_is_not_taken_for_an_idle_poll(self) -> None:

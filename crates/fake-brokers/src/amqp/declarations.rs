@@ -108,7 +108,7 @@ fn settings_of(declare: &queue::Declare, wire: &mut Wire<'_>) -> Result<Settings
         if !is_celery_control(declare.queue.as_str()) {
             let queue = &declare.queue;
             wire.model.doubt(format!(
-                "the argument {name} of the queue {queue} had no effect; remove it for the test"
+                "the argument {name} of the queue {queue} is not supported, so no run shows its effect"
             ));
         }
     }

@@ -8,7 +8,7 @@ use std::fmt;
 use std::rc::Rc;
 
 use super::groups::{Group, Member};
-use crate::limits::{DECLARATIONS_MAX, PARTITIONS_MAX};
+use crate::limits::{DECLARATIONS_MAX, PARTITIONS_MAX, SPREADS_MAX};
 use crate::message::Message;
 use crate::{Address, Draft, Process, Spared};
 
@@ -56,6 +56,8 @@ pub(crate) struct Logs {
     /// In this run a takeover calls the rebalance listeners, although they are not known to matter.
     pub rebalances_at_takeovers: bool,
     pub has_news: bool,
+    /// Which of its [`Self::spreads`] the next publish takes.
+    pub next_spread: usize,
     /// For a topic's first key, its second and so on: whether any run has given it a partition without other keys.
     separated_keys: BTreeMap<(String, usize), bool>,
 }
@@ -125,6 +127,43 @@ impl Logs {
         PartitionId { topic, index: choice % partitions.len().max(1) }
     }
 
+    /// The partitions that each record of a publish may take in place of its client's, the emptiest first. A client
+    /// picks that of a record without a key by chance. Empty partitions are alike, so only a few of them are listed.
+    fn options(&self, drafts: &[Draft]) -> Vec<Vec<usize>> {
+        let keyless = drafts.iter().filter(|draft| draft.key.is_none()).count();
+        let of = |draft: &Draft| match &draft.address {
+            Address::Topic { name, partition: Some(_) } if draft.key.is_none() => {
+                let mut all =
+                    Vec::from_iter(self.partitions_of(name).map(|(id, log)| (log.records.len(), id.index)));
+                all.sort_unstable();
+                let empty = all.iter().take_while(|(records, _)| *records == 0).count();
+                all.drain(empty.min(keyless + 1)..empty);
+                all.into_iter().map(|(_, index)| index).collect()
+            }
+            _ => Vec::new(),
+        };
+        drafts.iter().map(of).collect()
+    }
+
+    /// In how many ways a publish can place its records. None if the ways are too many, or no run has begun.
+    pub(crate) fn spreads(&self, drafts: &[Draft]) -> Option<usize> {
+        let is_read = |(_, draft): &(Vec<usize>, &Draft)| self.is_consumed(draft.address.destination());
+        let mut options = self.options(drafts).into_iter().zip(drafts).filter(is_read);
+        let count = options.try_fold(1_usize, |count, (own, _)| count.checked_mul(own.len().max(1)));
+        count.filter(|count| *count <= SPREADS_MAX && self.is_running)
+    }
+
+    /// Places the records without a key. The digits of `next_spread` choose their partitions.
+    pub(crate) fn spread(&mut self, drafts: &mut [Draft]) {
+        let (mut spread, is_chosen) = (std::mem::take(&mut self.next_spread), self.spreads(drafts).is_some());
+        for (turn, (options, draft)) in self.options(drafts).into_iter().zip(drafts).enumerate() {
+            if let (Address::Topic { name, partition }, count @ 1..) = (&mut draft.address, options.len()) {
+                *partition = is_chosen.then(|| options[(spread + turn) % count]);
+                spread /= if self.is_consumed(name) { count } else { 1 };
+            }
+        }
+    }
+
     /// Returns the record's offset.
     pub(crate) fn append(&mut self, message: Rc<Message>) -> i64 {
         let id = self.partition_for(&message.draft);
@@ -156,15 +195,18 @@ impl Logs {
         let more = (4 * self.partitions_of(name).count() + 1).min(PARTITIONS_MAX);
         Some(format!(
             "two keys shared a partition of {name} in every run, so their records were never reordered; give it a \
-             [[topic]] with partitions = {more}, or with 1 if your code keeps those keys together"
+             [[topic]] with partitions = {more}"
         ))
     }
 
-    /// A client spreads records without a key by chance, so no run tries every way in which they can be ordered.
+    /// Records without a key take turns if the search cannot choose their partitions, so no run tries their other orders.
     pub(crate) fn placement_doubt(&self) -> Option<String> {
         let is_in_doubt = |(name, partitions): &(&String, &Vec<Partition>)| {
             let records = || partitions.iter().flat_map(|partition| &partition.records);
-            let is_spread = |record: &Rc<Message>| record.draft.key.is_none() && record.draft.name.is_none();
+            let is_spread = |record: &Rc<Message>| {
+                let Draft { address, key, name, .. } = &record.draft;
+                key.is_none() && name.is_none() && matches!(address, Address::Topic { partition: None, .. })
+            };
             partitions.len() > 1
                 && self.is_consumed(name)
                 && records().count() > 1
@@ -173,7 +215,7 @@ impl Logs {
         self.topics.iter().find(is_in_doubt).map(|(name, _)| {
             format!(
                 "a producer sent a record without a key to the topic {name}, so chance decides its partition and its \
-                 order; give it a key, or give the topic one partition"
+                 order; give it a key"
             )
         })
     }
@@ -187,8 +229,7 @@ impl Logs {
         };
         let name = self.compacted.iter().filter(|name| self.is_consumed(name)).find(repeats_a_key)?;
         Some(format!(
-            "the topic {name} is compacted, so a slow consumer may miss the earlier records of a key, which no run tries; \
-             remove cleanup.policy for the test"
+            "the topic {name} is compacted, so a slow consumer may miss the earlier records of a key, which no run tries"
         ))
     }
 
@@ -227,6 +268,7 @@ impl Logs {
             partition.reached = partition.base;
         }
         self.restore_groups();
+        self.next_spread = 0;
         self.is_running = false;
     }
 

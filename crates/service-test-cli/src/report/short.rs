@@ -1,6 +1,8 @@
 //! The short report of a violation, which fits on one screen whatever the application does.
 
-use service_test::{ChangedRow, EXIT_INVARIANT, STATUS_INVARIANT, StepKind, Summary, Tested};
+use service_test::{
+    ChangedRow, EXIT_INVARIANT, STATUS_INVARIANT, STUCK_INVARIANT, StepKind, Summary, Tested,
+};
 use text::{clip_to, counted, one_line};
 
 use super::{coverage, doubts, effort, lanes, leading_doubt, remarks, without_colours};
@@ -52,13 +54,13 @@ fn limits(tested: &Tested) -> Vec<String> {
     lines
 }
 
-/// After a 5xx or an exit: the end of what that process printed, without the frames of a stack trace.
+/// After a 5xx, an exit or stuck work: the end of what that process printed, without the frames of a stack trace.
 fn output(tested: &Tested) -> Vec<String> {
     let report = &tested.report;
     if !report
         .broken_invariants
         .iter()
-        .any(|name| [STATUS_INVARIANT, EXIT_INVARIANT].contains(&name.as_str()))
+        .any(|name| [STATUS_INVARIANT, EXIT_INVARIANT, STUCK_INVARIANT].contains(&name.as_str()))
     {
         return Vec::new();
     }

@@ -91,17 +91,17 @@ fn holds_covers_its_bound_or_only_the_replayed_run() {
 }
 
 #[test]
-fn unfinished_search_says_how_to_accept_its_bound() {
+fn unfinished_search_says_what_it_covered() {
     let mut tested = holds();
     tested.report.verdict = Verdict::Undecided;
     tested.report.unfinished =
         Some(Unfinished { reason: "the time ran out".into(), preemptions_covered: Some(1) });
     let text = super::text(&tested, &STYLE);
-    assert!(text.contains("the time ran out") && text.contains("`preemptions = 1`"), "{text}");
+    assert!(text.contains("the time ran out") && text.contains("up to 1 preemption"), "{text}");
 
     tested.report.doubts.push(ScriptError { line: 7, column: 1, message: "a trigger hides steps".into() });
     let text = super::text(&tested, &STYLE);
-    assert!(text.contains("line 7: a trigger hides steps") && !text.contains("`preemptions = 1`"), "{text}");
+    assert!(text.contains("line 7: a trigger hides steps"), "{text}");
 }
 
 #[test]

@@ -84,20 +84,18 @@ impl Comparison {
         let ended = self.without_ignored(ended);
         if let Some(difference) = ended.differences.iter().find(|difference| difference.is_truncated) {
             let table = &difference.table.name;
-            return Some(format!(
-                "too many rows of {table} changed to compare them; write an [[invariant]], or add {table:?} to ignore"
-            ));
+            return Some(format!("too many rows of {table} changed to compare them; write an [[invariant]]"));
         }
         let renamed = self.rename(&ended);
         if let Some(column) = unresolved_references(&renamed) {
             return Some(format!(
-                "{column} holds new ids, and it is not clear of which table; write an [[invariant]], or add {column:?} to ignore"
+                "{column} holds new ids, and it is not clear of which table; write an [[invariant]]"
             ));
         }
         let column = hidden_update(&renamed)?;
         Some(format!(
             "the requests update {column} with values that differ from run to run, so a lost update there would not \
-             show; write an [[invariant]], or add {column:?} to ignore"
+             show; write an [[invariant]]"
         ))
     }
 

@@ -124,9 +124,7 @@ impl Budget {
         let needed = self.time_for(pending).filter(|needed| needed.as_secs() > 0);
         let more = needed.map(|needed| format!(". The search may need {} or more", span(needed)));
         let (limit, more) = (self.max_time, more.unwrap_or_default());
-        format!(
-            "the limit of {limit:?} was reached; raise --max-time, or lower --preemptions or the file's copies{more}"
-        )
+        format!("the limit of {limit:?} was reached; raise --max-time{more}")
     }
 
     fn time_for(&self, runs: usize) -> Option<Duration> {

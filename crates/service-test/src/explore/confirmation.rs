@@ -152,6 +152,7 @@ pub(crate) fn may_be_late(evaluator: &RunEvaluator<'_>, judged: &Judged, broken:
     let is_broken = |result: &InvariantResult| !result.holds() && broken.contains(&result.name);
     let serial = evaluator.serial_run().filter(|serial| !serial.invariants().iter().any(is_broken));
     !broken.iter().any(|name| is_final(name))
+        && judged.record.endless().is_none()
         && (judged.record.has_unfinished_row() || explain::may_be_late(&judged.evidence(serial)))
 }
 
@@ -171,7 +172,9 @@ async fn rest(
     may_be_late: bool,
 ) -> Result<Violation, Halt> {
     let gets_grace = may_be_late && !record.is_aborted() && excuses(evaluator, record).is_empty();
-    let missed_work = if gets_grace {
+    let missed_work = if record.endless().is_some() {
+        None
+    } else if gets_grace {
         evaluator.runner.await_late_work(record, broken).await?
     } else {
         evaluator.runner.rest(record, look_for_timers(evaluator, record, broken)).await?

@@ -178,9 +178,10 @@ impl Findings {
         self.has_main() || self.serial().is_some_and(is_last)
     }
 
-    /// Prepares root cause analysis of the confirmed violation. `None` if there is no replayable one.
+    /// Prepares root cause analysis of the confirmed violation. `None` if there is no replayable one that ends.
     pub(crate) fn cause_search(&mut self) -> Option<CauseSearch<'_>> {
-        let judged = &self.confirmed().filter(|finding| !finding.judged.record.is_burst())?.judged;
+        let is_whole = |record: &Record| !record.is_burst() && record.endless().is_none();
+        let judged = &self.confirmed().filter(|finding| is_whole(&finding.judged.record))?.judged;
         let broken = if self.has_main() { self.newly_broken(judged) } else { judged.ending.broken() };
         Some(CauseSearch::new(self.main.as_mut().or(self.serial.as_mut())?, broken))
     }

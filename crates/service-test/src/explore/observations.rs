@@ -7,7 +7,7 @@ use text::{clip_to, one_line};
 
 use crate::file::{Assumption, FaultKind};
 use crate::judge::takeovers::Takeovers;
-use crate::report::doubt::{Doubt, Doubts, Reason};
+use crate::report::doubt::{Doubt, Doubts, Reason, Stall};
 use crate::run::Runner;
 use crate::run::record::Record;
 use crate::step::hash;
@@ -81,6 +81,12 @@ impl Observations {
 
     pub(crate) fn most_frequent_stall(&self) -> Option<&Doubt> {
         self.stalls.iter().rev().max_by_key(|(_, count)| *count).map(|(stall, _)| stall)
+    }
+
+    pub(crate) fn has_endless_retries(&self) -> bool {
+        self.stalls
+            .iter()
+            .any(|(doubt, _)| matches!(doubt.reason, Reason::Stall { stall: Stall::EndlessRetries, .. }))
     }
 
     /// A description of delayed work that some run left pending at the simulated time limit.

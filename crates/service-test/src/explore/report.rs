@@ -180,7 +180,7 @@ impl Stop {
             schedule_search::Reason::Runs => Self::Limit(budget.advice_on_runs()),
             schedule_search::Reason::Time => Self::Limit(budget.advice_on_time(attempt.pending())),
             schedule_search::Reason::Branches => {
-                Self::Limit("more branches were pending than the search can keep; lower --preemptions".into())
+                Self::Limit("more branches were pending than the search can keep".into())
             }
             schedule_search::Reason::Stalled(_)
                 if let Some(stall) = attempt.observations.most_frequent_stall() =>

@@ -132,9 +132,16 @@ impl Explorer<'_> {
             return error.filter(|_| !is_stuck).map_or(Ok(()), Err);
         }
         world.testbed.fallback.stop_watching();
+        let endless =
+            self.attempt.findings.shown().filter(|finding| finding.judged.record.endless().is_some());
+        let is_loop_serial = endless.map(|finding| {
+            self.announcer.announce(&finding.judged, None, None);
+            finding.judged.record.is_serial()
+        });
+        let searched = (self.replace_attempt(Attempt::default()), self.budget.runs());
         self.notify("The search gave no verdict, so runs are now sampled in real time.");
         self.budget.start_clock();
-        self.switch_to_samples(Attempt::default(), 0);
+        self.switch_to(Attempt::default(), 0);
         self.attempt.doubts.extend(reasons.to_vec());
         self.sampled = Some(Sampled { reasons, ..Sampled::default() });
         let until = if was_cut_short { end.min(Instant::now() + sampling::INTERLUDE) } else { end };
@@ -144,7 +151,15 @@ impl Explorer<'_> {
             return Ok(());
         }
         let has_right_run = self.sampled.as_ref().is_some_and(|sampled| sampled.serial.is_some());
-        if !has_right_run {
+        // A right run shows that a worker which is always busy may only be a timer.
+        if is_loop_serial.is_some_and(|is_serial| !is_serial || !has_right_run)
+            && !self.attempt.findings.has_main()
+            && matches!(result, Ok(_) | Err(Failure::Script(_)))
+        {
+            self.sampled = None;
+            self.switch_to(searched.0, searched.1);
+            return Ok(());
+        } else if !has_right_run {
             self.announce_failed_sample();
         }
         match (result, error) {
@@ -172,8 +187,8 @@ impl Explorer<'_> {
         }
     }
 
-    /// Discards the search's state, and makes `attempt` with its `runs` sampled runs the current result.
-    fn switch_to_samples(&mut self, attempt: Attempt, runs: u64) {
+    /// Discards the search's state, and makes `attempt` with its `runs` runs the current result.
+    fn switch_to(&mut self, attempt: Attempt, runs: u64) {
         self.replace_attempt(attempt);
         self.budget.recount(runs, 0);
         self.evaluator.forget_baseline();
@@ -229,7 +244,7 @@ impl Explorer<'_> {
         {
             self.sampled = None;
         } else {
-            self.switch_to_samples(attempt, runs);
+            self.switch_to(attempt, runs);
             self.evaluator.runner.world.doubts = Doubts::default();
         }
     }

@@ -84,8 +84,8 @@ impl Shown {
         let mask = |text: &mut String| secrets.mask(text);
         let mut shown = Self::so_far(record, &secrets);
         let is_broken = !ending.broken().is_empty();
-        shown.details.summary =
-            is_broken.then(|| summarize(&finding.evidence(serial), finding.cause.as_ref(), &mask));
+        let cause = finding.cause.as_ref().or(record.round());
+        shown.details.summary = is_broken.then(|| summarize(&finding.evidence(serial), cause, &mask));
         if let (Some(summary), OtherOrders::AllBreak) = (&mut shown.details.summary, &finding.other_orders) {
             let has_requests =
                 record.steps().iter().any(|step| record.actors()[step.actor].kind != ActorKind::Worker);
@@ -93,7 +93,7 @@ impl Shown {
             summary.cause =
                 Some(format!("No race is needed: this happens when the {work} run one after another."));
         }
-        shown.explanation.cause = finding.cause.clone();
+        shown.explanation.cause = cause.cloned();
         if let Some(cause) = &mut shown.explanation.cause {
             mask(&mut cause.sentence);
         }

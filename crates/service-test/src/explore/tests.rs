@@ -4,6 +4,7 @@ mod brokers;
 mod idle_polls;
 mod load;
 mod locks;
+mod loops;
 mod patience;
 mod pollers;
 mod redis;
@@ -53,7 +54,9 @@ struct Outcome {
     seconds: u64,
     /// A step of the counterexample waited for a lock.
     has_lock_wait: bool,
-    #[expect(dead_code, reason = "a failed assertion prints it")]
+    headline: String,
+    /// The highest attempt of a step of the counterexample.
+    attempts: u32,
     counterexample: Vec<String>,
 }
 
@@ -136,6 +139,8 @@ impl Case {
                 waited_ms: tested.waited_ms,
                 caveats: tested.caveats,
                 seconds: tested.total_ms / 1_000,
+                attempts: report.counterexample.iter().map(|step| step.attempt).max().unwrap_or(0),
+                headline: tested.details.summary.map(|summary| summary.headline).unwrap_or_default(),
                 counterexample,
             }
         };

@@ -63,7 +63,7 @@ impl Baseline {
         runner.horizon = Horizon::of(&runner.world.file);
         let mut cold = run(runner).await?;
         if let Some(doubt) = cold.stall().filter(|doubt| doubt.reason.is_missing_ack()).cloned() {
-            runner.unacknowledged_run = Some(cold);
+            runner.unfinished_run = Some(cold);
             return Err(runner.world.testbed.give_up(doubt).into());
         }
         let horizon_note = horizon::fit(runner, &cold).await?;
@@ -72,6 +72,14 @@ impl Baseline {
             cold = run(runner).await?;
         }
         runner.world.testbed.fleet.check_connections()?;
+        if let Some((actor, doubt)) = cold.endless().cloned() {
+            let (testbed, process) = (&mut runner.world.testbed, cold.actors()[actor].process);
+            let never_idle = Reason::NeverIdle { process: testbed.cast.title(process) }.at(doubt.line);
+            runner.unfinished_run = Some(cold);
+            return Err(testbed
+                .give_up(if testbed.fallback.has_endless_jobs { never_idle } else { doubt })
+                .into());
+        }
         if !runner.world.testbed.fleet.has_connected()
             && !runner.world.testbed.fleet.was_refused()
             && !cold.is_aborted()

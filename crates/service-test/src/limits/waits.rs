@@ -66,6 +66,8 @@ pub(crate) const OUTPUT: Duration = ms(50);
 pub(crate) const AFTER_SQL_ERROR: Duration = ms(4_000);
 /// How long a retry loop may run while another actor is paused, before it counts as endless.
 pub(crate) const LOOP: Duration = ms(12_000);
+/// How long a request or a job may repeat its own steps while no other actor moves. `timeout_ms` can raise it.
+pub(crate) const ENDLESS: Duration = ms(20_000);
 /// How long a Redis command may repeat without effect before the run is aborted. Longer than [`LOOP`].
 pub(crate) const KEY_LOOP: Duration = ms(15_000);
 

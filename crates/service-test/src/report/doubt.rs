@@ -108,7 +108,6 @@ pub(crate) enum Reason {
     CeleryRedelivery,
     RaceAtStart {
         process: String,
-        is_worker: bool,
     },
     GroupWithoutCommits {
         group: String,
@@ -448,6 +447,7 @@ impl Reason {
             self,
             Self::MadeUpReply
                 | Self::Stall { .. }
+                | Self::JobNeverEnded { .. }
                 | Self::NackCountDiffers
                 | Self::OutageHidden { .. }
                 | Self::RecoversSlowly { .. }

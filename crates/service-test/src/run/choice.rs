@@ -68,11 +68,13 @@ pub(crate) struct Choice {
     pub offered: Move,
     /// The move's index among the steps currently available to its actor.
     pub rank: usize,
+    /// Which partitions the Kafka records without a key take in a publish. 0 is the default.
+    pub spread: usize,
 }
 
 impl Choice {
     pub(super) fn step(actor: ActorId, action: Action, shape: u64) -> Self {
-        Self { action, offered: Move::step(actor.get(), shape), rank: 0 }
+        Self { action, offered: Move::step(actor.get(), shape), rank: 0, spread: 0 }
     }
 
     /// Creates a choice for a step whose effect survives a crash.
@@ -90,7 +92,7 @@ impl Choice {
     pub(super) fn fault(actor: ActorId, action: Action, name: impl Hash) -> Self {
         let mut offered = Move::fault(actor.get(), hash(name));
         offered.kind = Kind::Fault { frees_switch: action.fault_kind() == Some(FaultKind::Expire) };
-        Self { action, offered, rank: 0 }
+        Self { action, offered, rank: 0, spread: 0 }
     }
 
     pub(crate) fn actor(&self) -> ActorId {

@@ -7,7 +7,7 @@ use serde_json::{Value as Json, json};
 use sql_check::Failure;
 
 use super::record::{Abort, Record};
-use super::{Clock, Connector, Leases, RunState, acks, doubts};
+use super::{Clock, Connector, Leases, RunState, acks, doubts, endless};
 use crate::report::doubt::Reason;
 use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT, STUCK_INVARIANT};
 use crate::step::BACKGROUND;
@@ -39,7 +39,10 @@ pub(super) async fn read(
     } else {
         judge(&mut state, &leases, clock).await?;
     }
-    add_failures(&mut state);
+    match state.record.endless().filter(|_| !state.record.has_server_error()).cloned() {
+        Some(work) => Box::pin(endless::judge(&mut state, work, &leases, clock)).await?,
+        None => add_failures(&mut state),
+    }
     let RunState { testbed, record, timing, .. } = &mut state;
     if record.has_outage() && record.breaks_an_invariant() && testbed.file.setup.requests.is_empty() {
         // A client that the outage has left unusable would break the next run too.
@@ -113,7 +116,7 @@ pub(crate) async fn invariants_with(
 }
 
 /// Builds the rows of `interleave.published`, through which invariants see published messages.
-fn published(testbed: &Testbed, record: &Record) -> Vec<Json> {
+pub(super) fn published(testbed: &Testbed, record: &Record) -> Vec<Json> {
     let publisher = |number: usize| {
         let publishes = |step: &BrokerStep| step.act == Act::Publish && step.messages.contains(&number);
         let step = record.steps().iter().find(|step| step.broker().is_some_and(publishes));

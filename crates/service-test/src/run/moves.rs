@@ -14,6 +14,7 @@ use crate::file::FaultKind;
 use crate::step::ids::{ActorId, ChannelId, ProcessId};
 use crate::step::{ActorKind, StepBody, hash};
 use crate::transport::{Effect, Operation, OperationKind};
+use crate::world::router::Line;
 
 /// The maximum number of one actor's concurrent operations that are offered as moves.
 const PARALLEL_MAX: usize = 80;
@@ -88,12 +89,26 @@ impl Moves<'_> {
         } else if self.state.record.actors()[actor].kind != ActorKind::After {
             steps.extend(self.clients.send_choice(self.state, actor));
         }
+        steps.extend(steps.iter().flat_map(|step| self.other_spreads(*step)).collect::<Vec<_>>());
         let has_twin = self.has_earlier_twin(actor);
         for (rank, step) in steps.iter_mut().enumerate() {
             step.rank = rank;
             step.offered.is_redundant = has_twin;
         }
         steps
+    }
+
+    /// The same publish, with its records that have no key in other partitions.
+    fn other_spreads(&self, step: Choice) -> impl Iterator<Item = Choice> + use<> {
+        let count = match step.action {
+            Action::Release(id) => self.state.router().line(id).map_or(1, Line::spreads),
+            _ => 1,
+        };
+        (1..count).map(move |spread| {
+            let mut other = Choice { spread, ..step };
+            other.offered.shape = hash(("spread", step.offered.shape, spread));
+            other
+        })
     }
 
     fn release_choice(&self, actor: ActorId, channel: ChannelId, operation: Operation) -> Choice {

@@ -8,7 +8,7 @@ use super::workers::rounds_of;
 use super::{Action, Choice, Halt, Run, RunState, ending};
 use crate::limits::JOBS_MAX;
 use crate::limits::waits::AUTO_COMMIT;
-use crate::report::doubt::{Doubt, Reason};
+use crate::report::doubt::{Doubt, Reason, Stall};
 use crate::step::ids::{ActorId, ProcessId};
 use crate::step::{Step, StepBody};
 use crate::transport::brokers::commit_key;
@@ -17,6 +17,9 @@ use crate::world::Testbed;
 impl Run<'_> {
     /// Forces each worker to poll, and marks the run inconclusive if one finds work that dry runs missed.
     pub(crate) async fn check_trials(&mut self) -> Result<(), Halt> {
+        if self.state.record.endless().is_some() || self.workers.stranded_worker(&self.state).is_some() {
+            return Ok(());
+        }
         for actor in self.state.testbed.cast.workers() {
             for round in rounds_of(&self.state, actor) {
                 let known = self.state.round(round);
@@ -51,13 +54,30 @@ impl Run<'_> {
     /// Lets only `worker` move, to see whether its repeated job ever ends, and then restarts the search. The
     /// search would find that out too, but with one more run for each repeat.
     pub(super) async fn probe_repeats(&mut self, worker: ActorId) -> Result<(), Halt> {
+        let (is_baseline, first) = (!self.state.timing.is_warm, self.state.record.moves().next_key());
+        let class = self.state.class_of(worker);
         while !self.workers.learn_endless_jobs(&mut self.state) {
             let (choices, _) = self.offer().await?;
+            let is_alone = choices.iter().all(|choice| self.state.class_of(choice.actor()) == class);
+            if is_baseline && is_alone && self.state.testbed.is_about_to_give_up() {
+                // The polls are too slow to reach the limit on jobs, and the loop would get no trace.
+                self.state.testbed.fallback.has_endless_jobs = true;
+                self.state.stall(worker, Stall::EndlessRetries);
+                return Ok(());
+            }
             let own = choices.into_iter().find(|choice| choice.actor() == worker && !choice.is_fault());
             self.take(own.ok_or(Halt::Learned)?).await?;
         }
         // Later runs have only a few repeats, so this one must show whether many of them do harm.
         Box::pin(self.complete()).await?;
+        let is_own = |choice: &Choice| {
+            self.state.class_of(choice.actor()) == class && choice.action != Action::PassTime
+        };
+        let was_alone = self.state.record.moves()[first..].iter().all(is_own);
+        if is_baseline && was_alone && self.state.record.endless().is_some() {
+            // A restart would only make this run again.
+            return Ok(());
+        }
         if let Some(doubt) = self.judge_repeats(worker, JOBS_MAX).await? {
             self.state.timing.endless_jobs.doubts.add(doubt);
         }

@@ -1,11 +1,11 @@
 //! The record of a run: its steps and results, used to judge, report and replay it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hash;
 use std::time::SystemTime;
 
 use serde_json::Value as Json;
-use sql_check::{Failure, InvariantResult, InvariantValue, Table};
+use sql_check::{Cause, Failure, InvariantResult, InvariantValue, Table};
 use typed_index_collections::{TiSlice, TiVec};
 
 use super::after::AfterRequest;
@@ -69,6 +69,9 @@ pub(crate) struct Record {
     doubts: Doubts,
     excuses: Doubts,
     abort: Option<Abort>,
+    /// The actor whose work went on until the test stopped it, and the limit that it reached.
+    endless: Option<(ActorId, Doubt)>,
+    round: Option<Cause>,
     /// The error from the first capture that found no value in a successful response.
     failed_capture: Option<Failure>,
     passages: Vec<Passage>,
@@ -130,6 +133,8 @@ impl Record {
         }
         self.steps.truncate(first.get());
         self.move_of_step.truncate(first.get());
+        self.first_aging.take_if(|step| *step > first);
+        self.silent_takeovers.retain(|_, step| *step < first);
     }
 
     pub(super) fn add_move(&mut self, choice: Choice) {
@@ -299,6 +304,20 @@ impl Record {
         self.abort = Some(abort);
     }
 
+    pub(super) fn note_endless(&mut self, actor: ActorId, doubt: Doubt) {
+        self.endless = Some((actor, doubt));
+    }
+
+    pub(super) fn note_round(&mut self, round: Cause) {
+        self.round = Some(round);
+    }
+
+    /// Drops the results of the false invariants, except for those with these names.
+    pub(super) fn keep_violations(&mut self, names: &BTreeSet<String>) {
+        self.invariants.retain(|result| result.holds() || names.contains(&result.name));
+        self.values.retain(|value| names.contains(&value.invariant));
+    }
+
     pub(super) fn note_output(&mut self, output: Vec<Output>) {
         self.output = output;
     }
@@ -445,6 +464,15 @@ impl Record {
 
     pub(crate) fn abort(&self) -> Option<&Abort> {
         self.abort.as_ref()
+    }
+
+    pub(crate) fn endless(&self) -> Option<&(ActorId, Doubt)> {
+        self.endless.as_ref()
+    }
+
+    /// One round of the loop in which the run was stopped, with a sentence that says so.
+    pub(crate) fn round(&self) -> Option<&Cause> {
+        self.round.as_ref()
     }
 
     pub(crate) fn passages(&self) -> &[Passage] {

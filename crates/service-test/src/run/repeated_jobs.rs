@@ -77,9 +77,11 @@ pub(super) struct RepeatedJobs {
 }
 
 impl RepeatedJobs {
-    /// How many jobs a worker may start in this run.
-    pub(crate) fn jobs_max(&self) -> u32 {
-        if self.has_learned { JOBS_MAX + 2 * TOTAL_MAX } else { JOBS_MAX }
+    /// Whether a worker that has had `jobs` may start no more. The endless jobs of a poll count across its copies.
+    pub(crate) fn is_used_up(&self, jobs: u32, round: Option<RoundId>) -> bool {
+        let (earlier, left) = if self.has_learned { (JOBS_MAX, 2 * TOTAL_MAX) } else { (0, JOBS_MAX) };
+        jobs >= earlier + left
+            || round.and_then(|round| self.polls.get(&round)).is_some_and(|poll| poll.total >= left)
     }
 
     /// Counts a job that the poll `round` started, and that has ended with an effect.

@@ -344,8 +344,12 @@ impl<'r> RunState<'r> {
             Some(request) => format!("{} of {}", request.title(), self.record.actors()[actor].name),
             None => format!("the worker {}", self.record.actors()[actor].name),
         };
+        let is_loop = stall.is_loop() && !self.record.moves().is_empty();
         let doubt = Reason::Stall { actor: work, stall }.at(self.line_of(actor));
         if !self.record.is_aborted() {
+            if is_loop {
+                self.record.note_endless(actor, doubt.clone());
+            }
             self.record.note_abort(Abort::Stall { doubt, process: self.place_of(actor) });
         }
     }

@@ -233,8 +233,10 @@ impl Workers {
     /// without a stall, so that the report can show how it came to that.
     pub(crate) fn stranded_worker(&self, state: &RunState) -> Option<ActorId> {
         let is_stranded = |actor: &ActorId| {
-            state.lane(*actor).jobs >= self.repeated.jobs_max()
-                && self.rounds_with_work(state, *actor).iter().any(|round| self.repeated.is_postponed(*round))
+            self.rounds_with_work(state, *actor).into_iter().any(|round| {
+                self.repeated.is_postponed(round)
+                    && self.repeated.is_used_up(state.lane(*actor).jobs, Some(round))
+            })
         };
         state.testbed.cast.workers().find(is_stranded).filter(|_| !state.record.is_serial())
     }
@@ -289,7 +291,7 @@ impl Workers {
             state.record.note_overlap();
         }
         worker.job = Some(Job::new(round, cause, worker.job.is_some()));
-        if state.lane(actor).jobs > self.repeated.jobs_max() {
+        if self.repeated.is_used_up(state.lane(actor).jobs.saturating_sub(1), round) {
             state.testbed.fallback.has_endless_jobs |= round.is_some() && state.record.is_serial();
             state.stall(actor, Stall::TooManyJobs);
         }

@@ -104,6 +104,10 @@ impl Channel for Connection {
         self.brokers.read().held(self.id).map(StepBody::from)
     }
 
+    fn spreads(&self) -> usize {
+        self.brokers.read().spreads(self.id)
+    }
+
     fn start(&mut self) {
         self.brokers.change(|broker| broker.apply(self.id));
         self.is_applied = true;

@@ -181,6 +181,12 @@ impl Testbed {
             || self.fleet.redis().is_some()
     }
 
+    /// Whether the search has nearly used up its time without a completed run.
+    pub(crate) fn is_about_to_give_up(&self) -> bool {
+        let limit = sampling::LONG_ATTEMPT + SETTLES * self.file.settle.unwrap_or_default();
+        self.can_be_sampled() && self.fallback.clock.now() > limit.mul_f64(0.8)
+    }
+
     fn has_timers(&self) -> bool {
         self.fallback.has_met_timer
             || !self.file.workers.is_empty()
@@ -189,17 +195,11 @@ impl Testbed {
 
     /// Handles a process that cannot be scheduled: falls back to sampling if possible, or returns `error`.
     pub(crate) fn cannot_schedule(&mut self, process: ProcessId, error: Failure) -> Failure {
-        if self.fallback.patience == Patience::Unlimited
-            || !self.can_be_sampled() && !self.fallback.has_endless_jobs
-        {
+        if self.fallback.patience == Patience::Unlimited || !self.can_be_sampled() {
             return error;
         }
         self.fallback.error = Some(error);
-        self.give_up(if self.fallback.has_endless_jobs {
-            Reason::NeverIdle { process: self.cast.title(process) }.at(self.cast.line_of(process))
-        } else {
-            not_scheduled(&self.cast, process, None)
-        })
+        self.give_up(not_scheduled(&self.cast, process, None))
     }
 
     /// Fails if the search has stalled and should yield to sampling. Returns whether to keep checking.

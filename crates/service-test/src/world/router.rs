@@ -135,6 +135,10 @@ impl Line {
         self.channel.borrow().is_abandoned()
     }
 
+    pub(crate) fn spreads(&self) -> usize {
+        self.channel.borrow().spreads()
+    }
+
     pub(crate) fn protocol(&self) -> Option<fake_brokers::Protocol> {
         self.channel.borrow().protocol()
     }

@@ -92,10 +92,7 @@ impl World {
         }
         match self.ended_copy() {
             Some(process) if result.is_err() && self.testbed.fleet.port_hint(process).is_none() => {
-                let reason = Reason::RaceAtStart {
-                    process: cast.title(process),
-                    is_worker: cast.is_declared(process),
-                };
+                let reason = Reason::RaceAtStart { process: cast.title(process) };
                 let doubt = self.testbed.fleet.doubt_about(process, reason);
                 Err(self.testbed.give_up(doubt))
             }

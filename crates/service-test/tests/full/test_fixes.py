@@ -175,7 +175,7 @@ class Inserts(FixCase):
     def test_duplicate(self) -> None:
         broken = race(branch("select id from seat", otherwise=[TAKE_SEAT]), invariant=ONE_SEAT)
         insert = need(f"{TAKE_SEAT} on conflict do nothing returning id")
-        book = attempt(FOR_EVER, branch("select id from seat", otherwise=[insert]))
+        book = attempt(10, branch("select id from seat", otherwise=[insert]))
         schemas = [f"{TABLES} alter table seat add {kind}" for kind in ("unique (id)", "exclude (id with =)")]
         self.assert_fixes("CONSTRAINT", broken, *(race(book, invariant=ONE_SEAT, sql=sql) for sql in schemas))
 
@@ -183,11 +183,11 @@ class Inserts(FixCase):
         def visit(insert: Step) -> Steps:
             return transaction(branch("select id from inbox", otherwise=[insert]), ADD)
 
-        self.assert_fixes("ON_CONFLICT", race(*visit(RECORD)), race(attempt(FOR_EVER, *visit(need(IS_NEW)))))
+        self.assert_fixes("ON_CONFLICT", race(*visit(RECORD)), race(attempt(10, *visit(need(IS_NEW)))))
 
     def test_next_number_is_not_dropped(self) -> None:
         read, insert = "select coalesce(max(id), 0) as last from inbox", "insert into inbox values (%(last)s + 1)"
-        again = attempt(FOR_EVER, read, need(f"{insert} on conflict do nothing returning id"))
+        again = attempt(10, read, need(f"{insert} on conflict do nothing returning id"))
         both = "select array_agg(id order by id) = '{1,2}' from inbox"
         self.assert_fixes("ON_CONFLICT", race(read, insert, invariant=both), race(again, invariant=both))
 
@@ -227,13 +227,17 @@ class Conflicts(FixCase):
         self.assertIn("40001", summary["cause"])
         self.assertIsNone(summary["fix"])
 
+    def test_lock_during_a_call_names_its_cost(self) -> None:
+        self.assertIn("Cost:", self.assert_broken(race(READ, call(), WRITE) | QUICK)["summary"]["fix"])
+        self.assertNotIn("Cost:", self.assert_broken(race(READ, WRITE) | QUICK)["summary"]["fix"])
+
     def test_retries_that_run_out(self) -> None:
         def counted(tries: int) -> Table:
             add = attempt(tries, READ, need(f"{WRITE} and n = %(n)s returning id"))
             return pair([add], [add, add], "select sum(n) = 3 from counter") | {"preemptions": 3}
 
         self.assertEqual(
-            self.assert_fixes("KEEP_RETRYING", counted(2), counted(FOR_EVER))["anomaly"], "retries ran out"
+            self.assert_fixes("KEEP_RETRYING", counted(2), counted(10))["anomaly"], "retries ran out"
         )
 
     def test_ignored_row_count(self) -> None:
@@ -245,7 +249,7 @@ class Conflicts(FixCase):
         sql = f"{TABLES} alter table counter add version int default 0"
         read = "select n, version from counter where id = 1"
         write = "update counter set n = %(n)s + 1, version = version + 1 where version = %(version)s returning id"
-        ways: list[Steps] = [[read, write], [attempt(FOR_EVER, read, need(write))]]
+        ways: list[Steps] = [[read, write], [attempt(10, read, need(write))]]
         self.assert_fixes("RETRY_IF_NO_ROW", *(race(*way, sql=sql) for way in ways))
 
     def test_stale_cache(self) -> None:

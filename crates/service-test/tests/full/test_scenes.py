@@ -7,7 +7,7 @@ import shop_bugs as shop
 import test_first_damage
 from consumers import AMQP, KAFKA, rule
 from harness import LONG_SEARCH, UNDECIDED, Table, session
-from proofs import FIXES, QUICK, SCENES, FixCase
+from proofs import FIXES, QUICK, SCENES, FixCase, advice
 from scripted import (
     branch,
     in_mutex,
@@ -43,7 +43,7 @@ class Scenes(FixCase):
     def assert_links(self, scene: str, proved: Table, *variants: Table) -> None:
         """The summary `proved` must link to the scene, and each variant must get the same fix."""
         self.assertEqual(proved["scene"], scene)
-        name = next(name for name, fix in FIXES.items() if fix.text == proved["fix"])
+        name = next(name for name, fix in FIXES.items() if fix.text == advice(proved))
         for variant in variants:
             self.assert_gets(name, variant)
 
@@ -124,6 +124,20 @@ class Scenes(FixCase):
         self.assert_gets("PARTITION_BY_KEY", file("%(version)s", int(advised)))
         self.assert_holds(file("%(version)s", 1))
         self.assert_holds(file("order-1", 2))
+
+    def test_record_without_a_key_takes_each_partition(self) -> None:
+        def file(*keys: str) -> Table:
+            client = session(*(request(produce(key), values=one) for key, one in zip(keys, shop.EVENTS)), copies=1)
+            tables: Table = {"service": service(**KAFKA), "worker": [shop.consumer(*handler, broker=KAFKA)]}
+            topic = {"name": "events", "partitions": 2}
+            return QUICK | scripted(client, sql=shop.SHOP, invariant=IS_SHIPPED, topic=[topic], **tables)
+
+        handler = [SET_STATE]
+        # These two keys have different partitions, so one of them meets the default of the record without a key.
+        for keys in (("order-1", ""), ("", "order-1"), ("", "order-4")):
+            self.assert_broken(file(*keys))
+        handler = [SET_STATE + IF_NEWER]
+        self.assert_holds(file("order-1", ""))
 
     def test_partitioning_of_changes(self) -> None:
         ways = [shop.by_topic(routes, HAS_BOTH_CHANGES, CHANGE_TOTAL + IF_NEWER) for routes in (NO_KEY, ONE_KEY)]

@@ -147,7 +147,7 @@ class Work:
             channel.basic_publish("", queue, json.dumps(self.values))
 
     def produce(self, key: str) -> None:
-        kafka_producer().produce("events", json.dumps(self.values), key % self.values)
+        kafka_producer().produce("events", json.dumps(self.values), key % self.values or None)
         kafka_producer().flush()
 
     def repeat(self, steps: list[Step], times: int) -> None:

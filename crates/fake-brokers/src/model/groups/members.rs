@@ -142,7 +142,7 @@ impl Logs {
         self.members.values().any(is_twin).then(|| {
             format!(
                 "two consumers of the group {} have one group.instance.id, so Kafka would fence one of them; give each \
-                 its own, or remove it for the test",
+                 its own",
                 member.group
             )
         })

@@ -112,7 +112,7 @@ impl Queues {
                 let life = lives.find(|life| *life <= SHORT_DELAY_MAX)?;
                 return Some(format!(
                     "a message in the queue {id} expires after {life:?}, so ordinary lag can drop it, which no run \
-                     tries; raise its TTL above {SHORT_DELAY_MAX:?} for the test"
+                     tries"
                 ));
             }
             let unused = queue.settings.unused_max.filter(|_| queue.settings.dead_letters.is_some())?;

@@ -221,7 +221,8 @@ impl Sql {
         let mut folds: Vec<Range<usize>> = Vec::new();
         let mut dropped: Vec<Range<usize>> = Vec::new();
         for (index, token) in self.tokens.iter().enumerate() {
-            if token.is_any(&["select", "returning"]) {
+            // A query without a table only calls functions, such as one that takes a lock.
+            if token.is("returning") || token.is("select") && (index > 0 || self.has("from")) {
                 folds.extend(self.if_long(self.clause(index)));
             } else if token.is("set") {
                 folds.extend(self.other_assignments(index, columns));
@@ -300,9 +301,12 @@ impl Sql {
     /// The tokens between a keyword and the next clause.
     fn clause(&self, keyword: usize) -> Range<usize> {
         let depth = self.tokens[keyword].depth;
-        let is_inside =
-            |token: &&Token| token.depth > depth || token.depth == depth && !token.is_any(&CLAUSES);
-        keyword + 1..keyword + 1 + self.tokens[keyword + 1..].iter().take_while(is_inside).count()
+        let is_end = |index: &usize| {
+            let (token, next) = (&self.tokens[*index], self.tokens.get(index + 1));
+            let is_upsert = token.is("on") && next.is_some_and(|next| next.is("conflict"));
+            token.depth < depth || token.depth == depth && (is_upsert || token.is_any(&CLAUSES))
+        };
+        keyword + 1..(keyword + 1..self.tokens.len()).find(is_end).unwrap_or(self.tokens.len())
     }
 
     /// Splits a list at its commas. No item is empty.

@@ -70,11 +70,13 @@ pub(crate) fn summarize(evidence: &Evidence, cause: Option<&Cause>, mask: &dyn F
 
     let name =
         |actor: &ActorId| evidence.actors.get(*actor).map(|actor| clip_to(&actor.name, NAME_CHARACTERS_MAX));
+    let mut work = marked.iter().flat_map(|step| history.task(*step)).map(|step| &history.steps[*step].body);
+    let has_call = work.any(|body| body.is_outgoing() || matches!(body, StepBody::ServiceCall(_)));
     Summary {
         headline,
         anomaly: pattern.map(Pattern::name).or(kind.map(CauseKind::name)).map(str::to_owned),
         cause: cause.or(order.as_ref()).map(|cause| sentence(&cause.sentence)),
-        fix: fix.map(|fix| fix.text.to_owned()),
+        fix: fix.map(|fix| fix.advice(has_call)),
         recipe: fix.and_then(|fix| fix.recipe).map(str::to_owned),
         scene: fix.and_then(|fix| fix.scene).map(str::to_owned),
         lanes: lines.actors.iter().map(|actor| name(actor).unwrap_or_default()).collect(),

@@ -1,5 +1,7 @@
 //! Converts steps to the public report format, in which every kind of step has its text in `sql`.
 
+use std::collections::HashMap;
+
 use fake_brokers::Act;
 use text::{clip_to, one_line};
 use typed_index_collections::TiSlice;
@@ -20,12 +22,21 @@ pub(crate) fn transcript(
     steps: &Steps,
 ) -> (Vec<sql_check::Step>, Vec<StepKind>) {
     let name = |actor: &ActorId| actors.get(*actor).map(|actor| actor.name.clone()).unwrap_or_default();
+    let (mut deliveries, mut attempts) = (HashMap::new(), HashMap::new());
     let convert = |step: &Step| {
+        // A worker's step has the number of its job, which is a further attempt only if its message has come before.
+        let is_job = actors.get(step.actor).is_some_and(|actor| actor.kind == ActorKind::Worker);
+        let attempt =
+            attempts.entry((step.actor, step.attempt)).or_insert(if is_job { 1 } else { step.attempt });
+        if let Some(received) = step.broker().filter(|own| own.is_delivery()) {
+            let key = (step.line, received.subject.clone(), received.messages.clone());
+            *attempt = *deliveries.entry(key).and_modify(|count| *count += 1).or_insert(1);
+        }
         let mut shown = sql_check::Step {
             session: name(&step.actor),
             sql: text_of_step(actors, step),
             line: step.line.0,
-            attempt: step.attempt,
+            attempt: *attempt,
             finished: true,
             ..sql_check::Step::default()
         };

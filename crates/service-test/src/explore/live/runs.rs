@@ -276,6 +276,9 @@ fn describe(run: &Run<'_>, choice: &Choice) -> (StepKind, String) {
         body.map(|body| Step { actor, line: LineNumber::FIRST, attempt: 1, process: ProcessId::FIRST, body });
     let (steps, kinds) = transcript(run.record().actors(), step.as_slice().as_ref());
     let mut text = steps.into_iter().next().map(|step| step.sql).unwrap_or_default();
+    if choice.spread > 0 {
+        text += &format!(" (other partitions, {})", choice.spread);
+    }
     secrets_of(run.record()).mask(&mut text);
     (kinds.first().copied().unwrap_or(StepKind::Request), text)
 }

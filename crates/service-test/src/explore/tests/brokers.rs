@@ -40,6 +40,9 @@ fn copies_of_a_consumer_race_and_a_single_one_does_not() {
         Case::new(COUNTER, "select n = 2 from counter", system).clients(2).workers(copies)
     };
     counting(2, 1, false).assert(Broken);
+    let twice = with_producer(consumer(1, async |process| _ = process.sql(ADD).await), 0);
+    let second_job = Case::new(COUNTER, "select n = 1 from counter", twice).clients(2).workers(1);
+    assert_eq!(second_job.assert(Broken).attempts, 1);
     counting(2, 1, true).assert(Holds);
     let (singly, in_batches) = (counting(1, 1, false).assert(Holds), counting(1, 10, false).assert(Holds));
     assert!(in_batches.runs > singly.runs);
@@ -53,7 +56,7 @@ fn a_message_comes_again_after_a_crash_or_its_visibility_timeout() {
     };
     crediting(false).assert(Holds);
     for fault in ["crash", "expire"] {
-        crediting(false).fault(fault).assert(Broken);
+        assert_eq!(crediting(false).fault(fault).assert(Broken).attempts, 2);
         crediting(true).fault(fault).assert(Holds);
     }
 }

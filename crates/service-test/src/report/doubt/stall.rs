@@ -19,7 +19,7 @@ pub(crate) enum Stall {
     NoWorkerLeft,
     EndlessLoop,
     EndlessCommand(String),
-    EndlessCall(String),
+    EndlessRetries,
     EndlessBurst,
     NoFetch(Duration),
     NoAck(Duration),
@@ -29,6 +29,22 @@ pub(crate) enum Stall {
     NoResume { partition: String, waited: Duration },
     SilentConsumer(Duration),
     SilentAfterOutage(Duration),
+}
+
+impl Stall {
+    /// Whether the actor was still making steps when the test stopped it.
+    pub(crate) fn is_loop(&self) -> bool {
+        matches!(
+            self,
+            Self::TooManySteps
+                | Self::TooManyJobs
+                | Self::EndlessLoop
+                | Self::EndlessCommand(_)
+                | Self::EndlessRetries
+                | Self::NoDelete
+                | Self::EndlessRedelivery
+        )
+    }
 }
 
 /// Whether we had paused other work, and in which process, while a request hung. Selects the report's advice.
@@ -79,11 +95,10 @@ impl fmt::Display for Stall {
                  released",
                 waits::KEY_LOOP
             ),
-            Self::EndlessCall(call) => write!(
+            Self::EndlessRetries => write!(
                 out,
-                "still repeated the call `{call}` after {:.0?}. Limit its retries, or give it a [[stub]] whose answer it \
-                 accepts",
-                waits::OUTAGE
+                "kept repeating its own steps. Limit its retries, and check that each one reads fresh data. If the loop \
+                 ends later, shorten its pauses for the test"
             ),
             Self::EndlessBurst => write!(out, "did not end"),
             Self::SilentAfterOutage(waited) => write!(

@@ -114,8 +114,7 @@ impl fmt::Display for Reason {
             ),
             Self::TooManyFaultTrials { tried } => write!(
                 out,
-                "a refused publish, a short outage or a crash after an auto-commit was tried in only {tried} places; \
-                 test fewer messages and calls"
+                "a refused publish, a short outage or a crash after an auto-commit was tried in only {tried} places"
             ),
             Self::OutageCutShort { tries } => write!(
                 out,
@@ -212,8 +211,7 @@ impl fmt::Display for Reason {
             Self::NoLeaseFound => write!(
                 out,
                 "the fault expire found no lease, although a job commits before it ends. A lease is a row with a time \
-                 near the present; give the SQL that frees a job as reaper in its worker or service, or remove the \
-                 fault"
+                 near the present; give the SQL that frees a job as reaper in its worker or service"
             ),
             Self::LeaseBeyondHorizon { table, horizon } => write!(
                 out,
@@ -237,11 +235,10 @@ impl fmt::Display for Reason {
                 write!(out, "Celery's delivery of a task after a worker's crash is not scheduled")
             }
 
-            Self::RaceAtStart { process, is_worker } => write!(
+            Self::RaceAtStart { process } => write!(
                 out,
                 "{process} ended twice as it started beside its copy, while one copy alone kept running. The copies \
-                 conflict at their start, which the test does not schedule. To test the rest, set {} = 1.",
-                if *is_worker { "copies" } else { "processes" }
+                 conflict at their start, which the test does not schedule."
             ),
             Self::GroupWithoutCommits { group } => write!(
                 out,
@@ -257,17 +254,17 @@ impl fmt::Display for Reason {
             Self::TooManyDeadlines => write!(
                 out,
                 "the polls have more than {PAUSES_MAX} deadlines within the horizon, and pauses were tried only until \
-                 the first {PAUSES_MAX}; test with fewer rows that come due, or lower horizon_seconds"
+                 the first {PAUSES_MAX}"
             ),
             Self::TooManyBatches => write!(
                 out,
                 "more than the limit of {BATCH_PAIRS_MAX} pairs of messages could be this consumer's next batch, so some \
-                 were not tried; test with fewer messages"
+                 were not tried"
             ),
             Self::CdcLagNotTried { topic } => write!(
                 out,
                 "this change data capture is not the only publisher to a partition of {topic}, and no run lets it lag behind \
-                 the others; give it a topic of its own, or more partitions if the keys differ"
+                 the others"
             ),
             Self::CommitIgnored => write!(
                 out,
@@ -325,18 +322,16 @@ impl fmt::Display for Reason {
             Self::SlowTimer { statement } => write!(
                 out,
                 "`{statement}` came outside the schedule, and the search could not predict when it comes. If a timer sends \
-                 it, shorten its interval for the test, set settle_ms above it, or switch it off and trigger its work with \
-                 [[after]]. If it follows a number of polls, shorten the polling interval"
+                 it, shorten its interval for the test, or set settle_ms above it. If it follows a number of polls, shorten the polling interval"
             ),
             Self::TimerInRedis { command } => write!(
                 out,
-                "`{command}` is sent to Redis on a timer, which is not scheduled; wait for work with a blocking pop, or \
-                 switch the timer off"
+                "`{command}` is sent to Redis on a timer, which is not scheduled; wait for work with a blocking pop"
             ),
             Self::NotScheduled { process, statement } => write!(
                 out,
-                "the search gave up on scheduling {process}{}. For a complete search, leave it one poll, and switch any \
-                 other timers off",
+                "the search gave up on scheduling {process}{}. For a complete search, run each of its \
+                 polls and timers as a [[worker]] of its own",
                 statement.as_ref().map(|statement| format!(", which sent `{statement}`")).unwrap_or_default()
             ),
             Self::NeverIdle { process } => write!(
@@ -380,7 +375,7 @@ impl fmt::Display for Reason {
             Self::LeaseRanOut { place } => write!(
                 out,
                 "a claim in {place} ended in real time while its worker was alive, which may be our doing. To test that \
-                 case, add the fault expire; to rule it out, make the lease longer"
+                 case, add the fault expire"
             ),
             Self::GaveUpOnHeldStep => write!(
                 out,
@@ -453,19 +448,18 @@ impl fmt::Display for Reason {
             Self::TimersKeptComing { restarts } => write!(
                 out,
                 "the search began again {restarts} times, because the processes kept doing something new. Check for timers, \
-                 and switch them off for the test; RUST_LOG=service=info shows what was new"
+                 and run their tasks as workers; RUST_LOG=service=info shows what was new"
             ),
             Self::RunsDisturbed => write!(
                 out,
-                "a run was disturbed by work outside the schedule each time that it was made; check for timers, and switch \
-                 them off for the test"
+                "a run was disturbed by work outside the schedule each time that it was made; check for timers, and run \
+                 their tasks as workers"
             ),
             Self::PublishOnTimer => {
                 write!(
                     out,
-                    "a process published outside its requests and jobs, and those messages raced with nothing. If it \
-                     publishes on a timer, switch that off for the test; if it drives a task, as Celery beat does, call that \
-                     task in a loop in a [[worker]] instead"
+                    "a process published outside its requests and jobs, and those messages raced with nothing. If a \
+                     timer drives that task, as Celery beat does, call the task in a loop in a [[worker]] instead"
                 )
             }
             Self::IdleGroupMember { process, remedy } => write!(
@@ -568,18 +562,17 @@ impl fmt::Display for Reason {
             Self::HiddenState { difference } => write!(
                 out,
                 "the same requests in the same order ended differently: {difference}. Check for something that no reset \
-                 reaches, such as a file, another server, the clock, chance or a race of threads; take that out of the test, \
-                 or add the table to ignore"
+                 reaches, such as a file, another server, the clock, chance or a race of threads"
             ),
             Self::ChosenByChance { column } => write!(
                 out,
                 "{column} got other values after the same steps, and the search cannot try each of them. If it is chosen by \
-                 chance, leave only one choice in the test; if it cannot matter, add {column:?} to ignore"
+                 chance, test each choice in a file of its own"
             ),
             Self::ReplaysDiverged { actor, step } => write!(
                 out,
                 "replays diverged{}: after the same steps, {actor} did something else. Check for caches that hold data, \
-                 timers, threads and choices by chance, and switch them off",
+                 timers, threads and choices by chance",
                 step.as_ref().map(|step| format!(" at `{step}`")).unwrap_or_default()
             ),
             Self::NotReproduced { invariants, has_invariants } => write!(

@@ -13,13 +13,27 @@ pub(crate) struct Fix {
     pub recipe: Option<&'static str>,
     /// The name of the dashboard's scene that plays the bug.
     pub scene: Option<&'static str>,
+    /// Whether it holds a lock, such as that of a new unique key, for as long as the work takes.
+    #[serde(skip)]
+    holds_lock: bool,
 }
 
 const fn fix(text: &'static str) -> Fix {
-    Fix { text, recipe: None, scene: None }
+    Fix { text, recipe: None, scene: None, holds_lock: false }
 }
 
 impl Fix {
+    /// The advice for work that may call or publish, and so may wait for another server.
+    pub(crate) fn advice(self, has_call: bool) -> String {
+        const COST: &str = " Cost: a call or a publish in that transaction holds its locks and its connection \
+            until the answer comes, so give it a short timeout.";
+        format!("{}{}", self.text, if self.holds_lock && has_call { COST } else { "" })
+    }
+
+    const fn under_lock(self) -> Self {
+        Self { holds_lock: true, ..self }
+    }
+
     const fn recipe(self, name: &'static str) -> Self {
         Self { recipe: Some(name), ..self }
     }
@@ -45,13 +59,16 @@ fixes! {
 pub(crate) const LOCK_OR_ONE_UPDATE: Fix =
     fix("lock the row when you read it (FOR UPDATE), or compute the new value in the UPDATE itself.")
         .recipe("row-locks")
-        .scene("row-lock");
+        .scene("row-lock")
+        .under_lock();
 pub(crate) const VERSION_OR_LOCK: Fix = fix(
-    "check and raise a version in the UPDATE; if no row changes, roll back and read again. Or read the row \
+    "check and raise a version in the UPDATE; if no row changes, roll back and read again, up to 10 \
+        times. Or read the row \
      with FOR UPDATE, in the transaction of the write.",
 )
 .recipe("optimistic-locking")
-.scene("lost-update");
+.scene("lost-update")
+            .under_lock();
 pub(crate) const READ_THE_SOURCE: Fix = fix(
     "read the client's own write from the table that it wrote. Or wait until the view has the version that \
      it wrote, and answer 503 if that takes too long.",
@@ -62,27 +79,36 @@ pub(crate) const LOCK_OR_CHECK_AGAIN: Fix = fix(
      changes.",
 )
 .recipe("row-locks")
-.scene("row-lock");
+.scene("row-lock")
+            .under_lock();
 pub(crate) const LOCK_IN_TRANSACTION: Fix =
     fix("read the row with FOR UPDATE, and keep that transaction open until the work is done.")
         .recipe("row-locks")
-        .scene("row-lock");
+        .scene("row-lock")
+        .under_lock();
 pub(crate) const HOLD_LOCK: Fix =
-    fix("hold the lock until the work is done and its writes are committed.").recipe("row-locks");
+    fix("hold the lock until the work is done and its writes are committed.")
+            .recipe("row-locks")
+            .under_lock();
 pub(crate) const READ_UNDER_LOCK: Fix =
-    fix("take the lock before the read, or read again once you hold it.").recipe("row-locks");
+    fix("take the lock before the read, or read again once you hold it.")
+            .recipe("row-locks")
+            .under_lock();
 pub(crate) const COMMON_LOCK: Fix =
     fix("check and write in one READ COMMITTED transaction, and begin each with the same \
      pg_advisory_xact_lock.")
     .recipe("row-locks")
-    .scene("mutex");
+    .scene("mutex")
+    .under_lock();
 pub(crate) const SERIALIZABLE: Fix =
-    fix("check and write in one SERIALIZABLE transaction, and retry it after error 40001.");
+    fix("check and write in one SERIALIZABLE transaction, and retry it up to 10 times after error \
+        40001.");
 pub(crate) const ONE_SNAPSHOT: Fix = fix("read both in one statement, or in one REPEATABLE READ transaction.");
 pub(crate) const CHECK_ROW_COUNT: Fix =
     fix("check how many rows the statement changed. If none, roll back and skip the rest of the work.");
 pub(crate) const RETRY_IF_NO_ROW: Fix =
-    fix("check how many rows the update changed. If none, roll back and start again from the read.")
+    fix("check how many rows the update changed. If none, roll back and start again from the read, up \
+        to 10 times.")
         .recipe("optimistic-locking")
         .scene("lost-update");
 pub(crate) const CACHE_GENERATION: Fix = fix(
@@ -94,36 +120,45 @@ pub(crate) const CACHE_GENERATION: Fix = fix(
 // Inserts
 
 pub(crate) const CONSTRAINT: Fix = fix(
-    "add a unique or exclusion constraint, and insert with ON CONFLICT DO NOTHING. If that inserts no row, \
-     roll back and start again from the read.",
+    "add a unique or exclusion constraint, and insert with ON CONFLICT DO NOTHING. If that inserts no row, roll back and start again from the \
+        read, up to 10 times.",
 );
 pub(crate) const ON_CONFLICT: Fix = fix(
-    "insert with ON CONFLICT DO NOTHING. If that inserts no row, roll back and start again from the read.",
+    "insert with ON CONFLICT DO NOTHING. If that inserts no row, roll back and start again from the \
+        read, up to 10 times.",
 );
 pub(crate) const INSERT_FIRST: Fix =
     fix("insert that row first, under a unique key, and only if it was new do the other work, in the same \
      transaction.")
-    .recipe("inbox");
+    .recipe("inbox")
+    .under_lock();
 
 // Deadlocks and conflicts
 
 pub(crate) const PLAIN_FOR_UPDATE: Fix =
-    fix("lock the row with FOR UPDATE, and use neither FOR SHARE nor NOWAIT.").recipe("row-locks");
+    fix("lock the row with FOR UPDATE, and use neither FOR SHARE nor NOWAIT.")
+            .recipe("row-locks")
+            .under_lock();
 pub(crate) const RESTART_ON_CONFLICT: Fix =
-    fix("if that write changes no row, do not fail: roll back, and start again from the read.");
+    fix("if that write changes no row, do not fail: roll back, and start again from the read, up to 10 \
+        times.");
 pub(crate) const LOCK_ORDER: Fix = fix("take the locks in the same order everywhere.").recipe("row-locks");
 pub(crate) const LOCK_ORDER_OR_RETRY: Fix =
-    fix("take the locks in the same order everywhere, or retry the whole transaction after error 40P01.")
+    fix("take the locks in the same order everywhere, or retry the whole transaction up to 10 times after \
+        error 40P01.")
         .recipe("row-locks");
-pub(crate) const RETRY_DEADLOCK: Fix = fix("retry the whole transaction after error 40P01.");
-pub(crate) const RETRY_SERIALIZATION: Fix = fix("retry the whole transaction after error 40001.");
+pub(crate) const RETRY_DEADLOCK: Fix = fix("retry the whole transaction up to 10 times after error 40P01.");
+pub(crate) const RETRY_SERIALIZATION: Fix = fix("retry the whole transaction up to 10 times after error 40001.");
 pub(crate) const OUTBOX_AND_RETRY: Fix = fix(
-    "replace the call or publish with an outbox row, and retry the whole transaction after error 40001 or \
-     40P01. Relay the row with a fixed id, by which receivers drop repeats. If a receiver may refuse, \
+    "replace the call or publish with an outbox row, and retry the whole transaction up to 10 times \
+        after error 40001 or 40P01. Relay the row with a fixed id, by which receivers drop repeats. If a receiver may refuse, \
      commit the work as pending, and let the relay confirm or undo it.",
 )
 .recipe("outbox");
-pub(crate) const KEEP_RETRYING: Fix = fix("after a conflict, read again and retry until the write succeeds.");
+pub(crate) const KEEP_RETRYING: Fix = fix(
+        "after a conflict, start a new transaction and read the row again, not from a cache or an ORM's \
+        session. Allow up to 10 attempts, and then report the failure.",
+    );
 
 // Locks and claims that outlive their holder
 
@@ -144,7 +179,8 @@ pub(crate) const FENCING_TOKEN: Fix =
      transaction, update that row WHERE the token is still yours, or else roll back and fail. Make calls \
      safe to repeat.")
     .recipe("fenced-lease")
-    .scene("fencing");
+    .scene("fencing")
+    .under_lock();
 
 // Repeated work
 
@@ -153,7 +189,8 @@ pub(crate) const STORE_KEY: Fix = fix(
      known key. Send each call with a key derived from it.",
 )
 .recipe("idempotency-keys")
-.scene("retried-request");
+.scene("retried-request")
+            .under_lock();
 pub(crate) const SEND_KEY: Fix =
     fix("send an idempotency key derived from the work, so that the receiver can drop the repeat. The \
      invariant must then count distinct keys, not calls.")
@@ -170,21 +207,25 @@ pub(crate) const RECORD_PROGRESS: Fix =
 pub(crate) const INBOX: Fix =
     fix("record the message's id under a unique key, in the transaction of its work, and skip a known id.")
         .recipe("inbox")
-        .scene("second-delivery");
+        .scene("second-delivery")
+        .under_lock();
 pub(crate) const JOB_ONCE: Fix = fix(
     "a job runs again after its lease expires. Record the job's id under a unique key, in the transaction of \
      its work, and skip a known id. Make calls safe to repeat.",
 )
 .recipe("inbox")
-.scene("second-delivery");
+.scene("second-delivery")
+            .under_lock();
 pub(crate) const CONSUME_ONCE: Fix =
     fix("give the event a fixed id. Each consumer records it under a unique key, in the transaction of its \
      work, and skips a known id.")
     .recipe("inbox")
-    .scene("relay-crash");
+    .scene("relay-crash")
+    .under_lock();
 pub(crate) const CLAIM_ROWS: Fix =
     fix("in one transaction, poll with FOR UPDATE SKIP LOCKED, do the work, and mark the row as done.")
-        .recipe("outbox");
+        .recipe("outbox")
+        .under_lock();
 
 // Order of messages
 
@@ -208,7 +249,8 @@ pub(crate) const APPLY_IN_SEQUENCE: Fix =
      COMMITTED, and apply only the next number. Keep an early event in a table until its turn, and drop a \
      repeat.")
     .recipe("early-events")
-    .scene("gap");
+    .scene("gap")
+    .under_lock();
 pub(crate) const STOP_AT_FAILURE: Fix =
     fix("stop the batch at the first event that fails, and send that event again before any later one.")
         .recipe("outbox");
@@ -226,8 +268,9 @@ pub(crate) const REFUSE_EARLY: Fix =
     .scene("gap");
 pub(crate) const RETRY_EARLY: Fix = fix(
     "handle each message in one transaction. If it comes early, roll back, pause, and let it come again: \
-     requeue it (RabbitMQ), seek back to it without a commit (Kafka), or do not delete it (SQS). Lift any \
-     limit on attempts: by default, a quorum queue drops it after 20, and Spring Kafka after 10.",
+     requeue it (RabbitMQ), seek back to it without a commit (Kafka), or do not delete it (SQS). Give up \
+        by the message's age, and not by its attempts: by default, a quorum queue drops it after 20, and Spring \
+        Kafka after 10.",
 )
 .recipe("early-events")
 .scene("gap");
@@ -237,7 +280,8 @@ pub(crate) const STORE_EARLY: Fix = fix(
      COMMITTED, and begin them with the same pg_advisory_xact_lock.",
 )
 .recipe("early-events")
-.scene("gap");
+.scene("gap")
+            .under_lock();
 pub(crate) const MARK_EACH_ROW: Fix = fix(
     "drop the cursor, because ids do not commit in order. Poll for all rows that are not done, and mark or \
      delete each after its work.",
@@ -274,14 +318,15 @@ pub(crate) const OUTBOX_ROW_WITH_WORK: Fix =
         .recipe("outbox")
         .scene("dual-write");
 pub(crate) const OUTBOX_FOR_OUTAGE: Fix =
-    fix("write the event to an outbox in the same transaction. Let a relay publish it until the broker \
-     confirms it, with a fixed id by which receivers drop repeats.")
+    fix("write the event to an outbox in the same transaction. Let a relay publish it with a fixed id, \
+        by which receivers drop repeats. Retry with backoff until the broker confirms it, and set it aside \
+        after a day.")
     .recipe("outbox")
     .scene("broker-outage");
 pub(crate) const CALL_FROM_OUTBOX: Fix =
-    fix("commit the work and an outbox row in one transaction. Let a relay repeat the call until it \
-     succeeds, with that row's id as its idempotency key, while the receiver keeps that key. If the receiver may refuse, as with a payment, \
-     commit the work as pending, and let the relay confirm or undo it.")
+    fix("commit the work and an outbox row in one transaction. Let a relay repeat the call with backoff, \
+        with that row's id as its idempotency key, and set it aside before the receiver forgets that key. If \
+        the receiver may refuse, as with a payment, commit the work as pending, and let the relay confirm or undo it.")
     .recipe("outbox")
     .scene("dual-write");
 pub(crate) const CALL_IF_CHANGED: Fix = fix(
@@ -332,18 +377,18 @@ pub(crate) const AWAIT_PUBLISH: Fix = fix(
 // Outages
 
 pub(crate) const REPEAT_CALL: Fix =
-    fix("after an error status or no answer, keep the work pending and repeat the call, with the same \
-     idempotency key, until it succeeds. An outage outlasts a few tries.")
+    fix("after an error status or no answer, keep the work pending and repeat the call, with backoff and the \
+        same idempotency key. An outage outlasts a few tries, so set the work aside only after hours.")
     .recipe("saga");
 pub(crate) const REPEAT_PUBLISH: Fix = fix(
-    "check the result of the publish, and repeat it until it succeeds, reconnecting if needed. Only then \
-     mark, ack or commit the work.",
+    "check the result of the publish, and repeat it with backoff, reconnecting if needed. Mark, ack or \
+        commit the work only after a success, and set it aside after a day.",
 )
 .recipe("outbox")
 .scene("broker-outage");
 pub(crate) const CONFIRM_PUBLISH: Fix = fix(
     "ask for confirmations (publisher confirms, or acks=all). Until one has come, keep the event pending \
-     and repeat the publish, reconnecting if needed.",
+     and repeat the publish with backoff, reconnecting if needed. Set it aside after a day.",
 )
 .recipe("outbox");
 pub(crate) const STORE_NO_FAILURE: Fix = fix(
@@ -358,6 +403,6 @@ pub(crate) const RECORD_LAST: Fix = fix(
 .recipe("outbox");
 pub(crate) const RECONNECT: Fix = fix(
     "after a lost connection, exit and be restarted; or connect again, open a new channel and retry the \
-     failed work.",
+        failed work with backoff, for a limited time.",
 );
 }

@@ -72,6 +72,14 @@ fn long_lists_are_folded_and_conditions_kept() {
             ),
             "insert into t values (…) on conflict (id) do update set n = excluded.n where t.n < excluded.n",
         ),
+        (
+            format!("insert into t select {list} on conflict do nothing"),
+            "insert into t select … on conflict do nothing",
+        ),
+        (
+            "select pg_try_advisory_xact_lock(hashtext('the-name-of-a-lock'))".into(),
+            "select pg_try_advisory_xact_lock(hashtext('the-name-of-a-lock'))",
+        ),
         (format!("select {list} from t where note = 'cut in the mid"), "select … from t where note = …"),
     ] {
         assert_eq!(Sql::new(&sql).folded(&[]), folded);
