@@ -134,7 +134,7 @@ test('a follower sees the same shop, sentence and pause, also after a change of 
     await lab.at('stage-sentences').getByRole('button').first().click();
     await expect(follower.getByTestId('stage-sentences').getByRole('button').first()).toHaveAttribute('aria-current', 'step');
     await lab.at('dashboard-pause').click();
-    await expect(follower.getByTestId('system-status')).toContainText('paused');
+    await expect(follower.getByTestId('system-status')).toContainText('Frozen');
   } finally {
     await context.close();
   }

@@ -36,7 +36,7 @@ test('a repair shows its rows, and then the flow returns by itself', async ({ la
   await lab.at('why').first().click();
   await lab.at('repair-run').click();
   await expect(lab.at('repair-rows').getByRole('table', { name: 'after' })).toBeVisible();
-  await expect(lab.at('why-rows')).toContainText('No row here is wrong now');
+  await expect(lab.at('why-rows')).toContainText('No row here has this anomaly now');
   await expect(lab.at('stage').getByTestId('result-next')).toHaveCount(0);
   await page.keyboard.press('Escape');
   await expect(lab.at('live-flow')).toBeVisible();

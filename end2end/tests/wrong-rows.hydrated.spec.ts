@@ -76,7 +76,7 @@ for (const [anomaly, { card, hasRepair }] of Object.entries(KINDS) as [Anomaly, 
     await lab.at('repair-run').click();
     await expect(lab.at(`anomalies-${anomaly}`)).toHaveAttribute('data-open', '0');
     await expect(lab.at(`damage-${card}`)).toHaveAttribute('data-count', '0');
-    await expect(lab.at('why-rows')).toContainText('No row here is wrong now');
+    await expect(lab.at('why-rows')).toContainText('No row here has this anomaly now');
     expect((await shop.check(anomaly)).rows).toEqual([]);
   });
 }
