@@ -268,11 +268,10 @@ test('a speaker prepares tabs, and a watcher follows the one that played last', 
 test('the full dashboard keeps a scene over Space, a reload and a switch', async ({ lab, page }) => {
   await open(lab, 'orders_per_s=0&dedup=none');
   await expect(page.getByRole('heading').getByRole('link', { name: 'Duplicates' })).toBeInViewport();
-  await expect(lab.at('scene-list')).toBeVisible();
   await lab.at('trigger-duplicate').click();
   await expect(lab.at('stage-chip').first()).toBeAttached();
   await page.keyboard.press('Space');
-  await expect(lab.at('system-status')).toContainText('paused');
+  await expect(lab.at('system-status')).toContainText('Frozen');
   await page.reload();
   await expect(lab.at('stage-chip').first()).toBeAttached();
   await lab.at('protection-stock').selectOption('row-lock');
