@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use leptos::prelude::*;
 use model::journal::event::Value;
-use model::shop::comparison::{CONTENDED, CURVE_STEP_MS, Comparison, Load, Measurement, Plan, Statement};
+use model::shop::comparison::{
+    CONTENDED, CURVE_STEP_MS, Comparison, Key, Load, Measurement, Plan, Statement,
+};
 use model::shop::{Action, Patch, Traffic};
 
 use super::{Compare, report};
@@ -83,10 +85,14 @@ fn row(
             shown.with(|all| own.with(|row| Some(read(all.as_ref()?, row.as_ref()?)))).unwrap_or_default()
         })
     };
+    let name = text({
+        let value = value.clone();
+        move || compare.draft.with(|draft| report::row_name(&draft.plan, &draft.store, &value, products))
+    });
     let watch = Button::new("comparison-watch", "Watch").enabled(compare.shop.commands.allowed_flag());
     view! {
-        <div class="compare-row" class:is-wrong=flag(move || own.with(|it| it.as_ref().is_some_and(|it| it.wrong_rows > 0))) data-testid="comparison-row" data-value=model::shop::comparison::Key::format(&value)>
-            <p><b>{report::row_name(plan, &compare.draft.with_untracked(|it| it.store.clone()), &value, products)}</b></p>
+        <div class="compare-row" class:is-wrong=flag(move || own.with(|it| it.as_ref().is_some_and(|it| it.wrong_rows > 0))) data-testid="comparison-row" data-value=Key::format(&value)>
+            <p><b>{name}</b></p>
             <strong>{read(|all, row| all.plan.asks().measure.format(row.result))}</strong>
             {piece(move || shown.with(|all| own.with(|row| curve(&question.load, all.as_ref(), row.as_ref()))))}
             <small>{read(report::details)}<em>{read(|_, row| report::wrong_rows(row))}</em></small>
