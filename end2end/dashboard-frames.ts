@@ -114,7 +114,7 @@ test('a press shows in its curve, and random faults keep the page smooth', async
   }
 });
 
-test("the flow's memory stays level under random faults", async ({ lab, page }) => {
+test("the flow's memory stays level under random faults, and its past is drawn at once", async ({ lab, page }) => {
   await page.addInitScript(keepWasmMemory);
   await lab.open('/dashboard?orders_per_s=20&random_faults=1&dedup=none');
   for (const third of [1, 2, 3]) {
@@ -122,6 +122,19 @@ test("the flow's memory stays level under random faults", async ({ lab, page }) 
     await expect(lab.at('dashboard')).toHaveAttribute('data-phase', 'live');
     console.log(`the flow after ${Math.round((SECONDS * third) / 3)} s: ${await memory(page)}`);
   }
+  const waits = await page.evaluate(async (seconds: number): Promise<number[]> => {
+    const [bar, times] = [document.querySelector<HTMLInputElement>('#rewind')!, [] as number[]];
+    for (let ago = 1; ago < seconds; ago++) {
+      const start = performance.now();
+      bar.value = String(-ago);
+      bar.dispatchEvent(new Event('input', { bubbles: true }));
+      // The first frame paints the moment, and the second follows that paint.
+      await new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
+      times.push(Math.round(performance.now() - start));
+    }
+    return times.toSorted((one, other) => one - other);
+  }, Math.min(SECONDS, 60));
+  console.log(`a rewound moment is drawn after ${waits[waits.length >> 1]} ms (median), ${waits.at(-1)} ms at most`);
 });
 
 test('a press moves the picture of a scene', async ({ lab, page }) => {

@@ -22,8 +22,8 @@ const TICK: Duration = Duration::from_millis(50);
 const LAST_TICKS: u32 = 4;
 /// A machine or a database is overloaded if one tick, with a query in it, is this late.
 const LATE_MAX: Duration = Duration::from_millis(400);
-/// It is also overloaded if the ticks are this late on average.
-const MEAN_LATE_MAX: Duration = Duration::from_millis(25);
+/// It is also overloaded if the ticks are this late on average. On a quiet machine they are 1 or 2 ms late.
+const MEAN_LATE_MAX: Duration = Duration::from_millis(10);
 
 /// A shop with tables and locks of its own, on the embedded broker.
 pub(super) struct ScratchShop {
