@@ -58,6 +58,7 @@ async fn every_trigger_works() {
     rounds
         .push([plain("hold-writes"), vec![json!({ "kind": "step", "buyer": 1 })], plain("release")].concat());
     rounds.push([plain("hold-declined"), plain("release")].concat());
+    rounds.extend(["spike", "carrier-down", "redrive"].map(plain));
     rounds.push(vec![
         json!({ "kind": "repair", "anomaly": "stale_views" }),
         json!({ "kind": "replay", "into": "view" }),
