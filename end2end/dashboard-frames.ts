@@ -132,8 +132,9 @@ test("the flow's memory stays level under random faults, and its past is drawn a
       await new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
       times.push(Math.round(performance.now() - start));
     }
-    return times.toSorted((one, other) => one - other);
+    return times;
   }, Math.min(SECONDS, 60));
+  waits.sort((one, other) => one - other);
   console.log(`a rewound moment is drawn after ${waits[waits.length >> 1]} ms (median), ${waits.at(-1)} ms at most`);
 });
 

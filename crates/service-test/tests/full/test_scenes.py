@@ -127,7 +127,8 @@ class Scenes(FixCase):
 
     def test_record_without_a_key_takes_each_partition(self) -> None:
         def file(*keys: str) -> Table:
-            client = session(*(request(produce(key), values=one) for key, one in zip(keys, shop.EVENTS)), copies=1)
+            events = zip(keys, shop.EVENTS, strict=False)
+            client = session(*(request(produce(key), values=one) for key, one in events), copies=1)
             tables: Table = {"service": service(**KAFKA), "worker": [shop.consumer(*handler, broker=KAFKA)]}
             topic = {"name": "events", "partitions": 2}
             return QUICK | scripted(client, sql=shop.SHOP, invariant=IS_SHIPPED, topic=[topic], **tables)
